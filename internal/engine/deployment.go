@@ -351,6 +351,9 @@ func (d *Deployment) makeRunner(def placement) (r *runner, err error) {
 	if d.tracer != nil {
 		cfg.Tracer = d.tracer
 	}
+	if sink == SinkPostgres {
+		cfg.Workers = postgresWorkers
+	}
 	cfg = d.withPolicy(cfg, cfg.Name, sink)
 	if r.Runner, err = projectors.NewRunner(cfg, def.View, def.Store, d.mirror, d.journal, d.letters, d.log); err != nil {
 		return nil, err

@@ -14,6 +14,10 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
+// postgresWorkers is how many writes of a view run at once. It does not depend on the daemon's processors, because a
+// write mostly waits for the server and its commit.
+const postgresWorkers = 4
+
 // postgresSink is a schema of a Postgres database.
 type postgresSink struct{ client *postgres.Client }
 

@@ -3,31 +3,32 @@ package postgres
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
 	"github.com/jackc/pgx/v5/pgtype"
 )
 
-// textArray is the argument of a parameter of the type text[]. It is written in the form in which it is sent, because
-// the usual conversion of a list of strings took a tenth of the time of a first load.
-type textArray struct {
+// array is the argument of a parameter of the type text[] or tsvector[]. It has its elements in the binary form in
+// which they are sent, which saves conversions here and parsing in the server.
+type array struct {
 	elements []byte // each with its length before it
 	count    int
 }
 
-func (a *textArray) add(text string) {
+func (a *array) add(text string) {
 	a.elements = binary.BigEndian.AppendUint32(a.elements, uint32(len(text)))
 	a.elements = append(a.elements, text...)
 	a.count++
 }
 
-func (a *textArray) addBytes(text []byte) {
-	a.elements = binary.BigEndian.AppendUint32(a.elements, uint32(len(text)))
-	a.elements = append(a.elements, text...)
+func (a *array) addBytes(value []byte) {
+	a.elements = binary.BigEndian.AppendUint32(a.elements, uint32(len(value)))
+	a.elements = append(a.elements, value...)
 	a.count++
 }
 
 // addUnless adds a null if null is true.
-func (a *textArray) addUnless(null bool, text string) {
+func (a *array) addUnless(null bool, text string) {
 	if null {
 		a.addNull()
 	} else {
@@ -35,43 +36,55 @@ func (a *textArray) addUnless(null bool, text string) {
 	}
 }
 
-func (a *textArray) addNull() {
+func (a *array) addNull() {
 	a.elements = binary.BigEndian.AppendUint32(a.elements, math.MaxUint32)
 	a.count++
 }
 
-// textArrayCodec is the codec of text[], which can also send a *textArray.
-type textArrayCodec struct{ pgtype.Codec }
+// arrayBytesKept is the size up to which the memory of an array is reused.
+const arrayBytesKept = 1 << 20
 
-// registerTextArray prepares the types of a connection for *textArray.
-func registerTextArray(types *pgtype.Map) {
-	usual, ok := types.TypeForOID(pgtype.TextArrayOID)
-	if ok {
-		types.RegisterType(&pgtype.Type{Name: usual.Name, OID: usual.OID, Codec: textArrayCodec{usual.Codec}})
+// reset removes all elements.
+func (a *array) reset() {
+	if cap(a.elements) > arrayBytesKept {
+		a.elements = nil
+	}
+	a.elements, a.count = a.elements[:0], 0
+}
+
+// registerArrays prepares the types of a connection for *array.
+func registerArrays(types *pgtype.Map) {
+	for oid, element := range map[uint32]uint32{pgtype.TextArrayOID: pgtype.TextOID, pgtype.TSVectorArrayOID: pgtype.TSVectorOID} {
+		if usual, ok := types.TypeForOID(oid); ok {
+			types.RegisterType(&pgtype.Type{Name: usual.Name, OID: oid, Codec: arrayCodec{usual.Codec, element}})
+		}
 	}
 }
 
-func (textArrayCodec) PreferredFormat() int16 { return pgtype.BinaryFormatCode }
+// arrayCodec extends the codec of an array type, so that it can also send an *array.
+type arrayCodec struct {
+	pgtype.Codec
+	element uint32 // OID
+}
 
-func (c textArrayCodec) PlanEncode(types *pgtype.Map, oid uint32, format int16, value any) pgtype.EncodePlan {
-	if _, ok := value.(*textArray); ok && format == pgtype.BinaryFormatCode {
-		return textArrayPlan{}
+func (arrayCodec) PreferredFormat() int16 { return pgtype.BinaryFormatCode }
+
+func (c arrayCodec) PlanEncode(types *pgtype.Map, oid uint32, format int16, value any) pgtype.EncodePlan {
+	if _, ok := value.(*array); ok && format == pgtype.BinaryFormatCode {
+		return c
 	}
 	return c.Codec.PlanEncode(types, oid, format, value)
 }
 
-type textArrayPlan struct{}
-
 // Encode writes the header of an array of one dimension, which may have nulls, and the elements.
-func (textArrayPlan) Encode(value any, buf []byte) ([]byte, error) {
-	a, _ := value.(*textArray)
+func (c arrayCodec) Encode(value any, buf []byte) ([]byte, error) {
+	a, _ := value.(*array)
+	header := []uint32{1, 1, c.element, uint32(a.count), 1}
 	if a.count == 0 {
-		for _, n := range []uint32{0, 0, pgtype.TextOID} {
-			buf = binary.BigEndian.AppendUint32(buf, n)
-		}
-		return buf, nil
+		header = []uint32{0, 0, c.element}
 	}
-	for _, n := range []uint32{1, 1, pgtype.TextOID, uint32(a.count), 1} {
+	buf = slices.Grow(buf, 4*len(header)+len(a.elements))
+	for _, n := range header {
 		buf = binary.BigEndian.AppendUint32(buf, n)
 	}
 	return append(buf, a.elements...), nil

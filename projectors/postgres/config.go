@@ -72,7 +72,7 @@ func (c Config) pool(onConnect func(context.Context, *pgx.Conn) error) (*pgxpool
 		if _, err := conn.Exec(ctx, sessionSettings); err != nil {
 			return fmt.Errorf("configure session: %w", err)
 		}
-		registerTextArray(conn.TypeMap())
+		registerArrays(conn.TypeMap())
 		return onConnect(ctx, conn)
 	}
 	pool, err := pgxpool.NewWithConfig(context.Background(), settings)

@@ -16,6 +16,7 @@ const (
 	codeUndefinedTable   = "42P01"
 	codeUndefinedSchema  = "3F000"
 	codeDenied           = "42501"
+	codeUniqueViolation  = "23505"
 	codeLockNotAvailable = "55P03"
 	codeReadOnly         = "25006"
 	codeNoDatabase       = "3D000"

@@ -14,9 +14,8 @@ import (
 // rowValues is what the table stores of one document besides the document itself.
 type rowValues struct {
 	columns []columnValue // in the order of the columns
-	words   string        // a tsvector
+	words   []byte        // a tsvector, in binary form
 	ignored []string      // paths of fields with a value that is not indexed
-	bare    bool          // words is null
 }
 
 // columnValue is the text of a value; of an array, its literal. The zero value is null.
@@ -47,7 +46,7 @@ func newExtractor(columns []column, searched bool, stem func(string) string) *ex
 func (e *extractor) extract(doc *views.Document) *rowValues {
 	row := &e.row
 	clear(row.columns)
-	row.ignored, row.bare = nil, false
+	row.ignored = nil
 	for i := range e.lists {
 		e.lists[i] = e.lists[i][:0]
 	}
@@ -71,7 +70,7 @@ func (e *extractor) extract(doc *views.Document) *rowValues {
 		}
 	}
 	if e.words != nil {
-		row.words = e.words.vector()
+		row.words = e.words.appendVector(row.words[:0])
 		e.words.reset()
 	}
 	return row
@@ -83,7 +82,7 @@ func (r *rowValues) ignore(path string) {
 	}
 }
 
-// strip removes everything that a reader can search by, and reports those fields as not indexed.
+// strip removes the values of all columns, and reports their fields as not indexed.
 func (r *rowValues) strip(columns []column) {
 	for i, value := range r.columns {
 		if value.set {
@@ -91,7 +90,6 @@ func (r *rowValues) strip(columns []column) {
 			r.columns[i] = columnValue{}
 		}
 	}
-	r.bare = true
 }
 
 // exactPath returns the path that a reader cannot filter by if a value does not fit. A long text is still found by its

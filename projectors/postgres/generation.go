@@ -24,8 +24,10 @@ type generation struct {
 	number int
 	table  string // as SQL
 
-	insert     string // the write statement
-	extractors sync.Pool
+	insert, upsert string // see writeStatements
+	encoders       sync.Pool
+	// filling is set from the creation until the first checkpoint, or until an id is written twice.
+	filling atomic.Bool
 
 	// writes has the number of writes that were acknowledged, by slot of _writers.
 	writes []atomic.Int64
@@ -46,8 +48,8 @@ var (
 // opened returns the generation that this process writes from now on, instead of an earlier one with the same identity.
 func (c *Client) opened(s *Store, r *record) *generation {
 	g := &generation{store: s, record: r, number: r.Number, table: c.table(r.table), writes: make([]atomic.Int64, cap(c.writers))}
-	g.insert = g.insertStatement()
-	g.extractors.New = func() any { return newExtractor(r.Columns, r.Searched, r.stem) }
+	g.insert, g.upsert = g.writeStatements()
+	g.encoders.New = func() any { return newEncoder(r) }
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if before := c.open[r.identity]; before != nil && before.lost.Load() {
@@ -160,6 +162,7 @@ func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoin
 	if g.lost.Load() {
 		return g.lose()
 	}
+	g.filling.Store(false)
 	text, err := json.Marshal(cp)
 	if err != nil {
 		return fmt.Errorf("save checkpoint of %s: %w", g.store.view, err)

@@ -215,7 +215,9 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	if err != nil {
 		return nil, fmt.Errorf("create generation %d of %s: %w", info.Number, s.view, classify(err))
 	}
-	return s.client.opened(s, r), nil
+	g := s.client.opened(s, r)
+	g.filling.Store(true)
+	return g, nil
 }
 
 // Open implements projectors.Store.

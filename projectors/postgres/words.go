@@ -1,7 +1,8 @@
 package postgres
 
 import (
-	"strconv"
+	"encoding/binary"
+	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -111,21 +112,19 @@ func (l *wordList) enter(word string) int {
 	return i
 }
 
-// vector returns the literal of the tsvector: 'lamp':3 'red':2.
-func (l *wordList) vector() string {
-	var b strings.Builder
-	b.Grow(l.bytes + len(l.entries))
+// appendVector appends the binary form of the tsvector: the number of words, and then each word in ascending order with
+// a zero byte, the number of its positions and the positions. reset must follow.
+func (l *wordList) appendVector(dst []byte) []byte {
+	slices.SortFunc(l.entries, func(a, b wordEntry) int { return strings.Compare(a.word, b.word) })
+	dst = binary.BigEndian.AppendUint32(dst, uint32(len(l.entries)))
 	for _, e := range l.entries {
-		if b.Len() > 0 {
-			b.WriteByte(' ')
-		}
-		writeWord(&b, e.word)
-		for i, place := range e.places {
-			b.WriteByte(":,"[min(i, 1)])
-			b.WriteString(strconv.Itoa(place))
+		dst = append(append(dst, e.word...), 0)
+		dst = binary.BigEndian.AppendUint16(dst, uint16(len(e.places)))
+		for _, place := range e.places {
+			dst = binary.BigEndian.AppendUint16(dst, uint16(place))
 		}
 	}
-	return b.String()
+	return dst
 }
 
 // entriesKept is how many entries are reused at most. After a document with more entries, the memory is released.

@@ -16,12 +16,13 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// insertStatement returns the statement that writes many documents at once and counts the write in the same
-// transaction. Its parameters are the generation's identity, the slot of _writers, the number of writes that the slot
-// must have at least, the version, and an array for each column.
+// writeStatements returns two statements that write many documents at once and count the write in the same
+// transaction. insert fails if the table has one of the ids; upsert replaces older versions. Their parameters are the
+// generation's identity, the slot of _writers, the number of writes that the slot must have at least, the version, and
+// an array for each column.
 //
-// If the server has fewer writes than that, the statement inserts nothing and returns no row.
-func (g *generation) insertStatement() string {
+// If the server has fewer writes than that, the statements insert nothing and return no row.
+func (g *generation) writeStatements() (insert, upsert string) {
 	names, types := []string{"_id", "_doc"}, []string{"text", "json"}
 	if g.Searched {
 		names, types = append(names, "_words", "_ignored"), append(types, "tsvector", "text[]")
@@ -36,24 +37,25 @@ func (g *generation) insertStatement() string {
 	for i := range g.Lookups {
 		names, types = append(names, lookupColumn(i)), append(types, "text")
 	}
-	var values, arrays, fields, updates []string
+	var values, arrays, updates []string
 	for i, name := range names {
-		field := fmt.Sprintf("v%d", i)
-		value := "d." + field
-		if types[i] != "text" {
-			value += "::" + types[i]
+		sent := "text"
+		if types[i] == "tsvector" {
+			sent = types[i]
 		}
-		values, fields = append(values, value), append(fields, field)
-		arrays = append(arrays, fmt.Sprintf("$%d::text[]", i+5))
+		values = append(values, fmt.Sprintf("d.v%d::%s", i, types[i]))
+		arrays = append(arrays, fmt.Sprintf("unnest($%d::%s[]) AS v%d", i+5, sent, i))
 		if i > 0 {
 			updates = append(updates, name+" = excluded."+name)
 		}
 	}
-	return fmt.Sprintf(`WITH counted AS (UPDATE %s SET writes = writes + 1 WHERE identity = $1 AND slot = $2 AND writes >= $3 RETURNING writes),
-written AS (INSERT INTO %s AS t (_version, _deleted, %s) SELECT $4::bigint, CASE WHEN d.v1 IS NULL THEN $4::bigint END, %s FROM unnest(%s) AS d (%s) WHERE EXISTS (SELECT FROM counted)
-ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = excluded._deleted, %s WHERE t._version <= excluded._version)
-SELECT writes FROM counted`, g.store.client.table(writersTable), g.table, strings.Join(names, ", "), strings.Join(values, ", "),
-		strings.Join(arrays, ", "), strings.Join(fields, ", "), strings.Join(updates, ", "))
+	// In FROM, unnest would copy each array into a temporary store first.
+	begin := fmt.Sprintf(`WITH counted AS (UPDATE %s SET writes = writes + 1 WHERE identity = $1 AND slot = $2 AND writes >= $3 RETURNING writes),
+written AS (INSERT INTO %s AS t (_version, _deleted, %s) SELECT $4::bigint, CASE WHEN d.v1 IS NULL THEN $4::bigint END, %s FROM (SELECT %s) AS d WHERE EXISTS (SELECT FROM counted)`,
+		g.store.client.table(writersTable), g.table, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(arrays, ", "))
+	const end = `) SELECT writes FROM counted`
+	return begin + end, begin + `
+ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = excluded._deleted, ` + strings.Join(updates, ", ") + ` WHERE t._version <= excluded._version` + end
 }
 
 // Write implements projectors.Generation.
@@ -145,8 +147,10 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, bare bool)
 	}
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
-	var writes int64
-	err := g.store.client.pool.QueryRow(ctx, g.insert, g.arguments(b, order, bare)...).Scan(&writes)
+	encoder, _ := g.encoders.Get().(*encoder)
+	defer g.encoders.Put(encoder)
+	arguments := append([]any{g.identity, b.slot, g.writes[b.slot].Load(), int64(b.version)}, encoder.arrays(b.docs, order, bare)...)
+	writes, err := g.execute(ctx, arguments)
 	switch {
 	case errors.Is(err, pgx.ErrNoRows), isMissing(err):
 		return g.lose()
@@ -160,50 +164,19 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, bare bool)
 	return nil
 }
 
-// arguments returns the arguments of the insert statement.
-func (g *generation) arguments(b *batch, order []int, bare bool) []any {
-	extract, _ := g.extractors.Get().(*extractor)
-	defer g.extractors.Put(extract)
-	fixed := 2
-	if g.Searched {
-		fixed = 4
-	}
-	lists := make([]textArray, fixed+len(g.Columns)+len(g.Lookups))
-	for _, i := range order {
-		doc := &b.docs[i]
-		lists[0].add(doc.ID)
-		if doc.Body == nil {
-			for l := 1; l < len(lists); l++ {
-				lists[l].addNull()
-			}
-			continue
+// execute runs a write statement and returns the number of writes of the slot. While a generation is filled, its ids
+// are new unless a write is repeated. A plain insert then saves a search of the index and a record of WAL for each
+// document.
+func (g *generation) execute(ctx context.Context, arguments []any) (writes int64, err error) {
+	if g.filling.Load() {
+		err = g.store.client.pool.QueryRow(ctx, g.insert, arguments...).Scan(&writes)
+		if code(err) != codeUniqueViolation {
+			return writes, err
 		}
-		lists[1].addBytes(doc.Body)
-		if g.Searched {
-			row := extract.extract(doc)
-			if bare {
-				row.strip(g.Columns)
-			}
-			lists[2].addUnless(row.bare, row.words)
-			if len(row.ignored) == 0 {
-				lists[3].addNull()
-			} else {
-				lists[3].add(arrayLiteral(row.ignored))
-			}
-			for c, value := range row.columns {
-				lists[fixed+c].addUnless(!value.set, value.text)
-			}
-		}
-		for l, value := range doc.Lookups {
-			lists[fixed+len(g.Columns)+l].addUnless(value == "", lookupKey(value))
-		}
+		g.filling.Store(false)
 	}
-	arguments := make([]any, 0, 4+len(lists))
-	arguments = append(arguments, g.identity, b.slot, g.writes[b.slot].Load(), int64(b.version))
-	for i := range lists {
-		arguments = append(arguments, &lists[i])
-	}
-	return arguments
+	err = g.store.client.pool.QueryRow(ctx, g.upsert, arguments...).Scan(&writes)
+	return writes, err
 }
 
 // lookupBytesMax is the size of a lookup value that is stored as it is. A B-tree refuses rows with about 2,700 bytes.
