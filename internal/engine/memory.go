@@ -3,7 +3,10 @@ package engine
 import (
 	"context"
 	"os"
+	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
+	"sync"
 	"time"
 
 	"github.com/lanternist/lanternist/config"
@@ -13,6 +16,10 @@ import (
 // that memory is bounded caches, and most allocations are short-lived. With Go's default of 100, a large transaction
 // would need twice the memory and save a few percent of CPU time.
 const gcPercent = 50
+
+// gcRoom is how much may be allocated until the next garbage collection in any case. Each collection scans the
+// program's own data, so with a small heap gcPercent alone would spend a quarter of the CPU time on that.
+const gcRoom = 32 << 20
 
 // recentEvents is the size of the newest events that the journal keeps in memory: the default of
 // journal.Config.CacheBytes.
@@ -39,11 +46,32 @@ func goMemory(c *config.Config) int64 {
 func boundMemory(c *config.Config) {
 	limit := os.Getenv("GOMEMLIMIT")
 	if os.Getenv("GOGC") == "" && limit == "" {
-		debug.SetGCPercent(gcPercent)
+		startPacing()
 	}
 	if limit == "" {
 		debug.SetMemoryLimit(goMemory(c))
 	}
+}
+
+// startPacing sets the collector's percentage now, and again after each collection.
+var startPacing = sync.OnceFunc(func() { paceCollector(0) })
+
+// paceCollector sets the percentage that the heap needs, if that is not the present one.
+func paceCollector(present int) {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	percent := gcPercentFor(live[0].Value.Uint64())
+	if percent != present {
+		debug.SetGCPercent(percent)
+	}
+	runtime.AddCleanup(new(*byte), paceCollector, percent) // the next collection frees the pointer
+}
+
+// gcPercentFor returns the percentage that leaves about gcRoom above a live heap, and at least gcPercent. It changes in
+// steps, because each change stops all goroutines.
+func gcPercentFor(live uint64) int {
+	const step = 8 << 20
+	return max(gcPercent, int(100*gcRoom/((live/step+1)*step)))
 }
 
 // giveBackEvery is how often memory that Go does not manage is returned. In this time a few MiB accumulate, and

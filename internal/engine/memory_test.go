@@ -8,6 +8,14 @@ import (
 	"github.com/lanternist/lanternist/config"
 )
 
+func TestSmallHeapsGetRoom(t *testing.T) {
+	for mib, want := range map[uint64]int{0: 400, 7: 400, 8: 200, 30: 100, 56: 50, 4000: 50} {
+		if got := gcPercentFor(mib << 20); got != want {
+			t.Errorf("a heap of %d MiB may grow by %d%%, want %d%%", mib, got, want)
+		}
+	}
+}
+
 // The goal includes memory outside of Go, so the limit for Go must leave it out.
 func TestMemoryOutsideOfGoIsNotGivenTwice(t *testing.T) {
 	if os.Getenv("GOMEMLIMIT") != "" || os.Getenv("GOGC") != "" {
