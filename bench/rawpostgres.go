@@ -46,12 +46,14 @@ func (r *round) dropViews(ctx context.Context) error {
 	return execAll(ctx, r.database.server, "DROP DATABASE "+r.database.name+"_views WITH (FORCE)")
 }
 
-// measureRawPostgres writes the backlog's documents with a plain client.
+// measureRawPostgres writes the backlog's documents with a plain client: on one connection, and with the best number of
+// writers.
 func measureRawPostgres(ctx context.Context, r *round) ([]sample, error) {
 	url, err := r.viewsDatabase(ctx)
 	if err != nil {
 		return nil, err
 	}
+	var single []sample
 	best := map[string]sample{}
 	for _, writers := range rawWriters {
 		report, err := r.worker(ctx, "upsert", task{
@@ -62,9 +64,12 @@ func measureRawPostgres(ctx context.Context, r *round) ([]sample, error) {
 		}
 		for _, p := range report.Phases {
 			best[p.Name] = faster(best[p.Name], p.rawSample(sinkPostgres, p.Name, writers))
+			if writers == 1 {
+				single = append(single, p.rawSample(sinkPostgres, p.Name+" (one)", writers))
+			}
 		}
 	}
-	return []sample{best[upsertNew], best[upsertReplace]}, nil
+	return append(single, best[upsertNew], best[upsertReplace]), nil
 }
 
 // writePostgres writes each document once into an empty table, then as many as there are changes. At the end it removes

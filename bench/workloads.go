@@ -38,11 +38,11 @@ var workloads = []workload{
 	{name: "elasticsearch", needs: []string{sinkElasticsearch}, prepare: prepareDaemon(sinkElasticsearch), measure: measureDaemon(sinkElasticsearch)},
 	{name: "views", prepare: prepareViews, measure: measureViews},
 	{name: "many-views", needs: []string{sinkElasticsearch}, fill: fillManyViews, measure: measureManyViews},
-	// The following workloads write to the same log, which readers of the backlog would have to read, too.
+	// The following workloads write to the same log, which later readers of the backlog would have to read, too.
+	{name: "postgres", prepare: prepareDaemon(sinkPostgres), measure: measureDaemon(sinkPostgres)},
 	{name: "raw-postgres", measure: measureRawPostgres},
 	{name: "load-postgres", fill: fillLoad, measure: measureLoadSink(sinkPostgres)},
 	{name: "search-postgres", fill: fillLoad, measure: measureSearchPostgres},
-	{name: "postgres", prepare: prepareDaemon(sinkPostgres), measure: measureDaemon(sinkPostgres)},
 	// Workloads that make their own changes are last, because a later reader of the backlog would have to read
 	// these changes.
 	{name: "transaction", needs: []string{sinkRedis}, measure: measureTransaction},
