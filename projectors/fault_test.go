@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
@@ -182,6 +183,25 @@ func TestPausedDuringAnOutage(t *testing.T) {
 	if got := r.Status().Error; got != "the key has changed" {
 		t.Errorf("paused because of %q", got)
 	}
+}
+
+func TestLagOfPausedRunnerCountsFromTheFirstChange(t *testing.T) {
+	view := compile(t, orderView)
+	s := newSource(t, view)
+	r := s.runner(view, newMemory())
+	var serving sync.WaitGroup
+	t.Cleanup(serving.Wait)
+	serving.Go(func() { _ = r.Serve(t.Context()) }) // it returns the cause of the context
+	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+	r.Pause([]string{"the key has changed"}, "")
+	eventually(t, "paused", func() bool { return r.Status().State == StatePaused })
+	s.commit(update(orders, "1", "1", "second"))
+	appended := r.journal.Head().Time
+	s.commit(update(orders, "1", "1", "third"))
+	eventually(t, "the lag of the second change", func() bool {
+		least := time.Since(appended).Seconds()
+		return r.Status().LagSeconds >= least
+	})
 }
 
 func TestRefusedDocumentIsParkedAndLaterResolved(t *testing.T) {

@@ -69,6 +69,9 @@ func (r *Runner) Wait(ctx context.Context, lsn pglogrepl.LSN) (mirror.Progress, 
 // Serve runs the runner until the context is done, and returns the context's cause. After a fatal error it waits for a
 // Rebuild, Redefine or Rollback, and then runs again. With Config.RetryFatal, it also runs again after a pause.
 func (r *Runner) Serve(ctx context.Context) error {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	watching.Go(func() { r.watchStalls(ctx) })
 	var again switchRequest
 	pauses := backoff.New(r.cfg.Backoff)
 	for {

@@ -108,31 +108,13 @@ func (r *Runner) Status() Status {
 	return s
 }
 
-// lag fills in how far the runner is behind the journal's end.
-func (r *Runner) lag(s *Status) {
-	head, at := r.journal.Head(), event.Offset(r.status.position.Load())
-	s.LagBytes = max(0, int64(head.EndLSN)-int64(s.LSN))
-	if at >= head.Offset {
-		return
-	}
-	if between := head.Offset.Sequence() - at.Sequence(); between == 0 {
-		s.LagEvents = int64(head.Offset - at)
-	} else {
-		s.LagEvents = int64(head.Offset.Index()) + 1 + int64(between-1)*max(batchPart, r.batchEvents.mean.Load())/batchPart
-	}
-	since := head.Time
-	if oldest := r.oldest.Load(); oldest != 0 {
-		since = time.UnixMicro(oldest)
-	}
-	s.LagSeconds = max(0, time.Since(since).Seconds())
-}
-
 // state has the parts of Status that are not counters.
 type state struct {
 	running  atomic.Bool
-	live     atomic.Int64   // generation that readers see
-	position atomic.Uint64  // of the live follower
-	change   changeProgress // of the change under way
+	live     atomic.Int64          // generation that readers see
+	position atomic.Uint64         // of the live follower
+	stall    atomic.Pointer[stall] // the last one; may be nil
+	change   changeProgress        // of the change under way
 
 	mu      sync.Mutex
 	current State
