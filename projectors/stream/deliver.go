@@ -36,7 +36,12 @@ func (p *Projector) deliverSome(ctx context.Context, events []event.Event) (park
 	if p.cfg.OnRefusal != Stop && len(events) == 1 {
 		attempts = p.cfg.MaxAttempts
 	}
-	err = p.offer(ctx, events, attempts)
+	err = p.offer(ctx, attempts, func() error {
+		if err := p.readErasedAgain(ctx, events); err != nil {
+			return err
+		}
+		return p.handle(ctx, events)
+	})
 	switch {
 	case err == nil:
 		return parked, p.resolve(ctx, events)
@@ -93,12 +98,12 @@ func (p *Projector) deliverRest(ctx context.Context, events []event.Event, parti
 	return parked + n, err
 }
 
-// offer hands a slice to the handler until it is handled, or was refused in the given number of attempts.
-func (p *Projector) offer(ctx context.Context, events []event.Event, attempts int) error {
+// offer calls handle until it succeeds, or the events were refused in the given number of attempts.
+func (p *Projector) offer(ctx context.Context, attempts int, handle func() error) error {
 	refused := 0
 	waits := backoff.New(p.cfg.Backoff)
 	for {
-		err := p.repeat(ctx, func() error { return p.handle(ctx, events) })
+		err := p.repeat(ctx, handle)
 		if err == nil || projectors.Class(err) != projectors.Permanent {
 			return err
 		}

@@ -159,7 +159,7 @@ func (p *Projector) follow(ctx context.Context, r *Reader) error {
 			return err
 		}
 		if len(events) > 0 {
-			p.handlingSince(r.Time())
+			p.handlingSince(r.since)
 			if _, err := p.deliver(ctx, events); err != nil {
 				return err
 			}

@@ -37,8 +37,9 @@ type Reader struct {
 	part  int // next in the batch
 	next  int // next event of the part
 	buf   []event.Event
-	read  int64 // events, wanted or not
-	seen  int64 // batches
+	since time.Time // when the first event of buf was appended
+	read  int64     // events, wanted or not
+	seen  int64     // batches
 }
 
 // NewReader returns a reader of the events of a span that a filter selects.
@@ -125,6 +126,9 @@ func (r *Reader) take(bounds Bounds, bytes *int) (full bool) {
 				size := journal.EncodedEventSize(ev)
 				if n := len(r.buf); n > 0 && (n == bounds.Events || bounds.Bytes > 0 && *bytes+size > bounds.Bytes) {
 					return true
+				}
+				if len(r.buf) == 0 {
+					r.since = r.batch.Time
 				}
 				*bytes += size
 				r.buf = append(r.buf, *ev)

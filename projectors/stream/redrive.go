@@ -110,7 +110,7 @@ func (p *Projector) again(ctx context.Context, id string) (taken bool, err error
 	if err != nil {
 		return false, fmt.Errorf("redrive dead letter %s: %w", id, err)
 	}
-	err = p.offer(ctx, []event.Event{ev}, p.cfg.MaxAttempts)
+	err = p.offer(ctx, p.cfg.MaxAttempts, func() error { return p.handle(ctx, []event.Event{ev}) })
 	switch {
 	case err == nil:
 		if err := p.repeat(ctx, func() error { return p.parts.Letters.Resolve(ctx, p.cfg.Name, l.DocumentID, l.Offset) }); err != nil {

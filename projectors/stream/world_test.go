@@ -71,6 +71,12 @@ type world struct {
 
 func newWorld(t testing.TB, cfg journal.Config) *world {
 	t.Helper()
+	return newSealedWorld(t, cfg, nil)
+}
+
+// newSealedWorld returns a world whose journal has a sealer, which may be nil.
+func newSealedWorld(t testing.TB, cfg journal.Config, sealer journal.Sealer) *world {
+	t.Helper()
 	dir := t.TempDir()
 	w := &world{t: t}
 	store, err := control.OpenPebble(filepath.Join(dir, "control"), quiet)
@@ -83,7 +89,7 @@ func newWorld(t testing.TB, cfg journal.Config) *world {
 	engine, err := segments.Open(filepath.Join(dir, "journal"), segments.Config{SegmentSize: 1 << 20}, quiet)
 	must(t, err)
 	w.engine = &faulty{Log: engine}
-	w.journal, err = journal.Open(t.Context(), w.engine, tables{}, cfg, quiet)
+	w.journal, err = journal.Open(t.Context(), w.engine, journal.WithSealer(tables{}, sealer), cfg, quiet)
 	must(t, err)
 	w.closers = append(w.closers, w.journal.Close)
 	return w
