@@ -26,7 +26,7 @@ A STATE has
 A REACTION has when, set (new values of columns), emit, to (a state, completed or undo) with a reason, or stuck: the reason why an operator must decide.
 
 A STEP, and do in a state, has one action and its undo:
-- emit: {TYPE: data}: an event in the instance's stream.
+- emit: {TYPE: data}: an event in the instance's stream. Every emit may have to: an expression that names another stream, as in {order.noted: {id: key}, to: "'order-' + key"}. It must not be the stream of a process.
 - http: {service, post: path, body}; also get, put, patch, delete.
 - sql: {function: shop.reserve, with: {argument: expression}}.
 - undo: an action that reverses it, or none. It must tolerate that there is nothing to undo.
@@ -39,7 +39,7 @@ TESTS. A file of tests names a definition and has lists of events, by test:
 file: place_order.yaml
 tests: {declined: [{order.placed: {order_id: 42}}, {refused: {charge: no money}}, {expect: {status: undone, undone: [reserve]}}]}
 
-Further lines are after: 3d, answered: {STEP: answer} and unanswered: {STEP: reason}. Calls that no line names are answered. expect compares state, status, reason, columns, emitted, called and undone.
+Further lines are after: 3d, answered: {STEP: answer} and unanswered: {STEP: reason}. Calls that no line names are answered. expect compares state, status, reason, columns, emitted, emitted_to: {STREAM: [TYPE]}, called and undone.
 
 At most 100 states and 100 columns; data is at most 16 levels deep.`
 }

@@ -48,7 +48,22 @@ func DeclaredProcesses(cfg *config.Config) (all []*process.Process, err error) {
 			}
 		}
 	}
-	return all, errors.Join(errs...)
+	return all, errors.Join(append(errs, checkTargets(all))...)
+}
+
+// checkTargets reports events that are emitted to the streams of a process.
+func checkTargets(all []*process.Process) error {
+	var errs []error
+	for _, p := range all {
+		for _, use := range p.Uses() {
+			for _, other := range all {
+				if err := process.CheckTarget(use.Category, other.Name); err != nil {
+					errs = append(errs, p.Problemf(use.Line, "%s: %v", use.Emits, err))
+				}
+			}
+		}
+	}
+	return errors.Join(errs...)
 }
 
 func processNames(cfg *config.Config) (names []string) {

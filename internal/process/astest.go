@@ -14,6 +14,9 @@ import (
 // where a timer has fired.
 func (p *Process) AsTest(r *Recording) (string, error) {
 	w := &testWriter{process: p, recording: r}
+	for _, e := range r.Events {
+		w.elsewhere = append(w.elsewhere, references(e.Event)...)
+	}
 	fmt.Fprintf(&w.text, "file: %s\nprocess: %s\ntests:\n  %s:\n", sortedJSON(p.file), p.Name, sortedJSON("instance "+r.Key))
 	at, err := r.walk(w.input)
 	if err != nil {
@@ -28,7 +31,11 @@ func (p *Process) AsTest(r *Recording) (string, error) {
 			emitted = append(emitted, e.Type)
 		}
 	}
-	w.line(wordExpect, map[string]any{"state": at.State, "status": at.Status, "emitted": emitted})
+	expect := map[string]any{"state": at.State, "status": at.Status, "emitted": emitted}
+	if w.elsewhere != nil {
+		expect["emitted_to"] = typesByStream(w.elsewhere)
+	}
+	w.line(wordExpect, expect)
 	return w.text.String(), nil
 }
 
@@ -36,6 +43,7 @@ func (p *Process) AsTest(r *Recording) (string, error) {
 type testWriter struct {
 	process   *Process
 	recording *Recording
+	elsewhere []Reference // the events that the instance has appended to other streams
 	text      strings.Builder
 	now       time.Time // the real time that the virtual clock stands for
 }
@@ -50,7 +58,8 @@ func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
 	}
 	if !IsInput(in.Type) {
 		// A trial delivers the instance's own events by itself.
-		if !slices.ContainsFunc(w.recording.Events, func(e eventstore.Recorded) bool { return e.ID.String() == in.ID }) {
+		if !slices.ContainsFunc(w.recording.Events, func(e eventstore.Recorded) bool { return e.ID.String() == in.ID }) &&
+			!slices.ContainsFunc(w.elsewhere, func(r Reference) bool { return r.ID.String() == in.ID }) {
 			w.line(in.Type, in.Data)
 		}
 		return nil

@@ -51,12 +51,13 @@ type Call struct {
 
 // Decision is what an input causes. All of it takes effect together, or nothing.
 type Decision struct {
-	Events []eventstore.Event // to append to the instance's stream
-	Timers []Timer            // to set
-	Calls  []Call             // to make
-	Drop   []string           // timers and calls that are not needed any more, by name and ID
-	Locks  []string           // to take, all or none; process.locked then follows
-	After  *Instance          // the instance after the events
+	Events  []eventstore.Event // to append to the instance's stream
+	Appends []Append           // to other streams
+	Timers  []Timer            // to set
+	Calls   []Call             // to make
+	Drop    []string           // timers and calls that are not needed any more, by name and ID
+	Locks   []string           // to take, all or none; process.locked then follows
+	After   *Instance          // the instance after the events
 }
 
 // Stream returns the name of the stream of the instance with a key.
@@ -123,6 +124,10 @@ type decider struct {
 	made    *Decision
 	entered bool // the input has led into a state
 	resumed bool // the input failed before, and an operator asked to repeat it
+
+	last      Record // the newest record
+	lastIndex int    // of its event
+	appended  int    // the number of events for other streams
 }
 
 // values returns what expressions see.
@@ -130,17 +135,23 @@ func (d *decider) values() *values {
 	return &values{process: d.process, key: d.key, columns: d.at.Columns, input: &d.in, failure: d.at.Failure}
 }
 
-// event adds an event. Its ID follows from the input, the stream and its place, so that it is stored once.
+// event adds an event to the instance's stream.
 func (d *decider) event(typ string, data json.RawMessage) eventstore.Event {
+	e := d.newEvent(strconv.Itoa(len(d.made.Events)), typ, data)
+	d.made.Events = append(d.made.Events, e)
+	return e
+}
+
+// newEvent returns an event. Its ID follows from the input, the instance and its place, so that it is stored once.
+func (d *decider) newEvent(place, typ string, data json.RawMessage) eventstore.Event {
 	stream := d.process.Stream(d.key)
 	e := eventstore.Event{
-		ID:   uuid.NewSHA1(uuid.NameSpaceOID, []byte("lanternist process\x00"+d.first.ID+"\x00"+stream+"\x00"+strconv.Itoa(len(d.made.Events)))),
+		ID:   uuid.NewSHA1(uuid.NameSpaceOID, []byte("lanternist process\x00"+d.first.ID+"\x00"+stream+"\x00"+place)),
 		Type: typ, Data: data, CausationID: d.in.ID, CorrelationID: d.first.CorrelationID,
 	}
 	if e.CorrelationID == "" {
 		e.CorrelationID = stream
 	}
-	d.made.Events = append(d.made.Events, e)
 	return e
 }
 
@@ -150,21 +161,17 @@ func (d *decider) record(typ string, r Record) eventstore.Event {
 	d.at.Version++
 	d.at.apply(e, &r)
 	r.Due = d.at.Deadline()
+	d.last, d.lastIndex = r, len(d.made.Events)-1
+	d.made.Events[d.lastIndex].Data = r.json()
+	return e
+}
+
+func (r *Record) json() json.RawMessage {
 	data, err := json.Marshal(r)
 	if err != nil {
 		panic(fmt.Sprintf("process: a record without a JSON form: %v", err)) // raw JSON in it was checked when it was made
 	}
-	d.made.Events[len(d.made.Events)-1].Data = data
-	return e
-}
-
-// emit adds events of the definition.
-func (d *decider) emit(events []Emitted) {
-	for _, e := range events {
-		d.event(e.Type, e.Data)
-		d.made.Events[len(d.made.Events)-1].Metadata = fmt.Appendf(nil, `{"process_depth":%d}`, d.first.Depth+1)
-		d.at.Version++
-	}
+	return data
 }
 
 // stuck records that the input cannot be handled. If the input changed nothing, resume handles it again.

@@ -94,8 +94,9 @@ type action struct {
 	sql  *sqlCall
 }
 
-// emission is an event that is appended to the instance's stream.
+// emission is an event that is appended to a stream.
 type emission struct {
+	to   *expression // the stream; nil for that of the instance
 	typ  string
 	data *template
 }
@@ -200,6 +201,7 @@ type Request struct {
 type Emitted struct {
 	Type string          `json:"type"`
 	Data json.RawMessage `json:"data"`
+	To   string          `json:"to,omitempty"` // the stream; "" for that of the instance
 }
 
 // HTTPRequest is a request to a configured service.

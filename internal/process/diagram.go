@@ -1,6 +1,10 @@
 package process
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
 
 // The IDs of nodes that no definition names.
 const (
@@ -30,6 +34,8 @@ type DiagramEdge struct {
 	From  string `json:"from"`
 	To    string `json:"to"`
 	Label string `json:"label"`
+
+	stays bool // the state is not entered again
 }
 
 // Diagram returns the diagram of the process, without instances.
@@ -56,6 +62,7 @@ func (p *Process) Diagram() *Diagram {
 		d.Nodes = append(d.Nodes, DiagramNode{ID: toUndo, Label: toUndo, Kind: "undo"}, DiagramNode{ID: undoneNode, Label: name, Kind: "end"})
 		d.edge(toUndo, undoneNode, name)
 	}
+	d.showTargets(p)
 	return d
 }
 
@@ -95,20 +102,49 @@ func (d *Diagram) reaction(s *state, r *reaction, label string) {
 		label += " [" + r.when.text + "]"
 	}
 	for _, e := range r.emit {
-		label += " / " + e.typ
+		label += " / " + e.label()
 	}
 	if r.stuck != nil {
 		label += " / stuck"
 	}
-	to := r.to
-	if to == "" {
-		to = s.name
+	d.Edges = append(d.Edges, DiagramEdge{From: s.name, To: cmp.Or(r.to, s.name), Label: label, stays: r.to == ""})
+}
+
+// label returns the type of the event, with its stream if that is not the instance's.
+func (e *emission) label() string {
+	if e.to == nil {
+		return e.typ
 	}
-	d.edge(s.name, to, label)
+	return e.typ + " to " + e.to.text
+}
+
+// elsewhere returns the part of a label that shows the events for other streams.
+func elsewhere(all []*emission) (label string) {
+	for _, e := range all {
+		if e.to != nil {
+			label += " / " + e.label()
+		}
+	}
+	return label
+}
+
+// showTargets adds the events that states and endings append to other streams to the edges that lead there.
+func (d *Diagram) showTargets(p *Process) {
+	labels := map[string]string{toCompleted: elsewhere(p.endings[Completed].emit), undoneNode: elsewhere(p.endings[Undone].emit)}
+	for _, s := range p.states {
+		if s.do != nil {
+			labels[s.name] = elsewhere(s.do.emit)
+		}
+	}
+	for n := range d.Edges {
+		if e := &d.Edges[n]; !e.stays {
+			e.Label = strings.TrimSpace(e.Label + labels[e.To])
+		}
+	}
 }
 
 func (d *Diagram) edge(from, to, label string) {
-	d.Edges = append(d.Edges, DiagramEdge{from, to, label})
+	d.Edges = append(d.Edges, DiagramEdge{From: from, To: to, Label: label})
 }
 
 func (d *Diagram) leadsTo(id string) bool {

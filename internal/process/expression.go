@@ -12,6 +12,7 @@ import (
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/ext"
@@ -49,6 +50,8 @@ type expression struct {
 	root    string
 	path    []string
 	columns []string // that it reads
+	// category is the text before the first '-' if the expression begins with a constant, as in 'order-' + key.
+	category string
 }
 
 var (
@@ -82,6 +85,7 @@ func (p *parser) compile(text string, line int, what string, variables []string)
 	}
 	e.decimal = decimalProgram(env, text)
 	e.root, e.path = pathOf(checked.NativeRep().Expr())
+	e.category = categoryOf(checked.NativeRep().Expr())
 	return e
 }
 
@@ -182,6 +186,19 @@ func pathOf(e ast.Expr) (root string, path []string) {
 	}
 	slices.Reverse(path)
 	return e.AsIdent(), path
+}
+
+// categoryOf returns the text before the first '-' of every result of an expression, or "" if that is not known.
+func categoryOf(e ast.Expr) string {
+	for e.Kind() == ast.CallKind && e.AsCall().FunctionName() == operators.Add {
+		e = e.AsCall().Args()[0]
+	}
+	if text, ok := e.AsLiteral().(types.String); ok {
+		if category, _, found := strings.Cut(string(text), "-"); found {
+			return category
+		}
+	}
+	return ""
 }
 
 // values are what expressions see.

@@ -127,6 +127,7 @@ type Record struct {
 	UndoKey    string                     `json:"undo_key,omitempty"` // see Instance.UndoKey
 	Upgraded   bool                       `json:"upgraded,omitempty"` // the definition has changed; the instance stays where it is
 	Renamed    map[string]string          `json:"renamed,omitempty"`  // new names of steps, by their old ones
+	Emitted    []Reference                `json:"emitted,omitempty"`  // to other streams
 }
 
 // Ended reports whether the instance has reached its end.

@@ -160,11 +160,12 @@ func (p *parser) definition(n *yaml.Node) *Process {
 	if columns := find(n, "columns"); columns != nil { // expressions need them
 		p.pairs(columns, "columns", nil, p.column)
 	}
+	if name := find(n, "process"); name != nil { // the targets of events need it
+		made.Name = p.name(name, "process")
+	}
 	var common map[string][]*reaction
 	p.pairs(n, "a process", processKeys, func(key, value *yaml.Node) {
 		switch key.Value {
-		case "process":
-			made.Name = p.name(value, "process")
 		case "start":
 			made.Start = p.eventType(value, "start")
 		case "on":
@@ -268,9 +269,14 @@ func (p *parser) ending(status Status, n *yaml.Node) {
 	})
 }
 
-// emit reads events with their data.
+// emit reads events with their data. The key "to" names the stream of all of them.
 func (p *parser) emit(n *yaml.Node, what string, variables []string) (all []*emission) {
+	var to *expression
 	p.pairs(n, what, nil, func(key, value *yaml.Node) {
+		if key.Value == "to" {
+			to = p.target(value, what+".to", variables)
+			return
+		}
 		e := &emission{typ: p.eventType(key, what)}
 		if !isNull(value) {
 			e.data = p.template(value, what+"."+key.Value, variables, 0)
@@ -280,7 +286,21 @@ func (p *parser) emit(n *yaml.Node, what string, variables []string) (all []*emi
 	if len(all) == 0 && n.Kind == yaml.MappingNode {
 		p.addf(n.Line, "%s has no event, for example {order.confirmed: {order_id: state.order_id}}", what)
 	}
+	for _, e := range all {
+		e.to = to
+	}
 	return all
+}
+
+// target reads the expression that names the stream of events.
+func (p *parser) target(n *yaml.Node, what string, variables []string) *expression {
+	e := p.expression(n, what, variables)
+	if e != nil && e.category != "" {
+		if err := CheckTarget(e.category, p.process.Name); err != nil {
+			p.addf(n.Line, "%s: %v", what, err)
+		}
+	}
+	return e
 }
 
 // template reads an expression, or a mapping of them.

@@ -95,7 +95,7 @@ type Retrial struct {
 }
 
 // Retrial makes each decision again, from the state that the instance really had, and compares the effects. Requests
-// of calls are not recorded, so only their steps are compared.
+// of calls and the data of events for other streams are not recorded, so they are not compared.
 func (p *Process) Retrial(r *Recording) (result Retrial, err error) {
 	_, err = r.walk(func(at *Instance, in *Input, d *pastDecision) error {
 		if in == nil {
@@ -139,7 +139,7 @@ func effectsOf(e eventstore.Event) []string {
 	if r.Upgraded { // a changed definition would add this to every decision
 		return nil
 	}
-	effects := []string{r.summary(e.Type)}
+	effects := append([]string{r.change(e.Type)}, r.emissions()...)
 	for _, name := range slices.Sorted(maps.Keys(r.Timers)) {
 		effects = append(effects, "timer "+TimerLabel(name))
 	}

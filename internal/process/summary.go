@@ -39,7 +39,20 @@ func Summary(e eventstore.Event) string {
 	return sortedJSON(e.Data)
 }
 
-func (r *Record) summary(typ string) (text string) {
+func (r *Record) summary(typ string) string {
+	return strings.Join(append([]string{r.change(typ)}, r.emissions()...), ", ")
+}
+
+// emissions describes the events that were appended to other streams.
+func (r *Record) emissions() (all []string) {
+	for _, e := range r.Emitted {
+		all = append(all, "emitted "+e.Type+" to "+e.Stream)
+	}
+	return all
+}
+
+// change describes what the record changes in the instance.
+func (r *Record) change(typ string) (text string) {
 	switch {
 	case r.Call != nil && r.Call.Undo:
 		text = "called the undo of " + r.Call.Step

@@ -67,6 +67,7 @@ func (t *Trial) deliver(in Input) error {
 				next = append(next, Input{ID: e.ID.String(), Type: e.Type, Data: e.Data})
 			}
 		}
+		next = append(next, t.returning(made.Appends)...)
 		for _, name := range made.Drop {
 			delete(t.timers, name)
 			t.calls = slices.DeleteFunc(t.calls, func(c Call) bool { return c.ID.String() == name })
@@ -82,6 +83,19 @@ func (t *Trial) deliver(in Input) error {
 		}
 	}
 	return nil
+}
+
+// returning returns the events for other streams that are inputs of this instance.
+func (t *Trial) returning(appends []Append) (inputs []Input) {
+	for _, a := range appends {
+		for _, e := range a.Events {
+			in := Input{ID: e.ID.String(), Type: e.Type, Subject: a.Stream, Time: t.Now, Data: e.Data}
+			if slices.Contains(t.process.Types(), e.Type) && t.checkKey(&in) == nil {
+				inputs = append(inputs, in)
+			}
+		}
+	}
+	return inputs
 }
 
 // checkKey reports an event of another instance than the first event's.

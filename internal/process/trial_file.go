@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -61,6 +62,8 @@ type expectation struct {
 	Called  *[]string      `yaml:"called"`  // steps, since the last expect
 	Undone  *[]string      `yaml:"undone"`  // steps, since the start, in the order in which they were undone
 	Columns map[string]any `yaml:"columns"`
+	// EmittedTo has the types that were appended to other streams since the last expect, by stream.
+	EmittedTo map[string][]string `yaml:"emitted_to"`
 }
 
 // ParseTests reads a file with tests and the definition that it names. The error is views.Problems, with every mistake.
@@ -153,7 +156,7 @@ func (p *parser) lines(n *yaml.Node, what string) (all []line) {
 			decoder := yaml.NewDecoder(&text)
 			decoder.KnownFields(true)
 			if err = errors.Join(err, decoder.Decode(l.expect)); err != nil {
-				p.addf(value.Line, "%s: expect has state, status, reason, emitted, called, undone and columns: %s", what, yamlfile.Split(err.Error()).Text)
+				p.addf(value.Line, "%s: expect has state, status, reason, emitted, emitted_to, called, undone and columns: %s", what, yamlfile.Split(err.Error()).Text)
 			}
 		case wordAnswered, wordRefused, wordUnanswered:
 			p.pairs(value, what+": "+key.Value, nil, func(step, value *yaml.Node) {
@@ -243,6 +246,13 @@ func (e *expectation) compare(t *Trial, from int) error {
 	same("status", e.Status, string(t.At.Status))
 	same("reason", e.Reason, t.At.Reason)
 	list("emitted", e.Emitted, t.Emitted(from))
+	if got := t.EmittedTo(from); e.EmittedTo != nil {
+		streams := slices.AppendSeq(slices.Collect(maps.Keys(got)), maps.Keys(e.EmittedTo))
+		slices.Sort(streams)
+		for _, stream := range slices.Compact(streams) {
+			list("emitted to "+stream, new(e.EmittedTo[stream]), got[stream])
+		}
+	}
 	list("called", e.Called, t.Called(from))
 	list("undone", e.Undone, t.Undone())
 	for name, want := range e.Columns {
@@ -276,7 +286,7 @@ func (t *Trial) records(from int, visit func(*Record)) {
 	}
 }
 
-// Emitted returns the types of the events that the definition emitted.
+// Emitted returns the types of the events that the definition emitted to the instance's stream.
 func (t *Trial) Emitted(from int) (types []string) {
 	for _, h := range t.History[from:] {
 		if !strings.HasPrefix(h.Type, reserved) {
@@ -284,6 +294,13 @@ func (t *Trial) Emitted(from int) (types []string) {
 		}
 	}
 	return types
+}
+
+// EmittedTo returns the types of the events that the definition emitted to other streams, by stream.
+func (t *Trial) EmittedTo(from int) map[string][]string {
+	var all []Reference
+	t.records(from, func(r *Record) { all = append(all, r.Emitted...) })
+	return typesByStream(all)
 }
 
 // Called returns the steps whose calls were made, without those that undo a step.

@@ -230,17 +230,6 @@ func (a *action) request(v *values) (*Request, error) {
 	return &Request{Emit: events}, err
 }
 
-func evaluateEvents(all []*emission, v *values) (events []Emitted, err error) {
-	for _, e := range all {
-		data, err := e.data.json(v)
-		if err != nil {
-			return nil, err
-		}
-		events = append(events, Emitted{e.typ, data})
-	}
-	return events, nil
-}
-
 // assign evaluates the new values of columns. All expressions see the values from before.
 func assign(p *Process, all []*assignment, v *values) (map[string]json.RawMessage, error) {
 	if len(all) == 0 {

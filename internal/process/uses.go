@@ -14,6 +14,8 @@ type Use struct {
 	Function  string
 	Arguments []string // of the function
 	Emits     string   // an event type
+	Elsewhere bool     // the event is appended to another stream
+	Category  string   // of that stream; "" if only evaluation shows it
 }
 
 // Problemf returns a problem in a line of the definition's file; 0 is the line at which the process begins.
@@ -53,7 +55,11 @@ func (a *action) uses() (all []Use) {
 		return []Use{use}
 	}
 	for _, e := range a.emit {
-		all = append(all, Use{Line: a.line, Emits: e.typ})
+		use := Use{Line: a.line, Emits: e.typ}
+		if e.to != nil {
+			use.Elsewhere, use.Category = true, e.to.category
+		}
+		all = append(all, use)
 	}
 	return all
 }
@@ -93,7 +99,9 @@ func (a *action) reads(column string) bool {
 	case a.sql != nil:
 		return a.sql.with.reads(column)
 	}
-	return slices.ContainsFunc(a.emit, func(e *emission) bool { return e.data.reads(column) })
+	return slices.ContainsFunc(a.emit, func(e *emission) bool {
+		return e.data.reads(column) || e.to != nil && slices.Contains(e.to.columns, column)
+	})
 }
 
 func (t *template) reads(column string) bool {

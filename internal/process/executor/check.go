@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -34,11 +35,32 @@ func (x *Executor) Check(ctx context.Context) (problems []error, err error) {
 		problems = append(problems, errors.New("the database refuses the event types process.*; run: lanternist migrations apply"))
 	}
 	for _, p := range x.processes {
-		some, err := x.stranded(ctx, p)
-		if err != nil {
-			return nil, err
+		for _, check := range []func(context.Context, *process.Process) ([]error, error){x.checkEmit, x.stranded} {
+			some, err := check(ctx, p)
+			if err != nil {
+				return nil, err
+			}
+			problems = append(problems, some...)
 		}
-		problems = append(problems, some...)
+	}
+	return problems, nil
+}
+
+// checkEmit returns a problem if the process emits to other streams and the database does not allow that. Other
+// processes run without migration 8.
+func (x *Executor) checkEmit(ctx context.Context, p *process.Process) (problems []error, err error) {
+	uses := p.Uses()
+	at := slices.IndexFunc(uses, func(u process.Use) bool { return u.Elsewhere })
+	if at < 0 {
+		return nil, nil
+	}
+	var allowed bool
+	const query = "SELECT coalesce(has_function_privilege(to_regproc('lanternist.advance_and_emit'), 'EXECUTE'), false)"
+	if err := x.pool.QueryRow(ctx, query).Scan(&allowed); err != nil {
+		return nil, fmt.Errorf("check the functions of processes: %w", err)
+	}
+	if !allowed {
+		problems = append(problems, p.Problemf(uses[at].Line, `emit with "to" needs the function lanternist.advance_and_emit; %s`, installHint))
 	}
 	return problems, nil
 }

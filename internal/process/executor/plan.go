@@ -70,7 +70,7 @@ func (p *plan) handle(in process.Input, failure error) string {
 	case in.Depth >= maxDepth:
 		made = definition.Fail(p.of.key, p.after, in, errLoop)
 	default:
-		made = definition.Decide(p.of.key, p.after, in)
+		made = p.decide(in)
 	}
 	if len(made.Events) == 0 || sabotage.Off(sabotage.Heard) && len(made.Events) == 1 && made.Events[0].Type == "process.heard" {
 		return "repeated"
@@ -81,10 +81,22 @@ func (p *plan) handle(in process.Input, failure error) string {
 	return "handled"
 }
 
+// decide decides about an input. If the decision would write to the stream of another process, the instance becomes
+// stuck.
+func (p *plan) decide(in process.Input) *process.Decision {
+	made := p.decider.process.Decide(p.of.key, p.after, in)
+	for _, stream := range made.Targets(p.after) {
+		if err := process.CheckTarget(stream, p.decider.x.names...); err != nil {
+			return p.decider.process.Fail(p.of.key, p.after, in, err)
+		}
+	}
+	return made
+}
+
 // add adds a decision.
 func (p *plan) add(made *process.Decision) {
 	name := p.decider.process.Name
-	p.after, p.Events = made.After, append(p.Events, made.Events...)
+	p.after, p.Events, p.Emit = made.After, append(p.Events, made.Events...), append(p.Emit, made.Appends...)
 	for _, dropped := range made.Drop {
 		p.drop(dropped)
 	}

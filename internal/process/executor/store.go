@@ -34,6 +34,7 @@ type change struct {
 	Set      []pendingRow       `json:"set,omitempty"`
 	Instance *instanceRow       `json:"instance,omitempty"`
 	Ended    bool               `json:"ended,omitempty"`
+	Emit     []process.Append   `json:"emit,omitempty"` // needs lanternist.advance_and_emit
 }
 
 type pendingRow struct {
@@ -65,7 +66,10 @@ const (
 
 var errUnstorable = errors.New("the events cannot be stored")
 
-const advanceQuery = "SELECT lanternist.advance($1::text::jsonb)"
+const (
+	advanceQuery = "SELECT lanternist.advance($1::text::jsonb)"
+	emitQuery    = "SELECT lanternist.advance_and_emit($1::text::jsonb)"
+)
 
 func encode(changes ...*change) (string, error) {
 	text, err := json.Marshal(changes)
@@ -86,15 +90,22 @@ func (x *Executor) advance(ctx context.Context, changes ...*change) ([]string, e
 	}
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	rows, err := x.pool.Query(ctx, advanceQuery, text)
+	query := advanceQuery
+	if slices.ContainsFunc(changes, func(c *change) bool { return c.Emit != nil }) {
+		query = emitQuery
+	}
+	rows, err := x.pool.Query(ctx, query, text)
 	if err != nil {
 		return nil, err
 	}
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }
 
-// codeGone is the SQLSTATE of a result whose call is no longer pending.
-const codeGone = "LN004"
+// SQLSTATEs of Lanternist's functions.
+const (
+	codeIDUsed = "LN002" // another event has the ID
+	codeGone   = "LN004" // the call of a result is no longer pending
+)
 
 // sqlState returns the SQLSTATE of an error, or "00000" if the error is not from the server.
 func sqlState(err error) string {
@@ -110,7 +121,7 @@ func isRejected(err error) bool {
 	case "22", "23", "54", "P0":
 		return true
 	}
-	return errors.Is(err, errUnstorable)
+	return errors.Is(err, errUnstorable) || sqlState(err) == codeIDUsed
 }
 
 // isMissing reports whether a schema, function, table or privilege is missing.
