@@ -16,6 +16,7 @@ DEFINITIONS. A YAML file has a process in each document:
 - lock: an expression, or a list of them: the semantic locks that an instance holds until it ends.
 - early: how long an event is kept that arrives before its instance, as in 1h.
 - moved: {OLD: NEW} maps renamed states and steps.
+- rows: {NAME: {SCHEMA.TABLE: key}}: rows that are read from the mirror when a call is made. A value in body or with may be rows.NAME.COLUMN; no event stores it. A key of several columns is a list. A missing row refuses the call.
 - start_from: end (default) or beginning: where a new process begins to read the journal.
 
 A STATE has
@@ -39,7 +40,9 @@ TESTS. A file of tests names a definition and has lists of events, by test:
 file: place_order.yaml
 tests: {declined: [{order.placed: {order_id: 42}}, {refused: {charge: no money}}, {expect: {status: undone, undone: [reserve]}}]}
 
-Further lines are after: 3d, answered: {STEP: answer} and unanswered: {STEP: reason}. Calls that no line names are answered. expect compares state, status, reason, columns, emitted, emitted_to: {STREAM: [TYPE]}, called and undone.
+Further lines are after: 3d, answered: {STEP: answer} and unanswered: {STEP: reason}. Calls that no line names are answered. expect compares state, status, reason, columns, emitted, emitted_to: {STREAM: [TYPE]}, called, undone and requests: {STEP: body, STEP.undo: body}.
 
-At most 100 states and 100 columns; data is at most 16 levels deep.`
+The line rows: {SCHEMA.TABLE: {KEY: {COLUMN: value}}} states all rows of a table for later calls; commas separate the values of a key. Columns of other tables are null.
+
+At most 100 states, 100 columns and 16 rows; a call reads at most 1 MiB of rows; data is at most 16 levels deep.`
 }

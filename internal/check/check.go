@@ -55,6 +55,7 @@ func check(ctx context.Context, file string) (problems, notes []engine.Problem, 
 		usable := slices.Concat(catalog, folds.Definitions(declared))
 		add("privacy", engine.CheckPrivacy(cfg, usable, nil))
 		problems = append(problems, engine.ClearFolds(cfg, declared)...)
+		problems = append(problems, engine.CheckProcessTables(cfg, usable)...)
 		compiled, err := engine.CompileViews(cfg, defs, usable)
 		add("views", err)
 		if err == nil {

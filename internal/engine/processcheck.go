@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
 	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
 
@@ -64,7 +66,7 @@ func (n *Daemon) changedProcesses(ctx context.Context, next *config.Config) (cha
 	if _, invalid := DeclaredProcesses(next); invalid != nil || next.Events.Store.URL.IsZero() {
 		return nil, nil // DeclaredFolds reports it
 	}
-	x, err := newExecutor(next, Quiet)
+	x, err := newExecutor(next, nil, Quiet)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +88,7 @@ func checkProcessStore(ctx context.Context, cfg *config.Config) error {
 	if len(cfg.Events.Processes) == 0 {
 		return nil
 	}
-	x, err := newExecutor(cfg, Quiet)
+	x, err := newExecutor(cfg, nil, Quiet)
 	if err != nil {
 		return err
 	}
@@ -102,7 +104,7 @@ func checkProcesses(ctx context.Context, cfg *config.Config) (problems []Problem
 	}
 	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
-	x, err := newExecutor(cfg, Quiet)
+	x, err := newExecutor(cfg, nil, Quiet)
 	if err != nil {
 		return nil // CheckEventStore reports it
 	}
@@ -164,4 +166,37 @@ func checkProcessTypes(cfg *config.Config, all []*process.Process) (problems []P
 		}
 	}
 	return problems
+}
+
+// CheckProcessTables compares the rows that processes read with the tables of the mirror. It also warns of columns of
+// processes that have the name of a personal column.
+func CheckProcessTables(cfg *config.Config, tables []*row.Schema) (problems []Problem) {
+	all, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
+	for _, p := range all {
+		for _, problem := range p.CheckRows(tables) {
+			problems = append(problems, Problem{Where: "processes", What: problem.Error()})
+		}
+		if cfg.Privacy != nil {
+			problems = append(problems, personalColumns(p, cfg.Privacy)...)
+		}
+	}
+	return problems
+}
+
+// personalColumns returns a warning for each personal column that has the name of a column of the process.
+func personalColumns(p *process.Process, privacy *config.Privacy) (warnings []Problem) {
+	for _, kind := range slices.Sorted(maps.Keys(privacy.Subjects)) {
+		for _, table := range slices.Sorted(maps.Keys(privacy.Subjects[kind])) {
+			for _, column := range privacy.Subjects[kind][table].Columns {
+				if !p.HasColumn(column) {
+					continue
+				}
+				what := p.Problemf(0, "%s has a column %s, which is personal in %s; erasing a %s does not reach the events of the process",
+					p.Name, column, table, kind)
+				warnings = append(warnings, Problem{Where: "processes", What: what.Error(), Warning: true,
+					Fix: "keep only the key in columns, and let calls read the value: rows: {NAME: {" + table + ": state.KEY}}"})
+			}
+		}
+	}
+	return warnings
 }

@@ -74,8 +74,9 @@ func processNames(cfg *config.Config) (names []string) {
 	return names
 }
 
-// newExecutor returns an executor of the valid processes, without connecting. The caller must close its pool.
-func newExecutor(cfg *config.Config, log *slog.Logger) (*executor.Executor, error) {
+// newExecutor returns an executor of the valid processes, without connecting. The caller must close its pool. rows may
+// be nil if the executor makes no calls.
+func newExecutor(cfg *config.Config, rows executor.ReadRows, log *slog.Logger) (*executor.Executor, error) {
 	all, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
 	services := map[string]executor.Service{}
 	for name, s := range cfg.Processes.Services {
@@ -93,7 +94,7 @@ func newExecutor(cfg *config.Config, log *slog.Logger) (*executor.Executor, erro
 	if err != nil {
 		return nil, err
 	}
-	return executor.New(executor.Config{Processes: all, Services: services, SQLConcurrency: cfg.Events.Store.Connections}, pool, log), nil
+	return executor.New(executor.Config{Processes: all, Services: services, SQLConcurrency: cfg.Events.Store.Connections, Rows: rows}, pool, log), nil
 }
 
 // openProcesses opens the executor and a projector for each process. Without processes, the executor serves locks.
@@ -101,7 +102,7 @@ func openProcesses(ctx context.Context, n *Daemon) (s service, err error) {
 	if n.cfg.Events.Store.URL.IsZero() {
 		return s, nil
 	}
-	x, err := newExecutor(n.cfg, n.log)
+	x, err := newExecutor(n.cfg, newProcessRows(n).read, n.log)
 	if err != nil {
 		return s, BadInput(err)
 	}

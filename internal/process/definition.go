@@ -36,6 +36,7 @@ type Process struct {
 	endings map[Status]*ending
 	types   []string // of the columns, as they are written
 	locks   []*expression
+	rows    []*rowSource
 	waiting *state            // for the locks
 	renamed map[string]string // new names of states, by their old ones
 	code    *Code             // decides in place of states; nil for a definition in YAML
@@ -190,11 +191,12 @@ func (p *Process) column(name string) *row.Column {
 	return nil
 }
 
-// Request is an action with its values. Exactly one member is set.
+// Request is an action with its values. Exactly one of Emit, HTTP and SQL is set.
 type Request struct {
 	Emit []Emitted    `json:"emit,omitempty"`
 	HTTP *HTTPRequest `json:"http,omitempty"`
 	SQL  *SQLRequest  `json:"sql,omitempty"`
+	Rows []RowValue   `json:"rows,omitempty"` // values that are null until the call is made
 }
 
 // Emitted is an event to append.

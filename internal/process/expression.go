@@ -52,6 +52,7 @@ type expression struct {
 	columns []string // that it reads
 	// category is the text before the first '-' if the expression begins with a constant, as in 'order-' + key.
 	category string
+	length   int // the number of elements if the expression is written as a list, and otherwise 1
 }
 
 var (
@@ -85,7 +86,10 @@ func (p *parser) compile(text string, line int, what string, variables []string)
 	}
 	e.decimal = decimalProgram(env, text)
 	e.root, e.path = pathOf(checked.NativeRep().Expr())
-	e.category = categoryOf(checked.NativeRep().Expr())
+	e.category, e.length = categoryOf(checked.NativeRep().Expr()), 1
+	if root := checked.NativeRep().Expr(); root.Kind() == ast.ListKind {
+		e.length = root.AsList().Size()
+	}
 	return e
 }
 
@@ -116,6 +120,8 @@ func (p *parser) meant(message string, variables []string) string {
 	switch {
 	case m == nil:
 		return ""
+	case m[1] == "rows":
+		return rowsHint
 	case slices.Contains(allVariables, m[1]):
 		return fmt.Sprintf("; only %s can be used here", strings.Join(variables, ", "))
 	case p.process.column(m[1]) != nil && slices.Contains(variables, "state"):
@@ -392,9 +398,10 @@ func columnJSON(t *row.Type, value json.RawMessage) (json.RawMessage, error) {
 	return row.AppendJSON(nil, t, text.Text), nil
 }
 
-// template makes JSON: an expression, or an object of templates.
+// template makes JSON: an expression, a column of a row, or an object of templates.
 type template struct {
 	value   *expression
+	row     *rowColumn
 	members []member
 }
 
@@ -403,10 +410,10 @@ type member struct {
 	*template
 }
 
-// json evaluates the template. A nil template is null.
+// json evaluates the template. A nil template and a column of a row are null.
 func (t *template) json(v *values) (json.RawMessage, error) {
 	switch {
-	case t == nil:
+	case t == nil, t.row != nil:
 		return json.RawMessage("null"), nil
 	case t.value != nil:
 		return t.value.json(v)

@@ -52,7 +52,8 @@ type parser struct {
 	nodes        int
 	environments map[string]*cel.Env // by their variables
 
-	process *Process // that is being read
+	process *Process // that is being read, or tested
+	inCall  bool     // the body or the arguments of a call are being read
 }
 
 func (p *parser) addf(line int, format string, args ...any) {
@@ -143,7 +144,7 @@ func (p *parser) expression(n *yaml.Node, what string, variables []string) *expr
 }
 
 var (
-	processKeys = []string{"process", "start", "key", "columns", "on", "states", "steps", "completed", "undone", "lock", "early", "moved", "start_from"}
+	processKeys = []string{"process", "start", "key", "columns", "on", "states", "steps", "completed", "undone", "lock", "early", "moved", "start_from", "rows"}
 	needed      = []struct{ name, what string }{
 		{"process", "its name, for example order_fulfilment"}, {"start", "the type of the event that starts an instance, for example order.placed"},
 		{"key", "an expression that tells the instances apart, for example data.order_id"},
@@ -159,6 +160,9 @@ func (p *parser) definition(n *yaml.Node) *Process {
 	made.hash = hex.EncodeToString(sum.Sum(nil)[:8])
 	if columns := find(n, "columns"); columns != nil { // expressions need them
 		p.pairs(columns, "columns", nil, p.column)
+	}
+	if rows := find(n, "rows"); rows != nil { // calls need them
+		p.rows(rows)
 	}
 	if name := find(n, "process"); name != nil { // the targets of events need it
 		made.Name = p.name(name, "process")
@@ -315,6 +319,10 @@ func (p *parser) template(n *yaml.Node, what string, variables []string, depth i
 	}
 	switch n.Kind {
 	case yaml.ScalarNode:
+		if p.inCall && rowReference.MatchString(n.Value) {
+			t.row = p.rowColumn(n, what)
+			break
+		}
 		t.value = p.expression(n, what, variables)
 	case yaml.MappingNode:
 		p.pairs(n, what, nil, func(key, value *yaml.Node) {

@@ -192,7 +192,7 @@ func (p *parser) http(n *yaml.Node, what string) *httpCall {
 		case "service":
 			c.service = p.name(value, what+".service")
 		case "body":
-			c.body = p.template(value, what+".body", withState, 0)
+			c.body = p.callData(value, what+".body")
 		default:
 			if c.method != "" {
 				p.addf(key.Line, "%s has a second method, %s", what, key.Value)
@@ -222,7 +222,7 @@ func (p *parser) sql(n *yaml.Node, what string) *sqlCall {
 				p.addf(value.Line, "%s.with must be a mapping of the function's arguments, by name", what)
 				return
 			}
-			c.with = p.template(value, what+".with", withState, 0)
+			c.with = p.callData(value, what+".with")
 		}
 	})
 	if n.Kind == yaml.MappingNode && find(n, "function") == nil {

@@ -25,6 +25,9 @@ type Trial struct {
 	timers  map[string]time.Time
 	calls   []Call
 	inputs  int
+
+	tables   statedTables
+	requests map[string]json.RawMessage // the data of the last call, by step; that of an undo by STEP.undo
 }
 
 // Happened is an event of the instance's stream, and when it was appended.
@@ -35,7 +38,9 @@ type Happened struct {
 
 // NewTrial returns a trial whose clock begins at a time.
 func NewTrial(p *Process, now time.Time) *Trial {
-	return &Trial{Now: now, At: &Instance{}, process: p, timers: map[string]time.Time{}}
+	return &Trial{
+		Now: now, At: &Instance{}, process: p, timers: map[string]time.Time{}, tables: statedTables{}, requests: map[string]json.RawMessage{},
+	}
 }
 
 // Event delivers an event.
@@ -76,6 +81,11 @@ func (t *Trial) deliver(in Input) error {
 			t.timers[timer.Name] = timer.Due
 		}
 		t.calls = append(t.calls, made.Calls...)
+		for _, c := range made.Calls {
+			if err := t.makeCall(c); err != nil {
+				return err
+			}
+		}
 		if made.Locks != nil { // they are always free
 			if err := t.append(locked, map[string]int{"fence": 1}); err != nil {
 				return err

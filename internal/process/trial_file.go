@@ -36,6 +36,7 @@ type line struct {
 	after   time.Duration
 	results []stepResult
 	expect  *expectation
+	tables  statedTables
 }
 
 type stepResult struct {
@@ -50,6 +51,7 @@ const (
 	wordAnswered   = "answered"   // a call is answered
 	wordRefused    = "refused"    // a call is refused
 	wordUnanswered = "unanswered" // all attempts of a call had no answer
+	wordRows       = "rows"       // tables have these rows from now on
 	wordExpect     = "expect"
 )
 
@@ -64,6 +66,8 @@ type expectation struct {
 	Columns map[string]any `yaml:"columns"`
 	// EmittedTo has the types that were appended to other streams since the last expect, by stream.
 	EmittedTo map[string][]string `yaml:"emitted_to"`
+	// Requests has the body or the arguments of the last call, by step; that of an undo by STEP.undo.
+	Requests map[string]any `yaml:"requests"`
 }
 
 // ParseTests reads a file with tests and the definition that it names. The error is views.Problems, with every mistake.
@@ -78,7 +82,7 @@ func ParseTests(file string, data []byte) ([]*Test, error) {
 	for _, root := range roots {
 		root = resolve(root)
 		process, err := p.tested(root)
-		if err != nil && !errors.As(err, &definitions) {
+		if p.process = process; err != nil && !errors.As(err, &definitions) {
 			p.addf(root.Line, "%v", err)
 		}
 		p.pairs(root, "a file of tests", []string{"file", "process", "tests"}, func(key, value *yaml.Node) {
@@ -140,7 +144,8 @@ func (p *parser) lines(n *yaml.Node, what string) (all []line) {
 	for _, item := range n.Content {
 		item = resolve(item)
 		if item.Kind != yaml.MappingNode || len(item.Content) != 2 {
-			p.addf(item.Line, "%s: each line has one key: an event type, %s, %s, %s, %s or %s", what, wordAfter, wordAnswered, wordRefused, wordUnanswered, wordExpect)
+			p.addf(item.Line, "%s: each line has one key: an event type, %s, %s, %s, %s, %s or %s",
+				what, wordAfter, wordAnswered, wordRefused, wordUnanswered, wordRows, wordExpect)
 			continue
 		}
 		key, value := item.Content[0], resolve(item.Content[1])
@@ -148,6 +153,8 @@ func (p *parser) lines(n *yaml.Node, what string) (all []line) {
 		switch key.Value {
 		case wordAfter:
 			l.after = p.duration(value, what+": after")
+		case wordRows:
+			l.tables = p.statedTables(value, what+": rows")
 		case wordExpect:
 			l.expect = &expectation{}
 			var text bytes.Buffer
@@ -156,7 +163,7 @@ func (p *parser) lines(n *yaml.Node, what string) (all []line) {
 			decoder := yaml.NewDecoder(&text)
 			decoder.KnownFields(true)
 			if err = errors.Join(err, decoder.Decode(l.expect)); err != nil {
-				p.addf(value.Line, "%s: expect has state, status, reason, emitted, emitted_to, called, undone and columns: %s", what, yamlfile.Split(err.Error()).Text)
+				p.addf(value.Line, "%s: expect has state, status, reason, emitted, emitted_to, called, requests, undone and columns: %s", what, yamlfile.Split(err.Error()).Text)
 			}
 		case wordAnswered, wordRefused, wordUnanswered:
 			p.pairs(value, what+": "+key.Value, nil, func(step, value *yaml.Node) {
@@ -214,7 +221,7 @@ func (t *Test) run(trial *Trial, l *line, from int) error {
 			return err
 		}
 	}
-	if l.results != nil {
+	if maps.Copy(trial.tables, l.tables); l.results != nil || l.tables != nil {
 		return nil
 	}
 	if err := trial.AnswerAll(""); err != nil {
@@ -255,6 +262,7 @@ func (e *expectation) compare(t *Trial, from int) error {
 	}
 	list("called", e.Called, t.Called(from))
 	list("undone", e.Undone, t.Undone())
+	errs = append(errs, t.compareRequests(e.Requests))
 	for name, want := range e.Columns {
 		text, err := json.Marshal(want)
 		c := t.process.column(name)

@@ -211,6 +211,10 @@ func (s *step) undoing(name string, v *values) *Undo {
 
 // request evaluates an action.
 func (a *action) request(v *values) (*Request, error) {
+	rows, err := a.rowValues(v)
+	if err != nil {
+		return nil, err
+	}
 	switch {
 	case a.http != nil:
 		path, err := a.http.path.string(v)
@@ -221,10 +225,10 @@ func (a *action) request(v *values) (*Request, error) {
 		if a.http.body != nil {
 			made.Body, err = a.http.body.json(v)
 		}
-		return &Request{HTTP: made}, err
+		return &Request{HTTP: made, Rows: rows}, err
 	case a.sql != nil:
 		with, err := a.sql.with.json(v)
-		return &Request{SQL: &SQLRequest{Function: a.sql.function, With: with}}, err
+		return &Request{SQL: &SQLRequest{Function: a.sql.function, With: with}, Rows: rows}, err
 	}
 	events, err := evaluateEvents(a.emit, v)
 	return &Request{Emit: events}, err

@@ -66,6 +66,12 @@ func (a *action) uses() (all []Use) {
 
 // Warnings returns what is valid, but probably not intended.
 func (p *Process) Warnings() (all []views.Problem) {
+	used := p.rowColumns()
+	for _, source := range p.rows {
+		if !slices.ContainsFunc(used, func(c *rowColumn) bool { return c.source == source }) {
+			all = append(all, p.Problemf(source.line, "no call uses rows.%s; remove it", source.name))
+		}
+	}
 	for _, s := range p.states {
 		if len(s.after) == 0 && s.next == "" {
 			all = append(all, p.Problemf(s.line, `%s has no timer, so an instance can wait there unnoticed; add "after"`, s.name))
@@ -106,5 +112,6 @@ func (a *action) reads(column string) bool {
 
 func (t *template) reads(column string) bool {
 	return t != nil && (t.value != nil && slices.Contains(t.value.columns, column) ||
+		t.row != nil && slices.Contains(t.row.source.key.columns, column) ||
 		slices.ContainsFunc(t.members, func(m member) bool { return m.reads(column) }))
 }

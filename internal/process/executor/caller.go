@@ -26,6 +26,10 @@ type request struct {
 	Key           string        `json:"key"`
 	Retry         process.Retry `json:"retry"`
 	CorrelationID string        `json:"correlation_id,omitempty"`
+	// Personal reports that the request has values of rows. Errors may repeat them, so their texts are not stored.
+	Personal bool `json:"personal,omitempty"`
+	// Refusal is why the request is not sent: one of its rows does not exist.
+	Refusal string `json:"refusal,omitempty"`
 }
 
 // call is an attempt for which this program has the lease.
@@ -172,6 +176,14 @@ func (c *caller) refill() {
 }
 
 func (x *Executor) attempt(ctx context.Context, c *call) outcome {
+	if c.Rows != nil {
+		if o, fixed := x.fixRows(ctx, c); !fixed {
+			return o
+		}
+	}
+	if c.Refusal != "" {
+		return outcome{class: refused, reason: c.Refusal}
+	}
 	if c.SQL != nil {
 		return x.callSQL(ctx, c)
 	}

@@ -19,6 +19,8 @@ type Config struct {
 	Services map[string]Service
 	// SQLConcurrency limits the SQL steps that run at once. The pool needs more connections than that. Default 2.
 	SQLConcurrency int
+	// Rows reads the rows that calls use. Default none: such calls are blocked.
+	Rows ReadRows
 }
 
 // Executor runs the timers and calls of processes, and takes the requests of operators. It is safe for concurrent use.
@@ -31,11 +33,13 @@ type Executor struct {
 	clock     *clock
 	results   chan *submission
 	metrics   *metrics
+	readRows  ReadRows
 }
 
 // New returns an executor. It does no I/O.
 func New(cfg Config, pool *pgxpool.Pool, log *slog.Logger) *Executor {
 	x := &Executor{pool: pool, log: log, processes: cfg.Processes, results: make(chan *submission), metrics: newMetrics()}
+	x.readRows = cfg.Rows
 	for _, p := range cfg.Processes {
 		x.names = append(x.names, p.Name)
 	}

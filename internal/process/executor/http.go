@@ -94,7 +94,9 @@ func (c *client) send(ctx context.Context, one *call) outcome {
 		return outcome{class: failed, reason: "read the response: " + err.Error()}
 	}
 	o := outcome{class: c.classify(resp.StatusCode), answer: body, wait: retryAfter(resp.Header.Get("Retry-After"), time.Now())}
-	if o.class != answered {
+	if o.class != answered && one.Personal {
+		o.reason = strings.TrimSpace(strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode))
+	} else if o.class != answered {
 		o.reason = strings.TrimSuffix(resp.Status+": "+string(body[:min(len(body), maxExcerpt)]), ": ")
 	} else if len(body) > maxAnswer {
 		o.reason = fmt.Sprintf("it has more than %d bytes", maxAnswer)

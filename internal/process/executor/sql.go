@@ -47,7 +47,12 @@ func (x *Executor) callSQL(ctx context.Context, c *call) outcome {
 		return outcome{class: failed, reason: err.Error()}
 	}
 	defer conn.Release()
-	return sqlOutcome(c.runOn(ctx, conn.Conn()))
+	err = c.runOn(ctx, conn.Conn())
+	o := sqlOutcome(err)
+	if _, fromServer := errors.AsType[*pgconn.PgError](err); fromServer && c.Personal {
+		o.reason = c.SQL.Function + " raised SQLSTATE " + sqlState(err)
+	}
+	return o
 }
 
 func (c *call) runOn(ctx context.Context, conn *pgx.Conn) error {
