@@ -44,5 +44,5 @@ Further lines are after: 3d, answered: {STEP: answer} and unanswered: {STEP: rea
 
 The line rows: {SCHEMA.TABLE: {KEY: {COLUMN: value}}} states all rows of a table for later calls; commas separate the values of a key. Columns of other tables are null.
 
-At most 100 states, 100 columns and 16 rows; a call reads at most 1 MiB of rows; data is at most 16 levels deep.`
+At most 100 states, 100 columns and 16 rows; a call reads at most 1 MiB of rows; data is at most 16 levels deep; the aliases of a file stand for at most 100,000 values.`
 }

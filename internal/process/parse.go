@@ -13,7 +13,6 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/domain"
-	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -23,10 +22,7 @@ import (
 // with every mistake.
 func Parse(file string, data []byte) ([]*Process, error) {
 	p := &parser{file: file, environments: map[string]*cel.Env{}}
-	roots, mistakes := yamlfile.Read(data)
-	for _, m := range mistakes {
-		p.addf(max(m.Line, 1), "YAML: %s", m.Text)
-	}
+	roots := p.documents(data)
 	var all []*Process
 	for _, root := range roots {
 		made := p.definition(resolve(root))

@@ -178,3 +178,28 @@ states:
 		t.Errorf("%v\n%s\nwant\n%s", err, out.String(), want)
 	}
 }
+
+func TestAliases(t *testing.T) {
+	const valid = "process: p\nstart: a.b\nkey: data.id\nsteps:\n- one: &step {emit: {c.d: }, undo: none}\n- two: "
+	if p := parsed(t, valid+"*step"); len(p.states) != 2 || p.states[1].do.emit[0].typ != "c.d" {
+		t.Errorf("the alias is not followed: %+v", p.states)
+	}
+	for _, step := range []string{"&self {undo: *self}", manyAliases()} {
+		if _, err := Parse("p.yaml", []byte(valid+step)); err == nil || !strings.HasPrefix(err.Error(), "p.yaml:6: the alias *") {
+			t.Errorf("%s: %v", step, err)
+		}
+	}
+}
+
+func TestMistakesOfTests(t *testing.T) {
+	const keeping = "{process: p, start: a.b, key: data.id, columns: {n: bigint}, steps: [{one: {sql: {function: a.b}, keep: {n: answer.n + 1}, undo: none}}]}"
+	for line, want := range map[string]string{
+		"answered: {}": "t.yaml:4: t: answered names no step",
+		"a.b: {id: 1}": "t.yaml:3: after the last line: steps.one.keep.n: no such key",
+		strings.Repeat("after: 30000d\n  - ", 100) + "a.b: {id: 1}": "the clock of a test ends in the year 9000",
+	} {
+		if _, err := runTest(t, keeping, testOf(line)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}

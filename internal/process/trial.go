@@ -14,6 +14,9 @@ import (
 // maxTrial is how many inputs a trial handles, so that a state that returns to itself every second cannot run for ever.
 const maxTrial = 10_000
 
+// lastYear ends the virtual time. JSON has no times after the year 9999, and a timer can be set 292 years ahead.
+const lastYear = 9000
+
 // Trial runs one instance in virtual time, without a database or services.
 type Trial struct {
 	Now     time.Time
@@ -144,6 +147,9 @@ func (t *Trial) append(typ string, data any) error {
 // Pass lets time pass. Timers fire in order, each at its time. The calls that they cause are answered.
 func (t *Trial) Pass(d time.Duration) error {
 	end := t.Now.Add(d)
+	if end.Year() > lastYear {
+		return fmt.Errorf("the clock of a test ends in the year %d; let less time pass", lastYear)
+	}
 	for due := t.At.Due(); due != nil && !due.After(end); due = t.At.Due() {
 		if err := errors.Join(t.pass(due.Sub(t.Now)), t.AnswerAll("")); err != nil {
 			return err

@@ -73,10 +73,7 @@ type expectation struct {
 // ParseTests reads a file with tests and the definition that it names. The error is views.Problems, with every mistake.
 func ParseTests(file string, data []byte) ([]*Test, error) {
 	p := &parser{file: file, environments: map[string]*cel.Env{}}
-	roots, mistakes := yamlfile.Read(data)
-	for _, m := range mistakes {
-		p.addf(max(m.Line, 1), "YAML: %s", m.Text)
-	}
+	roots := p.documents(data)
 	var tests []*Test
 	var definitions views.Problems
 	for _, root := range roots {
@@ -169,6 +166,9 @@ func (p *parser) lines(n *yaml.Node, what string) (all []line) {
 			p.pairs(value, what+": "+key.Value, nil, func(step, value *yaml.Node) {
 				l.results = append(l.results, stepResult{step.Value, p.json(value), value.Value})
 			})
+			if value.Kind == yaml.MappingNode && l.results == nil {
+				p.addf(value.Line, "%s: %s names no step; write {STEP: value}", what, key.Value)
+			}
 		default:
 			l.event = p.json(value)
 		}
@@ -203,7 +203,10 @@ func (t *Test) Run() (*Trial, error) {
 			from = len(trial.History)
 		}
 	}
-	return trial, trial.AnswerAll("")
+	if err := trial.AnswerAll(""); err != nil {
+		return trial, fmt.Errorf("%s:%d: after the last line: %w", t.File, t.Line, err)
+	}
+	return trial, nil
 }
 
 func (t *Test) run(trial *Trial, l *line, from int) error {
