@@ -56,7 +56,8 @@ func IsDecision(typ string) bool {
 	return typ == started || typ == moved || typ == heard || typ == called || typ == stuck || typ == ended
 }
 
-// Instance is one execution of a process, as its events have left it. The zero value has no events yet.
+// Instance is one execution of a process, as its events have left it. The zero value has no events yet. Snapshots
+// store its JSON: see SnapshotForm.
 type Instance struct {
 	Version int64                      `json:"version"` // of its stream
 	State   string                     `json:"state"`   // a state or step; after the end, the name of the ending

@@ -130,6 +130,7 @@ func (d *Decider) advanceAll(ctx context.Context, all []*instance) error {
 		return err
 	}
 	for _, i := range all {
+		d.x.saveSnapshot(ctx, i)
 		d.cache.put(i)
 	}
 	return nil

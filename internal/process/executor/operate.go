@@ -192,5 +192,8 @@ func (x *Executor) Purge(ctx context.Context, name string, endedBefore time.Time
 			return total, fmt.Errorf("purge %s: %w", name, err)
 		}
 	}
+	if err := x.purgeSnapshots(ctx, name); err != nil {
+		return total, fmt.Errorf("purge the snapshots of %s: %w", name, err)
+	}
 	return total, nil
 }

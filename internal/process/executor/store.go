@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -132,23 +133,41 @@ type instance struct {
 	key, stream string
 	at          *process.Instance
 	purged      bool
+	snapshot    int64           // the version of its last snapshot
 	server      time.Time       // when the server started from which it was read
 	readAt      time.Time       // by the clock of the database
 	early       []process.Input // that are stored for its start
 	inputs      []process.Input // to handle
 }
 
-// tailQuery returns for each stream the events after a version, or one row with version 0 if there are none.
+// tailQuery returns for each stream the events after a version, or one row with version 0 if there are none. It
+// returns no events of a stream that would be read from its beginning and has more than $3 of them.
 const tailQuery = `SELECT w.n, now(), pg_postmaster_start_time(), s.version, coalesce(e.version, 0),
 	coalesce(e.event_id, '00000000-0000-0000-0000-000000000000'),
 	coalesce(e.type, ''), CASE WHEN starts_with(e.type, 'process.') THEN e.data END, coalesce(e.causation_id, '')
 	FROM unnest($1::text[], $2::bigint[]) WITH ORDINALITY w(stream, version, n)
 	CROSS JOIN LATERAL (SELECT coalesce((SELECT version FROM lanternist.streams WHERE stream = w.stream), 0) AS version OFFSET 0) s
-	LEFT JOIN LATERAL (SELECT * FROM lanternist.events WHERE stream = w.stream AND version > w.version OFFSET 0) e ON true
+	LEFT JOIN LATERAL (SELECT * FROM lanternist.events WHERE stream = w.stream AND version > w.version
+		AND (w.version > 0 OR s.version <= $3) OFFSET 0) e ON true
 	ORDER BY w.n, e.version`
 
-// refresh applies the events that the instances do not have yet.
+// refresh applies the events that the instances do not have yet. A long stream is read from its snapshot.
 func (x *Executor) refresh(ctx context.Context, all ...*instance) error {
+	for longest := int64(snapshotEvery); len(all) > 0; longest = math.MaxInt64 {
+		var err error
+		if all, err = x.readTails(ctx, all, longest); err != nil {
+			return fmt.Errorf("read instances: %w", err)
+		}
+		for _, i := range all {
+			x.readSnapshot(ctx, i)
+		}
+	}
+	return nil
+}
+
+// readTails applies new events. It returns the instances that it has reset, and those without a state whose streams
+// have more than longest events.
+func (x *Executor) readTails(ctx context.Context, all []*instance, longest int64) ([]*instance, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	streams, versions := make([]string, len(all)), make([]int64, len(all))
@@ -156,21 +175,23 @@ func (x *Executor) refresh(ctx context.Context, all ...*instance) error {
 		streams[n], versions[n] = i.stream, i.at.Version
 	}
 	// A plan that was cached while the tables were empty would scan them once for each stream.
-	rows, err := x.pool.Query(ctx, tailQuery, pgx.QueryExecModeCacheDescribe, streams, versions)
+	rows, err := x.pool.Query(ctx, tailQuery, pgx.QueryExecModeCacheDescribe, streams, versions, longest)
 	if err != nil {
-		return fmt.Errorf("read instances: %w", err)
+		return nil, err
 	}
 	var n, newest, version int64
 	var e eventstore.Event
 	var now, server time.Time
-	stale := map[*instance]bool{}
+	again := map[*instance]bool{}
 	_, err = pgx.ForEachRow(rows, []any{&n, &now, &server, &newest, &version, (*[16]byte)(&e.ID), &e.Type, (*[]byte)(&e.Data), &e.CausationID}, func() error {
 		i := all[n-1]
 		if i.at.Version > 0 && !i.server.Equal(server) { // a promoted standby may lack events that were read before
-			i.at, stale[i] = &process.Instance{}, true
+			i.at, i.snapshot, again[i] = &process.Instance{}, 0, true
 		}
 		switch i.server, i.readAt = server, now; {
-		case stale[i]:
+		case again[i]:
+		case i.at.Version == 0 && newest > longest:
+			again[i] = true
 		case version == i.at.Version+1:
 			if err := i.at.Apply(e); err != nil {
 				x.log.Error("event of an instance ignored: no process has written it", "stream", i.stream, "error", err)
@@ -180,11 +201,5 @@ func (x *Executor) refresh(ctx context.Context, all ...*instance) error {
 		}
 		return nil
 	})
-	if err != nil {
-		return fmt.Errorf("read instances: %w", err)
-	}
-	if len(stale) > 0 {
-		return x.refresh(ctx, slices.Collect(maps.Keys(stale))...)
-	}
-	return nil
+	return slices.Collect(maps.Keys(again)), err
 }
