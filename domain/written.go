@@ -2,6 +2,7 @@ package domain
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -55,22 +56,38 @@ func (w *written) envelope(ev *event.Event) (event.Envelope, error) {
 		}
 	}
 	e.Data = dataOf(ev.Schema, w.data, values)
-	var members map[string]json.RawMessage
-	for _, o := range w.others {
-		if o.column < len(values) && values[o.column].IsText() {
-			if members == nil {
-				members = map[string]json.RawMessage{}
-			}
-			members[o.name] = row.AppendJSON(nil, &ev.Schema.Columns[o.column].Type, values[o.column].Text)
-		}
-	}
-	if err := add(&e, members); err != nil {
+	if err := w.addContext(&e, ev.Schema, values); err != nil {
 		return e, err
 	}
 	if e.TraceParent == "" {
 		e.TraceParent = traceParent(text(w.trace))
 	}
 	return e, complete(&e)
+}
+
+// addContext sets the fields of an envelope that a transaction's context can have, from the other columns. Most rows
+// have only the two ids, which need no JSON.
+func (w *written) addContext(e *event.Envelope, s *row.Schema, values []row.Value) error {
+	var members map[string]json.RawMessage
+	var correlation, causation string
+	for _, o := range w.others {
+		if o.column >= len(values) || !values[o.column].IsText() {
+			continue
+		}
+		switch typ, text := &s.Columns[o.column].Type, values[o.column].Text; {
+		case typ.Class == row.String && o.name == "correlation_id":
+			correlation = string(text)
+		case typ.Class == row.String && o.name == "causation_id":
+			causation = string(text)
+		case members == nil:
+			members = map[string]json.RawMessage{o.name: row.AppendJSON(nil, typ, text)}
+		default:
+			members[o.name] = row.AppendJSON(nil, typ, text)
+		}
+	}
+	err := add(e, members)
+	e.CorrelationID, e.CausationID = cmp.Or(correlation, e.CorrelationID), cmp.Or(causation, e.CausationID)
+	return err
 }
 
 // complete returns an error if an event lacks its id or its type, or has no valid version.
