@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/yamlfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -50,6 +51,15 @@ type parser struct {
 
 	process *Process // that is being read, or tested
 	inCall  bool     // the body or the arguments of a call are being read
+}
+
+// documents returns the documents of a file.
+func (p *parser) documents(data []byte) []*yaml.Node {
+	roots, mistakes := yamlfile.ReadBounded(data)
+	for _, m := range mistakes {
+		p.addf(max(m.Line, 1), "YAML: %s", m.Text)
+	}
+	return roots
 }
 
 func (p *parser) addf(line int, format string, args ...any) {

@@ -185,7 +185,7 @@ func TestAliases(t *testing.T) {
 		t.Errorf("the alias is not followed: %+v", p.states)
 	}
 	for _, step := range []string{"&self {undo: *self}", manyAliases()} {
-		if _, err := Parse("p.yaml", []byte(valid+step)); err == nil || !strings.HasPrefix(err.Error(), "p.yaml:6: the alias *") {
+		if _, err := Parse("p.yaml", []byte(valid+step)); err == nil || !strings.HasPrefix(err.Error(), "p.yaml:6: YAML: the alias *") {
 			t.Errorf("%s: %v", step, err)
 		}
 	}

@@ -162,3 +162,13 @@ func TestReading(t *testing.T) {
 		}
 	}
 }
+
+func TestCastThatContainsItself(t *testing.T) {
+	_, err := contracts.Load(contracts.Config{Dir: "events", Files: fstest.MapFS{
+		"item.added/v1.json": {Data: []byte(withQty)}, "item.added/v2.json": {Data: []byte(withQty)},
+		"item.added/type.yaml": {Data: []byte("casts:\n- {from: 1, to: 2, set: &a {qty: *a}}")},
+	}})
+	if want := "events/item.added/type.yaml:2: YAML: the alias *a contains itself"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("%v, want %s", err, want)
+	}
+}

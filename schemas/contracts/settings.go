@@ -53,7 +53,7 @@ type settingsReader struct {
 // parseSettings reads type.yaml. file is its name in messages.
 func (l *loader) parseSettings(file string, data []byte) settings {
 	r := &settingsReader{problemList: &l.problemList, settings: settings{file: file, text: data, deprecated: map[int]placedText{}}}
-	roots, mistakes := yamlfile.Read(data)
+	roots, mistakes := yamlfile.ReadBounded(data)
 	for _, m := range mistakes {
 		r.addf(file, max(m.Line, 1), "YAML: %s", m.Text)
 	}
