@@ -44,6 +44,7 @@ func resumeInstance(u *user) {
 	u.inspect("instance")
 	u.activate("Resume")
 	u.fill("Why", "the charge is settled now")
+	u.see("dialog", "resume place_order 4 --why 'the charge is settled now'")
 	u.confirm("Resume place_order / 4?", "Resume")
 	u.see(".badge", "undone")
 	u.see(".timeline", "the charge is settled now")

@@ -193,7 +193,7 @@ func sendAgain(u *user) {
 	u.see(".card", "queue.mail", "Waiting", "Leased")
 	u.inspect("relays")
 	u.activate("Send again")
-	u.see("dialog", "relay.warehouse")
+	u.see("dialog", "lanternist replay relay.warehouse --from 2") // the year of the field's time
 	u.inspect("dialog")
 	u.confirm("again?", "Send")
 	u.see(".outcome", "Replayed")

@@ -4,7 +4,8 @@ import { Command } from "./commands.js";
 
 /**
  * Describes an action in a dialog. It resolves to the values of the dialog's fields, or to null if the user cancels.
- * @param {{title: string, effect: any, verb: string, fields?: any, command?: string, danger?: boolean}} action
+ * If there are fields, command is a function that returns the command for their present values.
+ * @param {{title: string, effect: any, verb: string, fields?: any, command?: any, danger?: boolean}} action
  */
 export function confirm({ title, effect, verb, fields, command, danger }) {
   const dialog = document.body.appendChild(document.createElement("dialog"));
@@ -14,18 +15,20 @@ export function confirm({ title, effect, verb, fields, command, danger }) {
     answer = values;
     dialog.close();
   };
-  const form = html`
-    <form class="stack" onSubmit=${submit(accept)}>
+  const update = () => render(form(Object.fromEntries(new FormData(dialog.querySelector("form")))), dialog);
+  const form = (values) => html`
+    <form class="stack" onSubmit=${submit(accept)} onInput=${update}>
       <h2>${title}</h2>
       <div>${effect}</div>
       ${fields}
-      ${command && html`<${Command} text=${command} />`}
+      ${command && html`<${Command} text=${fields ? command(values) : command} />`}
       <div class="row end">
         <button type="button" autofocus=${!fields} onClick=${() => dialog.close()}>Cancel</button>
         <button class=${danger ? "danger" : "primary"}>${verb}</button>
       </div>
     </form>`;
-  render(form, dialog);
+  render(form({}), dialog);
+  update();
   dialog.showModal();
   return new Promise((resolve) => {
     dialog.onclose = () => {

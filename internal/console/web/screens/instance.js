@@ -39,7 +39,8 @@ async function intervene(verb, { process: name, key, state, status, waits }) {
     fields: html`
       ${step.map((initial) => html`<${Field} label="Step" name="step" initial=${initial} required />`)}
       <${Field} label="Why (kept in the history)" name="why" required />`,
-    command: cli("processes", word, ...step.map((known) => known || "STEP"), name, key, "--why", "REASON"),
+    command: (given) =>
+      cli("processes", word, ...step.map(() => given.step || "STEP"), name, key, "--why", given.why || "REASON"),
     verb: verb === "Cancel" ? "End the instance" : verb,
     danger: verb !== "Resume",
   });

@@ -38,7 +38,7 @@ async function sendAgain(projector) {
     title: `Send events of ${projector} again?`,
     effect: "The target gets the events from this point on a second time, with the same ids.",
     fields: html`<${Field} label="From (time, position or offset)" name="from" initial=${anHourAgo} required />`,
-    command: cli("replay", projector, "--from", "FROM"),
+    command: ({ from }) => cli("replay", projector, "--from", from || "FROM"),
     verb: "Send",
   });
   if (!answer) return;

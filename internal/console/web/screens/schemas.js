@@ -136,7 +136,7 @@ function Versions({ name, about, versions, params }) {
   };
   const side = ({ label, fields }) => ({ title: label, cell: (field) => fields.get(field) });
   const columns = [
-    { title: "Field", cell: (field) => html`<code>${field}</code>` },
+    { title: "Field", cell: (field) => html`<code class="field-path">${field}</code>` },
     ...(was === is ? [side(is)] : [side(was), side(is), { title: "Change", cell: change }]),
   ];
   const picker = (label, param) => html`
