@@ -18,7 +18,7 @@ import (
 const gcPercent = 50
 
 // gcRoom is how much may be allocated until the next garbage collection in any case. Each collection scans the
-// program's own data, so with a small heap gcPercent alone would spend a quarter of the CPU time on that.
+// program's own data, so with a small heap gcPercent alone would spend a sixth of the CPU time on that.
 const gcRoom = 32 << 20
 
 // recentEvents is the size of the newest events that the journal keeps in memory: the default of
