@@ -27,8 +27,7 @@ type memory struct {
 	// refuse is called for each document.
 	refuse func(views.Document) error
 
-	under map[string]underway // documents that are being written
-	clash string              // forbidden concurrent writes of one document, which a Generation need not handle; "" if none
+	clash string // forbidden concurrent writes of one document, which a Generation need not handle; "" if none
 }
 
 // underway has the number of running writes of a document, and their version.
@@ -43,7 +42,8 @@ type memoryGeneration struct {
 	documents  map[string]memoryDocument
 	checkpoint *Checkpoint
 	saves      int
-	largest    int // documents of one Write
+	largest    int                 // documents of one Write
+	under      map[string]underway // documents that are being written
 }
 
 type memoryDocument struct {
@@ -133,35 +133,37 @@ func (m *memory) Retire(_ context.Context, number int) error {
 	})
 }
 
-// enter records that documents are being written, until leave is called.
-func (m *memory) enter(version event.Offset, documents []views.Document) {
+// enter records that documents are being written, until leave is called. Another generation may write the same
+// documents at any version meanwhile.
+func (g *memoryGeneration) enter(version event.Offset, documents []views.Document) {
+	m := g.store
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.under == nil {
-		m.under = map[string]underway{}
+	if g.under == nil {
+		g.under = map[string]underway{}
 	}
 	for _, d := range documents {
-		u := m.under[d.ID]
+		u := g.under[d.ID]
 		if u.writes > 0 && u.version != version {
 			m.clash = fmt.Sprintf("document %s is written at %s and at %s at the same time", d.ID, u.version, version)
 		}
-		m.under[d.ID] = underway{u.writes + 1, version}
+		g.under[d.ID] = underway{u.writes + 1, version}
 	}
 }
 
-func (m *memory) leave(documents []views.Document) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (g *memoryGeneration) leave(documents []views.Document) {
+	g.store.mu.Lock()
+	defer g.store.mu.Unlock()
 	for _, d := range documents {
-		u := m.under[d.ID]
+		u := g.under[d.ID]
 		u.writes--
-		m.under[d.ID] = u
+		g.under[d.ID] = u
 	}
 }
 
 func (g *memoryGeneration) Write(_ context.Context, version event.Offset, documents []views.Document) (failures []Failure, err error) {
-	g.store.enter(version, documents)
-	defer g.store.leave(documents)
+	g.enter(version, documents)
+	defer g.leave(documents)
 	err = g.store.do("write", func() error {
 		if g.store.generations[g.info.Number] != g {
 			return Fatalf("", "generation %d is gone: %w", g.info.Number, ErrLost)
