@@ -38,7 +38,7 @@ type WatchConfig struct {
 	// Every is the time between two checks of the catalog. Default 5s.
 	Every time.Duration
 	// Changed is called with all captured tables after each check. Optional.
-	Changed func(ctx context.Context, tables []TableState) error
+	Changed func(tables []TableState)
 	// Gone is called with the tables that no longer exist, before other tables with their names are captured. It must
 	// not call methods of Tables other than Look. Optional.
 	Gone func(tables []TableState)
@@ -87,7 +87,7 @@ func (t *Tables) Look() {
 type watcher struct {
 	*Tables
 	conn    *pgx.Conn
-	changed func(context.Context, []TableState) error
+	changed func([]TableState)
 	gone    func([]TableState)
 	// last has the shapes of the last check. If one equals the stored shape, it is used in its place, because its
 	// Horizon is newer.
@@ -110,10 +110,10 @@ func (w *watcher) checkTables(ctx context.Context) error {
 	}
 	states, err := w.tables(ctx)
 	w.end()
-	if err != nil || w.changed == nil {
-		return err
+	if err == nil && w.changed != nil {
+		w.changed(states)
 	}
-	return w.changed(ctx, states)
+	return err
 }
 
 // tables checks every captured table, and corrects what it can.

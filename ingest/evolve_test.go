@@ -142,7 +142,7 @@ func TestColumnIsReplacedAheadOfTheStream(t *testing.T) {
 			first := sync.OnceFunc(func() { close(looked) })
 			var watch sync.WaitGroup
 			watch.Go(func() {
-				cfg := WatchConfig{Every: 100 * time.Millisecond, Changed: func(context.Context, []TableState) error { first(); return nil }}
+				cfg := WatchConfig{Every: 100 * time.Millisecond, Changed: func([]TableState) { first() }}
 				if err := tables.Watch(ctx, cfg); ctx.Err() == nil {
 					t.Error(err)
 				}

@@ -44,13 +44,14 @@ func NewTables(source cdc.Config, registry *schemas.Registry, pump *Pump, loader
 		source: source, registry: registry, pump: pump, loader: loader, mirror: m, log: log,
 		turn: make(chan struct{}, 1), look: make(chan struct{}, 1), names: slices.Clone(source.Tables), catalog: slices.Clone(catalog),
 	}
+	t.turn <- struct{}{} // until Open has succeeded
 	pump.onTableFailed = t.Look
 	return t
 }
 
 // Open reads which tables were captured before, and makes the pump capture those of them that are configured. If
-// captured tables were never stored, it captures all configured ones. It is called before the pump runs, when the
-// mirror has caught up with the journal. From then on, Tables determines what is captured.
+// captured tables were never stored, it captures all configured ones. It is called once before the pump runs, when the
+// mirror has caught up with the journal. Methods that change something wait for it.
 func (t *Tables) Open(ctx context.Context) error {
 	captured, known, err := openCaptured(ctx, t.pump.control)
 	if err != nil {
@@ -72,6 +73,7 @@ func (t *Tables) Open(ctx context.Context) error {
 	}
 	t.captured = captured
 	t.setCaptures(configured)
+	t.end()
 	return nil
 }
 

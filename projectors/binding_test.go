@@ -32,13 +32,13 @@ func TestRedefineWithAnotherTableOfTheName(t *testing.T) {
 	following(t, r)
 	wantDocuments(t, sink, s.documents(old))
 
-	check(t, r.Redefine(context.Background(), Definition{View: now, Store: sink}, nil, nil))
+	check(t, r.Redefine(context.Background(), Definition{View: now, Store: sink}, nil))
 	if got := <-serving; got != now {
 		t.Error("readers were not sent to the other table")
 	}
 	s.reach(r, s.commit(insert(ordersAgain, "3", "1", "new"), insert(orders, "4", "1", "old")))
 	wantDocuments(t, sink, s.documents(now))
-	check(t, r.Redefine(context.Background(), Definition{View: now, Store: sink}, nil, nil))
+	check(t, r.Redefine(context.Background(), Definition{View: now, Store: sink}, nil))
 	if got := r.Status(); got.Generation != 2 || got.Pending != "" || got.Generations[0].Current || !got.Generations[1].Current {
 		t.Errorf("status: %+v", got)
 	}
@@ -60,6 +60,7 @@ func TestRedefineWithAnotherTableOfTheName(t *testing.T) {
 		sink.generations[2].info.Binding = c.binding
 		r = s.runner(c.view, sink, tell)
 		stop = s.run(r)
+		redefineIfOutdated(t, r)
 		s.reach(r, s.commit(insert(orders, "5", "1", c.name), insert(ordersAgain, "5", "1", c.name)))
 		wantDocuments(t, sink, s.documents(c.view))
 		if got := r.Status(); got.Generation != c.generation || strings.Contains(got.Pending, "changed") {
@@ -82,7 +83,7 @@ func TestRedefineDuringALoad(t *testing.T) {
 	eventually(t, "the runner waits for the load", func() bool { return r.Status().State == StateWaiting })
 	redefined := make(chan error, 1)
 	go func() {
-		redefined <- r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil, nil)
+		redefined <- r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil)
 	}()
 	eventually(t, "the definition is taken over", func() bool { return r.changing.Load() })
 	check(t, s.mirror.FinishLoad(t.Context(), orders.OID))

@@ -41,9 +41,9 @@ type Config struct {
 	// Serving is called when readers begin to see documents of another definition: after a promotion, or when the
 	// runner has found out which generation is live. It must not wait for the runner. Default: nothing is called.
 	Serving func(Definition)
-	// RebuildOnRequest makes the runner wait for a Rebuild if the definition changed while it did not run. Default: the
-	// runner builds the new definition by itself.
-	RebuildOnRequest bool
+	// Changed is called after the runner has entered a State or stopped. It must not wait for the runner. Default:
+	// nothing is called.
+	Changed func()
 	// Tracer receives a span for each traced transaction that affects the live generation. Default none.
 	Tracer Tracer
 

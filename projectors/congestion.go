@@ -127,7 +127,7 @@ func (p *projector) wroteLive(took time.Duration) {
 
 // late returns in what way the live generation is late. It returns "" if it is not late, or if none is followed.
 func (r *Runner) late() string {
-	if live, _ := r.following.Load().(liveContext); live.ctx == nil {
+	if live := r.following.Load(); live.ctx == nil {
 		return ""
 	}
 	if oldest := r.oldest.Load(); oldest != 0 {

@@ -14,11 +14,11 @@
 //     written in pieces.
 //   - Nothing is dropped: an error repeats the operation, parks the document or stops the runner (Class).
 //
-// The documents belong to a generation. A new generation is built from a snapshot if there is none, or if the journal
-// is another one. It is also built if the view's definition has changed (at a start, or by Redefine), or if a person
-// requests it (Rebuild). Meanwhile the live one is still served, and updated by its own definition. The new one is
-// filled, catches up, and is promoted in one step.
+// The documents belong to a generation. A runner builds one by itself only as a repair: if there is none, or if the
+// live one cannot follow the journal. Its caller requests all other builds (Redefine, Rebuild). Meanwhile the live
+// generation is still served, and updated by its own definition. The new one is filled from a snapshot, catches up, and
+// is promoted in one step.
 //
-// Sinks implement Store and Generation (search, cache). Package views determines which documents an event affects, and
+// Sinks implement Store and Generation. Package views determines which documents an event affects, and
 // composes them. Package deadletter stores parked documents.
 package projectors

@@ -44,7 +44,6 @@ func (s *source) Claims() (names []string) {
 }
 
 // Following reports whether the runner follows a generation.
-func Following(r *Runner) bool {
-	live, _ := r.following.Load().(liveContext)
-	return live.ctx != nil
-}
+func Following(r *Runner) bool { return r.following.Load().ctx != nil }
+
+var RedefineIfOutdated, RedefineUntilStopped = redefineIfOutdated, redefineUntilStopped

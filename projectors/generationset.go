@@ -10,7 +10,8 @@ type generationSet struct {
 	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
 	// running goroutine uses it.
 	unsettled switchRequest
-	undone    atomic.Pointer[error] // why the configured definition could not be built; nil if nothing failed
+	requested atomic.Bool           // a Rebuild or Redefine is running
+	failure   atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
 }
 
 // newGenerationSet returns the set of a view whose sink was not asked yet.

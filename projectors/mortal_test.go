@@ -207,7 +207,7 @@ func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
 	})
 	dies.Store(d)
 	k.source.PutOrder("4", "1", promised)
-	err = r.Redefine(ctx, projectors.Definition{View: next, Store: wrap(redefined(store, next))}, nil, nil)
+	err = projectors.RedefineUntilStopped(t, r, projectors.Definition{View: next, Store: wrap(redefined(store, next))})
 	over = err == nil && d.calls.Load() < d.at
 	_ = stop()
 
@@ -219,6 +219,7 @@ func (k *killed) kill(t *testing.T, now int, d *death) (over bool) {
 	k.left[k.live(ctx, t, next, 3).Hash == next.Hash()]++
 	again := k.runner(next, k.home(next), func(s projectors.Store) projectors.Store { return s })
 	stop = k.source.Run(again)
+	projectors.RedefineIfOutdated(t, again)
 	_, err = again.Wait(ctx, k.source.PutOrder("2", "1", promised))
 	k.must(err)
 	devstack.Eventually(t, time.Minute, func() error {

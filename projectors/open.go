@@ -14,8 +14,7 @@ type errBuild struct{ reason string }
 
 func (e errBuild) Error() string { return e.reason }
 
-// errRedefined says that the only reason is another definition of the view, and why the live generation cannot be
-// followed by its own definition.
+// errRedefined means that the view has another definition, and that the live generation cannot be followed by its own.
 type errRedefined struct{ errBuild }
 
 func (e errRedefined) Unwrap() error { return e.errBuild }

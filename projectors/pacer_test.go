@@ -155,7 +155,7 @@ func TestCongestionIsLatenessBeyondTheUsual(t *testing.T) {
 	shared := &Congestion{}
 	a := s.runner(view, newMemory(), func(c *Config) { c.Congestion = shared })
 	shared.join(a)
-	a.following.Store(liveContext{t.Context()})
+	a.following.Store(&liveContext{ctx: t.Context()})
 	signs := shared.begin()
 	if why := signs.look(); why != "" {
 		t.Errorf("congested at once: %s", why)

@@ -37,7 +37,7 @@ func newProjector(cfg Config, m *mirror.Mirror, j *journal.Journal, letters *dea
 	log = log.With("projector", cfg.Name)
 	return &projector{
 		cfg: cfg.withDefaults(), mirror: m, journal: j, journalID: j.Identity(), letters: letters, log: log,
-		repetitions: repetitions{log: log}, status: state{change: changeProgress{projector: cfg.Name}},
+		repetitions: repetitions{log: log}, status: state{changed: cfg.Changed, change: changeProgress{projector: cfg.Name}},
 	}
 }
 

@@ -9,10 +9,9 @@ import (
 var (
 	// ErrRebuilding is returned by Rebuild, Redefine, Rollback and Retire while one of them is running.
 	ErrRebuilding = errors.New("a rebuild or rollback is under way")
-	// ErrNotRunning is returned by methods that need a live generation that is being followed. Rebuild, Redefine and
-	// Rollback also work while Serve waits. They return it if the runner was not started, waits for the initial load,
-	// or is building a generation by itself. Redefine does not return it during the load, because the runner then
-	// builds the new definition.
+	// ErrNotRunning is returned by methods that need a live generation that is being followed. Rebuild and Rollback also
+	// work while Serve waits. They return it if the runner was not started, waits for the initial load, or is building a
+	// generation by itself. Redefine returns it only if the live generation is lost during the build.
 	ErrNotRunning = errors.New("projector is not running")
 
 	errNotFollowing = fmt.Errorf("%w: the live generation is not followed any more", ErrNotRunning)
@@ -20,8 +19,17 @@ var (
 	errUnsettled = errors.New("promotion not confirmed")
 )
 
-// liveContext is the context of the live follower; nil if no generation is followed.
-type liveContext struct{ ctx context.Context }
+// liveContext is the context of the live follower.
+type liveContext struct {
+	ctx      context.Context // nil if no generation is followed
+	replaced chan struct{}   // closed when another value takes the place of this one
+}
+
+// setFollowing publishes the context of the live follower.
+func (r *Runner) setFollowing(live liveContext) {
+	live.replaced = make(chan struct{})
+	close(r.following.Swap(&live).replaced)
+}
 
 // handover is a finished generation that Run continues with.
 type handover struct {
@@ -35,7 +43,6 @@ type handover struct {
 type switchRequest struct {
 	back     bool        // an older generation is requested, not a new one
 	def      *definition // of the new one; nil is the wanted one
-	promoted func()      // called when readers see it; may be nil
 	progress Progress
 	done     chan error // has room for one; nil if there is no request
 }
@@ -117,6 +124,16 @@ func (v switchRequest) answer(err error) {
 	}
 }
 
+// await returns the answer to a request that the runner has taken.
+func (v switchRequest) await(ctx context.Context) error {
+	select {
+	case err := <-v.done:
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
 // Rebuild fills a new generation from the mirror and promotes it. The old generation stays live and up to date
 // meanwhile. Rebuild returns when the new generation is live. After an error the old one is still live, except if the
 // sink's answer to the promotion was lost. Then Status shows which one is live. progress may be nil.
@@ -137,52 +154,62 @@ func (r *Runner) change(ctx context.Context, request switchRequest) error {
 		return ErrRebuilding
 	}
 	defer r.changing.Store(false)
-	r.generations.undone.Store(nil)
-	live, _ := r.following.Load().(liveContext)
-	if live.ctx == nil {
-		return r.reviveWith(ctx, request)
+	gs := r.generations
+	gs.failure.Store(nil)
+	gs.requested.Store(!request.back)
+	defer gs.requested.Store(false)
+	err := r.deliver(ctx, request)
+	if Class(err) == Fatal && !request.back && request.definition(gs).is(gs.wanted.Load()) {
+		gs.failure.Store(&err)
 	}
-	if r.generations.adopt(request) {
-		return nil
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(context.Canceled)
-	defer context.AfterFunc(live.ctx, func() { cancel(context.Cause(live.ctx)) })()
-	return r.replace(ctx, request)
+	return err
 }
 
-// reviveWith makes a waiting Serve run the runner again.
-func (r *Runner) reviveWith(ctx context.Context, request switchRequest) error {
-	request.done = make(chan error, 1)
-	select {
-	case r.switches <- request:
-	default:
-		if !r.redefineWaiting(request) {
-			return ErrNotRunning
+// deliver makes the requested generation beside the live one. If no generation is followed, it passes the request to
+// the goroutine that runs the runner.
+func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
+	sent := request
+	sent.done = make(chan error, 1)
+	for {
+		live := r.following.Load()
+		switch {
+		case live.ctx != nil && r.generations.adopt(request):
+			return nil
+		case live.ctx != nil:
+			ctx, cancel := live.bind(ctx)
+			defer cancel()
+			return r.replace(ctx, request)
+		case request.def == nil:
+			select {
+			case r.switches <- sent:
+				return sent.await(ctx)
+			default:
+				return ErrNotRunning
+			}
+		}
+		select {
+		case r.switches <- sent:
+			return sent.await(ctx)
+		case r.definitionSwitches <- sent: // otherwise the runner would build the old definition first
+			return sent.await(ctx)
+		case <-live.replaced:
+		case <-ctx.Done():
+			return context.Cause(ctx)
 		}
 	}
-	select {
-	case err := <-request.done:
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
+}
+
+// bind returns a context that also ends with the live follower, which must exist.
+func (l *liveContext) bind(ctx context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	stop := context.AfterFunc(l.ctx, func() { cancel(context.Cause(l.ctx)) })
+	return ctx, func() {
+		stop()
+		cancel(context.Canceled)
 	}
 }
 
-// redefineWaiting gives another definition to a runner that waits for tables to be loaded, and reports whether there
-// was one. Otherwise the runner would build the old definition first.
-func (r *Runner) redefineWaiting(request switchRequest) bool {
-	if request.def == nil {
-		return false
-	}
-	select {
-	case r.definitionSwitches <- request:
-		return true
-	default:
-		return false
-	}
-}
-
+// replace makes the requested generation while the live one is followed, and hands it over.
 func (r *Runner) replace(ctx context.Context, request switchRequest) error {
 	if err := r.generations.waitForLoad(ctx, request.definition(r.generations), nil); err != nil {
 		return err

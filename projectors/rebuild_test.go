@@ -175,6 +175,7 @@ func TestOpenDecidesWhatToGoOnWith(t *testing.T) {
 			view := compile(t, c.view)
 			r := s.runner(view, sink, func(cfg *Config) { c.change(s, live, cfg) })
 			s.run(r)
+			redefineIfOutdated(t, r)
 			s.reach(r, s.commit(insert(orders, "2", "1", "new")))
 			wantDocuments(t, sink, s.documents(view))
 			if got := r.Status().Generation == 2; got != c.rebuilt {

@@ -4,26 +4,35 @@ import (
 	"context"
 	"errors"
 	"fmt"
-
-	"github.com/lanternist/lanternist/backoff"
 )
 
-// errHeld ends a run whose live generation is served but not followed until a Rebuild is called.
-var errHeld = errors.New("a rebuild is waited for")
+// errHeld ends a run whose live generation is served, but cannot be followed because the view has another definition.
+var errHeld = errors.New("a rebuild is needed")
 
 var errUnknownDefinition = errors.New("it does not hold the text of its definition")
 
 // Redefine is Rebuild with another definition of the view. The live generation is followed by its own definition while
-// the new one is built. When readers see the new one, the runner calls promoted, which may be nil and must not wait for
-// the runner. From then on the runner has the new definition. After an error it has the old one, except if the sink's
-// answer to the promotion was lost: then promoted may be called later. The mirror must have the indexes of both.
+// the new one is built. When readers see the new one, the runner has the new definition. After an error it has the old
+// one, except if the sink's answer to the promotion was lost. The mirror must have the indexes of both.
 //
-// If the live generation was built by the same definition, from the same tables and columns, nothing is built.
-func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress, promoted func()) error {
-	if err := r.change(ctx, switchRequest{def: define(d), progress: progress, promoted: promoted}); err != nil {
+// If the live generation was built by the same definition, from the same tables and columns, nothing is built. While
+// the runner does not run, starts, or builds a generation by itself, Redefine waits.
+func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress) error {
+	if err := r.change(ctx, switchRequest{def: define(d), progress: progress}); err != nil {
 		return fmt.Errorf("redefine %s: %w", r.cfg.Name, err)
 	}
 	return nil
+}
+
+// Outdated reports whether the view's definition changed while the runner did not run. The runner does not replace a
+// generation for this reason: its caller decides that, and calls Redefine with Configured. Outdated is false after a
+// Rollback from that definition, and after its build has failed with a fatal error.
+func (r *Runner) Outdated() bool {
+	gs := r.generations
+	if state, _ := r.status.get(); state != StateRunning && state != StatePaused {
+		return state == StatePending
+	}
+	return gs.served.Load().hash != gs.wanted.Load().hash && gs.failure.Load() == nil && gs.goneBackFrom() == 0
 }
 
 // settle records the definition of the documents that readers see. It is called after a promotion, and when the sink
@@ -36,9 +45,6 @@ func (gs *generationSet) settle(def *definition) {
 		def = request.def
 	}
 	gs.serve(def)
-	if request.promoted != nil && def == request.def {
-		request.promoted()
-	}
 }
 
 // adopt uses a definition that the live generation already has, and reports whether it does.
@@ -48,9 +54,6 @@ func (gs *generationSet) adopt(request switchRequest) bool {
 	}
 	gs.wanted.Store(request.def)
 	gs.log.Info("definition is that of the live generation")
-	if request.promoted != nil {
-		request.promoted()
-	}
 	return true
 }
 
@@ -64,44 +67,6 @@ func (r *Runner) awaitRebuild(ctx context.Context) (switchRequest, error) {
 	case <-ctx.Done():
 		return switchRequest{}, context.Cause(ctx)
 	}
-}
-
-// buildPending starts to build the configured definition while the live generation of another one is followed. The
-// function that it returns ends that.
-func (r *Runner) buildPending(ctx context.Context) (end func()) {
-	if !r.due() {
-		return func() {}
-	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		waits := backoff.New(r.cfg.Backoff)
-		for r.due() {
-			err := r.change(ctx, switchRequest{})
-			if err == nil || ctx.Err() != nil {
-				return
-			}
-			r.log.Error("changed definition not built", "error", err, "hint", Hint(err))
-			if Class(err) == Fatal {
-				r.generations.undone.Store(&err)
-				return
-			}
-			if waits.Wait(ctx) != nil {
-				return
-			}
-		}
-	}()
-	return func() {
-		cancel(errNotFollowing)
-		<-done
-	}
-}
-
-// due reports whether the runner builds the configured definition without being asked. It does not if only a table was
-// replaced, because only the caller of Redefine knows which tables a view should use.
-func (r *Runner) due() bool {
-	return !r.cfg.RebuildOnRequest && r.generations.served.Load().hash != r.generations.wanted.Load().hash && r.generations.goneBackFrom() == 0
 }
 
 // goneBackFrom returns the number of the generation of the configured definition that readers were sent back from, or
@@ -131,13 +96,13 @@ func (gs *generationSet) pending() string {
 	}
 	name := wanted.View.Name()
 	text := "definition changed: rebuild " + name + " builds it"
-	undone := gs.undone.Load()
+	failure := gs.failure.Load()
 	switch from := gs.goneBackFrom(); {
 	case from != 0:
 		text = fmt.Sprintf("readers were sent back from generation %d, which the view's definition has built: rebuild %s builds it again", from, name)
-	case undone != nil:
-		text += fmt.Sprintf("; that failed: %v", *undone)
-	case !gs.cfg.RebuildOnRequest:
+	case failure != nil:
+		text += fmt.Sprintf("; that failed: %v", *failure)
+	case gs.requested.Load():
 		text = "definition changed: it is being built"
 	}
 	if known := gs.knownDefinition(live.info); known.def == nil && known.refusal != "" {

@@ -29,7 +29,28 @@ func compiling(sink Store) func(*Config) {
 	}
 }
 
-func onRequest(cfg *Config) { cfg.RebuildOnRequest = true }
+// redefineIfOutdated does what the daemon does after a start: it builds the configured definition if the runner reports
+// that the live generation has another one.
+func redefineIfOutdated(t testing.TB, r *Runner) {
+	t.Helper()
+	eventually(t, "the sink was asked", func() bool {
+		state := r.Status().State
+		return state == StateRunning || state == StatePending
+	})
+	if r.Outdated() {
+		check(t, r.Redefine(t.Context(), r.Configured(), nil))
+	}
+}
+
+// redefineUntilStopped calls Redefine, and cancels it when the runner has stopped.
+func redefineUntilStopped(t testing.TB, r *Runner, d Definition) (err error) {
+	ctx, cancel := context.WithCancel(t.Context())
+	done := make(chan error, 1)
+	go func() { done <- r.Redefine(ctx, d, nil) }()
+	eventually(t, "the end of the redefinition", func() bool { return len(done) > 0 || r.Status().State == StateStopped })
+	cancel()
+	return <-done
+}
 
 // gate blocks one kind of operation on a sink until it is opened.
 type gate struct {
@@ -54,24 +75,21 @@ func hold(sink *memory, operation string) *gate {
 func TestRedefine(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
 	s, sink := newSource(t, old, changed), newMemory()
-	r := s.runner(old, sink)
+	promoted := make(chan Definition, 2)
+	r := s.runner(old, sink, func(cfg *Config) { cfg.Serving = func(d Definition) { promoted <- d } })
 	s.run(r)
 	s.reach(r, s.commit(insert(customers, "1", "Ada"), insert(orders, "1", "1", "new"), insert(orders, "2", "1", "draft")))
 	following(t, r)
 
 	creating := hold(sink, "create")
-	promoted := make(chan Definition, 2)
 	redefined := make(chan error, 1)
-	go func() {
-		redefined <- r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil,
-			func() { promoted <- r.Definition() })
-	}()
+	go func() { redefined <- r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil) }()
 	<-creating.reached
 	for i := range 10 {
 		s.reach(r, s.commit(update(orders, "1", "1", fmt.Sprint("paid ", i)), update(customers, "1", fmt.Sprint("Ada ", i))))
 		wantDocuments(t, sink, s.documents(old))
 	}
-	if err := r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil, nil); !errors.Is(err, ErrRebuilding) {
+	if err := r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil); !errors.Is(err, ErrRebuilding) {
 		t.Errorf("a second one: %v", err)
 	}
 	if len(promoted) > 0 || r.Definition().View != old {
@@ -80,7 +98,7 @@ func TestRedefine(t *testing.T) {
 	close(creating.open)
 	check(t, <-redefined)
 	if len(promoted) != 1 || (<-promoted).View != changed {
-		t.Error("promoted was not called once, with the new definition in force")
+		t.Error("Serving was not called once, with the new definition")
 	}
 	wantDocuments(t, sink, s.documents(changed))
 	s.reach(r, s.commit(update(orders, "1", "1", "shipped"), insert(orders, "3", "1", "draft")))
@@ -90,7 +108,7 @@ func TestRedefine(t *testing.T) {
 		t.Errorf("status: %+v", status)
 	}
 	// A definition that is already live is adopted without a build, and the next build uses it.
-	check(t, r.Redefine(context.Background(), Definition{View: compile(t, changedOrderView), Store: sink}, nil, nil))
+	check(t, r.Redefine(context.Background(), Definition{View: compile(t, changedOrderView), Store: sink}, nil))
 	if got := r.Status().Generation; got != 2 {
 		t.Errorf("generation %d was built of the same definition", got)
 	}
@@ -103,7 +121,7 @@ func TestRedefine(t *testing.T) {
 func TestRedefineThatFailsChangesNothing(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
 	s, sink := newSource(t, old, changed), newMemory()
-	r := s.runner(old, sink)
+	r := s.runner(old, sink, func(cfg *Config) { cfg.Serving = func(Definition) { t.Error("promoted") } })
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	following(t, r)
@@ -113,14 +131,14 @@ func TestRedefineThatFailsChangesNothing(t *testing.T) {
 		}
 		return nil
 	}, nil)
-	err := r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil, func() { t.Error("promoted") })
+	err := r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil)
 	if Class(err) != Fatal {
 		t.Fatalf("Redefine: %v", err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	sink.script(nil, nil)
-	if err := r.Redefine(ctx, Definition{View: changed, Store: sink}, nil, func() { t.Error("promoted") }); !errors.Is(err, context.Canceled) {
+	if err := r.Redefine(ctx, Definition{View: changed, Store: sink}, nil); !errors.Is(err, context.Canceled) {
 		t.Fatalf("Redefine: %v", err)
 	}
 	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
@@ -137,7 +155,8 @@ func TestRedefineThatFailsChangesNothing(t *testing.T) {
 func TestRedefinitionWhoseAnswerIsLost(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)
 	s, sink := newSource(t, old, changed), newMemory()
-	r := s.runner(old, sink)
+	promoted := make(chan struct{}, 2)
+	r := s.runner(old, sink, func(cfg *Config) { cfg.Serving = func(Definition) { promoted <- struct{}{} } })
 	s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	following(t, r)
@@ -149,8 +168,7 @@ func TestRedefinitionWhoseAnswerIsLost(t *testing.T) {
 		return nil
 	}
 	sink.mu.Unlock()
-	promoted := make(chan struct{}, 2)
-	err := r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil, func() { promoted <- struct{}{} })
+	err := r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil)
 	if Class(err) != Fatal {
 		t.Errorf("no error of the promotion: %v", err)
 	}
@@ -178,6 +196,9 @@ func TestChangedDefinitionIsBuiltWhileTheOldOneIsFollowed(t *testing.T) {
 	serving := make(chan *views.View, 4)
 	r = s.runner(changed, sink, compiling(sink), func(cfg *Config) { cfg.Serving = func(d Definition) { serving <- d.View } })
 	stop = s.run(r)
+	eventually(t, "outdated", r.Outdated)
+	redefined := make(chan error, 1)
+	go func() { redefined <- r.Redefine(t.Context(), r.Configured(), nil) }()
 	<-creating.reached
 	if got := (<-serving).Hash(); got != old.Hash() {
 		t.Error("readers were not sent to the old definition")
@@ -192,7 +213,10 @@ func TestChangedDefinitionIsBuiltWhileTheOldOneIsFollowed(t *testing.T) {
 		t.Error("readers were not sent to the new definition")
 	}
 	s.reach(r, s.commit(insert(orders, "3", "1", "draft")))
-	eventually(t, "nothing is pending", func() bool { return r.Status().Pending == "" })
+	check(t, <-redefined)
+	if got := r.Status().Pending; got != "" || r.Outdated() {
+		t.Errorf("still outdated: %q", got)
+	}
 	wantDocuments(t, sink, s.documents(changed))
 
 	// Roll back and forward again: the old generation is followed by its own definition.
@@ -203,7 +227,7 @@ func TestChangedDefinitionIsBuiltWhileTheOldOneIsFollowed(t *testing.T) {
 	}
 	s.reach(r, s.commit(update(customers, "1", "Eve"), update(orders, "1", "1", "paid")))
 	wantDocuments(t, sink, s.documents(old))
-	if got := r.Status().Pending; !strings.Contains(got, "sent back from generation 2") {
+	if got := r.Status().Pending; !strings.Contains(got, "sent back from generation 2") || r.Outdated() {
 		t.Errorf("pending: %q", got)
 	}
 	_ = stop()
@@ -213,7 +237,7 @@ func TestChangedDefinitionIsBuiltWhileTheOldOneIsFollowed(t *testing.T) {
 	s.reach(r, s.commit(update(orders, "1", "1", "shipped")))
 	following(t, r)
 	wantDocuments(t, sink, s.documents(old))
-	if got := r.Status().Pending; !strings.Contains(got, "sent back from generation 2") {
+	if got := r.Status().Pending; !strings.Contains(got, "sent back from generation 2") || r.Outdated() {
 		t.Errorf("pending: %q", got)
 	}
 	check(t, r.Rollback(context.Background(), nil))
@@ -231,7 +255,7 @@ func TestChangedDefinitionWaitsForARebuild(t *testing.T) {
 	stop := s.run(r)
 	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
 	_ = stop()
-	r = s.runner(changed, sink, compiling(sink), onRequest)
+	r = s.runner(changed, sink, compiling(sink))
 	s.run(r)
 	for i := range 20 {
 		s.reach(r, s.commit(update(orders, "1", "1", fmt.Sprint("paid ", i))))
@@ -246,6 +270,32 @@ func TestChangedDefinitionWaitsForARebuild(t *testing.T) {
 	wantDocuments(t, sink, s.documents(changed))
 	if got := r.Status(); got.Pending != "" || got.Generation != 2 {
 		t.Errorf("status: %+v", got)
+	}
+}
+
+// After a fatal error the configured definition is not built again and again, and Status has the error.
+func TestChangedDefinitionThatCannotBeBuilt(t *testing.T) {
+	old, changed := compile(t, orderView), compile(t, changedOrderView)
+	s, sink := newSource(t, old, changed), newMemory()
+	r := s.runner(old, sink)
+	stop := s.run(r)
+	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+	_ = stop()
+	sink.script(func(operation string) error {
+		if operation == "create" {
+			return Fatalf("mend the mapping", "no such type")
+		}
+		return nil
+	}, nil)
+	r = s.runner(changed, sink, compiling(sink))
+	redefined := make(chan error, 1)
+	go func() { redefined <- r.Redefine(t.Context(), r.Configured(), nil) }() // it waits for the runner
+	s.run(r)
+	if err := <-redefined; Class(err) != Fatal {
+		t.Fatalf("Redefine: %v", err)
+	}
+	if got := r.Status(); r.Outdated() || got.State != StateRunning || !strings.Contains(got.Pending, "no such type") {
+		t.Errorf("outdated: %t, status: %+v", r.Outdated(), got)
 	}
 }
 
@@ -280,7 +330,7 @@ func TestDefinitionThatIsGone(t *testing.T) {
 			if !c.text {
 				sink.generations[1].info.Definition = ""
 			}
-			r = s.runner(changed, sink, c.adjust, onRequest)
+			r = s.runner(changed, sink, c.adjust)
 			stop = s.run(r)
 			token := s.commit(update(orders, "1", "1", "paid"), insert(orders, "2", "1", "new"))
 			eventually(t, "pending", func() bool { return r.Status().State == StatePending })
@@ -307,10 +357,11 @@ func TestDefinitionThatIsGone(t *testing.T) {
 				t.Errorf("pending: %q", got)
 			}
 			_ = stop()
-			// Without RebuildOnRequest, the runner builds it by itself.
+			// The daemon builds it without a request.
 			sink.generations[2].info.Hash = "of another"
 			r = s.runner(changed, sink, c.adjust)
 			s.run(r)
+			redefineIfOutdated(t, r)
 			s.reach(r, s.commit(insert(orders, "3", "1", "new")))
 			wantDocuments(t, sink, s.documents(changed))
 			if got := r.Status(); got.Pending != "" || got.Generation != 3 {
@@ -333,7 +384,7 @@ func TestRedefineDuringAReplay(t *testing.T) {
 	p := &replay{runner: r, def: r.generations.served.Load(), keys: r.newReplayPiece()}
 	key, _ := orders.AppendKey(nil, insert(orders, "1", "1", "new").after)
 	p.keys.addKey(key)
-	check(t, r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil, nil))
+	check(t, r.Redefine(context.Background(), Definition{View: changed, Store: sink}, nil))
 	if err := p.flush(t.Context()); !errors.Is(err, errReplaced) {
 		t.Errorf("flush: %v", err)
 	}
@@ -375,7 +426,7 @@ func crashWhileRedefining(t *testing.T, after bool) {
 		c := &crash{at: i, after: after}
 		c.script(sink)
 		s.commit(update(orders, "2", "1", promised+" and more"))
-		err := r.Redefine(t.Context(), Definition{View: next, Store: sink}, nil, nil)
+		err := redefineUntilStopped(t, r, Definition{View: next, Store: sink})
 		needed := c.calls.Load()
 		_ = stop()
 		sink.mu.Lock()
@@ -391,6 +442,7 @@ func crashWhileRedefining(t *testing.T, after bool) {
 		again := s.runner(next, sink, small, compiling(sink))
 		stop = s.run(again)
 		s.reach(again, s.commit(insert(unrelated, fmt.Sprint(i)))) // the watermark reaches it with either generation
+		redefineIfOutdated(t, again)
 		eventually(t, "nothing is pending", func() bool { return again.Definition().View.Hash() == next.Hash() && again.Status().Pending == "" })
 		s.reach(again, s.commit(update(orders, "3", "1", promised+" and more")))
 		wantDocuments(t, sink, s.documents(next))

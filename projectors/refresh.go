@@ -36,7 +36,7 @@ func (r *Runner) Refresh(ctx context.Context, ids []string) error {
 }
 
 func (r *Runner) askRefresh(ctx context.Context, ids []string) error {
-	live, _ := r.following.Load().(liveContext)
+	live := r.following.Load()
 	if live.ctx == nil {
 		return ErrNotRunning
 	}

@@ -115,13 +115,12 @@ func (p *replay) runWhileFollowing(ctx context.Context, what ReplayRange) error 
 	if p.dry {
 		return p.run(ctx)
 	}
-	live, _ := p.runner.following.Load().(liveContext)
+	live := p.runner.following.Load()
 	if live.ctx == nil {
 		return ErrNotRunning
 	}
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(context.Canceled)
-	defer context.AfterFunc(live.ctx, func() { cancel(context.Cause(live.ctx)) })()
+	ctx, cancel := live.bind(ctx)
+	defer cancel()
 	return p.run(ctx)
 }
 

@@ -20,14 +20,13 @@ func (r *Runner) retireAll(ctx context.Context, progress Progress) error {
 		return ErrRebuilding
 	}
 	defer r.changing.Store(false)
-	live, _ := r.following.Load().(liveContext)
+	live := r.following.Load()
 	if live.ctx == nil || !r.building.TryLock() { // held while the runner builds a generation by itself
 		return ErrNotRunning
 	}
 	defer r.building.Unlock()
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(context.Canceled)
-	defer context.AfterFunc(live.ctx, func() { cancel(context.Cause(live.ctx)) })()
+	ctx, cancel := live.bind(ctx)
+	defer cancel()
 	others := r.generations.inventory.others()
 	for i, g := range others {
 		if progress != nil {

@@ -154,6 +154,7 @@ func TestRollbackIsRefused(t *testing.T) {
 				_ = stop()
 				r = s.runner(now, sink, keep)
 				s.run(r)
+				redefineIfOutdated(t, r)
 				eventually(t, "built by the other definition", func() bool { return r.Status().State == StateRunning })
 			} else {
 				following(t, r)
@@ -267,7 +268,7 @@ func TestRollbackRevivesAStoppedRunner(t *testing.T) {
 func following(t *testing.T, r *Runner) {
 	t.Helper()
 	eventually(t, "running", func() bool {
-		live, _ := r.following.Load().(liveContext)
+		live := r.following.Load()
 		return live.ctx != nil
 	})
 }

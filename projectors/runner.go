@@ -28,16 +28,16 @@ type Runner struct {
 	*projector
 	generations *generationSet
 
-	building           sync.Mutex          // held while a generation is built, and while the remains of a build are removed
-	changing           atomic.Bool         // a Rebuild, Redefine or Rollback is running
-	replaying          atomic.Bool         // a Replay is running
-	following          atomic.Value        // of liveContext: of the live follower, for Rebuild, Rollback and Replay
-	handover           chan handover       // from Rebuild, Redefine and Rollback
-	rewrites           chan rewrite        // from Replay
-	switches           chan switchRequest  // from the same, while the runner is stopped by an error or waits for a Rebuild
-	definitionSwitches chan switchRequest  // from Redefine, while the runner waits for tables to be loaded
-	recheck            chan struct{}       // from Recheck
-	refreshes          chan refreshRequest // from Refresh
+	building           sync.Mutex                  // held while a generation is built, and while the remains of a build are removed
+	changing           atomic.Bool                 // a Rebuild, Redefine or Rollback is running
+	replaying          atomic.Bool                 // a Replay is running
+	following          atomic.Pointer[liveContext] // for Rebuild, Rollback and Replay
+	handover           chan handover               // from Rebuild, Redefine and Rollback
+	rewrites           chan rewrite                // from Replay
+	switches           chan switchRequest          // from the same, while the runner is stopped by an error or waits for a Rebuild
+	definitionSwitches chan switchRequest          // from Redefine, while the runner waits for tables to be loaded
+	recheck            chan struct{}               // from Recheck
+	refreshes          chan refreshRequest         // from Refresh
 }
 
 // NewRunner returns a runner of a view in a sink. The mirror must have the view's indexes before Run is called, and the
@@ -47,11 +47,13 @@ func NewRunner(cfg Config, view *views.View, store Store, m *mirror.Mirror, j *j
 		return nil, fmt.Errorf("projector %q: %w", cfg.Name, err)
 	}
 	p := newProjector(cfg, m, j, letters, log)
-	return &Runner{
+	r := &Runner{
 		projector: p, generations: newGenerationSet(p, Definition{View: view, Store: store}),
 		handover: make(chan handover), switches: make(chan switchRequest), definitionSwitches: make(chan switchRequest),
 		recheck: make(chan struct{}, 1), rewrites: make(chan rewrite), refreshes: make(chan refreshRequest),
-	}, nil
+	}
+	r.following.Store(&liveContext{replaced: make(chan struct{})})
+	return r, nil
 }
 
 // Name returns the projector's name.
@@ -132,7 +134,7 @@ func (r *Runner) run(ctx context.Context, again switchRequest) (err error) {
 	defer func() { again.answer(err) }() // the latest request; start answers the first
 	waits := backoff.New(r.cfg.Backoff)
 	why, request := again.why(), again
-	held := false // the live generation is not followed until a Rebuild
+	held := false // the live generation is not followed until a Rebuild succeeds or a Redefine begins
 	for {
 		if (why != "" || errors.Is(err, errPaused)) && request.def == nil && !again.asked() && len(r.Paused()) > 0 {
 			if again, err = r.awaitResume(ctx); err != nil {
@@ -159,7 +161,7 @@ func (r *Runner) run(ctx context.Context, again switchRequest) (err error) {
 				waits.Reset()
 			}
 		}
-		held = f == nil && (held || errors.Is(err, errHeld))
+		held = f == nil && (held && request.def == nil || errors.Is(err, errHeld))
 		if held && err != nil && ctx.Err() == nil {
 			again.answer(err)
 			if again, err = r.awaitRebuild(ctx); err != nil {
@@ -205,7 +207,7 @@ func (r *Runner) obtain(ctx context.Context, why string, request switchRequest) 
 	}
 	if err == nil {
 		f.stop(ctx, false)
-	} else if held, ok := errors.AsType[errRedefined](err); ok && why == "" && r.cfg.RebuildOnRequest {
+	} else if held, ok := errors.AsType[errRedefined](err); ok && why == "" {
 		return nil, fmt.Errorf("%w: %w", errHeld, held)
 	} else if build, ok := errors.AsType[errBuild](err); ok {
 		why = cmp.Or(why, build.reason)
@@ -243,13 +245,12 @@ func (r *Runner) obtain(ctx context.Context, why string, request switchRequest) 
 func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(errNotFollowing)
-	r.following.Store(liveContext{ctx})
-	defer r.following.Store(liveContext{})
+	r.setFollowing(liveContext{ctx: ctx})
+	defer r.setFollowing(liveContext{})
 	r.status.enter(StateRunning)
 	f.reached()
 	at := f.start(ctx)
 	defer func() { f.stop(ctx, ctx.Err() != nil) }()
-	defer r.buildPending(ctx)()
 	watch := time.NewTicker(watchEvery)
 	defer watch.Stop()
 	for {

@@ -115,22 +115,24 @@ type state struct {
 	position atomic.Uint64         // of the live follower
 	stall    atomic.Pointer[stall] // the last one; may be nil
 	change   changeProgress        // of the change under way
+	changed  func()                // Config.Changed
 
 	mu      sync.Mutex
 	current State
 	cause   error // why the runner stopped
 }
 
-func (s *state) enter(state State) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.current, s.cause = state, nil
-}
+func (s *state) enter(state State) { s.set(state, nil) }
 
-func (s *state) stop(cause error) {
+func (s *state) stop(cause error) { s.set(StateStopped, cause) }
+
+func (s *state) set(state State, cause error) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.current, s.cause = StateStopped, cause
+	s.current, s.cause = state, cause
+	s.mu.Unlock()
+	if s.changed != nil {
+		s.changed()
+	}
 }
 
 func (s *state) get() (State, error) {

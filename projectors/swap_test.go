@@ -277,13 +277,13 @@ func (w *swap) redefineInTurn(ctx context.Context, times int) error {
 			}
 			return nil
 		}
-		err := w.caching.Redefine(ctx, projectors.Definition{View: w.views[next], Store: w.caches[next]}, nil, nil)
+		err := w.caching.Redefine(ctx, projectors.Definition{View: w.views[next], Store: w.caches[next]}, nil)
 		if err == nil {
 			err = more()
 		}
 		w.cache.Store(int64(next))
 		if err == nil {
-			err = w.searching.Redefine(ctx, projectors.Definition{View: w.views[next], Store: w.searches[next]}, nil, nil)
+			err = w.searching.Redefine(ctx, projectors.Definition{View: w.views[next], Store: w.searches[next]}, nil)
 		}
 		if err == nil {
 			err = more()

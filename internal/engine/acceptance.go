@@ -76,10 +76,8 @@ func (d *Deployment) acceptNext(ctx context.Context, v *views.View) error {
 	return d.storeAcceptance(ctx, v.Name(), a)
 }
 
-// storeAcceptance stores the definitions that a view is composed with.
+// storeAcceptance stores the definitions that a view is composed with. In a running daemon, the caller holds lockViews.
 func (d *Deployment) storeAcceptance(ctx context.Context, view string, a acceptance) error {
-	d.accepting.Lock()
-	defer d.accepting.Unlock()
 	if !d.state.get().view(view).accepted.equal(a) {
 		text, err := json.Marshal(a)
 		if err == nil {
@@ -137,7 +135,7 @@ func (d *Deployment) compileAccepted(ctx context.Context, defs []*views.Definiti
 				tables = tables.withGone(s.OID)
 			}
 		}
-		list = append(list, deployedView{name: v.Name(), wanted: v, accepted: accepted[v.Name()]})
+		list = append(list, deployedView{name: v.Name(), wanted: v, sinks: ConfiguredSinks(d.cfg).of(v), accepted: accepted[v.Name()]})
 	}
 	if len(errs) > 0 {
 		// All definitions are compiled together, so that two views of one name are found.
@@ -175,7 +173,7 @@ func (d *Deployment) compileOne(def *views.Definition, was acceptance, catalog [
 	before, earlierErr := d.compileViews(one, earlier)
 	switch {
 	case earlierErr == nil && (err != nil || !now[0].Same(before[0])):
-		return before[0], nil //nolint:nilerr // conflicts returns the reason, or renew compiles the view again
+		return before[0], nil //nolint:nilerr // conflicts returns the reason, or reconcile compiles the view again
 	case err != nil:
 		return nil, err
 	}

@@ -94,40 +94,23 @@ func apiConfig(c *config.Config, version string) httpapi.Config {
 // Projectors returns the present projectors.
 func (n *Daemon) Projectors() []*projectors.Runner {
 	var all []*projectors.Runner
-	for _, r := range n.runners.list() {
+	for _, r := range n.state.get().projectors() {
 		all = append(all, r.Runner)
 	}
 	return all
 }
 
-// serve makes the API read a view with the present definition and sinks of its projectors.
-func (n *Daemon) serve(api *httpapi.Server, view string) {
+// serve makes the API read a view with the present definition and sinks of its projectors, or not at all if it has no
+// projector.
+func (n *Daemon) serve(api *httpapi.Server, name string) {
 	n.swapping.Lock() // otherwise an older definition could replace a newer one
 	defer n.swapping.Unlock()
-	for _, v := range n.apiViews() {
-		if v.Definition.Name() != view {
-			continue
-		}
-		if err := api.PutView(v); err != nil {
-			n.log.Error("view not served by its new definition", "view", view, "error", err)
-		}
+	v := n.apiView(n.state.get().view(name))
+	if v == nil {
+		api.DropView(name)
+	} else if err := api.PutView(v); err != nil {
+		n.log.Error("view not served by its new definition", "view", name, "error", err)
 	}
-}
-
-// stopServing makes the API read a view without a projector that will be removed, or not at all if it was the last one.
-func (n *Daemon) stopServing(gone *runner) {
-	n.swapping.Lock()
-	defer n.swapping.Unlock()
-	name := gone.view().Name()
-	for _, v := range n.apiViews(gone) {
-		if v.Definition.Name() == name {
-			if err := n.api.PutView(v); err != nil {
-				n.log.Error("view not served", "view", name, "error", err)
-			}
-			return
-		}
-	}
-	n.api.DropView(name)
 }
 
 // LoadStatus returns the progress of loading tables.
@@ -140,28 +123,31 @@ func (n *Daemon) LoadStatus() httpapi.LoadStatus {
 	return s
 }
 
-// apiViews returns the views with the sinks that readers use. A view that was added to a sink is read from its other
-// sinks until it has documents there.
-func (n *Daemon) apiViews(without ...*runner) []*httpapi.View {
-	var all []*httpapi.View
-	byName := map[string]*httpapi.View{}
-	runners := slices.DeleteFunc(n.runners.list(), func(r *runner) bool { return slices.Contains(without, r) })
-	for _, r := range runners {
-		now := r.Definition()
-		if r.added && !r.hasDocuments() && slices.ContainsFunc(runners, func(other *runner) bool {
-			return other != r && other.hasDocuments() && other.view().Name() == now.View.Name()
-		}) {
-			continue
+// apiViews returns all views as the API reads them.
+func (n *Daemon) apiViews() (all []*httpapi.View) {
+	for _, v := range n.state.get().views {
+		if served := n.apiView(v); served != nil {
+			all = append(all, served)
 		}
-		v := byName[now.View.Name()]
-		if v == nil {
-			v = &httpapi.View{Definition: now.View, Added: r.added}
-			byName[now.View.Name()] = v
-			all = append(all, v)
-		}
-		n.sinks.find(r.sink).serve(v, now, r, n.composeFor(now.View))
 	}
 	return all
+}
+
+// apiView returns a view with the sinks that readers use, or nil if it has no projector. A view that was added to a
+// sink is read from its other sinks until it has documents there.
+func (n *Daemon) apiView(v deployedView) (served *httpapi.View) {
+	readable := slices.ContainsFunc(v.projectors, (*runner).hasDocuments)
+	for _, p := range v.projectors {
+		if readable && p.added && !p.hasDocuments() {
+			continue
+		}
+		now := p.Definition()
+		if served == nil {
+			served = &httpapi.View{Definition: now.View, Added: p.added}
+		}
+		n.sinks.find(p.sink).serve(served, now, p, n.composeFor(now.View))
+	}
+	return served
 }
 
 // composeFor returns a function that composes documents from the mirror if they are missing in the cache. The function

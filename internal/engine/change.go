@@ -29,7 +29,7 @@ type target struct {
 
 // Deployed implements httpapi.Changes.
 func (n *Daemon) Deployed() *plan.Deployment {
-	now := n.deployed()
+	now := n.deployed(n.state.get())
 	now.Settings, _ = settings(n.cfg) // it succeeded at the start
 	return now
 }
@@ -43,7 +43,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	p := plan.New(n.Deployed(), t.wanted, o)
 	p.Restart = append(p.Restart, t.processes...)
 	return &httpapi.Change{Plan: p, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
-		return n.carryOut(ctx, t, p, steps)
+		return n.reconciler.apply(ctx, t, o.KeepData, newApplyProgress(n.Deployment, p, n.LoadStatus, steps))
 	}}, nil
 }
 
@@ -80,7 +80,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if len(problems) > 0 {
 		return nil, problems
 	}
-	wanted, err := Describe(ctx, &merged, tables, n.present(compiled))
+	wanted, err := Describe(ctx, &merged, tables, n.state.get().present(compiled))
 	add(err)
 	if wanted != nil {
 		wanted.Settings, err = settings(cfg)

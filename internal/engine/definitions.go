@@ -87,8 +87,8 @@ func (d *Deployment) storedViews(ctx context.Context) (found []*views.View) {
 	ctx, cancel := context.WithTimeout(ctx, storedViewsTimeout)
 	defer cancel()
 	for _, v := range d.state.get().wantedViews() {
-		for _, home := range d.placements(v) {
-			generations, err := home.Store.Generations(ctx)
+		for _, placed := range d.placements(v) {
+			generations, err := placed.Store.Generations(ctx)
 			if err != nil {
 				d.log.Debug("sink did not say what it holds", "view", v.Name(), "error", err)
 			}

@@ -22,7 +22,6 @@ import (
 	"github.com/lanternist/lanternist/internal/tracing"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -35,11 +34,13 @@ type Deployment struct {
 	log     *slog.Logger
 	options Options
 
-	source *cdc.Source
-	// state has the captured tables, the views, and what is still to be removed.
-	state     stateStore
-	accepting sync.Mutex // held while an acceptance is stored
-	recorder  recorder
+	source  *cdc.Source
+	catalog catalog
+	// state has the captured tables, the views with their projectors, and what is still to be removed.
+	state    stateStore
+	steps    *scheduler // of reconcile
+	pausing  sync.Mutex // held while projectors are paused or resumed
+	recorder recorder
 
 	identity   *identity.Record
 	identityMu sync.Mutex // held while the record is changed or written
@@ -58,9 +59,8 @@ type Deployment struct {
 	letters   *deadletter.Store
 	tracer    *tracing.Tracer // nil if traces are off
 
-	sinks   sinks
-	runners runnerSet
-	// serving is called when readers of a view begin to see documents of another definition. It is nil without an API.
+	sinks sinks
+	// serving makes the API read a view from its present projectors. It is set before any of them runs.
 	serving func(view string)
 	indexes indexes
 	stored  []*views.View // definitions of generations in the sinks, other than the configured ones
@@ -78,7 +78,8 @@ func OpenDeployment(ctx context.Context, cfg *config.Config, log *slog.Logger, o
 
 // openDeploymentOn is OpenDeployment on disks that another goroutine watches.
 func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger, on disks, o Options) (d *Deployment, err error) {
-	d = &Deployment{cfg: cfg, log: log, options: o, disks: on}
+	d = &Deployment{cfg: cfg, log: log, options: o, disks: on, steps: newScheduler()}
+	d.catalog = sourceCatalog{d}
 	d.state.update(func(next *state) { next.tables.names = cfg.Source.Tables })
 	defer func() {
 		if err != nil {
@@ -134,7 +135,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		return d, err
 	}
 	d.tracer = newTracer(d)
-	if err := d.makeRunners(ctx); err != nil {
+	if _, err := d.createProjectors(ctx, false); err != nil {
 		return d, err
 	}
 	return d, d.settleIdentity(ctx)
@@ -180,8 +181,7 @@ func (d *Deployment) loadCatalog(ctx context.Context) (err error) {
 	if err := d.readRecord(ctx); err != nil {
 		return err
 	}
-	source := d.sourceConfig()
-	tables, err := ingest.LoadCatalog(ctx, source, d.registry, source.Tables)
+	tables, err := d.catalog.load(ctx, d.sourceConfig().Tables)
 	if err != nil {
 		return err
 	}
@@ -234,8 +234,8 @@ func (d *Deployment) openJournal(ctx context.Context) (err error) {
 func (d *Deployment) minSequence(ctx context.Context) uint64 {
 	var highest event.Offset
 	for _, v := range d.state.get().wantedViews() {
-		for _, home := range d.placements(v) {
-			store := home.Store
+		for _, placed := range d.placements(v) {
+			store := placed.Store
 			generations, err := store.Generations(ctx)
 			if err != nil {
 				// An unreachable sink must not keep the journal from opening. Its generations belong to another journal and are
@@ -292,76 +292,14 @@ func (d *Deployment) openMirror(ctx context.Context) (err error) {
 	if err := d.folds.Attach(d.mirror, func() *row.Schema { return eventStoreOf(d.state.get().tables.captured()) }); err != nil {
 		return err
 	}
-	d.indexes.add(d.state.get().wantedViews()...)
+	return d.openIndexes(ctx)
+}
+
+// openIndexes gives the mirror the indexes of the configured views, and those of the generations in the sinks.
+func (d *Deployment) openIndexes(ctx context.Context) error {
 	d.stored = d.storedViews(ctx)
 	d.indexes.add(d.stored...)
-	return d.indexes.ensure(ctx, d.mirror)
-}
-
-// makeRunners creates a projector for each view in each of its sinks, and updates the record.
-func (d *Deployment) makeRunners(ctx context.Context) error {
-	for _, v := range d.state.get().wantedViews() {
-		for _, def := range d.placements(v) {
-			r, err := d.makeRunner(def)
-			if err != nil {
-				return err
-			}
-			d.updatePause(r)
-			d.runners.add(r)
-			d.state.update(func(next *state) { next.dropRemoved(r.Name()) })
-			if len(r.Paused()) > 0 {
-				continue
-			}
-			if err := d.acceptDefinitions(ctx, v, d.state.get().tables); err != nil {
-				return err
-			}
-		}
-	}
-	return d.record(ctx)
-}
-
-// placement is a view in one of its sinks.
-type placement struct {
-	projectors.Definition
-	sink string
-}
-
-// placements returns a placement for each sink of a view.
-func (d *Deployment) placements(v *views.View) (all []placement) {
-	for _, name := range d.sinks.names().of(v) {
-		all = append(all, placement{projectors.Definition{View: v, Store: d.sinks.find(name).store(v)}, name})
-	}
-	return all
-}
-
-func (d *Deployment) makeRunner(def placement) (r *runner, err error) {
-	sink, name := def.sink, def.View.Name()
-	r = &runner{sink: sink}
-	cfg := projectors.Config{
-		Name: name + "." + sink, Sink: sink, Epoch: d.epoch(),
-		Epochs: d.identity.Epochs, Gap: d.identity.Gap, Deployments: d.identity.Deployments,
-		KeepGenerations: zeroAsNone(d.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(d.cfg.Projectors.VerifySample),
-		Compile: d.compileFor(def), RebuildOnRequest: !*d.cfg.Views.AutoRebuild,
-		Serving: func(projectors.Definition) {
-			if d.serving != nil {
-				d.serving(name)
-			}
-		},
-	}
-	if d.tracer != nil {
-		cfg.Tracer = d.tracer
-	}
-	if sink == SinkPostgres {
-		cfg.Workers = postgresWorkers
-	}
-	cfg = d.withPolicy(cfg, cfg.Name, sink)
-	if r.Runner, err = projectors.NewRunner(cfg, def.View, def.Store, d.mirror, d.journal, d.letters, d.log); err != nil {
-		return nil, err
-	}
-	d.addStoredDefinitions(def)
-	// The journal keeps everything for the projector until the projector reports what it needs.
-	d.journal.Retain(cfg.Name, 0)
-	return r, nil
+	return d.ensureIndexes(ctx, d.state.get().views)
 }
 
 // StateExists reports whether the folders of a configuration have state.

@@ -85,7 +85,7 @@ type Documents struct {
 
 // Documents returns the documents of every view in every sink, as readers see them.
 func (n *Daemon) Documents() (all []Documents) {
-	for _, r := range n.runners.list() {
+	for _, r := range n.state.get().projectors() {
 		all = append(all, Documents{r.view().Name(), r.sink, n.sinkDocuments(r.sink, r.Definition())})
 	}
 	return all
@@ -93,7 +93,7 @@ func (n *Daemon) Documents() (all []Documents) {
 
 // WaitApplied waits until every projector has applied everything that was committed on the source before a position.
 func (n *Daemon) WaitApplied(ctx context.Context, lsn pglogrepl.LSN) error {
-	for _, r := range n.runners.list() {
+	for _, r := range n.state.get().projectors() {
 		for {
 			n.reader.RequestPosition(lsn)
 			wait, cancel := context.WithTimeout(ctx, time.Second)

@@ -108,7 +108,7 @@ func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found
 		}
 		f.Left = append(f.Left, fmt.Sprintf("%s shows %s as of %s, and may show the subject; remove it: lanternist rebuild --drop %s", v.Name, v.View, v.At, v.Name))
 	}
-	for _, r := range k.n.runners.list() {
+	for _, r := range k.n.state.get().projectors() {
 		d := r.Definition()
 		yes, err := k.personal(d.View)
 		if err != nil {

@@ -253,7 +253,7 @@ func (d *Deployment) saveIdentity(ctx context.Context) error {
 		return err
 	}
 	generations := map[string]string{}
-	for _, runner := range d.runners.list() {
+	for _, runner := range d.state.get().projectors() {
 		if s := runner.Status(); s.Generation != 0 {
 			generations[runner.Name()] = fmt.Sprintf("g%d", s.Generation)
 		} else if was := r.Generations[runner.Name()]; was != "" {

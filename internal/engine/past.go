@@ -80,10 +80,8 @@ func mirrorSiblingDir(d *Deployment, what string) string {
 
 // configured reports whether the configuration has a view with this name.
 func (d *Deployment) configured(name string) bool {
-	if len(d.runners.list()) > 0 {
-		return len(d.runners.of(name)) > 0
-	}
-	return d.state.get().view(name).wanted != nil // the projectors are not made yet
+	v := d.state.get().view(name)
+	return v.wanted != nil || len(v.projectors) > 0
 }
 
 // frozenStores returns the stores of a view as of a moment, by sink. If in is empty, it uses the sinks of the present

@@ -102,9 +102,15 @@ func (d *Deployment) shorten(text string) string {
 	return strings.ReplaceAll(text, strings.TrimSuffix(d.cfg.Dir, "/")+"/", "")
 }
 
-// updatePauses pauses the projectors of views that cannot continue, and resumes the others.
-func (d *Deployment) updatePauses() {
-	for _, r := range d.runners.list() {
+// updatePauses pauses the projectors whose views cannot continue, and resumes the others. Without arguments it checks
+// all projectors.
+func (d *Deployment) updatePauses(only ...*runner) {
+	d.pausing.Lock() // otherwise the result for an older state could replace that for a newer one
+	defer d.pausing.Unlock()
+	if len(only) == 0 {
+		only = d.state.get().projectors()
+	}
+	for _, r := range only {
 		d.updatePause(r)
 	}
 }

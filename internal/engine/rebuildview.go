@@ -44,10 +44,10 @@ func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	targets := d.runners.of(view)
+	targets := d.state.get().view(view).projectors
 	if len(targets) == 0 {
 		var names []string
-		for _, r := range d.runners.list() {
+		for _, r := range d.state.get().projectors() {
 			names = append(names, r.view().Name())
 		}
 		return nil, BadInput(fmt.Errorf("there is no view %q; there are: %s", view, strings.Join(slices.Compact(names), ", ")))
@@ -110,7 +110,7 @@ func (n *Daemon) WaitUntilRunning(ctx context.Context, bar Progress) error {
 	for {
 		var done, total int64
 		running := 0
-		all := n.runners.list()
+		all := n.state.get().projectors()
 		for _, r := range all {
 			s := r.Status()
 			switch {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"sync"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -46,17 +45,6 @@ type recorder struct {
 	earlier map[string]plan.Projector
 }
 
-// addRemoved adds a projector that was removed.
-func (s *state) addRemoved(p plan.Projector) {
-	s.dropRemoved(p.Name)
-	s.removed = append(s.removed, p)
-}
-
-// dropRemoved forgets a removed projector after it was retired or configured again.
-func (s *state) dropRemoved(name string) {
-	s.removed = slices.DeleteFunc(slices.Clone(s.removed), func(p plan.Projector) bool { return p.Name == name })
-}
-
 // readRecord adds to the state what was deployed and is not configured any more. Until projectors are created, all of
 // those in the record count as removed.
 func (d *Deployment) readRecord(ctx context.Context) error {
@@ -78,7 +66,7 @@ func (d *Deployment) readRecord(ctx context.Context) error {
 			others = append(others, s)
 		}
 	}
-	if others, err = d.stillThere(ctx, others); err != nil {
+	if others, err = d.catalog.existing(ctx, others); err != nil {
 		return err
 	}
 	d.state.update(func(next *state) {
@@ -88,34 +76,14 @@ func (d *Deployment) readRecord(ctx context.Context) error {
 	return nil
 }
 
-// stillThere returns the tables that the source still has.
-func (d *Deployment) stillThere(ctx context.Context, tables []*row.Schema) (there []*row.Schema, err error) {
-	if len(tables) == 0 {
-		return nil, nil
+// deployed returns the captured tables and the projectors of a state.
+func (d *Deployment) deployed(now *state) *plan.Deployment {
+	found := &plan.Deployment{Tables: []plan.Table{}, Projectors: []plan.Projector{}}
+	for _, s := range now.tables.captured() {
+		found.Tables = append(found.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: -1})
 	}
-	conn, err := cdc.Connect(ctx, d.sourceConfig())
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close(context.WithoutCancel(ctx))
-	for _, s := range tables {
-		now, err := cdc.LoadCatalog(ctx, conn, cdc.TableNames([]*row.Schema{s}))
-		if err == nil && len(now) == 1 && now[0].OID == s.OID {
-			there = append(there, s)
-		} else if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
-		}
-	}
-	return there, nil
-}
-
-// deployed returns the captured tables and the projectors.
-func (d *Deployment) deployed() *plan.Deployment {
-	now := &plan.Deployment{Tables: []plan.Table{}, Projectors: []plan.Projector{}}
-	for _, s := range d.state.get().tables.captured() {
-		now.Tables = append(now.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: -1})
-	}
-	for _, r := range d.runners.list() {
+	var shown []*views.View
+	for _, r := range now.projectors() {
 		p, status := plan.Describe(r.view(), r.sink), r.Status()
 		if was, ok := d.recorder.earlier[p.Name]; ok && status.Generation == 0 {
 			p = was // it is not known yet what the sink has
@@ -124,36 +92,35 @@ func (d *Deployment) deployed() *plan.Deployment {
 		for _, g := range status.Generations {
 			p.Generations = append(p.Generations, g.Number)
 		}
-		now.Projectors = append(now.Projectors, p)
+		found.Projectors, shown = append(found.Projectors, p), append(shown, r.view())
 	}
-	for _, p := range d.state.get().removed {
-		if d.runners.find(p.Name) == nil {
-			now.Projectors = append(now.Projectors, p)
-		}
-	}
-	var shown []*views.View
-	for _, r := range d.runners.list() {
-		shown = append(shown, r.view())
-	}
-	now.Folds = foldsOf(shown)
-	return now
+	found.Projectors = append(found.Projectors, now.removed...)
+	found.Folds = foldsOf(shown)
+	return found
 }
 
 // record stores what is deployed if that has changed.
 func (d *Deployment) record(ctx context.Context) error {
-	text, err := json.Marshal(d.deployed())
+	return d.recordAndUpdate(ctx, func(*state) {})
+}
+
+// recordAndUpdate stores what is deployed after a change of the state, and then makes the change. change is called
+// twice.
+func (d *Deployment) recordAndUpdate(ctx context.Context, change func(next *state)) error {
+	d.recorder.mu.Lock()
+	defer d.recorder.mu.Unlock()
+	next := *d.state.get()
+	change(&next)
+	text, err := json.Marshal(d.deployed(&next))
+	if err == nil && !bytes.Equal(text, d.recorder.written) {
+		d.recorder.written = nil // a write that fails may have an effect
+		err = d.control.Put(ctx, keyDeployed, text)
+	}
 	if err != nil {
 		return fmt.Errorf("write what is deployed: %w", err)
 	}
-	d.recorder.mu.Lock()
-	defer d.recorder.mu.Unlock()
-	if bytes.Equal(text, d.recorder.written) {
-		return nil
-	}
-	if err := d.control.Put(ctx, keyDeployed, text); err != nil {
-		return fmt.Errorf("write what is deployed: %w", err)
-	}
 	d.recorder.written = text
+	d.state.update(change)
 	return nil
 }
 

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -41,14 +40,15 @@ const maintenanceEvery = 15 * time.Second
 // Daemon is a running deployment.
 type Daemon struct {
 	*Deployment
-	listener net.Listener // of the API; nil: it opens its own
-	reader   *cdc.Reader
-	pump     *ingest.Pump
-	loader   *ingest.Loader
-	tables   *ingest.Tables
-	api      *httpapi.Server
-	alert    *alert.Alert // nil without alerts about dead letters
-	slots    slotWatch
+	listener   net.Listener // of the API; nil: it opens its own
+	reader     *cdc.Reader
+	pump       *ingest.Pump
+	loader     *ingest.Loader
+	tables     *ingest.Tables
+	reconciler *reconciler
+	api        *httpapi.Server
+	alert      *alert.Alert // nil without alerts about dead letters
+	slots      slotWatch
 	// erasures is nil without a privacy section.
 	erasures *erasure.Service
 
@@ -56,13 +56,7 @@ type Daemon struct {
 	audit     *auditing // nil without an audit index
 	services  services
 
-	background sync.WaitGroup // compiles and builds views; the ingest stage waits for it
-
 	swapping sync.Mutex // held while the views of the API are changed
-	changing sync.Mutex // held while the deployment is changed
-
-	ingesting   atomic.Pointer[context.Context] // of the ingest stage; nil before it runs
-	lastRefusal atomic.Pointer[string]          // the last error of views that cannot be compiled
 }
 
 // newDaemon creates the parts that run, and starts none of them. The API closes the listener; if it is nil, the API
@@ -82,6 +76,7 @@ func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
 		Workers: d.cfg.Snapshot.Workers, Rate: d.cfg.Snapshot.Rate, Session: d.cfg.Snapshot.Session.D(), RangeRows: d.cfg.Snapshot.RangeRows,
 	}, source, d.registry, d.mirror, reader.RequestPosition, d.log)
 	n.tables = ingest.NewTables(source, d.registry, n.pump, n.loader, d.mirror, d.state.get().tables.captured(), d.log)
+	n.reconciler = &reconciler{Deployment: d, tables: n.tables}
 	d.past.source.keepalive = reader.RequestKeepalive
 	if n.alert, err = newAlert(d); err != nil {
 		return nil, err
@@ -249,12 +244,10 @@ func (n *Daemon) runIngest(ctx context.Context) error {
 		defer n.showLoad()()
 		return n.loader.Run(ctx)
 	})
-	n.ingesting.Store(&ctx)
 	n.registry.OnNew(func(s *row.Schema) {
 		n.onDefinition(s)
 		n.tables.Look()
 	})
-	defer n.background.Wait()
 	g.Go(func() error {
 		if err := n.tables.Start(ctx); err != nil {
 			return err
@@ -270,7 +263,6 @@ func (n *Daemon) runIngest(ctx context.Context) error {
 	g.Go(func() error { return n.runArchive(ctx) })
 	g.Go(func() error { return n.runPast(ctx) })
 	g.Go(func() error { return n.runErasures(ctx) })
-	g.Go(func() error { return n.removeLeftoversRegularly(ctx) })
 	g.Go(func() error { return n.runAlert(ctx) })
 	g.Go(func() error { return keepMemory(ctx) })
 	return n.explain(g.Wait())
@@ -346,7 +338,7 @@ func (n *Daemon) drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), stopDrain)
 	defer cancel()
 	head, _ := n.mirror.Progress()
-	for _, r := range n.runners.list() {
+	for _, r := range n.state.get().projectors() {
 		if n.sinks.find(r.sink).shared.circuit.Status().State != projectors.CircuitClosed {
 			n.log.Warn("projector is behind while stopping: its sink does not take writes", "projector", r.Name())
 			continue

@@ -77,7 +77,7 @@ func (all services) statuses() (statuses []projectors.Status) {
 	return statuses
 }
 
-// project runs the projectors of views and the tasks of all services until the context ends.
+// project runs reconcile, which runs the projectors of views, and the tasks of all services until the context ends.
 func (n *Daemon) project(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -86,7 +86,7 @@ func (n *Daemon) project(ctx context.Context) error {
 			running.Go(func() { task(ctx) })
 		}
 	}
-	return n.runners.run(ctx)
+	return n.reconciler.reconcile(ctx)
 }
 
 // serviceProjectors returns the names of the configured projectors of events.

@@ -9,26 +9,16 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// state is what is deployed at one moment. A state never changes, so its readers need no lock. Only stateStore.update
-// replaces it.
+// state has what is deployed at one moment, and what is to be deployed. A state never changes, so its readers need no
+// lock. After the start, the steps of reconcile make the next state. Only what ingest finds in the source is added at
+// once, because views must be paused before a row of a changed table is stored.
 type state struct {
 	tables tableSet
 	views  []deployedView // in the order in which they were added
-	// removed are projectors that are not configured any more and whose documents are still in a sink.
-	removed []plan.Projector
-}
-
-// deployedView is a view that is or was deployed.
-type deployedView struct {
-	name string
-	// wanted is the view that all of its projectors are to follow. Readers may still see documents of an earlier one. It
-	// is nil if the view was removed.
-	wanted *views.View
-	// accepted is the stored acceptance of the view; the zero value if nothing is stored.
-	accepted acceptance
-	refusal  string // why the view cannot be compiled with its tables as they are; "" if it can
-	checked  string // the result of tableSet.definitions when its tables were last checked
-	changing int    // how many goroutines compile or build the view
+	// removed are projectors that are no longer configured and whose documents are still in a sink.
+	removed  []plan.Projector
+	keepData bool // the last apply asked to keep the documents of removed projectors
+	applying bool // an apply is running
 }
 
 // view returns the view with a name, or one without a definition.
@@ -39,7 +29,58 @@ func (s *state) view(name string) deployedView {
 	return deployedView{name: name}
 }
 
-// changeView replaces a view, or adds one. Only functions that are passed to update may call it.
+// filter returns the views for which keep returns true.
+func (s *state) filter(keep func(deployedView) bool) (list []deployedView) {
+	for _, v := range s.views {
+		if keep(v) {
+			list = append(list, v)
+		}
+	}
+	return list
+}
+
+// wantedViews returns the views that projectors are to follow.
+func (s *state) wantedViews() (list []*views.View) {
+	for _, v := range s.views {
+		if v.wanted != nil {
+			list = append(list, v.wanted)
+		}
+	}
+	return list
+}
+
+// projectors returns the projectors of all views.
+func (s *state) projectors() (list []*runner) {
+	for _, v := range s.views {
+		list = append(list, v.projectors...)
+	}
+	return list
+}
+
+// projector returns the projector with a name, or nil.
+func (s *state) projector(name string) *runner {
+	for _, v := range s.views {
+		if i := slices.IndexFunc(v.projectors, func(p *runner) bool { return p.Name() == name }); i >= 0 {
+			return v.projectors[i]
+		}
+	}
+	return nil
+}
+
+// present replaces each compiled view by the one of its projectors if that one can continue.
+func (s *state) present(compiled []*views.View) []*views.View {
+	list := slices.Clone(compiled)
+	for i, v := range list {
+		all := s.view(v.Name()).projectors
+		if len(all) > 0 && !slices.ContainsFunc(all, func(p *runner) bool { return !v.Continues(p.view()) || !p.view().Same(all[0].view()) }) {
+			list[i] = all[0].view()
+		}
+	}
+	return list
+}
+
+// changeView replaces a view, or adds one. Like the following methods, it may only be called on the argument of a
+// function that is passed to update.
 func (s *state) changeView(name string, change func(v *deployedView)) {
 	s.views = slices.Clone(s.views)
 	i := slices.IndexFunc(s.views, func(v deployedView) bool { return v.name == name })
@@ -49,15 +90,18 @@ func (s *state) changeView(name string, change func(v *deployedView)) {
 	change(&s.views[i])
 }
 
-// wantedViews returns the views that projectors are to follow.
-func (s *state) wantedViews() []*views.View {
-	var list []*views.View
-	for _, v := range s.views {
-		if v.wanted != nil {
-			list = append(list, v.wanted)
-		}
-	}
-	return list
+// removeProjector moves a projector from its view to the removed ones.
+func (s *state) removeProjector(p *runner) {
+	s.changeView(p.view().Name(), func(v *deployedView) {
+		v.projectors = slices.DeleteFunc(slices.Clone(v.projectors), func(other *runner) bool { return other == p })
+	})
+	s.dropRemoved(p.Name())
+	s.removed = append(s.removed, plan.Describe(p.view(), p.sink))
+}
+
+// dropRemoved forgets a removed projector after it was retired or configured again.
+func (s *state) dropRemoved(name string) {
+	s.removed = slices.DeleteFunc(slices.Clone(s.removed), func(p plan.Projector) bool { return p.Name == name })
 }
 
 // stateStore holds the present state of a deployment. It is safe for concurrent use; the zero value has the empty

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -27,84 +26,90 @@ func (d *Deployment) onDefinition(s *row.Schema) {
 }
 
 // onGone is called by Tables.Watch with tables that no longer exist, before others with their names are captured.
-func (n *Daemon) onGone(tables []ingest.TableState) {
-	n.state.update(func(next *state) {
+func (d *Deployment) onGone(tables []ingest.TableState) {
+	d.state.update(func(next *state) {
 		for _, t := range tables {
 			next.tables = next.tables.withGone(t.OID)
 		}
 	})
-	n.updatePauses()
+	d.updatePauses()
 }
 
-// onTables is called by Tables.Watch with all captured tables each time it has looked at the source.
-func (n *Daemon) onTables(ctx context.Context, tables []ingest.TableState) error {
-	n.state.update(func(next *state) { next.tables = next.tables.observed(tables) })
-	n.updatePauses()
-	n.recompileChangedViews(ctx)
-	return n.forget(ctx, tables)
+// onTables is called by Tables.Watch with all captured tables each time it has looked at the source. It marks the views
+// that reconcile is to compile again.
+func (d *Deployment) onTables(tables []ingest.TableState) {
+	d.state.update(func(next *state) {
+		next.tables = next.tables.observed(tables)
+		for _, v := range next.views {
+			if d.needsCompiling(v, next) {
+				next.changeView(v.name, func(v *deployedView) { v.outdated = true })
+			}
+		}
+	})
+	d.updatePauses()
+	d.steps.wake()
 }
 
-// forget removes what is stored of tables that were replaced, once no view is composed of the old ones.
-func (n *Daemon) forget(ctx context.Context, tables []ingest.TableState) error {
-	var errs []error
-	for _, old := range tables {
-		replaced := slices.ContainsFunc(tables, func(t ingest.TableState) bool { return t.Now != nil && t.Now.QualifiedName() == old.Name })
-		if old.Now != nil || !replaced || n.userOf(old.OID) != "" {
-			continue
-		}
-		if err := n.tables.Forget(ctx, old.OID); err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		n.state.update(func(next *state) { next.tables = next.tables.without(old.OID) })
+// needsCompiling reports whether a view is to be compiled with the present tables. During a switch, only a change since
+// its beginning counts.
+func (d *Deployment) needsCompiling(v deployedView, now *state) bool {
+	if v.switching != nil {
+		return v.switching.definitions(v.wanted) != now.tables.definitions(v.wanted) && d.isOutdated(v.wanted, now)
 	}
-	return errors.Join(errs...)
+	return slices.ContainsFunc(v.projectors, func(p *runner) bool { return d.isOutdated(p.view(), now) })
+}
+
+// isOutdated reports whether a table of a view has changed since the view was compiled or checked. It is false for a
+// view that waits for `lanternist schemas ack` or `lanternist apply`.
+func (d *Deployment) isOutdated(v *views.View, now *state) bool {
+	reasons, open := d.conflictsWith(v, now, now.tables.latest) // a table that is not captured yet cannot be built from
+	unchecked := !now.tables.areUnchanged(v) && now.view(v.Name()).checked != now.tables.definitions(v)
+	return !open && (len(reasons) > 0 || unchecked)
+}
+
+// setChecked records that a view continues with the tables, or why it cannot be compiled with them. A table that has
+// changed since is examined again.
+func (d *Deployment) setChecked(v *views.View, tables tableSet, refusal string) {
+	d.state.update(func(next *state) {
+		next.changeView(v.Name(), func(now *deployedView) { now.checked, now.refusal = tables.definitions(v), refusal })
+	})
 }
 
 // Acknowledge implements httpapi.Schemas.
 func (n *Daemon) Acknowledge(ctx context.Context, name string) ([]string, error) {
-	ctx = n.untilIngestEnds(ctx)
-	var concerned []string
-	var names []string
-	for _, r := range n.runners.list() {
-		v := r.view()
-		if !n.state.get().tables.isUsedBy(v, name) {
-			continue
-		}
-		if len(r.Paused()) > 0 {
-			concerned = append(concerned, r.Name())
-		}
-		if !slices.Contains(names, v.Name()) {
-			names = append(names, v.Name())
-		}
-	}
-	if err := n.captureSuccessor(ctx, name); err != nil {
-		return concerned, err
-	}
-	return concerned, n.compileAgain(ctx, names, true)
+	return n.reconciler.acknowledge(ctx, name)
 }
 
-// isUsedBy reports whether a view is composed of the table that has a name, or had it when the view was compiled.
-func (t tableSet) isUsedBy(v *views.View, name string) bool {
-	return slices.ContainsFunc(v.Schemas(), func(s *row.Schema) bool {
-		now := t.latest[s.OID]
-		return s.QualifiedName() == name || now != nil && now.QualifiedName() == name
-	})
-}
-
-// untilIngestEnds returns the context of the ingest stage, or ctx if that stage has not started. Work that was
-// requested through the API continues until it ends.
-func (n *Daemon) untilIngestEnds(ctx context.Context) context.Context {
-	if running := n.ingesting.Load(); running != nil {
-		return *running
+// acknowledge makes the views of a table continue with its present definition, and returns their projectors that were
+// paused. It does not wait for builds. The work continues if the context ends.
+func (r *reconciler) acknowledge(ctx context.Context, name string) (paused []string, err error) {
+	now := r.state.get()
+	uses := func(p *runner) bool { return now.tables.isUsedBy(p.view(), name) }
+	for _, p := range now.projectors() {
+		if uses(p) && len(p.Paused()) > 0 {
+			paused = append(paused, p.Name())
+		}
 	}
-	return ctx
+	users := now.filter(func(v deployedView) bool { return slices.ContainsFunc(v.projectors, uses) })
+	done := r.steps.submit(request{step: step{name: "acknowledge", locks: []string{lockViews}, run: func(ctx context.Context) error {
+		if err := r.captureSuccessor(ctx, name); err != nil {
+			return err
+		}
+		r.steps.endPauses()
+		return r.compileAgain(ctx, users, true)
+	}}})
+	select {
+	case err := <-done:
+		return paused, err
+	case <-ctx.Done():
+		return paused, context.Cause(ctx)
+	}
 }
 
 // captureSuccessor captures the table that has a name now if another captured table had it before.
-func (n *Daemon) captureSuccessor(ctx context.Context, name string) error {
+func (r *reconciler) captureSuccessor(ctx context.Context, name string) error {
 	var found []*row.Schema
-	now := n.state.get().tables
+	now := r.state.get().tables
 	for _, s := range now.successors {
 		if s.QualifiedName() == name && now.latest[s.OID] == nil {
 			found = append(found, s)
@@ -113,11 +118,11 @@ func (n *Daemon) captureSuccessor(ctx context.Context, name string) error {
 	if len(found) == 0 {
 		return nil
 	}
-	tables, err := n.tables.Add(ctx, cdc.TableNames(found))
+	tables, err := r.tables.Add(ctx, cdc.TableNames(found))
 	if err != nil {
 		return err
 	}
-	n.state.update(func(next *state) { next.tables = next.tables.with(tables...) })
+	r.state.update(func(next *state) { next.tables = next.tables.with(tables...) })
 	return nil
 }
 

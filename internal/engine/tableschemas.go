@@ -23,7 +23,7 @@ func (n *Daemon) TableSchemas() []httpapi.TableSchema {
 		}
 		slices.Sort(t.Personal)
 		t.Personal = slices.Compact(t.Personal)
-		for _, r := range n.runners.list() {
+		for _, r := range n.state.get().projectors() {
 			if len(r.Paused()) > 0 && slices.ContainsFunc(r.view().Schemas(), func(used *row.Schema) bool { return used.OID == s.OID }) {
 				t.Paused = append(t.Paused, r.Name())
 			}

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -9,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // tableSet has the tables of a deployment. A tableSet never changes: its methods return a changed copy.
@@ -22,6 +24,7 @@ type tableSet struct {
 	// successors are tables that are not captured, by OID. They have the name of a captured table that was renamed or
 	// dropped.
 	successors map[uint32]*row.Schema
+	replaced   map[uint32]bool   // by OID, dropped tables that are still stored, and whose names captured tables have
 	problems   map[string]string // by name of table, why its changes cannot be followed
 }
 
@@ -49,7 +52,9 @@ func (t tableSet) withGone(oids ...uint32) tableSet {
 // without returns the set without a table.
 func (t tableSet) without(oid uint32) tableSet {
 	t = t.with()
+	t.replaced = maps.Clone(t.replaced)
 	delete(t.latest, oid)
+	delete(t.replaced, oid)
 	return t
 }
 
@@ -57,8 +62,15 @@ func (t tableSet) without(oid uint32) tableSet {
 func (t tableSet) observed(states []ingest.TableState) tableSet {
 	t = t.with()
 	t.successors, t.problems = map[uint32]*row.Schema{}, map[string]string{}
+	replaced := map[uint32]bool{}
+	maps.Copy(replaced, t.replaced)
+	t.replaced = replaced
 	for _, state := range states {
 		t.latest[state.OID] = state.Now
+		hasName := func(other ingest.TableState) bool { return other.Now != nil && other.Now.QualifiedName() == state.Name }
+		if state.Now == nil && slices.ContainsFunc(states, hasName) {
+			t.replaced[state.OID] = true
+		}
 		for _, s := range state.Successors {
 			t.successors[s.OID] = s
 		}
@@ -120,6 +132,33 @@ func (t tableSet) isTaken(name string) bool {
 		}
 	}
 	return false
+}
+
+// areUnchanged reports whether the tables of a view are as they were when it was compiled.
+func (t tableSet) areUnchanged(v *views.View) bool {
+	return !slices.ContainsFunc(v.Schemas(), func(s *row.Schema) bool {
+		now := t.latest[s.OID]
+		return now != nil && now.ID != s.ID
+	})
+}
+
+// definitions returns a text that identifies the definitions of a view's tables.
+func (t tableSet) definitions(v *views.View) string {
+	var ids []uint32
+	for _, s := range v.Schemas() {
+		if now := t.latest[s.OID]; now != nil {
+			ids = append(ids, now.ID)
+		}
+	}
+	return fmt.Sprint(v.Binding(), ids)
+}
+
+// isUsedBy reports whether a view is composed of the table that has a name, or had it when the view was compiled.
+func (t tableSet) isUsedBy(v *views.View, name string) bool {
+	return slices.ContainsFunc(v.Schemas(), func(s *row.Schema) bool {
+		now := t.latest[s.OID]
+		return s.QualifiedName() == name || now != nil && now.QualifiedName() == name
+	})
 }
 
 // tablesNow returns the captured tables as the source's catalog has them, and then the last registered definitions of

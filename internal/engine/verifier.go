@@ -11,7 +11,7 @@ import (
 // verify compares the documents of a view with what they should be.
 func (n *Daemon) verify(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error) {
 	c := verify.Comparison{Truth: verify.Mirror{Mirror: n.mirror}, Ask: n.reader.RequestPosition}
-	for _, r := range n.runners.list() {
+	for _, r := range n.state.get().projectors() {
 		if r.view().Name() == view {
 			c.View = r.view()
 			c.Sinks = append(c.Sinks, n.verifiedSink(r))

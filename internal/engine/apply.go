@@ -1,0 +1,124 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/views"
+)
+
+// apply makes a configuration the target, and waits until the deployment has reached it or a step has failed. Only one
+// apply may run at a time. The plan is only used for the progress: all steps look at the present state.
+func (r *reconciler) apply(ctx context.Context, t *target, keepData bool, progress *applyProgress) error {
+	r.state.update(func(next *state) { next.applying = true })
+	defer r.steps.wake()
+	defer r.state.update(func(next *state) { next.applying = false })
+	defer progress.update()
+
+	progress.set(kindTable, plan.Add, httpapi.StepRunning, "")
+	err := progress.await(ctx, request{step: step{name: "capture tables", locks: []string{lockTables}, run: func(ctx context.Context) error {
+		if err := r.sinks.add(t.sinks, r.log); err != nil {
+			return err
+		}
+		return r.captureTables(ctx, t)
+	}}})
+	if err != nil {
+		progress.set(kindTable, plan.Add, httpapi.StepFailed, err.Error())
+		return err
+	}
+	err = progress.await(ctx, request{step: step{name: "set target", locks: []string{lockViews}, run: func(ctx context.Context) error {
+		return r.setTarget(ctx, t, keepData)
+	}}})
+	if err != nil {
+		return err
+	}
+	progress.begun = true
+	if err := r.awaitTarget(ctx, progress); err != nil {
+		return err
+	}
+	return r.finishApply(ctx, progress)
+}
+
+// setTarget compiles the views of a configuration with the present tables, and makes them and the names of the tables
+// the target. The caller holds lockViews.
+func (r *reconciler) setTarget(ctx context.Context, t *target, keepData bool) error {
+	now := r.state.get()
+	tables := now.tables
+	compiled, err := views.Compile(t.defs, tables.of(t.names))
+	if err != nil {
+		return err
+	}
+	compiled = now.present(compiled)
+	for _, v := range compiled {
+		if !now.view(v.Name()).shows(v) {
+			if err := r.acceptNext(ctx, v); err != nil {
+				return err
+			}
+		}
+	}
+	sinks := r.sinks.names()
+	r.steps.forgetFailures()
+	r.state.update(func(next *state) {
+		next.tables.names, next.keepData = t.names, keepData
+		for _, v := range next.views {
+			if !slices.ContainsFunc(compiled, func(c *views.View) bool { return c.Name() == v.name }) {
+				next.changeView(v.name, func(gone *deployedView) { gone.wanted, gone.sinks, gone.switching = nil, nil, nil })
+			}
+		}
+		for _, v := range compiled {
+			next.changeView(v.Name(), func(now *deployedView) {
+				now.want(v)
+				now.sinks, now.switching = sinks.of(v), &tables
+			})
+		}
+	})
+	r.updatePauses()
+	return nil
+}
+
+// awaitTarget waits until no step is due, the new tables are loaded, and the new projectors have documents. It returns
+// the errors of the steps and projectors that have failed.
+func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) error {
+	if err := progress.await(ctx, request{step: step{name: "await target", run: func(context.Context) error { return nil }}, last: true}); err != nil {
+		return err
+	}
+	failures := r.steps.failures()
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(failures)) {
+		errs = append(errs, failures[name])
+	}
+	tick := time.NewTicker(progress.every)
+	defer tick.Stop()
+	for {
+		progress.update()
+		if filling, err := progress.filling(); !filling {
+			return errors.Join(append(errs, err)...)
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// finishApply releases the tables that the target does not have, and updates the record.
+func (r *reconciler) finishApply(ctx context.Context, progress *applyProgress) error {
+	progress.set(kindTable, plan.Remove, httpapi.StepRunning, "")
+	note := ""
+	err := progress.await(ctx, request{step: step{name: "finish apply", locks: []string{lockTables}, run: func(ctx context.Context) (err error) {
+		note, err = r.release(ctx)
+		return errors.Join(err, r.record(ctx))
+	}}})
+	if err != nil {
+		progress.set(kindTable, plan.Remove, httpapi.StepFailed, err.Error())
+		return err
+	}
+	progress.set(kindTable, plan.Remove, httpapi.StepDone, note)
+	return nil
+}

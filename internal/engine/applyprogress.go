@@ -1,0 +1,173 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// The kinds of httpapi.Step.
+const (
+	kindTable     = "table"
+	kindIndex     = "index"
+	kindProjector = "projector"
+)
+
+// applyProgress derives the progress of an apply from the state, and reports it. It is not safe for concurrent use.
+type applyProgress struct {
+	*Deployment
+	plan    *plan.Plan
+	list    []httpapi.Step // one for each part of the plan; those of plan.Tables come first
+	earlier []*runner      // the projectors before the apply
+	begun   bool           // the configuration is the target
+	every   time.Duration  // between two reports
+	load    func() httpapi.LoadStatus
+	report  func([]httpapi.Step)
+}
+
+// newApplyProgress returns the progress of a plan before its first step. load returns the progress of all tables that
+// are being loaded.
+func newApplyProgress(d *Deployment, p *plan.Plan, load func() httpapi.LoadStatus, report func([]httpapi.Step)) *applyProgress {
+	a := &applyProgress{Deployment: d, plan: p, earlier: d.state.get().projectors(), every: 100 * time.Millisecond, load: load, report: report}
+	add := func(action plan.Action, kind, subject string) {
+		a.list = append(a.list, httpapi.Step{Action: action, Kind: kind, Subject: subject, State: httpapi.StepWaiting})
+	}
+	for _, t := range p.Tables {
+		add(t.Action, kindTable, t.Name)
+	}
+	for _, ix := range p.Indexes {
+		add(ix.Action, kindIndex, fmt.Sprintf("%s %v", ix.Table, ix.Columns))
+	}
+	for _, v := range p.Views {
+		for _, sink := range v.Sinks {
+			add(sink.Action, kindProjector, sink.Projector)
+		}
+	}
+	return a
+}
+
+// await submits a request and reports the progress until the request has ended.
+func (a *applyProgress) await(ctx context.Context, q request) error {
+	done := a.steps.submit(q)
+	tick := time.NewTicker(a.every)
+	defer tick.Stop()
+	for {
+		a.update()
+		select {
+		case err := <-done:
+			return err
+		case <-tick.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// set sets the state and the text of all parts of one kind and action.
+func (a *applyProgress) set(kind string, action plan.Action, state httpapi.StepState, text string) {
+	for i := range a.list {
+		if s := &a.list[i]; s.Kind == kind && s.Action == action {
+			s.State, s.Error = state, text
+		}
+	}
+}
+
+// update reports the present progress.
+func (a *applyProgress) update() {
+	now, failures := a.state.get(), a.steps.failures()
+	for i := range a.list {
+		switch s := &a.list[i]; {
+		case !a.begun:
+		case s.Kind == kindTable && s.Action == plan.Add:
+			a.updateTable(s, a.plan.Tables[i].OID)
+		case s.Kind == kindIndex:
+			done := !slices.ContainsFunc(now.views, func(v deployedView) bool { return v.wanted != nil && !v.indexed })
+			setStep(s, true, done, failures[stepIndexes])
+		case s.Kind == kindProjector:
+			a.updateProjector(s, now, failures)
+		}
+	}
+	a.report(slices.Clone(a.list))
+}
+
+// setStep sets the state of one part.
+func setStep(s *httpapi.Step, running, done bool, err error) {
+	s.Error = ""
+	switch {
+	case err != nil:
+		s.State, s.Error = httpapi.StepFailed, err.Error()
+	case done:
+		s.State = httpapi.StepDone
+	case running:
+		s.State = httpapi.StepRunning
+	}
+}
+
+func (a *applyProgress) updateTable(s *httpapi.Step, oid uint32) {
+	loaded := a.mirror.Loaded(oid)
+	if load := a.load(); !loaded && load.Total > 0 {
+		s.Done, s.Total = load.Rows, load.Total
+	}
+	setStep(s, true, loaded, nil)
+}
+
+func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures map[string]error) {
+	p := now.projector(s.Subject)
+	switch {
+	case s.Action == plan.Remove:
+		left := slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.Name == s.Subject })
+		setStep(s, left, p == nil && !left, failures[retireName(s.Subject)])
+	case p == nil:
+		setStep(s, false, false, failures[stepAdd])
+	case !slices.Contains(a.earlier, p):
+		build := p.Status().Build
+		if build != nil {
+			s.Done, s.Total = build.Done, build.Total
+		}
+		setStep(s, build != nil, p.announced.Load(), cmp.Or(p.failedFirstBuild(), failures[buildName(s.Subject)]))
+	default:
+		building, wanted := a.steps.isRunning(buildName(s.Subject)), now.view(p.view().Name()).wanted
+		done := !building && wanted != nil && p.follows(wanted)
+		if count := p.built.Load(); count != nil && (building || done) {
+			s.Done, s.Total = count.done, count.total
+		}
+		setStep(s, building, done, failures[buildName(s.Subject)])
+	}
+}
+
+// filling reports whether a new table is being loaded, or a new projector has no documents yet. The error names the new
+// projectors that have stopped without documents.
+func (a *applyProgress) filling() (bool, error) {
+	for _, t := range a.plan.Tables {
+		if t.Action == plan.Add && !a.mirror.Loaded(t.OID) {
+			return true, nil
+		}
+	}
+	var errs []error
+	for _, p := range a.state.get().projectors() {
+		if p.announced.Load() || slices.Contains(a.earlier, p) {
+			continue
+		}
+		err := p.failedFirstBuild()
+		if err == nil {
+			return true, nil
+		}
+		errs = append(errs, err)
+	}
+	return false, errors.Join(errs...)
+}
+
+// failedFirstBuild returns the error that has stopped an added projector before it had documents, or nil.
+func (p *runner) failedFirstBuild() error {
+	if s := p.Status(); s.State == projectors.StateStopped && s.Error != "" && !p.announced.Load() {
+		return fmt.Errorf("%s: %s", p.Name(), s.Error)
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package engine
+
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/views"
+)
+
+// deployedView is the part of a state that belongs to one view, which is or was deployed.
+type deployedView struct {
+	name string
+
+	// wanted is the view that all of its projectors are to follow. Readers may still see documents of an earlier one. It
+	// is nil if the view was removed.
+	wanted *views.View
+	sinks  []string // that are to have its documents
+	// switching has the tables that wanted was compiled with, while the projectors are being moved to it. It is nil when
+	// they follow it, or when a build has failed.
+	switching *tableSet
+	outdated  bool // a table has changed, and the view is to be compiled again
+
+	projectors []*runner
+	indexed    bool // the mirror has the indexes of wanted
+	// accepted is the stored acceptance of the view; the zero value if nothing is stored.
+	accepted acceptance
+	refusal  string // why the view cannot be compiled with its tables as they are; "" if it can
+	checked  string // the result of tableSet.definitions when its tables were last checked
+}
+
+// want sets the wanted view.
+func (v *deployedView) want(next *views.View) {
+	v.indexed = v.indexed && v.wanted != nil && v.wanted.Same(next)
+	v.wanted = next
+}
+
+// wants reports whether a projector of the view is to stay.
+func (v deployedView) wants(p *runner) bool { return slices.Contains(v.sinks, p.sink) }
+
+// missingSinks returns the wanted sinks in which the view has no projector.
+func (v deployedView) missingSinks() (sinks []string) {
+	for _, sink := range v.sinks {
+		if !slices.ContainsFunc(v.projectors, func(p *runner) bool { return p.sink == sink }) {
+			sinks = append(sinks, sink)
+		}
+	}
+	return sinks
+}
+
+// needsProjectors reports whether projectors are missing and can be added.
+func (v deployedView) needsProjectors() bool { return v.indexed && len(v.missingSinks()) > 0 }
+
+// unwanted returns the projectors that can be removed. Readers keep them until the view is in all wanted sinks.
+func (v deployedView) unwanted() (list []*runner) {
+	for _, p := range v.projectors {
+		if !v.wants(p) && len(v.missingSinks()) == 0 {
+			list = append(list, p)
+		}
+	}
+	return list
+}
+
+// shows reports whether readers in all sinks see documents of a definition.
+func (v deployedView) shows(def *views.View) bool {
+	return !slices.ContainsFunc(v.projectors, func(p *runner) bool { return !p.view().Same(def) })
+}
+
+// follows reports whether all projectors that are to stay follow a definition.
+func (v deployedView) follows(def *views.View) bool {
+	return !slices.ContainsFunc(v.projectors, func(p *runner) bool { return v.wants(p) && !p.follows(def) })
+}

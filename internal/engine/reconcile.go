@@ -1,0 +1,72 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+// reconciler makes a running deployment reach the target in its state. It starts nothing for a reason that is not in
+// the state, the sinks or a request. So after a crash, an interrupted step is simply due again.
+type reconciler struct {
+	*Deployment
+	tables capture
+}
+
+// capture adds and removes captured tables. ingest.Tables implements it.
+type capture interface {
+	Names() []string
+	Add(ctx context.Context, names []string) ([]*row.Schema, error)
+	Remove(ctx context.Context, names []string) error
+	Forget(ctx context.Context, oid uint32) error
+	Look()
+}
+
+// The locks of steps. Each projector also has two of its own; see runLock and generationsLock.
+const (
+	lockTables     = "tables"     // to change which tables are captured
+	lockViews      = "views"      // to change the wanted views and their acceptances
+	lockProjectors = "projectors" // to add and remove projectors
+)
+
+// rules return the steps that are due in a state. They do no I/O. If steps compete for a lock, that of the earlier
+// rule starts. Each comment says what the steps of the rule wait for; this order loses no change.
+var rules = []func(*reconciler, *state) []step{
+	(*reconciler).compileOutdated,  // a table has changed
+	(*reconciler).buildIndexes,     // the view is compiled, and its tables are captured
+	(*reconciler).addProjectors,    // the mirror has the view's indexes
+	(*reconciler).runProjectors,    // the record names the projector
+	(*reconciler).buildGenerations, // the mirror has the view's indexes
+	(*reconciler).acceptViews,      // readers of all sinks see the wanted view
+	(*reconciler).removeProjectors, // the view is in all of its wanted sinks
+	(*reconciler).retireRemoved,    // the projector has stopped, and no reader uses it
+	(*reconciler).releaseTables,    // no document is made of the tables
+	(*reconciler).forgetReplaced,   // no document is made of the table
+	(*reconciler).updateRecord,
+}
+
+// reconcile runs the steps that are due and those that are requested, until the context ends.
+func (r *reconciler) reconcile(ctx context.Context) error {
+	return r.steps.run(ctx, func() (due []step) {
+		now := r.state.get()
+		for _, rule := range rules {
+			for _, s := range rule(r, now) {
+				if s.report == nil {
+					s.report = func(err error) { r.log.Warn("step failed and will be repeated", "step", s.name, "error", err) }
+				}
+				due = append(due, s)
+			}
+		}
+		return due
+	})
+}
+
+// updateRecord regularly stores what is deployed, because projectors also create generations by themselves.
+func (r *reconciler) updateRecord(*state) []step {
+	return []step{{name: "record", periodic: true, run: r.record}}
+}
+
+// reportLeftover logs why something that is no longer configured was not removed.
+func (r *reconciler) reportLeftover(err error) {
+	r.log.Info("what is not configured any more is still there", "why", err.Error())
+}

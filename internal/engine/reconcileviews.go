@@ -1,0 +1,230 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
+)
+
+// buildPause is the time after which a failed build of indexes or of a generation may be repeated.
+const buildPause = 30 * time.Second
+
+// stepIndexes is the name of the step that builds indexes.
+const stepIndexes = "build indexes"
+
+// compileOutdated compiles the views of changed tables again.
+func (r *reconciler) compileOutdated(now *state) []step {
+	outdated := now.filter(func(v deployedView) bool { return v.outdated })
+	if len(outdated) == 0 {
+		return nil
+	}
+	return []step{{
+		name: "compile views", locks: []string{lockViews},
+		run:    func(ctx context.Context) error { return r.compileAgain(ctx, outdated, false) },
+		report: func(err error) { r.log.Warn("views of changed tables wait", "error", err) },
+	}}
+}
+
+// compileAgain compiles views with the present tables and makes the results the wanted views. asked means that a person
+// requested it. The error says which views cannot be compiled, and why. The caller holds lockViews.
+func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, asked bool) error {
+	defer r.updatePauses()
+	defs, _ := ParseViews(r.cfg) // a view whose file cannot be read continues with the text that it has
+	var errs []error
+	for _, v := range list {
+		now := r.state.update(func(next *state) {
+			next.changeView(v.name, func(v *deployedView) { v.outdated = false })
+		})
+		if v = now.view(v.name); v.wanted == nil || len(v.projectors) == 0 {
+			continue // it is being removed or added
+		}
+		compiled, err := r.compileNow(v.wanted, defs, now.tables)
+		if err != nil {
+			served := v.projectors[0].view()
+			r.setChecked(served, now.tables, r.shorten(err.Error()))
+			errs = append(errs, r.explainConflicts(served, err))
+			continue
+		}
+		errs = append(errs, r.continueWith(ctx, compiled, now.tables, asked))
+	}
+	return errors.Join(errs...)
+}
+
+// compileNow compiles a view with the given tables. It uses the text of the running view and not the file, which may
+// have been edited.
+func (r *reconciler) compileNow(v *views.View, defs []*views.Definition, tables tableSet) (*views.View, error) {
+	i := slices.IndexFunc(defs, func(d *views.Definition) bool { return d.Name == v.Name() && d.Source() == v.Source() })
+	if i < 0 {
+		stored, err := views.Parse(storedFile, []byte(v.Source()))
+		if err != nil {
+			return nil, err
+		}
+		defs, i = stored, 0
+	}
+	compiled, err := r.compileViews(defs[i:i+1], tables.of(tables.names))
+	if err != nil {
+		return nil, err
+	}
+	return r.state.get().present(compiled)[0], nil
+}
+
+// explainConflicts returns why a view cannot be compiled, with the fix if it is known.
+func (r *reconciler) explainConflicts(v *views.View, err error) error {
+	if reasons, open := r.conflicts(v); open {
+		return errors.New(strings.Join(reasons, "\n"))
+	}
+	return err
+}
+
+// continueWith makes a view that was compiled again the wanted one. If readers see its documents already, it accepts
+// the tables at once, so that paused projectors resume.
+func (r *reconciler) continueWith(ctx context.Context, v *views.View, tables tableSet, asked bool) error {
+	was := r.state.get().view(v.Name())
+	var err error
+	if was.shows(v) {
+		err = r.accept(ctx, v, tables)
+	} else if asked {
+		err = r.acceptNext(ctx, v)
+	}
+	if err != nil {
+		return err
+	}
+	r.state.update(func(next *state) {
+		next.changeView(v.Name(), func(now *deployedView) {
+			if now.want(v); now.switching != nil || !now.follows(v) {
+				now.switching = &tables
+			}
+		})
+	})
+	return nil
+}
+
+// accept stores that a view, which was compiled with the tables, continues with them.
+func (r *reconciler) accept(ctx context.Context, v *views.View, tables tableSet) error {
+	r.setChecked(v, tables, "")
+	return r.acceptDefinitions(ctx, v, tables)
+}
+
+// buildIndexes makes the mirror build the indexes of the wanted views.
+func (r *reconciler) buildIndexes(now *state) []step {
+	missing := now.filter(func(v deployedView) bool { return v.switching != nil && !v.indexed })
+	if len(missing) == 0 {
+		return nil
+	}
+	return []step{{name: stepIndexes, pause: buildPause, run: func(ctx context.Context) error {
+		if err := r.ensureIndexes(ctx, missing); err != nil {
+			r.endSwitches(missing...)
+			return fmt.Errorf("build indexes: %w", err)
+		}
+		return nil
+	}}}
+}
+
+// ensureIndexes builds the indexes of the wanted views in a list, and records that in the state.
+func (d *Deployment) ensureIndexes(ctx context.Context, list []deployedView) error {
+	for _, v := range list {
+		d.indexes.add(v.wanted)
+	}
+	if err := d.indexes.ensure(ctx, d.mirror); err != nil {
+		return err
+	}
+	d.state.update(func(next *state) {
+		for _, v := range list {
+			next.changeView(v.name, func(now *deployedView) { now.indexed = now.indexed || now.wanted == v.wanted })
+		}
+	})
+	return nil
+}
+
+// buildGenerations moves projectors to the wanted view. With views.auto_rebuild, it also builds the definitions that
+// changed while the daemon did not run.
+func (r *reconciler) buildGenerations(now *state) (due []step) {
+	for _, v := range now.views {
+		for _, p := range v.projectors {
+			switch {
+			case !v.wants(p):
+			case v.switching != nil && v.indexed && !p.follows(v.wanted):
+				due = append(due, r.buildStep(v, p, v.wanted))
+			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)):
+				due = append(due, r.buildStep(v, p, p.Configured().View))
+			}
+		}
+	}
+	return due
+}
+
+// buildName returns the name of the step that builds a generation of a projector.
+func buildName(projector string) string { return "build " + projector }
+
+// buildStep returns the step that makes a projector continue with a definition. It builds and promotes a generation,
+// unless the live one has that definition. A failure ends the switch of the view: the next apply, or the next check of
+// a changed table, begins another.
+func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) step {
+	return step{
+		name: buildName(p.Name()), locks: []string{generationsLock(p.Name())}, pause: buildPause, version: to.Hash() + to.Binding(),
+		obsolete: func() bool {
+			now := r.state.get().view(v.name)
+			return p.removed.Load() || now.switching != nil && !now.wanted.Same(to)
+		},
+		run: func(ctx context.Context) error {
+			defer r.updatePauses(p)
+			def, err := r.redefined(p.sink, p.Definition().Store, to)
+			if err == nil {
+				p.built.Store(nil)
+				err = p.Redefine(ctx, def, func(done, total int64) { p.built.Store(&buildCount{done, total}) })
+			}
+			if err == nil || errors.Is(err, projectors.ErrNotRunning) { // the step is then still due
+				return nil
+			}
+			if now := r.state.get().view(v.name); ctx.Err() == nil && now.switching != nil && now.wanted.Same(to) {
+				r.endSwitches(now)
+			}
+			return err
+		},
+		report: func(err error) {
+			r.log.Error("changed definition not built", "projector", p.Name(), "view", v.name, "error", err, "hint", projectors.Hint(err))
+		},
+	}
+}
+
+// acceptViews ends the switches of the views whose projectors all follow the wanted view.
+func (r *reconciler) acceptViews(now *state) []step {
+	building := func(p *runner) bool { return r.steps.isRunning(buildName(p.Name())) }
+	switched := func(v deployedView) bool {
+		return v.switching != nil && v.indexed && len(v.missingSinks()) == 0 && v.follows(v.wanted) && !slices.ContainsFunc(v.projectors, building)
+	}
+	if !slices.ContainsFunc(now.views, switched) {
+		return nil
+	}
+	return []step{{name: "accept views", locks: []string{lockViews}, run: func(ctx context.Context) error {
+		defer r.updatePauses()
+		list := r.state.get().filter(switched)
+		for _, v := range list {
+			if err := r.accept(ctx, v.wanted, *v.switching); err != nil {
+				return err
+			}
+		}
+		r.endSwitches(list...)
+		r.tables.Look() // tables may have changed during the builds
+		return r.record(ctx)
+	}}}
+}
+
+// endSwitches ends the switches that views had, but not newer ones.
+func (r *reconciler) endSwitches(list ...deployedView) {
+	r.state.update(func(next *state) {
+		for _, v := range list {
+			next.changeView(v.name, func(now *deployedView) {
+				if now.switching == v.switching {
+					now.switching = nil
+				}
+			})
+		}
+	})
+}

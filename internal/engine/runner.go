@@ -1,0 +1,122 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
+)
+
+// runner is the projector of a view in a sink. Its view and store are those of the documents that readers see, which
+// can change at any time.
+type runner struct {
+	*projectors.Runner
+	sink  string
+	steps *scheduler
+	// added means that the projector was added while the daemon ran. Until it has documents, readers use the others.
+	added     bool
+	announced atomic.Bool                // it was added, and the API reads its documents
+	removed   atomic.Bool                // no reader uses it any more, and it is to stop
+	built     atomic.Pointer[buildCount] // of the last step that built a generation; may be nil
+}
+
+// buildCount is the progress of a build, in documents.
+type buildCount struct{ done, total int64 }
+
+// placement is a view in one of its sinks.
+type placement struct {
+	projectors.Definition
+	sink string
+}
+
+// place returns a view in an open sink.
+func (d *Deployment) place(v *views.View, sink string) placement {
+	return placement{projectors.Definition{View: v, Store: d.sinks.find(sink).store(v)}, sink}
+}
+
+// placements returns a placement for each sink of a view.
+func (d *Deployment) placements(v *views.View) (all []placement) {
+	for _, sink := range d.sinks.names().of(v) {
+		all = append(all, d.place(v, sink))
+	}
+	return all
+}
+
+// makeRunner returns a projector that does not run yet.
+func (d *Deployment) makeRunner(def placement, added bool) (p *runner, err error) {
+	sink, name := def.sink, def.View.Name()
+	p = &runner{sink: sink, steps: d.steps, added: added}
+	cfg := projectors.Config{
+		Name: name + "." + sink, Sink: sink, Epoch: d.epoch(),
+		Epochs: d.identity.Epochs, Gap: d.identity.Gap, Deployments: d.identity.Deployments,
+		KeepGenerations: zeroAsNone(d.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(d.cfg.Projectors.VerifySample),
+		Compile: d.compileFor(def),
+		Serving: func(projectors.Definition) { d.serving(name) },
+		Changed: func() {
+			if added && !p.announced.Load() && p.hasDocuments() {
+				d.serving(name)
+				p.announced.Store(true)
+			}
+			d.steps.wake()
+		},
+	}
+	if d.tracer != nil {
+		cfg.Tracer = d.tracer
+	}
+	if sink == SinkPostgres {
+		cfg.Workers = postgresWorkers
+	}
+	cfg = d.withPolicy(cfg, cfg.Name, sink)
+	if p.Runner, err = projectors.NewRunner(cfg, def.View, def.Store, d.mirror, d.journal, d.letters, d.log); err != nil {
+		return nil, err
+	}
+	d.addStoredDefinitions(def)
+	// The journal keeps everything for the projector until the projector reports what it needs.
+	d.journal.Retain(cfg.Name, 0)
+	return p, nil
+}
+
+func (p *runner) view() *views.View { return p.Definition().View }
+
+// hasDocuments reports whether readers can see documents.
+func (p *runner) hasDocuments() bool { return p.Status().Generation != 0 }
+
+// follows reports whether readers see documents of a view, and the next generation would have them, too.
+func (p *runner) follows(v *views.View) bool { return p.view().Same(v) && p.Configured().View.Same(v) }
+
+// Rebuild is projectors.Runner.Rebuild as a step of reconcile.
+func (p *runner) Rebuild(ctx context.Context, progress projectors.Progress) error {
+	return p.change(ctx, "rebuild", progress, p.Runner.Rebuild)
+}
+
+// Rollback is projectors.Runner.Rollback as a step of reconcile.
+func (p *runner) Rollback(ctx context.Context, progress projectors.Progress) error {
+	return p.change(ctx, "roll back", progress, p.Runner.Rollback)
+}
+
+// Retire is projectors.Runner.Retire as a step of reconcile.
+func (p *runner) Retire(ctx context.Context, progress projectors.Progress) error {
+	return p.change(ctx, "retire generations of", progress, p.Runner.Retire)
+}
+
+// change requests a step that changes the generations, and waits for its end. The step is refused while another one
+// changes them, and is canceled when the context ends.
+func (p *runner) change(caller context.Context, verb string, progress projectors.Progress, run func(context.Context, projectors.Progress) error) error {
+	name := verb + " " + p.Name()
+	defer context.AfterFunc(caller, p.steps.wake)()
+	err := <-p.steps.submit(request{
+		refusal: fmt.Errorf("%s: %w", name, projectors.ErrRebuilding),
+		step: step{
+			name: name, locks: []string{generationsLock(p.Name())},
+			obsolete: func() bool { return p.removed.Load() || caller.Err() != nil },
+			run:      func(ctx context.Context) error { return run(ctx, progress) },
+		},
+	})
+	if errors.Is(err, errObsolete) && caller.Err() != nil {
+		return fmt.Errorf("%s: %w", name, context.Cause(caller))
+	}
+	return err
+}
