@@ -1,0 +1,306 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/journal/segments"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
+)
+
+// model has everything that outlasts a process. The source, the sinks and the engine's keys in the control store are in
+// memory. Reconcile, the projectors, the mirror and the journal are the real ones.
+type model struct {
+	t        *testing.T
+	cfg      *config.Config
+	registry *schemas.Registry
+	letters  *deadletter.Store
+	journal  *journal.Journal
+	mirror   *mirror.Mirror
+	source   modelSource
+	// beforeCreate may delay or fail the creation of a generation.
+	beforeCreate atomic.Pointer[func(ctx context.Context, projector string) error]
+
+	mu          sync.Mutex
+	control     map[string][]byte
+	generations map[string]map[int]*modelGeneration // by name of projector and number
+	meanings    map[string]modelView                // by text of the definition
+	crashes     map[string]int                      // by the operation at which a process has died
+}
+
+func newModel(t *testing.T) *model {
+	ctx, dir := t.Context(), t.TempDir()
+	m := &model{
+		t: t, source: modelSource{tables: map[string]*row.Schema{}, captured: map[uint32]*row.Schema{}}, control: map[string][]byte{},
+		generations: map[string]map[int]*modelGeneration{}, meanings: map[string]modelView{}, crashes: map[string]int{},
+	}
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	file := filepath.Join(dir, "lanternist.yaml")
+	must(os.WriteFile(file, []byte("source: {url: 'postgres://source.invalid/shop', tables: [public.a]}\nviews: [views/*.yaml]\n"+
+		"elasticsearch: {url: 'http://search.invalid'}\nredis: {url: 'redis://cache.invalid'}\n"), 0o600))
+	store, err := control.OpenPebble(filepath.Join(dir, "control"), Quiet)
+	must(err)
+	t.Cleanup(func() { m.check(store.Close()) })
+	m.cfg, err = config.Load(file)
+	must(err)
+	m.registry, err = schemas.Open(ctx, store)
+	must(err)
+	m.letters, err = deadletter.Open(ctx, store)
+	must(err)
+	log, err := segments.Open(filepath.Join(dir, "journal"), segments.Config{SegmentSize: 1 << 20}, Quiet)
+	must(err)
+	m.journal, err = journal.Open(ctx, log, m.registry, journal.Config{}, Quiet)
+	must(err)
+	t.Cleanup(func() { m.check(m.journal.Close()) })
+	m.mirror, err = mirror.Open(mirror.Config{Dir: filepath.Join(dir, "mirror")}, m.registry, Quiet)
+	must(err)
+	t.Cleanup(func() { m.check(m.mirror.Close()) })
+	for _, name := range modelTables {
+		m.createTable(name)
+	}
+	return m
+}
+
+// check fails the test if there is an error. Any goroutine may call it.
+func (m *model) check(err error) {
+	m.t.Helper()
+	if err != nil {
+		m.t.Error(err)
+	}
+}
+
+// record returns the stored record. The caller holds mu.
+func (m *model) record() *plan.Deployment {
+	record := &plan.Deployment{}
+	if text := m.control[keyDeployed]; text != nil {
+		m.check(json.Unmarshal(text, record))
+	}
+	return record
+}
+
+// errKilled is the error of everything that a dead process tries.
+var errKilled = projectors.Fatalf("", "the process was killed")
+
+// modelDaemon is one run of a daemon in the model. It can be killed before or after any operation that changes the model.
+type modelDaemon struct {
+	*reconciler
+	model   *model
+	capture *modelCapture
+	ctx     context.Context
+	cancel  context.CancelFunc
+	running sync.WaitGroup
+
+	// model.mu guards these.
+	served map[string]string // by name of projector, the hash and binding that the API reads it with
+	points int               // how many crash points the process passes before it dies; negative if it is not to die
+	dead   bool
+}
+
+// killAt makes the process die at its n-th crash point from now on, counted from 0.
+func (p *modelDaemon) killAt(n int) {
+	p.model.mu.Lock()
+	defer p.model.mu.Unlock()
+	p.points = n
+}
+
+// pass passes a crash point and reports whether the process is still alive. The caller holds model.mu.
+func (p *modelDaemon) pass(operation string) bool {
+	if p.points == 0 && !p.dead {
+		p.dead = true
+		p.model.crashes[operation]++
+		p.cancel()
+	}
+	p.points--
+	return !p.dead
+}
+
+// write runs an operation that changes the model. It has a crash point before and after it.
+func (p *modelDaemon) write(operation string, change func()) error {
+	p.model.mu.Lock()
+	defer p.model.mu.Unlock()
+	if p.pass(operation) {
+		if change(); p.pass(operation) {
+			return nil
+		}
+	}
+	return errKilled
+}
+
+// read runs an operation that changes nothing.
+func (p *modelDaemon) read(look func()) error {
+	p.model.mu.Lock()
+	defer p.model.mu.Unlock()
+	if p.dead {
+		return errKilled
+	}
+	look()
+	return nil
+}
+
+// stop ends the process and reports whether it had been killed.
+func (p *modelDaemon) stop() (killed bool) {
+	p.killAt(-1)
+	p.cancel()
+	p.running.Wait()
+	return p.read(func() {}) != nil
+}
+
+// modelControl is the control store as one process sees it. Reconcile calls no other methods of it.
+type modelControl struct {
+	control.Store
+	p *modelDaemon
+}
+
+func (c modelControl) Get(_ context.Context, key string) (value []byte, found bool, err error) {
+	err = c.p.read(func() { value, found = c.p.model.control[key] })
+	return value, found, err
+}
+
+func (c modelControl) Put(_ context.Context, key string, value []byte) error {
+	kind, _, _ := strings.Cut(key, "/")
+	return c.p.write(kind, func() { c.p.model.control[key] = value })
+}
+
+func (c modelControl) List(_ context.Context, prefix string, visit func(string, []byte) error) error {
+	var all map[string][]byte
+	err := c.p.read(func() { all = maps.Clone(c.p.model.control) })
+	for key, value := range all {
+		if err == nil && strings.HasPrefix(key, prefix) {
+			err = visit(key, value)
+		}
+	}
+	return err
+}
+
+// start starts a process with a configuration, in the order of OpenDeployment. The process dies at the crash point
+// killAt, unless that is negative.
+func (m *model) start(t modelTarget, killAt int) *modelDaemon {
+	m.t.Helper()
+	p := &modelDaemon{model: m, served: map[string]string{}, points: killAt}
+	p.ctx, p.cancel = context.WithCancel(m.t.Context())
+	m.t.Cleanup(func() { p.stop() })
+	p.capture = &modelCapture{modelDaemon: p, look: make(chan struct{}, 1)}
+	d := &Deployment{
+		cfg: m.cfg, log: Quiet, source: &cdc.Source{}, identity: &identity.Record{}, catalog: p.capture, steps: newScheduler(), serving: p.serve,
+		control: modelControl{p: p}, registry: m.registry, journal: m.journal, mirror: m.mirror, letters: m.letters,
+	}
+	p.reconciler = &reconciler{Deployment: d, tables: p.capture}
+	d.sinks.open = map[string]*openSink{}
+	for _, name := range ConfiguredSinks(m.cfg) {
+		d.sinks.open[name] = &openSink{sink: modelSink{modelDaemon: p, name: name}, name: name, shared: newSharedSink(m.cfg, 2)}
+	}
+	if err := p.open(t); err != nil {
+		if !errors.Is(err, errKilled) {
+			m.t.Fatal(err)
+		}
+		return p
+	}
+	p.running.Go(func() { _ = p.reconcile(p.ctx) }) // it returns the cause of the context
+	p.running.Go(func() { p.capture.watch(p.ctx) })
+	return p
+}
+
+func (p *modelDaemon) open(t modelTarget) error {
+	p.state.update(func(next *state) { next.tables.names = t.names() })
+	if err := p.loadCatalog(p.ctx); err != nil {
+		return err
+	}
+	if err := p.compileAccepted(p.ctx, p.model.parse(t)); err != nil {
+		return err
+	}
+	if err := p.openIndexes(p.ctx); err != nil {
+		return err
+	}
+	if _, err := p.createProjectors(p.ctx, false); err != nil {
+		return err
+	}
+	for _, v := range t.views {
+		p.serve(v.name)
+	}
+	return p.capture.capture(p.ctx, p.sourceConfig().Tables)
+}
+
+// serve records how the API reads a view.
+func (p *modelDaemon) serve(view string) {
+	p.model.mu.Lock()
+	defer p.model.mu.Unlock()
+	maps.DeleteFunc(p.served, func(name, _ string) bool { return strings.HasPrefix(name, view+".") })
+	for _, r := range p.state.get().view(view).projectors {
+		p.served[r.Name()] = r.view().Hash() + r.view().Binding()
+	}
+}
+
+// applyTarget applies a configuration, and returns the last progress that was reported.
+func (p *modelDaemon) applyTarget(t modelTarget, o plan.Options) (last []httpapi.Step, err error) {
+	tables, err := p.model.source.matching(t.names())
+	if err != nil {
+		return nil, err
+	}
+	defs, wanted := p.model.parse(t), &plan.Deployment{}
+	compiled, err := p.compileViews(defs, tables)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range tables {
+		wanted.Tables = append(wanted.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName()})
+	}
+	for _, v := range compiled {
+		for _, sink := range p.sinks.names().of(v) {
+			wanted.Projectors = append(wanted.Projectors, plan.Describe(v, sink))
+		}
+	}
+	progress := newApplyProgress(p.Deployment, plan.New(p.deployed(p.state.get()), wanted, o),
+		func() httpapi.LoadStatus { return httpapi.LoadStatus{} }, func(steps []httpapi.Step) { last = steps })
+	progress.every = time.Millisecond
+	err = p.apply(p.ctx, &target{names: t.names(), tables: tables, defs: defs, sinks: p.cfg}, o.KeepData, progress)
+	return last, err
+}
+
+// await waits until a condition holds or the process has died. Meanwhile time passes quickly for the process: it looks
+// at the source and repeats steps without a pause.
+func (p *modelDaemon) await(condition func() error) {
+	p.model.t.Helper()
+	tick, deadline := time.NewTicker(time.Millisecond), time.After(time.Minute)
+	defer tick.Stop()
+	for err := condition(); err != nil && p.ctx.Err() == nil; err = condition() {
+		p.capture.Look()
+		p.steps.endPauses()
+		p.steps.wake()
+		select {
+		case <-tick.C:
+		case <-deadline:
+			p.model.t.Fatalf("not within a minute: %v; failures: %v", err, p.steps.failures())
+		}
+	}
+}
+
+// reach waits until the deployment is the target, or the process has died.
+func (p *modelDaemon) reach(t modelTarget) {
+	p.model.t.Helper()
+	p.await(func() error { return p.difference(t) })
+}
