@@ -1,6 +1,7 @@
 package cdc
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -64,25 +65,18 @@ func DefaultConfig() Config {
 }
 
 func (c Config) withDefaults() Config {
-	setDefault(&c.Slot, "lanternist")
-	setDefault(&c.Publication, "lanternist")
-	setDefault(&c.BatchBytes, 1<<20)
-	setDefault(&c.BatchChanges, 16384)
-	setDefault(&c.QueueBytes, 4*c.BatchBytes)
-	setDefault(&c.ConnectTimeout, 10*time.Second)
-	setDefault(&c.ReceiveTimeout, time.Minute)
-	setDefault(&c.ReconnectDelayMin, 200*time.Millisecond)
-	setDefault(&c.ReconnectDelayMax, 15*time.Second)
-	setDefault(&c.SlotTimeout, 90*time.Second)
-	setDefault(&c.CreateTimeout, time.Minute)
+	c.Slot = cmp.Or(c.Slot, "lanternist")
+	c.Publication = cmp.Or(c.Publication, "lanternist")
+	c.BatchBytes = cmp.Or(c.BatchBytes, 1<<20)
+	c.BatchChanges = cmp.Or(c.BatchChanges, 16384)
+	c.QueueBytes = cmp.Or(c.QueueBytes, 4*c.BatchBytes)
+	c.ConnectTimeout = cmp.Or(c.ConnectTimeout, 10*time.Second)
+	c.ReceiveTimeout = cmp.Or(c.ReceiveTimeout, time.Minute)
+	c.ReconnectDelayMin = cmp.Or(c.ReconnectDelayMin, 200*time.Millisecond)
+	c.ReconnectDelayMax = cmp.Or(c.ReconnectDelayMax, 15*time.Second)
+	c.SlotTimeout = cmp.Or(c.SlotTimeout, 90*time.Second)
+	c.CreateTimeout = cmp.Or(c.CreateTimeout, time.Minute)
 	return c
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 var slotName = regexp.MustCompile(`^[a-z0-9_]{1,63}$`)

@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -86,8 +87,8 @@ type Circuit struct {
 
 // NewCircuit returns a closed circuit.
 func NewCircuit(cfg CircuitConfig) *Circuit {
-	set(&cfg.Failures, 5)
-	set(&cfg.Pauses.Min, 200*time.Millisecond)
+	cfg.Failures = cmp.Or(cfg.Failures, 5)
+	cfg.Pauses.Min = cmp.Or(cfg.Pauses.Min, 200*time.Millisecond)
 	return &Circuit{
 		failuresMax: cfg.Failures, changed: make(chan struct{}),
 		writes: breaker{pauses: backoff.New(cfg.Pauses)}, reads: breaker{pauses: backoff.New(cfg.Pauses)},

@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -109,17 +110,17 @@ type Config struct {
 
 // withDefaults returns the configuration with defaults for zero fields.
 func (c Config) withDefaults() Config {
-	set(&c.PieceDocuments, 1000)
-	set(&c.PieceBytes, 4<<20)
-	set(&c.Workers, min(runtime.GOMAXPROCS(0), 4))
-	set(&c.RoundKeys, 10_000)
-	set(&c.StallMax, 30*time.Second)
-	set(&c.MaxAttempts, 3)
-	set(&c.CheckpointInterval, 250*time.Millisecond)
-	set(&c.CheckpointIdle, time.Minute)
-	set(&c.CheckpointEvents, 65_536)
-	set(&c.VerifySample, 1000)
-	set(&c.KeepGenerations, 1)
+	c.PieceDocuments = cmp.Or(c.PieceDocuments, 1000)
+	c.PieceBytes = cmp.Or(c.PieceBytes, 4<<20)
+	c.Workers = cmp.Or(c.Workers, min(runtime.GOMAXPROCS(0), 4))
+	c.RoundKeys = cmp.Or(c.RoundKeys, 10_000)
+	c.StallMax = cmp.Or(c.StallMax, 30*time.Second)
+	c.MaxAttempts = cmp.Or(c.MaxAttempts, 3)
+	c.CheckpointInterval = cmp.Or(c.CheckpointInterval, 250*time.Millisecond)
+	c.CheckpointIdle = cmp.Or(c.CheckpointIdle, time.Minute)
+	c.CheckpointEvents = cmp.Or(c.CheckpointEvents, 65_536)
+	c.VerifySample = cmp.Or(c.VerifySample, 1000)
+	c.KeepGenerations = cmp.Or(c.KeepGenerations, 1)
 	if c.Congestion == nil {
 		c.Congestion = &Congestion{}
 	}
@@ -129,15 +130,8 @@ func (c Config) withDefaults() Config {
 	if c.Memory == nil {
 		c.Memory = NewMemory(64 << 20)
 	}
-	set(&c.StopTimeout, 5*time.Second)
+	c.StopTimeout = cmp.Or(c.StopTimeout, 5*time.Second)
 	return c
-}
-
-func set[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // validate returns all problems at once.

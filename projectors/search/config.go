@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -75,21 +76,14 @@ func (c Config) withDefaults() Config {
 	if len(c.URLs) == 0 {
 		c.URLs = []string{"http://localhost:9200"}
 	}
-	setDefault(&c.GCDeletes, time.Hour)
-	setDefault(&c.BulkBytes, 8<<20)
-	setDefault(&c.BulkWorkers, 2)
-	setDefault(&c.BulkTimeout, time.Minute)
-	setDefault(&c.Timeout, 30*time.Second)
-	setDefault(&c.CursorTTL, 2*time.Minute)
-	setDefault(&c.MaxCursors, 200)
+	c.GCDeletes = cmp.Or(c.GCDeletes, time.Hour)
+	c.BulkBytes = cmp.Or(c.BulkBytes, 8<<20)
+	c.BulkWorkers = cmp.Or(c.BulkWorkers, 2)
+	c.BulkTimeout = cmp.Or(c.BulkTimeout, time.Minute)
+	c.Timeout = cmp.Or(c.Timeout, 30*time.Second)
+	c.CursorTTL = cmp.Or(c.CursorTTL, 2*time.Minute)
+	c.MaxCursors = cmp.Or(c.MaxCursors, 200)
 	return c
-}
-
-func setDefault[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // validPrefix matches what an index name may begin with: lower case, and no character that Elasticsearch reserves.

@@ -1,6 +1,7 @@
 package stream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,20 +70,13 @@ const (
 )
 
 func (c Config) withDefaults() Config {
-	set(&c.BatchEvents, 1000)
-	set(&c.BatchBytes, 4<<20)
-	set(&c.CheckpointInterval, 250*time.Millisecond)
-	set(&c.StopTimeout, 5*time.Second)
-	set(&c.MaxAttempts, 3)
-	set(&c.HoldEvents, 10_000)
+	c.BatchEvents = cmp.Or(c.BatchEvents, 1000)
+	c.BatchBytes = cmp.Or(c.BatchBytes, 4<<20)
+	c.CheckpointInterval = cmp.Or(c.CheckpointInterval, 250*time.Millisecond)
+	c.StopTimeout = cmp.Or(c.StopTimeout, 5*time.Second)
+	c.MaxAttempts = cmp.Or(c.MaxAttempts, 3)
+	c.HoldEvents = cmp.Or(c.HoldEvents, 10_000)
 	return c
-}
-
-func set[T comparable](field *T, value T) {
-	var zero T
-	if *field == zero {
-		*field = value
-	}
 }
 
 // validate names every problem at once.
