@@ -84,7 +84,7 @@ func (s *Service) ends(ctx context.Context, v *views.View, from, to *asof.Moment
 	}
 	begin, err := s.moments.Locate(ctx, *from)
 	if errors.Is(err, journal.ErrTrimmed) {
-		return 0, end, nil // the walk finds out what there is
+		return 0, end, nil // the walk begins at the oldest event that is left
 	}
 	if err == nil && begin > end.offset {
 		err = fmt.Errorf("%w: %s comes after %s", ErrOrder, from, to)

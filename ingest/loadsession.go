@@ -83,7 +83,7 @@ func (s *loadSession) run(ctx context.Context, completing *errgroup.Group) error
 					continue
 				}
 				s.release(p, err == nil)
-				if err := s.judge(gctx, p.table, err); err != nil {
+				if err := s.handleError(gctx, p.table, err); err != nil {
 					return err
 				}
 				s.settle(ctx, p.table, completing)
@@ -208,8 +208,8 @@ func (l *Loader) release(p piece, copied bool) {
 	}
 }
 
-// judge handles an error of reading a table. It returns only errors that end the load.
-func (s *loadSession) judge(ctx context.Context, t *table, err error) error {
+// handleError handles an error of reading a table. It returns only errors that end the load.
+func (s *loadSession) handleError(ctx context.Context, t *table, err error) error {
 	var own *fatal
 	switch {
 	case err == nil || t.removed():

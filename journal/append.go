@@ -41,8 +41,8 @@ func (j *Journal) Append(ctx context.Context, parts []Part) (event.Offset, error
 	if err != nil {
 		return 0, fmt.Errorf("append batch %d: %w", sequence, err)
 	}
-	amid := last.lastCommitLSN != 0 && !last.complete
-	if err := j.makeRoom(ctx, uint64(len(entry)), !amid); err != nil {
+	withinTransaction := last.lastCommitLSN != 0 && !last.complete
+	if err := j.makeRoom(ctx, uint64(len(entry)), !withinTransaction); err != nil {
 		return 0, fmt.Errorf("append batch %d: %w", sequence, err)
 	}
 	if err := j.engine.Append(ctx, sequence, entry); err != nil {

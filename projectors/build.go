@@ -152,11 +152,11 @@ func (f *follower) fill(ctx context.Context, progress Progress) error {
 	}
 	report(0)
 	began := time.Now()
-	signs := r.cfg.Congestion.begin()
-	defer signs.end()
+	pressure := r.cfg.Congestion.begin()
+	defer pressure.end()
 	defer r.status.change.setHeldBack("")
 	f.pool.begin(ctx, snapshot)
-	f.pool.pace = newPacer(r.cfg.Workers, r.cfg.RebuildRate, signs.look, r.status.change.setHeldBack)
+	f.pool.pace = newPacer(r.cfg.Workers, r.cfg.RebuildRate, pressure.look, r.status.change.setHeldBack)
 	defer func() { f.pool.pace = nil }()
 	defer f.pool.end()
 	rows, err := f.scan(snapshot, report)
@@ -190,7 +190,7 @@ func (gs *generationSet) abandon(ctx context.Context, f *follower) {
 	defer cancel()
 	err := f.letters.discard(ctx)
 	if err == nil {
-		err = replaced(gs.journal.Alone(ctx)) // who has replaced us may have one of this number
+		err = replaced(gs.journal.Alone(ctx)) // the process that has replaced this one may use the number
 	}
 	if err == nil {
 		err = f.def.Store.Retire(ctx, f.info.Number)

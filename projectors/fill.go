@@ -99,10 +99,10 @@ func (f *follower) writeAll(ctx context.Context, snapshot *mirror.Snapshot, prog
 		}
 	}
 	report(0)
-	signs := f.set.cfg.Congestion.begin()
-	defer signs.end()
+	pressure := f.set.cfg.Congestion.begin()
+	defer pressure.end()
 	f.pool.begin(ctx, snapshot)
-	f.pool.pace = newPacer(f.set.cfg.Workers, f.set.cfg.RebuildRate, signs.look, func(string) {})
+	f.pool.pace = newPacer(f.set.cfg.Workers, f.set.cfg.RebuildRate, pressure.look, func(string) {})
 	defer f.pool.end()
 	if filled.Rows, err = f.scan(snapshot, report); err != nil {
 		return filled, err

@@ -161,7 +161,7 @@ func (gs *generationSet) discardStrayLetters(ctx context.Context, infos []Info) 
 // retire removes a generation and then its dead letters, which say what is missing in it.
 func (gs *generationSet) retire(ctx context.Context, number int) error {
 	err := gs.ask(ctx, fmt.Sprintf("retire generation %d", number), func() error {
-		if err := replaced(gs.journal.Alone(ctx)); err != nil { // it may be one that who has replaced us is building
+		if err := replaced(gs.journal.Alone(ctx)); err != nil { // the process that has replaced this one may be building it
 			return err
 		}
 		return gs.wanted.Load().Store.Retire(ctx, number)

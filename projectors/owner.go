@@ -57,7 +57,7 @@ func (p *projector) beforeGap(cp Checkpoint) error {
 	return nil
 }
 
-// reinstate promotes the last live generation again if somebody removed the alias or pointer but not the documents. It
+// reinstate promotes the last live generation again if its alias or pointer was removed but not its documents. It
 // returns the live generation; its number is 0 if none can be promoted.
 func (gs *generationSet) reinstate(ctx context.Context, infos []Info) (Info, error) {
 	var found Info

@@ -156,38 +156,38 @@ func TestCongestionIsLatenessBeyondTheUsual(t *testing.T) {
 	a := s.runner(view, newMemory(), func(c *Config) { c.Congestion = shared })
 	shared.join(a)
 	a.following.Store(&liveContext{ctx: t.Context()})
-	signs := shared.begin()
-	if why := signs.look(); why != "" {
+	pressure := shared.begin()
+	if why := pressure.look(); why != "" {
 		t.Errorf("congested at once: %s", why)
 	}
 	a.counters.retries.Add(1)
-	if why := signs.look(); why != "the sink has no room for more" {
+	if why := pressure.look(); why != "the sink has no room for more" {
 		t.Errorf("after a push back: %q", why)
 	}
-	if why := signs.look(); why != "" {
+	if why := pressure.look(); why != "" {
 		t.Errorf("the push back counts twice: %s", why)
 	}
 	a.oldest.Store(time.Now().Add(-2 * time.Second).UnixMicro())
-	if why := signs.look(); !strings.Contains(why, "order.memory is 2s behind") {
+	if why := pressure.look(); !strings.Contains(why, "order.memory is 2s behind") {
 		t.Errorf("behind: %q", why)
 	}
-	signs.end()
+	pressure.end()
 	for range 100 {
 		a.reachedAfter(1500 * time.Millisecond) // so this lag is the usual one
 	}
-	signs = shared.begin()
-	defer signs.end()
-	if why := signs.look(); why != "" {
+	pressure = shared.begin()
+	defer pressure.end()
+	if why := pressure.look(); why != "" {
 		t.Errorf("as late as usual: %s", why)
 	}
 	for range 100 {
 		a.wroteLive(500 * time.Millisecond) // slow now, but not usually, because a fill is running
 	}
-	if why := signs.look(); why != "writes of order.memory take 500ms" {
+	if why := pressure.look(); why != "writes of order.memory take 500ms" {
 		t.Errorf("slow writes: %q", why)
 	}
 	shared.leave(a)
-	if why := signs.look(); why != "" {
+	if why := pressure.look(); why != "" {
 		t.Errorf("of one that is gone: %s", why)
 	}
 }

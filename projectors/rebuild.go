@@ -39,7 +39,7 @@ type handover struct {
 }
 
 // switchRequest is a request for another generation than the live one. If a fatal error has stopped the runner, the
-// request starts it again with that generation. The zero value means that nobody asked, and a new generation is built.
+// request starts it again with that generation. The zero value is no request; a repair then builds one.
 type switchRequest struct {
 	back     bool        // an older generation is requested, not a new one
 	def      *definition // of the new one; nil is the wanted one

@@ -64,7 +64,7 @@ func (gs *generationSet) reopenOne(ctx context.Context, info Info) (*follower, e
 		return nil, errBuild{refusedDefinition(err.Error())}
 	}
 	generation, cp, err := gs.resume(ctx, def, info)
-	if _, lacking := errors.AsType[errBuild](err); lacking || err == nil {
+	if _, unusable := errors.AsType[errBuild](err); unusable || err == nil {
 		gs.inventory.saved(info.Number, cp)
 	}
 	if err != nil {

@@ -35,7 +35,7 @@ type Store struct {
 	ttl     time.Duration
 	lookups []string
 	key     string // begins all keys of the view
-	*home
+	*viewState
 }
 
 var _ projectors.Store = (*Store)(nil)
@@ -44,12 +44,12 @@ var _ projectors.Store = (*Store)(nil)
 func (c *Client) Store(view View) *Store {
 	options := view.Cache()
 	s := &Store{
-		client: c,
-		view:   view.Name(),
-		hash:   view.Hash(),
-		ttl:    options.TTL,
-		key:    c.viewKey(view.Name()),
-		home:   newHome(),
+		client:    c,
+		view:      view.Name(),
+		hash:      view.Hash(),
+		ttl:       options.TTL,
+		key:       c.viewKey(view.Name()),
+		viewState: newViewState(),
 	}
 	for _, l := range options.Lookups {
 		s.lookups = append(s.lookups, l.Name())

@@ -5,9 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// home has the state that the stores of one view share, whatever their definitions are: what this process knows about
-// Redis.
-type home struct {
+// viewState is what this process knows about a view in Redis. The stores of all definitions of the view share it.
+type viewState struct {
 	live atomic.Pointer[pointer] // as last seen; every read checks it
 
 	mu      sync.Mutex
@@ -15,26 +14,28 @@ type home struct {
 	readers map[string]*Reader  // by the hash of their definition
 }
 
-func newHome() *home { return &home{opened: map[int]*generation{}, readers: map[string]*Reader{}} }
+func newViewState() *viewState {
+	return &viewState{opened: map[int]*generation{}, readers: map[string]*Reader{}}
+}
 
 // Redefined returns a store of the same documents with another definition of the view. It is the only way to have two
 // stores of one view in a process.
 func (s *Store) Redefined(view View) *Store {
 	other := s.client.Store(view)
-	other.home = s.home
+	other.viewState = s.viewState
 	return other
 }
 
 // reads registers the reader that composes missing documents in generations of its definition.
-func (h *home) reads(r *Reader) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.readers[r.store.hash] = r
+func (v *viewState) reads(r *Reader) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.readers[r.store.hash] = r
 }
 
 // reader returns the reader for the definition of a generation; nil if the definition is not known.
-func (h *home) reader(hash string) *Reader {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.readers[hash]
+func (v *viewState) reader(hash string) *Reader {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.readers[hash]
 }
