@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+
+	"github.com/lanternist/lanternist/views"
 )
 
 var (
@@ -41,8 +43,9 @@ type handover struct {
 // switchRequest is a request for another generation than the live one. If a fatal error has stopped the runner, the
 // request starts it again with that generation. The zero value is no request; a repair then builds one.
 type switchRequest struct {
-	back     bool        // an older generation is requested, not a new one
-	def      *definition // of the new one; nil is the wanted one
+	back     bool            // an older generation is requested, not a new one
+	def      *definition     // of the new one; nil is the wanted one
+	caller   context.Context // of Redefine, if the runner's goroutine builds for it; else nil
 	progress Progress
 	done     chan error // has room for one; nil if there is no request
 }
@@ -124,6 +127,12 @@ func (v switchRequest) answer(err error) {
 	}
 }
 
+// endsWith reports whether the runner gives up a Redefine after an error that it would otherwise retry. It does so if
+// the caller has left, or if the definition no longer fits its tables.
+func (v switchRequest) endsWith(err error) bool {
+	return v.caller != nil && err != nil && (v.caller.Err() != nil || errors.Is(err, views.ErrMisfit))
+}
+
 // await returns the answer to a request that the runner has taken.
 func (v switchRequest) await(ctx context.Context) error {
 	select {
@@ -176,7 +185,7 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 		case live.ctx != nil && r.generations.adopt(request):
 			return nil
 		case live.ctx != nil:
-			ctx, cancel := live.bind(ctx)
+			ctx, cancel := bind(ctx, live.ctx)
 			defer cancel()
 			return r.replace(ctx, request)
 		case request.def == nil:
@@ -187,10 +196,11 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 				return ErrNotRunning
 			}
 		}
+		sent.caller = ctx
 		select {
 		case r.switches <- sent:
 			return sent.await(ctx)
-		case r.definitionSwitches <- sent: // otherwise the runner would build the old definition first
+		case r.definitionSwitches <- sent: // the runner waits for a load, and then builds this definition instead of its own
 			return sent.await(ctx)
 		case <-live.replaced:
 		case <-ctx.Done():
@@ -199,10 +209,13 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 	}
 }
 
-// bind returns a context that also ends with the live follower, which must exist.
-func (l *liveContext) bind(ctx context.Context) (context.Context, func()) {
+// bind returns a context that ends with the first of two contexts. other may be nil.
+func bind(ctx, other context.Context) (context.Context, func()) {
+	if other == nil {
+		return ctx, func() {}
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	stop := context.AfterFunc(l.ctx, func() { cancel(context.Cause(l.ctx)) })
+	stop := context.AfterFunc(other, func() { cancel(context.Cause(other)) })
 	return ctx, func() {
 		stop()
 		cancel(context.Canceled)

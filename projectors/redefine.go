@@ -25,8 +25,8 @@ func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress) 
 }
 
 // Outdated reports whether the view's definition changed while the runner did not run. The runner does not replace a
-// generation for this reason: its caller decides that, and calls Redefine with Configured. Outdated is false after a
-// Rollback from that definition, and after its build has failed with a fatal error.
+// generation for this reason: its caller decides that, and calls Redefine with Configured. If the live generation
+// can be followed, Outdated is false after a Rollback from that definition, and after a fatal error of its build.
 func (r *Runner) Outdated() bool {
 	gs := r.generations
 	if state, _ := r.status.get(); state != StateRunning && state != StatePaused {
@@ -69,8 +69,8 @@ func (r *Runner) awaitRebuild(ctx context.Context) (switchRequest, error) {
 	}
 }
 
-// goneBackFrom returns the number of the generation of the configured definition that readers were sent back from, or
-// 0. If instead the configuration had changed since, that generation would be older than the live one.
+// goneBackFrom returns the number of the generation that a Rollback has left, if that has the configured definition.
+// Such a generation was live and is newer than the live one. It returns 0 if the sink has none.
 func (gs *generationSet) goneBackFrom() int {
 	wanted, live, from := gs.wanted.Load().hash, 0, 0
 	for _, g := range gs.inventory.list() {

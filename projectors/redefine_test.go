@@ -299,6 +299,41 @@ func TestChangedDefinitionThatCannotBeBuilt(t *testing.T) {
 	}
 }
 
+// A runner without a follower builds for Redefine in its own goroutine. It gives the build up when the caller leaves or
+// the definition no longer fits, and then takes the next request.
+func TestRedefineWithoutAFollowerEnds(t *testing.T) {
+	for _, want := range []error{context.Canceled, views.ErrMisfit} {
+		old, changed := compile(t, orderView), compile(t, changedOrderView)
+		s, sink := newSource(t, old, changed), newMemory()
+		r := s.runner(old, sink)
+		stop := s.run(r)
+		s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+		_ = stop()
+		ctx, cancel := context.WithCancel(t.Context())
+		sink.script(func(operation string) error {
+			switch {
+			case operation != "create":
+				return nil
+			case errors.Is(want, context.Canceled):
+				cancel()
+				return errDead // the runner would try again for ever
+			}
+			return Fatalf("", "%w", want)
+		}, nil)
+		r = s.runner(changed, sink)
+		s.run(r)
+		if err := r.Redefine(ctx, r.Configured(), nil); !errors.Is(err, want) {
+			t.Errorf("Redefine: %v, want %v", err, want)
+		}
+		cancel()
+		eventually(t, "pending again", func() bool { return r.Status().State == StatePending })
+		wantDocuments(t, sink, s.documents(old))
+		sink.script(nil, nil)
+		check(t, r.Redefine(t.Context(), r.Configured(), nil))
+		wantDocuments(t, sink, s.documents(changed))
+	}
+}
+
 // The live generation's definition can no longer be compiled: it is served, but not updated.
 func TestDefinitionThatIsGone(t *testing.T) {
 	gone := func(cfg *Config) {

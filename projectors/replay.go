@@ -119,7 +119,7 @@ func (p *replay) runWhileFollowing(ctx context.Context, what ReplayRange) error 
 	if live.ctx == nil {
 		return ErrNotRunning
 	}
-	ctx, cancel := live.bind(ctx)
+	ctx, cancel := bind(ctx, live.ctx)
 	defer cancel()
 	return p.run(ctx)
 }

@@ -25,7 +25,7 @@ func (r *Runner) retireAll(ctx context.Context, progress Progress) error {
 		return ErrNotRunning
 	}
 	defer r.building.Unlock()
-	ctx, cancel := live.bind(ctx)
+	ctx, cancel := bind(ctx, live.ctx)
 	defer cancel()
 	others := r.generations.inventory.others()
 	for i, g := range others {

@@ -34,7 +34,7 @@ type Runner struct {
 	following          atomic.Pointer[liveContext] // for Rebuild, Rollback and Replay
 	handover           chan handover               // from Rebuild, Redefine and Rollback
 	rewrites           chan rewrite                // from Replay
-	switches           chan switchRequest          // from the same, while the runner is stopped by an error or waits for a Rebuild
+	switches           chan switchRequest          // from these three, while the runner is stopped, pending or paused without a follower
 	definitionSwitches chan switchRequest          // from Redefine, while the runner waits for tables to be loaded
 	recheck            chan struct{}               // from Recheck
 	refreshes          chan refreshRequest         // from Refresh
@@ -152,6 +152,11 @@ func (r *Runner) run(ctx context.Context, again switchRequest) (err error) {
 			why, request = again.why(), again
 			continue
 		}
+		if request.endsWith(err) && ctx.Err() == nil {
+			again.answer(err)
+			again, request, why, held = switchRequest{}, switchRequest{}, "", false
+			continue
+		}
 		if err == nil {
 			again.answer(nil)
 			why, request = "", switchRequest{}
@@ -207,8 +212,8 @@ func (r *Runner) obtain(ctx context.Context, why string, request switchRequest) 
 	}
 	if err == nil {
 		f.stop(ctx, false)
-	} else if held, ok := errors.AsType[errRedefined](err); ok && why == "" {
-		return nil, fmt.Errorf("%w: %w", errHeld, held)
+	} else if redefined, ok := errors.AsType[errRedefined](err); ok && why == "" {
+		return nil, fmt.Errorf("%w: %w", errHeld, redefined)
 	} else if build, ok := errors.AsType[errBuild](err); ok {
 		why = cmp.Or(why, build.reason)
 	} else if why == "" || ctx.Err() != nil {
@@ -223,12 +228,14 @@ func (r *Runner) obtain(ctx context.Context, why string, request switchRequest) 
 	}
 	r.log.Log(ctx, level, request.doing(), "reason", why)
 	r.status.enter(StateWaiting)
-	if err := r.generations.waitForLoad(ctx, request.definition(r.generations), r.definitionSwitches); err != nil {
+	making, cancel := bind(ctx, request.caller) // a promotion that has begun is finished
+	defer cancel()
+	if err := r.generations.waitForLoad(making, request.definition(r.generations), r.definitionSwitches); err != nil {
 		return nil, err
 	}
 	r.status.enter(StateBuilding)
 	defer r.status.change.end()
-	f, err = request.make(ctx, r.generations)
+	f, err = request.make(making, r.generations)
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, keepData bool) er
 	if err != nil {
 		return err
 	}
-	compiled = now.present(compiled)
+	compiled = now.keepServed(compiled)
 	for _, v := range compiled {
 		if !now.view(v.Name()).shows(v) {
 			if err := r.acceptNext(ctx, v); err != nil {
@@ -62,7 +62,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, keepData bool) er
 		}
 	}
 	sinks := r.sinks.names()
-	r.steps.forgetFailures()
+	r.steps.forgetResults()
 	r.state.update(func(next *state) {
 		next.tables.names, next.keepData = t.names, keepData
 		for _, v := range next.views {
@@ -84,25 +84,28 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, keepData bool) er
 // awaitTarget waits until no step is due, the new tables are loaded, and the new projectors have documents. It returns
 // the errors of the steps and projectors that have failed.
 func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) error {
-	if err := progress.await(ctx, request{step: step{name: "await target", run: func(context.Context) error { return nil }}, last: true}); err != nil {
-		return err
-	}
-	failures := r.steps.failures()
-	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(failures)) {
-		errs = append(errs, failures[name])
-	}
+	idle := request{step: step{name: "await target", run: func(context.Context) error { return nil }}, whenIdle: true}
 	tick := time.NewTicker(progress.every)
 	defer tick.Stop()
-	for {
-		progress.update()
-		if filling, err := progress.filling(); !filling {
-			return errors.Join(append(errs, err)...)
+	// The end of a first build can make more steps due, so the last wait begins after it.
+	for filled := false; ; {
+		if err := progress.await(ctx, idle); err != nil {
+			return err
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		filling, err := progress.filling()
+		if filled && !filling {
+			failures := r.steps.failures()
+			for _, name := range slices.Sorted(maps.Keys(failures)) {
+				err = errors.Join(err, failures[name])
+			}
+			return err
+		}
+		if filled = !filling; filling {
+			select {
+			case <-tick.C:
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
 		}
 	}
 }

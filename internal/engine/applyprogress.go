@@ -133,7 +133,7 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 		}
 		setStep(s, build != nil, p.announced.Load(), cmp.Or(p.failedFirstBuild(), failures[buildName(s.Subject)]))
 	default:
-		building, wanted := a.steps.isRunning(buildName(s.Subject)), now.view(p.view().Name()).wanted
+		building, wanted := p.Status().Build != nil || a.steps.isRunning(buildName(s.Subject)), now.view(p.view().Name()).wanted
 		done := !building && wanted != nil && p.follows(wanted)
 		if count := p.built.Load(); count != nil && (building || done) {
 			s.Done, s.Total = count.done, count.total

@@ -80,7 +80,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if len(problems) > 0 {
 		return nil, problems
 	}
-	wanted, err := Describe(ctx, &merged, tables, n.state.get().present(compiled))
+	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
 		wanted.Settings, err = settings(cfg)

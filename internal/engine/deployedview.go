@@ -17,7 +17,7 @@ type deployedView struct {
 	// switching has the tables that wanted was compiled with, while the projectors are being moved to it. It is nil when
 	// they follow it, or when a build has failed.
 	switching *tableSet
-	outdated  bool // a table has changed, and the view is to be compiled again
+	recompile bool // a table has changed, and the view is to be compiled again
 
 	projectors []*runner
 	indexed    bool // the mirror has the indexes of wanted
@@ -49,14 +49,13 @@ func (v deployedView) missingSinks() (sinks []string) {
 // needsProjectors reports whether projectors are missing and can be added.
 func (v deployedView) needsProjectors() bool { return v.indexed && len(v.missingSinks()) > 0 }
 
-// unwanted returns the projectors that can be removed. Readers keep them until the view is in all wanted sinks.
-func (v deployedView) unwanted() (list []*runner) {
-	for _, p := range v.projectors {
-		if !v.wants(p) && len(v.missingSinks()) == 0 {
-			list = append(list, p)
-		}
+// unwanted returns the projectors that can be removed. If the view moves to another sink, readers keep them until it
+// has documents there.
+func (v deployedView) unwanted() []*runner {
+	if slices.ContainsFunc(v.projectors, func(p *runner) bool { return v.wants(p) && p.added && !p.announced.Load() }) {
+		return nil
 	}
-	return list
+	return slices.DeleteFunc(slices.Clone(v.projectors), v.wants)
 }
 
 // shows reports whether readers in all sinks see documents of a definition.

@@ -30,19 +30,19 @@ const (
 )
 
 // rules return the steps that are due in a state. They do no I/O. If steps compete for a lock, that of the earlier
-// rule starts. Each comment says what the steps of the rule wait for; this order loses no change.
+// rule starts. The conditions of the rules put the steps of one view in order.
 var rules = []func(*reconciler, *state) []step{
-	(*reconciler).compileOutdated,  // a table has changed
-	(*reconciler).buildIndexes,     // the view is compiled, and its tables are captured
-	(*reconciler).addProjectors,    // the mirror has the view's indexes
-	(*reconciler).runProjectors,    // the record names the projector
-	(*reconciler).buildGenerations, // the mirror has the view's indexes
-	(*reconciler).acceptViews,      // readers of all sinks see the wanted view
-	(*reconciler).removeProjectors, // the view is in all of its wanted sinks
-	(*reconciler).retireRemoved,    // the projector has stopped, and no reader uses it
-	(*reconciler).releaseTables,    // no document is made of the tables
-	(*reconciler).forgetReplaced,   // no document is made of the table
-	(*reconciler).updateRecord,
+	(*reconciler).compileChanged,   // when a table of the view has changed
+	(*reconciler).buildIndexes,     // when the view is compiled, and its tables are captured
+	(*reconciler).addProjectors,    // when the mirror has the view's indexes
+	(*reconciler).runProjectors,    // when the record names the projector
+	(*reconciler).buildGenerations, // when the mirror has the view's indexes
+	(*reconciler).acceptViews,      // when readers of all sinks see the wanted view
+	(*reconciler).removeProjectors, // when all wanted projectors exist, and those of the view have documents
+	(*reconciler).retireRemoved,    // when the projector has stopped
+	(*reconciler).releaseTables,    // when no document is made of the tables
+	(*reconciler).forgetReplaced,   // when no document is made of the table
+	(*reconciler).updateRecord,     // every second
 }
 
 // reconcile runs the steps that are due and those that are requested, until the context ends.

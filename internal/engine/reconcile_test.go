@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
 )
 
 var (
@@ -309,5 +310,75 @@ func TestApplyThatKeepsData(t *testing.T) {
 	}
 	if readers := m.journal.Stats(t.Context()).Readers; len(readers) > 0 {
 		t.Errorf("the journal keeps events for %v", readers)
+	}
+}
+
+// The automatic build of the definition of the start does not hide that the applied one has failed.
+func TestFailedApplyDuringAnAutomaticBuild(t *testing.T) {
+	joining := func(table string) modelTarget {
+		return modelTarget{modelTables, []modelView{{"one", "a", table, []string{SinkSearch}}}}
+	}
+	m := newModel(t)
+	p := m.start(joining(""), -1)
+	p.reach(joining(""))
+	p.stop()
+	builds := make(chan struct{}, 16)
+	hook := func(ctx context.Context, _ string) error {
+		switch builds <- struct{}{}; len(builds) {
+		case 1:
+			<-ctx.Done()
+			return context.Cause(ctx)
+		case 2:
+			return projectors.Fatalf("", "no such analyzer")
+		}
+		return nil
+	}
+	m.beforeCreate.Store(&hook)
+	p = m.start(joining("b"), -1)
+	p.await(func() error {
+		if len(builds) == 0 {
+			return errors.New("nothing is built")
+		}
+		return nil
+	})
+	if _, err := p.applyTarget(joining("c"), plan.Options{}); err == nil || !strings.Contains(err.Error(), "no such analyzer") {
+		t.Errorf("apply: %v", err)
+	}
+	p.await(func() error { return p.readersSee(joining("b")) })
+}
+
+// Readers keep a view in its old sink until the new one has documents.
+func TestViewMovesToAnotherSink(t *testing.T) {
+	in := func(sink string) modelTarget {
+		return modelTarget{modelTables, []modelView{{"one", "a", "", []string{sink}}}}
+	}
+	m := newModel(t)
+	p := m.start(in(SinkCache), -1)
+	p.reach(in(SinkCache))
+	reached, release := m.holdBuilds("one.search")
+	applied := make(chan error, 1)
+	go func() {
+		_, err := p.applyTarget(in(SinkSearch), plan.Options{})
+		applied <- err
+	}()
+	<-reached
+	m.check(<-p.steps.submit(request{step: step{name: "idle", run: func(context.Context) error { return nil }}, whenIdle: true}))
+	m.check(p.readersSee(in(SinkCache)))
+	release()
+	m.check(<-applied)
+	if p.readersSee(in(SinkCache)) == nil {
+		t.Error("apply has ended before the old documents were deleted")
+	}
+	p.reach(in(SinkSearch))
+}
+
+func TestNothingIsRemovedWhileIndexesAreMissing(t *testing.T) {
+	now := &state{views: []deployedView{{name: "old", projectors: []*runner{{sink: SinkCache}}}, {name: "new", wanted: &views.View{}}}}
+	if got := now.removable(); len(got) > 0 {
+		t.Errorf("%d projectors can be removed", len(got))
+	}
+	now.views[1].indexed = true
+	if got := now.removable(); len(got) != 1 {
+		t.Errorf("%d projectors can be removed, want 1", len(got))
 	}
 }

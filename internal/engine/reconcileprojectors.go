@@ -80,27 +80,37 @@ func (d *Deployment) createProjectors(ctx context.Context, running bool) (_ []*r
 func (r *reconciler) runProjectors(now *state) (due []step) {
 	for _, p := range now.projectors() {
 		lock := runLock(p.Name())
-		due = append(due, step{name: lock, locks: []string{lock}, endless: true, obsolete: p.removed.Load, run: p.Serve})
+		due = append(due, step{name: lock, locks: []string{lock}, background: true, obsolete: p.removed.Load, run: p.Serve})
 	}
 	return due
 }
 
 // removeProjectors takes the projectors that are no longer wanted out of the state and the API, and then stops them.
 func (r *reconciler) removeProjectors(now *state) []step {
-	if !slices.ContainsFunc(now.views, func(v deployedView) bool { return len(v.unwanted()) > 0 }) {
+	if len(now.removable()) == 0 {
 		return nil
 	}
 	return []step{{name: "remove projectors", locks: []string{lockProjectors}, run: func(context.Context) error {
-		for _, v := range r.state.get().views {
-			for _, p := range v.unwanted() {
-				r.state.update(func(next *state) { next.removeProjector(p) })
-				r.serving(v.name)
-				p.removed.Store(true)
-				r.log.Info("projector removed", "projector", p.Name())
-			}
+		for _, p := range r.state.get().removable() {
+			r.state.update(func(next *state) { next.removeProjector(p) })
+			r.serving(p.view().Name())
+			p.removed.Store(true)
+			r.log.Info("projector removed", "projector", p.Name())
 		}
 		return nil
 	}}}
+}
+
+// removable returns the projectors that can be removed. It returns none while a wanted view lacks indexes or
+// projectors, so that a change that fails there deletes nothing.
+func (s *state) removable() (list []*runner) {
+	for _, v := range s.views {
+		if v.wanted != nil && (!v.indexed || len(v.missingSinks()) > 0) {
+			return nil
+		}
+		list = append(list, v.unwanted()...)
+	}
+	return list
 }
 
 // retireName returns the name of the step that deletes what a removed projector has left.

@@ -18,15 +18,15 @@ const buildPause = 30 * time.Second
 // stepIndexes is the name of the step that builds indexes.
 const stepIndexes = "build indexes"
 
-// compileOutdated compiles the views of changed tables again.
-func (r *reconciler) compileOutdated(now *state) []step {
-	outdated := now.filter(func(v deployedView) bool { return v.outdated })
-	if len(outdated) == 0 {
+// compileChanged compiles the views of changed tables again.
+func (r *reconciler) compileChanged(now *state) []step {
+	changed := now.filter(func(v deployedView) bool { return v.recompile })
+	if len(changed) == 0 {
 		return nil
 	}
 	return []step{{
 		name: "compile views", locks: []string{lockViews},
-		run:    func(ctx context.Context) error { return r.compileAgain(ctx, outdated, false) },
+		run:    func(ctx context.Context) error { return r.compileAgain(ctx, changed, false) },
 		report: func(err error) { r.log.Warn("views of changed tables wait", "error", err) },
 	}}
 }
@@ -39,7 +39,7 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 	var errs []error
 	for _, v := range list {
 		now := r.state.update(func(next *state) {
-			next.changeView(v.name, func(v *deployedView) { v.outdated = false })
+			next.changeView(v.name, func(v *deployedView) { v.recompile = false })
 		})
 		if v = now.view(v.name); v.wanted == nil || len(v.projectors) == 0 {
 			continue // it is being removed or added
@@ -71,7 +71,7 @@ func (r *reconciler) compileNow(v *views.View, defs []*views.Definition, tables 
 	if err != nil {
 		return nil, err
 	}
-	return r.state.get().present(compiled)[0], nil
+	return r.state.get().keepServed(compiled)[0], nil
 }
 
 // explainConflicts returns why a view cannot be compiled, with the fix if it is known.
@@ -152,7 +152,9 @@ func (r *reconciler) buildGenerations(now *state) (due []step) {
 			case v.switching != nil && v.indexed && !p.follows(v.wanted):
 				due = append(due, r.buildStep(v, p, v.wanted))
 			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)):
-				due = append(due, r.buildStep(v, p, p.Configured().View))
+				s := r.buildStep(v, p, p.Configured().View)
+				s.name, s.background = "automatic "+s.name, true // its result must not hide that of a switch
+				due = append(due, s)
 			}
 		}
 	}
@@ -179,8 +181,8 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) step {
 				p.built.Store(nil)
 				err = p.Redefine(ctx, def, func(done, total int64) { p.built.Store(&buildCount{done, total}) })
 			}
-			if err == nil || errors.Is(err, projectors.ErrNotRunning) { // the step is then still due
-				return nil
+			if err == nil || errors.Is(err, projectors.ErrNotRunning) {
+				return nil // if the live generation was lost meanwhile, the step is due again
 			}
 			if now := r.state.get().view(v.name); ctx.Err() == nil && now.switching != nil && now.wanted.Same(to) {
 				r.endSwitches(now)

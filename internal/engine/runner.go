@@ -84,7 +84,7 @@ func (p *runner) view() *views.View { return p.Definition().View }
 // hasDocuments reports whether readers can see documents.
 func (p *runner) hasDocuments() bool { return p.Status().Generation != 0 }
 
-// follows reports whether readers see documents of a view, and the next generation would have them, too.
+// follows reports whether the live generation has a definition, and a rebuild would use it, too.
 func (p *runner) follows(v *views.View) bool { return p.view().Same(v) && p.Configured().View.Same(v) }
 
 // Rebuild is projectors.Runner.Rebuild as a step of reconcile.

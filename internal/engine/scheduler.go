@@ -19,11 +19,11 @@ type step struct {
 
 	obsolete func() bool // reports whether the running step is to be canceled
 	// pause is the time after a failure until the step may start again. Default defaultPause.
-	pause    time.Duration
-	version  string      // a step of another version does not wait for the end of a pause
-	periodic bool        // the step also pauses after it has succeeded
-	endless  bool        // the step runs until it is canceled
-	report   func(error) // logs a failure, unless the step failed in the same way before
+	pause      time.Duration
+	version    string      // a step of another version does not wait for the end of a pause
+	periodic   bool        // the step also pauses after it has succeeded
+	background bool        // requests with whenIdle do not wait for the step
+	report     func(error) // logs a failure, unless the step failed in the same way before
 }
 
 // defaultPause is the default of step.pause.
@@ -33,8 +33,10 @@ const defaultPause = time.Second
 type request struct {
 	step
 	refusal error // the result if the step cannot start at once; nil if the request waits
-	last    bool  // the step waits until no other step is due or running, except endless ones and requests
-	done    chan error
+	// whenIdle makes the step wait until no step is due or running, except requests, steps in the background, and steps
+	// that are repeated after a failure.
+	whenIdle bool
+	done     chan error
 }
 
 var (
@@ -49,13 +51,14 @@ var (
 type scheduler struct {
 	woken chan struct{}
 
-	mu      sync.Mutex
-	queue   []*request
-	running map[string]*runningStep // by name
-	held    map[string]bool         // the locks of running steps
-	ended   []*runningStep          // running steps that have returned
-	results map[string]stepResult   // by name, of steps that have failed or are periodic
-	stopped bool
+	mu        sync.Mutex
+	submitted []*request // since the due steps were last asked for
+	queue     []*request
+	running   map[string]*runningStep // by name
+	held      map[string]bool         // the locks of running steps
+	ended     []*runningStep          // running steps that have returned
+	results   map[string]stepResult   // by name, of steps that have failed or are periodic
+	stopped   bool
 }
 
 // runningStep is a step that holds its locks.
@@ -96,7 +99,7 @@ func (s *scheduler) submit(q request) <-chan error {
 		q.done <- errStopping
 		return q.done
 	}
-	s.queue = append(s.queue, &q)
+	s.submitted = append(s.submitted, &q)
 	s.wake()
 	return q.done
 }
@@ -106,8 +109,8 @@ func (s *scheduler) submit(q request) <-chan error {
 func (s *scheduler) run(ctx context.Context, due func() []step) error {
 	var running sync.WaitGroup
 	for ctx.Err() == nil {
-		// Locks are released first. So a step is never started because of a state from before the end of another.
-		s.release()
+		// collect comes first. So the due steps are never older than the end of a step or the arrival of a request.
+		s.collect()
 		s.schedule(ctx, &running, due())
 		select {
 		case <-s.woken:
@@ -115,13 +118,13 @@ func (s *scheduler) run(ctx context.Context, due func() []step) error {
 		}
 	}
 	running.Wait()
-	s.release()
+	s.collect()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, q := range s.queue {
+	for _, q := range append(s.queue, s.submitted...) {
 		q.done <- errStopping
 	}
-	s.queue, s.stopped = nil, true
+	s.queue, s.submitted, s.stopped = nil, nil, true
 	return context.Cause(ctx)
 }
 
@@ -134,16 +137,16 @@ func (s *scheduler) schedule(ctx context.Context, running *sync.WaitGroup, due [
 		if r.obsolete != nil && r.obsolete() {
 			r.cancel(errObsolete)
 		}
-		busy = busy || !r.endless && r.done == nil
+		busy = busy || r.done == nil && s.isAwaited(r.step)
 	}
 	now := time.Now()
 	due = slices.DeleteFunc(due, func(st step) bool {
 		last := s.results[st.name]
 		return last.version == st.version && now.Before(last.until)
 	})
-	busy = busy || slices.ContainsFunc(due, func(st step) bool { return !st.endless })
+	busy = busy || slices.ContainsFunc(due, s.isAwaited)
 	s.queue = slices.DeleteFunc(s.queue, func(q *request) bool {
-		if (!q.last || !busy) && s.start(ctx, running, *q) {
+		if (!q.whenIdle || !busy) && s.start(ctx, running, *q) {
 			return true
 		}
 		if q.refusal != nil {
@@ -151,10 +154,24 @@ func (s *scheduler) schedule(ctx context.Context, running *sync.WaitGroup, due [
 		}
 		return q.refusal != nil
 	})
-	for _, st := range due {
-		s.start(ctx, running, request{step: st})
+	// Steps that have failed come last, so that they cannot keep a lock from the others for ever.
+	for _, failed := range []bool{false, true} {
+		for _, st := range due {
+			if s.hasFailed(st) == failed {
+				s.start(ctx, running, request{step: st})
+			}
+		}
 	}
 }
+
+// hasFailed reports whether the last attempt of a step has failed. The caller holds mu.
+func (s *scheduler) hasFailed(st step) bool {
+	last := s.results[st.name]
+	return last.err != nil && last.version == st.version
+}
+
+// isAwaited reports whether requests with whenIdle wait for a step. The caller holds mu.
+func (s *scheduler) isAwaited(st step) bool { return !st.background && !s.hasFailed(st) }
 
 // start starts a step if its name and its locks are free, and reports whether they were. The caller holds mu.
 func (s *scheduler) start(ctx context.Context, running *sync.WaitGroup, q request) bool {
@@ -179,8 +196,8 @@ func (s *scheduler) start(ctx context.Context, running *sync.WaitGroup, q reques
 	return true
 }
 
-// release frees the locks of the steps that have ended, and passes on their results.
-func (s *scheduler) release() {
+// collect frees the locks of the steps that have ended, and passes on their results. It also queues new requests.
+func (s *scheduler) collect() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range s.ended {
@@ -197,7 +214,7 @@ func (s *scheduler) release() {
 			s.beginPause(r)
 		}
 	}
-	s.ended = nil
+	s.ended, s.queue, s.submitted = nil, append(s.queue, s.submitted...), nil
 }
 
 // beginPause stores the result of a step that must not start again at once. The caller holds mu.
@@ -223,8 +240,8 @@ func (s *scheduler) failures() map[string]error {
 	return failed
 }
 
-// forgetFailures removes all results, which also ends all pauses.
-func (s *scheduler) forgetFailures() {
+// forgetResults removes all results, which also ends all pauses.
+func (s *scheduler) forgetResults() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	clear(s.results)

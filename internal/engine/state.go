@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// state has what is deployed at one moment, and what is to be deployed. A state never changes, so its readers need no
+// state has what is deployed at one moment, and what is to be deployed. A value is immutable, so its readers need no
 // lock. After the start, the steps of reconcile make the next state. Only what ingest finds in the source is added at
 // once, because views must be paused before a row of a changed table is stored.
 type state struct {
@@ -67,8 +67,9 @@ func (s *state) projector(name string) *runner {
 	return nil
 }
 
-// present replaces each compiled view by the one of its projectors if that one can continue.
-func (s *state) present(compiled []*views.View) []*views.View {
+// keepServed replaces each compiled view by the one that readers see, if both make the same documents. So a column
+// that has only become wider causes no build.
+func (s *state) keepServed(compiled []*views.View) []*views.View {
 	list := slices.Clone(compiled)
 	for i, v := range list {
 		all := s.view(v.Name()).projectors

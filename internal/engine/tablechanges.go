@@ -42,7 +42,7 @@ func (d *Deployment) onTables(tables []ingest.TableState) {
 		next.tables = next.tables.observed(tables)
 		for _, v := range next.views {
 			if d.needsCompiling(v, next) {
-				next.changeView(v.name, func(v *deployedView) { v.outdated = true })
+				next.changeView(v.name, func(v *deployedView) { v.recompile = true })
 			}
 		}
 	})
@@ -54,14 +54,14 @@ func (d *Deployment) onTables(tables []ingest.TableState) {
 // its beginning counts.
 func (d *Deployment) needsCompiling(v deployedView, now *state) bool {
 	if v.switching != nil {
-		return v.switching.definitions(v.wanted) != now.tables.definitions(v.wanted) && d.isOutdated(v.wanted, now)
+		return v.switching.definitions(v.wanted) != now.tables.definitions(v.wanted) && d.tablesChanged(v.wanted, now)
 	}
-	return slices.ContainsFunc(v.projectors, func(p *runner) bool { return d.isOutdated(p.view(), now) })
+	return slices.ContainsFunc(v.projectors, func(p *runner) bool { return d.tablesChanged(p.view(), now) })
 }
 
-// isOutdated reports whether a table of a view has changed since the view was compiled or checked. It is false for a
+// tablesChanged reports whether a table of a view has changed since the view was compiled or checked. It is false for a
 // view that waits for `lanternist schemas ack` or `lanternist apply`.
-func (d *Deployment) isOutdated(v *views.View, now *state) bool {
+func (d *Deployment) tablesChanged(v *views.View, now *state) bool {
 	reasons, open := d.conflictsWith(v, now, now.tables.latest) // a table that is not captured yet cannot be built from
 	unchecked := !now.tables.areUnchanged(v) && now.view(v.Name()).checked != now.tables.definitions(v)
 	return !open && (len(reasons) > 0 || unchecked)
