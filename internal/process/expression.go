@@ -50,6 +50,7 @@ type expression struct {
 	root    string
 	path    []string
 	columns []string // that it reads
+	names   []string // of the variables that it reads
 	// category is the text before the first '-' if the expression begins with a constant, as in 'order-' + key.
 	category string
 	length   int // the number of elements if the expression is written as a list, and otherwise 1
@@ -79,7 +80,7 @@ func (p *parser) compile(text string, line int, what string, variables []string)
 	if !valid {
 		return nil
 	}
-	e := &expression{text: text, what: what, columns: columns}
+	e := &expression{text: text, what: what, columns: columns, names: identifiers(checked.NativeRep().Expr())}
 	if e.program, err = env.Program(checked, cel.CostLimit(costLimit), cel.EvalOptions(cel.OptOptimize)); err != nil {
 		p.addf(line, "%s: CEL: %v", what, err)
 		return nil
@@ -182,6 +183,16 @@ func decimalProgram(env *cel.Env, text string) cel.Program {
 	return program
 }
 
+// identifiers returns the identifiers in an expression.
+func identifiers(root ast.Expr) (names []string) {
+	ast.PostOrderVisit(root, ast.NewExprVisitor(func(e ast.Expr) {
+		if e.Kind() == ast.IdentKind {
+			names = append(names, strings.TrimPrefix(e.AsIdent(), ".")) // .data is data
+		}
+	}))
+	return names
+}
+
 // pathOf returns the variable and the members if an expression does no more than name a value.
 func pathOf(e ast.Expr) (root string, path []string) {
 	for ; e.Kind() == ast.SelectKind && !e.AsSelect().IsTestOnly(); e = e.AsSelect().Operand() {
@@ -219,9 +230,9 @@ type values struct {
 
 // value evaluates the expression.
 func (e *expression) value(v *values) (ref.Val, error) {
-	out, err := run(e.program, v, false)
+	out, err := e.run(e.program, v, false)
 	if err != nil && e.decimal != nil && strings.Contains(err.Error(), wrongOverload) {
-		if decimal, second := run(e.decimal, v, true); second == nil {
+		if decimal, second := e.run(e.decimal, v, true); second == nil {
 			out, err = decimal, nil
 		}
 	}
@@ -236,8 +247,8 @@ func (e *expression) value(v *values) (ref.Val, error) {
 	return out, nil
 }
 
-func run(program cel.Program, v *values, decimal bool) (ref.Val, error) {
-	variables, err := v.variables(decimal)
+func (e *expression) run(program cel.Program, v *values, decimal bool) (ref.Val, error) {
+	variables, err := v.variables(e.names, decimal)
 	if err != nil {
 		return nil, err
 	}
@@ -248,9 +259,35 @@ func run(program cel.Program, v *values, decimal bool) (ref.Val, error) {
 	return out, err
 }
 
-// variables returns the variables of CEL. With decimal, whole numbers are decimal ones.
-func (v *values) variables(decimal bool) (map[string]any, error) {
-	variables := map[string]any{"key": v.key}
+// variables returns the variables of CEL that have these names. With decimal, whole numbers are decimal ones.
+func (v *values) variables(names []string, decimal bool) (variables map[string]any, err error) {
+	variables = map[string]any{"key": v.key}
+	if slices.Contains(names, "state") {
+		if variables["state"], err = v.state(decimal); err != nil {
+			return nil, err
+		}
+	}
+	if v.failure != nil {
+		variables["failure"] = map[string]string{"step": v.failure.Step, "reason": v.failure.Reason}
+	}
+	if v.input != nil && slices.Contains(names, "event") {
+		variables["event"] = map[string]any{"id": v.input.ID, "type": v.input.Type, "subject": v.input.Subject, "time": v.input.Time}
+	}
+	if v.input != nil && slices.Contains(names, "data") {
+		if variables["data"], err = decode(v.input.Data, decimal); err != nil {
+			return nil, fmt.Errorf("data of %s: %w", v.input.Type, err)
+		}
+	}
+	if v.answer != nil {
+		if variables["answer"], err = decode(v.answer, decimal); err != nil {
+			return nil, fmt.Errorf("the answer: %w", err)
+		}
+	}
+	return variables, nil
+}
+
+// state returns the variable that has the columns.
+func (v *values) state(decimal bool) (map[string]any, error) {
 	state := map[string]any{}
 	for i := range v.process.columns {
 		c := &v.process.columns[i]
@@ -267,23 +304,7 @@ func (v *values) variables(decimal bool) (map[string]any, error) {
 		}
 		state[c.Name] = value
 	}
-	variables["state"] = state
-	if v.failure != nil {
-		variables["failure"] = map[string]string{"step": v.failure.Step, "reason": v.failure.Reason}
-	}
-	var err error
-	if v.input != nil {
-		variables["event"] = map[string]any{"id": v.input.ID, "type": v.input.Type, "subject": v.input.Subject, "time": v.input.Time}
-		if variables["data"], err = decode(v.input.Data, decimal); err != nil {
-			return nil, fmt.Errorf("data of %s: %w", v.input.Type, err)
-		}
-	}
-	if v.answer != nil {
-		if variables["answer"], err = decode(v.answer, decimal); err != nil {
-			return nil, fmt.Errorf("the answer: %w", err)
-		}
-	}
-	return variables, nil
+	return state, nil
 }
 
 func decode(text json.RawMessage, decimal bool) (any, error) {
