@@ -28,6 +28,7 @@ var grants = []struct{ use, right string }{
 	{"taking semantic locks", "EXECUTE ON FUNCTION lanternist.lock, lanternist.unlock"},
 	{"reading semantic locks and running instances", "SELECT ON lanternist.locks, lanternist.instances"},
 	{"running processes", "EXECUTE ON FUNCTION lanternist.advance, lanternist.finish_step, lanternist.fire, lanternist.grant_locks, lanternist.purge"},
+	{"running processes faster", "EXECUTE ON FUNCTION lanternist.advance_batch"},
 	{"processes that emit to other streams", "EXECUTE ON FUNCTION lanternist.advance_and_emit"},
 	{"running processes", "SELECT, INSERT, UPDATE, DELETE ON lanternist.pending, lanternist.pauses"},
 }
