@@ -106,3 +106,25 @@ steps:
 		t.Error("a wrong argument is accepted")
 	}
 }
+
+func TestFunctionsWhoseAnswersAreNotUsed(t *testing.T) {
+	r := newRig(t, `
+process: p
+start: begun
+key: data.order_id
+steps:
+  - nothing: {sql: {function: shop.nothing, with: {word: key}}, undo: none}
+  - no_row: {sql: {function: shop.numbers, with: {most: "0"}}, undo: none}
+  - three_rows: {sql: {function: shop.numbers, with: {most: "3"}}, undo: none}
+  - inlined: {sql: {function: shop.inverses}, undo: none}
+`)
+	r.Exec(`CREATE TABLE shop.seen (word text);
+		CREATE FUNCTION shop.nothing(word text) RETURNS void LANGUAGE sql AS 'INSERT INTO shop.seen VALUES (word)';
+		CREATE FUNCTION shop.numbers(most int) RETURNS TABLE (n int, m int) LANGUAGE sql AS
+			$$ INSERT INTO shop.seen VALUES ('numbers' || most); SELECT n, n FROM generate_series(1, most) n $$;
+		CREATE FUNCTION shop.inverses() RETURNS SETOF int LANGUAGE sql STABLE AS 'SELECT 1 / n FROM generate_series(-1, 0) n'`)
+	r.send(1, "begun")
+	r.expect("1 numbers0 numbers3", "SELECT word FROM shop.seen ORDER BY word")
+	r.expect("nothing:process.answered no_row:process.answered three_rows:process.answered inlined:process.refused",
+		"SELECT concat(data ->> 'step', ':', type) FROM lanternist.events WHERE data ? 'attempt' ORDER BY version")
+}

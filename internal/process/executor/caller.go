@@ -38,7 +38,7 @@ type call struct {
 	stream, id string
 	attempt    int
 	blocked    bool // the attempt before met a configuration error
-	followed   bool // more calls wait for a slot; their commits make that of an SQL step durable
+	followed   bool // more calls wait for a worker; their commits make that of an SQL step durable
 	process    *process.Process
 }
 
@@ -51,18 +51,19 @@ type caller struct {
 	wake    signal
 	client  *client // nil for SQL
 
-	slots   chan struct{} // has an element for each attempt that is running
-	leased  atomic.Int64  // calls that run, or wait for a slot
-	storing atomic.Int64  // results that are not stored yet
-	took    atomic.Int64  // the duration of the last attempt
-	backlog atomic.Bool   // more calls may be due than were leased
+	queue   chan *call // from which idle workers receive
+	working sync.WaitGroup
+	leased  atomic.Int64 // calls that run, or wait for a worker
+	storing atomic.Int64 // results that are not stored yet
+	took    atomic.Int64 // the duration of the last attempt
+	backlog atomic.Bool  // more calls may be due than were leased
 }
 
 // While attempts are fast, a caller leases more calls than it can run at once, because each lease costs a transaction.
 const (
 	fastAttempt = 50 * time.Millisecond
 	aheadFactor = 8
-	// maxQueued is how long a leased call waits for a slot. It is below leaseMargin.
+	// maxQueued is how long a leased call waits for a worker. It is below leaseMargin.
 	maxQueued = time.Second
 )
 
@@ -75,9 +76,14 @@ func (c *caller) free() int {
 	return min(limit-leased, maxChanges-int(c.storing.Load()))
 }
 
+// isBehind reports whether all workers are busy, and more calls may be due than are leased.
+func (c *caller) isBehind() bool { return c.backlog.Load() && int(c.leased.Load()) >= c.workers }
+
 func (c *caller) run(ctx context.Context) {
-	var working sync.WaitGroup
-	c.slots = make(chan struct{}, c.workers)
+	c.queue = make(chan *call)
+	for range c.workers {
+		c.working.Go(func() { c.work(ctx) })
+	}
 	c.x.repeat(ctx, "call "+c.target, c.wake, func(limited context.Context) (time.Duration, error) {
 		c.backlog.Store(true)
 		free := c.free()
@@ -87,12 +93,12 @@ func (c *caller) run(ctx context.Context) {
 		calls, pause, err := c.lease(limited, free)
 		c.backlog.Store(len(calls) == free)
 		c.leased.Add(int64(len(calls)))
-		for _, one := range calls {
-			working.Go(func() { c.work(ctx, one) })
+		if len(calls) > 0 {
+			c.working.Go(func() { c.offer(ctx, calls) })
 		}
 		return pause, err
 	})
-	working.Wait()
+	c.working.Wait()
 	if c.client != nil {
 		c.client.http.CloseIdleConnections()
 	}
@@ -139,22 +145,43 @@ func (c *caller) lease(ctx context.Context, most int) (calls []*call, pause time
 	return calls, pause, nil
 }
 
-// work makes one attempt and stores its outcome.
-func (c *caller) work(ctx context.Context, one *call) {
-	faultpoint.Hit("process", "leased")
-	o := outcome{class: deferred}
-	select {
-	case c.slots <- struct{}{}:
-		began := time.Now()
-		one.followed = int(c.leased.Load()) > c.workers
-		o = c.x.attempt(ctx, one)
-		c.took.Store(int64(time.Since(began)))
-		<-c.slots
-		c.x.metrics.calls.WithLabelValues(one.process.Name, c.target, string(o.class)).Inc()
-	case <-time.After(maxQueued):
+// offer hands leased calls to the workers. It defers those for which no worker becomes idle in time.
+func (c *caller) offer(ctx context.Context, calls []*call) {
+	waiting, cancel := context.WithTimeout(ctx, maxQueued)
+	defer cancel()
+	for _, one := range calls {
+		faultpoint.Hit("process", "leased")
+		if waiting.Err() == nil {
+			select {
+			case c.queue <- one:
+				continue
+			case <-waiting.Done():
+			}
+		}
 		c.took.Store(int64(maxQueued))
-	case <-ctx.Done():
+		c.working.Go(func() { c.complete(ctx, one, outcome{class: deferred}) })
 	}
+}
+
+// work makes attempts until the context ends. A goroutine for each attempt would have to grow its stack every time.
+func (c *caller) work(ctx context.Context) {
+	for {
+		select {
+		case one := <-c.queue:
+			began := time.Now()
+			one.followed = int(c.leased.Load()) > c.workers
+			o := c.x.attempt(ctx, one)
+			c.took.Store(int64(time.Since(began)))
+			c.x.metrics.calls.WithLabelValues(one.process.Name, c.target, string(o.class)).Inc()
+			c.working.Go(func() { c.complete(ctx, one, o) })
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// complete stores the outcome of a leased call.
+func (c *caller) complete(ctx context.Context, one *call, o outcome) {
 	faultpoint.Hit("process", "called")
 	c.storing.Add(1)
 	c.leased.Add(-1)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -23,7 +24,8 @@ import (
 type Decider struct {
 	x       *Executor
 	process *process.Process
-	types   []string // that the process reads
+	types   []string    // that the process reads
+	queued  atomic.Bool // a call of the present batch waits behind many others
 
 	mu      sync.Mutex
 	cache   cache
@@ -62,7 +64,11 @@ func (d *Decider) Handle(ctx context.Context, events []event.Envelope) error {
 	if err := d.advanceAll(ctx, all); err != nil || len(events) == 0 {
 		return err
 	}
-	linger(ctx, len(all))
+	if d.queued.Swap(false) {
+		behindCalls.after(ctx, len(all))
+	} else {
+		underLoad.after(ctx, len(all))
+	}
 	return d.expireEarly(ctx, events[len(events)-1].Time)
 }
 
@@ -137,9 +143,13 @@ func (d *Decider) advanceAll(ctx context.Context, all []*instance) error {
 }
 
 // advanceSome reads, decides and stores until no stream has changed in between.
-func (d *Decider) advanceSome(ctx context.Context, open []*instance) (err error) {
-	for len(open) > 0 {
-		if err := d.read(ctx, open...); err != nil {
+func (d *Decider) advanceSome(ctx context.Context, open []*instance) error {
+	unread, err := d.x.assumeUnchanged(ctx, open)
+	if err != nil {
+		return err
+	}
+	for ; len(open) > 0; unread = open {
+		if err := d.read(ctx, unread...); err != nil {
 			return err
 		}
 		var plans []*plan
@@ -243,7 +253,11 @@ func (d *Decider) stored(p *plan) {
 	for _, row := range p.Set {
 		switch {
 		case row.Kind == kindCall:
-			d.x.callers[row.Target].wake.raise()
+			to := d.x.callers[row.Target]
+			if to.isBehind() {
+				d.queued.Store(true)
+			}
+			to.wake.raise()
 		case row.Kind == kindTimer && row.Due.Sub(p.after.Since) < pollInterval:
 			d.x.clock.wake.raise()
 		}

@@ -135,3 +135,25 @@ func TestRecoverAndPurge(t *testing.T) {
 	r.send(1, "order.confirmed")
 	r.expect("order_fulfilment-2", "SELECT stream FROM lanternist.events WHERE type LIKE 'process.%'")
 }
+
+func TestStaleCacheIsReadAgain(t *testing.T) {
+	r := newRig(t, week())
+	r.send(1, "order.confirmed")
+	stale := r.deciders[0]
+	r.crash()
+	r.send(1, "payment.received")
+	r.deciders[0] = stale
+	r.send(1, "stock.reserved")
+	r.is("1", "waiting_for_shipment", process.Running)
+	r.expect("1", "SELECT count(*) FROM lanternist.events WHERE type = 'stock.requested'")
+}
+
+// A promoted standby may have other events at the cached version.
+func TestCacheOfAnotherServerIsReadAgain(t *testing.T) {
+	r := newRig(t, week())
+	r.send(1, "order.confirmed")
+	cached := r.deciders[0].cache.newer["1"]
+	cached.server, cached.at.State = time.Unix(0, 0), "waiting_for_shipment"
+	r.send(1, "payment.received")
+	r.is("1", "waiting_for_inventory", process.Running)
+}

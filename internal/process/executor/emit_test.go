@@ -8,7 +8,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/process"
 )
 
@@ -98,12 +97,7 @@ func TestEmitLocksStreamsInOrder(t *testing.T) {
 	r.must(err)
 	var g errgroup.Group
 	g.Go(func() error { return r.deciders[0].Handle(t.Context(), events) })
-	devstack.Eventually(t, time.Minute, func() error {
-		if n := r.Text("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"); n != "1" {
-			return fmt.Errorf("%s sessions wait for a lock", n)
-		}
-		return nil
-	})
+	r.awaitLockWait()
 	_, err = tx.Exec(t.Context(), "SELECT FROM lanternist.streams WHERE stream = 'p-1' FOR UPDATE NOWAIT")
 	r.must(err)
 	r.must(tx.Commit(t.Context()))

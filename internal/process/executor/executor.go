@@ -5,8 +5,10 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/internal/process"
@@ -34,12 +36,17 @@ type Executor struct {
 	results   chan *submission
 	metrics   *metrics
 	readRows  ReadRows
+	noBatches atomic.Bool // lanternist.advance_batch is not installed, or not granted
+	prepares  func() bool // reports whether connections keep prepared statements; those of a pooler do not
 }
 
 // New returns an executor. It does no I/O.
 func New(cfg Config, pool *pgxpool.Pool, log *slog.Logger) *Executor {
 	x := &Executor{pool: pool, log: log, processes: cfg.Processes, results: make(chan *submission), metrics: newMetrics()}
 	x.readRows = cfg.Rows
+	x.prepares = sync.OnceValue(func() bool { // Config makes a deep copy
+		return pool.Config().ConnConfig.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
+	})
 	for _, p := range cfg.Processes {
 		x.names = append(x.names, p.Name)
 	}
@@ -118,18 +125,27 @@ func (x *Executor) repeat(ctx context.Context, task string, wake signal, work fu
 	}
 }
 
-// lingerTime is how long work is collected while there is much of it.
-const lingerTime = 8 * time.Millisecond
+// lingering is for how long work is collected after a batch that is smaller than large.
+type lingering struct {
+	pause time.Duration
+	large int
+}
 
-// linger waits after a small batch, so that the next one is larger: a transaction costs as much as several of its
+var (
+	underLoad = lingering{8 * time.Millisecond, 64}
+	// behindCalls is for decisions whose calls would only wait for a worker.
+	behindCalls = lingering{40 * time.Millisecond, 256}
+)
+
+// after waits after a small batch, so that the next one is larger: a transaction costs as much as several of its
 // elements. It does not wait if work comes singly, or if batches are large already.
-func linger(ctx context.Context, batch int) {
-	if batch < 3 || batch >= 64 {
+func (l lingering) after(ctx context.Context, batch int) {
+	if batch < 3 || batch >= l.large {
 		return
 	}
 	select {
 	case <-ctx.Done():
-	case <-time.After(lingerTime):
+	case <-time.After(l.pause):
 	}
 }
 

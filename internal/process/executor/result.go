@@ -157,6 +157,6 @@ func (x *Executor) storeResults(ctx context.Context) {
 		for _, s := range batch {
 			s.done <- err
 		}
-		linger(ctx, len(batch))
+		underLoad.after(ctx, len(batch))
 	}
 }

@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"testing"
 	"time"
@@ -183,6 +184,17 @@ func (r *rig) expect(want, query string) {
 	if got := r.Text(query); got != want {
 		r.t.Fatalf("%s\nreturns %q, want %q", query, got, want)
 	}
+}
+
+// awaitLockWait blocks until one session waits for a lock.
+func (r *rig) awaitLockWait() {
+	r.t.Helper()
+	devstack.Eventually(r.t, time.Minute, func() error {
+		if n := r.Text("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'"); n != "1" {
+			return fmt.Errorf("%s sessions wait for a lock", n)
+		}
+		return nil
+	})
 }
 
 const books = "SELECT action FROM shop.books ORDER BY n"

@@ -47,7 +47,7 @@ func (x *Executor) callSQL(ctx context.Context, c *call) outcome {
 		return outcome{class: failed, reason: err.Error()}
 	}
 	defer conn.Release()
-	err = c.runOn(ctx, conn.Conn())
+	err = c.runOn(ctx, conn.Conn(), x.prepares())
 	o := sqlOutcome(err)
 	if _, fromServer := errors.AsType[*pgconn.PgError](err); fromServer && c.Personal {
 		o.reason = c.SQL.Function + " raised SQLSTATE " + sqlState(err)
@@ -55,36 +55,44 @@ func (x *Executor) callSQL(ctx context.Context, c *call) outcome {
 	return o
 }
 
-func (c *call) runOn(ctx context.Context, conn *pgx.Conn) error {
-	function, args, err := invocation(ctx, conn, c.SQL)
-	if err != nil {
-		return err
-	}
+func (c *call) runOn(ctx context.Context, conn *pgx.Conn, prepares bool) error {
 	var batch pgx.Batch
 	batch.Queue(stepSettings, c.stream, strconv.FormatInt(sqlTimeout.Milliseconds(), 10), c.followed)
 	o := outcome{class: answered}
-	batch.Queue(function, args...).QueryRow(func(row pgx.Row) error { return row.Scan((*[]byte)(&o.answer)) })
-	store := func(batch *pgx.Batch) error {
+	if !c.usesAnswer() {
+		query, args, err := invocation(ctx, conn, prepares, c.SQL, finishingQuery)
+		if err != nil {
+			return err
+		}
 		result, err := c.result(o)
 		if err != nil {
 			return err
 		}
-		batch.Queue(finishQuery, c.finishArguments(result)...)
-		return conn.SendBatch(ctx, batch).Close()
+		batch.Queue(query, append(args, c.finishArguments(result)...)...)
+		return conn.SendBatch(ctx, &batch).Close() // a batch is one transaction, and one round trip
 	}
-	if !c.usesAnswer() {
-		return store(&batch) // a batch is one transaction, and one round trip
+	query, args, err := invocation(ctx, conn, prepares, c.SQL, functionQuery)
+	if err != nil {
+		return err
 	}
+	batch.Queue(query, args...).QueryRow(func(row pgx.Row) error { return row.Scan((*[]byte)(&o.answer)) })
 	return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 		if err := tx.SendBatch(ctx, &batch).Close(); err != nil {
 			return err
 		}
-		return store(&pgx.Batch{})
+		result, err := c.result(o)
+		if err == nil {
+			_, err = tx.Exec(ctx, finishQuery, c.finishArguments(result)...)
+		}
+		return err
 	})
 }
 
-// invocation returns a query for the first row of a function as JSON, and its arguments.
-func invocation(ctx context.Context, conn *pgx.Conn, r *process.SQLRequest) (query string, args []any, err error) {
+// queryForm returns a query that calls a function. Its first parameters are the arguments with these names.
+type queryForm func(function string, names []string) string
+
+// invocation returns a query that makes a request, and the arguments of the function.
+func invocation(ctx context.Context, conn *pgx.Conn, prepares bool, r *process.SQLRequest, form queryForm) (string, []any, error) {
 	var with map[string]json.RawMessage
 	if len(r.With) > 0 {
 		if err := json.Unmarshal(r.With, &with); err != nil {
@@ -92,28 +100,41 @@ func invocation(ctx context.Context, conn *pgx.Conn, r *process.SQLRequest) (que
 		}
 	}
 	names := slices.Sorted(maps.Keys(with))
-	query = functionQuery(r.Function, names)
+	query := form(r.Function, names)
 	statement := query
-	if conn.Config().DefaultQueryExecMode != pgx.QueryExecModeCacheStatement { // a pooler keeps no statements
+	if !prepares {
 		statement = ""
 	}
 	described, err := conn.Prepare(ctx, statement, query)
 	if err != nil {
 		return "", nil, err
 	}
+	var args []any
 	for n, name := range names {
 		args = append(args, argument(with[name], described.ParamOIDs[n]))
 	}
 	return query, args, nil
 }
 
+// functionQuery returns a query for the first row of a function as JSON.
 func functionQuery(function string, names []string) string {
+	return "SELECT coalesce(jsonb_agg(f) -> 0, 'null') FROM " + functionCall(function, names) + " f"
+}
+
+// finishingQuery returns a query that runs a function to its end, and then lanternist.finish_step. The aggregate ensures
+// that order, and one result for any number of rows.
+func finishingQuery(function string, names []string) string {
+	n := len(names)
+	return fmt.Sprintf("SELECT lanternist.finish_step($%d, $%d, $%d, $%d, $%d, $%d) FROM %s f HAVING count(f) >= 0",
+		n+1, n+2, n+3, n+4, n+5, n+6, functionCall(function, names))
+}
+
+func functionCall(function string, names []string) string {
 	parameters := make([]string, len(names))
 	for n, name := range names {
 		parameters[n] = pgx.Identifier{name}.Sanitize() + " => $" + strconv.Itoa(n+1)
 	}
-	return "SELECT coalesce(jsonb_agg(f) -> 0, 'null') FROM " + pgx.Identifier(strings.Split(function, ".")).Sanitize() +
-		"(" + strings.Join(parameters, ", ") + ") f"
+	return pgx.Identifier(strings.Split(function, ".")).Sanitize() + "(" + strings.Join(parameters, ", ") + ")"
 }
 
 // argument returns the text of a JSON value for a parameter of a type, or nil for null. A list becomes an array, unless

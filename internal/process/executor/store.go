@@ -83,19 +83,33 @@ func encode(changes ...*change) (string, error) {
 	return string(text), nil
 }
 
-// advance stores changes in one transaction, and returns the streams that were skipped.
+// advance stores changes in one transaction, and returns the streams that were skipped. If several changes are rejected,
+// each of them may still be accepted alone.
 func (x *Executor) advance(ctx context.Context, changes ...*change) ([]string, error) {
+	query := advanceQuery
+	if slices.ContainsFunc(changes, func(c *change) bool { return c.Emit != nil }) {
+		query = emitQuery
+	} else if len(changes) > 1 && !x.noBatches.Load() {
+		skipped, err := x.advanceBatch(ctx, changes)
+		if !isMissing(err) {
+			return skipped, err
+		}
+		if !x.noBatches.Swap(true) {
+			x.log.Warn("processes run slower without lanternist.advance_batch", "error", err, "fix", installHint+", and restart")
+		}
+	}
 	text, err := encode(changes...)
 	if err != nil {
 		return nil, err
 	}
+	return x.querySkipped(ctx, query, text)
+}
+
+// querySkipped calls a function that stores changes, and returns the streams that it skipped.
+func (x *Executor) querySkipped(ctx context.Context, query string, args ...any) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
-	query := advanceQuery
-	if slices.ContainsFunc(changes, func(c *change) bool { return c.Emit != nil }) {
-		query = emitQuery
-	}
-	rows, err := x.pool.Query(ctx, query, text)
+	rows, err := x.pool.Query(ctx, query, args...)
 	if err != nil {
 		return nil, err
 	}
@@ -150,6 +164,35 @@ const tailQuery = `SELECT w.n, now(), pg_postmaster_start_time(), s.version, coa
 	LEFT JOIN LATERAL (SELECT * FROM lanternist.events WHERE stream = w.stream AND version > w.version
 		AND (w.version > 0 OR s.version <= $3) OFFSET 0) e ON true
 	ORDER BY w.n, e.version`
+
+// looksUnchanged reports whether an instance is cached, and its inputs show no event that others have appended to its
+// stream.
+func (i *instance) looksUnchanged() bool {
+	return i.at.Version > 0 && len(i.inputs) > 0 &&
+		!slices.ContainsFunc(i.inputs, func(in process.Input) bool { return in.Subject == i.stream && in.Depth == 0 })
+}
+
+// assumeUnchanged returns the instances that must be read before a decision. For the others it only reads the time. If
+// one of them has changed after all, its decision has the wrong expected version and is skipped.
+func (x *Executor) assumeUnchanged(ctx context.Context, all []*instance) (unread []*instance, err error) {
+	if !slices.ContainsFunc(all, (*instance).looksUnchanged) {
+		return all, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	var now, server time.Time
+	if err := x.pool.QueryRow(ctx, "SELECT now(), pg_postmaster_start_time()").Scan(&now, &server); err != nil {
+		return nil, fmt.Errorf("read the time of the database: %w", err)
+	}
+	for _, i := range all {
+		if i.looksUnchanged() && i.server.Equal(server) {
+			i.readAt = now
+		} else {
+			unread = append(unread, i)
+		}
+	}
+	return unread, nil
+}
 
 // refresh applies the events that the instances do not have yet. A long stream is read from its snapshot.
 func (x *Executor) refresh(ctx context.Context, all ...*instance) error {
