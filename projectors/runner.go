@@ -219,8 +219,15 @@ func (r *Runner) obtain(ctx context.Context, why string, request switchRequest) 
 	} else if why == "" || ctx.Err() != nil {
 		return nil, err
 	}
-	if len(r.Paused()) > 0 && request.def == nil && !request.asked() {
-		return nil, fmt.Errorf("%w: %s", errPaused, why)
+	// A repair must not use a definition that no longer fits its tables. The pause may come after their load has begun.
+	paused := func() error {
+		if len(r.Paused()) > 0 && !request.asked() {
+			return fmt.Errorf("%w: %s", errPaused, why)
+		}
+		return nil
+	}
+	if err := paused(); err != nil {
+		return nil, err
 	}
 	level := slog.LevelWarn
 	if r.status.live.Load() == 0 {
@@ -233,10 +240,16 @@ func (r *Runner) obtain(ctx context.Context, why string, request switchRequest) 
 	if err := r.generations.waitForLoad(making, request.definition(r.generations), r.definitionSwitches); err != nil {
 		return nil, err
 	}
+	if err := paused(); err != nil {
+		return nil, err
+	}
 	r.status.enter(StateBuilding)
 	defer r.status.change.end()
-	f, err = request.make(making, r.generations)
-	if err != nil {
+	if f, err = request.make(making, r.generations); err != nil {
+		return nil, cmp.Or(paused(), err)
+	}
+	if err := paused(); err != nil {
+		request.giveUp(ctx, r.generations, f)
 		return nil, err
 	}
 	if err := r.generations.promote(ctx, f, request); err != nil {

@@ -106,7 +106,7 @@ func (m *model) record() *plan.Deployment {
 // errKilled is the error of everything that a dead process tries.
 var errKilled = projectors.Fatalf("", "the process was killed")
 
-// modelDaemon is one run of a daemon in the model. It can be killed before or after any operation that changes the model.
+// modelDaemon is one process of a daemon. It can be killed before or after any operation that changes the model.
 type modelDaemon struct {
 	*reconciler
 	model   *model

@@ -382,3 +382,21 @@ func TestNothingIsRemovedWhileIndexesAreMissing(t *testing.T) {
 		t.Errorf("%d projectors can be removed, want 1", len(got))
 	}
 }
+
+// A check of the catalog that began before a table changed does not resume its views. A later one may.
+func TestStaleCheckOfTablesResumesNothing(t *testing.T) {
+	m := newModel(t)
+	p := m.start(firstTarget, -1)
+	p.reach(firstTarget)
+	p.capture.turn.Lock() // no other check runs
+	defer p.capture.turn.Unlock()
+	before := p.capture.states()
+	m.swapColumns("a")
+	p.onDefinition(m.source.tables["a"])
+	p.onTables(before)
+	m.check(p.paused("one.cache", "one.search"))
+	p.onTables(before) // the change was taken back
+	if p.paused("one.cache") == nil {
+		t.Error("still paused")
+	}
+}

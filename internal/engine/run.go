@@ -252,7 +252,7 @@ func (n *Daemon) runIngest(ctx context.Context) error {
 		if err := n.tables.Start(ctx); err != nil {
 			return err
 		}
-		return n.tables.Watch(ctx, ingest.WatchConfig{Every: n.cfg.Source.SchemaCheck.D(), Changed: n.onTables, Gone: n.onGone})
+		return n.tables.Watch(ctx, ingest.WatchConfig{Every: n.cfg.Source.SchemaCheck.D(), Changed: n.reconciler.onTables, Gone: n.onGone})
 	})
 	g.Go(func() error { return n.runFolds(ctx) })
 	g.Go(func() error { return n.maintain(ctx) })

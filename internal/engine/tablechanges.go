@@ -17,7 +17,7 @@ func (d *Deployment) onDefinition(s *row.Schema) {
 	captured := false
 	d.state.update(func(next *state) {
 		if _, captured = next.tables.latest[s.OID]; captured {
-			next.tables = next.tables.with(s)
+			next.tables = next.tables.withNew(s)
 		}
 	})
 	if captured {
@@ -37,17 +37,21 @@ func (d *Deployment) onGone(tables []ingest.TableState) {
 
 // onTables is called by Tables.Watch with all captured tables each time it has looked at the source. It marks the views
 // that reconcile is to compile again.
-func (d *Deployment) onTables(tables []ingest.TableState) {
-	d.state.update(func(next *state) {
-		next.tables = next.tables.observed(tables)
+func (r *reconciler) onTables(tables []ingest.TableState) {
+	stale := false
+	r.state.update(func(next *state) {
+		next.tables, stale = next.tables.observed(tables)
 		for _, v := range next.views {
-			if d.needsCompiling(v, next) {
+			if !stale && r.needsCompiling(v, next) {
 				next.changeView(v.name, func(v *deployedView) { v.recompile = true })
 			}
 		}
 	})
-	d.updatePauses()
-	d.steps.wake()
+	if stale {
+		r.tables.Look()
+	}
+	r.updatePauses()
+	r.steps.wake()
 }
 
 // needsCompiling reports whether a view is to be compiled with the present tables. During a switch, only a change since

@@ -24,8 +24,10 @@ type tableSet struct {
 	// successors are tables that are not captured, by OID. They have the name of a captured table that was renamed or
 	// dropped.
 	successors map[uint32]*row.Schema
-	replaced   map[uint32]bool   // by OID, dropped tables that are still stored, and whose names captured tables have
-	problems   map[string]string // by name of table, why its changes cannot be followed
+	replaced   map[uint32]bool // by OID, dropped tables that are still stored, and whose names captured tables have
+	// unconfirmed has the OIDs of the tables that have got a new definition since ingest last reported all tables.
+	unconfirmed map[uint32]bool
+	problems    map[string]string // by name of table, why its changes cannot be followed
 }
 
 // with returns the set with newer definitions, or more tables.
@@ -58,15 +60,30 @@ func (t tableSet) without(oid uint32) tableSet {
 	return t
 }
 
+// withNew returns the set with a definition that was just registered.
+func (t tableSet) withNew(s *row.Schema) tableSet {
+	unconfirmed := map[uint32]bool{s.OID: true}
+	maps.Copy(unconfirmed, t.unconfirmed)
+	t.unconfirmed = unconfirmed
+	return t.with(s)
+}
+
 // observed returns the set with what ingest has found in the source. States has every captured table.
-func (t tableSet) observed(states []ingest.TableState) tableSet {
+//
+// Ingest may have read the catalog before a new definition arrived in the stream. So a new definition stays, even if
+// states have another one; stale is then true. The next report is read later, and replaces it.
+func (t tableSet) observed(states []ingest.TableState) (_ tableSet, stale bool) {
 	t = t.with()
 	t.successors, t.problems = map[uint32]*row.Schema{}, map[string]string{}
 	replaced := map[uint32]bool{}
 	maps.Copy(replaced, t.replaced)
 	t.replaced = replaced
 	for _, state := range states {
-		t.latest[state.OID] = state.Now
+		if known := t.latest[state.OID]; t.unconfirmed[state.OID] && known != nil && state.Now != nil && known.ID != state.Now.ID {
+			stale = true
+		} else {
+			t.latest[state.OID] = state.Now
+		}
 		hasName := func(other ingest.TableState) bool { return other.Now != nil && other.Now.QualifiedName() == state.Name }
 		if state.Now == nil && slices.ContainsFunc(states, hasName) {
 			t.replaced[state.OID] = true
@@ -78,7 +95,8 @@ func (t tableSet) observed(states []ingest.TableState) tableSet {
 			t.problems[state.Now.QualifiedName()] = state.Problem
 		}
 	}
-	return t
+	t.unconfirmed = nil
+	return t, stale
 }
 
 // only returns the set without the captured tables that names do not match.
