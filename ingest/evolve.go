@@ -152,8 +152,8 @@ func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsake
 	if now == nil {
 		return state, nil
 	}
-	if state.Now, err = w.registry.Register(ctx, now.Definition); err != nil {
-		return state, &fatal{fmt.Errorf("register %s: %w", now.Definition.QualifiedName(), err)}
+	if state.Now, err = w.register(ctx, now); err != nil {
+		return state, err
 	}
 	if !now.Sends() {
 		if state.Problem, err = w.publishAgain(ctx, now); err != nil {
@@ -161,6 +161,10 @@ func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsake
 		}
 		if state.Problem != "" {
 			return state, w.dropUnpublished(ctx, state.Now, now)
+		}
+		// publishAgain has read the shape again. The table may have got back its key just before.
+		if state.Now, err = w.register(ctx, now); err != nil {
+			return state, err
 		}
 		return state, w.reloadTable(ctx, state.Now, now, "it was not in the publication", true)
 	}
@@ -196,6 +200,15 @@ func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsake
 		return state, w.putShape(ctx, oid, now)
 	}
 	return state, nil
+}
+
+// register registers the definition in a shape.
+func (w *watcher) register(ctx context.Context, now *cdc.Shape) (*row.Schema, error) {
+	s, err := w.registry.Register(ctx, now.Definition)
+	if err != nil {
+		return nil, &fatal{fmt.Errorf("register %s: %w", now.Definition.QualifiedName(), err)}
+	}
+	return s, nil
 }
 
 // confusable reports whether earlier changes could be taken for changes of a new definition.

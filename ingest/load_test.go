@@ -91,6 +91,25 @@ func TestBrokenTableHoldsNoOtherBack(t *testing.T) {
 	stop()
 }
 
+// A load that begins with a definition from when the table had no key reads the definition again.
+func TestLoadWithADefinitionWithoutKey(t *testing.T) {
+	db := devstack.Postgres(t)
+	db.Exec("CREATE TABLE t (id int PRIMARY KEY)", "INSERT INTO t SELECT generate_series(1, 100)")
+	d := newDeployment(t, db, "public.t")
+	d.open()
+	defer d.close()
+	keyless := *d.catalog[0]
+	keyless.Key = nil
+	d.loader = NewLoader(LoadConfig{Retry: soon}, d.cfg, d.schemas, d.mirror, d.reader.RequestPosition, slog.New(slog.DiscardHandler))
+	d.loader.Add(&keyless)
+	stop := d.begin()
+	d.reach(db)
+	if rows := d.compare(); rows != 100 {
+		t.Errorf("%d rows", rows)
+	}
+	stop()
+}
+
 // TestColumnDroppedWhileItsTableIsLoaded drops a column when some ranges have been read with it.
 func TestColumnDroppedWhileItsTableIsLoaded(t *testing.T) {
 	db := devstack.Postgres(t)

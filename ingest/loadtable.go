@@ -143,7 +143,7 @@ func (l *Loader) planOne(ctx context.Context, p *cdc.Planner, t *table) (*cdc.Pl
 		return p, nil
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
-	case !connected || errors.As(err, &own) && !ofTable(err) || lost(err):
+	case !connected || !ofTable(err) && (errors.As(err, &own) || lost(err)):
 		return nil, err
 	}
 	l.putOff(t, err, time.Now())
