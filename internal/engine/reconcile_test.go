@@ -400,3 +400,19 @@ func TestStaleCheckOfTablesResumesNothing(t *testing.T) {
 		t.Error("still paused")
 	}
 }
+
+// Columns are swapped after a view was marked for compiling, and before it is compiled. It still waits for a person.
+func TestChangeAfterTheMarkNeedsAnAcknowledgement(t *testing.T) {
+	m := newModel(t)
+	p := m.start(firstTarget, -1)
+	p.reach(firstTarget)
+	marked := p.state.get().view("one")
+	m.swapColumns("a")
+	p.onDefinition(m.source.tables["a"])
+	m.check(<-p.steps.submit(request{step: step{name: "compile", locks: []string{lockViews}, run: func(ctx context.Context) error {
+		return p.compileAgain(ctx, []deployedView{marked}, false)
+	}}}))
+	if !p.state.get().view("one").wanted.Same(marked.wanted) {
+		t.Error("the view is built from the other column, and no person has asked for that")
+	}
+}

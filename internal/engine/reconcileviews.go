@@ -44,6 +44,9 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 		if v = now.view(v.name); v.wanted == nil || len(v.projectors) == 0 {
 			continue // it is being removed or added
 		}
+		if !asked && !r.needsCompiling(v, now) {
+			continue // a table has changed again since the view was marked, and a person may have to decide
+		}
 		compiled, err := r.compileNow(v.wanted, defs, now.tables)
 		if err != nil {
 			served := v.projectors[0].view()

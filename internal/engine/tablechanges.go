@@ -60,7 +60,11 @@ func (d *Deployment) needsCompiling(v deployedView, now *state) bool {
 	if v.switching != nil {
 		return v.switching.definitions(v.wanted) != now.tables.definitions(v.wanted) && d.tablesChanged(v.wanted, now)
 	}
-	return slices.ContainsFunc(v.projectors, func(p *runner) bool { return d.tablesChanged(p.view(), now) })
+	return slices.ContainsFunc(v.projectors, func(p *runner) bool {
+		// After a crash between a promotion and its acceptance, only the configured view still has the old tables.
+		served, configured := p.view(), p.Configured().View
+		return d.tablesChanged(served, now) || configured.Source() == served.Source() && d.tablesChanged(configured, now)
+	})
 }
 
 // tablesChanged reports whether a table of a view has changed since the view was compiled or checked. It is false for a
