@@ -162,7 +162,7 @@ func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsake
 		if state.Problem != "" {
 			return state, w.dropUnpublished(ctx, state.Now, now)
 		}
-		// publishAgain has read the shape again. The table may have got back its key just before.
+		// publishAgain has read the shape again. The table may have a key now that the first shape lacked.
 		if state.Now, err = w.register(ctx, now); err != nil {
 			return state, err
 		}

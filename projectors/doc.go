@@ -14,11 +14,11 @@
 //     written in pieces.
 //   - Nothing is dropped: an error repeats the operation, parks the document or stops the runner (Class).
 //
-// The documents belong to a generation. A runner builds one by itself only as a repair: if there is none, or if the
-// live one cannot follow the journal. Its caller requests all other builds (Redefine, Rebuild). Meanwhile the live
-// generation is still served, and updated by its own definition. The new one is filled from a snapshot, catches up, and
-// is promoted in one step.
+// The documents belong to a generation. A runner builds one by itself only if no generation is live, or if the live one
+// cannot follow the journal. Its caller requests all other builds (Redefine, Rebuild). Meanwhile the runner still
+// updates the live generation by its own definition. It fills the new one from a snapshot, lets it catch up, and
+// promotes it in one step.
 //
-// Sinks implement Store and Generation. Package views determines which documents an event affects, and
-// composes them. Package deadletter stores parked documents.
+// Sinks implement Store and Generation. Package views determines which documents an event affects, and composes them.
+// Package deadletter stores parked documents.
 package projectors

@@ -41,7 +41,7 @@ type handover struct {
 }
 
 // switchRequest is a request for another generation than the live one. If a fatal error has stopped the runner, the
-// request starts it again with that generation. The zero value is no request; a repair then builds one.
+// request starts it again with that generation. The zero value means that no caller has made a request.
 type switchRequest struct {
 	back     bool            // an older generation is requested, not a new one
 	def      *definition     // of the new one; nil is the wanted one
@@ -128,7 +128,7 @@ func (v switchRequest) answer(err error) {
 }
 
 // endsWith reports whether the runner gives up a Redefine after an error that it would otherwise retry. It does so if
-// the caller has left, or if the definition no longer fits its tables.
+// the caller's context has ended, or if the definition no longer fits its tables.
 func (v switchRequest) endsWith(err error) bool {
 	return v.caller != nil && err != nil && (v.caller.Err() != nil || errors.Is(err, views.ErrMisfit))
 }

@@ -67,7 +67,7 @@ func (r *reconciler) unwantedNames(now *state) []string {
 }
 
 // release ends the capture of the tables that are no longer configured. It fails while documents are made of one of
-// them. If the publication may not be changed, the note says what its owner must do. The caller holds lockTables.
+// them. If the daemon may not change the publication, note has the SQL for its owner. The caller holds lockTables.
 func (r *reconciler) release(ctx context.Context) (note string, err error) {
 	now := r.state.get()
 	names := r.unwantedNames(now)

@@ -32,7 +32,7 @@ func (r *reconciler) compileChanged(now *state) []step {
 }
 
 // compileAgain compiles views with the present tables and makes the results the wanted views. asked means that a person
-// requested it. The error says which views cannot be compiled, and why. The caller holds lockViews.
+// requested it. The error lists each view that fails, with the reason. The caller holds lockViews.
 func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, asked bool) error {
 	defer r.updatePauses()
 	defs, _ := ParseViews(r.cfg) // a view whose file cannot be read continues with the text that it has
