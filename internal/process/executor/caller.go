@@ -38,7 +38,7 @@ type call struct {
 	stream, id string
 	attempt    int
 	blocked    bool // the attempt before met a configuration error
-	followed   bool // more calls wait for a worker; their commits make that of an SQL step durable
+	followed   bool // more calls are waiting; their commits make that of an SQL step durable
 	process    *process.Process
 }
 
@@ -51,7 +51,7 @@ type caller struct {
 	wake    signal
 	client  *client // nil for SQL
 
-	queue   chan *call // from which idle workers receive
+	queue   chan []*call // from which idle workers receive: one call, or those of a pipeline
 	working sync.WaitGroup
 	leased  atomic.Int64 // calls that run, or wait for a worker
 	storing atomic.Int64 // results that are not stored yet
@@ -80,7 +80,7 @@ func (c *caller) free() int {
 func (c *caller) isBehind() bool { return c.backlog.Load() && int(c.leased.Load()) >= c.workers }
 
 func (c *caller) run(ctx context.Context) {
-	c.queue = make(chan *call)
+	c.queue = make(chan []*call)
 	for range c.workers {
 		c.working.Go(func() { c.work(ctx) })
 	}
@@ -149,17 +149,19 @@ func (c *caller) lease(ctx context.Context, most int) (calls []*call, pause time
 func (c *caller) offer(ctx context.Context, calls []*call) {
 	waiting, cancel := context.WithTimeout(ctx, maxQueued)
 	defer cancel()
-	for _, one := range calls {
+	for _, group := range c.x.group(calls, c.workers) {
 		faultpoint.Hit("process", "leased")
 		if waiting.Err() == nil {
 			select {
-			case c.queue <- one:
+			case c.queue <- group:
 				continue
 			case <-waiting.Done():
 			}
 		}
 		c.took.Store(int64(maxQueued))
-		c.working.Go(func() { c.complete(ctx, one, outcome{class: deferred}) })
+		for _, one := range group {
+			c.working.Go(func() { c.complete(ctx, one, outcome{class: deferred}) })
+		}
 	}
 }
 
@@ -167,17 +169,32 @@ func (c *caller) offer(ctx context.Context, calls []*call) {
 func (c *caller) work(ctx context.Context) {
 	for {
 		select {
-		case one := <-c.queue:
+		case group := <-c.queue:
 			began := time.Now()
-			one.followed = int(c.leased.Load()) > c.workers
-			o := c.x.attempt(ctx, one)
-			c.took.Store(int64(time.Since(began)))
-			c.x.metrics.calls.WithLabelValues(one.process.Name, c.target, string(o.class)).Inc()
-			c.working.Go(func() { c.complete(ctx, one, o) })
+			outcomes := c.attempt(ctx, group)
+			c.took.Store(int64(time.Since(began)) / int64(len(group)))
+			for n, one := range group {
+				if outcomes[n].class != deferred {
+					c.x.metrics.calls.WithLabelValues(one.process.Name, c.target, string(outcomes[n].class)).Inc()
+				}
+				c.working.Go(func() { c.complete(ctx, one, outcomes[n]) })
+			}
 		case <-ctx.Done():
 			return
 		}
 	}
+}
+
+// attempt makes the calls of a group, and returns an outcome for each.
+func (c *caller) attempt(ctx context.Context, group []*call) []outcome {
+	if len(group) > 1 {
+		for n, one := range group {
+			one.followed = n < len(group)-1 || c.backlog.Load()
+		}
+		return c.x.callPipeline(ctx, group)
+	}
+	group[0].followed = int(c.leased.Load()) > c.workers
+	return []outcome{c.x.attempt(ctx, group[0])}
 }
 
 // complete stores the outcome of a leased call.

@@ -36,6 +36,7 @@ type Executor struct {
 	results   chan *submission
 	metrics   *metrics
 	readRows  ReadRows
+	slow      slowFunctions
 	noBatches atomic.Bool // lanternist.advance_batch is not installed, or not granted
 	prepares  func() bool // reports whether connections keep prepared statements; those of a pooler do not
 }

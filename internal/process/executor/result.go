@@ -20,7 +20,7 @@ const (
 	failed   class = "failed"   // the call is repeated while it has attempts
 	blocked  class = "blocked"  // a configuration error: the call is repeated without using up attempts
 	obsolete class = "obsolete" // the instance does not wait for the call any more
-	deferred class = "deferred" // the call was leased and not attempted
+	deferred class = "deferred" // the call was leased, and returned without using an attempt
 )
 
 // blockedPause is the time between the attempts of a blocked call.
@@ -72,7 +72,7 @@ func (x *Executor) reschedule(ctx context.Context, c *call, o outcome, pause tim
 	return err
 }
 
-// release ends the lease of a call that was not attempted, also during a shutdown. The call stays ahead of newer ones.
+// release ends the lease of a deferred call, also during a shutdown. The call stays ahead of newer ones.
 func (x *Executor) release(ctx context.Context, c *call) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaseMargin)
 	defer cancel()

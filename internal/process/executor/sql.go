@@ -32,6 +32,11 @@ const (
 	finishQuery = "SELECT lanternist.finish_step($1, $2, $3, $4, $5, $6)"
 )
 
+// settings returns the arguments of stepSettings.
+func (c *call) settings(timeout time.Duration) []any {
+	return []any{c.stream, strconv.FormatInt(timeout.Milliseconds(), 10), c.followed}
+}
+
 func (c *call) finishArguments(e eventstore.Event) []any {
 	return []any{c.stream, c.id, e.ID.String(), e.Type, string(e.Data), e.CorrelationID}
 }
@@ -47,7 +52,11 @@ func (x *Executor) callSQL(ctx context.Context, c *call) outcome {
 		return outcome{class: failed, reason: err.Error()}
 	}
 	defer conn.Release()
-	err = c.runOn(ctx, conn.Conn(), x.prepares())
+	return c.outcomeOf(c.runOn(ctx, conn.Conn(), x.prepares()))
+}
+
+// outcomeOf returns the outcome of an SQL step that has ended with err, which may be nil.
+func (c *call) outcomeOf(err error) outcome {
 	o := sqlOutcome(err)
 	if _, fromServer := errors.AsType[*pgconn.PgError](err); fromServer && c.Personal {
 		o.reason = c.SQL.Function + " raised SQLSTATE " + sqlState(err)
@@ -57,24 +66,20 @@ func (x *Executor) callSQL(ctx context.Context, c *call) outcome {
 
 func (c *call) runOn(ctx context.Context, conn *pgx.Conn, prepares bool) error {
 	var batch pgx.Batch
-	batch.Queue(stepSettings, c.stream, strconv.FormatInt(sqlTimeout.Milliseconds(), 10), c.followed)
-	o := outcome{class: answered}
+	batch.Queue(stepSettings, c.settings(sqlTimeout)...)
 	if !c.usesAnswer() {
-		query, args, err := invocation(ctx, conn, prepares, c.SQL, finishingQuery)
+		query, args, err := c.finishingInvocation(ctx, conn, prepares)
 		if err != nil {
 			return err
 		}
-		result, err := c.result(o)
-		if err != nil {
-			return err
-		}
-		batch.Queue(query, append(args, c.finishArguments(result)...)...)
+		batch.Queue(query, args...)
 		return conn.SendBatch(ctx, &batch).Close() // a batch is one transaction, and one round trip
 	}
 	query, args, err := invocation(ctx, conn, prepares, c.SQL, functionQuery)
 	if err != nil {
 		return err
 	}
+	o := outcome{class: answered}
 	batch.Queue(query, args...).QueryRow(func(row pgx.Row) error { return row.Scan((*[]byte)(&o.answer)) })
 	return pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
 		if err := tx.SendBatch(ctx, &batch).Close(); err != nil {
@@ -86,6 +91,17 @@ func (c *call) runOn(ctx context.Context, conn *pgx.Conn, prepares bool) error {
 		}
 		return err
 	})
+}
+
+// finishingInvocation returns one query that calls the function and stores the result, and its arguments. It is for
+// steps whose answer is not used.
+func (c *call) finishingInvocation(ctx context.Context, conn *pgx.Conn, prepares bool) (string, []any, error) {
+	query, args, err := invocation(ctx, conn, prepares, c.SQL, finishingQuery)
+	if err != nil {
+		return "", nil, err
+	}
+	result, err := c.result(outcome{class: answered})
+	return query, append(args, c.finishArguments(result)...), err
 }
 
 // queryForm returns a query that calls a function. Its first parameters are the arguments with these names.
