@@ -197,12 +197,15 @@ func TestDaemonLog(t *testing.T) {
 	}
 }
 
-// signalTwice sends the signal to stop in order, and then the one to stop at once.
+// signalTwice sends the signal to stop in order, and then the one to stop at once. It waits until the daemon has
+// received the first, because the kernel merges equal signals that are pending.
 func (d *daemon) signalTwice() {
 	d.in.t.Helper()
-	for range 2 {
-		if err := d.cmd.Process.Signal(syscall.SIGINT); err != nil && !errors.Is(err, os.ErrProcessDone) {
-			d.in.t.Fatal(err)
-		}
+	check(d.in.t, d.cmd.Process.Signal(syscall.SIGINT))
+	if !d.log.find(stopWithin, "msg=stopping") {
+		d.in.t.Fatal("the daemon did not begin to stop after SIGINT")
+	}
+	if err := d.cmd.Process.Signal(syscall.SIGINT); !errors.Is(err, os.ErrProcessDone) {
+		check(d.in.t, err)
 	}
 }
