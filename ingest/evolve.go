@@ -196,7 +196,6 @@ func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsake
 	w.last[oid] = now
 	w.loader.Add(state.Now) // has an effect only if its load was ended before
 	if was == nil || !sameShape(was, now) {
-		w.capture(w.names, []*row.Schema{state.Now})
 		return state, w.putShape(ctx, oid, now)
 	}
 	return state, nil
@@ -276,7 +275,6 @@ func (w *watcher) reloadTable(ctx context.Context, s *row.Schema, now *cdc.Shape
 	if err := w.putShape(ctx, s.OID, now); err != nil {
 		return err
 	}
-	w.capture(w.names, []*row.Schema{s})
 	w.loader.Add(s)
 	return nil
 }
@@ -337,9 +335,6 @@ func (t *Tables) Forget(ctx context.Context, oid uint32) error {
 	if err != nil {
 		return fmt.Errorf("remove table %d: %w", oid, err)
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.catalog = slices.DeleteFunc(t.catalog, func(s *row.Schema) bool { return s.OID == oid })
 	return t.pump.control.Delete(ctx, shapeKey(oid))
 }
 

@@ -27,22 +27,22 @@ type Tables struct {
 	loader   *Loader
 	mirror   *mirror.Mirror
 	log      *slog.Logger
+	initial  []*row.Schema // the configured tables when the process started, for Open and Start
 
 	look     chan struct{}   // has a token when Watch is to check the catalog now
 	turn     chan struct{}   // held by the method that changes something
 	captured *capturedTables // guarded by turn
 
-	mu      sync.Mutex
-	names   []string      // as in cdc.Config.Tables
-	catalog []*row.Schema // of the captured tables, registered
+	mu    sync.Mutex
+	names []string // as in cdc.Config.Tables; written with both the turn and mu
 }
 
 // NewTables returns the set of captured tables. The pump and the loader do not run yet. source.Tables has the names of
 // the configuration, and catalog is what LoadCatalog returns for them.
 func NewTables(source cdc.Config, registry *schemas.Registry, pump *Pump, loader *Loader, m *mirror.Mirror, catalog []*row.Schema, log *slog.Logger) *Tables {
 	t := &Tables{
-		source: source, registry: registry, pump: pump, loader: loader, mirror: m, log: log,
-		turn: make(chan struct{}, 1), look: make(chan struct{}, 1), names: slices.Clone(source.Tables), catalog: slices.Clone(catalog),
+		source: source, registry: registry, pump: pump, loader: loader, mirror: m, log: log, initial: slices.Clone(catalog),
+		turn: make(chan struct{}, 1), look: make(chan struct{}, 1), names: slices.Clone(source.Tables),
 	}
 	t.turn <- struct{}{} // until Open has succeeded
 	pump.onTableFailed = t.Look
@@ -58,7 +58,7 @@ func (t *Tables) Open(ctx context.Context) error {
 		return err
 	}
 	if !known {
-		for _, s := range t.catalog {
+		for _, s := range t.initial {
 			if err := captured.put(ctx, s.OID, 0); err != nil {
 				return err
 			}
@@ -128,11 +128,11 @@ func (t *Tables) Names() []string {
 	return slices.Clone(t.names)
 }
 
-// Catalog returns the definitions of the captured tables, as of when each was added or loaded again.
-func (t *Tables) Catalog() []*row.Schema {
+// setNames replaces the names of the captured tables. The caller has the turn.
+func (t *Tables) setNames(names []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return slices.Clone(t.catalog)
+	t.names = names
 }
 
 // Start completes what an earlier process has left. The mirror drops tables that are no longer captured, and captured
@@ -146,11 +146,15 @@ func (t *Tables) Start(ctx context.Context) error {
 	if err := t.dropOthers(ctx, t.names); err != nil {
 		return err
 	}
+	configured, err := cdc.Captures(t.names)
+	if err != nil {
+		return err
+	}
 	var known, fresh []*row.Schema
-	for _, s := range t.catalog {
+	for _, s := range t.initial {
 		if t.admitted(s) {
 			known = append(known, s)
-		} else {
+		} else if configured(s) { // Remove may have run before Start
 			fresh = append(fresh, s)
 		}
 	}
@@ -292,22 +296,12 @@ func (t *Tables) addTo(ctx context.Context, names, all []string) ([]*row.Schema,
 			return nil, err
 		}
 	}
-	t.capture(all, tables)
+	t.setNames(all)
 	if err := t.noteShapes(ctx, tables); err != nil {
 		return nil, err
 	}
 	t.loader.Add(tables...)
 	return tables, nil
-}
-
-// capture stores the names of the captured tables, and the newest definitions of some of them.
-func (t *Tables) capture(names []string, tables []*row.Schema) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.names = names
-	for _, s := range tables {
-		t.catalog = append(slices.DeleteFunc(t.catalog, func(have *row.Schema) bool { return have.OID == s.OID }), s)
-	}
 }
 
 // publish makes the source send the changes of the tables. added are those that are new.
@@ -399,10 +393,7 @@ func (t *Tables) dropOthers(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.names = slices.Clone(names)
-	t.catalog = slices.DeleteFunc(t.catalog, func(s *row.Schema) bool { return others[s.OID] })
+	t.setNames(names)
 	return nil
 }
 
@@ -430,7 +421,6 @@ func (t *Tables) reload(ctx context.Context, names []string) error {
 			return fmt.Errorf("%s is not captured", s.QualifiedName())
 		}
 	}
-	t.capture(t.names, tables)
 	for _, s := range tables {
 		if err := t.loader.Remove(ctx, s.OID); err != nil {
 			return err

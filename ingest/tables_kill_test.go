@@ -84,7 +84,7 @@ func TestKilledWhileTablesComeAndGo(t *testing.T) {
 	stop := d.begin()
 	defer func() { stop() }()
 	d.must(tables.Start(t.Context()))
-	d.must(d.mirror.EnsureIndexes(t.Context(), indexesOf(tables)))
+	d.must(d.mirror.EnsureIndexes(t.Context(), d.indexesOf(tables)))
 	n := traffic.end()
 	rows := d.equal(db, tables)
 	d.checkIndexes(tables)
@@ -102,8 +102,8 @@ func TestKilledWhileTablesComeAndGo(t *testing.T) {
 }
 
 // indexesOf returns indexes of all captured tables.
-func indexesOf(tables *Tables) (indexes []mirror.Index) {
-	for _, s := range tables.Catalog() {
+func (d *deployment) indexesOf(tables *Tables) (indexes []mirror.Index) {
+	for _, s := range d.definitions(tables) {
 		indexes = append(indexes, mirror.Index{OID: s.OID, Columns: []string{"n"}})
 	}
 	return indexes
@@ -115,7 +115,7 @@ func (d *deployment) checkIndexes(tables *Tables) {
 	snapshot, err := d.mirror.Snapshot(d.t.Context())
 	d.must(err)
 	defer snapshot.Close()
-	for _, ix := range indexesOf(tables) {
+	for _, ix := range d.indexesOf(tables) {
 		rows, found := 0, map[string]bool{}
 		d.must(snapshot.Scan(ix.OID, nil, func(key []byte, rec mirror.Record) error {
 			rows++
@@ -164,7 +164,7 @@ func TestChildThatIsKilled(t *testing.T) {
 		var indexing sync.WaitGroup
 		for range 2 {
 			indexing.Go(func() {
-				if err := d.mirror.EnsureIndexes(t.Context(), indexesOf(tables)); err != nil {
+				if err := d.mirror.EnsureIndexes(t.Context(), d.indexesOf(tables)); err != nil {
 					t.Error(err)
 				}
 			})

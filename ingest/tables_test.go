@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/row"
 )
 
 // openTables returns the tables of an open deployment. The deployment's other methods then use what these capture.
@@ -35,10 +36,18 @@ func (d *deployment) must(err error) {
 	}
 }
 
+// definitions returns the definitions of the captured tables.
+func (d *deployment) definitions(tables *Tables) []*row.Schema {
+	d.t.Helper()
+	catalog, err := LoadCatalog(d.t.Context(), d.cfg, d.schemas, tables.Names())
+	d.must(err)
+	return catalog
+}
+
 // equal waits until the mirror has everything, and compares it with the source.
 func (d *deployment) equal(db *devstack.Database, tables *Tables) (rows int) {
 	d.t.Helper()
-	d.catalog = tables.Catalog()
+	d.catalog = d.definitions(tables)
 	d.reach(db)
 	return d.compare()
 }
@@ -237,7 +246,7 @@ func TestColumnWithADefaultIsReloaded(t *testing.T) {
 	defer func() { stop() }()
 	d.must(tables.Start(t.Context()))
 	d.equal(db, tables)
-	before, _, err := d.mirror.LoadState(tables.Catalog()[0].OID)
+	before, _, err := d.mirror.LoadState(d.definitions(tables)[0].OID)
 	d.must(err)
 	db.Exec("ALTER TABLE kept ADD COLUMN colour text DEFAULT 'blue'", "UPDATE kept SET n = 0 WHERE id = 1")
 	progress, _ := d.mirror.Progress()
@@ -246,7 +255,7 @@ func TestColumnWithADefaultIsReloaded(t *testing.T) {
 	if rows := d.equal(db, tables); rows != 500 {
 		t.Errorf("%d rows", rows)
 	}
-	after, _, err := d.mirror.LoadState(tables.Catalog()[0].OID)
+	after, _, err := d.mirror.LoadState(d.definitions(tables)[0].OID)
 	d.must(err)
 	if after.LoadedAt <= progress.LSN || after.LoadedAt <= before.LoadedAt {
 		t.Errorf("loaded at %v, before at %v with the mirror then at %v", after.LoadedAt, before.LoadedAt, progress.LSN)
