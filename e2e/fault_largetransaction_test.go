@@ -174,6 +174,8 @@ func (in *installation) cachedMeasurements() (count int, sum int64) {
 // compareSensors compares every document of the sensors in both sinks with the source.
 func (in *installation) compareSensors() {
 	in.t.Helper()
+	// Without the index, sensorTruth reads all measurements twice for each sensor.
+	in.database.Exec(`CREATE INDEX IF NOT EXISTS measurements_of_sensor ON measurements (sensor_id, id, value)`, `VACUUM ANALYZE measurements`)
 	all := in.views
 	in.views = []string{"sensor_summary"}
 	in.t.Logf("%d documents compared", in.compare(func(string) string { return sensorTruth }))
