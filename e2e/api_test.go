@@ -107,6 +107,28 @@ func (in *installation) status() status {
 	return s
 }
 
+// awaitState blocks until a view has projectors, and all of them are in a state and have reason in their error. A daemon
+// that is starting lists no projectors.
+func (in *installation) awaitState(view, state, reason string) {
+	in.t.Helper()
+	devstack.Eventually(in.t, readyWithin, func() error {
+		var s status
+		if err := in.get("/v1/status", &s); err != nil {
+			return err
+		}
+		missing := fmt.Errorf("%s has no projector", view)
+		for _, p := range s.Projectors {
+			if !strings.HasPrefix(p.Projector, view+".") {
+				continue
+			}
+			if missing = nil; p.State != state || !strings.Contains(p.Error, reason) {
+				return fmt.Errorf("%s is %s: %s", p.Projector, p.State, p.Error)
+			}
+		}
+		return missing
+	})
+}
+
 // generations returns the number of the live generation of each projector.
 func (s status) generations() map[string]int {
 	all := map[string]int{}

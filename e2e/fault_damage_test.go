@@ -357,22 +357,8 @@ func TestFaultSinkCheckpointDamaged(t *testing.T) {
 	s.overwriteCheckpoints("book")
 	began := time.Now()
 	d := s.start()
-	devstack.Eventually(t, readyWithin, func() error {
-		d.alive()
-		var st status
-		if err := s.get("/v1/status", &st); err != nil {
-			return err
-		}
-		for _, p := range st.Projectors {
-			if strings.HasPrefix(p.Projector, "book.") && p.State == "running" {
-				return fmt.Errorf("%s is %s", p.Projector, p.State)
-			}
-			if strings.HasPrefix(p.Projector, "shelf.") && p.State != "running" {
-				return fmt.Errorf("%s is %s", p.Projector, p.State)
-			}
-		}
-		return nil
-	})
+	s.awaitState("book", "stopped", "checkpoint")
+	s.awaitState("shelf", "running", "")
 	if code, stdout, stderr := s.run("rebuild", "book"); code != 0 {
 		t.Fatalf("rebuild exited with %d: %s%s", code, stdout, stderr)
 	}

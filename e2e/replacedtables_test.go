@@ -139,7 +139,7 @@ func TestNamesOfTablesMeanOthers(t *testing.T) {
 		for _, r := range replacements {
 			in.database.Exec(fmt.Sprintf("INSERT INTO %s %s LIMIT 2", r.name, r.rows))
 			if r.halt {
-				in.waits(r.name, "schemas ack")
+				in.awaitState(r.name, "paused", "schemas ack")
 				in.acts("schemas", "ack", r.name)
 			}
 		}
@@ -158,7 +158,7 @@ func (r *replacement) run(in *installation) {
 		in.database.Exec(strings.ReplaceAll(sql, "%[1]s", r.name))
 	}
 	if r.paused != "" {
-		in.waits(r.name, r.paused)
+		in.awaitState(r.name, "paused", r.paused)
 		in.acts(r.act...)
 	}
 	r.reads(in)
@@ -177,23 +177,6 @@ func (in *installation) acts(args ...string) {
 	if code, stdout, stderr := in.run(args...); code != 0 {
 		in.t.Fatalf("%v exited with %d:\n%s%s", args, code, stdout, stderr)
 	}
-}
-
-// waits blocks until both projectors of a view are paused for a reason.
-func (in *installation) waits(view, reason string) {
-	in.t.Helper()
-	devstack.Eventually(in.t, readyWithin, func() error {
-		var s status
-		if err := in.get("/v1/status", &s); err != nil {
-			return err
-		}
-		for _, p := range s.Projectors {
-			if strings.HasPrefix(p.Projector, view+".") && (p.State != "paused" || !strings.Contains(p.Error, reason)) {
-				return fmt.Errorf("%s is %s: %s", p.Projector, p.State, p.Error)
-			}
-		}
-		return nil
-	})
 }
 
 // reads blocks until every way to read the view shows the rows of its table.
