@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -39,6 +40,17 @@ type Relay struct {
 	Secret Secret `yaml:"secret,omitempty"`
 	// Endpoint replaces the provider's public address. Default none.
 	Endpoint string `yaml:"endpoint,omitempty"`
+	// Mode is the mode of CloudEvents: binary (attributes in headers, the data as the body) or structured (the whole event
+	// as the body). Default: binary if the target's protocol has that mode.
+	Mode string `yaml:"mode,omitempty"`
+	// Timeout is the longest time that a request may take. Default: that of the target, 30s for a webhook.
+	Timeout Duration `yaml:"timeout,omitempty"`
+	// Concurrency is the largest number of requests at the same time. Default: that of the target, 16 for a webhook.
+	Concurrency int `yaml:"concurrency,omitempty"`
+	// SecretHeaders are added to each request as they are, by name, and are never printed. Default none.
+	SecretHeaders map[string]Secret `yaml:"secret_headers,omitempty"`
+	// Tombstones removes the keys of deleted rows from a compacted Kafka topic. Default false.
+	Tombstones bool `yaml:"tombstones,omitempty"`
 }
 
 // targets returns the addresses by the names of their settings.
@@ -61,7 +73,7 @@ func (r *Relay) Target() (kind, url string) {
 
 // beginnings tell the kind of a target by its address.
 var beginnings = []struct{ kind, pattern string }{
-	{"kafka", `^kafka://`}, {"rabbitmq", `^amqps?://`}, {"nats", `^nats://`}, {"redis", `^rediss?://`}, {"sqs", `^https://sqs[.-]`}, {"sns", `^arn:[^:]*:sns:`},
+	{"kafka", `^kafka://`}, {"rabbitmq", `^amqps?://`}, {"nats", `^(nats|tls)://`}, {"redis", `^rediss?://`}, {"sqs", `^https://sqs[.-]`}, {"sns", `^arn:[^:]*:sns:`},
 	{"kinesis", `^arn:[^:]*:kinesis:`}, {"eventbridge", `^arn:[^:]*:events:`}, {"pubsub", `^projects/`}, {"servicebus", `^https://[^/]*\.servicebus\.`},
 	{"webhook", `^https?://`},
 }
@@ -106,4 +118,22 @@ func (p *parser) validateRelay(at string, r *Relay) {
 	if r.Preset != "" {
 		p.oneOf(at+".preset", r.Preset, "cloudevents", "debezium")
 	}
+	if r.Mode != "" {
+		p.oneOf(at+".mode", r.Mode, "binary", "structured")
+		if r.Preset == "debezium" {
+			p.add(p.line(at+".mode"), "%s.mode is for CloudEvents, and preset debezium sends none; remove one of the two", at)
+		}
+	}
+	if line, given := p.lines[at+".timeout"]; given && (r.Timeout <= 0 || r.Timeout > relayTimeoutMax) {
+		p.add(line, "%s.timeout is %s; want more than 0s and at most %s", at, r.Timeout, relayTimeoutMax)
+	}
+	if line, given := p.lines[at+".concurrency"]; given && (r.Concurrency < 1 || r.Concurrency > relayConcurrencyMax) {
+		p.add(line, "%s.concurrency is %d; want 1 to %d", at, r.Concurrency, relayConcurrencyMax)
+	}
 }
+
+// The largest values of a relay's settings.
+const (
+	relayTimeoutMax     = Duration(10 * time.Minute)
+	relayConcurrencyMax = 256
+)

@@ -25,6 +25,10 @@ func (c *Config) withHiddenEndpoints() *Config {
 		if consumer.To != nil {
 			relay := *consumer.To
 			hide(&relay.Webhook)
+			relay.SecretHeaders = maps.Clone(relay.SecretHeaders)
+			for header := range relay.SecretHeaders {
+				relay.SecretHeaders[header] = NewSecret("hidden") // also a value that looks like a URL
+			}
 			consumer.To = &relay
 			shown.Events.Consumers[name] = consumer
 		}

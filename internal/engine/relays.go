@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
@@ -51,7 +52,7 @@ func OpenRelay(ctx context.Context, name string, c *config.Consumer) (target rel
 		return nil, nil, nil
 	}
 	kind, url := c.To.Target()
-	target, opening := targets.Open(ctx, kind, relay.Address{URL: url, Secret: c.To.Secret.Reveal(), Endpoint: c.To.Endpoint})
+	target, opening := targets.Open(ctx, kind, relayAddress(url, c.To))
 	route, compiling := relay.NewRoute(consumerRules(c))
 	if opening != nil {
 		opening = fmt.Errorf("to: %w", opening)
@@ -65,6 +66,21 @@ func OpenRelay(ctx context.Context, name string, c *config.Consumer) (target rel
 		return nil, nil, consumerError(name, err)
 	}
 	return target, route, nil
+}
+
+// relayAddress returns the settings that concern a relay's target.
+func relayAddress(url string, to *config.Relay) relay.Address {
+	address := relay.Address{
+		URL: url, Secret: to.Secret.Reveal(), Endpoint: to.Endpoint, Mode: relay.Mode(to.Mode), Timeout: time.Duration(to.Timeout),
+		Concurrency: to.Concurrency, Tombstones: to.Tombstones,
+	}
+	if len(to.SecretHeaders) > 0 {
+		address.SecretHeaders = map[string]string{}
+	}
+	for name, value := range to.SecretHeaders {
+		address.SecretHeaders[name] = value.Reveal()
+	}
+	return address
 }
 
 // newRelays opens the relays of all consumers. They are closed with the deployment.
@@ -89,7 +105,10 @@ func newRelays(ctx context.Context, n *Daemon) (all []*relaying, err error) {
 		if err != nil {
 			return nil, err
 		}
-		r := &relaying{relay: relay.New(relay.Config{Consumer: consumer, Translator: translator, Route: route, Preset: presetOf(c.To)}, target)}
+		r := &relaying{relay: relay.New(relay.Config{
+			Consumer: consumer, Translator: translator, Route: route, Preset: presetOf(c.To), Mode: relay.Mode(c.To.Mode),
+			Tombstones: c.To.Tombstones,
+		}, target)}
 		cfg, err := n.consumerStream(ctx, relayPrefix+name, &c)
 		if err != nil {
 			return nil, err

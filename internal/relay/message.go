@@ -16,6 +16,15 @@ const (
 	Debezium    Preset = "debezium" // what Debezium's outbox event router sends; only events of outboxes have that form
 )
 
+// Mode is a content mode of CloudEvents. The default, "", is Binary if the protocol has that mode.
+type Mode string
+
+// The modes.
+const (
+	Binary     Mode = "binary"     // the attributes are headers, and the data is the body
+	Structured Mode = "structured" // the body is the whole event in JSON
+)
+
 // encoder turns envelopes into messages. It is not safe for concurrent use.
 type encoder struct {
 	route   *Route
@@ -65,6 +74,9 @@ func (c *encoder) cloudEvent(m *Message, e *event.Envelope) {
 		const attributeBytes = 512 // usual size of the members other than data
 		m.ContentType = "application/cloudevents+json; charset=UTF-8"
 		m.Body = e.AppendCloudEvent(make([]byte, 0, len(e.Data)+attributeBytes))
+		if b.ContentType != "" {
+			m.Headers = append(m.Headers, Header{b.ContentType, m.ContentType})
+		}
 		return
 	}
 	e.CloudEventAttributes(func(attribute, value string) {

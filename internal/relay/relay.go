@@ -21,6 +21,8 @@ type Config struct {
 	Translator *domain.Translator
 	Route      *Route
 	Preset     Preset
+	Mode       Mode
+	Tombstones bool // a tombstone follows the event that ends a key
 }
 
 // Relay sends the events of one consumer to a target. It is the handler of a stream projector with the refusal Hold.
@@ -44,6 +46,9 @@ var _ stream.Handler = (*Relay)(nil)
 // New returns a relay to an open target.
 func New(cfg Config, target Target) *Relay {
 	limits := target.Capabilities()
+	if cfg.Mode == Structured {
+		limits.Binding.Prefix = ""
+	}
 	return &Relay{
 		cfg: cfg, target: target, encoder: newEncoder(cfg.Route, cfg.Preset, limits.Binding), batch: newBatch(limits),
 		confirmed: map[string]bool{}, replayed: map[string]bool{},

@@ -18,7 +18,8 @@ type Message struct {
 	// Capabilities.Binding). The configured headers follow; in structured mode there are only these.
 	Headers     []Header
 	ContentType string // of Body
-	Body        []byte
+	// Body is nil in a tombstone, which removes Key from a compacted topic. ContentType is "" then.
+	Body []byte
 	// Type, Subject and Time are those of the event, for targets that have fields for them.
 	Type, Subject string
 	Time          time.Time
@@ -67,7 +68,7 @@ type Binding struct {
 	// Prefix is the beginning of headers with attributes, such as "ce_" or "ce-". If it is "", messages are structured: the
 	// body is the CloudEvent in JSON, and there are no headers.
 	Prefix string
-	// ContentType is the name of the header with the content type of the data, if the protocol has no own field for it.
+	// ContentType is the name of the header with the content type of the body, if the protocol has no own field for it.
 	ContentType string
 	// Escape percent-encodes the values, as HTTP and NATS need it.
 	Escape bool
@@ -89,4 +90,14 @@ type Address struct {
 	Secret string
 	// Endpoint replaces the provider's public address, for a private endpoint or a server of one's own. Default: none.
 	Endpoint string
+	// Mode is the configured mode, or "". The relay encodes the messages accordingly.
+	Mode Mode
+	// Timeout is the longest time that a request may take. Default: that of the target.
+	Timeout time.Duration
+	// Concurrency is the largest number of requests at the same time. Default: that of the target.
+	Concurrency int
+	// SecretHeaders are added to each request as they are, by name. No error may contain their values. Default: none.
+	SecretHeaders map[string]string
+	// Tombstones is set if the relay sends tombstones (see Message.Body).
+	Tombstones bool
 }
