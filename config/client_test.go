@@ -23,7 +23,7 @@ func TestClientNeedsOnlyHTTP(t *testing.T) {
 		"http: {token: '${NOWHERE}'}":   "l.yaml:6: http.token: the environment has no NOWHERE",
 		"http: {lisen: '127.0.0.1:80'}": `l.yaml:6: unknown setting "http.lisen"; did you mean "listen"?`,
 		"http: {listen: '0.0.0.0:80'}":  "l.yaml:6: http.listen: \"0.0.0.0:80\" is not loopback",
-		"http: 7":                       "l.yaml:6: cannot unmarshal",
+		"http: 7":                       "l.yaml:6: http is a single value",
 		"http: {":                       "l.yaml:",
 	} {
 		if _, err := parseClient("l.yaml", []byte(rest+text+"\n"), env); err == nil || !strings.Contains(err.Error(), want) || strings.Count(err.Error(), "\n") > 0 {

@@ -231,9 +231,9 @@ func TestViewsHaveTwoForms(t *testing.T) {
 		"views:":                       `l.yaml:4: views is missing: the files that declare views: a list of files`,
 		"views: {auto_rebuild: false}": `l.yaml:4: views is missing`,
 		"views:\n  file: [a.yaml]":     `l.yaml:5: unknown setting "views.file"; did you mean "files"?`,
-		"views:\n  files: [a.yaml]\n  auto_rebuild: maybe": `l.yaml:6: cannot unmarshal`,
+		"views:\n  files: [a.yaml]\n  auto_rebuild: maybe": `l.yaml:6: views.auto_rebuild: "maybe" must be true or false`,
 		"views:\n  files: [a.yaml]\n  files: [b.yaml]":     `l.yaml:6: views.files is set twice, first in line 5`,
-		"views:\n- a.yaml\n- {b: c}":                       `l.yaml:6: cannot unmarshal`,
+		"views:\n- a.yaml\n- {b: c}":                       `l.yaml:6: views[1] is a mapping; want a single value`,
 		"views: [\"${NOWHERE}\"]":                          `l.yaml:4: views[0]: the environment has no NOWHERE`,
 		"views: {files: [a.yaml, \"${NOWHERE}\"]}":         `l.yaml:4: views.files[1]: the environment has no NOWHERE`,
 	} {

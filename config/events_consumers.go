@@ -9,7 +9,8 @@ import (
 // Consumer configures which events a consumer gets. Producers need not know of it.
 type Consumer struct {
 	// Types has the types that it reads, each with the version that it wants; orders.* stands for all that begin so.
-	// Without a version, events come in the version that they have. Default: all types, as they are.
+	// Without a version, events come in the version that they have. In YAML, a list of types is enough. Default: all
+	// types, as they are.
 	Types map[string]int `yaml:"types"`
 	// Mode is notification (that something has happened), state (with all data) or sourcing (as it was written).
 	// Default state.

@@ -16,6 +16,9 @@ type Queue struct {
 }
 
 func (p *parser) validateQueue(at string, q *Queue) {
+	if p.refused[at] {
+		return
+	}
 	if q == nil {
 		p.add(p.line(at), "%s has no value; write queue: {} for a queue with the defaults", at)
 		return
@@ -29,7 +32,7 @@ func (p *parser) validateQueue(at string, q *Queue) {
 		{"max_messages", "1 to 1000000", q.MaxMessages >= 1 && q.MaxMessages <= 1_000_000},
 	} {
 		path := at + "." + setting.name
-		if _, given := p.lines[path]; given && !setting.valid {
+		if _, given := p.lines[path]; given && !setting.valid && !p.refused[path] {
 			p.add(p.line(path), "%s is out of range; want %s", path, setting.want)
 		}
 	}

@@ -145,7 +145,12 @@ func (p *parser) walk(n *yaml.Node, t reflect.Type, path string) {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	t = shorthand(n, t)
+	if t = shorthand(n, t); !p.hasShape(n, t, path) {
+		return
+	}
+	if t == reflect.TypeFor[Consumer]() {
+		p.expandTypes(n, path)
+	}
 	switch n.Kind {
 	case yaml.ScalarNode:
 		p.resolve(n, t, path)
@@ -235,7 +240,7 @@ func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 	}
 	if !literal {
 		p.retype(n, t, path, "what "+text+" stands for")
-	} else if n.Style&(yaml.DoubleQuotedStyle|yaml.SingleQuotedStyle) != 0 {
+	} else {
 		p.retype(n, t, path, strconv.Quote(text))
 	}
 	if len(p.problems) > problems {
@@ -262,7 +267,7 @@ func (p *parser) referenced(name string, line int, path string) string {
 }
 
 // retype allows a value that is quoted or contains a reference to be a number, or true or false. In YAML it is text.
-// what names the value in messages.
+// It reports any other value of such a setting; what names the value in messages.
 func (p *parser) retype(n *yaml.Node, t reflect.Type, path, what string) {
 	var want string
 	switch t.Kind() {
