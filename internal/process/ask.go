@@ -55,7 +55,6 @@ func (a Asked) Event(id uuid.UUID) (eventstore.Event, error) {
 
 // Allows returns an error if a request does not fit the state of an instance.
 func (p *Process) Allows(at *Instance, a Asked) error {
-	s := p.state(p.currentName(at.State))
 	switch {
 	case at.Ended():
 		return fmt.Errorf("the instance has ended: it is %s", at.Status)
@@ -70,10 +69,8 @@ func (p *Process) Allows(at *Instance, a Asked) error {
 		if step := p.currentName(at.Undo[len(at.Undo)-1].Step); step != a.Step {
 			return fmt.Errorf("the instance is undoing %s, not %q", step, a.Step)
 		}
-	case p.currentName(at.State) != a.Step:
-		return fmt.Errorf("the instance is at %s, not at %q", at.State, a.Step)
-	case s == nil || s.next == "":
-		return fmt.Errorf("%s is a state, and no step follows it; append an event that it waits for, or use undo or cancel", at.State)
+	default:
+		return p.allowsSkip(at, a.Step)
 	}
 	return nil
 }
@@ -109,48 +106,37 @@ func (d *decider) resume() error {
 	}
 	d.record(moved, change)
 	d.repeat(failed)
-	switch s := d.process.state(d.at.State); {
+	switch {
 	case d.at.Ended(), d.at.Status == Stuck, d.isUndoing():
 	case d.at.Failure != nil:
 		d.unwind()
-	case s == nil:
-	case s.next != "" && !s.awaits && d.openCall(s.name, false) == "":
-		return d.proceed(s, Record{})
-	case len(failed) == 0 && len(d.at.Timers) == 0:
-		d.arrive(moved, s, Record{})
+	default:
+		return d.resumeState(len(failed) > 0)
 	}
 	return nil
-}
-
-// repeat handles inputs that have failed before.
-func (d *decider) repeat(failed []Input) {
-	for _, in := range failed {
-		_, expired := d.at.Fired[in.done()]
-		d.in, d.entered, d.resumed = in, false, expired
-		switch {
-		case d.at.Ended():
-		case in.ID == d.at.Start.ID:
-			d.start()
-		default:
-			d.handle()
-		}
-	}
-	d.in, d.resumed = d.first, false
 }
 
 // skip treats a step, or its undo, as done. A skipped step may have had an effect, so its undo stays.
 func (d *decider) skip(step string) error {
-	call := d.openCall(step, d.at.Failure != nil)
+	if d.at.Failure == nil {
+		return d.skipStep(step)
+	}
+	call := d.openCall(step, true)
 	if call != "" {
 		d.drop(call)
-	}
-	if d.at.Failure == nil {
-		d.record(heard, Record{Input: asked, Done: call})
-		return d.proceed(d.process.state(step), Record{})
 	}
 	d.record(moved, Record{Input: asked, Undone: step, Done: call, Status: Undoing, Reason: d.at.Failure.Reason})
 	d.unwind()
 	return nil
+}
+
+// abandon records that an operator has skipped a step, and gives up its open call.
+func (d *decider) abandon(step string) {
+	call := d.openCall(step, false)
+	if call != "" {
+		d.drop(call)
+	}
+	d.record(heard, Record{Input: asked, Done: call})
 }
 
 // openCall returns the ID of a call that has no result yet, or "".

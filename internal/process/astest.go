@@ -72,12 +72,15 @@ func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
 		return fmt.Errorf("input %s: %w", in.ID, err)
 	}
 	due, set := was.Timers[data.Timer]
-	_, open := was.Calls[data.Call]
+	call, open := was.Calls[data.Call]
 	switch {
 	case data.Action != "":
 		return fmt.Errorf("an operator has asked to %s, which a test cannot express", data.Action)
 	case set:
 		w.pass(was, due)
+	case call.Withdrawn && data.Unknown: // a trial adds this result by itself
+	case call.Withdrawn:
+		return fmt.Errorf("the result of %s came after its undo had been decided, which a test cannot express", data.Step)
 	case open && in.Type == answered:
 		w.line(wordAnswered, map[string]any{data.Step: w.answer(&data.Result)})
 	case open && data.Unknown:

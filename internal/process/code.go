@@ -62,7 +62,7 @@ func (d *decider) transition() (t Transition, err error) {
 	in, timer := d.in, ""
 	switch in.Type {
 	case fired:
-		if _, set := d.at.Timers[in.done()]; !set {
+		if _, set := d.at.Timers[in.done()]; !set && !d.isKept() {
 			return t, nil
 		}
 		timer = timerName(in.done())
@@ -97,6 +97,8 @@ func (d *decider) runCode(typ string, change Record) {
 	change.Columns, change.Reason, change.Done = t.Columns, t.Reason, d.in.done()
 	switch {
 	case err != nil:
+	case leadsOn(t.To) && d.in.Type != answered && d.awaitsOutcome():
+		d.hold()
 	case t.Keep && len(d.at.Kept) < maxKept:
 		d.record(heard, Record{Input: d.in.Type, Kept: &d.in})
 	case t.To == "":
@@ -138,10 +140,12 @@ func (d *decider) enterCode(typ string, change Record, t *Transition) {
 
 // offerKept handles the first kept event that the function does not keep again, and repeats while one exists.
 func (d *decider) offerKept() {
-	for next := 0; next < len(d.at.Kept) && d.at.Status == Running; next++ {
+	for next := 0; next < len(d.at.Kept) && d.usesKept(); next++ {
 		d.in = d.at.Kept[next]
 		if t, err := d.transition(); err != nil || !t.Keep {
-			d.runCode(moved, Record{})
+			if d.runCode(moved, Record{}); d.isKept() {
+				return // it waits for an answer
+			}
 			next = -1
 		}
 	}

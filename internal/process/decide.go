@@ -3,7 +3,6 @@ package process
 import (
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -28,6 +27,8 @@ type Input struct {
 	Order string `json:"-"`
 	// Depth is the number of emitted events in the chain that led to this one.
 	Depth int `json:"-"`
+	// Trace is the event's trace context, if it has a valid one.
+	Trace Trace `json:"-"`
 }
 
 // Timer is to append process.fired to the instance's stream when it is due.
@@ -58,6 +59,8 @@ type Decision struct {
 	Drop    []string           // timers and calls that are not needed any more, by name and ID
 	Locks   []string           // to take, all or none; process.locked then follows
 	After   *Instance          // the instance after the events
+	// Withdraw has the IDs of calls that must not be repeated. Each still gets a result, once no attempt of it is open.
+	Withdraw []string
 }
 
 // Stream returns the name of the stream of the instance with a key.
@@ -122,8 +125,10 @@ type decider struct {
 	first   Input // causes the decision
 	in      Input // is being handled: the first one, or a kept one
 	made    *Decision
-	entered bool // the input has led into a state
-	resumed bool // the input failed before, and an operator asked to repeat it
+	entered bool    // the input has led into a state
+	resumed bool    // the input failed before, and an operator asked to repeat it
+	halted  bool    // the decision has made the instance stuck
+	queued  []Input // that resume repeats after this one
 
 	last      Record // the newest record
 	lastIndex int    // of its event
@@ -157,6 +162,11 @@ func (d *decider) newEvent(place, typ string, data json.RawMessage) eventstore.E
 
 // record adds an event about the process itself.
 func (d *decider) record(typ string, r Record) eventstore.Event {
+	if typ == started {
+		r.Trace = d.in.Trace
+	}
+	d.made.Withdraw = append(d.made.Withdraw, r.Withdrawn...)
+	d.halted = d.halted || typ == stuck
 	e := d.event(typ, nil)
 	d.at.Version++
 	d.at.apply(e, &r)
@@ -226,13 +236,9 @@ func (d *decider) handle() {
 // fired reacts to a timer, unless the instance has left the state that it was set in.
 func (d *decider) fired(s *state) {
 	name := d.in.done()
-	if _, set := d.at.Timers[name]; set || d.resumed {
-		for _, t := range s.after {
-			if timerName(name) == t.name {
-				d.react(s, []*reaction{&t.reaction})
-				return
-			}
-		}
+	if _, set := d.at.Timers[name]; (set || d.resumed) && s.reactionsTo(d.in) != nil {
+		d.react(s, s.reactionsTo(d.in))
+		return
 	}
 	d.record(heard, Record{Input: fired, Done: name})
 }
@@ -243,20 +249,32 @@ func timerName(name string) string { return name[:max(strings.LastIndexByte(name
 // react carries out the first reaction whose condition holds.
 func (d *decider) react(s *state, reactions []*reaction) {
 	v := d.values()
+	r, err := choose(reactions, v)
+	switch {
+	case d.mustWait(s, r):
+		d.hold()
+		return
+	case err != nil:
+	case r == nil:
+		d.record(heard, Record{Input: d.in.Type, Done: d.in.done()})
+	default:
+		err = d.carryOut(s, r, v)
+	}
+	if err != nil {
+		d.stuck(err)
+	}
+}
+
+// choose returns the first reaction whose condition holds, or nil.
+func choose(reactions []*reaction, v *values) (*reaction, error) {
 	for _, r := range reactions {
-		holds, err := r.when.holds(v)
-		if err != nil {
-			d.stuck(err)
-			return
-		}
-		if holds {
-			if err := d.carryOut(s, r, v); err != nil {
-				d.stuck(err)
-			}
-			return
+		if holds, err := r.when.holds(v); err != nil {
+			return nil, err
+		} else if holds {
+			return r, nil
 		}
 	}
-	d.record(heard, Record{Input: d.in.Type, Done: d.in.done()})
+	return nil, nil
 }
 
 // carryOut evaluates everything before it records anything. If it fails, the instance is as it was.
@@ -299,24 +317,4 @@ func (d *decider) carryOut(s *state, r *reaction, v *values) error {
 		return d.enter(moved, next, change, events...)
 	}
 	return nil
-}
-
-// useKept handles kept events that the instance's state awaits, until there is none.
-func (d *decider) useKept() {
-	if d.process.code != nil {
-		d.offerKept()
-		return
-	}
-	for !d.at.Ended() && d.at.Status != Stuck && d.at.Failure == nil {
-		s := d.process.state(d.at.State)
-		if s == nil {
-			return
-		}
-		next := slices.IndexFunc(d.at.Kept, func(in Input) bool { return s.on[in.Type] != nil })
-		if next < 0 {
-			return
-		}
-		d.in, d.entered = d.at.Kept[next], false
-		d.react(s, s.on[d.in.Type])
-	}
 }

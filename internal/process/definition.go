@@ -73,6 +73,7 @@ type reaction struct {
 	stuck  *expression // an operator must decide, for this reason; nil otherwise
 	// refused reports that the event proves that the step did nothing. Its undo is then not run.
 	refused bool
+	common  bool // it is in the "on" of the process, which applies to all states
 }
 
 // Targets of a reaction that are no states.

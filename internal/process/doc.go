@@ -12,6 +12,8 @@
 //   - Each input of a running instance has at least one process event, whose causation_id is the input's ID. That is
 //     how a repeated input is recognized.
 //   - A decision that cannot be evaluated changes nothing but the status, which becomes stuck.
+//   - While a call is open, an instance leaves its state only to undo the steps. An input that would lead on is kept,
+//     and handled after the answer.
 //   - What undoes a step is evaluated and recorded when the step begins. A step whose outcome is unknown is undone, too.
 //
 // An event that only a later state reacts to is kept until the instance is there. Other unexpected events are ignored,

@@ -105,7 +105,7 @@ func (d *Decision) Targets(was *Instance) (streams []string) {
 		streams = append(streams, a.Stream)
 	}
 	for _, u := range d.After.Undo {
-		if u.Request == nil || slices.Contains(was.Undo, u) {
+		if u.Request == nil || slices.ContainsFunc(was.Undo, func(old Undo) bool { return old.Request == u.Request }) {
 			continue
 		}
 		for _, e := range u.Request.Emit {

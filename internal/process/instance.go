@@ -69,13 +69,15 @@ type Instance struct {
 	Calls   map[string]Called          `json:"calls,omitempty"`  // that have no result yet, by the id of their event
 	Undo    []Undo                     `json:"undo,omitempty"`   // what must be undone, the last one first
 	Failure *Failure                   `json:"failure,omitempty"`
-	Kept    []Input                    `json:"kept,omitempty"` // events that a later state awaits
+	Kept    []Input                    `json:"kept,omitempty"` // inputs that wait for a later state, or for an answer
 	Handled map[string]bool            `json:"handled,omitempty"`
 	Start   Origin                     `json:"start"`
 	Fired   map[string]time.Time       `json:"fired,omitempty"`    // timers of the state that have fired
 	Failed  []Input                    `json:"failed,omitempty"`   // inputs that resume handles again
 	Locks   []string                   `json:"locks,omitempty"`    // that it has, or waits for
 	UndoKey string                     `json:"undo_key,omitempty"` // the Idempotency-Key of an undo whose outcome is unknown
+	// UndoRefused reports that the last attempt of that undo was refused. Only an earlier one may have had an effect.
+	UndoRefused bool `json:"undo_refused,omitempty"`
 }
 
 // Origin identifies the input that started an instance.
@@ -83,6 +85,15 @@ type Origin struct {
 	ID    string    `json:"id"`
 	Order string    `json:"order,omitempty"`
 	Time  time.Time `json:"time"`
+	// CorrelationID and Trace are sent with every HTTP call of the instance.
+	CorrelationID string `json:"correlation_id,omitempty"`
+	Trace         Trace  `json:"trace,omitzero"`
+}
+
+// Trace is a W3C trace context.
+type Trace struct {
+	Parent string `json:"parent"`
+	State  string `json:"state,omitempty"`
 }
 
 // Failure is why the steps of an instance are undone.
@@ -96,6 +107,11 @@ type Called struct {
 	Step string `json:"step"`
 	Undo bool   `json:"undo,omitempty"`
 	Key  string `json:"key,omitempty"` // the Idempotency-Key, unless that is the ID of the event
+	// Withdrawn reports that the call is not repeated. Its result follows when its open attempt has ended, and leads to no
+	// other step. No undo begins before that.
+	Withdrawn bool `json:"withdrawn,omitempty"`
+	// Skipped reports that an operator has withdrawn the call and may have done the step by hand, so its undo stays.
+	Skipped bool `json:"skipped,omitempty"`
 }
 
 // Undo is what undoes a step. Its values are those that the step had, whatever happens later.
@@ -103,6 +119,8 @@ type Undo struct {
 	Step    string   `json:"step"`
 	Request *Request `json:"request,omitempty"`
 	Problem string   `json:"problem,omitempty"` // why there is no request
+	// Earlier has the values that the step saw of the columns that have changed since. The map is never modified.
+	Earlier map[string]json.RawMessage `json:"earlier,omitempty"`
 }
 
 // Record is the data of an event by which a process records a decision. Members that do not apply are absent.
@@ -121,6 +139,7 @@ type Record struct {
 	Failure    *Failure                   `json:"failure,omitempty"`
 	Input      string                     `json:"input,omitempty"` // the type of an event that changed nothing
 	Kept       *Input                     `json:"kept,omitempty"`  // an event that a later state awaits
+	Held       bool                       `json:"held,omitempty"`  // Kept waits for the answer to a call instead
 	Call       *Called                    `json:"called,omitempty"`
 	Order      string                     `json:"order,omitempty"`    // of the input, in process.started
 	Locks      []string                   `json:"locks,omitempty"`    // that the instance begins to wait for
@@ -129,6 +148,11 @@ type Record struct {
 	Upgraded   bool                       `json:"upgraded,omitempty"` // the definition has changed; the instance stays where it is
 	Renamed    map[string]string          `json:"renamed,omitempty"`  // new names of steps, by their old ones
 	Emitted    []Reference                `json:"emitted,omitempty"`  // to other streams
+
+	Trace       Trace    `json:"trace,omitzero"`         // of the input, in process.started
+	Withdrawn   []string `json:"withdrawn,omitempty"`    // IDs of calls; see Called.Withdrawn
+	Skipped     bool     `json:"skipped,omitempty"`      // see Called.Skipped
+	UndoRefused bool     `json:"undo_refused,omitempty"` // see Instance.UndoRefused
 }
 
 // Ended reports whether the instance has reached its end.
@@ -196,11 +220,12 @@ func (i *Instance) apply(e eventstore.Event, r *Record) {
 		i.Status, i.Reason = r.Status, r.Reason
 	}
 	if e.Type == started && r.Since != nil {
-		i.Start = Origin{ID: e.CausationID, Order: r.Order, Time: *r.Since}
+		i.Start = Origin{ID: e.CausationID, Order: r.Order, Time: *r.Since, CorrelationID: e.CorrelationID, Trace: r.Trace}
 	}
 	if r.Locks != nil || e.Type == ended {
 		i.Locks = r.Locks
 	}
+	i.rememberColumns(r.Columns)
 	maps.Copy(i.Columns, r.Columns)
 	i.applyTimers(r)
 	i.applySteps(e, r)
@@ -217,8 +242,20 @@ func (i *Instance) apply(e eventstore.Event, r *Record) {
 
 // stored returns the input as it is read from a record.
 func (in Input) stored() Input {
-	in.Order, in.Depth = "", 0
+	in.Order, in.Depth, in.Trace = "", 0, Trace{}
 	return in
+}
+
+// rememberColumns adds the values that changes are about to replace to the undos that do not have them yet.
+func (i *Instance) rememberColumns(changes map[string]json.RawMessage) {
+	for name := range changes {
+		value, had := i.Columns[name]
+		for n := range i.Undo {
+			if u := &i.Undo[n]; had && u.Earlier[name] == nil {
+				u.Earlier = merge(u.Earlier, map[string]json.RawMessage{name: value})
+			}
+		}
+	}
 }
 
 func (i *Instance) applyTimers(r *Record) {
@@ -227,6 +264,9 @@ func (i *Instance) applyTimers(r *Record) {
 		maps.Copy(i.Timers, r.Timers)
 		if !r.Upgraded || i.Fired == nil {
 			i.Fired = map[string]time.Time{}
+		}
+		if !r.Upgraded { // a kept timer belongs to the state that is left
+			i.Kept = slices.DeleteFunc(i.Kept, func(in Input) bool { return in.Type == fired })
 		}
 	}
 	if due, set := i.Timers[r.Done]; set {
@@ -239,6 +279,12 @@ func (i *Instance) applyTimers(r *Record) {
 func (i *Instance) applySteps(e eventstore.Event, r *Record) {
 	i.rename(r.Renamed)
 	delete(i.Calls, r.Done)
+	for _, id := range r.Withdrawn {
+		if c, open := i.Calls[id]; open {
+			c.Withdrawn, c.Skipped = true, r.Skipped
+			i.Calls[id] = c
+		}
+	}
 	if r.Failure != nil {
 		i.Failure = r.Failure
 	}
@@ -251,6 +297,9 @@ func (i *Instance) applySteps(e eventstore.Event, r *Record) {
 	if r.Undo != nil {
 		if at := i.undoOf(r.Undo.Step); at >= 0 && e.Type == heard {
 			i.Undo[at] = *r.Undo // the answer completes what was known when the step began
+			if at == len(i.Undo)-1 {
+				i.UndoKey = "" // another request needs another key
+			}
 		} else {
 			i.Undo = append(i.Undo, *r.Undo)
 		}
@@ -259,8 +308,9 @@ func (i *Instance) applySteps(e eventstore.Event, r *Record) {
 		i.Calls[e.ID.String()], i.UndoKey = *r.Call, ""
 	}
 	if r.UndoKey != "" {
-		i.UndoKey = r.UndoKey
+		i.UndoKey, i.UndoRefused = r.UndoKey, r.UndoRefused
 	}
+	i.UndoRefused = i.UndoRefused && i.UndoKey != ""
 }
 
 // undoOf returns the index of the newest entry of a step, or -1.

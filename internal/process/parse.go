@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"hash"
+	"maps"
 	"slices"
 	"strings"
 
@@ -180,6 +181,9 @@ func (p *parser) definition(n *yaml.Node) *Process {
 			made.Start = p.eventType(value, "start")
 		case "on":
 			common = p.reactions(value, "on")
+			for _, r := range slices.Concat(slices.Collect(maps.Values(common))...) {
+				r.common = true
+			}
 		case "states":
 			p.states(value)
 		case "steps":

@@ -68,8 +68,12 @@ func (r *Record) change(typ string) (text string) {
 		text = "undoing from " + r.Failure.Step
 	case r.State != "":
 		text = "entered " + r.State
+	case r.Held:
+		text = "kept " + r.Input + " until the call has ended"
 	case r.Kept != nil:
 		text = "kept " + r.Input + " for a later state"
+	case r.Undo != nil && r.Input == asked:
+		text = "evaluated the undo of " + r.Undo.Step + " again"
 	case r.Input != "":
 		text = "received " + r.Input
 	case r.Undone != "":

@@ -89,6 +89,11 @@ func (t *Trial) deliver(in Input) error {
 				return err
 			}
 		}
+		for _, id := range made.Withdraw {
+			if err := t.withdraw(id); err != nil {
+				return err
+			}
+		}
 		if made.Locks != nil { // they are always free
 			if err := t.append(locked, map[string]int{"fence": 1}); err != nil {
 				return err
@@ -96,6 +101,17 @@ func (t *Trial) deliver(in Input) error {
 		}
 	}
 	return nil
+}
+
+// withdraw ends a call as if its first attempt had no answer.
+func (t *Trial) withdraw(id string) error {
+	at := slices.IndexFunc(t.calls, func(c Call) bool { return c.ID.String() == id })
+	if at < 0 {
+		return nil
+	}
+	step := t.calls[at].Step
+	t.calls = slices.Delete(t.calls, at, at+1)
+	return t.append(refused, Result{Call: id, Step: step, Attempt: 1, Reason: "withdrawn", Unknown: true})
 }
 
 // returning returns the events for other streams that are inputs of this instance.

@@ -40,8 +40,7 @@ func (d *decider) upgrade() {
 		}
 	}
 	change.Since, change.Timers = &since, maps.Clone(d.at.Timers)
-	startFailed := slices.ContainsFunc(d.at.Failed, func(in Input) bool { return in.ID == d.at.Start.ID })
-	if s := p.state(change.State); s != nil && d.at.Failure == nil && !startFailed {
+	if s := p.state(change.State); s != nil && d.at.Failure == nil && !d.at.startFailed() {
 		d.adaptTimers(s, &change)
 	}
 	if change.Renamed != nil || !maps.EqualFunc(change.Timers, d.at.Timers, time.Time.Equal) {

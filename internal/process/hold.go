@@ -1,0 +1,113 @@
+package process
+
+import (
+	"fmt"
+	"slices"
+)
+
+// awaitsOutcome reports whether an action may still fail: its call is open, its answer was unusable, or a failed start
+// has not run it. The instance then leaves its state only to undo the steps.
+func (d *decider) awaitsOutcome() bool {
+	done := ""
+	if d.in.Type == answered {
+		done = d.in.done()
+	}
+	for id, c := range d.at.Calls {
+		if !c.Undo && !c.Withdrawn && id != done {
+			return true
+		}
+	}
+	if s := d.process.state(d.at.State); s != nil && s.acts() && d.at.startFailed() {
+		return true
+	}
+	isAnswer := func(in Input) bool { return in.Type == answered }
+	return slices.ContainsFunc(d.at.Failed, isAnswer) || slices.ContainsFunc(d.queued, isAnswer)
+}
+
+// acts reports whether entering the state runs an action.
+func (s *state) acts() bool { return s.do != nil }
+
+// startFailed reports whether resume must repeat the start.
+func (i *Instance) startFailed() bool {
+	return slices.ContainsFunc(i.Failed, func(in Input) bool { return in.ID == i.Start.ID })
+}
+
+// mustWait reports whether the input is handled only after the outcome of an action. r is its reaction, or nil. An
+// event also waits behind an earlier input that waits, unless it undoes the steps in every state.
+func (d *decider) mustWait(s *state, r *reaction) bool {
+	switch {
+	case !d.awaitsOutcome():
+		return false
+	case r != nil && leadsOn(r.to):
+		return true
+	case d.in.Type == fired, r != nil && r.common && r.to == toUndo:
+		return false
+	}
+	first := d.nextKept(s)
+	return first >= 0 && d.at.Kept[first].ID != d.in.ID
+}
+
+// leadsOn reports whether the target of a reaction is a state or the completion.
+func leadsOn(to string) bool { return to != "" && to != toUndo }
+
+// hold keeps the input until the outcome of an action is known.
+func (d *decider) hold() {
+	switch {
+	case d.isKept():
+	case len(d.at.Kept) >= maxKept:
+		d.stuck(fmt.Errorf("%d events wait already, and the call has not ended", maxKept))
+	default:
+		d.record(heard, Record{Input: d.in.Type, Done: d.in.done(), Kept: new(d.in), Held: true})
+	}
+}
+
+// isKept reports whether the input is among the kept ones.
+func (d *decider) isKept() bool {
+	return slices.ContainsFunc(d.at.Kept, func(in Input) bool { return in.ID == d.in.ID })
+}
+
+// nextKept returns the index of the first kept input that a state reacts to, or -1.
+func (d *decider) nextKept(s *state) int {
+	return slices.IndexFunc(d.at.Kept, func(in Input) bool { return s.reactionsTo(in) != nil })
+}
+
+// reactionsTo returns the reactions of a state to an event or a timer.
+func (s *state) reactionsTo(in Input) []*reaction {
+	if in.Type != fired {
+		return s.on[in.Type]
+	}
+	for _, t := range s.after {
+		if t.name == timerName(in.done()) {
+			return []*reaction{&t.reaction}
+		}
+	}
+	return nil
+}
+
+// usesKept reports whether kept inputs are handled now. A stuck instance handles those that have waited for an answer.
+func (d *decider) usesKept() bool {
+	return !d.at.Ended() && d.at.Failure == nil && (d.at.Status != Stuck || d.first.Type == answered && !d.halted)
+}
+
+// useKept handles the kept inputs that the instance's state reacts to, until there is none or the next one must wait.
+func (d *decider) useKept() {
+	defer func() { d.in = d.first }()
+	if d.process.code != nil {
+		d.offerKept()
+		return
+	}
+	for d.usesKept() {
+		s := d.process.state(d.at.State)
+		if s == nil {
+			return
+		}
+		next := d.nextKept(s)
+		if next < 0 {
+			return
+		}
+		d.in, d.entered = d.at.Kept[next], false
+		if d.react(s, s.reactionsTo(d.in)); d.isKept() {
+			return
+		}
+	}
+}
