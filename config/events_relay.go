@@ -71,10 +71,16 @@ func (r *Relay) Target() (kind, url string) {
 	return "", ""
 }
 
+// The URLs of an SQS queue and of a Service Bus namespace. Other URLs with sqs or servicebus in their host are webhooks.
+const (
+	queueURL     = `^https://sqs[.-]([^/]*/([^?]*/)?[0-9]{12}/|[^/]*\.(amazonaws\.(com|com\.cn|eu)|api\.aws|localstack\.cloud)[:/])`
+	namespaceURL = `^https://[^/]*\.servicebus\.(?i:windows\.net|usgovcloudapi\.net|chinacloudapi\.cn|cloudapi\.(de|microsoft\.scloud|eaglex\.ic\.gov))\.?([:/?]|$)`
+)
+
 // beginnings tell the kind of a target by its address.
 var beginnings = []struct{ kind, pattern string }{
-	{"kafka", `^kafka://`}, {"rabbitmq", `^amqps?://`}, {"nats", `^(nats|tls)://`}, {"redis", `^rediss?://`}, {"sqs", `^https://sqs[.-]`}, {"sns", `^arn:[^:]*:sns:`},
-	{"kinesis", `^arn:[^:]*:kinesis:`}, {"eventbridge", `^arn:[^:]*:events:`}, {"pubsub", `^projects/`}, {"servicebus", `^https://[^/]*\.servicebus\.`},
+	{"kafka", `^kafka://`}, {"rabbitmq", `^amqps?://`}, {"nats", `^(nats|tls)://`}, {"redis", `^rediss?://`}, {"sqs", queueURL}, {"sns", `^arn:[^:]*:sns:`},
+	{"kinesis", `^arn:[^:]*:kinesis:`}, {"eventbridge", `^arn:[^:]*:events:`}, {"pubsub", `^projects/`}, {"servicebus", namespaceURL},
 	{"webhook", `^https?://`},
 }
 

@@ -96,6 +96,9 @@ func newRelays(ctx context.Context, n *Daemon) (all []*relaying, err error) {
 			continue
 		}
 		n.onClose(target.Close)
+		for _, warning := range warningsOf(target) {
+			n.log.Warn("setting ignored", "projector", relayPrefix+name, "reason", warning)
+		}
 		if translator == nil {
 			if translator, err = NewTranslator(n.cfg, n.contracts, n.eventSource(), n.journal, n.tablesNow); err != nil {
 				return nil, err
@@ -128,6 +131,14 @@ func newRelays(ctx context.Context, n *Daemon) (all []*relaying, err error) {
 	return all, n.forgetRelays(ctx)
 }
 
+// warningsOf returns the settings that a target accepts although they have no effect.
+func warningsOf(target relay.Target) []string {
+	if warner, ok := target.(interface{ Warnings() []string }); ok {
+		return warner.Warnings()
+	}
+	return nil
+}
+
 func presetOf(to *config.Relay) relay.Preset {
 	if to.Preset == string(relay.Debezium) {
 		return relay.Debezium
@@ -158,6 +169,9 @@ func checkRelays(ctx context.Context, cfg *config.Config) (problems []Problem) {
 		}
 		at := "events.consumers." + name
 		problems = append(problems, impossibleRules("relays", name, &c, route)...)
+		for _, warning := range warningsOf(target) {
+			problems = append(problems, Problem{Where: "relays", What: at + ".to: " + warning, Warning: true})
+		}
 		if checked, ok := target.(interface{ Check(context.Context) error }); ok {
 			limited, cancel := context.WithTimeout(ctx, CheckTimeout)
 			if err := checked.Check(limited); err != nil {

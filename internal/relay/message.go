@@ -3,6 +3,7 @@ package relay
 import (
 	"cmp"
 	"encoding/json"
+	"slices"
 
 	"github.com/lanternist/lanternist/event"
 )
@@ -53,7 +54,10 @@ func (c *encoder) key(v *variables) (string, error) {
 func (c *encoder) encode(m *Message, e *event.Envelope, v *variables) (err error) {
 	m.ID, m.Type, m.Subject, m.Time = e.ID, e.Type, e.Subject, e.Time
 	if c.preset == Debezium {
-		m.Topic, m.ContentType, m.Body = "outbox.event."+v.envelope.AggregateType, "application/json", e.Data
+		m.ContentType, m.Body = "application/json", e.Data
+		if !c.binding.NoDots {
+			m.Topic = "outbox.event." + v.envelope.AggregateType
+		}
 		m.Headers = append(m.Headers, Header{"id", e.ID})
 	} else {
 		c.cloudEvent(m, e)
@@ -63,20 +67,27 @@ func (c *encoder) encode(m *Message, e *event.Envelope, v *variables) (err error
 			return err
 		}
 	}
+	attributes := len(m.Headers)
 	m.Headers, err = c.route.appendHeaders(m.Headers, v, c.binding)
+	if c.preset != Debezium && attributes > 0 && !c.binding.fits(m.Headers) {
+		m.Headers = slices.Delete(m.Headers, 0, attributes)
+		structured(m, e)
+	}
 	return err
+}
+
+// structured writes the whole event into the body.
+func structured(m *Message, e *event.Envelope) {
+	const attributeBytes = 512 // usual size of the members other than data
+	m.ContentType = "application/cloudevents+json; charset=UTF-8"
+	m.Body = e.AppendCloudEvent(make([]byte, 0, len(e.Data)+attributeBytes))
 }
 
 // cloudEvent writes the event as the protocol binding says.
 func (c *encoder) cloudEvent(m *Message, e *event.Envelope) {
 	b := &c.binding
 	if b.Prefix == "" {
-		const attributeBytes = 512 // usual size of the members other than data
-		m.ContentType = "application/cloudevents+json; charset=UTF-8"
-		m.Body = e.AppendCloudEvent(make([]byte, 0, len(e.Data)+attributeBytes))
-		if b.ContentType != "" {
-			m.Headers = append(m.Headers, Header{b.ContentType, m.ContentType})
-		}
+		structured(m, e)
 		return
 	}
 	e.CloudEventAttributes(func(attribute, value string) {

@@ -68,10 +68,31 @@ type Binding struct {
 	// Prefix is the beginning of headers with attributes, such as "ce_" or "ce-". If it is "", messages are structured: the
 	// body is the CloudEvent in JSON, and there are no headers.
 	Prefix string
-	// ContentType is the name of the header with the content type of the body, if the protocol has no own field for it.
+	// ContentType is the name of the header with the content type of the data, if the protocol has no own field for it.
+	// Structured messages have only Message.ContentType.
 	ContentType string
 	// Escape percent-encodes the values, as HTTP and NATS need it.
 	Escape bool
+	// MaxValueBytes limits the value of one header, and MaxHeaderBytes the names and values of all. A CloudEvent whose
+	// headers exceed a limit is sent in structured mode. 0 means no limit.
+	MaxValueBytes, MaxHeaderBytes int
+	// NoDots is set if the name of a topic cannot have dots. The preset debezium then sends to the topic of the address.
+	NoDots bool
+}
+
+// fits reports whether headers are within the limits.
+func (b *Binding) fits(headers []Header) bool {
+	if b.MaxValueBytes == 0 && b.MaxHeaderBytes == 0 {
+		return true
+	}
+	size := 0
+	for _, h := range headers {
+		if b.MaxValueBytes > 0 && len(h.Value) > b.MaxValueBytes {
+			return false
+		}
+		size += len(h.Name) + len(h.Value)
+	}
+	return b.MaxHeaderBytes == 0 || size <= b.MaxHeaderBytes
 }
 
 // Size returns the size of a message: its body, key and headers.
