@@ -12,12 +12,15 @@ import (
 
 // AppendID appends the event's id: the source's system identifier, the LSN of the transaction's commit record
 // and the ordinal in it, "66053d1c2b7a0001-0000000016b37480-0". It is the same on every re-delivery, in every
-// journal, and names the event for ever.
+// journal, and names the event for ever. An existing row has a digest in place of the ordinal.
 func (e *Event) AppendID(dst []byte, source Source) []byte {
 	dst = source.appendSystem(dst)
 	dst = append(dst, '-')
 	dst = appendHex(dst, uint64(e.Transaction.CommitLSN), 16)
 	dst = append(dst, '-')
+	if e.Op == Existing {
+		return e.appendRowDigest(dst)
+	}
 	return strconv.AppendUint(dst, uint64(e.Ordinal), 10)
 }
 

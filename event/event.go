@@ -48,6 +48,9 @@ const (
 	Truncate Op = 'T'
 	Message  Op = 'M' // pg_logical_emit_message
 	Gap      Op = 'G' // changes between the event before it and this one are missing in the journal
+	// Existing is not a change, and is never in the journal: it is a row that its table has at Offset. The Transaction has
+	// the position of the row's last change or load, and the time at which the rows were requested.
+	Existing Op = 'E'
 )
 
 // Transaction describes the transaction that an event belongs to.

@@ -3,8 +3,8 @@ package event
 import "github.com/lanternist/lanternist/row"
 
 // Type returns the type of an event that describes a change of kind op of a table: "orders.created", ".updated",
-// ".deleted", ".truncated". A table outside the namespace public has it in front: "sales.orders.created". A logical
-// message is "message", a gap "gap".
+// ".deleted", ".truncated", or ".existing" for an existing row. A table outside the namespace public has it in front:
+// "sales.orders.created". A logical message is "message", a gap "gap".
 func Type(op Op, s *row.Schema) string { return string(AppendType(nil, op, s)) }
 
 // AppendType appends what Type returns.
@@ -35,6 +35,8 @@ func (op Op) past() string {
 		return "deleted"
 	case Truncate:
 		return "truncated"
+	case Existing:
+		return "existing"
 	case Message:
 		return "message"
 	case Gap:
@@ -55,6 +57,8 @@ func (op Op) String() string {
 		return "delete"
 	case Truncate:
 		return "truncate"
+	case Existing:
+		return "existing"
 	case Message:
 		return "message"
 	case Gap:

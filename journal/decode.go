@@ -60,6 +60,7 @@ type decoder struct {
 	commit  int64         // time of the part before
 	schema  *row.Schema   // of the event before
 	opened  int64         // bytes that sealed rows take beside the entry
+	alone   bool          // it reads what AppendEvent has written, which may be an existing row
 }
 
 // part reads one part and its events.
@@ -176,7 +177,11 @@ func (d *decoder) event(e *event.Event, expected uint32) error {
 	if e.Schema, err = d.definition(uint32(id)); err != nil {
 		return err
 	}
-	if err := check(e.Op, flags, e.Schema != nil); err != nil {
+	form := e.Op
+	if d.alone && form == event.Existing {
+		form = event.Insert
+	}
+	if err := check(form, flags, e.Schema != nil); err != nil {
 		return err
 	}
 	if flags&eventBefore != 0 {

@@ -40,7 +40,7 @@ func ReadEvent(b []byte, schemas Schemas) (event.Event, error) {
 	if len(b) < 4 || binary.BigEndian.Uint32(b) != crc32.Checksum(b[4:], castagnoli) {
 		return event.Event{}, fmt.Errorf("%w: the checksum of an event is wrong", ErrMalformed)
 	}
-	d := decoder{rest: b[4:], schemas: schemas, events: make([]event.Event, 0, 1)}
+	d := decoder{rest: b[4:], schemas: schemas, events: make([]event.Event, 0, 1), alone: true}
 	offset, err := d.uvarint(1<<63 - 1)
 	if err != nil {
 		return event.Event{}, err

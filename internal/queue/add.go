@@ -13,6 +13,9 @@ import (
 
 // Handle implements stream.Handler. It adds the messages of events, and blocks while the queue is full.
 func (q *Queue) Handle(ctx context.Context, events []event.Event) error {
+	if len(events) > 0 && events[0].Op == event.Existing {
+		return q.handleExisting(ctx, events)
+	}
 	messages, err := q.messagesOf(ctx, events)
 	for err == nil && len(messages) > 0 {
 		if err := q.await(ctx, func(s *snapshot) bool { return !s.stats.Full }); err != nil {

@@ -24,6 +24,8 @@ type Config struct {
 	// Select returns a function that narrows Filter: events for which it returns false are not handed on, except gaps.
 	// Each reader of the journal calls Select once, so the function need not be safe for concurrent use. Default: none.
 	Select func() func(*event.Event) bool
+	// Existing supplies rows of tables that are handed on between the events of the journal. Default: none.
+	Existing ExistingRows
 
 	// BatchEvents is how many events a slice has at most. Default 1,000.
 	BatchEvents int

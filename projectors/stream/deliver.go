@@ -148,7 +148,8 @@ func (p *Projector) letter(ctx context.Context, ev *event.Event) (deadletter.Let
 		return deadletter.Letter{}, err
 	}
 	l := deadletter.Letter{
-		Projector: p.cfg.Name, DocumentID: p.eventID(ev), Offset: ev.Offset, Payload: event.AppendEnvelope(nil, ev, p.cfg.Source), Event: kept,
+		Projector: p.cfg.Name, DocumentID: p.eventID(ev), Offset: letterOffset(ev),
+		Payload: event.AppendEnvelope(nil, ev, p.cfg.Source), Event: kept,
 	}
 	if p.cfg.OnRefusal == Hold {
 		l.Keys, err = p.keysOf(ctx, ev)
@@ -178,7 +179,7 @@ func (p *Projector) resolve(ctx context.Context, events []event.Event) error {
 	}
 	for i := range events {
 		id := p.eventID(&events[i])
-		err := p.repeat(ctx, func() error { return letters.Resolve(ctx, p.cfg.Name, id, events[i].Offset) })
+		err := p.repeat(ctx, func() error { return letters.Resolve(ctx, p.cfg.Name, id, letterOffset(&events[i])) })
 		if err != nil {
 			return fmt.Errorf("resolve letter of event %s: %w", events[i].Offset, err)
 		}

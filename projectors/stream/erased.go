@@ -9,6 +9,9 @@ import (
 // readErasedAgain replaces events by what the journal has now, if they are older than the last erasure. During an
 // outage a slice can wait for hours, and must not reach the handler with values that were erased meanwhile.
 func (p *Projector) readErasedAgain(ctx context.Context, events []event.Event) error {
+	if chunk, ok := ctx.Value(chunkKey{}).(*Chunk); ok { // its rows are not in the journal
+		return chunk.check()
+	}
 	_, end := p.parts.Journal.Forgotten()
 	for len(events) > 0 && events[0].Offset <= end {
 		batch, err := p.parts.Journal.Read(ctx, events[0].Offset.Sequence())

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"sync"
 	"sync/atomic"
@@ -134,7 +135,7 @@ func (p *Projector) run(ctx context.Context) error {
 	}
 	defer ended()
 	p.enter(projectors.StateRunning, nil)
-	err = p.follow(ctx, p.reader(Span{After: from.Offset, Last: Forever}))
+	err = p.followForever(ctx)
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
 		err = cause // an error of watchDiscards
 	}
@@ -151,9 +152,16 @@ func (p *Projector) reader(span Span) *Reader {
 	return r
 }
 
-// follow hands on new events.
-func (p *Projector) follow(ctx context.Context, r *Reader) error {
-	for {
+// follow hands on the events after the checkpoint, up to an offset. waiting is ctx or derived from it. When it ends,
+// follow finishes the present slice and returns its cause.
+func (p *Projector) follow(ctx, waiting context.Context, last event.Offset) error {
+	for r := p.reader(Span{After: p.checkpoint().Offset, Last: last}); !r.ended(); {
+		if waiting.Err() != nil {
+			return context.Cause(waiting)
+		}
+		if err := p.wait(waiting, r); err != nil {
+			return err
+		}
 		events, err := p.next(ctx, r)
 		if err != nil {
 			return err
@@ -172,21 +180,21 @@ func (p *Projector) follow(ctx context.Context, r *Reader) error {
 			}
 		}
 	}
+	return nil
 }
 
-// next waits for events and returns them. While it waits, it saves the checkpoint when that is due. It returns none if
-// the filter selects none of the events that were read.
+// next returns the next events. It returns none if the filter selects none of the events that were read.
 func (p *Projector) next(ctx context.Context, r *Reader) (events []event.Event, err error) {
-	if err := p.wait(ctx, r); err != nil {
-		return nil, err
-	}
 	err = p.repeat(ctx, func() error {
-		events, err = r.Read(ctx, p.bounds())
+		if events, err = r.Read(ctx, p.bounds()); errors.Is(err, io.EOF) && r.ended() {
+			return nil
+		}
 		return lasting(err)
 	})
 	return events, err
 }
 
+// wait waits for events. Meanwhile it saves the checkpoint when that is due.
 func (p *Projector) wait(ctx context.Context, r *Reader) error {
 	p.handlingSince(time.Time{})
 	if p.checkpoint().Offset != p.saved {
