@@ -54,7 +54,7 @@ func check(ctx context.Context, file string) (problems, notes []engine.Problem, 
 	}
 	add("events", engine.CheckEvents(cfg, types, catalog))
 	declared, err := engine.DeclaredFolds(cfg, types, catalog)
-	add("folds", err)
+	problems = append(problems, foldProblems(cfg, err)...)
 	if len(catalog) > 0 {
 		usable := slices.Concat(catalog, folds.Definitions(declared))
 		add("privacy", engine.CheckPrivacy(cfg, usable, nil))

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"hash"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -147,7 +148,33 @@ func (p *parser) expression(n *yaml.Node, what string, variables []string) *expr
 	if text == "" {
 		return nil
 	}
-	return p.compile(text, n.Line, what, variables)
+	before := len(p.found)
+	e := p.compile(text, n.Line, what, variables)
+	if e == nil && slices.ContainsFunc(p.found[before:], isSyntaxError) && isPlainText(text) {
+		p.found = p.found[:before]
+		p.addf(n.Line, "%s: %q is no expression; %s", what, text, quotesHint(text))
+	}
+	return e
+}
+
+func isSyntaxError(p views.Problem) bool { return strings.Contains(p.Text, "Syntax error") }
+
+var (
+	// expressionSign matches what a sentence, a path or a URL rarely has: an operator, a call, or a member of a variable.
+	expressionSign = regexp.MustCompile(`^['"\[{]|['"]$|[=!<>]=|&&|\|\||\w\(|\b(answer|data|event|failure|rows|state)\.\w`)
+	// valueSign matches an attempt to put a value into a text.
+	valueSign = regexp.MustCompile(`[{+]`)
+)
+
+// isPlainText reports whether a text that is no expression was probably meant as it is written.
+func isPlainText(text string) bool { return text[0] == '/' || !expressionSign.MatchString(text) }
+
+// quotesHint returns how to write a text as an expression.
+func quotesHint(text string) string {
+	if text[0] == '/' && valueSign.MatchString(text) {
+		return `put quotes around text, and add values with +, as in "'/orders/' + urlencode(key)"`
+	}
+	return fmt.Sprintf("put quotes around text: %q", "'"+strings.NewReplacer(`\`, `\\`, `'`, `\'`).Replace(text)+"'")
 }
 
 var (

@@ -41,7 +41,7 @@ states:
 		`orders.yaml:10: states.waiting.on.payment.received: this is never reached, because the entry before it has no "when"`,
 		`orders.yaml:11: states.waiting.on.order.withdrawn: a call belongs to a state: go to a state with "do", which also has its undo`,
 		`orders.yaml:12: states.waiting.after: "soon" is not a duration; write 500ms, 30s, 12h or 7d`,
-		`orders.yaml:12: states.waiting.after.soon.reason: CEL, column 5: `,
+		`orders.yaml:12: states.waiting.after.soon.reason: "not paid" is no expression; put quotes around text: "'not paid'"`,
 		`orders.yaml:13: no transition leads to "lost"; remove it, or name it in a "to"`,
 		`orders.yaml:14: states.lost.do has no "undo"; write undo: none if there is nothing to undo`,
 		`orders.yaml:14: states.lost.do has "retry", which only calls can have: an event has no answer`,

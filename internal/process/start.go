@@ -1,6 +1,7 @@
 package process
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -60,13 +61,17 @@ func (d *decider) ensureStarted(columns map[string]json.RawMessage) {
 	d.record(started, change)
 }
 
-// columnsByName returns the members of the input that have the names of columns.
+// columnsByName returns the members of the input that have the names of columns. Those of a changed row come first.
 func (d *decider) columnsByName() (map[string]json.RawMessage, error) {
 	columns := map[string]json.RawMessage{}
 	var errs []error
+	changed := changedRow(d.in.Data)
 	for i := range d.process.columns {
 		c := &d.process.columns[i]
 		value, err := valueAt(d.in.Data, []string{c.Name})
+		if changed[c.Name] != nil {
+			value = changed[c.Name]
+		}
 		if err == nil {
 			value, err = columnJSON(&c.Type, value)
 		}
@@ -77,6 +82,23 @@ func (d *decider) columnsByName() (map[string]json.RawMessage, error) {
 		}
 	}
 	return columns, errors.Join(errs...)
+}
+
+// changedRow returns the new row in the data of a table's event, or the old row of a delete. It returns nil for other
+// data.
+func changedRow(data json.RawMessage) map[string]json.RawMessage {
+	var change struct {
+		Before   map[string]json.RawMessage `json:"before"`
+		After    map[string]json.RawMessage `json:"after"`
+		Complete *bool                      `json:"before_complete"`
+	}
+	switch {
+	case !bytes.Contains(data, []byte(`"before_complete"`)), json.Unmarshal(data, &change) != nil, change.Complete == nil:
+		return nil
+	case change.After == nil:
+		return change.Before
+	}
+	return change.After
 }
 
 // subjects returns what the instance must lock.
