@@ -58,6 +58,7 @@ func (p *Process) Allows(at *Instance, a Asked) error {
 	switch {
 	case at.Ended():
 		return fmt.Errorf("the instance has ended: it is %s", at.Status)
+	case a.Action == ActionResume && at.Status == Undoing && at.withdrawn() == "": // its undo may be blocked
 	case a.Action == ActionResume && at.Status != Stuck:
 		return fmt.Errorf("the instance is %s; only a stuck one can be resumed", at.Status)
 	case a.Action == ActionUndo && at.Failure != nil:
@@ -65,6 +66,8 @@ func (p *Process) Allows(at *Instance, a Asked) error {
 	case a.Action != ActionSkip:
 	case at.Failure != nil && len(at.Undo) == 0:
 		return errors.New("all steps are undone; use resume or cancel")
+	case at.Failure != nil && at.withdrawn() != "":
+		return fmt.Errorf("the instance waits until the open attempt of %s has ended; try again then", at.withdrawn())
 	case at.Failure != nil:
 		if step := p.currentName(at.Undo[len(at.Undo)-1].Step); step != a.Step {
 			return fmt.Errorf("the instance is undoing %s, not %q", step, a.Step)
@@ -100,6 +103,10 @@ func (d *decider) asked() {
 
 // resume handles failed inputs again, and then continues with whatever the instance was about to do.
 func (d *decider) resume() error {
+	if d.at.Status == Undoing {
+		d.replaceUndo()
+		return nil
+	}
 	failed, change := d.at.Failed, Record{Status: Running}
 	if d.at.Failure != nil {
 		change = Record{Status: Undoing, Reason: d.at.Failure.Reason}
@@ -109,7 +116,7 @@ func (d *decider) resume() error {
 	switch {
 	case d.at.Ended(), d.at.Status == Stuck, d.isUndoing():
 	case d.at.Failure != nil:
-		d.unwind()
+		d.resumeUndo()
 	default:
 		return d.resumeState(len(failed) > 0)
 	}
@@ -130,19 +137,19 @@ func (d *decider) skip(step string) error {
 	return nil
 }
 
-// abandon records that an operator has skipped a step, and gives up its open call.
+// abandon records that an operator has skipped a step, and withdraws its open call.
 func (d *decider) abandon(step string) {
-	call := d.openCall(step, false)
-	if call != "" {
-		d.drop(call)
+	change := Record{Input: asked}
+	if call := d.openCall(step, false); call != "" {
+		change.Withdrawn, change.Skipped = []string{call}, true
 	}
-	d.record(heard, Record{Input: asked, Done: call})
+	d.record(heard, change)
 }
 
-// openCall returns the ID of a call that has no result yet, or "".
+// openCall returns the ID of a call that has no result yet and is not withdrawn, or "".
 func (d *decider) openCall(step string, undo bool) string {
 	for _, id := range slices.Sorted(maps.Keys(d.at.Calls)) {
-		if c := d.at.Calls[id]; c.Step == step && c.Undo == undo {
+		if c := d.at.Calls[id]; c.Step == step && c.Undo == undo && !c.Withdrawn {
 			return id
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/google/uuid"
 
@@ -19,6 +21,9 @@ type Result struct {
 	Reason  string                     `json:"reason,omitempty"`
 	// Unknown reports that the call may have had an effect, although there was no answer.
 	Unknown bool `json:"unknown,omitempty"`
+	// Key is the Idempotency-Key of an undo whose outcome is unknown. Refused reports that its last attempt was refused.
+	Key     string `json:"key,omitempty"`
+	Refused bool   `json:"refused,omitempty"`
 	// Problem is why keep cannot use the answer. The instance becomes stuck.
 	Problem string `json:"problem,omitempty"`
 	// Answer is the whole answer. Only processes in Go store it.
@@ -49,23 +54,52 @@ func (d *decider) result() {
 	case call.Undo && d.in.Type == answered:
 		d.record(moved, Record{Undone: call.Step, Done: result.Call, Status: Undoing, Reason: d.at.Failure.Reason})
 		d.unwind()
+	case call.Undo && call.Withdrawn: // an operator has replaced it
+		d.record(heard, Record{Input: refused, Done: result.Call})
+		d.unwind()
 	case call.Undo:
 		change := Record{Status: Stuck, Reason: fmt.Sprintf("%s: %s cannot be undone: %s", refused, call.Step, result.Reason), Done: result.Call}
 		if result.Unknown {
-			change.UndoKey = cmp.Or(call.Key, result.Call)
+			change.UndoKey, change.UndoRefused = cmp.Or(result.Key, call.Key, result.Call), result.Refused
 		}
 		d.record(stuck, change)
+	case call.Skipped:
+		d.skippedResult(call.Step, &result)
 	default:
 		d.stepResult(call.Step, &result)
 	}
 }
 
-// continueUndo follows the result of a step's call that has arrived while the steps are being undone. The answer may
-// have what an undo needs.
+// skippedResult records the result of a step that an operator has skipped. The answer may have what its undo needs.
+func (d *decider) skippedResult(step string, result *Result) {
+	change := Record{Input: d.in.Type, Done: result.Call, Columns: result.Columns}
+	if s := d.process.state(step); s != nil && s.do != nil && len(result.Columns) > 0 && d.at.undoOf(step) >= 0 {
+		v := d.values()
+		v.columns = merge(merge(d.at.Columns, d.at.Undo[d.at.undoOf(step)].Earlier), result.Columns)
+		change.Undo = s.do.undoing(step, v)
+	}
+	d.record(heard, change)
+	if d.at.Failure != nil {
+		d.continueUndo()
+	}
+}
+
+// continueUndo follows the result of a step's call that has arrived while the steps are being undone. An answer may
+// also have what the undo of a stuck instance lacks.
 func (d *decider) continueUndo() {
-	if d.in.Type == answered && d.at.Status == Stuck && !d.isUndoing() {
+	if !d.isUndoing() && (d.at.Status != Stuck || d.in.Type == answered) {
 		d.unwind()
 	}
+}
+
+// withdrawn returns the step of a withdrawn call that has no result yet, or "".
+func (i *Instance) withdrawn() (step string) {
+	for _, c := range i.Calls {
+		if c.Withdrawn {
+			step = max(step, c.Step)
+		}
+	}
+	return step
 }
 
 // isUndoing reports whether a call that undoes a step has no result yet.
@@ -78,12 +112,12 @@ func (d *decider) isUndoing() bool {
 	return false
 }
 
-// undo begins to undo the steps. Calls that have no result yet are not repeated; what they did is undone.
+// undo begins to undo the steps. It withdraws the calls that have no result yet.
 func (d *decider) undo(change Record, events []Emitted) {
 	d.dropTimers()
-	for id := range d.at.Calls {
-		if id != change.Done {
-			d.drop(id)
+	for _, id := range slices.Sorted(maps.Keys(d.at.Calls)) {
+		if id != change.Done && !d.at.Calls[id].Withdrawn {
+			change.Withdrawn = append(change.Withdrawn, id)
 		}
 	}
 	change.Status, change.Since = Undoing, &d.first.Time
@@ -92,8 +126,12 @@ func (d *decider) undo(change Record, events []Emitted) {
 	d.unwind()
 }
 
-// unwind undoes the steps, the last one first, until one needs an answer.
+// unwind undoes the steps, the last one first, until one needs an answer. It begins only when every withdrawn call has
+// its result, so that no undo overtakes a call.
 func (d *decider) unwind() {
+	if d.at.withdrawn() != "" {
+		return
+	}
 	for len(d.at.Undo) > 0 {
 		last := d.at.Undo[len(d.at.Undo)-1]
 		switch {
@@ -126,4 +164,51 @@ func (s *step) undoing(name string, v *values) *Undo {
 		return &Undo{Step: name, Problem: err.Error()}
 	}
 	return &Undo{Step: name, Request: request}
+}
+
+// correctedUndo evaluates the next undo by the current definition, with the columns that its step has seen. It returns
+// nil if the result is the recorded one, or if the definition has no such undo.
+func (d *decider) correctedUndo() *Undo {
+	if len(d.at.Undo) == 0 {
+		return nil
+	}
+	last := d.at.Undo[len(d.at.Undo)-1]
+	s := d.process.state(last.Step)
+	if s == nil || s.do == nil {
+		return nil
+	}
+	v := d.values()
+	v.columns = merge(d.at.Columns, last.Earlier)
+	corrected := s.do.undoing(last.Step, v)
+	if corrected == nil || corrected.Problem == last.Problem && sortedJSON(corrected.Request) == sortedJSON(last.Request) {
+		return nil
+	}
+	corrected.Earlier = last.Earlier
+	return corrected
+}
+
+// resumeUndo continues with the undo that has made the instance stuck. If that had no answer, it may have had an effect,
+// and is repeated as it was. Otherwise the current definition may correct it.
+func (d *decider) resumeUndo() {
+	if d.at.UndoKey == "" || d.at.UndoRefused {
+		if corrected := d.correctedUndo(); corrected != nil && corrected.Request == nil {
+			d.stuck(fmt.Errorf("%s cannot be undone: %s", corrected.Step, corrected.Problem))
+			return
+		} else if corrected != nil {
+			d.record(heard, Record{Input: asked, Undo: corrected})
+		}
+	}
+	d.unwind()
+}
+
+// replaceUndo withdraws the open call of an undo if the current definition corrects it. Its result leads to the new call.
+func (d *decider) replaceUndo() {
+	switch corrected := d.correctedUndo(); {
+	case corrected == nil:
+		d.record(heard, Record{Input: asked, Reason: "the definition has no other undo"})
+	case corrected.Request == nil:
+		d.record(heard, Record{Input: asked, Reason: Printable(corrected.Problem)})
+	default:
+		d.record(heard, Record{Input: asked, Undo: corrected, Withdrawn: []string{d.openCall(corrected.Step, true)}})
+	}
 }

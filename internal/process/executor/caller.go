@@ -30,6 +30,14 @@ type request struct {
 	Personal bool `json:"personal,omitempty"`
 	// Refusal is why the request is not sent: one of its rows does not exist.
 	Refusal string `json:"refusal,omitempty"`
+	// StartCorrelationID is that of the instance's first event, if it is not CorrelationID.
+	StartCorrelationID string        `json:"start_correlation_id,omitempty"`
+	Trace              process.Trace `json:"trace,omitzero"`
+	// Ended is the number of attempts that have been rescheduled. If more have begun, the row's due is the end of a lease.
+	Ended int `json:"ended,omitempty"`
+	// OpenUntil is the end of the lease of the last attempt without a response, as Postgres writes it. The service may
+	// work on the request until then.
+	OpenUntil string `json:"open_until,omitempty"`
 }
 
 // call is an attempt for which this program has the lease.
@@ -233,6 +241,9 @@ func (x *Executor) attempt(ctx context.Context, c *call) outcome {
 	}
 	if c.HTTP == nil {
 		return outcome{class: blocked, reason: "this version of Lanternist does not know the kind of the call"}
+	}
+	if err := x.renewKey(ctx, c); err != nil {
+		return outcome{class: failed, reason: err.Error()}
 	}
 	if to := x.callers[c.HTTP.Service]; to != nil && to.client != nil {
 		return to.client.send(ctx, c)

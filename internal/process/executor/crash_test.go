@@ -61,7 +61,7 @@ func TestLateSQLCallHasNoEffect(t *testing.T) {
 			t.Errorf("the late call of %s is %s: %s", c.stream, o.class, o.reason)
 		}
 	}
-	r.expect("1reject 2create 2reserve 2charges", "SELECT order_id || action FROM shop.books ORDER BY n")
+	r.expect("2create 2reserve 2charges", "SELECT order_id || action FROM shop.books ORDER BY n")
 }
 
 func TestReplayChangesNothing(t *testing.T) {

@@ -111,6 +111,9 @@ func (d *Decider) route(e *event.Envelope) (key string, in process.Input) {
 	if e.Metadata != nil && json.Unmarshal(e.Metadata, &metadata) == nil {
 		in.Depth = metadata.Depth
 	}
+	if e.Type == d.process.Start {
+		in.Trace = traceOf(e)
+	}
 	key, err := d.process.Key(&in)
 	if err == nil {
 		err = checkKey(key)
@@ -249,6 +252,9 @@ func (d *Decider) stored(p *plan) {
 	p.of.at = p.after
 	for _, outcome := range p.outcomes {
 		d.x.metrics.inputs.WithLabelValues(d.process.Name, outcome).Inc()
+	}
+	for _, id := range p.lateStarts {
+		d.x.log.Warn("start ignored: the instance with this key has ended", "process", d.process.Name, "key", p.of.key, "event", id)
 	}
 	for _, row := range p.Set {
 		switch {

@@ -7,12 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 )
 
@@ -40,8 +40,7 @@ const (
 // client sends requests to a service.
 type client struct {
 	Service
-	http  *http.Client
-	found atomic.Bool // the service has answered or refused a call, so its URL is right
+	http *http.Client
 }
 
 func newClient(s Service) *client {
@@ -80,20 +79,22 @@ func (c *client) send(ctx context.Context, one *call) outcome {
 	if one.HTTP.Body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
+	one.setContext(req.Header)
 	for name, value := range c.Headers {
 		req.Header.Set(name, value)
 	}
 	req.Header.Set(c.IdempotencyHeader, one.Key)
 	resp, err := c.http.Do(req)
 	if err != nil {
-		return outcome{class: failed, reason: withoutURL(err)}
+		return outcome{class: failed, reason: withoutURL(err), open: !isUnsent(err)}
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	if err != nil {
 		return outcome{class: failed, reason: "read the response: " + err.Error()}
 	}
-	o := outcome{class: c.classify(resp.StatusCode), answer: body, wait: retryAfter(resp.Header.Get("Retry-After"), time.Now())}
+	o := outcome{class: classify(resp.StatusCode), answer: body, wait: retryAfter(resp.Header.Get("Retry-After"), time.Now())}
+	o.open = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout // a proxy has given up
 	if o.class != answered && one.Personal {
 		o.reason = strings.TrimSpace(strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode))
 	} else if o.class != answered {
@@ -112,16 +113,20 @@ func withoutURL(err error) string {
 	return err.Error()
 }
 
-func (c *client) classify(status int) class {
+// isUnsent reports whether a request has failed before there was a connection.
+func isUnsent(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && (op.Op == "dial" || op.Op == "proxyconnect")
+}
+
+func classify(status int) class {
 	switch {
 	case status >= 500, status == http.StatusRequestTimeout, status == http.StatusConflict, status == http.StatusTooEarly,
 		status == http.StatusTooManyRequests:
 		return failed
-	case status/100 == 3, status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusProxyAuthRequired,
-		status == http.StatusNotFound && !c.found.Load():
+	case status/100 == 3, status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusProxyAuthRequired:
 		return blocked
-	}
-	if c.found.Store(true); status/100 == 2 {
+	case status/100 == 2:
 		return answered
 	}
 	return refused

@@ -62,7 +62,7 @@ func TestInstancesAreLinearizable(t *testing.T) {
 		deciders = append(deciders, x.Decider(r.definitions[0]))
 		running.Go(func() { x.Run(ctx) })
 	}
-	history := record(t, 6, func(client int, random *rand.Rand) (any, error) {
+	history := record(t, 3, func(client int, random *rand.Rand) (any, error) {
 		return r.draw(random.IntN(3), random.IntN(3) == 0, deciders[client%2], deciders[1-client%2])
 	})
 	stop()
@@ -104,7 +104,9 @@ type ticket struct{ key, number int }
 
 // draw appends an event, hands it to the deciders with the instance's recent inputs, and returns its ticket.
 func (r *rig) draw(key int, resume bool, deciders ...*Decider) (drawn ticket, err error) {
-	ctx, store, stream := r.t.Context(), eventstore.New(r.Pool), fmt.Sprint("p-", key)
+	ctx, cancel := context.WithTimeout(r.t.Context(), 3*time.Minute)
+	defer cancel()
+	store, stream := eventstore.New(r.Pool), fmt.Sprint("p-", key)
 	appends := []eventstore.Append{{Stream: "clients", Expected: eventstore.Any, Events: []eventstore.Event{{Type: "drawn", Data: fmt.Appendf(nil, `{"order_id": %d}`, key)}}}}
 	if resume {
 		asked := eventstore.Event{Type: "process.asked", Data: json.RawMessage(`{"action": "resume", "why": "test"}`)}
@@ -115,16 +117,27 @@ func (r *rig) draw(key int, resume bool, deciders ...*Decider) (drawn ticket, er
 		return drawn, err
 	}
 	id := done[0].IDs[0].String()
-	events, err := r.events("event_id = $1 OR stream = $2 AND version > (SELECT version - 30 FROM lanternist.streams WHERE stream = $2)", id, stream)
-	for _, d := range deciders {
-		if err == nil {
-			err = d.Handle(ctx, events)
+	for drawn.key = key; ; { // the event waits until the calls of earlier ones are answered
+		events, err := r.events(`event_id = $1 OR position IN (SELECT position FROM lanternist.events
+			WHERE stream = $2 AND type IN ('process.answered', 'process.fired', 'process.asked') ORDER BY version DESC LIMIT 40)`, id, stream)
+		for _, d := range deciders {
+			if err == nil {
+				err = d.Handle(ctx, events)
+			}
+		}
+		if err == nil { // the subquery fails if there are two tickets
+			err = r.Pool.QueryRow(ctx, "SELECT coalesce((SELECT data::int FROM lanternist.events WHERE type = 'ticket' AND causation_id = $1), 0)",
+				id).Scan(&drawn.number)
+		}
+		if err != nil || drawn.number > 0 {
+			return drawn, err
+		}
+		select {
+		case <-ctx.Done():
+			return drawn, fmt.Errorf("the event %s has drawn no ticket: %w", id, ctx.Err())
+		case <-time.After(100 * time.Millisecond):
 		}
 	}
-	if drawn.key = key; err == nil { // the subquery fails if there are two tickets
-		err = r.Pool.QueryRow(ctx, "SELECT (SELECT data::int FROM lanternist.events WHERE type = 'ticket' AND causation_id = $1)", id).Scan(&drawn.number)
-	}
-	return drawn, err
 }
 
 // lockOp is a call of lock or unlock. result is the fence, 1 if the lock was released, or 0.

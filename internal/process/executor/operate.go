@@ -83,16 +83,19 @@ type Pending struct {
 	Attempt int       `json:"attempt,omitempty"`
 	Blocked bool      `json:"blocked,omitempty"` // a call has met a configuration error, or a timer waits for a call
 	Error   string    `json:"error,omitempty"`   // of the last attempt
+	Key     string    `json:"key,omitempty"`     // of a call: its Idempotency-Key
 }
 
-// Pending returns what an instance has open, the earliest first.
+// Pending returns what an instance has open, the earliest first. A call that only waits for its open attempt to end is
+// listed with that time.
 func (x *Executor) Pending(ctx context.Context, name, key string) ([]Pending, error) {
 	stream, err := x.stream(name, key)
 	if err != nil {
 		return nil, err
 	}
-	rows, err := x.pool.Query(ctx, `SELECT name, kind, target, coalesce(content ->> 'step', ''), due, attempt, blocked, coalesce(error, '')
-		FROM lanternist.pending WHERE stream = $1 ORDER BY due, name`, stream)
+	rows, err := x.pool.Query(ctx, `SELECT name, CASE WHEN content ->> 'service' IS NULL THEN kind ELSE 'call' END,
+		coalesce(content ->> 'service', target), coalesce(content ->> 'step', ''), due, attempt, blocked, coalesce(error, ''), coalesce(content ->> 'key', '')
+		FROM lanternist.pending WHERE stream = $1 AND NOT starts_with(name, $2) ORDER BY due, name`, stream, digestPrefix)
 	if err != nil {
 		return nil, fmt.Errorf("read what %s waits for: %w", stream, err)
 	}
@@ -113,6 +116,11 @@ func (x *Executor) Ask(ctx context.Context, name, key string, id uuid.UUID, a pr
 	if err := p.Allows(at, a); err != nil && !at.Handled[id.String()] {
 		return id, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
+	if a.Action == process.ActionResume && at.Status == process.Undoing && !at.Handled[id.String()] {
+		if err := x.checkBlocked(ctx, name, key); err != nil {
+			return id, err
+		}
+	}
 	e, err := a.Event(id)
 	if err != nil {
 		return id, err
@@ -124,6 +132,15 @@ func (x *Executor) Ask(ctx context.Context, name, key string, id uuid.UUID, a pr
 		return id, err
 	}
 	return done.IDs[0], nil
+}
+
+// checkBlocked returns an error unless an instance that is being undone has a blocked call.
+func (x *Executor) checkBlocked(ctx context.Context, name, key string) error {
+	open, err := x.Pending(ctx, name, key)
+	if err == nil && !slices.ContainsFunc(open, func(p Pending) bool { return p.Kind == kindCall && p.Blocked }) {
+		err = fmt.Errorf("%w: the instance is undoing; only a stuck one can be resumed, or one whose undo is blocked", ErrRefused)
+	}
+	return err
 }
 
 // Pause is a process or a service whose calls an operator has stopped.
@@ -156,7 +173,7 @@ func (x *Executor) Continue(ctx context.Context, kind, name string) error {
 	}
 	_, err := x.pool.Exec(ctx, `WITH ended AS (DELETE FROM lanternist.pauses WHERE kind = $1 AND name = $2)
 		UPDATE lanternist.pending SET due = CASE kind WHEN 'call' THEN now() ELSE now() + '5 minutes' END WHERE ctid = ANY (ARRAY(
-			SELECT ctid FROM lanternist.pending WHERE blocked AND stream IN (SELECT stream FROM lanternist.pending
+			SELECT ctid FROM lanternist.pending WHERE blocked AND NOT (kind = 'call' AND `+isLeased+`) AND stream IN (SELECT stream FROM lanternist.pending
 				WHERE kind = 'call' AND $2 = CASE $1 WHEN 'service' THEN target ELSE split_part(stream, '-', 1) END)
 			FOR UPDATE SKIP LOCKED))`, kind, name)
 	if err != nil {

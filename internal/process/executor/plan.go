@@ -21,6 +21,8 @@ type plan struct {
 	after    *process.Instance
 	early    []process.Input // that wait for the start
 	outcomes []string        // of the inputs, for metrics
+
+	lateStarts []string // IDs of events that would start the instance again
 }
 
 func (p *plan) isEmpty() bool { return p.Events == nil && p.Set == nil && p.Instance == nil }
@@ -42,7 +44,7 @@ func (d *Decider) plan(i *instance, inputs []process.Input, failure error) *plan
 	switch at := p.after; {
 	case p.Events == nil && len(inputs) > 0, at.Status == "":
 	case at.Ended():
-		p.Ended, p.Set, p.Drop = true, nil, nil
+		p.Ended, p.Set, p.Drop, p.Withdraw = true, nil, nil, nil
 	default:
 		p.Instance = &instanceRow{State: at.State, Status: at.Status, Due: at.Deadline(), Definition: d.process.Hash()}
 	}
@@ -55,6 +57,9 @@ func (p *plan) handle(in process.Input, failure error) string {
 	switch {
 	case p.after.Handled[in.ID]:
 		return "repeated"
+	case (p.after.Ended() || p.of.purged) && in.Type == definition.Start:
+		p.lateStarts = append(p.lateStarts, in.ID)
+		return "start_after_end"
 	case p.after.Ended() || p.of.purged:
 		return "after_end"
 	case starts && in.Type != definition.Start:
@@ -100,6 +105,7 @@ func (p *plan) add(made *process.Decision) {
 	for _, dropped := range made.Drop {
 		p.drop(dropped)
 	}
+	p.Withdraw = append(p.Withdraw, made.Withdraw...)
 	for _, t := range made.Timers {
 		if earliest := p.of.readAt.Add(t.AtLeast); t.AtLeast > 0 && earliest.After(t.Due) {
 			t.Due = earliest
@@ -112,6 +118,11 @@ func (p *plan) add(made *process.Decision) {
 			target = c.Request.HTTP.Service
 		}
 		content := request{Request: *c.Request, Step: c.Step, Undo: c.Undo, Key: c.Key, Retry: c.Retry, CorrelationID: made.Events[0].CorrelationID}
+		if start := &made.After.Start; c.Request.HTTP != nil {
+			if content.Trace = start.Trace; start.CorrelationID != content.CorrelationID {
+				content.StartCorrelationID = start.CorrelationID
+			}
+		}
 		p.Set = append(p.Set, pendingRow{Name: c.ID.String(), Kind: kindCall, Target: target, Content: content})
 	}
 	if made.Locks != nil {

@@ -32,20 +32,21 @@ type outcome struct {
 	answer json.RawMessage
 	reason string        // for an answer: why it cannot be used
 	wait   time.Duration // that the service asks for
+	open   bool          // there was no response, so the request may still be running
 }
 
 // finish stores the result of a call, or schedules its next attempt.
 func (x *Executor) finish(ctx context.Context, c *call, o outcome) error {
 	o.reason = process.Printable(o.reason)
 	switch {
-	case o.class == obsolete, o.class == answered && c.SQL != nil: // stored with the function's effect
+	case o.class == answered && c.SQL != nil: // stored with the function's effect
 		return nil
-	case o.class == deferred:
+	case o.class == deferred, o.class == obsolete: // the result of a withdrawn call need not wait for the lease
 		return x.release(ctx, c)
 	case ctx.Err() != nil: // the next program need not wait for the lease
 		brief, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 		defer cancel()
-		return x.reschedule(brief, c, outcome{class: failed, reason: "interrupted by a shutdown"}, 0)
+		return x.reschedule(brief, c, outcome{class: failed, reason: "interrupted by a shutdown", open: o.open}, 0)
 	case o.class == blocked:
 		if !c.blocked {
 			x.log.Error("call blocked: correct the configuration", "stream", c.stream, "step", c.Step, "reason", o.reason)
@@ -54,6 +55,8 @@ func (x *Executor) finish(ctx context.Context, c *call, o outcome) error {
 	case o.class == failed && c.attempt < c.Retry.Attempts:
 		pause := max(c.Retry.Pause(c.attempt), o.wait)
 		return x.reschedule(ctx, c, o, pause+rand.N(pause/8+1))
+	case o.class != answered && !c.Undo && (o.open || c.OpenUntil != ""): // the result would begin the undo
+		return x.hold(ctx, c, o)
 	}
 	err := x.submit(ctx, c, o)
 	if isRejected(err) && o.class == answered {
@@ -65,10 +68,15 @@ func (x *Executor) finish(ctx context.Context, c *call, o outcome) error {
 	return err
 }
 
+// rescheduleQuery also finds a withdrawn call, which has become a timer.
+const rescheduleQuery = `UPDATE lanternist.pending SET error = $5, blocked = $6 AND kind = 'call', attempt = attempt - $6::boolean::int,
+	due = CASE WHEN kind = 'call' THEN now() + $4::interval WHEN $7 THEN due ELSE greatest(now(), ` + openUntil + `) END,
+	content = content || jsonb_build_object('ended', attempt - $6::boolean::int, 'open_until', CASE WHEN $7 THEN due ELSE ` + openUntil + ` END)
+	WHERE stream = $1 AND name = $2 AND attempt = $3`
+
 // reschedule ends a lease, unless another caller has taken the call since.
 func (x *Executor) reschedule(ctx context.Context, c *call, o outcome, pause time.Duration) error {
-	_, err := x.pool.Exec(ctx, `UPDATE lanternist.pending SET due = now() + $4::interval, error = $5, blocked = $6, attempt = attempt - $6::boolean::int
-		WHERE stream = $1 AND name = $2 AND attempt = $3`, c.stream, c.id, c.attempt, pause, o.reason, o.class == blocked)
+	_, err := x.pool.Exec(ctx, rescheduleQuery, c.stream, c.id, c.attempt, pause, o.reason, o.class == blocked, o.open)
 	return err
 }
 
@@ -76,7 +84,8 @@ func (x *Executor) reschedule(ctx context.Context, c *call, o outcome, pause tim
 func (x *Executor) release(ctx context.Context, c *call) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaseMargin)
 	defer cancel()
-	_, err := x.pool.Exec(ctx, `UPDATE lanternist.pending SET due = now() - interval '1 minute', attempt = attempt - 1
+	_, err := x.pool.Exec(ctx, `UPDATE lanternist.pending SET attempt = attempt - 1,
+		due = greatest(now() - interval '1 minute', CASE WHEN kind <> 'call' THEN `+openUntil+` END)
 		WHERE stream = $1 AND name = $2 AND attempt = $3`, c.stream, c.id, c.attempt)
 	return err
 }
@@ -94,6 +103,9 @@ func (c *call) result(o outcome) (eventstore.Event, error) {
 		r.Problem = o.reason
 	default:
 		c.process.TakeAnswer(&r, o.answer)
+	}
+	if c.Undo && r.Unknown {
+		r.Key, r.Refused = c.Key, o.class == refused
 	}
 	e, err := r.Event(o.class == answered)
 	e.CorrelationID = c.CorrelationID
@@ -119,6 +131,9 @@ func (x *Executor) submit(ctx context.Context, c *call, o outcome) error {
 		return err
 	}
 	result := &change{Stream: c.stream, Events: []eventstore.Event{e}, Drop: []string{c.id}}
+	if c.Undo && c.Personal && o.class != answered {
+		result.Set = []pendingRow{c.digestRow()}
+	}
 	s := &submission{result, make(chan error, 1)}
 	select {
 	case x.results <- s:

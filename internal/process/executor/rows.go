@@ -26,7 +26,7 @@ const (
 // fixQuery stores a request with the values of its rows, unless another attempt has done that. It returns the stored
 // request, and is durable before that is sent.
 const fixQuery = `UPDATE lanternist.pending SET content = CASE WHEN content ? 'rows' THEN $3::text::jsonb ELSE content END
-	WHERE stream = $1 AND name = $2
+	WHERE stream = $1 AND name = $2 AND kind = 'call'
 	RETURNING content, CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'local', true) END`
 
 // fixRows replaces the request of a call by the one that all attempts send. If that is not possible, it returns the

@@ -58,9 +58,11 @@ func (x *Executor) callSQL(ctx context.Context, c *call) outcome {
 // outcomeOf returns the outcome of an SQL step that has ended with err, which may be nil.
 func (c *call) outcomeOf(err error) outcome {
 	o := sqlOutcome(err)
-	if _, fromServer := errors.AsType[*pgconn.PgError](err); fromServer && c.Personal {
+	_, fromServer := errors.AsType[*pgconn.PgError](err)
+	if fromServer && c.Personal {
 		o.reason = c.SQL.Function + " raised SQLSTATE " + sqlState(err)
 	}
+	o.open = err != nil && !fromServer && !pgconn.SafeToRetry(err)
 	return o
 }
 

@@ -36,6 +36,7 @@ type change struct {
 	Instance *instanceRow       `json:"instance,omitempty"`
 	Ended    bool               `json:"ended,omitempty"`
 	Emit     []process.Append   `json:"emit,omitempty"` // needs lanternist.advance_and_emit
+	Withdraw []string           `json:"-"`              // IDs of calls; see advanceAndWithdraw
 }
 
 type pendingRow struct {
@@ -89,7 +90,11 @@ func (x *Executor) advance(ctx context.Context, changes ...*change) ([]string, e
 	query := advanceQuery
 	if slices.ContainsFunc(changes, func(c *change) bool { return c.Emit != nil }) {
 		query = emitQuery
-	} else if len(changes) > 1 && !x.noBatches.Load() {
+	}
+	if slices.ContainsFunc(changes, func(c *change) bool { return c.Withdraw != nil }) {
+		return x.advanceAndWithdraw(ctx, query, changes)
+	}
+	if query == advanceQuery && len(changes) > 1 && !x.noBatches.Load() {
 		skipped, err := x.advanceBatch(ctx, changes)
 		if !isMissing(err) {
 			return skipped, err
@@ -158,7 +163,8 @@ type instance struct {
 // returns no events of a stream that would be read from its beginning and has more than $3 of them.
 const tailQuery = `SELECT w.n, now(), pg_postmaster_start_time(), s.version, coalesce(e.version, 0),
 	coalesce(e.event_id, '00000000-0000-0000-0000-000000000000'),
-	coalesce(e.type, ''), CASE WHEN starts_with(e.type, 'process.') THEN e.data END, coalesce(e.causation_id, '')
+	coalesce(e.type, ''), CASE WHEN starts_with(e.type, 'process.') THEN e.data END, coalesce(e.causation_id, ''),
+	coalesce(CASE e.version WHEN 1 THEN e.correlation_id END, '')
 	FROM unnest($1::text[], $2::bigint[]) WITH ORDINALITY w(stream, version, n)
 	CROSS JOIN LATERAL (SELECT coalesce((SELECT version FROM lanternist.streams WHERE stream = w.stream), 0) AS version OFFSET 0) s
 	LEFT JOIN LATERAL (SELECT * FROM lanternist.events WHERE stream = w.stream AND version > w.version
@@ -226,7 +232,8 @@ func (x *Executor) readTails(ctx context.Context, all []*instance, longest int64
 	var e eventstore.Event
 	var now, server time.Time
 	again := map[*instance]bool{}
-	_, err = pgx.ForEachRow(rows, []any{&n, &now, &server, &newest, &version, (*[16]byte)(&e.ID), &e.Type, (*[]byte)(&e.Data), &e.CausationID}, func() error {
+	columns := []any{&n, &now, &server, &newest, &version, (*[16]byte)(&e.ID), &e.Type, (*[]byte)(&e.Data), &e.CausationID, &e.CorrelationID}
+	_, err = pgx.ForEachRow(rows, columns, func() error {
 		i := all[n-1]
 		if i.at.Version > 0 && !i.server.Equal(server) { // a promoted standby may lack events that were read before
 			i.at, i.snapshot, again[i] = &process.Instance{}, 0, true

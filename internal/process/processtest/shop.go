@@ -127,7 +127,7 @@ func (s *Shop) React() { s.Exec("SELECT shop.react()") }
 // EndLeases makes calls due, as the passing of a day would.
 func (s *Shop) EndLeases() {
 	s.Exec(`UPDATE lanternist.pending SET due = now() WHERE ctid = ANY (ARRAY(
-		SELECT ctid FROM lanternist.pending WHERE kind = 'call' AND due BETWEEN now() AND now() + '1 day' FOR UPDATE SKIP LOCKED))`)
+		SELECT ctid FROM lanternist.pending WHERE content ? 'step' AND due BETWEEN now() AND now() + '1 day' FOR UPDATE SKIP LOCKED))`)
 }
 
 // Verify returns an error unless all orders have ended with the books and events of their paths, and left nothing

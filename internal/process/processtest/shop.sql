@@ -46,8 +46,10 @@ DECLARE
   fault text;
   reply text;
 BEGIN
+  UPDATE lanternist.pending SET due = now() WHERE ctid = ANY (ARRAY( -- results that wait for a silent attempt to end
+    SELECT ctid FROM lanternist.pending WHERE content ? 'service' AND due > now() FOR UPDATE SKIP LOCKED));
   FOR i IN SELECT n.*, split_part(n.stream, '-', 2)::bigint AS id FROM lanternist.instances n
-            WHERE NOT EXISTS (SELECT FROM lanternist.pending p WHERE p.stream = n.stream AND p.kind = 'call')
+            WHERE NOT EXISTS (SELECT FROM lanternist.pending p WHERE p.stream = n.stream AND p.content ? 'step')
               AND (SELECT type FROM lanternist.events e WHERE e.stream = n.stream ORDER BY version DESC LIMIT 1)
                   NOT IN ('process.answered', 'process.refused', 'process.asked', 'process.fired', 'process.locked')
             ORDER BY n.stream LOOP
