@@ -33,11 +33,15 @@ type Result struct {
 // Event returns the event that reports the result. A call has one result, so the event's ID follows from the call's.
 func (r *Result) Event(succeeded bool) (eventstore.Event, error) {
 	data, err := json.Marshal(r)
-	e := eventstore.Event{ID: uuid.NewSHA1(uuid.NameSpaceOID, []byte("lanternist result\x00"+r.Call)), Type: refused, Data: data, CausationID: r.Call}
+	e := eventstore.Event{ID: resultID(r.Call), Type: refused, Data: data, CausationID: r.Call}
 	if succeeded {
 		e.Type = answered
 	}
 	return e, err
+}
+
+func resultID(call string) uuid.UUID {
+	return uuid.NewSHA1(uuid.NameSpaceOID, []byte("lanternist result\x00"+call))
 }
 
 // result reacts to the result of a call.
@@ -92,10 +96,11 @@ func (d *decider) continueUndo() {
 	}
 }
 
-// withdrawn returns the step of a withdrawn call that has no result yet, or "".
+// withdrawn returns the step of a withdrawn call that has no result yet, or "". A result that could not be handled
+// leaves its call in Calls, and no other result follows.
 func (i *Instance) withdrawn() (step string) {
-	for _, c := range i.Calls {
-		if c.Withdrawn {
+	for id, c := range i.Calls {
+		if c.Withdrawn && !i.Handled[resultID(id).String()] {
 			step = max(step, c.Step)
 		}
 	}

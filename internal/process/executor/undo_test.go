@@ -210,6 +210,14 @@ func TestUndoWaitsForAnAttemptWithoutResponse(t *testing.T) {
 	}
 }
 
+func TestUndoDoesNotWaitForAResultThatFailed(t *testing.T) {
+	r := newBankRig(t, strings.Replace(checkout, "emit: {requested: }", `emit: {requested: '"\u0000"'}`, 1)) // Postgres refuses the event
+	r.send(1, "begun")
+	r.is("1", "charge", process.Stuck)
+	r.ask("1", "undo", "")
+	r.is("1", "undone", process.Undone)
+}
+
 func TestUndoWaitsForARunningFunction(t *testing.T) {
 	r := newRig(t, `{process: p, start: begun, key: data.order_id, steps: [{reserve: {sql: {function: shop.reserve, with: {order_id: key}},
   undo: {sql: {function: shop.release, with: {order_id: key}}}}}]}`)
