@@ -3,12 +3,13 @@ package process
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 )
 
 // UsesAnswer reports whether the process reads the answer to the call of a step.
 func (p *Process) UsesAnswer(step string) bool {
 	s := p.state(p.currentName(step))
-	return p.code != nil || s != nil && s.do != nil && len(s.do.keep) > 0
+	return p.code != nil || s != nil && s.do != nil && len(s.do.keep)+len(s.do.refusals) > 0
 }
 
 // TakeAnswer adds to a result what the process reads of the answer.
@@ -20,14 +21,30 @@ func (p *Process) TakeAnswer(r *Result, answer json.RawMessage) {
 		r.Answer = answer
 	case p.code != nil:
 		r.Answer, err = json.Marshal(string(answer))
-	case !json.Valid(answer):
-		err = errNoJSON
 	default:
-		r.Columns, err = p.Keep(p.currentName(r.Step), answer)
+		err = p.readAnswer(r, answer)
 	}
 	if err != nil {
 		r.Columns, r.Problem = nil, Printable(err.Error())
 	}
+}
+
+// readAnswer adds to a result the members of the answer that can refuse the step, and the columns that the step keeps.
+func (p *Process) readAnswer(r *Result, answer json.RawMessage) (err error) {
+	s := p.state(p.currentName(r.Step))
+	if len(answer) == 0 && len(s.do.keep) == 0 {
+		answer = json.RawMessage("null")
+	}
+	if !json.Valid(answer) {
+		return errNoJSON
+	}
+	if s.checksAnswer() {
+		if r.Answer, err = excerpt(answer, s.do.answerPaths); err != nil {
+			return err
+		}
+	}
+	r.Columns, err = p.Keep(s.name, answer)
+	return err
 }
 
 // Keep returns the columns that a step takes from the answer to its call.
@@ -42,15 +59,19 @@ func (p *Process) Keep(step string, answer json.RawMessage) (map[string]json.Raw
 // stepResult reacts to the result of a call that does not undo a step.
 func (d *decider) stepResult(step string, result *Result) {
 	s, late := d.process.state(step), d.at.Failure != nil
-	switch {
+	switch verdict, reason, err := d.judge(s, result.Answer); {
 	case d.in.Type == refused:
 		d.refused(step, result.Reason, !result.Unknown, Record{})
+	case verdict != nil:
+		d.declined(s, result, verdict, reason)
+	case err != nil && !late:
+		d.unusable(step, err.Error())
 	case result.Problem != "" && !late:
 		d.unusable(step, result.Problem)
 	case d.process.code != nil && d.at.State == step && !late:
 		d.runCode(moved, Record{})
 	case s != nil && s.do != nil:
-		d.answered(s, result)
+		d.settle(d.answered(s, result))
 	case d.at.State == step && !late:
 		d.stuck(fmt.Errorf("the definition has no step %q any more", step))
 	default:
@@ -71,29 +92,46 @@ func (d *decider) unusable(step, problem string) {
 	d.record(stuck, change)
 }
 
-// answerAgain handles an answer that was unusable. An operator has accepted that keep takes nothing from it.
+// answerAgain handles an answer that was unusable. An operator has accepted that keep takes nothing from it, but
+// it must still be shown not to refuse the step.
 func (d *decider) answerAgain() {
 	var result Result
 	if err := json.Unmarshal(d.in.Data, &result); err != nil {
 		d.stuck(err)
 		return
 	}
-	result.Problem = ""
-	d.stepResult(d.process.currentName(result.Step), &result)
+	step := d.process.currentName(result.Step)
+	if result.Answer != nil || !d.process.state(step).checksAnswer() {
+		result.Problem = ""
+	}
+	d.stepResult(step, &result)
 }
 
-// answered records what the answer brought.
-func (d *decider) answered(s *state, result *Result) {
-	change := Record{Input: answered, Done: result.Call}
-	if len(result.Columns) > 0 {
+// answered returns the record of what an answer has brought. The undo sees the kept columns, and the others as the step
+// has seen them.
+func (d *decider) answered(s *state, result *Result) Record {
+	change := Record{Input: answered, Done: result.Call, Columns: result.Columns}
+	if at := d.at.undoOf(s.name); at >= 0 && len(result.Columns) > 0 {
+		earlier := maps.Clone(d.at.Undo[at].Earlier)
+		maps.DeleteFunc(earlier, func(name string, _ json.RawMessage) bool { return result.Columns[name] != nil })
 		v := d.values()
-		v.columns = merge(d.at.Columns, result.Columns)
-		change.Columns = result.Columns
-		if d.at.undoOf(s.name) >= 0 {
-			change.Undo = s.do.undoing(s.name, v)
+		v.columns = merge(merge(d.at.Columns, earlier), result.Columns)
+		if change.Undo = s.do.undoing(s.name, v); change.Undo != nil {
+			change.Undo.Earlier = earlier
 		}
 	}
-	d.settle(change)
+	return change
+}
+
+// declined reacts to an answer that refuses its step. The columns that the step keeps are set nevertheless.
+func (d *decider) declined(s *state, result *Result, verdict *refusal, reason string) {
+	if change := d.answered(s, result); verdict.undo && change.Undo != nil {
+		if d.record(heard, change); d.at.Failure == nil {
+			d.refused(s.name, reason, false, Record{})
+		}
+		return
+	}
+	d.refused(s.name, reason, !verdict.undo, Record{Columns: result.Columns})
 }
 
 // settle records a change within a step, and leads to the next step if this one has ended.
@@ -113,7 +151,7 @@ func (d *decider) settle(change Record) {
 
 // hasEnded reports whether the instance is in a step that needs no further answer and no event. s may be nil.
 func (d *decider) hasEnded(s *state) bool {
-	return s != nil && s.next != "" && !s.awaits && d.at.Failure == nil && !d.awaitsOutcome()
+	return s != nil && s.next != "" && !d.at.awaitsEvent(s) && d.at.Failure == nil && !d.awaitsOutcome()
 }
 
 // refused begins to undo the steps, unless that has begun. A step that is known to have done nothing is not undone.

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -11,9 +12,9 @@ import (
 )
 
 // AsTest returns a file of tests that repeats the inputs of a real instance and expects its state. Time passes only
-// where a timer has fired.
+// where a timer has fired, unless timers take their time from the data.
 func (p *Process) AsTest(r *Recording) (string, error) {
-	w := &testWriter{process: p, recording: r}
+	w := &testWriter{process: p, recording: r, pending: map[string]bool{}, absolute: slices.ContainsFunc(p.states, (*state).hasTimes)}
 	for _, e := range r.Events {
 		w.elsewhere = append(w.elsewhere, references(e.Event)...)
 	}
@@ -45,7 +46,9 @@ type testWriter struct {
 	recording *Recording
 	elsewhere []Reference // the events that the instance has appended to other streams
 	text      strings.Builder
-	now       time.Time // the real time that the virtual clock stands for
+	now       time.Time       // the real time that the virtual clock stands for
+	absolute  bool            // the virtual clock shows the real time
+	pending   map[string]bool // IDs of the calls that the test keeps open
 }
 
 func (w *testWriter) line(word string, value any) {
@@ -60,6 +63,7 @@ func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
 		// A trial delivers the instance's own events by itself.
 		if !slices.ContainsFunc(w.recording.Events, func(e eventstore.Recorded) bool { return e.ID.String() == in.ID }) &&
 			!slices.ContainsFunc(w.elsewhere, func(r Reference) bool { return r.ID.String() == in.ID }) {
+			w.prepare(was, in)
 			w.line(in.Type, in.Data)
 		}
 		return nil
@@ -73,14 +77,17 @@ func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
 	}
 	due, set := was.Timers[data.Timer]
 	call, open := was.Calls[data.Call]
+	if open && call.Withdrawn && !w.pending[data.Call] { // a trial has ended it by itself
+		return nil
+	}
+	if set || open {
+		w.prepare(was, in)
+	}
 	switch {
 	case data.Action != "":
 		return fmt.Errorf("an operator has asked to %s, which a test cannot express", data.Action)
 	case set:
 		w.pass(was, due)
-	case call.Withdrawn && data.Unknown: // a trial adds this result by itself
-	case call.Withdrawn:
-		return fmt.Errorf("the result of %s came after its undo had been decided, which a test cannot express", data.Step)
 	case open && in.Type == answered:
 		w.line(wordAnswered, map[string]any{data.Step: w.answer(&data.Result)})
 	case open && data.Unknown:
@@ -91,8 +98,38 @@ func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
 	return nil
 }
 
+// prepare precedes the line of an input. It keeps the other open calls open, and sets the clock if it shows the real
+// time. The clock stops short of timers that had not fired yet.
+func (w *testWriter) prepare(was *Instance, in *Input) {
+	now := in.Time
+	if due := was.Due(); due != nil && !due.After(now) {
+		now = due.Add(-time.Microsecond)
+	}
+	passes := w.absolute && in.Type != fired && now.After(w.now)
+	var steps []string
+	for id, c := range was.Calls {
+		if !w.pending[id] && !c.Withdrawn && (passes || id != in.done()) {
+			steps, w.pending[id] = append(steps, c.Step), true
+		}
+	}
+	if slices.Sort(steps); steps != nil {
+		w.line(wordPending, steps)
+	}
+	if passes {
+		w.line(wordAfter, now.UTC())
+		w.now = now
+	}
+}
+
 // pass lets time pass until a timer is due.
 func (w *testWriter) pass(was *Instance, due time.Time) {
+	if w.absolute {
+		if due.After(w.now) {
+			w.line(wordAfter, due.UTC())
+			w.now = due
+		}
+		return
+	}
 	if was.Since.After(w.now) {
 		w.now = was.Since
 	}
@@ -102,9 +139,14 @@ func (w *testWriter) pass(was *Instance, due time.Time) {
 	}
 }
 
-// answer rebuilds an answer from the columns that were copied from it. The answer itself is not recorded.
+// answer rebuilds an answer from the members that can refuse the step, and the columns that were copied from it. The
+// rest is not recorded.
 func (w *testWriter) answer(r *Result) any {
-	var answer any = map[string]any{}
+	var answer any
+	decoder := json.NewDecoder(bytes.NewReader(r.Answer))
+	if decoder.UseNumber(); decoder.Decode(&answer) != nil {
+		answer = map[string]any{}
+	}
 	if s := w.process.state(r.Step); s != nil && s.do != nil {
 		for _, a := range s.do.keep {
 			if value, kept := r.Columns[a.column]; kept && a.value.root == "answer" {

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strconv"
@@ -91,14 +92,15 @@ func (p *Process) Decide(key string, was *Instance, in Input) *Decision {
 	d := p.newDecider(key, was, in)
 	switch {
 	case !p.concerns(was, &in):
+		return d.made
 	case was.Status == "":
 		d.start()
-		d.useKept()
 	default:
 		d.upgrade()
 		d.handle()
-		d.useKept()
 	}
+	d.useKept()
+	d.retime(Record{Retimed: true})
 	return d.made
 }
 
@@ -223,8 +225,8 @@ func (d *decider) handle() {
 		d.stuck(fmt.Errorf("the definition has no state %q any more", d.at.State))
 	case d.in.Type == fired:
 		d.fired(s)
-	case s.on[d.in.Type] != nil:
-		d.react(s, s.on[d.in.Type])
+	case d.process.reactionsTo(d.at, s, d.in) != nil:
+		d.react(s)
 	case s.later[d.in.Type] && len(d.at.Kept) < maxKept:
 		kept := d.in
 		d.record(heard, Record{Input: d.in.Type, Kept: &kept})
@@ -236,8 +238,8 @@ func (d *decider) handle() {
 // fired reacts to a timer, unless the instance has left the state that it was set in.
 func (d *decider) fired(s *state) {
 	name := d.in.done()
-	if _, set := d.at.Timers[name]; (set || d.resumed) && s.reactionsTo(d.in) != nil {
-		d.react(s, s.reactionsTo(d.in))
+	if _, set := d.at.Timers[name]; (set || d.resumed) && s.timer(timerName(name)) != nil {
+		d.react(s)
 		return
 	}
 	d.record(heard, Record{Input: fired, Done: name})
@@ -246,10 +248,10 @@ func (d *decider) fired(s *state) {
 // timerName returns the name that a timer has in the definition: "2d" for "2d/7".
 func timerName(name string) string { return name[:max(strings.LastIndexByte(name, '/'), 0)] }
 
-// react carries out the first reaction whose condition holds.
-func (d *decider) react(s *state, reactions []*reaction) {
+// react carries out the first reaction to the input whose condition holds.
+func (d *decider) react(s *state) {
 	v := d.values()
-	r, err := choose(reactions, v)
+	r, err := choose(d.process.reactionsTo(d.at, s, d.in), v)
 	switch {
 	case d.mustWait(s, r):
 		d.hold()
@@ -306,11 +308,13 @@ func (d *decider) carryOut(s *state, r *reaction, v *values) error {
 		d.record(heard, change)
 		d.emit(events)
 	case r.to == toUndo:
+		change.Failure = &Failure{Step: cmp.Or(r.member, s).name, Reason: reason}
 		if r.refused {
-			change.Undone = s.name
+			change.Undone = change.Failure.Step
 		}
-		change.Failure = &Failure{Step: s.name, Reason: reason}
 		d.undo(change, events)
+	case r.member != nil:
+		return d.finishMember(r.member, change)
 	case r.to == toCompleted:
 		return d.end(Completed, change, events)
 	default:

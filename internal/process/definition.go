@@ -37,9 +37,10 @@ type Process struct {
 	types   []string // of the columns, as they are written
 	locks   []*expression
 	rows    []*rowSource
-	waiting *state            // for the locks
-	renamed map[string]string // new names of states, by their old ones
-	code    *Code             // decides in place of states; nil for a definition in YAML
+	common  map[string][]*reaction // the reactions of all states, by event type
+	waiting *state                 // for the locks
+	renamed map[string]string      // new names of states, by their old ones
+	code    *Code                  // decides in place of states; nil for a definition in YAML
 }
 
 // state is a point at which an instance waits. A step is a state, too.
@@ -48,17 +49,22 @@ type state struct {
 	line int
 	do   *step  // runs when the state is entered; may be nil
 	next string // the state after a step, or "completed"; "" if only events and timers lead on
-	// awaits reports that an event completes the step, and not the answer to its call.
+	// awaits reports that the step ends with an event or at a time, and not with the answer to its call alone.
 	awaits bool
 	on     map[string][]*reaction // by event type
 	after  []*timer               // by duration
-	later  map[string]bool        // types that states which can follow react to, and this one does not
+	later  map[string]bool        // types that states which can follow react to
+
+	when    *expression // the step is omitted unless it holds; nil: always
+	members []*state    // the steps of a parallel group; nil for other states
+	group   *state      // of a member. An instance is in the group, and never in a member
 }
 
-// timer is a reaction some time after the state was entered.
+// timer is a reaction some time after the state was entered, or at a time from the data.
 type timer struct {
-	name  string // as it is written: 2d
+	name  string // as it is written: 2d, or reminder
 	after time.Duration
+	time  *expression // in place of after; may be nil
 	reaction
 }
 
@@ -73,7 +79,8 @@ type reaction struct {
 	stuck  *expression // an operator must decide, for this reason; nil otherwise
 	// refused reports that the event proves that the step did nothing. Its undo is then not run.
 	refused bool
-	common  bool // it is in the "on" of the process, which applies to all states
+	common  bool   // it is in the "on" of the process, which applies to all states
+	member  *state // the parallel step that the event completes or refuses; nil otherwise
 }
 
 // Targets of a reaction that are no states.
@@ -120,6 +127,9 @@ type step struct {
 	undo  *action // nil: there is nothing to undo
 	keep  []*assignment
 	retry Retry
+
+	refusals    []*refusal
+	answerPaths [][]string // what the refusals read of the answer
 }
 
 // Retry is how a call is repeated that gets no answer.
@@ -169,7 +179,7 @@ func (p *Process) Types() []string {
 // Hash changes whenever the definition changes.
 func (p *Process) Hash() string { return p.hash }
 
-// state returns the state of that name, or nil.
+// state returns the state, step or member of that name, or nil.
 func (p *Process) state(name string) *state {
 	if name == waitingForLock {
 		return p.waiting
@@ -177,6 +187,21 @@ func (p *Process) state(name string) *state {
 	for _, s := range p.states {
 		if s.name == name {
 			return s
+		}
+		for _, m := range s.members {
+			if m.name == name {
+				return m
+			}
+		}
+	}
+	return nil
+}
+
+// timer returns the timer of that name, or nil.
+func (s *state) timer(name string) *timer {
+	for _, t := range s.after {
+		if t.name == name {
+			return t
 		}
 	}
 	return nil

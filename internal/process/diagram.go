@@ -77,24 +77,72 @@ func (d *Diagram) Node(state string, status Status) *DiagramNode {
 
 // state adds the transitions that leave a state. Reactions that stay in it have an edge back to it.
 func (d *Diagram) state(s *state) {
-	if s.do != nil && s.do.emit == nil {
-		d.edge(s.name, toUndo, "refused")
+	if s.when != nil {
+		d.edge(s.name, s.next, "omitted unless ["+s.when.text+"]")
 	}
-	if s.next != "" && !s.awaits {
-		label := "answered"
-		if s.do != nil && s.do.emit != nil {
-			label = ""
-		}
-		d.edge(s.name, s.next, label)
+	for _, m := range s.steps() {
+		d.refusals(s, m)
+	}
+	switch {
+	case s.members != nil:
+		d.edge(s.name, s.next, s.groupLabel())
+	case s.next != "" && !s.awaits && s.calls():
+		d.edge(s.name, s.next, "answered")
+	case s.next != "" && !s.awaits:
+		d.edge(s.name, s.next, "")
 	}
 	for _, typ := range s.types() {
 		for _, r := range s.on[typ] {
-			d.reaction(s, r, typ)
+			switch completes := s.next != "" && r.to == s.next && !r.common; {
+			case completes && r.member != nil: // it is in the label of the group
+			case completes && s.calls():
+				d.reaction(s, r, "answered and "+typ)
+			default:
+				d.reaction(s, r, typ)
+			}
 		}
 	}
 	for _, t := range s.after {
-		d.reaction(s, &t.reaction, "after "+t.name)
+		if t.time != nil {
+			d.reaction(s, &t.reaction, "at "+t.time.text)
+		} else {
+			d.reaction(s, &t.reaction, "after "+t.name)
+		}
 	}
+}
+
+// calls reports whether the action of a state is a call.
+func (s *state) calls() bool { return s.do != nil && s.do.emit == nil }
+
+// refusals adds the ways in which the call of a state, or of a member of it, is refused.
+func (d *Diagram) refusals(s, m *state) {
+	if !m.calls() {
+		return
+	}
+	name := ""
+	if m != s {
+		name = m.name + " "
+	}
+	d.edge(s.name, toUndo, name+"refused")
+	for _, r := range m.do.refusals {
+		d.edge(s.name, toUndo, name+"answered ["+r.when.text+"]")
+	}
+}
+
+// groupLabel returns the members of a group, each with the events that complete it and its condition.
+func (s *state) groupLabel() string {
+	var labels []string
+	for _, m := range s.members {
+		label := m.name
+		if until := slices.DeleteFunc(m.types(), func(typ string) bool { return m.on[typ][0].refused }); len(until) > 0 {
+			label += " (" + strings.Join(until, " or ") + ")"
+		}
+		if m.when != nil {
+			label += " [" + m.when.text + "]"
+		}
+		labels = append(labels, label)
+	}
+	return strings.Join(labels, " and ")
 }
 
 func (d *Diagram) reaction(s *state, r *reaction, label string) {
@@ -132,8 +180,10 @@ func elsewhere(all []*emission) (label string) {
 func (d *Diagram) showTargets(p *Process) {
 	labels := map[string]string{toCompleted: elsewhere(p.endings[Completed].emit), undoneNode: elsewhere(p.endings[Undone].emit)}
 	for _, s := range p.states {
-		if s.do != nil {
-			labels[s.name] = elsewhere(s.do.emit)
+		for _, m := range s.steps() {
+			if m.do != nil {
+				labels[s.name] += elsewhere(m.do.emit)
+			}
 		}
 	}
 	for n := range d.Edges {

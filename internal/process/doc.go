@@ -1,10 +1,10 @@
 // Package process defines long business processes, such as an order that is paid, reserved and shipped, or undone.
 //
 // A definition is a YAML file (Parse). It has states that wait for events and timers, or steps that follow each other.
-// Steps are compiled to states, so there is one state machine. Each instance has a stream in the event store, and its
-// events say everything about it (Instance). Decide returns what an input causes: events to append, timers to set and
-// calls to make. It is a pure function, so a Trial can run a definition in virtual time. Package executor stores
-// the decisions and carries them out.
+// Steps are compiled to states, so there is one state machine; a parallel group is one state with several actions.
+// Each instance has a stream in the event store, and its events say everything about it (Instance). Decide returns what
+// an input causes: events to append, timers to set and calls to make. It is a pure function, so a Trial can run a
+// definition in virtual time. Package executor stores the decisions and carries them out.
 //
 // Invariants:
 //   - A decision depends only on the instance and the input. Repeated after a crash, it has the same events with the

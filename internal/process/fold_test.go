@@ -33,7 +33,7 @@ states:
 // instance. After every decision, the events must result in the decider's instance.
 func TestFoldEqualsInstance(t *testing.T) {
 	reached := map[Status]bool{}
-	for _, p := range []*Process{example(t, "place_order"), example(t, "order_fulfilment"), parsed(t, varied)} {
+	for _, p := range []*Process{example(t, "place_order"), example(t, "order_fulfilment"), parsed(t, varied), parsed(t, booking), parsed(t, conditional)} {
 		for seed := range uint64(100) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			trial, at := NewTrial(p, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)), &Instance{}
@@ -86,7 +86,7 @@ func happen(t *Trial, random *rand.Rand) error {
 	case kind == 5:
 		a := Asked{Action: pick(random, ActionResume, ActionResume, ActionResume, ActionSkip, ActionUndo, ActionCancel), Why: "test"}
 		if a.Action == ActionSkip {
-			a.Step = pick(random, t.process.states...).name
+			a.Step = pick(random, t.process.allStates()...).name
 		}
 		return t.append(asked, a) // also if it does not fit the instance
 	}

@@ -51,6 +51,7 @@ func manyAliases() string {
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{
 		readFile(f, "testdata/place_order.yaml"), readFile(f, "testdata/order_fulfilment.yaml"), noting, greeting, varied,
+		declining, conditional, booking, travelling, reminding,
 		"", "---\n---\n", "[]", "&a {process: *a}", "process: p\nstates: &s {a: {on: *s}}", manyAliases(),
 	} {
 		f.Add([]byte(seed))

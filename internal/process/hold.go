@@ -25,7 +25,7 @@ func (d *decider) awaitsOutcome() bool {
 }
 
 // acts reports whether entering the state runs an action.
-func (s *state) acts() bool { return s.do != nil }
+func (s *state) acts() bool { return s.do != nil || s.members != nil }
 
 // startFailed reports whether resume must repeat the start.
 func (i *Instance) startFailed() bool {
@@ -68,20 +68,7 @@ func (d *decider) isKept() bool {
 
 // nextKept returns the index of the first kept input that a state reacts to, or -1.
 func (d *decider) nextKept(s *state) int {
-	return slices.IndexFunc(d.at.Kept, func(in Input) bool { return s.reactionsTo(in) != nil })
-}
-
-// reactionsTo returns the reactions of a state to an event or a timer.
-func (s *state) reactionsTo(in Input) []*reaction {
-	if in.Type != fired {
-		return s.on[in.Type]
-	}
-	for _, t := range s.after {
-		if t.name == timerName(in.done()) {
-			return []*reaction{&t.reaction}
-		}
-	}
-	return nil
+	return slices.IndexFunc(d.at.Kept, func(in Input) bool { return d.process.reactionsTo(d.at, s, in) != nil })
 }
 
 // usesKept reports whether kept inputs are handled now. A stuck instance handles those that have waited for an answer.
@@ -106,7 +93,9 @@ func (d *decider) useKept() {
 			return
 		}
 		d.in, d.entered = d.at.Kept[next], false
-		if d.react(s, s.reactionsTo(d.in)); d.isKept() {
+		if d.isOvertaken(s) {
+			d.record(heard, Record{Input: fired})
+		} else if d.react(s); d.isKept() {
 			return
 		}
 	}

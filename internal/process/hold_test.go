@@ -10,7 +10,7 @@ import (
 )
 
 // play runs a definition without answering any call by itself. Each line is "TYPE [DATA]", "answer STEP [DATA]",
-// "refuse STEP", "lose STEP", "pass DURATION", "resume", "undo" or "skip STEP".
+// "refuse STEP", "lose STEP", "delay STEP", "pass DURATION", "resume", "undo" or "skip STEP".
 func play(t *testing.T, p *Process, lines ...string) *Trial {
 	t.Helper()
 	trial := NewTrial(p, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
@@ -21,28 +21,35 @@ func play(t *testing.T, p *Process, lines ...string) *Trial {
 func playOn(t *testing.T, trial *Trial, lines ...string) {
 	t.Helper()
 	for _, line := range lines {
-		var err error
-		switch word, rest, _ := strings.Cut(line, " "); word {
-		case "answer":
-			step, data, found := strings.Cut(rest, " ")
-			if !found {
-				data = "{}"
-			}
-			err = trial.Answer(step, json.RawMessage(data))
-		case "refuse", "lose":
-			err = trial.Refuse(rest, "no", word == "lose")
-		case "pass":
-			d, invalid := time.ParseDuration(rest)
-			err = errors.Join(invalid, trial.pass(d))
-		case ActionResume, ActionUndo, ActionSkip:
-			err = trial.Ask(Asked{Action: word, Step: rest, Why: "test"})
-		default:
-			err = trial.Event(word, json.RawMessage(strings.TrimSuffix(`{"id": 1, `+rest, ", ")+"}"))
-		}
-		if err != nil {
-			t.Fatalf("%s: %v\n%s", line, err, story(trial))
-		}
+		playLine(t, trial, line)
 		checkStored(t, trial)
+	}
+}
+
+func playLine(t *testing.T, trial *Trial, line string) {
+	t.Helper()
+	var err error
+	switch word, rest, _ := strings.Cut(line, " "); word {
+	case "answer":
+		step, data, found := strings.Cut(rest, " ")
+		if !found {
+			data = "{}"
+		}
+		err = trial.Answer(step, json.RawMessage(data))
+	case "refuse", "lose":
+		err = trial.Refuse(rest, "no", word == "lose")
+	case "delay":
+		err = trial.Delay(rest)
+	case "pass":
+		d, invalid := time.ParseDuration(rest)
+		err = errors.Join(invalid, trial.pass(d))
+	case ActionResume, ActionUndo, ActionSkip:
+		err = trial.Ask(Asked{Action: word, Step: rest, Why: "test"})
+	default:
+		err = trial.Event(word, json.RawMessage(strings.TrimSuffix(`{"id": 1, `+rest, ", ")+"}"))
+	}
+	if err != nil {
+		t.Fatalf("%s: %v\n%s", line, err, story(trial))
 	}
 }
 
@@ -198,4 +205,10 @@ func TestCallOfEarlierStep(t *testing.T) {
 			t.Errorf("%s: %s, want %s", lines, trial.At.Status, want)
 		}
 	}
+}
+
+func TestUndoKeepsColumnsThatChangeBeforeAnswer(t *testing.T) {
+	playAll(t, parsed(t, `{process: p, start: begun, key: data.id, columns: {n: bigint, charge: text}, on: {changed: {set: {n: data.n}}},
+  steps: [{charge: {sql: {function: a.b}, keep: {charge: answer.id}, until: {paid: }, undo: {emit: {refunded: {n: state.n, charge: state.charge}}}}}]}`),
+		[]scenario{{"set", `begun "n": 5; changed "n": 7; answer charge {"id": "c"}; undo`, "undone undone []", `refunded: {"charge":"c","n":5}`}})
 }

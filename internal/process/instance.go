@@ -78,6 +78,10 @@ type Instance struct {
 	UndoKey string                     `json:"undo_key,omitempty"` // the Idempotency-Key of an undo whose outcome is unknown
 	// UndoRefused reports that the last attempt of that undo was refused. Only an earlier one may have had an effect.
 	UndoRefused bool `json:"undo_refused,omitempty"`
+	// Awaited has the members of the current parallel group that wait for their event.
+	Awaited []string `json:"awaited,omitempty"`
+	// Rounds is the number of timers in a row that have led to a state, and were due when their own state was entered.
+	Rounds int `json:"rounds,omitempty"`
 }
 
 // Origin identifies the input that started an instance.
@@ -153,6 +157,13 @@ type Record struct {
 	Withdrawn   []string `json:"withdrawn,omitempty"`    // IDs of calls; see Called.Withdrawn
 	Skipped     bool     `json:"skipped,omitempty"`      // see Called.Skipped
 	UndoRefused bool     `json:"undo_refused,omitempty"` // see Instance.UndoRefused
+
+	Omitted  []string `json:"omitted,omitempty"`  // steps that do not run, because their condition is false
+	Begun    string   `json:"begun,omitempty"`    // a member of a parallel group
+	Awaited  []string `json:"awaited,omitempty"`  // see Instance.Awaited; with State
+	Finished string   `json:"finished,omitempty"` // a member that no longer waits for its event
+	Rounds   int      `json:"rounds,omitempty"`   // see Instance.Rounds; with State
+	Retimed  bool     `json:"retimed,omitempty"`  // the timers change; the instance stays where it is
 }
 
 // Ended reports whether the instance has reached its end.
@@ -191,6 +202,7 @@ func (i *Instance) clone() *Instance {
 	c := *i
 	c.Columns, c.Timers, c.Calls, c.Handled = maps.Clone(i.Columns), maps.Clone(i.Timers), maps.Clone(i.Calls), maps.Clone(i.Handled)
 	c.Undo, c.Kept, c.Failed, c.Fired = slices.Clone(i.Undo), slices.Clone(i.Kept), slices.Clone(i.Failed), maps.Clone(i.Fired)
+	c.Awaited = slices.Clone(i.Awaited)
 	return &c
 }
 
@@ -215,6 +227,9 @@ func (i *Instance) apply(e eventstore.Event, r *Record) {
 	i.Handled[e.CausationID] = true
 	if r.State != "" {
 		i.State = r.State
+	}
+	if r.State != "" && !r.Upgraded {
+		i.Awaited, i.Rounds = slices.Clone(r.Awaited), r.Rounds
 	}
 	if r.Status != "" {
 		i.Status, i.Reason = r.Status, r.Reason
@@ -262,10 +277,11 @@ func (i *Instance) applyTimers(r *Record) {
 	if r.Since != nil {
 		i.Since, i.Timers = *r.Since, map[string]time.Time{}
 		maps.Copy(i.Timers, r.Timers)
-		if !r.Upgraded || i.Fired == nil {
+		stays := r.Upgraded || r.Retimed
+		if !stays || i.Fired == nil {
 			i.Fired = map[string]time.Time{}
 		}
-		if !r.Upgraded { // a kept timer belongs to the state that is left
+		if !stays { // a kept timer belongs to the state that is left
 			i.Kept = slices.DeleteFunc(i.Kept, func(in Input) bool { return in.Type == fired })
 		}
 	}
@@ -279,6 +295,7 @@ func (i *Instance) applyTimers(r *Record) {
 func (i *Instance) applySteps(e eventstore.Event, r *Record) {
 	i.rename(r.Renamed)
 	delete(i.Calls, r.Done)
+	i.Awaited = slices.DeleteFunc(i.Awaited, func(member string) bool { return member == r.Finished })
 	for _, id := range r.Withdrawn {
 		if c, open := i.Calls[id]; open {
 			c.Withdrawn, c.Skipped = true, r.Skipped

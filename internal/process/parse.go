@@ -201,14 +201,13 @@ func (p *parser) definition(n *yaml.Node) *Process {
 	if name := find(n, "process"); name != nil { // the targets of events need it
 		made.Name = p.name(name, "process")
 	}
-	var common map[string][]*reaction
 	p.pairs(n, "a process", processKeys, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "start":
 			made.Start = p.eventType(value, "start")
 		case "on":
-			common = p.reactions(value, "on")
-			for _, r := range slices.Concat(slices.Collect(maps.Values(common))...) {
+			made.common = p.reactions(value, "on")
+			for _, r := range slices.Concat(slices.Collect(maps.Values(made.common))...) {
 				r.common = true
 			}
 		case "states":
@@ -233,7 +232,7 @@ func (p *parser) definition(n *yaml.Node) *Process {
 		p.addf(n.Line, `the process needs either "states" or "steps": states wait for events and timers, and steps follow each other`)
 	}
 	for _, s := range made.states {
-		for typ, reactions := range common {
+		for typ, reactions := range made.common {
 			if s.on[typ] == nil {
 				s.on[typ] = reactions
 			}

@@ -12,8 +12,15 @@ import (
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// addState adds a state or step. Its name must be new.
+// addState adds a state or step.
 func (p *parser) addState(key *yaml.Node, what string) *state {
+	s := p.newState(key, what)
+	p.process.states = append(p.process.states, s)
+	return s
+}
+
+// newState returns a state, a step or a member of a group. Its name must be new.
+func (p *parser) newState(key *yaml.Node, what string) *state {
 	s := &state{name: p.name(key, what), line: key.Line, on: map[string][]*reaction{}}
 	switch {
 	case p.process.state(s.name) != nil:
@@ -22,10 +29,9 @@ func (p *parser) addState(key *yaml.Node, what string) *state {
 		p.addf(key.Line, "%s: %q has a meaning of its own as the target of a transition; choose another name", what, s.name)
 	case s.name == waitingForLock:
 		p.addf(key.Line, "%s: %q is the state in which an instance waits for its lock; choose another name", what, s.name)
-	case len(p.process.states) == maxStates:
+	case len(p.process.allStates()) == maxStates:
 		p.addf(key.Line, "a process has at most %d states or steps", maxStates)
 	}
-	p.process.states = append(p.process.states, s)
 	return s
 }
 
@@ -34,12 +40,14 @@ func (p *parser) states(n *yaml.Node) {
 	p.pairs(n, "states", nil, func(key, value *yaml.Node) {
 		s := p.addState(key, "states")
 		what := "states." + key.Value
-		p.pairs(value, what, []string{"do", "on", "after"}, func(key, value *yaml.Node) {
+		p.pairs(value, what, []string{"do", "on", "after", "at"}, func(key, value *yaml.Node) {
 			switch key.Value {
 			case "do":
 				s.do = p.do(value, what+".do", stepKeys)
 			case "on":
 				s.on = p.reactions(value, what+".on")
+			case "at":
+				p.times(s, value, what+".at")
 			case "after":
 				p.pairs(value, what+".after", nil, func(key, value *yaml.Node) {
 					t := &timer{name: key.Value, after: p.duration(key, what+".after")}
@@ -50,7 +58,7 @@ func (p *parser) states(n *yaml.Node) {
 				})
 			}
 		})
-		if len(s.on) == 0 && len(s.after) == 0 && value.Kind == yaml.MappingNode && find(value, "on") == nil {
+		if len(s.on) == 0 && len(s.after) == 0 && value.Kind == yaml.MappingNode && find(value, "on") == nil && find(value, "at") == nil {
 			p.addf(key.Line, `%s has no way out: add "on" or "after"`, what)
 		}
 		slices.SortStableFunc(s.after, func(a, b *timer) int { return cmp.Compare(a.after, b.after) })
@@ -145,7 +153,9 @@ func (p *parser) connect() {
 	following := map[*state][]*state{}
 	for _, s := range p.process.states {
 		for _, r := range s.reactions() {
-			if next := p.process.state(r.to); next != nil {
+			if next := p.process.state(r.to); next != nil && next.group != nil {
+				p.addf(r.line, "to: %s begins only together with its parallel steps; go to %s", r.to, next.group.name)
+			} else if next != nil {
 				following[s] = append(following[s], next)
 			} else if r.to != "" && !slices.Contains(names, r.to) {
 				p.addf(r.line, "to: there is no state %q%s; there are %s", r.to, suggest.Hint(r.to, names), strings.Join(names, ", "))
@@ -165,7 +175,7 @@ func (p *parser) connect() {
 			seen[open[0]] = true
 			open = append(open, following[open[0]]...)
 			for typ := range open[0].on {
-				s.later[typ] = s.on[typ] == nil
+				s.later[typ] = true
 			}
 		}
 	}

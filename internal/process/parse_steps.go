@@ -1,7 +1,6 @@
 package process
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 
@@ -11,46 +10,47 @@ import (
 var (
 	actionKeys = []string{"emit", "http", "sql"}
 	// stepKeys are the keys of "do" in a state, and allStepKeys those of a step.
-	stepKeys    = append(actionKeys[:3:3], "undo", "keep", "retry")
-	allStepKeys = append(stepKeys[:6:6], "until", "unless", "within")
+	stepKeys    = append(actionKeys[:3:3], "undo", "keep", "retry", "refuse")
+	allStepKeys = append(stepKeys[:7:7], "until", "unless", "within", deadlineTimer, "when", "parallel", waitTimer)
 )
-
-// stepLimit is how long a step may take if the definition does not say so.
-const stepLimit = "1h"
 
 // steps compiles steps to states. Each leads to the next one, and a refusal undoes those before it.
 func (p *parser) steps(n *yaml.Node) {
-	if n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
-		p.addf(n.Line, "steps must be a list, for example: - reserve: {emit: {stock.requested: {order_id: state.order_id}}, undo: none}")
-		return
-	}
 	var before *state
-	for _, item := range n.Content {
-		item = resolve(item)
-		if item.Kind != yaml.MappingNode || len(item.Content) != 2 {
-			p.addf(item.Line, "a step is a mapping with its name as the only key; indent the rest below it")
-			continue
-		}
-		s := p.addState(item.Content[0], "steps")
+	p.stepList(n, "steps", func(key, value *yaml.Node) {
+		s := p.addState(key, "steps")
 		if before != nil {
 			p.lead(before, s.name)
 		}
 		before = s
-		p.step(s, resolve(item.Content[1]))
-	}
+		p.step(s, value)
+	})
 	if before != nil {
 		p.lead(before, toCompleted)
+	}
+}
+
+// stepList calls visit with the name and the definition of each step of a list.
+func (p *parser) stepList(n *yaml.Node, what string, visit func(key, value *yaml.Node)) {
+	if n.Kind != yaml.SequenceNode || len(n.Content) == 0 {
+		p.addf(n.Line, "%s must be a list, for example: - reserve: {emit: {stock.requested: {order_id: state.order_id}}, undo: none}", what)
+		return
+	}
+	for _, item := range n.Content {
+		if item = resolve(item); item.Kind != yaml.MappingNode || len(item.Content) != 2 {
+			p.addf(item.Line, "a step is a mapping with its name as the only key; indent the rest below it")
+			continue
+		}
+		visit(item.Content[0], resolve(item.Content[1]))
 	}
 }
 
 // lead lets a step lead to the next one.
 func (p *parser) lead(from *state, to string) {
 	from.next = to
-	for _, reactions := range from.on {
-		for _, r := range reactions {
-			if r.to == "" {
-				r.to = to
-			}
+	for _, r := range from.reactions() {
+		if r.to == "" {
+			r.to = to
 		}
 	}
 }
@@ -58,6 +58,28 @@ func (p *parser) lead(from *state, to string) {
 // step reads one step.
 func (p *parser) step(s *state, n *yaml.Node) {
 	what := "steps." + s.name
+	p.condition(s, n, what)
+	switch {
+	case find(n, "parallel") != nil:
+		p.group(s, n, what)
+	case find(n, waitTimer) != nil:
+		p.wait(s, n, what)
+	default:
+		if p.actingStep(s, n, what); s.do != nil {
+			p.limits(s, n, what)
+		}
+	}
+}
+
+// condition reads "when" of a step.
+func (p *parser) condition(s *state, n *yaml.Node, what string) {
+	if when := find(n, "when"); when != nil {
+		s.when = p.expression(when, what+".when", withState)
+	}
+}
+
+// actingStep reads the action of a step, and the events that complete and refuse it.
+func (p *parser) actingStep(s *state, n *yaml.Node, what string) {
 	if s.do = p.do(n, what, allStepKeys); s.do == nil {
 		return
 	}
@@ -85,24 +107,6 @@ func (p *parser) step(s *state, n *yaml.Node) {
 			s.on[typ] = []*reaction{{line: key.Line, to: toUndo, refused: true, reason: p.expression(value, what+".unless."+key.Value, withEvent)}}
 		})
 	}
-	p.within(s, n, what)
-}
-
-// within reads the time limit of a step.
-func (p *parser) within(s *state, n *yaml.Node, what string) {
-	limit := &yaml.Node{Kind: yaml.ScalarNode, Value: stepLimit, Line: n.Line}
-	if given := find(n, "within"); given != nil {
-		limit = given
-	}
-	if !s.awaits && s.do.emit != nil {
-		if limit.Value != stepLimit || find(n, "within") != nil {
-			p.addf(limit.Line, `%s has "within" but no "until": the step ends as soon as the event is stored`, what)
-		}
-		return
-	}
-	t := &timer{name: limit.Value, after: p.duration(limit, what+".within")}
-	t.reaction = reaction{line: limit.Line, to: toUndo, reason: p.compile(fmt.Sprintf("'no result within %s'", strings.ReplaceAll(limit.Value, "'", "")), limit.Line, what, nil)}
-	s.after = append(s.after, t)
 }
 
 // do reads an action with its undo. Undo must be stated, so that it is not forgotten.
@@ -132,7 +136,10 @@ func (p *parser) do(n *yaml.Node, what string, known []string) *step {
 		a := p.action(undo, what+".undo")
 		s.undo = &a
 	}
-	for _, name := range []string{"keep", "retry"} {
+	if refuse := find(n, "refuse"); refuse != nil {
+		p.refusals(s, refuse, what+".refuse")
+	}
+	for _, name := range []string{"keep", "retry", "refuse"} {
 		if given := find(n, name); given != nil && s.emit != nil {
 			p.addf(given.Line, "%s has %q, which only calls can have: an event has no answer", what, name)
 		}

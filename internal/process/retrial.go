@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -90,7 +89,7 @@ type Difference struct {
 // Retrial is the result of making the decisions of an instance again.
 type Retrial struct {
 	Compared    int
-	Skipped     int // because the input is no longer stored
+	Skipped     int // because the input is no longer stored, or lacks the answer that the definition checks
 	Differences []Difference
 }
 
@@ -98,7 +97,7 @@ type Retrial struct {
 // of calls and the data of events for other streams are not recorded, so they are not compared.
 func (p *Process) Retrial(r *Recording) (result Retrial, err error) {
 	_, err = r.walk(func(at *Instance, in *Input, d *pastDecision) error {
-		if in == nil {
+		if in == nil || p.lacksAnswer(at, in) {
 			result.Skipped++
 			return nil
 		}
@@ -117,6 +116,13 @@ func (p *Process) Retrial(r *Recording) (result Retrial, err error) {
 		return nil
 	})
 	return result, err
+}
+
+// lacksAnswer reports whether an input is an answer that was stored before its step had "refuse".
+func (p *Process) lacksAnswer(at *Instance, in *Input) bool {
+	var r Result
+	return in.Type == answered && json.Unmarshal(in.Data, &r) == nil && r.Answer == nil && r.Problem == "" &&
+		!at.Calls[r.Call].Undo && p.state(p.currentName(r.Step)).checksAnswer()
 }
 
 // trimCommon removes the elements with which both lists begin and end.
@@ -140,8 +146,8 @@ func effectsOf(e eventstore.Event) []string {
 		return nil
 	}
 	effects := append([]string{r.change(e.Type)}, r.emissions()...)
-	for _, name := range slices.Sorted(maps.Keys(r.Timers)) {
-		effects = append(effects, "timer "+TimerLabel(name))
+	if !r.Retimed {
+		effects = append(effects, r.timers()...)
 	}
 	if r.Undo != nil {
 		effects = append(effects, "to undo: "+sortedJSON(r.Undo.Request))

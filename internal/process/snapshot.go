@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// SnapshotForm names the JSON of an Instance in lanternist.snapshots. Change its number when the members of Instance or
-// the meaning of Apply change, so that older snapshots are not read.
+// SnapshotForm names the JSON of an Instance in lanternist.snapshots. Change its number when an older snapshot would no
+// longer continue as its events do, so that it is not read. A new member whose zero value fits old instances keeps it.
 const SnapshotForm = "process/1"
 
 // ParseSnapshot reads the JSON of an instance that has started.

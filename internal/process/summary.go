@@ -4,9 +4,13 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/views"
 )
 
 // TimerLabel returns the name of a timer as the definition has it: "2d" of "2d/7".
@@ -68,6 +72,12 @@ func (r *Record) change(typ string) (text string) {
 		text = "undoing from " + r.Failure.Step
 	case r.State != "":
 		text = "entered " + r.State
+	case r.Retimed:
+		text = "changed its timers: " + cmp.Or(strings.Join(r.timers(), ", "), "none is set")
+	case r.Begun != "":
+		text = "began " + r.Begun
+	case r.Finished != "" && r.Input == "":
+		text = "skipped " + r.Finished
 	case r.Held:
 		text = "kept " + r.Input + " until the call has ended"
 	case r.Kept != nil:
@@ -84,16 +94,34 @@ func (r *Record) change(typ string) (text string) {
 	if r.Reason != "" {
 		text += ": " + r.Reason
 	}
+	if r.Omitted != nil {
+		text += ", omitted " + strings.Join(r.Omitted, " and ")
+	}
 	if len(r.Columns) > 0 {
 		text += ", set " + sortedJSON(r.Columns)
 	}
 	return text
 }
 
-// Awaits returns the event types that a state reacts to.
-func (p *Process) Awaits(state string) []string {
-	if s := p.state(state); s != nil {
-		return s.types()
+// timers describes the timers of a record. Those that are not named by a duration have their time.
+func (r *Record) timers() (all []string) {
+	for _, name := range slices.Sorted(maps.Keys(r.Timers)) {
+		text := "timer " + TimerLabel(name)
+		if views.IsName(TimerLabel(name)) {
+			text += " (" + r.Timers[name].UTC().Format(time.RFC3339) + ")"
+		}
+		all = append(all, text)
 	}
-	return nil
+	return all
+}
+
+// Awaits returns the event types that an instance reacts to, without those that it has kept already.
+func (p *Process) Awaits(at *Instance) []string {
+	s := p.state(p.currentName(at.State))
+	if s == nil {
+		return nil
+	}
+	return slices.DeleteFunc(s.types(), func(typ string) bool {
+		return p.reactionsTo(at, s, Input{Type: typ}) == nil || slices.ContainsFunc(at.Kept, func(in Input) bool { return in.Type == typ })
+	})
 }

@@ -80,7 +80,7 @@ func (p *Process) CheckRows(tables []*row.Schema) (all []views.Problem) {
 // rowColumns returns the columns of rows that the calls and their undos use.
 func (p *Process) rowColumns() (all []*rowColumn) {
 	add := func(_ []string, c *rowColumn) { all = append(all, c) }
-	for _, s := range p.states {
+	for _, s := range p.allStates() {
 		if s.do == nil {
 			continue
 		}

@@ -7,10 +7,41 @@ import (
 	"time"
 )
 
-// enter lets the instance enter a state and runs what the state does. A step that only emits events leads to the next.
-func (d *decider) enter(typ string, s *state, change Record, before ...Emitted) error {
+// enter lets the instance enter a state, or the first step from there on whose condition holds.
+func (d *decider) enter(typ string, s *state, change Record, before ...Emitted) (err error) {
 	v := d.values()
 	v.columns = merge(d.at.Columns, change.Columns)
+	for ; s != nil; s = d.process.state(s.next) {
+		if runs, err := s.when.holds(v); err != nil {
+			return err
+		} else if runs {
+			break
+		}
+		change.Omitted = append(change.Omitted, s.name)
+	}
+	if s == nil {
+		d.ensureStarted(change.Columns)
+		return d.end(Completed, change, before)
+	}
+	if change.Rounds, err = d.countRound(); err != nil {
+		return err
+	}
+	switch late, err := d.missesDeadline(s, v); {
+	case err != nil:
+		return err
+	case late:
+		d.ensureStarted(change.Columns)
+		change.State, change.Reason, change.Failure = s.name, pastDeadline, &Failure{Step: s.name, Reason: pastDeadline}
+		d.undo(change, before)
+		return nil
+	case s.members != nil:
+		return d.enterGroup(typ, s, change, v, before)
+	}
+	return d.begin(typ, s, change, v, before)
+}
+
+// begin enters a state and runs what it does. A step that only emits events leads to the next.
+func (d *decider) begin(typ string, s *state, change Record, v *values, before []Emitted) error {
 	var request *Request
 	if s.do != nil {
 		var err error
@@ -38,18 +69,36 @@ func (d *decider) enter(typ string, s *state, change Record, before ...Emitted) 
 func (d *decider) arrive(typ string, s *state, change Record) {
 	d.dropTimers()
 	change.State, change.Status, change.Since, change.Timers = s.name, Running, &d.first.Time, map[string]time.Time{}
+	d.startTimers(s, &change)
 	for _, t := range s.after {
-		if d.setTimer(&change, t); s.do != nil {
-			d.made.Timers[len(d.made.Timers)-1].AtLeast = t.after
+		if t.time == nil {
+			continue
+		}
+		v := d.values()
+		v.columns = merge(d.at.Columns, change.Columns)
+		if due, err := t.time.moment(v); err == nil && due != nil { // retime reports an error at the end of the decision
+			d.setTimer(&change, t.name, *due)
 		}
 	}
 	d.record(typ, change)
 	d.entered = true
 }
 
+// startTimers adds the timers of a state that have a duration to the next record.
+func (d *decider) startTimers(s *state, change *Record) {
+	for _, t := range s.after {
+		if t.time != nil {
+			continue
+		}
+		if d.setTimer(change, t.name, change.Since.Add(t.after)); s.acts() {
+			d.made.Timers[len(d.made.Timers)-1].AtLeast = t.after
+		}
+	}
+}
+
 // setTimer adds a timer to the next record.
-func (d *decider) setTimer(change *Record, t *timer) {
-	name, due := t.name+"/"+strconv.FormatInt(d.at.Version+1, 10), change.Since.Add(t.after)
+func (d *decider) setTimer(change *Record, name string, due time.Time) {
+	name += "/" + strconv.FormatInt(d.at.Version+1, 10)
 	change.Timers[name] = due
 	d.made.Timers = append(d.made.Timers, Timer{Name: name, Due: due})
 }

@@ -28,6 +28,7 @@ type Trial struct {
 	timers  map[string]time.Time
 	calls   []Call
 	inputs  int
+	pending map[string]bool // IDs of calls that stay open until they are given a result
 
 	tables   statedTables
 	requests map[string]json.RawMessage // the data of the last call, by step; that of an undo by STEP.undo
@@ -42,7 +43,8 @@ type Happened struct {
 // NewTrial returns a trial whose clock begins at a time.
 func NewTrial(p *Process, now time.Time) *Trial {
 	return &Trial{
-		Now: now, At: &Instance{}, process: p, timers: map[string]time.Time{}, tables: statedTables{}, requests: map[string]json.RawMessage{},
+		Now: now, At: &Instance{}, process: p, timers: map[string]time.Time{}, pending: map[string]bool{},
+		tables: statedTables{}, requests: map[string]json.RawMessage{},
 	}
 }
 
@@ -103,10 +105,10 @@ func (t *Trial) deliver(in Input) error {
 	return nil
 }
 
-// withdraw ends a call as if its first attempt had no answer.
+// withdraw ends a call as if its first attempt had no answer. The attempt of a pending call stays open.
 func (t *Trial) withdraw(id string) error {
 	at := slices.IndexFunc(t.calls, func(c Call) bool { return c.ID.String() == id })
-	if at < 0 {
+	if at < 0 || t.pending[id] {
 		return nil
 	}
 	step := t.calls[at].Step
@@ -162,21 +164,54 @@ func (t *Trial) append(typ string, data any) error {
 
 // Pass lets time pass. Timers fire in order, each at its time. The calls that they cause are answered.
 func (t *Trial) Pass(d time.Duration) error {
-	end := t.Now.Add(d)
-	if end.Year() > lastYear {
+	if err := t.PassUntil(t.Now.Add(d)); err != nil {
+		return err
+	}
+	return t.catchUp("")
+}
+
+// PassUntil is like Pass, but the calls that a timer causes at the very end stay open. Before the first event, it sets
+// the clock to any time.
+func (t *Trial) PassUntil(end time.Time) error {
+	switch {
+	case end.Year() > lastYear:
 		return fmt.Errorf("the clock of a test ends in the year %d; let less time pass", lastYear)
+	case end.Before(t.Now) && t.History != nil:
+		return fmt.Errorf("the clock shows %s already, and cannot go back", t.Now.Format(time.RFC3339))
 	}
 	for due := t.At.Due(); due != nil && !due.After(end); due = t.At.Due() {
-		if err := errors.Join(t.pass(due.Sub(t.Now)), t.AnswerAll("")); err != nil {
+		if err := t.passUntil(*due); err != nil || t.Now.Equal(end) {
+			return err
+		}
+		if err := t.AnswerAll(""); err != nil {
 			return err
 		}
 	}
-	return t.pass(end.Sub(t.Now))
+	t.Now = end
+	return nil
+}
+
+// catchUp answers calls and fires the timers whose time has passed, until there is neither, or a step has an open call.
+func (t *Trial) catchUp(step string) error {
+	for {
+		if err := t.AnswerAll(step); err != nil {
+			return err
+		}
+		due := t.At.Due()
+		if due == nil || due.After(t.Now) || slices.Contains(t.Calls(), step) {
+			return nil
+		}
+		if err := t.passUntil(*due); err != nil {
+			return err
+		}
+	}
 }
 
 // pass lets time pass, without answering calls.
-func (t *Trial) pass(d time.Duration) error {
-	end := t.Now.Add(d)
+func (t *Trial) pass(d time.Duration) error { return t.passUntil(t.Now.Add(d)) }
+
+// passUntil fires the timers that are due until a time. The clock does not go back for those whose time has passed.
+func (t *Trial) passUntil(end time.Time) error {
 	for {
 		next, due := "", end
 		for name, at := range t.timers {
@@ -184,12 +219,13 @@ func (t *Trial) pass(d time.Duration) error {
 				next, due = name, at
 			}
 		}
+		if due.After(t.Now) {
+			t.Now = due
+		}
 		if next == "" {
-			t.Now = end
 			return nil
 		}
 		delete(t.timers, next)
-		t.Now = due
 		if err := t.append(fired, map[string]any{"timer": next, "due": due}); err != nil {
 			return err
 		}
@@ -204,14 +240,28 @@ func (t *Trial) Calls() (steps []string) {
 	return steps
 }
 
-// AnswerAll answers open calls with an empty object, one after the other, until there is none, or the next one is that
-// of a step.
+// AnswerAll answers open calls with an empty object, one after the other, until there is none, or a step has an open
+// call. These answers refuse no step. Pending calls stay open.
 func (t *Trial) AnswerAll(until string) error {
-	for len(t.calls) > 0 && t.calls[0].Step != until {
-		if err := t.Answer(t.calls[0].Step, json.RawMessage("{}")); err != nil {
+	for !slices.Contains(t.Calls(), until) {
+		at := slices.IndexFunc(t.calls, func(c Call) bool { return !t.pending[c.ID.String()] })
+		if at < 0 {
+			break
+		}
+		if err := t.answer(t.calls[at].Step, json.RawMessage("{}"), false); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// Delay makes the open call of a step pending: only Answer and Refuse end it.
+func (t *Trial) Delay(step string) error {
+	at := slices.IndexFunc(t.calls, func(c Call) bool { return c.Step == step })
+	if at < 0 {
+		return fmt.Errorf("%s has not been called", step)
+	}
+	t.pending[t.calls[at].ID.String()] = true
 	return nil
 }
 
@@ -228,13 +278,21 @@ func (t *Trial) take(step string) (Call, error) {
 
 // Answer answers the call of a step.
 func (t *Trial) Answer(step string, answer json.RawMessage) error {
+	return t.answer(step, answer, true)
+}
+
+func (t *Trial) answer(step string, answer json.RawMessage, mayRefuse bool) error {
 	c, err := t.take(step)
 	if err != nil {
 		return err
 	}
 	result := Result{Call: c.ID.String(), Step: step, Attempt: 1}
 	if !t.At.Calls[result.Call].Undo {
-		if t.process.TakeAnswer(&result, answer); result.Problem != "" {
+		t.process.TakeAnswer(&result, answer)
+		if !mayRefuse && t.process.code == nil {
+			result.Answer = nil
+		}
+		if result.Problem != "" && result.Answer == nil { // an answer that refuses need not have what the step keeps
 			return errors.New(result.Problem)
 		}
 	}

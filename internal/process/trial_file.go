@@ -34,6 +34,8 @@ type line struct {
 	word    string
 	event   json.RawMessage
 	after   time.Duration
+	until   time.Time // in place of after
+	pending []string  // steps
 	results []stepResult
 	expect  *expectation
 	tables  statedTables
@@ -51,6 +53,7 @@ const (
 	wordAnswered   = "answered"   // a call is answered
 	wordRefused    = "refused"    // a call is refused
 	wordUnanswered = "unanswered" // all attempts of a call had no answer
+	wordPending    = "pending"    // calls stay open until a line gives their results
 	wordRows       = "rows"       // tables have these rows from now on
 	wordExpect     = "expect"
 )
@@ -141,15 +144,24 @@ func (p *parser) lines(n *yaml.Node, what string) (all []line) {
 	for _, item := range n.Content {
 		item = resolve(item)
 		if item.Kind != yaml.MappingNode || len(item.Content) != 2 {
-			p.addf(item.Line, "%s: each line has one key: an event type, %s, %s, %s, %s, %s or %s",
-				what, wordAfter, wordAnswered, wordRefused, wordUnanswered, wordRows, wordExpect)
+			p.addf(item.Line, "%s: each line has one key: an event type, %s, %s, %s, %s, %s, %s or %s",
+				what, wordAfter, wordAnswered, wordRefused, wordUnanswered, wordPending, wordRows, wordExpect)
 			continue
 		}
 		key, value := item.Content[0], resolve(item.Content[1])
 		l := line{line: key.Line, word: key.Value}
 		switch key.Value {
 		case wordAfter:
-			l.after = p.duration(value, what+": after")
+			var err error
+			if l.until, err = time.Parse(time.RFC3339, value.Value); err != nil {
+				l.after = p.duration(value, what+": after")
+			}
+		case wordPending:
+			if value.Kind == yaml.MappingNode { // an event of that type
+				l.event = p.json(value)
+			} else if value.Decode(&l.pending) != nil || len(l.pending) == 0 {
+				p.addf(value.Line, "%s: pending needs a list of steps, as in pending: [charge]", what)
+			}
 		case wordRows:
 			l.tables = p.statedTables(value, what+": rows")
 		case wordExpect:
@@ -201,15 +213,20 @@ func (t *Test) Run() (*Trial, error) {
 			from = len(trial.History)
 		}
 	}
-	if err := trial.AnswerAll(""); err != nil {
+	if err := trial.catchUp(""); err != nil {
 		return trial, fmt.Errorf("%s:%d: after the last line: %w", t.File, t.Line, err)
 	}
 	return trial, nil
 }
 
 func (t *Test) run(trial *Trial, l *line, from int) error {
+	for _, step := range l.pending {
+		if err := errors.Join(trial.catchUp(step), trial.Delay(step)); err != nil {
+			return err
+		}
+	}
 	for _, r := range l.results {
-		if err := trial.AnswerAll(r.step); err != nil {
+		if err := trial.catchUp(r.step); err != nil {
 			return err
 		}
 		var err error
@@ -222,15 +239,18 @@ func (t *Test) run(trial *Trial, l *line, from int) error {
 			return err
 		}
 	}
-	if maps.Copy(trial.tables, l.tables); l.results != nil || l.tables != nil {
+	if maps.Copy(trial.tables, l.tables); l.results != nil || l.tables != nil || l.pending != nil {
 		return nil
 	}
-	if err := trial.AnswerAll(""); err != nil {
+	if err := trial.catchUp(""); err != nil {
 		return err
 	}
 	switch l.word {
 	case wordAfter:
-		return trial.Pass(l.after)
+		if l.after == 0 {
+			return trial.PassUntil(l.until.UTC())
+		}
+		return trial.PassUntil(trial.Now.Add(l.after))
 	case wordExpect:
 		return l.expect.compare(trial, from)
 	}

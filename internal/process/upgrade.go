@@ -13,7 +13,8 @@ func (p *Process) currentName(state string) string { return cmp.Or(p.renamed[sta
 
 // Continues reports whether an instance in a state, possibly of an older definition, can continue with this one.
 func (p *Process) Continues(state string) bool {
-	return p.code != nil || p.state(p.currentName(state)) != nil
+	s := p.state(p.currentName(state))
+	return p.code != nil || s != nil && s.group == nil
 }
 
 // Upgrade adapts a waiting instance to this definition: states get their new names, and changed timers count from the
@@ -35,7 +36,7 @@ func (d *decider) upgrade() {
 	p, since := d.process, d.at.Since
 	change := Record{Definition: p.hash, Upgraded: true, State: p.currentName(d.at.State)}
 	for old := range p.renamed {
-		if d.at.State == old || d.at.undoOf(old) >= 0 || d.openCall(old, false) != "" {
+		if d.at.State == old || slices.Contains(d.at.Awaited, old) || d.at.undoOf(old) >= 0 || d.openCall(old, false) != "" {
 			change.Renamed = p.renamed
 		}
 	}
@@ -46,11 +47,15 @@ func (d *decider) upgrade() {
 	if change.Renamed != nil || !maps.EqualFunc(change.Timers, d.at.Timers, time.Time.Equal) {
 		d.in = Input{ID: p.upgradeID(d.at)}
 		d.record(moved, change)
-		d.in = d.first
 	}
+	if s := p.state(change.State); s != nil && s.hasTimes() {
+		d.in = Input{ID: p.upgradeID(d.at)}
+		d.retime(Record{Definition: p.hash, Upgraded: true})
+	}
+	d.in = d.first
 }
 
-// adaptTimers drops the timers that a state no longer has, and sets its new ones.
+// adaptTimers drops the timers that a state no longer has, and sets its new ones that have a duration.
 func (d *decider) adaptTimers(s *state, change *Record) {
 	known := map[string]bool{}
 	for name := range d.at.Fired {
@@ -58,19 +63,19 @@ func (d *decider) adaptTimers(s *state, change *Record) {
 	}
 	for name := range d.at.Timers {
 		known[timerName(name)] = true
-		if !slices.ContainsFunc(s.after, func(t *timer) bool { return t.name == timerName(name) }) {
+		if s.timer(timerName(name)) == nil {
 			delete(change.Timers, name)
 			d.drop(name)
 		}
 	}
 	for _, t := range s.after {
-		if !known[t.name] {
-			d.setTimer(change, t)
+		if !known[t.name] && t.time == nil {
+			d.setTimer(change, t.name, change.Since.Add(t.after))
 		}
 	}
 }
 
-// rename gives the steps of open calls and undos their new names.
+// rename gives the steps of open calls, undos and awaited events their new names.
 func (i *Instance) rename(names map[string]string) {
 	if len(names) == 0 {
 		return
@@ -78,6 +83,9 @@ func (i *Instance) rename(names map[string]string) {
 	for id, c := range i.Calls {
 		c.Step = cmp.Or(names[c.Step], c.Step)
 		i.Calls[id] = c
+	}
+	for n, member := range i.Awaited {
+		i.Awaited[n] = cmp.Or(names[member], member)
 	}
 	for n, u := range i.Undo {
 		i.Undo[n].Step = cmp.Or(names[u.Step], u.Step)

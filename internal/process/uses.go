@@ -28,7 +28,7 @@ func (p *Process) TakesLocks() bool { return p.locks != nil }
 
 // Uses returns the services, functions and emitted types of the definition.
 func (p *Process) Uses() (all []Use) {
-	for _, s := range p.states {
+	for _, s := range p.allStates() {
 		if s.do != nil {
 			all = slices.Concat(all, s.do.uses(), s.do.undo.uses())
 		}
@@ -72,8 +72,9 @@ func (p *Process) Warnings() (all []views.Problem) {
 			all = append(all, p.Problemf(source.line, "no call uses rows.%s; remove it", source.name))
 		}
 	}
-	for _, s := range p.states {
-		if len(s.after) == 0 && s.next == "" {
+	for _, s := range p.allStates() {
+		all = append(all, p.siblingWarnings(s)...)
+		if len(s.after) == 0 && s.next == "" && s.group == nil {
 			all = append(all, p.Problemf(s.line, `%s has no timer, so an instance can wait there unnoticed; add "after"`, s.name))
 		}
 		if s.do == nil {
@@ -82,6 +83,25 @@ func (p *Process) Warnings() (all []views.Problem) {
 		for _, column := range s.do.undoNeeds() {
 			all = append(all, p.Problemf(s.do.undo.line,
 				"the undo of %s uses state.%s, which only the answer has; without an answer it is null", s.name, column))
+		}
+	}
+	return all
+}
+
+// siblingWarnings reports the members of a group that use a column which another member keeps.
+func (p *Process) siblingWarnings(group *state) (all []views.Problem) {
+	for _, keeper := range group.members {
+		kept := slices.Clone(keeper.do.keep)
+		for _, r := range keeper.reactions() {
+			kept = append(kept, r.set...)
+		}
+		for _, a := range kept {
+			for _, m := range group.members {
+				if m != keeper && (m.do.reads(a.column) || m.when != nil && slices.Contains(m.when.columns, a.column)) {
+					all = append(all, p.Problemf(m.line, "%s uses state.%s, which %s sets only after both have begun; move %s behind %s",
+						m.name, a.column, keeper.name, m.name, group.name))
+				}
+			}
 		}
 	}
 	return all

@@ -1,7 +1,6 @@
 package inspect
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -96,7 +95,7 @@ func (i *Inspector) waits(ctx context.Context, p *process.Process, key string, a
 		return w, nil
 	}
 	if at.Failure == nil {
-		w.Events = append(w.Events, p.Awaits(at.State)...)
+		w.Events = append(w.Events, p.Awaits(at)...)
 	}
 	pending, err := i.executor.Pending(ctx, p.Name, key)
 	for _, one := range pending {
@@ -105,7 +104,7 @@ func (i *Inspector) waits(ctx context.Context, p *process.Process, key string, a
 			w.Timers = append(w.Timers, AwaitedTimer{process.TimerLabel(one.Name), one.Due.UTC()})
 		case "call":
 			call := at.Calls[one.Name]
-			w.Calls = append(w.Calls, AwaitedCall{cmp.Or(call.Key, one.Name), one.Step, one.Target, call.Undo, one.Attempt, one.Due.UTC(), one.Error})
+			w.Calls = append(w.Calls, AwaitedCall{one.Key, one.Step, one.Target, call.Undo, one.Attempt, one.Due.UTC(), one.Error})
 		case "lock":
 			w.Lock = at.Locks
 		}

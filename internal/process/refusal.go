@@ -1,0 +1,144 @@
+package process
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/ast"
+	"go.yaml.in/yaml/v3"
+)
+
+// withVerdict are the variables of "refuse".
+var withVerdict = []string{"answer", "key", "state"}
+
+// refusal is a condition under which an answer refuses its step.
+type refusal struct {
+	when   *expression
+	reason *expression // may be nil
+	undo   bool        // the step has had an effect nevertheless, so it is undone too
+}
+
+// refusals reads "refuse": one condition, or a list of them.
+func (p *parser) refusals(s *step, n *yaml.Node, what string) {
+	const example = `{when: "answer.status == 'declined'", reason: answer.message}`
+	nodes := []*yaml.Node{n}
+	if n.Kind == yaml.SequenceNode && len(n.Content) > 0 {
+		nodes = n.Content
+	}
+	for _, node := range nodes {
+		if node = resolve(node); find(node, "when") == nil {
+			p.addf(node.Line, `%s needs "when", as in %s`, what, example)
+		}
+		if node.Kind != yaml.MappingNode {
+			continue
+		}
+		r := &refusal{}
+		p.pairs(node, what, []string{"when", "reason", "undo"}, func(key, value *yaml.Node) {
+			switch key.Value {
+			case "when":
+				r.when = p.expression(value, what+".when", withVerdict)
+			case "reason":
+				r.reason = p.expression(value, what+".reason", withVerdict)
+			case "undo":
+				if value.Tag != "!!bool" || value.Decode(&r.undo) != nil {
+					p.addf(value.Line, "%s.undo must be true or false: whether the undo of this step runs too", what)
+				} else if r.undo && s.undo == nil {
+					p.addf(value.Line, "%s.undo is true, but the step has no undo", what)
+				}
+			}
+		})
+		s.refusals, s.answerPaths = append(s.refusals, r), slices.Concat(s.answerPaths, answerPaths(r.when), answerPaths(r.reason))
+	}
+}
+
+// syntaxOnly returns an environment for parsing expressions that are known to be valid.
+var syntaxOnly = sync.OnceValues(func() (*cel.Env, error) { return cel.NewEnv(cel.OptionalTypes()) })
+
+// answerPaths returns the paths of the members of the answer that an expression reads. An empty path is the whole
+// answer.
+func answerPaths(e *expression) (paths [][]string) {
+	if e == nil {
+		return nil
+	}
+	env, err := syntaxOnly()
+	if err != nil {
+		return [][]string{nil}
+	}
+	parsed, issues := env.Parse(e.text)
+	if issues.Err() != nil {
+		return [][]string{nil}
+	}
+	isAnswer := func(n ast.NavigableExpr) bool {
+		return n.Kind() == ast.IdentKind && strings.TrimPrefix(n.AsIdent(), ".") == "answer"
+	}
+	for _, n := range ast.MatchDescendants(ast.NavigateAST(parsed.NativeRep()), isAnswer) {
+		var path []string
+		for up, ok := n.Parent(); ok && up.Kind() == ast.SelectKind; up, ok = up.Parent() {
+			path = append(path, up.AsSelect().FieldName())
+		}
+		paths = append(paths, path)
+	}
+	return paths
+}
+
+// excerpt returns valid JSON without the members that no path leads to. The rest of an answer may be large or personal,
+// and is not stored.
+func excerpt(data json.RawMessage, paths [][]string) (json.RawMessage, error) {
+	var members map[string]json.RawMessage
+	isWhole := func(path []string) bool { return len(path) == 0 }
+	if isObject := json.Unmarshal(data, &members) == nil && members != nil; !isObject || slices.ContainsFunc(paths, isWhole) {
+		return data, nil
+	}
+	below, kept := map[string][][]string{}, map[string]json.RawMessage{}
+	for _, path := range paths {
+		if members[path[0]] != nil {
+			below[path[0]] = append(below[path[0]], path[1:])
+		}
+	}
+	for name, rest := range below {
+		var err error
+		if kept[name], err = excerpt(members[name], rest); err != nil {
+			return nil, err
+		}
+	}
+	return json.Marshal(kept)
+}
+
+// checksAnswer reports whether an answer can refuse the step. s may be nil.
+func (s *state) checksAnswer() bool { return s != nil && s.do != nil && len(s.do.refusals) > 0 }
+
+// judge returns the first refusal of a step that an answer meets, with its reason, or nil. A result without an answer
+// was stored before the definition had a condition, and is accepted.
+func (d *decider) judge(s *state, answer json.RawMessage) (_ *refusal, reason string, _ error) {
+	if !s.checksAnswer() || answer == nil {
+		return nil, "", nil
+	}
+	v := d.values()
+	v.answer = answer
+	for _, r := range s.do.refusals {
+		if holds, err := r.when.holds(v); err != nil {
+			return nil, "", err
+		} else if holds {
+			return r, Printable(r.explain(v)), nil
+		}
+	}
+	return nil, "", nil
+}
+
+// explain returns the reason of a refusal. A mistake in it does not keep the steps from being undone.
+func (r *refusal) explain(v *values) string {
+	standard := "refused by its answer: " + r.when.text
+	if r.reason == nil {
+		return standard
+	}
+	reason, err := r.reason.string(v)
+	if err != nil {
+		return fmt.Sprintf("%s (%v)", standard, err)
+	}
+	return cmp.Or(reason, standard)
+}

@@ -1,0 +1,77 @@
+package process
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"strings"
+	"testing"
+
+	"github.com/google/uuid"
+)
+
+// TestReleasedInstancesContinue reads the events and snapshots that release 5451cac has made for testdata/released.yaml.
+// Both must result in the released state, and continue to the same end.
+func TestReleasedInstancesContinue(t *testing.T) {
+	const charged = "begun; answer reserve; reserved; answer charge; "
+	continuations := map[string]struct{ lines, want string }{
+		"begun; shipped":              {"answer reserve; reserved; answer charge", "completed []"},
+		"begun; reserved":             {"answer charge; shipped; refuse reserve; answer charge", "undone [charge]"},
+		charged + "changed":           {"pass 2h; answer charge; answer reserve", "undone [ship charge reserve]"},
+		charged + "pass":              {"answer charge; answer reserve", "undone [charge reserve]"},
+		charged + "pass; lose charge": {"resume; answer charge; answer reserve", "undone [charge reserve]"},
+		charged + "shipped":           {"changed", "completed []"},
+	}
+	for line := range strings.Lines(readFile(t, "testdata/released.jsonl")) {
+		var stored struct {
+			Inputs   string
+			Events   []Happened
+			Snapshot json.RawMessage
+		}
+		if err := json.Unmarshal([]byte(line), &stored); err != nil {
+			t.Fatal(err)
+		}
+		folded := &Instance{}
+		for _, h := range stored.Events {
+			if err := folded.Apply(h.Event); err != nil {
+				t.Fatal(err)
+			}
+		}
+		read, err := ParseSnapshot(stored.Snapshot)
+		if err != nil {
+			t.Fatal(err)
+		}
+		c := continuations[stored.Inputs]
+		delete(continuations, stored.Inputs)
+		for _, at := range []*Instance{folded, read} {
+			if got, want := releasedJSON(at), sortedJSON(stored.Snapshot); got != want {
+				t.Errorf("%s: the instance is\n%s\nand was\n%s", stored.Inputs, got, want)
+			}
+			trial := NewTrial(example(t, "released"), at.Since)
+			trial.At, trial.key, trial.inputs = at, "1", len(stored.Events)
+			maps.Copy(trial.timers, at.Timers)
+			for id, call := range at.Calls {
+				trial.calls = append(trial.calls, Call{ID: uuid.MustParse(id), Step: call.Step, Undo: call.Undo})
+			}
+			for line := range strings.SplitSeq(c.lines, "; ") {
+				playLine(t, trial, line)
+			}
+			if got := fmt.Sprint(trial.At.Status, " ", trial.Undone()); got != c.want {
+				t.Errorf("%s, then %s: %s, want %s\n%s", stored.Inputs, c.lines, got, c.want, story(trial))
+			}
+		}
+	}
+	if len(continuations) > 0 {
+		t.Errorf("the file lacks %v", continuations)
+	}
+}
+
+// releasedJSON returns the JSON of an instance without the members that later releases derive from the same events.
+func releasedJSON(at *Instance) string {
+	at = at.clone()
+	at.Start.CorrelationID = ""
+	for n := range at.Undo {
+		at.Undo[n].Earlier = nil
+	}
+	return sortedJSON(at)
+}

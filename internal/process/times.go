@@ -1,0 +1,174 @@
+package process
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"cel.dev/cel-go/common/types"
+)
+
+// maxRounds is how often in a row a timer whose time had passed when its state was entered may lead to a state.
+const maxRounds = maxStates
+
+// The names of the timers of steps that have a time.
+const (
+	waitTimer     = "at"
+	deadlineTimer = "deadline"
+)
+
+// pastDeadline is the reason why a step is undone at its deadline.
+const pastDeadline = "no result before the deadline"
+
+// moment evaluates the time of a timer. It returns nil for null.
+func (e *expression) moment(v *values) (*time.Time, error) {
+	out, err := e.value(v)
+	isNull := func(column string) bool { return v.columns[column] == nil || string(v.columns[column]) == "null" }
+	switch {
+	case err != nil && slices.ContainsFunc(e.columns, isNull):
+		return nil, nil
+	case err != nil:
+		return nil, err
+	}
+	var at time.Time
+	switch value := out.(type) {
+	case types.Null:
+		return nil, nil
+	case types.Timestamp:
+		at = value.Time
+	case types.String:
+		if at, err = time.Parse(time.RFC3339, string(value)); err != nil {
+			return nil, fmt.Errorf("%s: %q is no time such as 2026-03-01T10:00:00Z", e.what, string(value))
+		}
+	default:
+		return nil, fmt.Errorf("%s is a %s, and no time such as state.departure - duration('24h')", e.what, out.Type().TypeName())
+	}
+	if at = at.UTC().Truncate(time.Microsecond); at.Year() < 1 || at.Year() > 9999 {
+		return nil, fmt.Errorf("%s is in the year %d; want 1 to 9999", e.what, at.Year())
+	}
+	return &at, nil
+}
+
+// hasTimes reports whether a timer of the state takes its time from the data.
+func (s *state) hasTimes() bool {
+	return slices.ContainsFunc(s.after, func(t *timer) bool { return t.time != nil })
+}
+
+// timeOf evaluates the time of a timer. nil means that it is not set. That is an error in a step if nothing can supply
+// the time any more, because the step might then never end. calling reports whether an answer is still to come.
+func (s *state) timeOf(t *timer, v *values, calling bool) (*time.Time, error) {
+	due, err := t.time.moment(v)
+	if due != nil || err != nil || s.next == "" {
+		return due, err
+	}
+	var sets []*assignment
+	for _, r := range s.reactions() {
+		if r.to == "" || r.member != nil {
+			sets = append(sets, r.set...)
+		}
+	}
+	for _, m := range s.steps() {
+		if calling && m.do != nil {
+			sets = append(sets, m.do.keep...)
+		}
+	}
+	if slices.ContainsFunc(sets, func(a *assignment) bool { return slices.Contains(t.time.columns, a.column) }) {
+		return nil, nil
+	}
+	return nil, fmt.Errorf(`%s: %q is null, and nothing sets it in this step; use coalesce, or omit the step with "when"`, t.time.what, t.time.text)
+}
+
+// missesDeadline reports whether the deadline of a step has passed before it begins.
+func (d *decider) missesDeadline(s *state, v *values) (bool, error) {
+	for _, t := range s.after {
+		if s.next != "" && t.name == deadlineTimer {
+			due, err := s.timeOf(t, v, true)
+			return due != nil && !due.After(d.first.Time), err
+		}
+	}
+	return false, nil
+}
+
+// countRound returns Instance.Rounds for the state that the input leads to. States that lead to each other at past times
+// would otherwise do so for ever, without a pause.
+func (d *decider) countRound() (int, error) {
+	if d.in.Type != fired || d.resumed {
+		return 0, nil
+	}
+	due, set := d.at.Timers[d.in.done()]
+	if !set {
+		due, set = d.at.Fired[d.in.done()]
+	}
+	switch {
+	case !set || due.After(d.at.Since):
+		return 0, nil
+	case d.at.Rounds >= maxRounds:
+		return 0, fmt.Errorf("%d timers in a row had a time in the past; set a later time before returning to a state", maxRounds)
+	}
+	return d.at.Rounds + 1, nil
+}
+
+// retime makes the timers that take their time from the data agree with the columns. change says why they may not.
+func (d *decider) retime(change Record) {
+	s := d.process.state(d.at.State)
+	if s == nil || !s.hasTimes() || d.at.Ended() || d.at.Failure != nil || d.at.startFailed() {
+		return
+	}
+	change.Since, change.Timers = new(d.at.Since), maps.Clone(d.at.Timers)
+	err := d.adaptTimes(s, &change)
+	if !maps.EqualFunc(change.Timers, d.at.Timers, time.Time.Equal) {
+		d.record(moved, change)
+	}
+	if err != nil && d.at.Status != Stuck {
+		d.record(stuck, Record{Status: Stuck, Reason: Printable(err.Error())})
+	}
+}
+
+// adaptTimes sets, moves and drops the timers of a record. A timer that has fired is set again only for a later time.
+// One whose time cannot be evaluated stays as it is.
+func (d *decider) adaptTimes(s *state, change *Record) error {
+	var errs []error
+	for _, t := range s.after {
+		if t.time == nil {
+			continue
+		}
+		due, err := s.timeOf(t, d.values(), d.awaitsOutcome())
+		if errs = append(errs, err); err != nil {
+			continue
+		}
+		for name, at := range d.at.Fired {
+			if due != nil && timerName(name) == t.name && !due.After(at) {
+				due = nil
+			}
+		}
+		for name, at := range d.at.Timers {
+			switch {
+			case timerName(name) != t.name:
+			case due != nil && due.Equal(at):
+				due = nil
+			default:
+				delete(change.Timers, name)
+				d.drop(name)
+			}
+		}
+		if due != nil {
+			d.setTimer(change, t.name, *due)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// isOvertaken reports whether the input is a kept timer whose time an answer has since removed or made later.
+func (d *decider) isOvertaken(s *state) bool {
+	if d.in.Type != fired {
+		return false
+	}
+	t := s.timer(timerName(d.in.done()))
+	if t == nil || t.time == nil {
+		return false
+	}
+	due, err := t.time.moment(d.values())
+	return err == nil && (due == nil || due.After(d.at.Fired[d.in.done()]))
+}
