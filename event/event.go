@@ -11,6 +11,8 @@ package event
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -36,6 +38,20 @@ func (o Offset) Index() int { return int(o & 0xffff) }
 
 // String prints sequence and index: "812.3".
 func (o Offset) String() string { return fmt.Sprintf("%d.%d", o.Sequence(), o.Index()) }
+
+// ParseOffset reads an offset as JSON has it, "53215235", or as String prints it, "812.3".
+func ParseOffset(text string) (Offset, error) {
+	if n, err := strconv.ParseUint(text, 10, 63); err == nil {
+		return Offset(n), nil
+	}
+	first, second, _ := strings.Cut(text, ".")
+	sequence, errSequence := strconv.ParseUint(first, 10, 47)
+	index, errIndex := strconv.ParseUint(second, 10, 16)
+	if errSequence != nil || errIndex != nil {
+		return 0, fmt.Errorf("%q: want an offset such as 53215235 or 812.3", text)
+	}
+	return NewOffset(sequence, int(index)), nil
+}
 
 // Op is the kind of a change.
 type Op byte

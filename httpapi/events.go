@@ -195,7 +195,7 @@ func (s *eventRoutes) eventsCursor(ctx context.Context, in *eventsInput) (domain
 
 // cursor parses the place where a request begins: after an event, or at a position or time.
 func (s *eventRoutes) cursor(ctx context.Context, name, from string) (domain.Cursor, error) {
-	if c, err := domain.ParseCursor(from); err == nil {
+	if c, ok := parseCursor(from); ok {
 		if head := s.journal.Head().Offset; c.Place.Offset > head {
 			return c, badQuery(name, from, "the journal ends at %d", head)
 		}
@@ -208,16 +208,28 @@ func (s *eventRoutes) cursor(ctx context.Context, name, from string) (domain.Cur
 	return domain.Upto(after), nil
 }
 
+// parseCursor reads a cursor, the place of an event, or an offset in the form that status prints.
+func parseCursor(text string) (domain.Cursor, bool) {
+	if offset, err := event.ParseOffset(text); err == nil {
+		return domain.Cursor{Place: event.Place{Offset: offset}}, true
+	}
+	c, err := domain.ParseCursor(text)
+	return c, err == nil
+}
+
 // seek returns the offset after which from= begins. Without from= that is the beginning of the journal.
 func (s *eventRoutes) seek(ctx context.Context, from string) (event.Offset, error) {
-	if from == "" {
+	switch from {
+	case "", stream.Beginning().String():
 		return event.NewOffset(s.journal.First(), 0) - 1, nil
+	case stream.End().String():
+		return s.journal.Head().Offset, nil
 	}
-	if n, err := strconv.ParseUint(from, 10, 63); err == nil && isDigits(from) {
-		if head := s.journal.Head().Offset; event.Offset(n) > head {
+	if c, ok := parseCursor(from); ok {
+		if head := s.journal.Head().Offset; c.Place.Offset > head {
 			return 0, badQuery("from", from, "the journal ends at %d", head)
 		}
-		return event.Offset(n), nil
+		return c.Place.Offset, nil
 	}
 	if lsn, err := parseLSN(from); err == nil {
 		return s.journal.SeekLSN(ctx, lsn)
@@ -225,7 +237,7 @@ func (s *eventRoutes) seek(ctx context.Context, from string) (event.Offset, erro
 	if t, err := time.Parse(time.RFC3339Nano, from); err == nil {
 		return s.journal.SeekTime(ctx, t)
 	}
-	return 0, badQuery("from", from, "want an offset such as 53215233, a position such as 0/16B3748, or a time such as 2026-01-31T12:00:00Z")
+	return 0, badQuery("from", from, "want an offset such as 53215233 or 812.1, a position such as 0/16B3748, a time such as 2026-01-31T12:00:00Z, beginning or end")
 }
 
 // eventsPage is a page being read.

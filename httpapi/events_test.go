@@ -119,7 +119,7 @@ func TestEvents(t *testing.T) {
 	if got := allEvents(t, w, fmt.Sprintf("from=%d", all[8])); len(got) != 0 {
 		t.Errorf("events after the last one: %v", got)
 	}
-	for _, from := range []string{"yesterday", "-1", "1.5", "99999999999999999999", fmt.Sprint(uint64(event.NewOffset(1000, 0)))} {
+	for _, from := range []string{"yesterday", "-1", "1.5.2", "99999999999999999999", fmt.Sprint(uint64(event.NewOffset(1000, 0)))} {
 		p := w.get("/v1/events?from="+from).want(t, 422).problem(t)
 		if len(p.Errors) != 1 || !strings.Contains(p.Errors[0].Location, "from") {
 			t.Errorf("%s: %+v", from, p)

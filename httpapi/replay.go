@@ -126,7 +126,7 @@ func (s *eventRoutes) replayFrom(ctx context.Context, from string) (event.Offset
 		return 0, badQuery("from", from, "want an offset, a position, or a time")
 	}
 	offset, err := s.seek(ctx, from)
-	if err != nil || isDigits(from) {
+	if c, isEvent := parseCursor(from); err != nil || isEvent && !c.All {
 		return offset, err
 	}
 	return offset + 1, nil

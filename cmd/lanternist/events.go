@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/lanternist/lanternist/config"
@@ -186,8 +185,8 @@ func (c *eventsExportCmd) ask(a *app, client *remote.Client, r stream.Range, out
 
 // setFrom makes the API begin with the event at an offset. The API itself begins after the position that it is given.
 func setFrom(query url.Values, from string) {
-	if n, err := strconv.ParseUint(from, 10, 63); err == nil && n > 0 {
-		from = domain.Upto(event.Offset(n - 1)).String()
+	if o, err := event.ParseOffset(from); err == nil && o > 0 {
+		from = domain.Upto(o - 1).String()
 	}
 	if from != "" && from != stream.Beginning().String() {
 		query.Set("from", from)
@@ -202,8 +201,8 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 		if err != nil {
 			return err
 		}
-		if n, err := strconv.ParseUint(c.From, 10, 63); err == nil && n > 0 {
-			span.After = max(span.After, event.Offset(n-1)) // the event, not its whole transaction
+		if o, err := event.ParseOffset(c.From); err == nil && o > 0 {
+			span.After = max(span.After, o-1) // the event, not its whole transaction
 		}
 		types, err := engine.LoadContracts(cfg)
 		if err != nil {

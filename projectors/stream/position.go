@@ -45,8 +45,8 @@ func AtLSN(lsn pglogrepl.LSN) Position { return Position{kind: atLSN, lsn: lsn} 
 // AtTime returns the position of a commit at a time, by the source's clock, in microseconds.
 func AtTime(t time.Time) Position { return Position{kind: atTime, time: t.Truncate(time.Microsecond)} }
 
-// ParsePosition reads an offset (53215233), a position of the source (0/16B3748), a time (2026-01-31T12:00:00Z),
-// "beginning" or "end".
+// ParsePosition reads an offset (53215233 or 812.1), a position of the source (0/16B3748), a time
+// (2026-01-31T12:00:00Z), "beginning" or "end".
 func ParsePosition(text string) (Position, error) {
 	switch text {
 	case "beginning":
@@ -54,8 +54,8 @@ func ParsePosition(text string) (Position, error) {
 	case "end":
 		return End(), nil
 	}
-	if n, err := strconv.ParseUint(text, 10, 63); err == nil {
-		return At(event.Offset(n)), nil
+	if o, err := event.ParseOffset(text); err == nil {
+		return At(o), nil
 	}
 	if t, err := time.Parse(time.RFC3339Nano, text); err == nil {
 		return AtTime(t), nil
@@ -63,7 +63,7 @@ func ParsePosition(text string) (Position, error) {
 	if lsn, ok := parseLSN(text); ok {
 		return AtLSN(lsn), nil
 	}
-	return Position{}, fmt.Errorf("%q: want an offset such as 53215233, a position such as 0/16B3748, a time such as 2026-01-31T12:00:00Z, beginning or end", text)
+	return Position{}, fmt.Errorf("%q: want an offset such as 53215233 or 812.1, a position such as 0/16B3748, a time such as 2026-01-31T12:00:00Z, beginning or end", text)
 }
 
 func parseLSN(text string) (pglogrepl.LSN, bool) {
