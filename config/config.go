@@ -46,7 +46,7 @@ type Config struct {
 	Telemetry Telemetry `yaml:"telemetry,omitempty"`
 	// Log configures the daemon's log.
 	Log Log `yaml:"log"`
-	// Views are the files that declare views. Required.
+	// Views are the files that declare views. Required, unless there are consumers, processes or an audit index.
 	Views Views `yaml:"views"`
 
 	// Dir is the folder of the file: relative paths start there.

@@ -335,9 +335,7 @@ func (p *parser) validate(c *Config) {
 	if c.Archive != nil {
 		p.validateArchive(c.Archive)
 	}
-	if len(c.Views.Files) == 0 {
-		p.missing("views", "the files that declare views: "+viewsForms)
-	}
+	p.validateViews(c)
 	if c.DeadLetters.Alert != nil {
 		p.validateAlert(c.DeadLetters.Alert)
 	}

@@ -9,7 +9,7 @@ import (
 
 // Views configures which files declare views, and what happens when one changes. In YAML a list of files is enough.
 type Views struct {
-	// Files are paths or patterns, relative to the configuration. At least one.
+	// Files are paths or patterns, relative to the configuration. Default none.
 	Files []string `yaml:"files"`
 	// AutoRebuild rebuilds a view when its definition has changed; otherwise a rebuild must be requested. Default true.
 	AutoRebuild *bool `yaml:"auto_rebuild"`
@@ -32,6 +32,21 @@ func (v *Views) UnmarshalYAML(n *yaml.Node) error {
 		return nil
 	}
 	return &yaml.TypeError{Errors: []string{fmt.Sprintf("line %d: views must be %s", n.Line, viewsForms)}}
+}
+
+// validateViews refuses a deployment that has nothing to do. One with a sink must state that it has no views, because
+// the daemon deletes the documents of views that are not configured.
+func (p *parser) validateViews(c *Config) {
+	const files = "the files that declare views: " + viewsForms
+	hasEvents := len(c.Events.Consumers) > 0 || len(c.Events.Processes) > 0 || c.Events.Audit != nil
+	hasSink := c.Postgres != nil || c.Elasticsearch != nil || c.Redis != nil
+	switch {
+	case len(c.Views.Files) > 0:
+	case !hasEvents:
+		p.missing("views", files+"; a deployment without views needs events.consumers or events.processes")
+	case hasSink && c.Views.Files == nil:
+		p.missing("views", files+"; write views: [] for none, which deletes the documents of earlier views")
+	}
 }
 
 // shorthand returns the type of the short form that n has in place of t's usual one, or t if n is no short form.
