@@ -14,6 +14,8 @@ type Deployment struct {
 	// Folds are tables that are made of streams of events, as far as views use them. They are not captured.
 	Folds      []Table     `json:"folds,omitempty"`
 	Projectors []Projector `json:"projectors"`
+	// Consumers are the relays and queues.
+	Consumers []Consumer `json:"consumers,omitempty"`
 	// Settings are those that a daemon reads once, at its start. Secrets are masked.
 	Settings []Setting `json:"settings,omitempty"`
 }

@@ -96,6 +96,7 @@ func New(deployed, wanted *Deployment, o Options) *Plan {
 	p.indexes(deployed, wanted)
 	p.views(deployed, wanted)
 	p.warnOfSQLViews(wanted)
+	p.Warnings = append(p.Warnings, LostBacklogs(deployed.Consumers, wanted.Consumers)...)
 	p.restart(deployed, wanted)
 	return p
 }

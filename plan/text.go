@@ -11,7 +11,11 @@ import (
 // Text returns the plan as text for people: + is added, ~ changed, - removed, ! waits for a restart.
 func (p *Plan) Text() string {
 	var b strings.Builder
-	if p.Empty() {
+	switch {
+	case !p.Empty():
+	case len(p.Restart) > 0 || len(p.Warnings) > 0:
+		b.WriteString("Tables and views are as configured.\n")
+	default:
 		b.WriteString("Nothing to do: tables and views are as configured.\n")
 	}
 	section(&b, "Tables", len(p.Tables), func(row func(cells ...string)) {

@@ -148,13 +148,18 @@ func (c *applyCmd) printResult(a *app, answer applyAnswer) error {
 				fmt.Fprintf(a.stdout, "\n%s", lettersText(s.Subject, s.DeadLetters, s.Reason))
 			}
 		}
-		fmt.Fprintf(a.stdout, "\nDone, in %s.\n", output.Duration(answer.Finished.Sub(answer.Started)))
-	default:
+		if !answer.Plan.Empty() || len(answer.Plan.Restart) == 0 {
+			fmt.Fprintf(a.stdout, "\nDone, in %s.\n", output.Duration(answer.Finished.Sub(answer.Started)))
+		}
+	case !answer.Plan.Empty():
 		again := "lanternist apply --wait"
 		if c.AllowMissing {
 			again += " --allow-missing"
 		}
 		fmt.Fprintln(a.stdout, "\nThe daemon carries it out; wait for it: "+again)
+	}
+	if !c.JSON && len(answer.Plan.Restart) > 0 {
+		fmt.Fprintln(a.stdout, "\nRestart the daemon for the settings marked with ! to take effect.")
 	}
 	return nil
 }

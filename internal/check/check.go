@@ -58,6 +58,7 @@ func check(ctx context.Context, file string) (problems, notes []engine.Problem, 
 	if len(catalog) > 0 {
 		usable := slices.Concat(catalog, folds.Definitions(declared))
 		add("privacy", engine.CheckPrivacy(cfg, usable, nil))
+		problems = append(problems, engine.CheckEventNames(cfg, types, catalog)...)
 		problems = append(problems, engine.ClearFolds(cfg, declared)...)
 		problems = append(problems, engine.CheckProcessTables(cfg, usable)...)
 		compiled, err := engine.CompileViews(cfg, defs, usable)

@@ -22,7 +22,7 @@ const (
 // NextStep returns what a person does after a check that has found no problem.
 func (r *Report) NextStep() string {
 	switch {
-	case hasCode(r.Problems, codeExclusionsChanged):
+	case hasCode(r.Problems, codeExclusionsChanged), r.Plan != nil && len(r.Plan.Restart) > 0:
 		return "restart the daemon"
 	case r.Against == AgainstDaemon:
 		return "lanternist apply"

@@ -30,6 +30,7 @@ type target struct {
 // Deployed implements httpapi.Changes.
 func (n *Daemon) Deployed() *plan.Deployment {
 	now := n.deployed(n.state.get())
+	now.Consumers = n.runningConsumers()
 	now.Settings, _ = settings(n.sinks.inForce(n.cfg)) // it succeeded at the start
 	return now
 }
@@ -88,6 +89,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
+		wanted.Consumers = wantedConsumers(cfg)
 		wanted.Settings, err = settings(cfg)
 		add(err)
 	}
@@ -171,7 +173,7 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 			d.Projectors = append(d.Projectors, plan.Describe(v, sink))
 		}
 	}
-	d.Folds = foldsOf(compiled)
+	d.Folds, d.Consumers = foldsOf(compiled), wantedConsumers(cfg)
 	d.Settings, err = settings(cfg)
 	return d, err
 }

@@ -84,6 +84,7 @@ func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
 	if n.consumers, err = NewConsumers(d.cfg, d.contracts); err != nil {
 		return nil, BadInput(err)
 	}
+	n.warnOfConsumers(context.Background())
 	if n.services, err = openServices(context.Background(), n); err != nil {
 		return nil, err
 	}

@@ -1,0 +1,30 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/check"
+	"github.com/lanternist/lanternist/plan"
+)
+
+func TestApplySaysWhenOnlyARestartHelps(t *testing.T) {
+	p := &plan.Plan{Restart: []plan.SettingChange{{Name: "events.consumers.hook.to.webhook", Configured: "https://partner.example"}}}
+	const want = `Tables and views are as configured.
+
+Settings that need a restart
+  ! events.consumers.hook.to.webhook  https://partner.example (now: nothing)
+
+Restart the daemon for the settings marked with ! to take effect.
+`
+	for _, c := range []*applyCmd{{}, {Wait: true}} {
+		var out strings.Builder
+		out.WriteString(p.Text())
+		if err := c.printResult(&app{stdout: &out}, applyAnswer{Plan: p}); err != nil || out.String() != want {
+			t.Errorf("wait %t: error %v, output:\n%s", c.Wait, err, out.String())
+		}
+	}
+	if got := (&check.Report{Plan: p, Against: check.AgainstDaemon}).NextStep(); got != "restart the daemon" {
+		t.Errorf("the next step after check is %q", got)
+	}
+}

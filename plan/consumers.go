@@ -1,0 +1,44 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/event"
+)
+
+// Consumer is a relay or a queue. One that is only wanted has nothing but its name.
+type Consumer struct {
+	Projector string       `json:"projector"` // "relay.hook"
+	Offset    event.Offset `json:"offset" doc:"The journal was read up to this offset."`
+	Messages  int          `json:"messages" doc:"Unacknowledged messages of a queue, with its dead letters."`
+}
+
+// LostBacklogs returns a warning for each deployed relay or queue that is not wanted. A start removes it, and one with
+// a new name does not continue its work.
+func LostBacklogs(deployed, wanted []Consumer) (warnings []string) {
+	isIn := func(list []Consumer, c Consumer) bool {
+		return slices.ContainsFunc(list, func(other Consumer) bool { return other.Projector == c.Projector })
+	}
+	for _, c := range deployed {
+		if isIn(wanted, c) {
+			continue
+		}
+		kind, name, _ := strings.Cut(c.Projector, ".")
+		lost := fmt.Sprintf("the events after offset %s are not delivered", c.Offset)
+		if c.Messages > 0 {
+			lost = fmt.Sprintf("its unacknowledged messages (%d) are deleted, and %s", c.Messages, lost)
+		}
+		text := fmt.Sprintf("%s %s is not configured any more, so a start removes it: %s", kind, name, lost)
+		for _, next := range wanted {
+			if strings.HasPrefix(next.Projector, kind+".") && !isIn(deployed, next) {
+				text += fmt.Sprintf(".\n%s does not continue its work. To rename it, first wait until lanternist status shows no lag for %s",
+					next.Projector, c.Projector)
+				break
+			}
+		}
+		warnings = append(warnings, text)
+	}
+	return warnings
+}
