@@ -95,7 +95,7 @@ func TestEventsOfARange(t *testing.T) {
 	for query, want := range map[string][]event.Offset{
 		"to=0/2000": all[:6], "from=0/2000&to=0/3000": all[3:9], "from=0/2000&to=0/1000": nil,
 		fmt.Sprintf("to=%d", all[4]): all[:6], fmt.Sprintf("from=%d&to=%d", all[4], all[4]): all[5:6],
-		"from=2026-11-20T23:06:12Z&to=2026-11-20T23:08:12Z": all[3:12], "from=beginning": all, "to=end": all,
+		"from=2026-11-20T23:06:12Z&to=2026-11-20T23:08:12Z": all[3:12], "from=beginning&to=end": all, "to=end": all,
 		"to=end&table=public.orders": all, "to=end&table=public.items": nil, "to=end&table=sales.*&table=public.*": all,
 		"to=end&type=orders.created": all, "to=end&type=orders.deleted": nil, "to=end&type=orders.*&table=public.orders": all,
 	} {
