@@ -24,9 +24,9 @@ type Result struct {
 	// Key is the Idempotency-Key of an undo whose outcome is unknown. Refused reports that its last attempt was refused.
 	Key     string `json:"key,omitempty"`
 	Refused bool   `json:"refused,omitempty"`
-	// Problem is why keep cannot use the answer. The instance becomes stuck.
+	// Problem is why the answer cannot be used. The instance becomes stuck.
 	Problem string `json:"problem,omitempty"`
-	// Answer is the whole answer. Only processes in Go store it.
+	// Answer has the members of the answer that refuse reads. A process in Go stores all of it.
 	Answer json.RawMessage `json:"answer,omitempty"`
 }
 

@@ -28,6 +28,7 @@ type rig struct {
 
 	// A crash loses the rest.
 	x        *Executor
+	stop     context.CancelFunc // ends the goroutine of x
 	deciders []*Decider
 	position event.Offset
 	calls    []*call
@@ -71,7 +72,12 @@ func (r *rig) crash() {
 	for _, p := range r.definitions {
 		r.deciders = append(r.deciders, r.x.Decider(p))
 	}
-	go r.x.storeResults(r.t.Context())
+	if r.stop != nil {
+		r.stop()
+	}
+	ctx, stop := context.WithCancel(r.t.Context())
+	r.stop = stop
+	go r.x.storeResults(ctx)
 }
 
 // pass lets time pass on the database's clock and on the monotonic one.
