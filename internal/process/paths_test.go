@@ -245,3 +245,6 @@ func TestRepeatedInput(t *testing.T) {
 		t.Errorf("an ignored event causes %+v", made.Events)
 	}
 }
+
+// pass lets time pass, without answering calls.
+func (t *Trial) pass(d time.Duration) error { return t.passUntil(t.Now.Add(d)) }

@@ -207,9 +207,6 @@ func (t *Trial) catchUp(step string) error {
 	}
 }
 
-// pass lets time pass, without answering calls.
-func (t *Trial) pass(d time.Duration) error { return t.passUntil(t.Now.Add(d)) }
-
 // passUntil fires the timers that are due until a time. The clock does not go back for those whose time has passed.
 func (t *Trial) passUntil(end time.Time) error {
 	for {
