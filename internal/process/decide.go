@@ -93,6 +93,8 @@ func (p *Process) Decide(key string, was *Instance, in Input) *Decision {
 	switch {
 	case !p.concerns(was, &in):
 		return d.made
+	case was.checkFormat() != nil:
+		return p.Fail(key, was, in, was.checkFormat())
 	case was.Status == "":
 		d.start()
 	default:
@@ -168,6 +170,7 @@ func (d *decider) record(typ string, r Record) eventstore.Event {
 		r.Trace = d.in.Trace
 	}
 	d.made.Withdraw = append(d.made.Withdraw, r.Withdrawn...)
+	r.Format = recordFormat
 	d.halted = d.halted || typ == stuck
 	e := d.event(typ, nil)
 	d.at.Version++

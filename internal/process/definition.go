@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Limits of a definition.
@@ -27,20 +28,21 @@ type Process struct {
 	// FromBeginning reports that a new process also reads the events that the journal already has.
 	FromBeginning bool
 
-	file    string
-	line    int
-	hash    string
-	keys    map[string]*expression // by event type; "" has the one for all types
-	columns []row.Column
-	states  []*state // the first is the initial one
-	endings map[Status]*ending
-	types   []string // of the columns, as they are written
-	locks   []*expression
-	rows    []*rowSource
-	common  map[string][]*reaction // the reactions of all states, by event type
-	waiting *state                 // for the locks
-	renamed map[string]string      // new names of states, by their old ones
-	code    *Code                  // decides in place of states; nil for a definition in YAML
+	file     string
+	line     int
+	hash     string
+	keys     map[string]*expression // by event type; "" has the one for all types
+	columns  []row.Column
+	states   []*state // the first is the initial one
+	endings  map[Status]*ending
+	types    []string // of the columns, as they are written
+	locks    []*expression
+	rows     []*rowSource
+	common   map[string][]*reaction // the reactions of all states, by event type
+	waiting  *state                 // for the locks
+	renamed  map[string]string      // new names of states, by their old ones
+	warnings views.Problems         // about expressions, for check
+	code     *Code                  // decides in place of states; nil for a definition in YAML
 }
 
 // state is a point at which an instance waits. A step is a state, too.

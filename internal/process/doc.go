@@ -17,6 +17,5 @@
 //   - What undoes a step is evaluated and recorded when the step begins. A step whose outcome is unknown is undone, too.
 //
 // An event that only a later state reacts to is kept until the instance is there. Other unexpected events are ignored,
-// and the history shows both. Expressions are CEL. Numbers in them may be whole or not, as JSON does not distinguish
-// these, and results are rounded to 15 digits; an expression that only names a value copies it exactly.
+// and the history shows both. Expressions are CEL; one that only names a value copies it exactly.
 package process

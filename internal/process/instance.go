@@ -82,6 +82,8 @@ type Instance struct {
 	Awaited []string `json:"awaited,omitempty"`
 	// Rounds is the number of timers in a row that have led to a state, and were due when their own state was entered.
 	Rounds int `json:"rounds,omitempty"`
+	// Newer is the highest format of its records that was unknown when they were read, or 0.
+	Newer int `json:"newer,omitempty"`
 }
 
 // Origin identifies the input that started an instance.
@@ -129,6 +131,7 @@ type Undo struct {
 
 // Record is the data of an event by which a process records a decision. Members that do not apply are absent.
 type Record struct {
+	Format     int                        `json:"format,omitempty"`     // see recordFormat
 	Definition string                     `json:"definition,omitempty"` // hash, in process.started
 	State      string                     `json:"state,omitempty"`      // that the instance enters
 	Status     Status                     `json:"status,omitempty"`
@@ -213,7 +216,11 @@ func (i *Instance) Apply(e eventstore.Event) error {
 		return nil // emitted events, and inputs
 	}
 	var r Record
-	if err := json.Unmarshal(e.Data, &r); err != nil {
+	err := json.Unmarshal(e.Data, &r)
+	if err != nil || r.Format > recordFormat {
+		i.noteFormat(e.Data)
+	}
+	if err != nil {
 		return fmt.Errorf("version %d (%s): %w", i.Version, e.Type, err)
 	}
 	i.apply(e, &r)

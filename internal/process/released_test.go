@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
+
+	"github.com/lanternist/lanternist/eventstore"
 )
 
-// TestReleasedInstancesContinue reads the events and snapshots that release 5451cac has made for testdata/released.yaml.
+// TestReleasedInstancesContinue reads events of format 1 and snapshots, made by release 5451cac for released.yaml.
 // Both must result in the released state, and continue to the same end.
 func TestReleasedInstancesContinue(t *testing.T) {
 	const charged = "begun; answer reserve; reserved; answer charge; "
@@ -74,4 +76,31 @@ func releasedJSON(at *Instance) string {
 		at.Undo[n].Earlier = nil
 	}
 	return sortedJSON(at)
+}
+
+func TestNewerFormatIsRefused(t *testing.T) {
+	p := parsed(t, approving)
+	trial := play(t, p, "begun")
+	if data := string(trial.History[0].Data); !strings.Contains(data, `"format":2`) {
+		t.Errorf("the record is %s", data)
+	}
+	for _, data := range []string{`{"format": 3, "unknown": 1}`, `{"format": 3, "timers": []}`} {
+		at := trial.At.clone()
+		if err := at.Apply(eventstore.Event{Type: heard, Data: json.RawMessage(data), CausationID: "newer"}); (err != nil) != strings.Contains(data, "timers") {
+			t.Errorf("%s: %v", data, err)
+		}
+		at, err := ParseSnapshot(json.RawMessage(asJSON(t, at)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		made := p.Decide("1", at, Input{ID: "next", Type: "withdrawn"})
+		if after := made.After; len(made.Events) != 1 || after.Status != Stuck || len(after.Failed) != 1 ||
+			!strings.Contains(after.Reason, "events of format 3, and this release reads formats 1 to 2") {
+			t.Errorf("%s: the next input results in %+v", data, after)
+		}
+		renamed := parsed(t, strings.Replace(approving, "- reserve:", "- hold:", 1)+"moved: {reserve: hold}")
+		if events := renamed.Upgrade("1", at).Events; events != nil {
+			t.Errorf("%s: an upgrade causes %v", data, events)
+		}
+	}
 }

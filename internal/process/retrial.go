@@ -61,6 +61,9 @@ func (r *Recording) walk(visit func(was *Instance, in *Input, d *pastDecision) e
 				return nil, err
 			}
 		}
+		if err := at.checkFormat(); err != nil {
+			return nil, err
+		}
 	}
 	return at, nil
 }

@@ -91,8 +91,8 @@ func (d *decider) missesDeadline(s *state, v *values) (bool, error) {
 	return false, nil
 }
 
-// countRound returns Instance.Rounds for the state that the input leads to. States that lead to each other at past times
-// would otherwise do so for ever, without a pause.
+// countRound returns Instance.Rounds for the state that the input leads to. States that lead to each other at past
+// times would otherwise do so for ever, without a pause.
 func (d *decider) countRound() (int, error) {
 	if d.in.Type != fired || d.resumed {
 		return 0, nil

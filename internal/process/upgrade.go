@@ -21,7 +21,7 @@ func (p *Process) Continues(state string) bool {
 // time at which the state was entered. Without events, the instance agrees with the definition.
 func (p *Process) Upgrade(key string, was *Instance) *Decision {
 	d := p.newDecider(key, was, Input{ID: p.upgradeID(was)})
-	if was.Status != "" && !was.Ended() {
+	if was.Status != "" && !was.Ended() && was.checkFormat() == nil {
 		d.upgrade()
 	}
 	return d.made
