@@ -34,7 +34,8 @@ type Options struct {
 	Credentials aws.CredentialsProvider
 }
 
-// Load reads the configuration. Credentials are requested when the first request is signed.
+// Load reads the configuration. Credentials are requested when the first request is signed, and temporary ones are
+// renewed before they expire.
 func Load(ctx context.Context, o Options) (aws.Config, error) {
 	with := []func(*config.LoadOptions) error{config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout))}
 	if o.Region != "" {
@@ -53,11 +54,15 @@ func Load(ctx context.Context, o Options) (aws.Config, error) {
 	if err != nil {
 		return cfg, fmt.Errorf("read the configuration of AWS: %w", err)
 	}
+	if o.Anonymous && o.Role == "" {
+		return cfg, nil
+	}
+	cfg.Credentials = renewed(cfg.Credentials)
 	if o.Role != "" {
 		if cfg.Region == "" {
 			return cfg, ErrNoRegion
 		}
-		cfg.Credentials = aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg), o.Role))
+		cfg.Credentials = renewed(aws.NewCredentialsCache(stscreds.NewAssumeRoleProvider(sts.NewFromConfig(cfg), o.Role)))
 	}
 	return cfg, nil
 }

@@ -29,7 +29,11 @@ func open(ctx context.Context, u *url.URL) (blob.Store, error) {
 	if s.base, err = address(o); err != nil {
 		return nil, err
 	}
-	s.client = rest.Client{HTTP: rest.NewHTTP(), Decode: decode}
+	s.client = rest.Client{HTTP: rest.NewHTTP(), Decode: func(e *rest.Error, header http.Header, body []byte) {
+		if decode(e, header, body); e.Code == "ExpiredToken" || e.Code == "TokenRefreshRequired" {
+			e.Passing = awsconfig.Discard(cfg.Credentials)
+		}
+	}}
 	awsconfig.Trust(cfg, s.client.HTTP.Transport.(*http.Transport))
 	if !o.anonymous {
 		signing := &signer{credentials: cfg.Credentials, region: o.region, service: "s3"}

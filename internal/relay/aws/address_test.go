@@ -125,7 +125,7 @@ func TestCapabilities(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if c := opened.Capabilities(); c.Order != test.order || c.Deduplicate != test.deduplicate || c.MaxMessages == 0 || c.MaxBytes == 0 || c.Binding != (relay.Binding{}) {
+		if c := opened.Capabilities(); c.Order != test.order || c.Deduplicate != test.deduplicate || c.MaxMessages == 0 || c.MaxBytes == 0 || c.Binding.Prefix != "" {
 			t.Errorf("%s: %+v", test.address, c)
 		}
 	}

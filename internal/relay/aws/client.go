@@ -19,7 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/blob/rest"
 )
 
-// requestTimeout ends a request, with its answer.
+// requestTimeout ends a request, with its answer, unless the relay has a timeout.
 const requestTimeout = time.Minute
 
 // client sends signed requests to one service.
@@ -58,7 +58,6 @@ func connect(ctx context.Context, p *place, explicit bool) (*client, error) {
 	}
 	c := &client{place: p, config: cfg, rest: rest.Client{HTTP: rest.NewHTTP(), Decode: decode, Once: true}}
 	awsconfig.Trust(cfg, c.rest.HTTP.Transport.(*http.Transport))
-	c.rest.HTTP.Timeout = requestTimeout
 	c.rest.Sign = c.sign
 	return c, nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/awsconfig"
 	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -40,6 +41,7 @@ var (
 		"Throttl", "TooManyRequests", "LimitExceeded", "ThroughputExceeded", "OverLimit", "SlowDown", "InternalFailure", "InternalError",
 		"InternalException", "ServiceUnavailable", "RequestTimeout",
 	}
+	expiredCodes = []string{"ExpiredToken"}
 	missingCodes = []string{"QueueDoesNotExist", "NonExistentQueue", "NotFound"}
 	deniedCodes  = []string{"AccessDenied", "NotAuthorized", "AuthorizationError", "InvalidAccountId", "OptInRequired"}
 	loginCodes   = []string{
@@ -77,6 +79,8 @@ func (c *client) classify(topic, code string, status int, err error) error {
 	path := c.path(topic)
 	switch {
 	case has(passingCodes), status >= 500, status == http.StatusTooManyRequests, status == http.StatusRequestTimeout:
+		return fmt.Errorf("%s: %w", path, err)
+	case has(expiredCodes) && awsconfig.Discard(c.config.Credentials):
 		return fmt.Errorf("%s: %w", path, err)
 	case strings.HasPrefix(strings.ToLower(code), "kms"):
 		return projectors.Fatalf("Check the KMS key that encrypts the "+c.noun+", and the permission to use it.", "%s: %w", path, err)

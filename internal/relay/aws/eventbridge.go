@@ -3,6 +3,7 @@ package aws
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -13,6 +14,12 @@ import (
 
 // lookAgain is how long an event bus counts as existing after the service has described it.
 const lookAgain = time.Minute
+
+// The longest detail-type and resource. A longer type is cut, and a longer subject is omitted: the detail has both.
+const (
+	detailTypeMax = 128
+	resourceMax   = 2048
+)
 
 // eventBridge sends to event buses of Amazon EventBridge.
 type eventBridge struct {
@@ -58,11 +65,11 @@ func (b eventBridge) send(ctx context.Context, messages []*relay.Message) ([]rel
 	}
 	entries := make([]eventBridgeEntry, len(messages))
 	for i, m := range messages {
-		entries[i] = eventBridgeEntry{Source: b.source, DetailType: m.Type, Detail: string(m.Body), EventBusName: b.path(topic)}
+		entries[i] = eventBridgeEntry{Source: b.source, DetailType: fmt.Sprintf("%.*s", detailTypeMax, m.Type), Detail: string(m.Body), EventBusName: b.path(topic)}
 		if !m.Time.IsZero() {
 			entries[i].Time = float64(m.Time.UnixMilli()) / 1000
 		}
-		if m.Subject != "" {
+		if m.Subject != "" && len(m.Subject) <= resourceMax {
 			entries[i].Resources = []string{m.Subject}
 		}
 	}

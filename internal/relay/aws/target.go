@@ -1,6 +1,7 @@
 package aws
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -41,6 +42,9 @@ func (k kind) open(ctx context.Context, address relay.Address, build func(*clien
 	}
 	t := build(c)
 	t.client = c
+	t.rest.HTTP.Timeout = cmp.Or(address.Timeout, requestTimeout)
+	t.limits.Parallel = cmp.Or(address.Concurrency, t.limits.Parallel)
+	t.capabilities.Binding.NoDots = !k.names.MatchString("a.b")
 	t.capabilities.MaxMessages = t.limits.Messages * t.limits.Parallel
 	t.capabilities.MaxRequestBytes = t.limits.Bytes * t.limits.Parallel
 	return t, nil
