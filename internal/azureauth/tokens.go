@@ -4,6 +4,7 @@ package azureauth
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
@@ -29,6 +30,8 @@ type Tokens struct {
 	lock    chan struct{} // holds one value while the following fields are used
 	token   azcore.AccessToken
 	renewAt time.Time
+
+	discarded atomic.Bool
 }
 
 // NewTokens returns the tokens of a credential. It requests none yet.
@@ -43,6 +46,9 @@ func (t *Tokens) Get(ctx context.Context) (string, error) {
 		defer func() { <-t.lock }()
 	case <-ctx.Done():
 		return "", context.Cause(ctx)
+	}
+	if t.discarded.Swap(false) {
+		t.token = azcore.AccessToken{}
 	}
 	if t.usable() && time.Now().Before(t.renewAt) {
 		return t.token.Token, nil
@@ -62,5 +68,8 @@ func (t *Tokens) Get(ctx context.Context) (string, error) {
 	t.renewAt = time.Now().Add(max(wait, renewInterval))
 	return t.token.Token, nil
 }
+
+// Discard makes the next call of Get ask the credential. It is for a token that a service has refused as expired.
+func (t *Tokens) Discard() { t.discarded.Store(true) }
 
 func (t *Tokens) usable() bool { return time.Until(t.token.ExpiresOn) > expiryMargin }

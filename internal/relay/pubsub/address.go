@@ -24,6 +24,7 @@ type place struct {
 	project, topic string
 	endpoint       *url.URL
 	emulated       bool // by a server without permissions, to which requests are not authenticated
+	warnings       []string
 }
 
 // path returns the path of a topic, or of that of the address if name is "".
@@ -65,7 +66,11 @@ func read(address relay.Address) (*place, error) {
 	} else if region != "" {
 		errs = append(errs, fmt.Errorf("option region is %q, want a name such as europe-west1", region))
 	}
+	regional := p.endpoint.Host
 	errs = append(errs, p.readEndpoint(address.Endpoint)...)
+	if values.Get("region") != "" && p.endpoint.Host != regional {
+		p.warnings = append(p.warnings, "the option region has no effect, because requests go to the endpoint "+p.endpoint.Host+"; remove the option")
+	}
 	if p.emulated && address.Secret != "" {
 		errs = append(errs, errors.New("there is a secret, but requests to an endpoint without https are not authenticated"))
 	}

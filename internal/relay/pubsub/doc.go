@@ -12,7 +12,8 @@
 //
 // # Limits
 //
-//   - A message has at most 10 MB and 100 attributes, and the value of an attribute 1,024 bytes.
+//   - A message has at most 10 MB and 100 attributes, and the value of an attribute 1,024 bytes. An event with a longer
+//     attribute is sent in structured mode.
 //   - The order of a key is kept for subscriptions that have message ordering enabled. Pub/Sub accepts 1 MB a second for
 //     each key.
 //   - Duplicates are stored. Consumers recognize them by the attribute ce-id.
@@ -21,5 +22,5 @@
 //
 // CloudEvents are sent in binary mode: the body is the data, and attributes have the prefix ce-. The ordering key is the
 // key, or its SHA-256 in hexadecimal form if it is longer than 1,024 bytes. A request can have only one ordering key, so
-// each message has a request of its own, and up to 50 are sent at the same time.
+// each message has a request of its own, and up to 50 are sent at the same time by default.
 package pubsub

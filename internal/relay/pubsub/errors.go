@@ -47,3 +47,9 @@ func (t *target) failure(topic string, err error) error {
 	}
 	return projectors.Permanentf("%s: %w", path, err)
 }
+
+// isUnauthenticated reports whether the service has refused the token of a request.
+func isUnauthenticated(err error) bool {
+	e, ok := errors.AsType[*rest.Error](err)
+	return ok && e.Status == http.StatusUnauthorized
+}

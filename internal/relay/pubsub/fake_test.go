@@ -92,7 +92,7 @@ func (f *strictFake) publish(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		ids = append(ids, fmt.Sprint(len(f.messages)+len(accepted)+1))
-		got := relay.Message{Body: m.Data, Key: m.OrderingKey}
+		got := relay.Message{Body: m.Data, Key: m.OrderingKey, ContentType: m.Attributes["content-type"]}
 		for name, value := range m.Attributes {
 			got.Headers = append(got.Headers, relay.Header{Name: name, Value: value})
 		}

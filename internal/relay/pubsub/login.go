@@ -3,10 +3,10 @@ package pubsub
 import (
 	"context"
 	"errors"
-	"net/http"
 	"sync"
 
 	"golang.org/x/oauth2/google"
+	"golang.org/x/oauth2/jwt"
 
 	"github.com/lanternist/lanternist/internal/googleauth"
 )
@@ -15,13 +15,15 @@ const scope = "https://www.googleapis.com/auth/pubsub"
 
 // login authenticates requests.
 type login struct {
+	key *jwt.Config // of a service account; nil for the machine's credentials
+
 	mu     sync.Mutex
-	signer *googleauth.Signer // nil before the first request, if there is no secret
+	signer *googleauth.Signer // nil before the first request, and after discard
 }
 
 // newLogin reads the key of a service account. Without a key, the first request finds the machine's
 // credentials.
-func newLogin(ctx context.Context, secret string) (*login, error) {
+func newLogin(secret string) (*login, error) {
 	if secret == "" {
 		return &login{}, nil
 	}
@@ -29,22 +31,18 @@ func newLogin(ctx context.Context, secret string) (*login, error) {
 	if err != nil {
 		return nil, errors.New("the secret is not the key of a service account in JSON") // err could contain a part of it
 	}
-	return &login{signer: googleauth.NewSigner(key.TokenSource(googleauth.Context(ctx)))}, nil
-}
-
-func (l *login) sign(r *http.Request, body []byte) error {
-	signer, err := l.find(r.Context())
-	if err != nil {
-		return err
-	}
-	return signer.Sign(r, body)
+	return &login{key: key}, nil
 }
 
 // find returns the signer. Finding the credentials may need requests, so it is not part of Open.
 func (l *login) find(ctx context.Context) (*googleauth.Signer, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.signer == nil {
+	switch {
+	case l.signer != nil:
+	case l.key != nil:
+		l.signer = googleauth.NewSigner(l.key.TokenSource(googleauth.Context(ctx)))
+	default:
 		found, err := google.FindDefaultCredentials(googleauth.Context(ctx), scope)
 		if err != nil {
 			return nil, err
@@ -52,4 +50,13 @@ func (l *login) find(ctx context.Context) (*googleauth.Signer, error) {
 		l.signer = googleauth.NewSigner(found.TokenSource)
 	}
 	return l.signer, nil
+}
+
+// discard forgets a signer whose token was refused, unless another request has replaced it already.
+func (l *login) discard(refused *googleauth.Signer) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.signer == refused {
+		l.signer = nil
+	}
 }

@@ -10,11 +10,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -103,17 +105,19 @@ func TestDeniedTopic(t *testing.T) {
 	}
 }
 
-// TestServiceAccount authenticates requests with a key in the secret.
-func TestServiceAccount(t *testing.T) {
+// serviceAccount returns a key whose server issues token1, token2 and so on.
+func serviceAccount(t *testing.T) string {
+	t.Helper()
+	var issued atomic.Int32
 	tokens := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.FormValue("assertion") == "" {
 			t.Errorf("request for a token: %v", r.Form)
 		}
 		w.Header().Set("Content-Type", "application/json")
-		fmt.Fprint(w, `{"access_token":"token","token_type":"Bearer","expires_in":3600}`)
+		fmt.Fprintf(w, `{"access_token":"token%d","token_type":"Bearer","expires_in":3600}`, issued.Add(1))
 	}))
-	defer tokens.Close()
-	defer http.DefaultClient.CloseIdleConnections()
+	t.Cleanup(tokens.Close)
+	t.Cleanup(http.DefaultClient.CloseIdleConnections)
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
 		t.Fatal(err)
@@ -125,10 +129,16 @@ func TestServiceAccount(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &strictFake{t: t, authorize: "Bearer token", allowed: true}
+	return string(secret)
+}
+
+// TestServiceAccount authenticates requests with a key in the secret.
+func TestServiceAccount(t *testing.T) {
+	secret := serviceAccount(t)
+	f := &strictFake{t: t, authorize: "Bearer token1", allowed: true}
 	f.Server = httptest.NewTLSServer(f)
 	defer f.Close()
-	target := openAt(t, relay.Address{URL: example, Secret: string(secret)}, f.Server)
+	target := openAt(t, relay.Address{URL: example, Secret: secret}, f.Server)
 	if _, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 0)}); err != nil || len(f.messages) != 1 {
 		t.Errorf("%d messages are stored, %v", len(f.messages), err)
 	}
@@ -143,6 +153,23 @@ func TestServiceAccount(t *testing.T) {
 	if err := target.Check(t.Context()); projectors.Class(err) != projectors.Fatal {
 		t.Errorf("with credentials that are not accepted: %v", err)
 	}
+}
+
+// TestExpiredToken sends to a service that takes the first token for expired.
+func TestExpiredToken(t *testing.T) {
+	f := &strictFake{t: t, authorize: "Bearer token2"}
+	f.Server = httptest.NewTLSServer(f)
+	defer f.Close()
+	target := openAt(t, relay.Address{URL: example, Secret: serviceAccount(t)}, f.Server)
+	messages := []relay.Message{relaytest.Message(target, "a", 0), relaytest.Message(target, "b", 1), relaytest.Message(target, "c", 2)}
+	if rejected, err := target.Send(t.Context(), messages); err != nil || len(rejected) > 0 || len(f.messages) != 3 {
+		t.Errorf("%d messages are stored, rejected %v, %v", len(f.messages), rejected, err)
+	}
+}
+
+func TestLongAttribute(t *testing.T) {
+	f := newStrictFake(t)
+	headertest.LongAttribute(t, openAt(t, relay.Address{URL: example}, f.Server), 1025, f.received)
 }
 
 func TestCheckOfAnEmulator(t *testing.T) {

@@ -1,6 +1,7 @@
 package pubsub
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -8,6 +9,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
@@ -17,32 +19,33 @@ import (
 )
 
 const (
-	// requestTimeout ends a request, with its answer.
+	// requestTimeout and parallel are the defaults of a relay's timeout and concurrency.
 	requestTimeout = time.Minute
 	parallel       = 50
 	messageBytes   = 10_000_000
+	attributeBytes = 1024
 )
 
 // target is a relay.Target.
 type target struct {
 	*place
-	rest rest.Client
+	rest     rest.Client
+	login    *login // nil for an emulator
+	parallel int
 }
 
 // Open returns the target for the path of a topic. It sends no request yet.
-func Open(ctx context.Context, address relay.Address) (relay.Target, error) {
+func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	p, err := read(address)
 	if err != nil {
 		return nil, err
 	}
-	t := &target{place: p, rest: rest.Client{HTTP: rest.NewHTTP(), Decode: decode, Once: true}}
-	t.rest.HTTP.Timeout = requestTimeout
+	t := &target{place: p, parallel: cmp.Or(address.Concurrency, parallel), rest: rest.Client{HTTP: rest.NewHTTP(), Decode: decode, Once: true}}
+	t.rest.HTTP.Timeout = cmp.Or(address.Timeout, requestTimeout)
 	if !p.emulated {
-		l, err := newLogin(ctx, address.Secret)
-		if err != nil {
+		if t.login, err = newLogin(address.Secret); err != nil {
 			return nil, fmt.Errorf("address of Pub/Sub: %w", err)
 		}
-		t.rest.Sign = l.sign
 	}
 	return t, nil
 }
@@ -50,14 +53,14 @@ func Open(ctx context.Context, address relay.Address) (relay.Target, error) {
 // Capabilities implements relay.Target.
 func (t *target) Capabilities() relay.Capabilities {
 	return relay.Capabilities{
-		Order: true, MaxBytes: messageBytes, MaxMessages: 10 * parallel, MaxRequestBytes: 2 * messageBytes,
-		Binding: relay.Binding{Prefix: "ce-", ContentType: "content-type"},
+		Order: true, MaxBytes: messageBytes, MaxMessages: 10 * t.parallel, MaxRequestBytes: 2 * messageBytes,
+		Binding: relay.Binding{Prefix: "ce-", ContentType: "content-type", MaxValueBytes: attributeBytes},
 	}
 }
 
 // Send implements relay.Target.
 func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	return requests.Send(ctx, messages, requests.Limits{Messages: 1, Parallel: parallel}, (*relay.Message).Size, t.publish)
+	return requests.Send(ctx, messages, requests.Limits{Messages: 1, Parallel: t.parallel}, (*relay.Message).Size, t.publish)
 }
 
 type pubsubMessage struct {
@@ -75,6 +78,9 @@ func (t *target) publish(ctx context.Context, messages []*relay.Message) ([]rela
 	sent := pubsubMessage{Data: m.Body, OrderingKey: orderingKey(m.Key), Attributes: map[string]string{}}
 	for _, h := range m.Headers {
 		sent.Attributes[h.Name] = h.Value
+	}
+	if strings.HasPrefix(m.ContentType, "application/cloudevents") { // consumers recognize the structured mode by it
+		sent.Attributes["content-type"] = m.ContentType
 	}
 	var answer struct{ MessageIDs []string }
 	if err := t.call(ctx, t.path(m.Topic)+":publish", map[string]any{"messages": []pubsubMessage{sent}}, &answer); err != nil {
@@ -125,7 +131,10 @@ func (t *target) call(ctx context.Context, path string, body, answer any) error 
 		}
 		r.Method, r.Body, r.Header = http.MethodPost, text, http.Header{"Content-Type": {"application/json"}}
 	}
-	_, text, err := t.rest.Read(ctx, r)
+	text, err := t.request(ctx, r)
+	if isUnauthenticated(err) && t.login != nil { // the token may have expired on the way
+		text, err = t.request(ctx, r)
+	}
 	if err != nil || answer == nil {
 		return err
 	}
@@ -134,6 +143,28 @@ func (t *target) call(ctx context.Context, path string, body, answer any) error 
 	}
 	return nil
 }
+
+// request sends a request with the current token. If that is refused, the next request gets a new one.
+func (t *target) request(ctx context.Context, r rest.Request) ([]byte, error) {
+	client := t.rest
+	if t.login == nil {
+		_, text, err := client.Read(ctx, r)
+		return text, err
+	}
+	signer, err := t.login.find(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("%s: authenticate: %w", r, err)
+	}
+	client.Sign = signer.Sign
+	_, text, err := client.Read(ctx, r)
+	if isUnauthenticated(err) {
+		t.login.discard(signer)
+	}
+	return text, err
+}
+
+// Warnings returns the parts of the address that have no effect.
+func (t *target) Warnings() []string { return t.warnings }
 
 func (t *target) url(path string) *url.URL {
 	u := *t.endpoint

@@ -1,4 +1,5 @@
-// Package servicebus sends messages to queues and topics of Azure Service Bus.
+// Package servicebus sends messages to queues and topics of Azure Service Bus. The target is experimental: it follows
+// the documentation of the REST protocol, and is tested only against an imitation.
 //
 // The URL of a queue or topic is https://NAMESPACE.servicebus.windows.net/NAME. Message.Topic is the name of another one
 // in the same namespace. Options are parameters of the URL:
@@ -18,13 +19,14 @@
 //     SHA-256 in hexadecimal form if it is longer than 128 characters.
 //   - The id of the event is the message id. A queue or topic with duplicate detection drops a message that is sent again.
 //     Others store it.
-//   - Service Bus gives the same answer if a queue is full and if a message is too large. A message that is larger than
-//     the queue accepts, but not than max_bytes, is therefore sent again and again.
+//   - A property has at most 32 KB, and all together 64 KB. An event with longer attributes is sent in structured mode.
+//   - Service Bus gives the same status if a queue is full and if a message is too large. The text tells them apart. After
+//     an unknown text, the message is sent again.
 //
 // # Messages
 //
 // CloudEvents are sent in binary mode: the body is the data, and properties have the prefix cloudEvents_. The content type
-// is the property cloudEvents_datacontenttype, because messages in JSON have no other field for it. The label is the
-// event's type. Each message has a request of its own, because the answer to several does not say which are stored. Up to
-// 50 requests are sent at the same time.
+// is in the message's field for it (see encode), and in the property cloudEvents_datacontenttype. The label is the event's
+// type. Each message has a request of its own, because the answer to several does not say which are stored. By default, up
+// to 50 requests are sent at the same time.
 package servicebus

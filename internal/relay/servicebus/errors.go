@@ -5,10 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/projectors"
+)
+
+// The service gives the same status for several errors. These match its texts.
+var (
+	entityFull    = regexp.MustCompile(`(?i)maximum entity size`)
+	tooLarge      = regexp.MustCompile(`(?i)MessageSizeExceeded|message.{0,80}(too large|larger than|exceeds the (limit|maximum))`)
+	missingManage = regexp.MustCompile(`\b(Manage|EntityRead)\b[A-Za-z,']* claim(s|\(s\)) (are )?required|failed for specified action: [A-Za-z,]*\b(Manage|EntityRead)\b`)
 )
 
 // decode reads the body of an error.
@@ -36,8 +44,18 @@ func (t *target) failure(topic string, err error) error {
 	switch {
 	case e.Status >= 500, e.Status == http.StatusTooManyRequests, e.Status == http.StatusRequestTimeout, e.Status/100 == 2:
 		return fmt.Errorf("%s: %w", path, err)
-	case e.Status == http.StatusForbidden: // the relay has checked the size
-		return fmt.Errorf("%s: the queue is full, or accepts only smaller messages: %w", path, err)
+	case e.Status == http.StatusForbidden && entityFull.MatchString(e.Message):
+		return fmt.Errorf("%s: the queue or topic is full: %w", path, err)
+	case e.Status == http.StatusForbidden && tooLarge.MatchString(e.Message):
+		return projectors.Permanentf("%s: the message is too large: %w", path, err)
+	case e.Status == http.StatusForbidden: // another quota, or a disabled queue
+		return fmt.Errorf("%s: %w", path, err)
+	case e.Status == http.StatusUnauthorized && t.tokens != nil && strings.Contains(e.Message, "ExpiredToken"):
+		t.tokens.Discard()
+		return fmt.Errorf("%s: %w", path, err)
+	case e.Status == http.StatusUnauthorized && strings.Contains(e.Message, "LocalAuthDisabled"):
+		return projectors.Fatalf("The namespace accepts no shared access keys: remove the secret, and give the account the role Azure Service Bus Data Sender.",
+			"%s: %w", path, err)
 	case isMissing(e) && topic != "":
 		return projectors.Permanentf("%s, which the message names: %w", path, err)
 	case isMissing(e):
@@ -51,11 +69,11 @@ func (t *target) failure(topic string, err error) error {
 }
 
 // mayOnlySend reports whether an error means that the service has accepted the credentials, but does not allow them to
-// read settings. If it does not accept a token, it says so.
+// read settings.
 func mayOnlySend(err error) bool {
 	e := new(rest.Error)
 	if !errors.As(err, &e) || e.Status != http.StatusUnauthorized && e.Status != http.StatusForbidden {
 		return false
 	}
-	return e.Message != "" && !strings.Contains(strings.ToLower(e.Message), "token")
+	return missingManage.MatchString(e.Message)
 }

@@ -6,11 +6,14 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -102,30 +105,24 @@ func signature(r *http.Request) string {
 
 // send stores the messages of a request, or none of them.
 func (f *strictFake) send(w http.ResponseWriter, r *http.Request) {
-	if got := r.Header.Get("Content-Type"); got != "application/vnd.microsoft.servicebus.json" {
-		fail(w, http.StatusBadRequest, "the content type is "+got)
-		return
-	}
-	var sent []brokeredMessage
-	decoder := json.NewDecoder(r.Body)
-	decoder.DisallowUnknownFields()
-	if err := decoder.Decode(&sent); err != nil {
-		fail(w, http.StatusBadRequest, "the body is not a list of messages")
+	sent, contentType, err := messagesOf(r)
+	if err != nil {
+		fail(w, http.StatusBadRequest, err.Error())
 		return
 	}
 	var accepted []relay.Message
 	for _, m := range sent {
-		p, size := m.BrokerProperties, 0
-		got := relay.Message{ID: p.MessageID, Key: p.SessionID, Type: p.Label, Body: []byte(m.Body)}
+		p, size, longest := m.BrokerProperties, 0, 0
+		got := relay.Message{ID: p.MessageID, Key: p.SessionID, Type: p.Label, ContentType: contentType, Body: []byte(m.Body)}
 		for name, value := range m.UserProperties {
 			got.Headers = append(got.Headers, relay.Header{Name: name, Value: value})
-			size += len(name) + len(value)
+			size, longest = size+len(name)+len(value), max(longest, len(value))
 		}
 		switch {
 		case p.SessionID == "" || utf8.RuneCountInString(p.SessionID) > 128 || utf8.RuneCountInString(p.MessageID) > 128:
 			fail(w, http.StatusBadRequest, "the session id or the message id is invalid")
 			return
-		case size > 64<<10 || size+len(m.Body) > 256<<10:
+		case longest > 32<<10 || size > 64<<10 || size+len(m.Body) > 256<<10:
 			fail(w, http.StatusForbidden, "the message is too large")
 			return
 		}
@@ -137,6 +134,33 @@ func (f *strictFake) send(w http.ResponseWriter, r *http.Request) {
 		panic(http.ErrAbortHandler)
 	}
 	w.WriteHeader(http.StatusCreated)
+}
+
+// messagesOf reads a request of the form Send Message Batch, or Send Message. Only the second has a content type.
+func messagesOf(r *http.Request) (sent []brokeredMessage, contentType string, err error) {
+	if contentType = r.Header.Get("Content-Type"); contentType == "application/vnd.microsoft.servicebus.json" {
+		decoder := json.NewDecoder(r.Body)
+		decoder.DisallowUnknownFields()
+		err = decoder.Decode(&sent)
+		return sent, "", err
+	}
+	body, err := io.ReadAll(r.Body)
+	m, size := brokeredMessage{Body: string(body), UserProperties: map[string]string{}}, 0
+	err = errors.Join(err, json.Unmarshal([]byte(r.Header.Get("BrokerProperties")), &m.BrokerProperties))
+	for name, values := range r.Header {
+		size += len(name) + len(values[0])
+		if strings.ContainsFunc(values[0], func(r rune) bool { return r > '~' }) {
+			err = errors.Join(err, fmt.Errorf("header %s is not ASCII", name))
+		}
+		var text string
+		if !slices.Contains([]string{"Accept", "Authorization", "User-Agent"}, name) && json.Unmarshal([]byte(values[0]), &text) == nil {
+			m.UserProperties[name] = text
+		}
+	}
+	if size > 16<<10 {
+		err = errors.Join(err, errors.New("the request headers are too long"))
+	}
+	return []brokeredMessage{m}, contentType, err
 }
 
 func (f *strictFake) received(context.Context) ([]relay.Message, error) {

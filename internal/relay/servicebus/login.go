@@ -49,28 +49,30 @@ func (k *sharedKey) token(resource string, expires time.Time) string {
 		url.QueryEscape(base64.StdEncoding.EncodeToString(mac.Sum(nil))), expires.Unix(), url.QueryEscape(k.policy))
 }
 
-// login returns the function that authenticates requests.
-func (p *place) login() (func(*http.Request, []byte) error, error) {
-	if p.key != nil {
-		return func(r *http.Request, _ []byte) error {
+// login chooses how requests are authenticated.
+func (t *target) login() error {
+	if t.key != nil {
+		t.rest.Sign = func(r *http.Request, _ []byte) error {
 			// The policy may belong to the queue, so the signature is for the queue only.
-			entity := strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, p.endpoint.Path), "/messages")
-			r.Header.Set("Authorization", p.key.token(p.namespace+entity, time.Now().Add(validity)))
+			entity := strings.TrimSuffix(strings.TrimPrefix(r.URL.Path, t.endpoint.Path), "/messages")
+			r.Header.Set("Authorization", t.key.token(t.namespace+entity, time.Now().Add(validity)))
 			return nil
-		}, nil
+		}
+		return nil
 	}
 	credential, err := azidentity.NewDefaultAzureCredential(nil)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return bearer(credential), nil
+	t.useTokens(credential)
+	return nil
 }
 
-// bearer authenticates requests with the tokens of a credential.
-func bearer(credential azcore.TokenCredential) func(*http.Request, []byte) error {
-	tokens := azureauth.NewTokens(credential, "https://servicebus.azure.net/.default")
-	return func(r *http.Request, _ []byte) error {
-		token, err := tokens.Get(r.Context())
+// useTokens authenticates requests with the tokens of a credential.
+func (t *target) useTokens(credential azcore.TokenCredential) {
+	t.tokens = azureauth.NewTokens(credential, "https://servicebus.azure.net/.default")
+	t.rest.Sign = func(r *http.Request, _ []byte) error {
+		token, err := t.tokens.Get(r.Context())
 		if err != nil {
 			return err
 		}

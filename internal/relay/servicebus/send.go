@@ -2,16 +2,14 @@ package servicebus
 
 import (
 	"bytes"
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
 	"time"
-	"unicode/utf8"
 
+	"github.com/lanternist/lanternist/internal/azureauth"
 	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/requests"
@@ -19,15 +17,20 @@ import (
 )
 
 const (
-	// requestTimeout ends a request, with its answer.
+	// requestTimeout and parallel are the defaults of a relay's timeout and concurrency.
 	requestTimeout = time.Minute
 	parallel       = 50
+	// propertyBytes limits one property with its name, and propertiesBytes all of them.
+	propertyBytes   = 32<<10 - 128
+	propertiesBytes = 64<<10 - ownBytes
 )
 
 // target is a relay.Target.
 type target struct {
 	*place
-	rest rest.Client
+	rest     rest.Client
+	tokens   *azureauth.Tokens // nil with a shared access key
+	parallel int
 }
 
 // Open returns the target for the URL of a queue or topic. It sends no request yet.
@@ -36,38 +39,40 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &target{place: p, rest: rest.Client{HTTP: rest.NewHTTP(), Decode: decode, Once: true}}
-	t.rest.HTTP.Timeout = requestTimeout
-	if t.rest.Sign, err = p.login(); err != nil {
+	t := &target{place: p, parallel: cmp.Or(address.Concurrency, parallel), rest: rest.Client{HTTP: newHTTP(), Decode: decode, Once: true}}
+	t.rest.HTTP.Timeout = cmp.Or(address.Timeout, requestTimeout)
+	if err := t.login(); err != nil {
 		return nil, fmt.Errorf("credentials for Service Bus: %w", err)
 	}
 	return t, nil
 }
 
+// newHTTP returns a client for HTTP/1.1. HTTP/2 would change the names of properties to lower case.
+func newHTTP() *http.Client {
+	client := rest.NewHTTP()
+	transport := client.Transport.(*http.Transport)
+	transport.TLSNextProto, transport.Protocols = nil, new(http.Protocols)
+	transport.Protocols.SetHTTP1(true)
+	if transport.TLSClientConfig != nil {
+		transport.TLSClientConfig.NextProtos = nil
+	}
+	transport.MaxIdleConnsPerHost = parallel
+	return client
+}
+
 // Capabilities implements relay.Target.
 func (t *target) Capabilities() relay.Capabilities {
 	return relay.Capabilities{
-		Order: true, MaxBytes: t.maxBytes - ownBytes, MaxMessages: 10 * parallel, MaxRequestBytes: parallel * t.maxBytes,
-		Binding: relay.Binding{Prefix: "cloudEvents_", ContentType: "cloudEvents_datacontenttype"},
+		Order: true, MaxBytes: t.maxBytes - ownBytes, MaxMessages: 10 * t.parallel, MaxRequestBytes: t.parallel * t.maxBytes,
+		Binding: relay.Binding{
+			Prefix: "cloudEvents_", ContentType: "cloudEvents_datacontenttype", MaxValueBytes: propertyBytes, MaxHeaderBytes: propertiesBytes,
+		},
 	}
 }
 
 // Send implements relay.Target.
 func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	return requests.Send(ctx, messages, requests.Limits{Messages: 1, Parallel: parallel}, (*relay.Message).Size, t.post)
-}
-
-// brokeredMessage is a message in the form in which the service accepts several.
-type brokeredMessage struct {
-	Body             string
-	BrokerProperties brokerProperties
-	UserProperties   map[string]string
-}
-
-type brokerProperties struct {
-	MessageID string `json:"MessageId"`
-	SessionID string `json:"SessionId"`
-	Label     string `json:",omitempty"`
+	return requests.Send(ctx, messages, requests.Limits{Messages: 1, Parallel: t.parallel}, (*relay.Message).Size, t.post)
 }
 
 // post sends one message.
@@ -76,36 +81,19 @@ func (t *target) post(ctx context.Context, messages []*relay.Message) ([]relay.R
 	if m.Topic != "" && !entityName.MatchString(m.Topic) {
 		return nil, projectors.Permanentf("%q is not the name of a queue or topic", m.Topic)
 	}
-	sent := brokeredMessage{
-		Body:             string(m.Body),
-		BrokerProperties: brokerProperties{MessageID: identifier(m.ID), SessionID: identifier(m.Key), Label: m.Type},
-		UserProperties:   map[string]string{},
-	}
-	for _, h := range m.Headers {
-		sent.UserProperties[h.Name] = h.Value
-	}
-	body, err := json.Marshal([]brokeredMessage{sent})
+	header, body, err := encode(m)
 	if err != nil {
 		return nil, projectors.Permanentf("%s: %w", t.path(m.Topic), err)
 	}
+	header.Set("X-Ms-Retrypolicy", "NoRetry")
 	_, _, err = t.rest.Read(ctx, rest.Request{
-		Method: http.MethodPost, URL: t.url(m.Topic, "/messages"), Body: body,
-		Header: http.Header{"Content-Type": {"application/vnd.microsoft.servicebus.json"}, "X-Ms-Retrypolicy": {"NoRetry"}},
+		Method: http.MethodPost, URL: t.url(m.Topic, "/messages"), Header: header, Body: body,
 		Accept: func(status int) bool { return status == http.StatusCreated },
 	})
 	if err != nil {
 		return nil, t.failure(m.Topic, err)
 	}
 	return nil, nil
-}
-
-// identifier returns a message id or a session id: the text itself, or its SHA-256 if the service does not accept it.
-func identifier(text string) string {
-	if utf8.RuneCountInString(text) <= 128 {
-		return text
-	}
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:])
 }
 
 func (t *target) url(entity, rest string) *url.URL {

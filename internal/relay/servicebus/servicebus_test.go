@@ -2,10 +2,12 @@ package servicebus
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -15,6 +17,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -98,20 +101,130 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// credential is what Azure's library finds on a machine.
-type credential struct{}
+func TestCheckAcceptsOnlyAMissingClaim(t *testing.T) {
+	for detail, passes := range map[string]bool{
+		"Manage,EntityRead claims required for this operation. TrackingId:1":                                      true,
+		"Authorization failed for specified action: Manage,EntityRead.":                                           true,
+		"Unauthorized access. 'Manage' claim(s) are required to perform this operation.":                          true,
+		"LocalAuthDisabled: Authorization failed because SAS authentication has been disabled for the namespace.": false,
+		"Ip has been prevented to connect to the endpoint.":                                                       false,
+		"Unauthorized access. 'Send' claim(s) are required to perform this operation.":                            false,
+	} {
+		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fail(w, http.StatusUnauthorized, detail) }))
+		if err := openAt(t, example, server).Check(t.Context()); (err == nil) != passes {
+			t.Errorf("%s: %v", detail, err)
+		}
+		server.Close()
+	}
+}
 
-func (credential) GetToken(_ context.Context, options policy.TokenRequestOptions) (azcore.AccessToken, error) {
+func TestFullOrTooLarge(t *testing.T) {
+	for detail, class := range map[string]projectors.ErrorClass{
+		"The maximum entity size has been reached or exceeded for Queue: 'shop:queue:orders'. Size of entity in bytes:5368728747": projectors.Transient,
+		"The received message (delivery-id:0, size:300000 bytes) exceeds the limit (262144 bytes) currently allowed on the link.": projectors.Permanent,
+		"The message is too large.":               projectors.Permanent,
+		"Messaging entity is currently disabled.": projectors.Transient,
+	} {
+		server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fail(w, http.StatusForbidden, detail) }))
+		target := openAt(t, example, server)
+		rejected, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 0)})
+		if len(rejected) == 1 {
+			err = rejected[0].Err
+		}
+		if err == nil || projectors.Class(err) != class {
+			t.Errorf("%v is %s, want %s", err, projectors.Class(err), class)
+		}
+		server.Close()
+	}
+}
+
+// TestContentType sends properties of every kind. A message has a content type if they can be headers of HTTP.
+func TestContentType(t *testing.T) {
+	f := newStrictFake(t)
+	target := openAt(t, example, f.Server)
+	for i, test := range []struct{ name, value, want string }{
+		{"tenant", `{"name": "north"}`, "application/json"}, {"tenant", "12", "application/json"},
+		{"tenant", "Zoë", ""}, {"tenant", "a\r\nb", ""}, {"tenant", `a\b`, ""}, {"tenant", strings.Repeat("x", 20_000), ""},
+		{"tenant", "Sun, 06 Nov 1994 08:49:37 GMT", ""}, {"authorization", "mine", ""}, {"User-Agent", "mine", ""},
+	} {
+		m := relaytest.Message(target, "Zoë 🙂", i)
+		m.Headers = append(m.Headers, relay.Header{Name: test.name, Value: test.value})
+		if rejected, err := target.Send(t.Context(), []relay.Message{m}); err != nil || len(rejected) > 0 {
+			t.Fatal(rejected, err)
+		}
+		got := f.messages[i]
+		has := slices.ContainsFunc(got.Headers, func(h relay.Header) bool { return strings.EqualFold(h.Name, test.name) && h.Value == test.value })
+		if got.ContentType != test.want || !has || got.Key != m.Key || string(got.Body) != string(m.Body) {
+			t.Errorf("%s: %.40q: content type %q, want %q; key %q, properties %.200v", test.name, test.value, got.ContentType, test.want, got.Key, got.Headers)
+		}
+	}
+}
+
+func TestNamesKeepTheirCase(t *testing.T) {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if r.ProtoMajor != 1 {
+			t.Errorf("%s has only names in lower case", r.Proto)
+		}
+	}))
+	server.TLS = &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
+	server.StartTLS()
+	defer server.Close()
+	client := newHTTP()
+	defer client.CloseIdleConnections()
+	client.Transport.(*http.Transport).TLSClientConfig.RootCAs = server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
+	header, _, err := encode(&relay.Message{Headers: []relay.Header{{Name: "cloudEvents_id", Value: "1"}}})
+	if _, ok := header["cloudEvents_id"]; err != nil || !ok { //nolint:staticcheck // the name is not canonical on purpose
+		t.Errorf("header %v, %v", header, err)
+	}
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodPost, server.URL, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	answer, err := client.Do(request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := answer.Body.Close(); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestLongAttribute(t *testing.T) {
+	f := newStrictFake(t)
+	headertest.LongAttribute(t, openAt(t, example, f.Server), 33<<10, f.received)
+}
+
+// credential is what Azure's library finds on a machine. It numbers its tokens.
+type credential struct{ issued int }
+
+func (c *credential) GetToken(_ context.Context, options policy.TokenRequestOptions) (azcore.AccessToken, error) {
 	if len(options.Scopes) != 1 || options.Scopes[0] != "https://servicebus.azure.net/.default" {
 		return azcore.AccessToken{}, errors.New("other scopes")
 	}
-	return azcore.AccessToken{Token: "token", ExpiresOn: time.Now().Add(time.Hour)}, nil
+	c.issued++
+	return azcore.AccessToken{Token: fmt.Sprint("token", c.issued), ExpiresOn: time.Now().Add(time.Hour)}, nil
 }
 
-func TestToken(t *testing.T) {
-	r := httptest.NewRequestWithContext(t.Context(), http.MethodPost, example, nil) // is not sent
-	if err := bearer(credential{})(r, nil); err != nil || r.Header.Get("Authorization") != "Bearer token" {
-		t.Errorf("header %v, %v", r.Header, err)
+// TestExpiredToken sends to a service that takes the first token for expired.
+func TestExpiredToken(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer token2" {
+			fail(w, http.StatusUnauthorized, "ExpiredToken: The token is expired.")
+			return
+		}
+		w.WriteHeader(http.StatusCreated)
+	}))
+	defer server.Close()
+	target := openAt(t, example, server)
+	target.useTokens(&credential{})
+	message := []relay.Message{relaytest.Message(target, "a", 0)}
+	if _, err := target.Send(t.Context(), message); err == nil || projectors.Class(err) != projectors.Transient {
+		t.Errorf("%v is %s, want a transient error", err, projectors.Class(err))
+	}
+	for range 2 {
+		if _, err := target.Send(t.Context(), message); err != nil {
+			t.Errorf("with a new token: %v", err)
+		}
 	}
 }
 
