@@ -202,10 +202,13 @@ func maskOne(text string) string {
 // secretParameter matches the names of parameters that contain a secret.
 var secretParameter = regexp.MustCompile(`(?i)pass|secret|token|key`)
 
+// publicParameter matches the exceptions: parameters that name a file, or a URL without a user and a query.
+var publicParameter = regexp.MustCompile(`(?i)^(sslkey=|key_file=|token_file=|token_url=[^@?%]*$)`)
+
 func maskQuery(query string) string {
 	parameters := strings.Split(query, "&")
 	for i, p := range parameters {
-		if name, _, ok := strings.Cut(p, "="); ok && secretParameter.MatchString(name) && !strings.EqualFold(name, "sslkey") {
+		if name, _, ok := strings.Cut(p, "="); ok && secretParameter.MatchString(name) && !publicParameter.MatchString(p) {
 			parameters[i] = name + "=" + hidden
 		}
 	}

@@ -25,7 +25,8 @@ const KafkaVersion = "4.4.0"
 
 const (
 	kafkaPassword = "a password/with=special+characters"
-	kafkaLogins   = `listener.name.login.sasl.enabled.mechanisms=PLAIN
+	kafkaLogins   = `listener.name.login.sasl.enabled.mechanisms=PLAIN,OAUTHBEARER
+listener.name.login.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";
 listener.name.login.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_writer="` + kafkaPassword + `";
 `
 )
@@ -33,7 +34,8 @@ listener.name.login.plain.sasl.jaas.config=org.apache.kafka.common.security.plai
 // KafkaServer is an Apache Kafka with one broker. Its URL is such as kafka://127.0.0.1:9092.
 type KafkaServer struct{ *OwnServer }
 
-// LoginURL returns the address that accepts only the user writer, with the mechanism PLAIN.
+// LoginURL returns the address that requires a login: the user writer with the mechanism PLAIN, or an unsigned token
+// with OAUTHBEARER.
 func (s *KafkaServer) LoginURL() string {
 	s.daemon.mu.Lock()
 	defer s.daemon.mu.Unlock()

@@ -20,9 +20,9 @@ const (
 )
 
 // Connect connects to a server, or to the first that answers of several URLs separated by commas. The name shows
-// in the server's list of connections.
-func Connect(url, name string, log *slog.Logger) (*nats.Conn, error) {
-	conn, err := nats.Connect(url,
+// in the server's list of connections. options are added, for example for a login.
+func Connect(url, name string, log *slog.Logger, options ...nats.Option) (*nats.Conn, error) {
+	conn, err := nats.Connect(url, append([]nats.Option{
 		nats.Name(name),
 		nats.MaxReconnects(-1),
 		nats.PingInterval(pingInterval),
@@ -40,7 +40,7 @@ func Connect(url, name string, log *slog.Logger) (*nats.Conn, error) {
 		}),
 		// Without a connection, a request fails at once. The caller repeats it if that is safe.
 		nats.ReconnectBufSize(-1),
-	)
+	}, options...)...)
 	if err != nil {
 		if errors.Is(err, nats.ErrNoServers) {
 			return nil, fmt.Errorf("connect to nats: %w: is the server running, and is the url right?", err)

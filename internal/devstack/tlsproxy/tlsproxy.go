@@ -3,12 +3,8 @@ package tlsproxy
 
 import (
 	"crypto/tls"
-	"encoding/pem"
 	"io"
 	"net"
-	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"sync"
 	"testing"
 )
@@ -17,13 +13,14 @@ import (
 // file with the authority of its certificate. Clients must close their connections before the test ends.
 func Start(t *testing.T, server string) (address, caFile string) {
 	t.Helper()
-	issuer := httptest.NewTLSServer(nil) // has a certificate for the loopback address
-	issuer.Close()
-	caFile = filepath.Join(t.TempDir(), "ca.pem")
-	if err := os.WriteFile(caFile, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: issuer.Certificate().Raw}), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	listener, err := tls.Listen("tcp", "127.0.0.1:0", &tls.Config{Certificates: issuer.TLS.Certificates})
+	ca := NewAuthority(t)
+	return StartWith(t, server, ca.Server(tls.NoClientCert)), ca.File
+}
+
+// StartWith is Start with a configuration of the caller.
+func StartWith(t *testing.T, server string, config *tls.Config) (address string) {
+	t.Helper()
+	listener, err := tls.Listen("tcp", "127.0.0.1:0", config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,7 +40,7 @@ func Start(t *testing.T, server string) (address, caFile string) {
 		}
 		running.Wait()
 	})
-	return listener.Addr().String(), caFile
+	return listener.Addr().String()
 }
 
 // forward copies in both directions until one side closes its connection, which is the only error of a copy.

@@ -34,7 +34,7 @@ func Login(login, secret string, problem func(format string, args ...any)) (user
 }
 
 // TLS returns a configuration with the authorities in caFile and the certificate in certFile and keyFile. It omits files
-// whose names are empty.
+// whose names are empty. The certificate is read for each connection, so a renewed one needs no restart.
 func TLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 	conf := &tls.Config{MinVersion: tls.VersionTLS12}
 	if caFile != "" {
@@ -48,11 +48,16 @@ func TLS(caFile, certFile, keyFile string) (*tls.Config, error) {
 		}
 	}
 	if certFile != "" || keyFile != "" {
-		pair, err := tls.LoadX509KeyPair(certFile, keyFile)
-		if err != nil {
-			return nil, fmt.Errorf("cert_file and key_file: %w", err)
+		conf.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+			if err != nil {
+				return nil, fmt.Errorf("cert_file and key_file: %w", err)
+			}
+			return &pair, nil
 		}
-		conf.Certificates = []tls.Certificate{pair}
+		if _, err := conf.GetClientCertificate(nil); err != nil {
+			return nil, err
+		}
 	}
 	return conf, nil
 }

@@ -26,10 +26,15 @@ type address struct {
 	caFile, certFile, keyFile string
 	compression               string
 	eventHubs                 string // the host name of a namespace of Azure Event Hubs, or ""
+	oauth                     oauthOptions
+	warnings                  []string // about parts that have no effect
 }
 
 var (
-	mechanisms   = []string{"plain", "scram-sha-256", "scram-sha-512", "aws-msk-iam"}
+	optionNames = []string{
+		"tls", "ca_file", "cert_file", "key_file", "sasl", "token_url", "token_file", "scope", "audience", "extensions", "compression",
+	}
+	mechanisms   = []string{"plain", "scram-sha-256", "scram-sha-512", oauthBearer, "aws-msk-iam"}
 	compressions = []string{"none", "gzip", "snappy", "lz4", "zstd"}
 	hasPort      = regexp.MustCompile(`:[^\]:]*$`) // a colon that is not within the brackets of an IPv6 address
 	topicName    = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
@@ -75,6 +80,7 @@ func parse(given relay.Address) (*address, error) {
 		a.completeEventHubs(problem)
 	}
 	a.checkLogin(problem)
+	a.checkOAuth(problem)
 	if given.Endpoint != "" {
 		problem("it has no separate endpoint: the URL names the brokers")
 	}
@@ -132,6 +138,9 @@ func (a *address) findOptions(query string, problem func(string, ...any)) {
 		if len(options[name]) > 1 {
 			problem("the option %s is there twice", name)
 		}
+		if !slices.Contains(optionNames, name) {
+			problem("unknown option %q; there are %s", name, strings.Join(optionNames, ", "))
+		}
 		switch name {
 		case "tls":
 			if a.tls, err = strconv.ParseBool(value); err != nil {
@@ -151,8 +160,16 @@ func (a *address) findOptions(query string, problem func(string, ...any)) {
 			a.certFile = value
 		case "key_file":
 			a.keyFile = value
-		default:
-			problem("unknown option %q", name)
+		case "token_url":
+			a.oauth.tokenURL = value
+		case "token_file":
+			a.oauth.tokenFile = value
+		case "scope":
+			a.oauth.scope = value
+		case "audience":
+			a.oauth.audience = value
+		case "extensions":
+			a.oauth.readExtensions(value, problem)
 		}
 	}
 	if !a.tls && a.eventHubs == "" && a.caFile+a.certFile+a.keyFile != "" {
@@ -160,6 +177,9 @@ func (a *address) findOptions(query string, problem func(string, ...any)) {
 	}
 	if a.eventHubs != "" && !options.Has("compression") {
 		a.compression = "none"
+	}
+	if a.eventHubs != "" && options.Has("tls") && !a.tls {
+		a.warnings = append(a.warnings, "the option tls=false has no effect, because Event Hubs requires TLS; remove it")
 	}
 }
 
@@ -170,7 +190,7 @@ func (a *address) checkLogin(problem func(string, ...any)) {
 		problem("sasl=aws-msk-iam needs no user and no password")
 	case a.sasl == "aws-msk-iam" && !a.tls:
 		problem("sasl=aws-msk-iam needs tls=true")
-	case a.sasl == "aws-msk-iam", a.eventHubs != "":
+	case a.sasl == "aws-msk-iam", a.sasl == oauthBearer, a.eventHubs != "":
 	case a.user == "" && a.password != "":
 		problem("there is a password, but no user")
 	case a.user != "" && a.password == "":

@@ -19,6 +19,8 @@ func TestAddress(t *testing.T) {
 			"kafka://svc%40shop:p%2Fq%3A%25@a:1/t?tls=true&sasl=SCRAM-SHA-512&compression=zstd&ca_file=/etc/ca.pem", "",
 			address{brokers: []string{"a:1"}, topic: "t", user: "svc@shop", password: "p/q:%", sasl: "scram-sha-512", tls: true, caFile: "/etc/ca.pem", compression: "zstd"},
 		},
+		{"kafka://kafka.servicebus.svc/t", "", address{brokers: []string{"kafka.servicebus.svc:9092"}, topic: "t", compression: "snappy"}},
+		{"kafka://a.servicebus.windows.net.example/t", "", address{brokers: []string{"a.servicebus.windows.net.example:9092"}, topic: "t", compression: "snappy"}},
 		{"kafka://svc@a:1/t", "p/q:%@", address{brokers: []string{"a:1"}, topic: "t", user: "svc", password: "p/q:%@", compression: "snappy"}},
 		{
 			"kafka://b-1.shop.kafka.eu-central-1.amazonaws.com:9098/t?tls=true&sasl=aws-msk-iam", "",
@@ -83,5 +85,20 @@ func TestBadAddress(t *testing.T) {
 	_, err := Open(t.Context(), relay.Address{URL: "kafka://user:hunter2@a/t", Secret: "hunter3", Endpoint: "b"})
 	if err == nil || !strings.Contains(err.Error(), "both the URL and the secret") || !strings.Contains(err.Error(), "no separate endpoint") || strings.Contains(err.Error(), "hunt") {
 		t.Errorf("a second password and an endpoint: %v", err)
+	}
+}
+
+func TestOptionsWithoutEffect(t *testing.T) {
+	const hub = "shop.servicebus.windows.net/orders"
+	for url, want := range map[string]string{
+		hub: "", hub + "?tls=true": "", "user:key@" + hub: "", hub + "?tls=false": "tls=false has no effect", "user@" + hub: "the user", hub + "?sasl=plain": "sasl",
+	} {
+		a, err := parse(relay.Address{URL: "kafka://" + url})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(a.warnings, "; "); !strings.Contains(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: warnings %q, want %q", url, got, want)
+		}
 	}
 }

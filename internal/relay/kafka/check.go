@@ -15,9 +15,9 @@ import (
 // Check returns an error if no broker answers, if the brokers refuse the login, or if the topic does not exist or the
 // user may not write to it. It is for a person who checks a configuration: projectors.Hint returns what to do.
 func (t *Target) Check(ctx context.Context) error {
-	client, err := kgo.NewClient(t.options...)
+	client, err := t.newClient()
 	if err != nil {
-		return fmt.Errorf("kafka: %w", err)
+		return err
 	}
 	defer client.Close()
 	err = t.inspect(ctx, client)

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -25,9 +23,9 @@ func (t *Target) connect(ctx context.Context) error {
 		t.disconnect()
 	}
 	if t.client == nil {
-		client, err := kgo.NewClient(t.options...)
+		client, err := t.newClient()
 		if err != nil {
-			return fmt.Errorf("kafka: %w", err)
+			return err
 		}
 		t.client = client
 	}

@@ -12,8 +12,13 @@
 //	ca_file      PEM file of the authority that signed the certificates of the brokers. Default: the system's authorities
 //	cert_file    PEM files of the client's own certificate and its key, for brokers that ask for them
 //	key_file
-//	sasl         plain, scram-sha-256, scram-sha-512, or aws-msk-iam, which uses the credentials that AWS's tools find.
-//	             Default: the best of the first three that the brokers offer, but plain only with tls
+//	sasl         plain, scram-sha-256, scram-sha-512, oauthbearer, or aws-msk-iam, which uses the credentials that AWS's
+//	             tools find. Default: the best of the first three that the brokers offer, but plain only with tls
+//	token_url    for oauthbearer: the token endpoint. The user is the client id, and the password the client secret
+//	scope        parameters of the request for a token
+//	audience
+//	token_file   for oauthbearer, instead of token_url: a file with the token, which is read for each login
+//	extensions   for oauthbearer: SASL extensions, as name:value,name:value
 //	compression  none, gzip, snappy, lz4 or zstd. Default: snappy
 //
 // For Azure Event Hubs, the URL is kafka://NAMESPACE.servicebus.windows.net/HUB, and the secret is the connection

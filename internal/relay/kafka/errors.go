@@ -12,7 +12,7 @@ import (
 
 const (
 	hintRunning     = "check that Kafka runs, that the host and port are those of the address, and whether it needs tls=true or sasl"
-	hintLogin       = "check the user, the password and the option sasl of the address"
+	hintLogin       = "check the user, the password or token, and the option sasl of the address"
 	hintTopic       = "create the topic, or correct the address; Lanternist does not create topics"
 	hintRights      = "give the user the right to write to the topic (operations Write and Describe)"
 	hintCompression = "add compression=none to the address"

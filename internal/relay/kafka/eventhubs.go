@@ -3,7 +3,7 @@ package kafka
 import (
 	"context"
 	"fmt"
-	"strings"
+	"regexp"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
@@ -19,14 +19,23 @@ const maxEventHubsBytes = 1_000_000
 // connectionString is the user whose password is a connection string.
 const connectionString = "$ConnectionString"
 
-// isEventHubs reports whether a host is a namespace of Azure Event Hubs, in any of Azure's clouds.
-func isEventHubs(host string) bool { return strings.Contains(host, ".servicebus.") }
+// namespaceHost matches the hosts of namespaces in all of Azure's clouds.
+var namespaceHost = regexp.MustCompile(`(?i)\.servicebus\.(windows\.net|usgovcloudapi\.net|chinacloudapi\.cn|cloudapi\.(de|microsoft\.scloud|eaglex\.ic\.gov))\.?$`)
+
+// isEventHubs reports whether a host is a namespace of Azure Event Hubs.
+func isEventHubs(host string) bool { return namespaceHost.MatchString(host) }
 
 // completeEventHubs adds what is the same for every namespace.
 func (a *address) completeEventHubs(problem func(string, ...any)) {
 	a.tls = true
-	if a.sasl != "" && a.sasl != "plain" {
-		problem("Event Hubs accepts only a connection string, with sasl=plain, or the credentials that Azure's tools find")
+	switch {
+	case a.sasl == oauthBearer:
+		return
+	case a.sasl != "" && a.sasl != "plain":
+		problem("Event Hubs accepts only a connection string with sasl=plain, sasl=oauthbearer, or the credentials that Azure's tools find")
+	case a.password == "" && a.user+a.sasl != "":
+		a.warnings = append(a.warnings, "the user and the option sasl have no effect without a connection string as the secret: "+
+			"the login uses the credentials that Azure's tools find")
 	}
 	if a.user == "" {
 		a.user = connectionString

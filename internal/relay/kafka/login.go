@@ -22,6 +22,9 @@ func (a *address) logins(ctx context.Context) ([]sasl.Mechanism, error) {
 			return nil, err
 		}
 		return []sasl.Mechanism{msk.ManagedStreamingIAM(signed(cfg.Credentials))}, nil
+	case a.sasl == oauthBearer:
+		login, err := a.oauthLogin()
+		return []sasl.Mechanism{login}, err
 	case a.eventHubs != "" && a.password == "":
 		login, err := azureLogin(a.eventHubs)
 		return []sasl.Mechanism{login}, err
@@ -43,6 +46,11 @@ func (a *address) logins(ctx context.Context) ([]sasl.Mechanism, error) {
 		all = append(all, readable)
 	}
 	return all, nil
+}
+
+// expires reports whether the login uses credentials that expire.
+func (a *address) expires() bool {
+	return a.sasl == "aws-msk-iam" || a.sasl == oauthBearer || a.eventHubs != "" && a.password == ""
 }
 
 // signed returns a function that hands the current credentials of AWS to the client, which signs its login with them.

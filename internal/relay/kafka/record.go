@@ -23,8 +23,8 @@ type recordBuffer struct {
 
 var recordBuffers = sync.Pool{New: func() any { return &recordBuffer{} }}
 
-// records returns the records of the messages with the given indexes, in the memory of b. A value is never null, which
-// would delete the key from a compacted topic.
+// records returns the records of the messages with the given indexes, in the memory of b. Only the value of a tombstone
+// is null, which deletes the key from a compacted topic.
 func (t *Target) records(b *recordBuffer, messages []relay.Message, indexes []int) []*kgo.Record {
 	count, size := 0, 0
 	for _, i := range indexes {
@@ -52,7 +52,7 @@ func (t *Target) records(b *recordBuffer, messages []relay.Message, indexes []in
 			headers = append(headers, kgo.RecordHeader{Key: contentType, Value: bytesOf(m.ContentType)})
 		}
 		r.Topic, r.Key, r.Value, r.Headers = cmp.Or(m.Topic, t.address.topic), bytesOf(m.Key), m.Body, headers[first:]
-		if r.Value == nil {
+		if r.Value == nil && m.ContentType != "" {
 			r.Value = []byte{}
 		}
 		pointers[n] = r

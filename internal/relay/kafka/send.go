@@ -3,18 +3,35 @@ package kafka
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Send implements relay.Target.
+// Send implements relay.Target. If the brokers refuse credentials that can expire, it tries once more with new ones.
 func (t *Target) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
+	rejected, err := t.send(ctx, messages)
+	refused := errors.Is(err, kerr.SaslAuthenticationFailed) ||
+		slices.ContainsFunc(rejected, func(r relay.Rejected) bool { return errors.Is(r.Err, kerr.SaslAuthenticationFailed) })
+	if !refused || !t.address.expires() {
+		return rejected, err
+	}
+	logins, err := t.address.logins(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("kafka: %w", err)
+	}
+	t.logins, t.outdated = logins, true
+	return t.send(ctx, messages)
+}
+
+func (t *Target) send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
 	call, cancel := context.WithTimeout(ctx, t.patience)
 	defer cancel()
 	if err := t.connect(call); err != nil {
@@ -23,7 +40,7 @@ func (t *Target) Send(ctx context.Context, messages []relay.Message) ([]relay.Re
 	rejected := map[int]error{}
 	valid := make([]int, 0, len(messages))
 	for i := range messages {
-		if err := t.checkTopic(messages[i].Topic); err != nil {
+		if err := t.checkTopic(&messages[i]); err != nil {
 			rejected[i] = err
 			continue
 		}
@@ -40,10 +57,10 @@ func (t *Target) Send(ctx context.Context, messages []relay.Message) ([]relay.Re
 }
 
 // checkTopic returns an error if a message cannot have the topic that it names.
-func (t *Target) checkTopic(named string) error {
-	switch {
+func (t *Target) checkTopic(m *relay.Message) error {
+	switch named := m.Topic; {
 	case named == "" && t.address.topic == "":
-		return projectors.Fatalf("add the topic to the address: "+form, "kafka: neither the address nor the message names a topic")
+		return relay.NoTopic(m, "add the topic to the address: "+form, errors.New("kafka: neither the address nor the message names a topic"))
 	case named != "" && !isTopic(named):
 		return projectors.Permanentf("kafka: %q %s", named, noTopic)
 	}

@@ -188,3 +188,30 @@ func TestRecord(t *testing.T) {
 		t.Error("the record has the event's time, by which Kafka would delete it")
 	}
 }
+
+func TestTombstone(t *testing.T) { checkTombstone(t, cluster(t).ListenAddrs(), "orders") }
+
+// checkTombstone checks that consumers get a null value for a tombstone, and an empty one for an empty body.
+func checkTombstone(t *testing.T, brokers []string, topic string) {
+	to := target(t, brokers, "", "/"+topic)
+	for _, m := range []relay.Message{{Key: "k", ContentType: "application/json"}, {Key: "k", Body: []byte{}}, {Key: "k"}} {
+		if rejected, err := to.Send(t.Context(), []relay.Message{m}); err != nil || len(rejected) > 0 {
+			t.Fatal(rejected, err)
+		}
+	}
+	c := newConsumer(t, brokers, topic)
+	c.all(t, 3)
+	for i, m := range c.got {
+		if tombstone := i == 2; (m.Body == nil) != tombstone || m.Key != "k" || tombstone && len(m.Headers) > 0 {
+			t.Errorf("record %d has the key %q, the value %#v and the headers %v", i, m.Key, m.Body, m.Headers)
+		}
+	}
+}
+
+func TestGapWithoutTopic(t *testing.T) {
+	to := target(t, cluster(t).ListenAddrs(), "", "")
+	rejected, err := to.Send(t.Context(), []relay.Message{{Key: "a", Type: "gap"}, {Key: "b", Type: "order.placed"}})
+	if err != nil || len(rejected) != 2 || projectors.Class(rejected[0].Err) != projectors.Permanent || projectors.Class(rejected[1].Err) != projectors.Fatal {
+		t.Errorf("rejected %v, %v; want a permanent error for the gap, and a fatal one for the event", rejected, err)
+	}
+}

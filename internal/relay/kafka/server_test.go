@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -46,9 +47,14 @@ func TestKafka(t *testing.T) {
 		}
 	})
 	t.Run("logs in", func(t *testing.T) { checkLogin(t, server.LoginURL()) })
+	t.Run("logs in with a token", func(t *testing.T) { checkOAuthLogin(t, server.LoginURL()) })
+	t.Run("writes tombstones", func(t *testing.T) {
+		create(t, broker, "compacted", "cleanup.policy", "compact")
+		checkTombstone(t, broker, "compacted")
+	})
 }
 
-// checkLogin connects to a listener that wants a user and offers only PLAIN.
+// checkLogin connects to a listener that wants a user and offers PLAIN, but not SCRAM.
 func checkLogin(t *testing.T, address string) {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -71,8 +77,9 @@ func checkLogin(t *testing.T, address string) {
 	}
 }
 
-// create creates a topic with three partitions that accepts 20,000 bytes after compression.
-func create(t *testing.T, brokers []string, topic string) {
+// create creates a topic with three partitions that accepts 20,000 bytes after compression. settings are further
+// names and values.
+func create(t *testing.T, brokers []string, topic string, settings ...string) {
 	t.Helper()
 	client, err := kgo.NewClient(kgo.SeedBrokers(brokers...))
 	if err != nil {
@@ -84,6 +91,9 @@ func create(t *testing.T, brokers []string, topic string) {
 	request.Topics = []kmsg.CreateTopicsRequestTopic{{
 		Topic: topic, NumPartitions: 3, ReplicationFactor: 1, Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "max.message.bytes", Value: &limit}},
 	}}
+	for pair := range slices.Chunk(settings, 2) {
+		request.Topics[0].Configs = append(request.Topics[0].Configs, kmsg.CreateTopicsRequestTopicConfig{Name: pair[0], Value: &pair[1]})
+	}
 	answer, err := request.RequestWith(t.Context(), client)
 	if err != nil {
 		t.Fatal(err)

@@ -3,9 +3,11 @@ package kafka
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/broker"
@@ -25,6 +27,7 @@ const (
 type Target struct {
 	address  *address
 	options  []kgo.Opt
+	logins   []sasl.Mechanism
 	patience time.Duration
 
 	client   *kgo.Client // nil before the first call of Send
@@ -59,13 +62,22 @@ func open(ctx context.Context, given relay.Address) (*Target, error) {
 		}
 		t.options = append(t.options, kgo.DialTLSConfig(conf))
 	}
-	logins, err := a.logins(ctx)
-	if err != nil {
+	if t.logins, err = a.logins(ctx); err != nil {
 		return nil, fmt.Errorf("kafka address: %w", err)
 	}
-	t.options = append(t.options, kgo.SASL(logins...))
 	return t, nil
 }
+
+func (t *Target) newClient() (*kgo.Client, error) {
+	client, err := kgo.NewClient(append(slices.Clip(t.options), kgo.SASL(t.logins...))...)
+	if err != nil {
+		return nil, fmt.Errorf("kafka: %w", err)
+	}
+	return client, nil
+}
+
+// Warnings returns the parts of the address that have no effect.
+func (t *Target) Warnings() []string { return t.address.warnings }
 
 var codecs = map[string]kgo.CompressionCodec{
 	"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(), "lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),

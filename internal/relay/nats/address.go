@@ -11,35 +11,33 @@ import (
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
-// parse returns the URLs of the servers, separated by commas, and the subject. Its error names all problems, and contains
-// no part of the credentials.
-func parse(address relay.Address) (servers, subject string, err error) {
+// parse returns the URLs of the servers, separated by commas, the subject and the options. Its error names all problems,
+// and contains no part of the credentials.
+func parse(address relay.Address) (servers, subject string, options files, err error) {
 	var problems []string
 	if err := connurl.Check(address.URL); err != nil {
 		problems = append(problems, err.Error())
 	} else {
-		servers, subject, problems = split(address.URL)
+		servers, subject, problems = split(address.URL, &options)
 	}
 	if address.Secret != "" || address.Endpoint != "" {
 		problems = append(problems, "credentials and servers are part of the URL: a secret and an endpoint are not used")
 	}
 	if len(problems) > 0 {
-		return "", "", errors.New("nats: " + strings.Join(problems, "; ") + ": write a URL such as nats://user:password@nats.example:4222/orders.placed")
+		return "", "", files{}, errors.New("nats: " + strings.Join(problems, "; ") + ": write a URL such as nats://user:password@nats.example:4222/orders.placed")
 	}
-	return servers, subject, nil
+	return servers, subject, options, nil
 }
 
-func split(text string) (servers, subject string, problems []string) {
+func split(text string, options *files) (servers, subject string, problems []string) {
 	scheme, rest, _ := strings.Cut(text, "://")
 	if scheme != "nats" && scheme != "tls" {
 		problems = append(problems, "the URL does not begin with nats:// or tls://")
 	}
 	rest, query, _ := strings.Cut(rest, "?")
-	if query != "" {
-		problems = append(problems, "the URL has options, and there are none")
-	}
 	authority, path, _ := strings.Cut(rest, "/")
 	at := strings.LastIndexByte(authority, '@') + 1
+	problems = append(problems, options.read(query, scheme, at > 0)...)
 	var list []string
 	for host := range strings.SplitSeq(authority[at:], ",") {
 		u, err := url.Parse("nats://" + host)

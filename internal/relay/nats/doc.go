@@ -5,7 +5,12 @@
 //	nats://[user:password@]host:port[,host:port…]/subject
 //
 // A user without a password is a token. With tls:// the connection must be encrypted; with nats:// it is if the server
-// requires it. There are no options. The subject can be left out if the relay has a topic.
+// requires it. The subject can be left out if the relay has a topic. The options are
+//
+//	creds_file  the file with the JWT and the seed of a user, instead of a user in the URL
+//	ca_file     with tls://: PEM file of the authority that signed the certificates of the servers
+//	cert_file   with tls://: PEM files of the client's own certificate and its key
+//	key_file
 //
 // A stream must have the subject. Lanternist never creates streams. In a topic, blanks, * and > are percent-encoded.
 //
@@ -17,7 +22,8 @@
 //   - The server decides how large a message can be: max_payload, by default 1 MiB with headers, and max_msg_size of the
 //     stream.
 //   - 1,000 messages and 8 MiB are sent together. The server has 10 seconds to confirm them.
+//   - The headers have at most 62,000 bytes. An event with longer attributes is sent in structured mode.
 //   - A subject has at most 2,000 bytes.
 //
-// Credentials files, client certificates and JetStream domains are not supported.
+// JetStream domains are not supported.
 package nats

@@ -23,7 +23,7 @@ const (
 func connectError(err error) error {
 	for _, refused := range []error{nats.ErrAuthorization, nats.ErrAuthExpired, nats.ErrAuthRevoked, nats.ErrAccountAuthExpired} {
 		if errors.Is(err, refused) {
-			return projectors.Fatalf("check the user and password in the URL", "%w", err)
+			return projectors.Fatalf("check the user and password in the URL, or its creds_file", "%w", err)
 		}
 	}
 	return err
@@ -42,7 +42,7 @@ func (t *target) classify(ctx context.Context, m *relay.Message, err error) erro
 	}
 	switch {
 	case subject == "":
-		return projectors.Fatalf("write the subject at the end of the URL, or give the relay a topic", "%w", err)
+		return relay.NoTopic(m, "write the subject at the end of the URL, or give the relay a topic", err)
 	case errors.Is(err, jetstream.ErrStreamNotFound):
 		return wrongTopic(m, "add the subject to a stream", err)
 	case errors.Is(err, nats.ErrPermissionViolation):

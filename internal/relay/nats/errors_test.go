@@ -71,7 +71,7 @@ func TestPermissions(t *testing.T) {
 	publish := func(subjects ...string) *server.Permissions {
 		return &server.Permissions{Publish: &server.SubjectPermission{Allow: append(subjects, "$JS.API.>")}}
 	}
-	s := startServer(t, server.Options{JetStream: true, Users: []*server.User{
+	s := natstest.StartWith(t, server.Options{JetStream: true, Users: []*server.User{
 		{Username: "admin", Password: "right"}, {Username: "relay", Password: "right", Permissions: publish("orders.placed")},
 		{Username: "deaf", Password: "right", Permissions: &server.Permissions{Subscribe: &server.SubjectPermission{Allow: []string{"none"}}}},
 	}})
@@ -106,7 +106,7 @@ func TestCheck(t *testing.T) {
 		}
 	}
 	wantClass(t, open(t, s.URL()+"/payments").Check(t.Context()), projectors.Fatal, "no stream has it")
-	without := startServer(t, server.Options{})
+	without := natstest.StartWith(t, server.Options{})
 	wantClass(t, open(t, without.ClientURL()).Check(t.Context()), projectors.Fatal, "jetstream not enabled")
 	stopped := open(t, s.URL()+"/orders.placed")
 	s.Stop()

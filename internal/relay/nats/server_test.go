@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/natsconn/natstest"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 )
 
@@ -95,22 +95,8 @@ func TestSuite(t *testing.T) {
 	})
 }
 
-// startServer starts a server with other options than those of natstest.
-func startServer(t *testing.T, options server.Options) *server.Server {
-	t.Helper()
-	options.Host, options.Port, options.NoLog, options.NoSigs = "127.0.0.1", server.RANDOM_PORT, true, true
-	options.StoreDir = t.TempDir()
-	s, err := server.NewServer(&options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.Start()
-	t.Cleanup(func() {
-		s.Shutdown()
-		s.WaitForShutdown()
-	})
-	if !s.ReadyForConnections(20 * time.Second) {
-		t.Fatal("nats server is not ready")
-	}
-	return s
+func TestLongAttribute(t *testing.T) {
+	s := natstest.Start(t, 0)
+	r := newStream(t, s.URL(), jetstream.StreamConfig{Name: "ORDERS", Subjects: []string{"orders"}})
+	headertest.LongAttribute(t, open(t, s.URL()+"/orders"), 66_000, r.received)
 }

@@ -3,6 +3,7 @@ package nats
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -19,12 +20,15 @@ import (
 const (
 	maxMessages     = 1000
 	maxRequestBytes = 8 << 20
+	// maxHeaderBytes leaves room for separators and Nats-Msg-Id in the 65,535 bytes that a stream stores of headers.
+	maxHeaderBytes = 62_000
 	// confirmWithin is the longest time that the server may take to confirm a message.
 	confirmWithin = 10 * time.Second
 )
 
 type target struct {
 	servers, subject string
+	options          []nats.Option
 
 	mu     sync.Mutex
 	conn   *nats.Conn // nil before the first use
@@ -37,18 +41,22 @@ type target struct {
 
 // Open returns a target for an address. It does not connect.
 func Open(_ context.Context, address relay.Address) (relay.Target, error) {
-	servers, subject, err := parse(address)
+	servers, subject, files, err := parse(address)
 	if err != nil {
 		return nil, err
 	}
-	return &target{servers: servers, subject: subject, denials: make(chan struct{}, 1)}, nil
+	options, err := files.options()
+	if err != nil {
+		return nil, fmt.Errorf("nats: %w", err)
+	}
+	return &target{servers: servers, subject: subject, options: options, denials: make(chan struct{}, 1)}, nil
 }
 
 // Capabilities implements relay.Target.
 func (t *target) Capabilities() relay.Capabilities {
 	return relay.Capabilities{
 		Order: true, Deduplicate: true, MaxMessages: maxMessages, MaxRequestBytes: maxRequestBytes,
-		Binding: relay.Binding{Prefix: "ce-", ContentType: contentType, Escape: true},
+		Binding: relay.Binding{Prefix: "ce-", ContentType: contentType, Escape: true, MaxHeaderBytes: maxHeaderBytes},
 	}
 }
 
@@ -72,7 +80,7 @@ func (t *target) connect() (jetstream.JetStream, error) {
 		return t.js, nil
 	}
 	t.denied = nil
-	conn, err := natsconn.Connect(t.servers, "lanternist relay", slog.New(slog.DiscardHandler))
+	conn, err := natsconn.Connect(t.servers, "lanternist relay", slog.New(slog.DiscardHandler), t.options...)
 	if err != nil {
 		return nil, connectError(err)
 	}

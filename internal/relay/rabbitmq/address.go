@@ -28,8 +28,9 @@ type address struct {
 }
 
 var (
-	ports   = map[string]string{"amqp": "5672", "amqps": "5671"}
-	hasPort = regexp.MustCompile(`:[^\]:]*$`) // a colon that is not within the brackets of an IPv6 address
+	optionNames = []string{"exchange", "queue", "mandatory", "ca_file", "cert_file", "key_file"}
+	ports       = map[string]string{"amqp": "5672", "amqps": "5671"}
+	hasPort     = regexp.MustCompile(`:[^\]:]*$`) // a colon that is not within the brackets of an IPv6 address
 )
 
 // String returns the server, for errors.
@@ -104,6 +105,9 @@ func (a *address) findOptions(query string, problem func(string, ...any)) {
 		if len(options[name]) > 1 {
 			problem("the option %s is there twice", name)
 		}
+		if !slices.Contains(optionNames, name) {
+			problem("unknown option %q; there are %s", name, strings.Join(optionNames, ", "))
+		}
 		switch name {
 		case "exchange":
 			a.exchange = value
@@ -121,8 +125,6 @@ func (a *address) findOptions(query string, problem func(string, ...any)) {
 			a.certFile = value
 		case "key_file":
 			a.keyFile = value
-		default:
-			problem("unknown option %q", name)
 		}
 	}
 	if a.exchange != "" && a.queue != "" {

@@ -21,6 +21,6 @@
 // share the work and keep the order of each key, bind queues to an exchange of the type x-consistent-hash whose
 // argument hash-header is ce-subject.
 //
-// A routing key has at most 255 bytes, and the headers 100,000. RabbitMQ limits the body by max_message_size: 16 MiB by
-// default. Exchanges, queues and bindings are never created.
+// A routing key has at most 255 bytes, and the headers 100,000: an event with longer attributes is sent in structured
+// mode. RabbitMQ limits the body by max_message_size: 16 MiB by default. Exchanges, queues and bindings are never created.
 package rabbitmq

@@ -3,6 +3,7 @@ package rabbitmq
 import (
 	"bytes"
 	"cmp"
+	"errors"
 
 	amqp "github.com/rabbitmq/amqp091-go"
 
@@ -29,7 +30,8 @@ func (a *address) route(m *relay.Message) (exchange, key string) {
 func (t *Target) validate(m *relay.Message) error {
 	exchange, key := t.address.route(m)
 	if exchange == "" && key == "" {
-		return projectors.Fatalf("add exchange=NAME or queue=NAME to the address", "rabbitmq: neither the address nor the message names an exchange or a queue")
+		return relay.NoTopic(m, "add exchange=NAME or queue=NAME to the address",
+			errors.New("rabbitmq: neither the address nor the message names an exchange or a queue"))
 	}
 	if len(key) > maxName {
 		return projectors.Permanentf("rabbitmq: the routing key has %d bytes, and can have %d: %.40s…", len(key), maxName, key)

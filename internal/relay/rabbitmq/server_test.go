@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -38,6 +39,10 @@ func TestRabbitMQ(t *testing.T) {
 	t.Run("repeats what a full queue does not accept", s.fullQueue)
 	t.Run("waits for a server that does not read", s.silent)
 	t.Run("checks the address", s.check)
+	t.Run("sends a long attribute in the body", func(t *testing.T) {
+		queue := s.queue(t, "", "", nil)
+		headertest.LongAttribute(t, s.target(t, "?queue="+queue), maxHeaderBytes+1, s.consume(t, queue))
+	})
 }
 
 // server is a RabbitMQ with a channel for the tests.

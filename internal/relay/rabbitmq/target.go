@@ -48,7 +48,9 @@ func open(given relay.Address) (*Target, error) {
 
 // Capabilities implements relay.Target. The binding is that of Knative: CloudEvents have none for AMQP 0.9.1.
 func (t *Target) Capabilities() relay.Capabilities {
-	return relay.Capabilities{Order: true, MaxMessages: maxMessages, MaxRequestBytes: maxRequestBytes, Binding: relay.Binding{Prefix: "ce-"}}
+	return relay.Capabilities{
+		Order: true, MaxMessages: maxMessages, MaxRequestBytes: maxRequestBytes, Binding: relay.Binding{Prefix: "ce-", MaxHeaderBytes: maxHeaderBytes},
+	}
 }
 
 // Close implements relay.Target.

@@ -3,6 +3,7 @@ package redis
 import (
 	"errors"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,6 +16,8 @@ import (
 // maxLengthDefault is the default of maxlen.
 const maxLengthDefault = 1_000_000
 
+var optionNames = []string{"stream", "maxlen", "replicas", "ca_file", "cert_file", "key_file"}
+
 // options are the parts of an address.
 type options struct {
 	server    *redis.Options
@@ -23,6 +26,8 @@ type options struct {
 	replicas  int
 
 	caFile, certFile, keyFile string
+
+	warnings []string
 }
 
 // parse returns the parts of an address. Its error names all problems, and contains no part of the credentials.
@@ -46,7 +51,11 @@ func parse(address relay.Address) (o options, err error) {
 
 func (o *options) read(u *url.URL) (problems []string) {
 	o.maxLength = maxLengthDefault
-	for name, values := range u.Query() {
+	query, unreadable := url.ParseQuery(u.RawQuery)
+	if unreadable != nil {
+		o.warnings = append(o.warnings, "an option with ; or with a % that is not percent-encoded has no effect; separate the options by &")
+	}
+	for name, values := range query {
 		var err error
 		switch name {
 		case "stream":
@@ -65,8 +74,9 @@ func (o *options) read(u *url.URL) (problems []string) {
 			o.certFile = values[0]
 		case "key_file":
 			o.keyFile = values[0]
-		default:
-			problems = append(problems, "there is no option "+strconv.Quote(name))
+		}
+		if !slices.Contains(optionNames, name) {
+			problems = append(problems, "there is no option "+strconv.Quote(name)+"; the options are "+strings.Join(optionNames, ", "))
 		}
 		if len(values) > 1 {
 			problems = append(problems, "the option "+name+" is there twice")

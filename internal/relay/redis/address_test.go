@@ -61,3 +61,11 @@ func TestWrongAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestUnreadableOption(t *testing.T) {
+	for url, want := range map[string]int{"redis://a?stream=orders&maxlen=1;replicas=1": 1, "redis://a?stream=orders&maxlen=1": 0} {
+		if got := open(t, url).Warnings(); len(got) != want {
+			t.Errorf("%s: warnings %q, want %d", url, got, want)
+		}
+	}
+}

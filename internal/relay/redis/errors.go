@@ -26,7 +26,7 @@ func classify(m *relay.Message, stream string, err error) error {
 	}
 	switch {
 	case errors.Is(err, errNoStream):
-		return projectors.Fatalf("write ?stream=NAME at the end of the URL, or give the relay a topic", "%w", err)
+		return relay.NoTopic(m, "write ?stream=NAME at the end of the URL, or give the relay a topic", err)
 	case redis.IsAuthError(err):
 		return projectors.Fatalf("check the user and password in the URL", "%w", err)
 	case redis.IsPermissionError(err) && strings.Contains(err.Error(), "permissions to run"):

@@ -1,0 +1,69 @@
+package nats
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/nats-io/nats.go"
+	"github.com/nats-io/nkeys"
+
+	"github.com/lanternist/lanternist/internal/relay/broker"
+)
+
+// files are the options of an address.
+type files struct{ creds, ca, cert, key string }
+
+// read reads the options of a URL. hasUser reports whether the URL has a user or a token.
+func (f *files) read(query, scheme string, hasUser bool) (problems []string) {
+	options, err := url.ParseQuery(query)
+	if err != nil {
+		return []string{"the options are not a list of name=value, separated by &"}
+	}
+	known := map[string]*string{"creds_file": &f.creds, "ca_file": &f.ca, "cert_file": &f.cert, "key_file": &f.key}
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		switch file := known[name]; {
+		case file == nil:
+			problems = append(problems, "there is no option "+strconv.Quote(name)+"; the options are "+strings.Join(slices.Sorted(maps.Keys(known)), ", "))
+		case len(options[name]) > 1:
+			problems = append(problems, "the option "+name+" is there twice")
+		default:
+			*file = options.Get(name)
+		}
+	}
+	if scheme != "tls" && f.ca+f.cert+f.key != "" {
+		problems = append(problems, "ca_file, cert_file and key_file need tls://")
+	}
+	if f.creds != "" && hasUser {
+		problems = append(problems, "there are both a user and creds_file")
+	}
+	return problems
+}
+
+// options checks the files, and returns the options of a connection. The credentials and the client certificate are read
+// again for each connection.
+func (f *files) options() (options []nats.Option, err error) {
+	if f.ca+f.cert+f.key != "" {
+		conf, err := broker.TLS(f.ca, f.cert, f.key)
+		if err != nil {
+			return nil, err
+		}
+		options = append(options, nats.Secure(conf))
+	}
+	if f.creds != "" {
+		text, err := os.ReadFile(f.creds)
+		if err != nil {
+			return nil, fmt.Errorf("creds_file: %w", err)
+		}
+		if _, err := nkeys.ParseDecoratedUserNKey(text); err != nil {
+			return nil, errors.New("creds_file: " + f.creds + " has no seed of a user; want a file that nsc generate creds writes")
+		}
+		options = append(options, nats.UserCredentials(f.creds))
+	}
+	return options, nil
+}
