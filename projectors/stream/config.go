@@ -52,8 +52,18 @@ type Config struct {
 	Key func(*event.Event) string
 	// Keys is Key for events that concern several things. It replaces Key. Default: none.
 	Keys func(context.Context, *event.Event) ([]string, error)
+	// Order is Keys for events that may also concern a whole group of others. It replaces Keys. Default: none.
+	Order func(context.Context, *event.Event) (Order, error)
 	// Source names the database in the payloads of dead letters.
 	Source event.Source
+}
+
+// Order names what an event concerns. Two events are handed on in order if they have a key in common, or if one concerns
+// the whole of a group that the other is within or concerns, too.
+type Order struct {
+	Keys   []string
+	Within []string // groups that the event belongs to
+	Whole  []string // groups that it concerns as a whole
 }
 
 // Refusal is an action for an event that is refused permanently.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
@@ -16,22 +17,55 @@ import (
 // deliver hands a slice to the handler until it is handled. If events are refused and Config.OnRefusal is not Stop, it
 // parks them and returns their number. To find them, it offers the slice in halves.
 func (p *Projector) deliver(ctx context.Context, events []event.Event) (parked int64, err error) {
-	if p.cfg.OnRefusal == Hold {
-		done, err := p.inOrder(ctx)
-		if err != nil {
-			return 0, err
-		}
-		defer done()
+	var b backlog
+	defer p.report(&b, nil)
+	for ctx = stalled(ctx); len(events) > 0 && err == nil; {
+		var n int64
+		events, n, err = p.deliverOnce(ctx, events, &b)
+		parked += n
 	}
-	return p.deliverSome(ctx, events)
+	return parked, err
 }
 
-func (p *Projector) deliverSome(ctx context.Context, events []event.Event) (parked int64, err error) {
-	if p.cfg.OnRefusal == Hold && !Replaying(ctx) {
-		if events, parked, err = p.splitHeld(ctx, events); err != nil || len(events) == 0 {
+// deliverSome hands on the events that need not wait for a dead letter, and stores the others as waiting letters. If
+// events stay pending, it returns the handler's answer, with their indexes in events.
+func (p *Projector) deliverSome(ctx context.Context, events []event.Event) (pending *PendingError, parked int64, err error) {
+	if p.cfg.OnRefusal != Hold || Replaying(ctx) || p.held.events == 0 {
+		return p.deliverFree(ctx, events)
+	}
+	free, later, parked, err := p.splitHeld(ctx, events)
+	if err != nil || len(free) == 0 {
+		return nil, parked, err
+	}
+	pending, n, err := p.deliverFree(ctx, pick(events, free))
+	if parked += n; err != nil {
+		return nil, parked, err
+	}
+	if pending == nil {
+		n, err = p.deliverPart(ctx, pick(events, later))
+		return nil, parked + n, err
+	}
+	for _, i := range pending.Pending {
+		later = append(later, free[i])
+	}
+	slices.Sort(later)
+	return &PendingError{Pending: later, Retrying: pending.Retrying, Failures: pending.Failures}, parked, nil
+}
+
+// deliverPart is deliverSome for a part of a slice, which must be finished before the next part.
+func (p *Projector) deliverPart(ctx context.Context, events []event.Event) (parked int64, err error) {
+	for len(events) > 0 {
+		pending, n, err := p.deliverSome(stalled(ctx), events)
+		if parked += n; err != nil || pending == nil {
 			return parked, err
 		}
+		events = pick(events, pending.Pending)
 	}
+	return parked, nil
+}
+
+// deliverFree hands on events that wait for no dead letter.
+func (p *Projector) deliverFree(ctx context.Context, events []event.Event) (pending *PendingError, parked int64, err error) {
 	attempts := 1
 	if p.cfg.OnRefusal != Stop && len(events) == 1 {
 		attempts = p.cfg.MaxAttempts
@@ -40,28 +74,41 @@ func (p *Projector) deliverSome(ctx context.Context, events []event.Event) (park
 		if err := p.readErasedAgain(ctx, events); err != nil {
 			return err
 		}
-		return p.handle(ctx, events)
+		err := p.handle(ctx, events)
+		if answer, ok := errors.AsType[*PendingError](err); ok && p.cfg.OnRefusal == Hold {
+			pending = answer
+			return nil
+		}
+		return err
 	})
 	switch {
+	case pending != nil:
+		parked, err = p.parkFailed(ctx, events, pending.Failed)
 	case err == nil:
-		return parked, p.resolve(ctx, events)
+		err = p.resolve(ctx, events)
 	case ctx.Err() != nil:
-		return parked, context.Cause(ctx)
-	case projectors.Class(err) != projectors.Permanent:
-		return parked, err
+		err = context.Cause(ctx)
+	case projectors.Class(err) == projectors.Permanent:
+		parked, err = p.deliverRefused(ctx, events, err, attempts)
+	}
+	return pending, parked, err
+}
+
+// deliverRefused parks the events of a slice that the handler has refused, and hands on the others.
+func (p *Projector) deliverRefused(ctx context.Context, events []event.Event, refusal error, attempts int) (parked int64, err error) {
+	switch {
 	case p.cfg.OnRefusal == Stop:
 		return 0, projectors.Fatalf("correct what the events are handed to, and start the projector again; it goes on with them",
-			"events %s to %s were refused: %w", events[0].Offset, events[len(events)-1].Offset, err)
+			"events %s to %s were refused: %w", events[0].Offset, events[len(events)-1].Offset, refusal)
 	case len(events) == 1:
-		return parked + 1, p.park(ctx, &events[0], err, attempts)
+		return 1, p.park(ctx, &events[0], refusal, attempts)
 	}
-	if partial, ok := errors.AsType[*PartialError](err); ok {
-		n, err := p.deliverRest(ctx, events, partial)
-		return parked + n, err
+	if partial, ok := errors.AsType[*PartialError](refusal); ok {
+		return p.deliverRest(ctx, events, partial)
 	}
 	half := len(events) / 2
 	for _, some := range [][]event.Event{events[:half], events[half:]} {
-		n, err := p.deliverSome(ctx, some)
+		n, err := p.deliverPart(ctx, some)
 		parked += n
 		if err != nil {
 			return parked, err
@@ -76,7 +123,7 @@ func (p *Projector) deliverRest(ctx context.Context, events []event.Event, parti
 	rest := map[int]bool{}
 	for _, refused := range partial.Refused {
 		rest[refused.Index] = true
-		n, err := p.deliverSome(ctx, events[refused.Index:refused.Index+1])
+		n, err := p.deliverPart(ctx, events[refused.Index:refused.Index+1])
 		if parked += n; err != nil {
 			return parked, err
 		}
@@ -94,7 +141,7 @@ func (p *Projector) deliverRest(ctx context.Context, events []event.Event, parti
 	if err := p.resolve(ctx, handled); err != nil || len(left) == 0 {
 		return parked, err
 	}
-	n, err := p.deliverSome(ctx, left)
+	n, err := p.deliverPart(ctx, left)
 	return parked + n, err
 }
 
@@ -218,9 +265,16 @@ func (p *Projector) repeat(ctx context.Context, do func() error) error {
 
 // failed notes that an attempt failed and will be repeated.
 func (p *Projector) failed(err error, first bool) {
+	p.retry(err, first)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.retries++
+}
+
+// retry notes why an operation is being repeated.
+func (p *Projector) retry(err error, first bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.reason = err
 	if !first {
 		return

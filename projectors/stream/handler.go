@@ -13,9 +13,8 @@ type Handler interface {
 	// Handle handles consecutive events of the journal. If it returns nil, all of them are handled, durably if that
 	// matters, because they may never be handed on again. If it returns an error, none need be handled, and all are
 	// handed on again. projectors.Class determines what an error means: after a transient one, the same events are
-	// repeated until they are handled. After a PartialError, only the events that it names are handed on again. The slice
-	// is valid only during the call. Its events and their rows stay valid,
-	// and must not be changed.
+	// repeated until they are handled. After a PartialError or a PendingError, only the events that it names are handed
+	// on again. The slice is valid only during the call. Its events and their rows stay valid, and must not be changed.
 	Handle(ctx context.Context, events []event.Event) error
 }
 
@@ -59,3 +58,9 @@ func Replaying(ctx context.Context) bool {
 	replaying, _ := ctx.Value(replayKey{}).(bool)
 	return replaying
 }
+
+type redriveKey struct{}
+
+// Redriving reports whether the event is that of a dead letter, or has waited behind one. ctx is the context with which
+// Handle is called. No other events are handed on until the redrive ends.
+func Redriving(ctx context.Context) bool { return ctx.Value(redriveKey{}) != nil }

@@ -22,26 +22,89 @@ type held struct {
 	loaded bool
 	events int
 	keys   map[string]int // how many of the events have the key
-	tables map[string]int // how many have the key of a row of the table
-	whole  map[string]int // how many have the key of the whole table
+	tables map[string]int // how many have the key of a row of the table, or are within the group
+	whole  map[string]int // how many have the key of the whole table or group
 }
 
 // wholeTable is the end of the key of a whole table. The key of a row never has a *.
 const wholeTable = "/*"
 
+// The beginnings of the keys that stand for Order.Within and Order.Whole.
+const (
+	withinGroup = "in:"
+	wholeGroup  = "all:"
+)
+
 // keysOf returns the keys of what an event concerns.
 func (p *Projector) keysOf(ctx context.Context, ev *event.Event) (keys []string, err error) {
-	if p.cfg.Keys == nil {
+	if p.cfg.Keys == nil && p.cfg.Order == nil {
 		return p.keys(ev), nil
 	}
+	var order Order
 	err = p.repeat(ctx, func() (err error) {
-		keys, err = p.cfg.Keys(ctx, ev)
+		if p.cfg.Order != nil {
+			order, err = p.cfg.Order(ctx, ev)
+		} else {
+			order.Keys, err = p.cfg.Keys(ctx, ev)
+		}
 		return err
 	})
-	for i := range keys {
-		keys[i] = "key:" + keys[i]
+	add := func(prefix string, names []string) {
+		for _, name := range names {
+			keys = append(keys, prefix+name)
+		}
 	}
+	add("key:", order.Keys)
+	add(withinGroup, order.Within)
+	add(wholeGroup, order.Whole)
 	return keys, err
+}
+
+// findMoreKeys computes the keys of the letters again, because Config.Order may have changed since they were stored. A
+// letter then has both its stored keys and its present ones.
+func (p *Projector) findMoreKeys(ctx context.Context) error {
+	if p.cfg.Order == nil || p.moreKeys != nil {
+		return nil
+	}
+	more := map[string][]string{}
+	err := p.parts.Letters.List(ctx, deadletter.Filter{Projector: p.cfg.Name}, func(head deadletter.Letter) error {
+		l, found, err := p.parts.Letters.Get(ctx, head.ID)
+		if err != nil || !found || l.Class == deadletter.Damaged {
+			return err
+		}
+		ev, err := p.eventOf(ctx, &l)
+		if err != nil {
+			return ctx.Err() // the letter keeps its stored keys, and a redrive reports the error
+		}
+		keys, err := p.keysOf(ctx, &ev)
+		if keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(l.Keys, key) }); len(keys) > 0 {
+			more[l.ID] = keys
+		}
+		return err
+	})
+	if err == nil {
+		p.moreKeys = more
+	}
+	return err
+}
+
+// letterKeys returns all keys of a letter.
+func (p *Projector) letterKeys(l *deadletter.Letter) []string {
+	keys := slices.Clip(l.Keys)
+	for _, key := range p.moreKeys[l.ID] {
+		if !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// wholeOf returns the table or group that a key stands for as a whole.
+func wholeOf(key string) (name string, ok bool) {
+	if name, ok = strings.CutPrefix(key, wholeGroup); ok || strings.HasPrefix(key, withinGroup) {
+		return name, ok
+	}
+	return strings.CutSuffix(key, wholeTable)
 }
 
 // keys is keysOf without Config.Keys.
@@ -81,15 +144,17 @@ func tableOf(key string) string { return key[:max(0, strings.LastIndexByte(key, 
 
 // blocks reports whether an event with any of the keys must wait.
 func (h *held) blocks(keys []string) bool {
-	if h.events == 0 {
-		return false
+	return h.events > 0 && slices.ContainsFunc(keys, h.blocksKey)
+}
+
+func (h *held) blocksKey(key string) bool {
+	if name, ok := wholeOf(key); ok {
+		return h.whole[name] > 0 || h.tables[name] > 0
 	}
-	return slices.ContainsFunc(keys, func(key string) bool {
-		if name, ok := strings.CutSuffix(key, wholeTable); ok {
-			return h.whole[name] > 0 || h.tables[name] > 0
-		}
-		return h.keys[key] > 0 || h.whole[tableOf(key)] > 0
-	})
+	if name, ok := strings.CutPrefix(key, withinGroup); ok {
+		return h.whole[name] > 0
+	}
+	return h.keys[key] > 0 || h.whole[tableOf(key)] > 0
 }
 
 // add records that an event is held (by is 1), or no longer held (by is -1).
@@ -99,12 +164,14 @@ func (h *held) add(keys []string, by int) {
 	}
 	h.events += by
 	for _, key := range keys {
-		if name, ok := strings.CutSuffix(key, wholeTable); ok {
+		if name, ok := wholeOf(key); ok {
 			change(h.whole, name, by)
-			continue
+		} else if name, ok := strings.CutPrefix(key, withinGroup); ok {
+			change(h.tables, name, by)
+		} else {
+			change(h.keys, key, by)
+			change(h.tables, tableOf(key), by)
 		}
-		change(h.keys, key, by)
-		change(h.tables, tableOf(key), by)
 	}
 }
 
@@ -128,9 +195,12 @@ func (p *Projector) inOrder(ctx context.Context) (done func(), err error) {
 func (p *Projector) load(ctx context.Context) error {
 	h := held{loaded: true}
 	err := p.repeat(ctx, func() error {
+		if err := p.findMoreKeys(ctx); err != nil {
+			return err
+		}
 		h = held{loaded: true}
 		return p.parts.Letters.List(ctx, deadletter.Filter{Projector: p.cfg.Name}, func(l deadletter.Letter) error {
-			h.add(l.Keys, 1)
+			h.add(p.letterKeys(&l), 1)
 			return checkReadable(&l)
 		})
 	})
@@ -149,42 +219,51 @@ func checkReadable(l *deadletter.Letter) error {
 	return nil
 }
 
-// splitHeld returns the events that may be handed on. It stores the others durably as waiting letters, and returns their
-// number.
-func (p *Projector) splitHeld(ctx context.Context, events []event.Event) (free []event.Event, waiting int64, err error) {
-	if p.held.events == 0 {
-		return events, 0, nil
-	}
+// splitHeld returns the indexes of the events that may be handed on. It stores those that must wait durably as waiting
+// letters, and returns their number. It returns an event in later instead if it must also wait for an event that is not
+// finished yet: as a letter, it could be released before that one.
+func (p *Projector) splitHeld(ctx context.Context, events []event.Event) (free, later []int, waiting int64, err error) {
+	var freeKeys, laterKeys held
 	for i := range events {
-		ev := &events[i]
-		keys, err := p.keysOf(ctx, ev)
+		keys, err := p.keysOf(ctx, &events[i])
 		if err != nil {
-			return nil, waiting, err
+			return nil, nil, waiting, err
 		}
-		if !p.held.blocks(keys) {
-			free = append(free, *ev)
-			continue
+		switch blocked := p.held.blocks(keys); {
+		case laterKeys.blocks(keys), blocked && freeKeys.blocks(keys):
+			later = append(later, i)
+			laterKeys.add(keys, 1)
+		case blocked:
+			stored, err := p.keepWaiting(ctx, &events[i])
+			if err != nil {
+				return nil, nil, waiting, err
+			}
+			if stored {
+				waiting++
+			}
+		default:
+			free = append(free, i)
+			freeKeys.add(keys, 1)
 		}
-		l, err := p.letter(ctx, ev)
-		if err != nil {
-			return nil, waiting, err
-		}
-		var kept bool // stored before a crash
-		err = p.repeat(ctx, func() (err error) {
-			_, kept, err = p.parts.Letters.Parked(ctx, p.cfg.Name, l.DocumentID)
-			return err
-		})
-		if err != nil {
-			return nil, waiting, err
-		}
-		if kept {
-			continue
-		}
-		l.Class, l.Reason = deadletter.Waiting, "an earlier event of "+strings.Join(l.Keys, ", ")+" is a dead letter"
-		if err := p.keep(ctx, l); err != nil {
-			return nil, waiting, err
-		}
-		waiting++
 	}
-	return free, waiting, nil
+	return free, later, waiting, nil
+}
+
+// keepWaiting stores an event as a waiting letter. It returns false if it was stored before a crash.
+func (p *Projector) keepWaiting(ctx context.Context, ev *event.Event) (stored bool, err error) {
+	l, err := p.letter(ctx, ev)
+	if err != nil {
+		return false, err
+	}
+	var kept bool
+	err = p.repeat(ctx, func() (err error) {
+		_, kept, err = p.parts.Letters.Parked(ctx, p.cfg.Name, l.DocumentID)
+		return err
+	})
+	if err != nil || kept {
+		return false, err
+	}
+	blocked := slices.DeleteFunc(slices.Clone(l.Keys), func(key string) bool { return !p.held.blocksKey(key) })
+	l.Class, l.Reason = deadletter.Waiting, "an earlier event of "+strings.Join(blocked, ", ")+" is a dead letter"
+	return true, p.keep(ctx, l)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -52,6 +53,8 @@ type Projector struct {
 	handling  chan struct{} // holds a token while the handler is called
 	ordering  chan struct{} // holds a token while events are handed on, some of which may wait for others
 	held      held          // guarded by ordering
+	// moreKeys has the keys that letters lack, by their ids: see findMoreKeys. It is guarded by ordering.
+	moreKeys map[string][]string
 
 	saved   event.Offset // of the checkpoint; saved and savedAt belong to Run's goroutine
 	savedAt time.Time
@@ -153,27 +156,22 @@ func (p *Projector) reader(span Span) *Reader {
 }
 
 // follow hands on the events after the checkpoint, up to an offset. waiting is ctx or derived from it. When it ends,
-// follow finishes the present slice and returns its cause.
+// follow finishes the events that it has read and returns its cause.
 func (p *Projector) follow(ctx, waiting context.Context, last event.Offset) error {
-	for r := p.reader(Span{After: p.checkpoint().Offset, Last: last}); !r.ended(); {
-		if waiting.Err() != nil {
-			return context.Cause(waiting)
-		}
-		if err := p.wait(waiting, r); err != nil {
-			return err
-		}
-		events, err := p.next(ctx, r)
-		if err != nil {
-			return err
-		}
-		if len(events) > 0 {
-			p.handlingSince(r.since)
-			if _, err := p.deliver(ctx, events); err != nil {
+	var b backlog
+	defer p.report(&b, nil)
+	for r := p.reader(Span{After: p.checkpoint().Offset, Last: last}); !r.ended() || len(b.events) > 0; {
+		if len(b.events) == 0 {
+			if waiting.Err() != nil {
+				return context.Cause(waiting)
+			}
+			if err := p.wait(waiting, r); err != nil {
 				return err
 			}
-			p.handled(len(events))
 		}
-		p.reached(r.At(), r.LSN())
+		if err := p.followOnce(ctx, r, &b, waiting.Err() == nil); err != nil {
+			return err
+		}
 		if p.due() <= 0 {
 			if err := p.save(ctx); err != nil {
 				return err
@@ -183,10 +181,45 @@ func (p *Projector) follow(ctx, waiting context.Context, last event.Offset) erro
 	return nil
 }
 
+// followOnce hands on the backlog. If more is set, the slice also has the next events that there is room for.
+func (p *Projector) followOnce(ctx context.Context, r *Reader, b *backlog, more bool) (err error) {
+	events, start := b.events, mark{at: r.At(), lsn: r.LSN()}
+	if bounds, room := b.room(p.bounds()); room && more && !r.ended() {
+		if events, err = p.next(ctx, r, bounds); err != nil {
+			return err
+		}
+		if start.since = r.since; len(b.events) > 0 {
+			events = slices.Concat(b.events, events)
+		} else if len(events) > 0 {
+			p.handlingSince(r.since)
+		}
+	} else {
+		ctx = stalled(ctx)
+	}
+	if len(events) > 0 {
+		pending, _, err := p.deliverOnce(ctx, events, b)
+		if err != nil {
+			return err
+		}
+		if len(pending) < len(events) {
+			p.handled(len(events) - len(pending))
+		}
+		b.keep(pending, start)
+	}
+	if len(b.events) == 0 {
+		p.reached(r.At(), r.LSN())
+		return nil
+	}
+	oldest := b.before[b.events[0].Offset]
+	p.handlingSince(oldest.since)
+	p.reached(oldest.at, oldest.lsn)
+	return nil
+}
+
 // next returns the next events. It returns none if the filter selects none of the events that were read.
-func (p *Projector) next(ctx context.Context, r *Reader) (events []event.Event, err error) {
+func (p *Projector) next(ctx context.Context, r *Reader, bounds Bounds) (events []event.Event, err error) {
 	err = p.repeat(ctx, func() error {
-		if events, err = r.Read(ctx, p.bounds()); errors.Is(err, io.EOF) && r.ended() {
+		if events, err = r.Read(ctx, bounds); errors.Is(err, io.EOF) && r.ended() {
 			return nil
 		}
 		return lasting(err)

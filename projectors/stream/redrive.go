@@ -60,8 +60,8 @@ func (p *Projector) Redrive(ctx context.Context, letters []deadletter.Letter) er
 func (p *Projector) before(ctx context.Context, l *deadletter.Letter) (id string, err error) {
 	err = p.parts.Letters.List(ctx, deadletter.Filter{Projector: p.cfg.Name}, func(other deadletter.Letter) error {
 		var h held
-		h.add(other.Keys, 1)
-		if other.Offset < l.Offset && other.Class != deadletter.Waiting && h.blocks(l.Keys) {
+		h.add(p.letterKeys(&other), 1)
+		if other.Offset < l.Offset && other.Class != deadletter.Waiting && h.blocks(p.letterKeys(l)) {
 			id = other.ID
 			return io.EOF
 		}
@@ -81,13 +81,14 @@ func (p *Projector) walk(ctx context.Context, chosen map[string]bool) error {
 		if err := checkReadable(&l); err != nil {
 			return err
 		}
-		if front.blocks(l.Keys) || l.Class != deadletter.Waiting && !chosen[l.ID] {
-			front.add(l.Keys, 1)
+		keys := p.letterKeys(&l)
+		if front.blocks(keys) || l.Class != deadletter.Waiting && !chosen[l.ID] {
+			front.add(keys, 1)
 			return nil
 		}
 		taken, err := p.again(ctx, l.ID)
 		if err == nil && !taken {
-			front.add(l.Keys, 1)
+			front.add(keys, 1)
 		}
 		return err
 	})
@@ -110,13 +111,15 @@ func (p *Projector) again(ctx context.Context, id string) (taken bool, err error
 	if err != nil {
 		return false, fmt.Errorf("redrive dead letter %s: %w", id, err)
 	}
-	err = p.offer(ctx, p.cfg.MaxAttempts, func() error { return p.handle(ctx, []event.Event{ev}) })
+	redriving := context.WithValue(ctx, redriveKey{}, true)
+	err = p.offer(ctx, p.cfg.MaxAttempts, func() error { return p.handle(redriving, []event.Event{ev}) })
 	switch {
 	case err == nil:
 		if err := p.repeat(ctx, func() error { return p.parts.Letters.Resolve(ctx, p.cfg.Name, l.DocumentID, l.Offset) }); err != nil {
 			return false, err
 		}
-		p.held.add(l.Keys, -1)
+		p.held.add(p.letterKeys(&l), -1)
+		delete(p.moreKeys, l.ID)
 		p.handled(1)
 		return true, nil
 	case ctx.Err() != nil:
