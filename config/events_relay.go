@@ -130,6 +130,13 @@ func (p *parser) validateRelay(at string, r *Relay) {
 			p.add(p.line(at+".mode"), "%s.mode is for CloudEvents, and preset debezium sends none; remove one of the two", at)
 		}
 	}
+	for _, secret := range slices.Sorted(maps.Keys(r.SecretHeaders)) {
+		for name := range r.Headers {
+			if strings.EqualFold(name, secret) {
+				p.add(p.line(at+".headers."+name), "%s: %s is in both headers and secret_headers; remove one of the two", at, name)
+			}
+		}
+	}
 	if line, given := p.lines[at+".timeout"]; given && (r.Timeout <= 0 || r.Timeout > relayTimeoutMax) {
 		p.add(line, "%s.timeout is %s; want more than 0s and at most %s", at, r.Timeout, relayTimeoutMax)
 	}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -11,6 +12,7 @@ func TestRelayTargets(t *testing.T) {
 	}
 	for to, want := range map[string]string{
 		`"kafka://kafka:9092/orders"`:                             "kafka kafka://kafka:9092/orders",
+		`"tls://nats:4222/orders"`:                                "nats tls://nats:4222/orders",
 		`"amqps://broker/shop?exchange=orders"`:                   "rabbitmq amqps://broker/shop?exchange=orders",
 		`"https://sqs.eu-central-1.amazonaws.com/1/orders.fifo"`:  "sqs https://sqs.eu-central-1.amazonaws.com/1/orders.fifo",
 		`"arn:aws:events:eu-central-1:1:event-bus/shop"`:          "eventbridge arn:aws:events:eu-central-1:1:event-bus/shop",
@@ -35,10 +37,38 @@ func TestRelayTargets(t *testing.T) {
 		`{to: "amqp://user:password@broker/shop"}`: "secret in clear text", `{to: "kafka://a/b", from: start}`: "one of now, beginning",
 		`{queue: }`: "write queue: {}", `{queue: {}, to: "kafka://a/b"}`: "both to and queue", `{queue: {lease: 13h}}`: "1ms to 12h",
 		`{queue: {attempts: 0}}`: "1 or more", `{queue: {max_messages: 1000001}}`: "1 to 1000000",
-		`{to: {kafka: "kafka://a/b", preset: avro}}`: "one of cloudevents, debezium",
+		`{to: {kafka: "kafka://a/b", preset: avro}}`:                                         "one of cloudevents, debezium",
+		`{to: {kafka: "kafka://a/b", mode: batch}}`:                                          "one of binary, structured",
+		`{to: {kafka: "kafka://a/b", mode: binary, preset: debezium}}`:                       "sends none",
+		`{to: {webhook: "https://a/b", timeout: 0s}}`:                                        "at most 10m",
+		`{to: {webhook: "https://a/b", concurrency: 257}}`:                                   "1 to 256",
+		`{to: {webhook: "https://a/b", secret_headers: {Key: plain}}}`:                       "secret in clear text",
+		`{to: {webhook: "https://a/b", secret_headers: {Key: "${KEY}"}, headers: {key: a}}}`: "both headers and secret_headers",
 	} {
 		if _, err := parse(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", text, err, want)
 		}
+	}
+}
+
+func TestSecretHeadersAreMasked(t *testing.T) {
+	text := `source: {url: 'postgres://h/d', tables: [public.orders]}
+views: [views/*.yaml]
+events: {consumers: {hook: {to: {webhook: "https://a/b", secret_headers: {Authorization: "Bearer ${TOKEN}", X-Link: "${LINK}"}}}}}
+`
+	c, err := Parse("lanternist.yaml", []byte(text), lookup(map[string]string{"TOKEN": "s3cret", "LINK": "https://a.example/s3cret"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	masked, err := c.Masked()
+	if err != nil {
+		t.Fatal(err)
+	}
+	settings, err := c.Settings()
+	if shown := fmt.Sprintf("%s %v", masked, settings); err != nil || strings.Contains(shown, "s3cret") || !strings.Contains(shown, "X-Link") {
+		t.Errorf("%s: %v", shown, err)
+	}
+	if got := c.Events.Consumers["hook"].To.SecretHeaders["Authorization"].Reveal(); got != "Bearer s3cret" {
+		t.Errorf("the header is %q", got)
 	}
 }

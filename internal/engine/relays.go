@@ -21,8 +21,15 @@ const relayPrefix = "relay."
 
 // relaying is a relay and the projector that hands events to it.
 type relaying struct {
-	relay     *relay.Relay
-	projector *stream.Projector
+	*stream.Projector
+	relay *relay.Relay
+}
+
+// Status implements httpapi.Replayer. The messages that the target has stored count as writes.
+func (r *relaying) Status() projectors.Status {
+	s := r.Projector.Status()
+	s.Documents = r.relay.Sent()
+	return s
 }
 
 func relayKind() kind { return kind{open: openRelays, names: relayNames, check: checkRelays} }
@@ -39,8 +46,8 @@ func relayNames(cfg *config.Config) (names []string) {
 func openRelays(ctx context.Context, n *Daemon) (s service, err error) {
 	relays, err := newRelays(ctx, n)
 	for _, r := range relays {
-		s.projectors = append(s.projectors, r.projector)
-		s.tasks = append(s.tasks, func(ctx context.Context) { n.serveStream(ctx, r.projector.Name(), r.projector.Serve) })
+		s.projectors = append(s.projectors, r)
+		s.tasks = append(s.tasks, func(ctx context.Context) { n.serveStream(ctx, r.Name(), r.Serve) })
 	}
 	return s, err
 }
@@ -96,7 +103,7 @@ func newRelays(ctx context.Context, n *Daemon) (all []*relaying, err error) {
 			continue
 		}
 		n.onClose(target.Close)
-		for _, warning := range warningsOf(target) {
+		for _, warning := range warningsOf(target, c.To) {
 			n.log.Warn("setting ignored", "projector", relayPrefix+name, "reason", warning)
 		}
 		if translator == nil {
@@ -117,7 +124,11 @@ func newRelays(ctx context.Context, n *Daemon) (all []*relaying, err error) {
 			return nil, err
 		}
 		r.relay.Configure(&cfg)
-		r.projector, err = stream.New(cfg, r.relay, stream.Parts{
+		n.onClose(func() error {
+			r.relay.Wait()
+			return nil
+		})
+		r.Projector, err = stream.New(cfg, r.relay, stream.Parts{
 			Journal: n.journal, Control: n.control, Letters: n.letters, Schemas: n.sealing.Schemas, Mirror: n.mirror, Batches: batches,
 		}, n.log)
 		if err != nil {
@@ -132,11 +143,14 @@ func newRelays(ctx context.Context, n *Daemon) (all []*relaying, err error) {
 }
 
 // warningsOf returns the settings that a target accepts although they have no effect.
-func warningsOf(target relay.Target) []string {
+func warningsOf(target relay.Target, to *config.Relay) (warnings []string) {
 	if warner, ok := target.(interface{ Warnings() []string }); ok {
-		return warner.Warnings()
+		warnings = warner.Warnings()
 	}
-	return nil
+	if !to.Webhook.IsZero() && to.Topic != "" {
+		warnings = append(warnings, "topic has no effect on a webhook; remove it, or send the text in headers")
+	}
+	return warnings
 }
 
 func presetOf(to *config.Relay) relay.Preset {
@@ -169,7 +183,7 @@ func checkRelays(ctx context.Context, cfg *config.Config) (problems []Problem) {
 		}
 		at := "events.consumers." + name
 		problems = append(problems, impossibleRules("relays", name, &c, route)...)
-		for _, warning := range warningsOf(target) {
+		for _, warning := range warningsOf(target, c.To) {
 			problems = append(problems, Problem{Where: "relays", What: at + ".to: " + warning, Warning: true})
 		}
 		if checked, ok := target.(interface{ Check(context.Context) error }); ok {

@@ -1,13 +1,11 @@
 package queue
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -36,28 +34,25 @@ func (q *Queue) messagesOf(ctx context.Context, events []event.Event) (messages 
 		if envelopes, err = q.parts.Translator.Append(ctx, envelopes[:0], &events[i]); err != nil {
 			return nil, fmt.Errorf("event %s: %w", events[i].Offset, err)
 		}
+		change := relay.ChangeOf(&events[i], envelopes)
 		for _, e := range envelopes {
-			key, selected, failure := q.route(e)
-			if !selected && failure == nil {
-				continue
+			if order, failure := q.route(&change, e); order.Key != "" {
+				m := &message{Offset: events[i].Offset, EventID: e.ID, Key: digest(order.Key), Unrouted: failure != nil}
+				m.setOrder(&order)
+				messages = append(messages, m)
 			}
-			digest := sha256.Sum256([]byte(cmp.Or(key, e.ID)))
-			messages = append(messages, &message{
-				Offset: events[i].Offset, EventID: e.ID, Key: hex.EncodeToString(digest[:12]), Unrouted: failure != nil,
-			})
 		}
 	}
 	return messages, nil
 }
 
-// route reports whether the queue selects an event, and returns its key.
-func (q *Queue) route(e event.Envelope) (key string, selected bool, err error) {
+// route returns the order of an event, or none if the queue does not select it. After an error it has an order.
+func (q *Queue) route(change *relay.Change, e event.Envelope) (relay.Order, error) {
 	if !q.cfg.Consumer.Wants(e.Type) {
-		return "", false, nil
+		return relay.Order{}, nil
 	}
 	e = q.cfg.Consumer.Cast(e)
-	key, err = q.cfg.Route.Key(&e)
-	return key, key != "", err
+	return q.cfg.Route.Order(change, &e)
 }
 
 // add adds messages until the queue is full, and returns the rest. Messages of one offset are added together.

@@ -6,7 +6,8 @@
 // Invariants:
 //   - A message is removed only when it is acknowledged or its dead letter is discarded.
 //   - Messages with the same key are leased and acknowledged in order. At most one pull has messages of a key.
-//   - A leased, delayed or dead message blocks only its own key, until the queue has Config.MaxMessages messages.
+//   - A message is not leased while an earlier one of another key exists that it stays in order with (see relay.Order).
+//   - A leased, delayed or dead message blocks only these messages, until the queue has Config.MaxMessages messages.
 //   - The effect of a call is durable when it returns. Leases and attempts survive a crash.
 //
 // Package relay compiles the rules that select events, and package httpapi has the routes.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -47,21 +48,21 @@ func (r *events) claim(from event.Offset) {
 }
 
 // envelope returns the event of a message as it is now: erased values are missing.
-func (r *events) envelope(ctx context.Context, m *message) (event.Envelope, error) {
+func (r *events) envelope(ctx context.Context, m *message) (event.Envelope, relay.Change, error) {
 	ev, err := r.read(ctx, m)
 	if err != nil {
-		return event.Envelope{}, fmt.Errorf("read event %s: %w", m.Offset, err)
+		return event.Envelope{}, relay.Change{}, fmt.Errorf("read event %s: %w", m.Offset, err)
 	}
 	envelopes, err := r.parts.Translator.Append(ctx, nil, &ev)
 	if err != nil {
-		return event.Envelope{}, err
+		return event.Envelope{}, relay.Change{}, err
 	}
 	for _, e := range envelopes {
 		if e.ID == m.EventID {
-			return e, nil
+			return e, relay.ChangeOf(&ev, envelopes), nil
 		}
 	}
-	return event.Envelope{}, errNoEvent
+	return event.Envelope{}, relay.Change{}, errNoEvent
 }
 
 func (r *events) read(ctx context.Context, m *message) (event.Event, error) {

@@ -29,7 +29,7 @@ func (q *Queue) park(ctx context.Context, m *message, reason string) error {
 		Projector: q.projector, DocumentID: m.documentID(), Offset: m.Offset,
 		Reason: reason, Class: projectors.Permanent.String(), Attempts: m.Failures,
 	}
-	if e, err := q.events.envelope(ctx, m); err == nil {
+	if e, _, err := q.events.envelope(ctx, m); err == nil {
 		l.Payload = e.AppendJSON(nil)
 	} else if !isUnreadable(err) {
 		return err

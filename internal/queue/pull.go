@@ -7,6 +7,8 @@ import (
 	"encoding/json"
 	"strconv"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/relay"
 )
 
 const (
@@ -73,6 +75,9 @@ func (q *Queue) leaseGroup(ctx context.Context, g *group, p *pull) error {
 		if m != first && (p.full() || first.Failures > 0 || m.Failures > 0 || m.Number-first.Number > lookahead) {
 			break
 		}
+		if q.state.blocker(m) != nil {
+			break
+		}
 		if leased, err := q.lease(ctx, m, p); err != nil || !leased {
 			return err
 		}
@@ -82,13 +87,15 @@ func (q *Queue) leaseGroup(ctx context.Context, g *group, p *pull) error {
 
 // lease adds a message to a pull. A message that cannot be delivered becomes a dead letter instead.
 func (q *Queue) lease(ctx context.Context, m *message, p *pull) (leased bool, err error) {
-	e, err := q.events.envelope(ctx, m)
+	e, change, err := q.events.envelope(ctx, m)
 	selected := true
 	switch {
 	case err != nil && !isUnreadable(err):
 		return false, err
 	case err == nil && m.Unrouted:
-		_, selected, err = q.route(e)
+		var order relay.Order
+		order, err = q.route(&change, e)
+		selected = order.Key != ""
 	}
 	if err != nil {
 		m.Failures++

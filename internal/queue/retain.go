@@ -20,6 +20,7 @@ func (q *Queue) retain(ctx context.Context) error {
 	}
 	s, first := q.state, stream.Forever
 	s.oldest, s.uncopied = time.Time{}, nil
+	s.countHeld()
 	for _, g := range s.groups {
 		if added := g.messages[0].Added; g.held == 0 && (s.oldest.IsZero() || added.Before(s.oldest)) {
 			s.oldest = added

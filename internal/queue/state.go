@@ -21,17 +21,22 @@ type message struct {
 	Dead     bool         `json:"dead,omitempty"`     // it has a dead letter
 	Unrouted bool         `json:"unrouted,omitempty"` // an expression failed, so a pull must evaluate it again
 	Pieces   int          `json:"pieces,omitempty"`   // of the copy of the event; 0 if only the journal has it
+	// Digests of what else the message stays in order with: see setOrder.
+	Exclusive []string `json:"exclusive,omitempty"`
+	Shared    []string `json:"shared,omitempty"`
 
-	unreadable bool // the event could not be copied, because it is lost
+	unreadable bool     // the event could not be copied, because it is lost
+	waiters    []*group // whose blocker it is, or was
 }
 
 // group has the messages of one key, in order. The leased ones come first.
 type group struct {
 	messages []*message
-	leased   int // number of leased messages
-	held     int // number of messages, if the first one is dead
+	leased   int      // number of leased messages
+	held     int      // number of messages, if the first one is dead or waits for a held group
+	blocker  *message // of another group, for which the first message waits; nil if there is none
 
-	heap  *groupHeap // that has the group; nil if it is held
+	heap  *groupHeap // that has the group; nil if it is held or has a blocker
 	index int        // in the heap
 	rank  int64      // the heap returns the lowest first
 }
@@ -43,8 +48,9 @@ type state struct {
 	messages map[uint64]*message
 	dead     map[uint64]*message
 	groups   map[string]*group
-	ready    groupHeap // by the number of the first message
-	timed    groupHeap // by the end of the lease or delay
+	lines    map[string]*line // by digest
+	ready    groupHeap        // by the number of the first message
+	timed    groupHeap        // by the end of the lease or delay
 	leased   int
 	held     int
 	oldest   time.Time // when the oldest message that is not held was added
@@ -53,7 +59,7 @@ type state struct {
 }
 
 func newState(k keys) *state {
-	return &state{keys: k, messages: map[uint64]*message{}, dead: map[uint64]*message{}, groups: map[string]*group{}}
+	return &state{keys: k, messages: map[uint64]*message{}, dead: map[uint64]*message{}, groups: map[string]*group{}, lines: map[string]*line{}}
 }
 
 // insert appends a message to its group.
@@ -64,6 +70,7 @@ func (s *state) insert(m *message) {
 		s.groups[m.Key] = g
 	}
 	g.messages, s.messages[m.Number] = append(g.messages, m), m
+	s.enterLines(m)
 	s.schedule(m)
 }
 
@@ -85,9 +92,15 @@ func (s *state) remove(m *message) {
 	for i := range m.Pieces {
 		s.changes = append(s.changes, change{key: s.keys.piece(m.Number, i)})
 	}
+	s.leaveLines(m)
 	s.schedule(m)
 	delete(s.messages, m.Number)
 	delete(s.dead, m.Number)
+	for _, waiter := range m.waiters {
+		if waiter.blocker == m {
+			s.schedule(waiter.messages[0])
+		}
+	}
 }
 
 // schedule counts the group of a changed message again, and moves it to the right heap.
@@ -106,11 +119,16 @@ func (s *state) schedule(m *message) {
 	for g.leased < len(g.messages) && g.messages[g.leased].Lease != "" {
 		g.leased++
 	}
+	s.findBlocker(g)
 	switch {
 	case len(g.messages) == 0:
 		delete(s.groups, m.Key)
 	case g.messages[0].Dead:
 		g.held = len(g.messages)
+	case g.blocker != nil:
+		if s.groups[g.blocker.Key].held > 0 {
+			g.held = len(g.messages)
+		}
 	case g.messages[0].Until.IsZero():
 		g.rank = int64(g.messages[0].Number)
 		heap.Push(&s.ready, g)

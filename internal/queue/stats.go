@@ -82,6 +82,7 @@ func (q *Queue) Status(s projectors.Status) projectors.Status {
 	stats := q.Stats()
 	s.LagEvents += int64(stats.Waiting + stats.Leased)
 	s.LagSeconds = max(s.LagSeconds, stats.OldestSeconds)
+	s.Documents = stats.Acked
 	s.Parked = q.parts.Letters.Count(q.projector)
 	if s.State != projectors.StateRunning {
 		return s

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
+	"slices"
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
@@ -26,7 +28,11 @@ type cursor struct {
 	Next      uint64       `json:"next"`   // number of the next message
 	Offset    event.Offset `json:"offset"` // of the last event that was added, except by a replay
 	JournalID string       `json:"journal_id"`
+	Format    int          `json:"format,omitempty"` // of the queue's keys; 0 means 1
 }
+
+// format is the present format of a queue. In format 1, messages have neither Exclusive nor Shared.
+const format = 2
 
 // change is a pending write to the control store.
 type change struct {
@@ -71,7 +77,7 @@ func (q *Queue) load(ctx context.Context) error {
 		return nil
 	}
 	q.state = newState(keysOf(q.Name()))
-	for _, step := range []func(context.Context) error{q.loadCursor, q.loadMessages, q.removeStaleLetters} {
+	for _, step := range []func(context.Context) error{q.loadCursor, q.loadMessages, q.upgrade, q.removeStaleLetters} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("load: %w", err)
 		}
@@ -87,6 +93,9 @@ func (q *Queue) loadCursor(ctx context.Context) error {
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", s.keys.cursor(), err)
+	}
+	if s.cursor.Format > format {
+		return fmt.Errorf("the queue has format %d, and this version reads up to %d; run the version that wrote it", s.cursor.Format, format)
 	}
 	if s.cursor.JournalID != j.Identity() || s.cursor.Offset > j.Head().Offset { // another journal, or an older copy
 		s.cursor.JournalID, s.cursor.Offset = j.Identity(), 0
@@ -121,4 +130,29 @@ func (q *Queue) loadMessages(ctx context.Context) error {
 		}
 		return nil
 	})
+}
+
+// upgrade gives the messages of format 1 their order. They keep their groups.
+func (q *Queue) upgrade(ctx context.Context) error {
+	s := q.state
+	if s.cursor.Format == format {
+		return nil
+	}
+	clear(s.lines)
+	for _, number := range slices.Sorted(maps.Keys(s.messages)) {
+		m := s.messages[number]
+		e, change, err := q.events.envelope(ctx, m)
+		if err != nil && !isUnreadable(err) { // a pull reports an unreadable event
+			return err
+		}
+		if err == nil {
+			order, _ := q.route(&change, e) // and the error of an expression
+			m.setOrder(&order)
+		}
+		s.enterLines(m)
+		s.save(m)
+	}
+	s.cursor.Format = format
+	s.changes = append(s.changes, change{s.keys.cursor(), s.cursor})
+	return nil
 }

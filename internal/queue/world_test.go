@@ -20,9 +20,9 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
@@ -36,10 +36,6 @@ func must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
-
-type noSchemas struct{}
-
-func (noSchemas) Schema(uint32) (*row.Schema, bool) { return nil, false }
 
 var errCrash = errors.New("crashed")
 
@@ -82,7 +78,7 @@ func newWorld(t *testing.T, cfg Config, rules relay.Rules) *world {
 	t.Cleanup(func() { store.Close() })
 	engine, err := segments.Open(filepath.Join(dir, "journal"), segments.Config{}, quiet)
 	must(t, err)
-	j, err := journal.Open(t.Context(), engine, noSchemas{}, journal.Config{CacheBytes: 1, Retention: journal.Retention{Age: 1}}, quiet)
+	j, err := journal.Open(t.Context(), engine, relaytest.Tables{}, journal.Config{CacheBytes: 1, Retention: journal.Retention{Age: 1}}, quiet)
 	must(t, err)
 	t.Cleanup(func() { j.Close() })
 	j.Retain("projector", 0)
@@ -96,7 +92,7 @@ func newWorld(t *testing.T, cfg Config, rules relay.Rules) *world {
 	must(t, err)
 	w.config.Route, err = relay.NewRoute(rules)
 	must(t, err)
-	w.stores = Parts{Journal: j, Schemas: noSchemas{}, Translator: translator, Control: store, Now: func() time.Time { return w.now }}
+	w.stores = Parts{Journal: j, Schemas: relaytest.Tables{}, Translator: translator, Control: store, Now: func() time.Time { return w.now }}
 	w.restart()
 	return w
 }
@@ -113,17 +109,24 @@ func (w *world) restart() {
 // write appends a transaction to the journal. Each event is a subject, optionally followed by a space and its data.
 func (w *world) write(events ...string) []event.Event {
 	n := len(w.written) + 1
-	part := journal.Part{Complete: true, Transaction: event.Transaction{
-		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: w.now,
-	}}
+	var all []event.Event
 	for i, text := range events {
 		subject, data, found := strings.Cut(text, " ")
 		if !found {
 			data = "{}"
 		}
 		content := fmt.Appendf(nil, `{"event_id":"e%d","type":"job.added","subject":%q,"data":%s}`, n+i, subject, data)
-		part.Events = append(part.Events, event.Event{Op: event.Message, Prefix: domain.MessagePrefix, Ordinal: uint32(i), Content: content})
+		all = append(all, event.Event{Op: event.Message, Prefix: domain.MessagePrefix, Ordinal: uint32(i), Content: content})
 	}
+	return w.commit(all)
+}
+
+// commit appends a transaction to the journal, and returns its events as they are read.
+func (w *world) commit(events []event.Event) []event.Event {
+	n := len(w.written) + 1
+	part := journal.Part{Complete: true, Events: events, Transaction: event.Transaction{
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: w.now,
+	}}
 	j := w.stores.Journal
 	_, err := j.Append(w.t.Context(), []journal.Part{part})
 	must(w.t, err)

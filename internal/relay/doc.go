@@ -5,9 +5,11 @@
 // package of its own, and passes the suite in relaytest.
 //
 // Invariants:
-//   - Messages with the same key arrive in the order of their events, if the target keeps an order at all. So a call of
-//     Send never has two messages with the same key: the next one is sent after the answer.
-//   - A rejected event becomes a dead letter. Later events with its key wait behind it, and all others continue.
+//   - Events that have a key or a row in common arrive in order, if the target keeps an order at all. A TRUNCATE stays in
+//     order with the changes of its table, and a gap with all changes (see Order). The later event is sent after the
+//     answer to the earlier one.
+//   - A rejected event becomes a dead letter. The events that stay in order with it wait behind it, and all others continue.
+//   - An outage of the whole target makes no dead letters. For a webhook, health tells it from the failure of a message.
 //   - The checkpoint passes an event only after the target has confirmed its messages.
 //   - Delivery is at least once. A message has the same id each time.
 package relay

@@ -37,16 +37,24 @@ type headerRule struct {
 func compileHeaders(templates map[string]string) (rules []headerRule, err error) {
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(templates)) {
-		switch {
-		case !headerName.MatchString(name):
-			errs = append(errs, fmt.Errorf("headers: %q is not a name; want a letter, then at most 63 letters, digits, - and _", name))
-		case reservedHeader.MatchString(name):
-			errs = append(errs, fmt.Errorf("headers: %s is reserved; use another name, such as x-%s", name, name))
+		if err := CheckHeaderName(name); err != nil {
+			errs = append(errs, fmt.Errorf("headers: %w", err))
 		}
 		value, err := parseTemplate(templates[name], "headers."+name)
 		rules, errs = append(rules, headerRule{name, value}), append(errs, err)
 	}
 	return rules, errors.Join(errs...)
+}
+
+// CheckHeaderName returns an error if a header with this name cannot be configured.
+func CheckHeaderName(name string) error {
+	switch {
+	case !headerName.MatchString(name):
+		return fmt.Errorf("%q is not a name; want a letter, then at most 63 letters, digits, - and _", name)
+	case reservedHeader.MatchString(name):
+		return fmt.Errorf("%s is reserved; use another name, such as x-%s", name, name)
+	}
+	return nil
 }
 
 // CheckHeaders returns an error if the target cannot send a number of configured headers.
@@ -62,11 +70,12 @@ func (c Capabilities) CheckHeaders(configured int) error {
 }
 
 // appendHeaders appends the configured headers. It omits one that is empty or names a field that the event lacks.
-func (r *Route) appendHeaders(dst []Header, v *variables, b Binding) ([]Header, error) {
+// If others cannot be computed, it appends the rest and returns the first error.
+func (r *Route) appendHeaders(dst []Header, v *variables, b Binding) (_ []Header, failure error) {
 	for _, rule := range r.headers {
 		value, err := rule.value.string(v)
 		if err != nil && !errors.Is(err, errNoField) {
-			return dst, fmt.Errorf("header %s: %w", rule.name, err)
+			failure = cmp.Or(failure, fmt.Errorf("header %s: %w", rule.name, err))
 		}
 		if b.Escape { // only the attributes of CloudEvents must not have spaces
 			value = strings.ReplaceAll(event.EscapeHeader(value), "%20", " ")
@@ -75,5 +84,5 @@ func (r *Route) appendHeaders(dst []Header, v *variables, b Binding) ([]Header, 
 			dst = append(dst, Header{rule.name, value})
 		}
 	}
-	return dst, nil
+	return dst, failure
 }

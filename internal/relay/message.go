@@ -31,49 +31,63 @@ type encoder struct {
 	route   *Route
 	preset  Preset
 	binding Binding
-	names   []string // of the headers of the last message; the next one mostly has the same
+	// tombstones makes an event without a payload a tombstone, with the preset Debezium.
+	tombstones bool
+	names      []string // of the headers of the last message; the next one mostly has the same
 }
 
 func newEncoder(route *Route, preset Preset, b Binding) *encoder {
 	return &encoder{route: route, preset: preset, binding: b}
 }
 
-// key returns the key of an event's message, or "" if the event is not sent. It may be called concurrently.
-func (c *encoder) key(v *variables) (string, error) {
+// order returns the order of an event's message, or none if the event is not sent. It may be called concurrently.
+func (c *encoder) order(change *Change, v *variables) (Order, error) {
 	e := v.envelope
-	if c.preset != Debezium {
-		return c.route.keyOf(v, e.Subject)
+	if c.preset != Debezium || isGap(e) {
+		return c.route.orderOf(change, v, e.Subject)
 	}
 	if e.AggregateType == "" {
-		return "", nil
+		return Order{}, nil
 	}
-	return c.route.keyOf(v, cmp.Or(e.AggregateID, e.Subject))
+	return c.route.orderOf(change, v, cmp.Or(e.AggregateID, e.Subject))
 }
 
-// encode completes a message that has only its key. e is what the consumer is given, and v is what expressions see.
-func (c *encoder) encode(m *Message, e *event.Envelope, v *variables) (err error) {
-	m.ID, m.Type, m.Subject, m.Time = e.ID, e.Type, e.Subject, e.Time
-	if c.preset == Debezium {
-		m.ContentType, m.Body = "application/json", e.Data
-		if !c.binding.NoDots {
-			m.Topic = "outbox.event." + v.envelope.AggregateType
-		}
-		m.Headers = append(m.Headers, Header{"id", e.ID})
-	} else {
+// encode completes a message that has only its id and key. e is what the consumer is given, and v is what expressions
+// see. If lacksRow is set, a topic that cannot be computed is that of the address, and such a header is omitted.
+func (c *encoder) encode(m *Message, e *event.Envelope, v *variables, lacksRow bool) error {
+	m.Type, m.Subject, m.Time = e.Type, e.Subject, e.Time
+	cloud := c.preset != Debezium || isGap(e) // Debezium has no form for a gap
+	if cloud {
 		c.cloudEvent(m, e)
+	} else {
+		c.debezium(m, e, v.envelope)
 	}
+	var err error
 	if c.route.topic != nil {
-		if m.Topic, err = c.route.topic.string(v); err != nil {
+		if m.Topic, err = c.route.topic.string(v); err != nil && !lacksRow {
 			return err
 		}
 	}
 	attributes := len(m.Headers)
-	m.Headers, err = c.route.appendHeaders(m.Headers, v, c.binding)
-	if c.preset != Debezium && attributes > 0 && !c.binding.fits(m.Headers) {
+	if m.Headers, err = c.route.appendHeaders(m.Headers, v, c.binding); err != nil && !lacksRow {
+		return err
+	}
+	if cloud && attributes > 0 && !c.binding.fits(m.Headers) {
 		m.Headers = slices.Delete(m.Headers, 0, attributes)
 		structured(m, e)
 	}
-	return err
+	return nil
+}
+
+// debezium writes the event as Debezium's outbox event router does. full is the event with its data in every mode.
+func (c *encoder) debezium(m *Message, e, full *event.Envelope) {
+	if !c.tombstones || full.Data != nil && string(full.Data) != "null" {
+		m.ContentType, m.Body = "application/json", e.Data
+	}
+	if !c.binding.NoDots {
+		m.Topic = "outbox.event." + full.AggregateType
+	}
+	m.Headers = append(m.Headers, Header{"id", e.ID})
 }
 
 // structured writes the whole event into the body.

@@ -27,87 +27,138 @@ type Config struct {
 
 // Relay sends the events of one consumer to a target. It is the handler of a stream projector with the refusal Hold.
 type Relay struct {
-	cfg     Config
-	target  Target
-	encoder *encoder
-	batch   *batch
+	cfg        Config
+	target     Target
+	encoder    *encoder
+	batch      *batch
+	dispatcher *dispatcher // nil if the target takes rounds
+	sent       atomic.Uint64
 	// Buffers of Handle.
 	envelopes []event.Envelope
-	messages  []*Message
 	given     event.Envelope
 	variables variables
-	// confirmed has the ids of messages that the target has stored and whose events are handed on again, because of other
-	// messages. So they are not sent twice. Replays have their own.
-	confirmed, replayed map[string]bool
+	// The calls for live events, replays and redrives alternate, so each kind has its own progress.
+	live, replayed, redriven progress
+}
+
+// progress is what a call of Handle has achieved for the events that are handed on again.
+type progress struct {
+	confirmed  map[messageRef]bool // the target has stored them, so they are not sent twice
+	deliveries map[messageRef]*delivery
+}
+
+func newProgress() progress {
+	return progress{confirmed: map[messageRef]bool{}, deliveries: map[messageRef]*delivery{}}
 }
 
 var _ stream.Handler = (*Relay)(nil)
 
-// New returns a relay to an open target.
+// New returns a relay to an open target. Configure must be called before Handle.
 func New(cfg Config, target Target) *Relay {
 	limits := target.Capabilities()
 	if cfg.Mode == Structured {
 		limits.Binding.Prefix = ""
 	}
-	return &Relay{
+	r := &Relay{
 		cfg: cfg, target: target, encoder: newEncoder(cfg.Route, cfg.Preset, limits.Binding), batch: newBatch(limits),
-		confirmed: map[string]bool{}, replayed: map[string]bool{},
+		live: newProgress(), replayed: newProgress(), redriven: newProgress(),
 	}
+	r.encoder.tombstones = cfg.Tombstones
+	return r
 }
 
-// Configure sets what the relay needs of its projector.
+// Configure sets what the relay needs of its projector, and takes the attempts and the backoff from it.
 func (r *Relay) Configure(cfg *stream.Config) {
-	cfg.OnRefusal, cfg.Keys = stream.Hold, r.keys
+	cfg.OnRefusal, cfg.Order, cfg.MaxAttempts = stream.Hold, r.order, cmp.Or(cfg.MaxAttempts, 3)
 	cfg.Select = func() func(*event.Event) bool { return r.cfg.Translator.Candidates(r.cfg.Consumer.Wants) }
 	cfg.BatchEvents = min(max(1000, 8*r.batch.limits.MaxMessages), 16_000) // several full rounds
+	if r.batch.limits.Concurrency > 0 {
+		r.dispatcher = newDispatcher(r.target, newHealth(cfg.MaxAttempts, cfg.Backoff))
+	}
 }
 
-// Close closes the target. No call of Handle may be in progress.
-func (r *Relay) Close() error { return r.target.Close() }
+// Sent returns how many messages the target has stored since New. It may be called concurrently.
+func (r *Relay) Sent() uint64 { return r.sent.Load() }
 
-// keys returns the keys of the messages of an event, without encoding them.
-func (r *Relay) keys(ctx context.Context, ev *event.Event) (keys []string, err error) {
+// Wait blocks until all requests have ended. They can outlive a call of Handle, but end with its context.
+func (r *Relay) Wait() {
+	if r.dispatcher != nil {
+		r.dispatcher.requests.Wait()
+	}
+}
+
+// order returns the keys and scopes of the messages of an event, without encoding them.
+func (r *Relay) order(ctx context.Context, ev *event.Event) (all stream.Order, err error) {
 	envelopes, err := r.cfg.Translator.Append(ctx, nil, ev)
 	if err != nil && projectors.Class(err) != projectors.Permanent {
-		return nil, fmt.Errorf("event %s: %w", ev.Offset, err)
+		return all, fmt.Errorf("event %s: %w", ev.Offset, err)
 	}
-	for _, e := range envelopes {
+	change := ChangeOf(ev, envelopes)
+	for i, e := range envelopes {
 		if !r.cfg.Consumer.Wants(e.Type) {
 			continue
 		}
 		e = r.cfg.Consumer.Cast(e)
-		if key, _ := r.encoder.key(&variables{envelope: &e}); key != "" { // Handle reports the error
-			keys = append(keys, key)
+		v := &variables{envelope: &e}
+		order, _ := r.encoder.order(&change, v) // Handle reports the error
+		if i == 0 && r.cfg.Tombstones && order.Key != "" {
+			order.oldKey = r.encoder.tombstoneOf(ev, &change, v, order.Key).key
+		}
+		order.AddTo(&all)
+	}
+	return all, nil
+}
+
+// Handle implements stream.Handler. No two messages of a key are sent at the same time, because a target can accept the
+// second and reject the first.
+func (r *Relay) Handle(ctx context.Context, events []event.Event) (err error) {
+	defer r.batch.reset()
+	p, send := r.live, r.target.Send
+	switch {
+	case stream.Redriving(ctx):
+		if p = r.redriven; r.dispatcher != nil {
+			send = r.dispatcher.redrive
+		}
+	case stream.Replaying(ctx):
+		p = r.replayed
+	}
+	if r.dispatcher != nil && !stream.Redriving(ctx) {
+		err = r.dispatch(ctx, events, p)
+	} else {
+		err = r.sendRounds(ctx, events, p, send)
+	}
+	r.sent.Add(uint64(r.batch.stored))
+	_, pending := errors.AsType[*stream.PendingError](err)
+	_, partial := errors.AsType[*stream.PartialError](err)
+	repeated := err != nil && !pending && !partial // all events are handed on again
+	if !repeated {
+		clear(p.confirmed)
+	}
+	if err != nil {
+		r.batch.confirm(p.confirmed, repeated)
+	}
+	return err
+}
+
+// dispatch sends each message in a request of its own.
+func (r *Relay) dispatch(ctx context.Context, events []event.Event, p progress) error {
+	for i := range events {
+		if err := r.add(ctx, i, &events[i], p); err != nil {
+			return err
 		}
 	}
-	return keys, nil
+	return r.dispatcher.send(ctx, r.batch, p.deliveries)
 }
 
-// Handle implements stream.Handler. It sends the messages of the events in rounds: each round has at most one message of
-// a key, because a target can accept the second of two messages and reject the first.
-func (r *Relay) Handle(ctx context.Context, events []event.Event) error {
-	confirmed := r.confirmed
-	if stream.Replaying(ctx) {
-		confirmed = r.replayed
-	}
-	defer r.batch.reset()
-	if err := r.sendAll(ctx, events, confirmed); err != nil {
-		r.batch.confirm(confirmed, func(int) bool { return true })
-		return err
-	}
-	clear(confirmed)
-	return r.batch.result(confirmed)
-}
-
-// busyRelays counts the relays of the process that are sending.
+// busyRelays counts the relays of the process that are sending rounds.
 var busyRelays atomic.Int32
 
 // eventsPerRound returns how many events a relay encodes during one round. Busy relays share a budget, because the
 // garbage collector scans all messages in flight.
 func eventsPerRound() int { return min(max(4000/int(busyRelays.Load()), 200), 1000) }
 
-// sendAll sends rounds until no message is ready. While the target works on a round, it encodes further events.
-func (r *Relay) sendAll(ctx context.Context, events []event.Event, confirmed map[string]bool) error {
+// sendRounds sends rounds until no message is ready. While the target works on a round, it encodes further events.
+func (r *Relay) sendRounds(ctx context.Context, events []event.Event, p progress, send func(context.Context, []Message) ([]Rejected, error)) error {
 	busyRelays.Add(1)
 	defer busyRelays.Add(-1)
 	for added := 0; added < len(events) || len(r.batch.ready) > 0; {
@@ -115,10 +166,10 @@ func (r *Relay) sendAll(ctx context.Context, events []event.Event, confirmed map
 		var sendErr, addErr error
 		var sending sync.WaitGroup
 		if round := r.batch.next(); len(round) > 0 {
-			sending.Go(func() { rejected, sendErr = r.target.Send(ctx, round) })
+			sending.Go(func() { rejected, sendErr = send(ctx, round) })
 		}
 		for end := min(added+eventsPerRound(), len(events)); added < end && addErr == nil; added++ {
-			addErr = r.add(ctx, added, &events[added], confirmed)
+			addErr = r.add(ctx, added, &events[added], p)
 		}
 		if sending.Wait(); sendErr != nil {
 			return sendErr
@@ -127,31 +178,34 @@ func (r *Relay) sendAll(ctx context.Context, events []event.Event, confirmed map
 			return err
 		}
 	}
-	return nil
+	return r.batch.result()
 }
 
 // add adds the messages of an event to the batch. If an expression fails, the event is refused and blocks its keys.
-func (r *Relay) add(ctx context.Context, index int, ev *event.Event, confirmed map[string]bool) (err error) {
-	r.messages = r.messages[:0]
+func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress) (err error) {
+	var refusal error
 	if r.envelopes, err = r.cfg.Translator.Append(ctx, r.envelopes[:0], ev); err != nil {
-		if err = fmt.Errorf("event %s: %w", ev.Offset, err); projectors.Class(err) != projectors.Permanent {
-			return err
+		if refusal = fmt.Errorf("event %s: %w", ev.Offset, err); projectors.Class(err) != projectors.Permanent {
+			return refusal
 		}
-		r.batch.refused[index] = err
 	}
+	first, change := len(r.batch.messages), ChangeOf(ev, r.envelopes)
+	ownSent := false
 	for i := range r.envelopes {
-		if err := r.encode(&r.envelopes[i]); err != nil {
-			r.batch.refused[index] = errors.Join(r.batch.refused[index], fmt.Errorf("event %s: %w", r.envelopes[i].ID, err))
+		if err := r.encode(&change, &r.envelopes[i]); err != nil {
+			refusal = errors.Join(refusal, fmt.Errorf("event %s: %w", r.envelopes[i].ID, err))
 		}
+		ownSent = ownSent || i == 0 && len(r.batch.messages) > first
 	}
-	for i := range r.messages {
-		r.batch.add(index, r.messages[i], confirmed[r.messages[i].ID])
+	if r.cfg.Tombstones && ownSent && refusal == nil {
+		refusal = r.addTombstone(ev, &change, r.batch.messages[first].order.Key)
 	}
+	r.batch.add(index, ev.Offset, first, refusal, p.confirmed)
 	return nil
 }
 
-// encode appends the message of an envelope to r.messages if it is selected. After an error, that has at least its key.
-func (r *Relay) encode(e *event.Envelope) error {
+// encode adds the message of an envelope to the batch if it is selected. After an error, that has at least its key.
+func (r *Relay) encode(change *Change, e *event.Envelope) error {
 	consumer := r.cfg.Consumer
 	if !consumer.Wants(e.Type) {
 		return nil
@@ -160,13 +214,25 @@ func (r *Relay) encode(e *event.Envelope) error {
 	if consumer.Mode() == consumers.Notification { // the rules still see the data
 		*e, r.variables.envelope = consumer.Cast(*e), e
 	}
-	key, err := r.encoder.key(&r.variables)
-	if key != "" {
-		m := messagePool.Get().(*Message)
-		m.Key, r.messages = key, append(r.messages, m)
-	}
-	if key == "" || err != nil {
+	order, err := r.encoder.order(change, &r.variables)
+	if order.Key == "" {
 		return err
 	}
-	return r.encoder.encode(r.messages[len(r.messages)-1], &r.given, &r.variables)
+	m := r.batch.newMessage(e.ID, &order)
+	if err != nil {
+		return err
+	}
+	return r.encoder.encode(m, &r.given, &r.variables, change.lacksRow(e))
+}
+
+// addTombstone adds the tombstone of a change, if it has one. It follows the events that rules make of the change,
+// because these have the same key.
+func (r *Relay) addTombstone(ev *event.Event, change *Change, key string) error {
+	r.given = r.cfg.Consumer.Cast(r.envelopes[0])
+	r.variables = variables{envelope: &r.given}
+	t := r.encoder.tombstoneOf(ev, change, &r.variables, key)
+	if t.key == "" {
+		return nil
+	}
+	return r.encoder.encodeTombstone(r.batch.newMessage(r.given.ID+"-tombstone", &Order{Key: t.key}), t, &r.variables)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -53,6 +54,7 @@ func (b *broker) Send(_ context.Context, messages []relay.Message) (rejected []r
 		case b.random != nil && b.random.IntN(10) == 0:
 			rejected = append(rejected, relay.Rejected{Index: i, Err: errors.New("throttled")})
 		default:
+			m.Headers = slices.Clone(m.Headers)
 			b.received = append(b.received, m)
 		}
 	}

@@ -59,28 +59,46 @@ func NewRoute(r Rules) (*Route, error) {
 	return route, errors.Join(errs[:]...)
 }
 
-// Key returns the key of an event, or "" if the event is not selected. If the condition fails, it returns the error
-// together with the key, so that later events with this key can wait.
-func (r *Route) Key(e *event.Envelope) (string, error) {
-	return r.keyOf(&variables{envelope: e}, e.Subject)
+// Order returns the order of an envelope of a change, or none if it is not selected. If an expression fails, it returns
+// the error together with an order, so that later events can wait.
+func (r *Route) Order(change *Change, e *event.Envelope) (Order, error) {
+	return r.orderOf(change, &variables{envelope: e}, e.Subject)
 }
 
-// keyOf is Key with the default for a route without an expression for the key.
-func (r *Route) keyOf(v *variables, key string) (_ string, err error) {
+// orderOf is Order with the key of an event for which no expression computes one.
+func (r *Route) orderOf(change *Change, v *variables, key string) (Order, error) {
 	selected, failure := r.selects(v)
 	if !selected && failure == nil {
-		return "", nil
+		return Order{}, nil
 	}
+	e := v.envelope
+	o := Order{Key: key, row: change.row, oldRow: change.oldRow, table: change.table}
 	if r.key != nil {
-		if key, err = r.key.string(v); err != nil {
-			return "", cmp.Or(failure, err)
+		if e.Subject != change.row {
+			o.subject = e.Subject
+		}
+		switch computed, err := r.key.string(v); {
+		case err == nil:
+			o.Key = computed
+		case !change.lacksRow(e):
+			o.whole, failure = subjectScope, cmp.Or(failure, err)
 		}
 	}
-	return cmp.Or(key, v.envelope.ID), failure // an event without a key depends on no other
+	switch {
+	case change.op == event.Truncate:
+		o.whole = tableScope
+	case isGap(e):
+		o.whole = changesScope
+	}
+	o.Key = cmp.Or(o.Key, e.ID) // an event without a key has none in common with another
+	return o, failure
 }
 
-// selects reports whether an event is sent.
+// selects reports whether an event is sent. A gap always is.
 func (r *Route) selects(v *variables) (bool, error) {
+	if isGap(v.envelope) {
+		return true, nil
+	}
 	if r.when != nil {
 		if ok, err := r.when.matches(v); err != nil || !ok {
 			return false, err
@@ -91,6 +109,9 @@ func (r *Route) selects(v *variables) (bool, error) {
 
 // Explain returns why an event is not selected, or nothing if it is.
 func (r *Route) Explain(e *event.Envelope) (reasons []string) {
+	if isGap(e) {
+		return nil
+	}
 	v := &variables{envelope: e}
 	if r.when != nil {
 		switch ok, err := r.when.matches(v); {

@@ -99,8 +99,9 @@ func TestMessages(t *testing.T) {
 			}
 			c, v := newEncoder(route, test.preset, test.limits.Binding), &variables{envelope: envelope(`{"country":"DE"}`)}
 			var m Message
-			if m.Key, err = c.key(v); err == nil {
-				err = c.encode(&m, v.envelope, v)
+			order, err := c.order(&Change{}, v)
+			if m.Key = order.Key; err == nil {
+				err = c.encode(&m, v.envelope, v, false)
 			}
 			if err != nil || m.Topic != test.topic || m.Key != test.key || !strings.Contains(string(m.Body), test.body) {
 				t.Fatalf("got %+v with body %s (%v)", m, m.Body, err)
@@ -113,6 +114,17 @@ func TestMessages(t *testing.T) {
 				t.Errorf("headers %v, want %s: %s", m.Headers, test.header, test.value)
 			}
 		})
+	}
+}
+
+func TestDebeziumWithoutPayload(t *testing.T) {
+	for _, tombstones := range []bool{false, true} {
+		c, v := newEncoder(&Route{}, Debezium, Binding{}), &variables{envelope: envelope("null")}
+		c.tombstones = tombstones
+		var m Message
+		if err := c.encode(&m, v.envelope, v, false); err != nil || (m.Body == nil) != tombstones || (m.ContentType == "") != tombstones {
+			t.Errorf("tombstones %t: the body is %q, of type %q: %v", tombstones, m.Body, m.ContentType, err)
+		}
 	}
 }
 

@@ -28,7 +28,8 @@ type Message struct {
 // Header is a header of a message. Its value is valid UTF-8.
 type Header struct{ Name, Value string }
 
-// Target is a service that messages are sent to. Send is called by one goroutine at a time, Close after the last Send.
+// Target is a service that messages are sent to. Send is called by one goroutine at a time, unless the target has
+// Capabilities.Concurrency. Close is called after the last Send.
 type Target interface {
 	Capabilities() Capabilities
 	// Send sends messages, and returns when the target has stored them or has answered for each. No two messages have the
@@ -58,6 +59,9 @@ type Capabilities struct {
 	// MaxMessages and MaxRequestBytes limit one call of Send. 0 means no limit.
 	MaxMessages     int
 	MaxRequestBytes int
+	// Concurrency is set by a target that sends each message in a request of its own. The relay then calls Send with single
+	// messages, from so many goroutines, and repeats each message separately. See ErrBusy for the errors.
+	Concurrency int
 	// MaxHeaders is how many configured headers a message can have: 0 for the limit of all relays, or NoHeaders.
 	MaxHeaders int
 	Binding    Binding

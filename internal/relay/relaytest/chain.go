@@ -23,7 +23,6 @@ import (
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
@@ -39,7 +38,10 @@ type Chain struct {
 	Appended int
 	// BatchEvents is how many events a relay gets at once. Default 20.
 	BatchEvents int
+	// Config has the preset, the mode and the tombstones of the relays that are started later.
+	Config relay.Config
 
+	relay      *relay.Relay // the last one
 	control    control.Store
 	consumer   *consumers.Consumer
 	translator *domain.Translator
@@ -48,11 +50,6 @@ type Chain struct {
 
 // Event is an event to append: its subject, and its data in JSON.
 type Event struct{ Subject, Data string }
-
-// noSchemas is for a journal without rows.
-type noSchemas struct{}
-
-func (noSchemas) Schema(uint32) (*row.Schema, bool) { return nil, false }
 
 func must(t testing.TB, err error) {
 	t.Helper()
@@ -72,7 +69,7 @@ func NewChain(t testing.TB) *Chain {
 	t.Cleanup(func() { must(t, c.control.Close()) })
 	engine, err := segments.Open(filepath.Join(dir, "journal"), segments.Config{}, log)
 	must(t, err)
-	c.Journal, err = journal.Open(t.Context(), engine, noSchemas{}, journal.Config{}, log)
+	c.Journal, err = journal.Open(t.Context(), engine, Tables{}, journal.Config{}, log)
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Journal.Close()) })
 	c.Letters, err = deadletter.Open(t.Context(), c.control)
@@ -97,29 +94,48 @@ func (c *Chain) SetMode(mode consumers.Mode) {
 // Append appends a transaction of events.
 func (c *Chain) Append(events ...Event) {
 	c.t.Helper()
-	n := c.Appended + 1
-	part := journal.Part{Complete: true, Transaction: event.Transaction{
-		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC),
-	}}
+	var all []event.Event
 	for i, e := range events {
-		c.Appended++
-		part.Events = append(part.Events, event.Event{Op: event.Message, Prefix: domain.MessagePrefix, Ordinal: uint32(i), Content: fmt.Appendf(nil,
-			`{"event_id":"e%d","type":"order.placed","subject":%q,"data":%s}`, c.Appended, e.Subject, e.Data)})
+		all = append(all, event.Event{Op: event.Message, Prefix: domain.MessagePrefix, Ordinal: uint32(i), Content: fmt.Appendf(nil,
+			`{"event_id":"e%d","type":"order.placed","subject":%q,"data":%s}`, c.Appended+1+i, e.Subject, e.Data)})
 	}
-	_, err := c.Journal.Append(c.t.Context(), []journal.Part{part})
+	c.commit(all)
+}
+
+// AppendChanges appends a transaction of changes, in the forms that Changes reads.
+func (c *Chain) AppendChanges(changes ...string) {
+	c.t.Helper()
+	c.commit(Changes(changes...))
+}
+
+func (c *Chain) commit(events []event.Event) {
+	c.t.Helper()
+	if len(events) == 0 {
+		return
+	}
+	n := c.Appended + 1
+	c.Appended += len(events)
+	_, err := c.Journal.Append(c.t.Context(), []journal.Part{{Complete: true, Events: events, Transaction: event.Transaction{
+		XID: uint32(n), CommitLSN: pglogrepl.LSN(n * 1000), EndLSN: pglogrepl.LSN(n*1000 + 50), CommitTime: time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC),
+	}}})
 	must(c.t, err)
 }
+
+// Sent returns how many messages the last relay has counted as sent.
+func (c *Chain) Sent() uint64 { return c.relay.Sent() }
 
 // Start runs a relay until stop is called. A later one continues where it has ended.
 func (c *Chain) Start(target relay.Target, rules relay.Rules) (p *stream.Projector, stop func()) {
 	c.t.Helper()
 	route, err := relay.NewRoute(rules)
 	must(c.t, err)
-	r := relay.New(relay.Config{Consumer: c.consumer, Translator: c.translator, Route: route}, target)
+	c.Config.Consumer, c.Config.Translator, c.Config.Route = c.consumer, c.translator, route
+	r := relay.New(c.Config, target)
+	c.relay = r
 	cfg := stream.Config{Name: projector, Source: c.source, Backoff: backoff.Config{Min: time.Microsecond, Max: time.Millisecond}}
 	r.Configure(&cfg)
 	cfg.BatchEvents = c.BatchEvents
-	p, err = stream.New(cfg, r, stream.Parts{Journal: c.Journal, Control: c.control, Letters: c.Letters, Schemas: noSchemas{}}, slog.New(slog.DiscardHandler))
+	p, err = stream.New(cfg, r, stream.Parts{Journal: c.Journal, Control: c.control, Letters: c.Letters, Schemas: Tables{}}, slog.New(slog.DiscardHandler))
 	must(c.t, err)
 	ctx, cancel := context.WithCancel(c.t.Context())
 	ended := make(chan error, 1)
@@ -129,6 +145,7 @@ func (c *Chain) Start(target relay.Target, rules relay.Rules) (p *stream.Project
 		if err := <-ended; !errors.Is(err, context.Canceled) {
 			c.t.Errorf("the projector ended: %v", err)
 		}
+		r.Wait()
 		p.Close()
 	}
 }

@@ -37,6 +37,9 @@ func TestWrongAddress(t *testing.T) {
 		{relay.Address{URL: "https://partner.example:70000"}, []string{"port"}},
 		{relay.Address{URL: "https://user:hid/den@partner.example/hooks"}, []string{"percent-escaped"}},
 		{relay.Address{URL: form, Secret: "whsec_hidden!"}, []string{"openssl rand"}},
+		{relay.Address{URL: form, SecretHeaders: map[string]string{"a b": "hidden", "Webhook-Id": "hidden", "K": "hid\nden", "k": "hidden", "L": ""}},
+			[]string{`"a b" is not a name`, "Webhook-Id is reserved", "K is empty, or has a line break", "k is set twice", "L is empty"}},
+		{relay.Address{URL: form, SecretHeaders: map[string]string{"K": strings.Repeat("x", secretHeaderBytes)}}, []string{"at most 16384"}},
 		{relay.Address{URL: form, Secret: "whsec_"}, []string{"openssl rand"}},
 		{relay.Address{URL: form, Secret: secret + " whsk_" + secret[6:]}, []string{"openssl rand"}},
 	} {
@@ -45,7 +48,10 @@ func TestWrongAddress(t *testing.T) {
 			t.Errorf("%+v is accepted", test.address)
 			continue
 		}
-		for _, want := range append(test.want, form) {
+		if strings.Contains(err.Error(), form) == (test.address.URL == form) {
+			t.Errorf("%+v: %v; want the form of a URL only if that is wrong", test.address, err)
+		}
+		for _, want := range test.want {
 			if !strings.Contains(err.Error(), want) {
 				t.Errorf("%+v: %v; want %q in it", test.address, err, want)
 			}

@@ -12,12 +12,10 @@
 // they have none. The header webhook-id has the id of the event, percent-encoded, with %2E for a dot. It is the same on
 // every attempt, so receivers can recognize repeated messages by it. The signature is new on every attempt.
 //
-// The receiver accepts a message with a status of 2xx. Redirects are never followed.
+// The receiver accepts a message with a status of 2xx. Redirects are never followed. Only 410 stops the relay; refusal
+// has the meaning of the other statuses, and package relay repeats the requests.
 //
-// Limits:
-//   - 16 requests are sent at the same time, each for another key.
-//   - A receiver has 30 seconds to answer.
-//   - If the receiver sends Retry-After, nothing is sent to it for that time, or for 24 hours if it asks for more.
+// If the receiver sends Retry-After, nothing is sent to it for that time, or for 24 hours if it asks for more.
 //
 // The asymmetric signatures of Standard Webhooks and the handshake of CloudEvents are not supported.
 package webhook

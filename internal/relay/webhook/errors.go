@@ -2,45 +2,80 @@ package webhook
 
 import (
 	"encoding/base64"
+	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// refusal returns the error that an answer means, or nil. all reports whether it concerns all messages.
-func (t *target) refusal(status int, header http.Header, body []byte) (all bool, err error) {
+// marked is an error with one of the errors of package relay in its chain, but not in its text.
+type marked struct{ err, mark error }
+
+func (e marked) Error() string   { return e.err.Error() }
+func (e marked) Unwrap() []error { return []error{e.err, e.mark} }
+
+// refusal returns the error that an answer means, or nil.
+func (t *target) refusal(status int, header http.Header, body []byte) error {
 	if status/100 == 2 {
-		return false, nil
+		return nil
 	}
-	answer := &rest.Error{Request: t.name, Status: status, Message: t.message(body)}
+	var answer error = &rest.Error{Request: t.name, Status: status, Message: t.message(body)}
+	hint := advice(status, header)
+	if status == http.StatusGone {
+		return projectors.Fatalf(hint, "%w", answer)
+	}
+	if hint != "" {
+		answer = fmt.Errorf("%w; %s", answer, hint)
+	}
+	unavailable := unavailable(status)
+	if status/100 == 4 && !unavailable && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
+		return projectors.Permanentf("%w", answer)
+	}
+	wait := retryAfter(header, time.Now())
+	switch t.pause(wait); {
+	case wait > 0, status == http.StatusTooManyRequests:
+		return marked{answer, relay.ErrBusy}
+	case unavailable:
+		return marked{answer, relay.ErrUnavailable}
+	}
+	return answer
+}
+
+// unavailable reports whether a status usually concerns the receiver, or a proxy before it, and not the message.
+func unavailable(status int) bool {
+	switch status {
+	case http.StatusUnauthorized, http.StatusPaymentRequired, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed,
+		http.StatusProxyAuthRequired, http.StatusTooEarly, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
+		return true
+	}
+	return status/100 == 3
+}
+
+// advice returns what a person can do about a status that stays, or "".
+func advice(status int, header http.Header) string {
 	switch status {
 	case http.StatusUnauthorized, http.StatusForbidden, http.StatusProxyAuthRequired:
-		return true, projectors.Fatalf("check the secret, and the user and password in the URL", "%w", answer)
+		return "check secret, secret_headers, and the user and password in the URL"
 	case http.StatusNotFound, http.StatusMethodNotAllowed:
-		return true, projectors.Fatalf("check the path of the URL", "%w", answer)
+		return "check the path of the URL"
 	case http.StatusGone:
-		return true, projectors.Fatalf("the receiver wants no more events: remove this relay, or ask its operator for another URL", "%w", answer)
+		return "the receiver wants no more events: remove this relay, or ask its operator for another URL"
 	case http.StatusPaymentRequired:
-		return true, projectors.Fatalf("ask the receiver's operator", "%w", answer)
-	case http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests:
-	default:
-		switch status / 100 {
-		case 3:
-			return true, projectors.Fatalf("redirects are not followed: write the new address in the URL"+redirectHost(header), "%w", answer)
-		case 4:
-			return false, projectors.Permanentf("%w", answer)
-		}
+		return "ask the receiver's operator"
+	case http.StatusRequestHeaderFieldsTooLarge:
+		return "with mode: structured, the event's metadata is in the body"
 	}
-	if wait := retryAfter(header, time.Now()); wait > 0 {
-		t.pause(wait)
-		return true, answer
+	if status/100 == 3 {
+		return "redirects are not followed: write the new address in the URL" + redirectHost(header)
 	}
-	return status == http.StatusTooManyRequests || status >= 502 && status <= 504, answer
+	return ""
 }
 
 // redirectHost names the host that a redirect leads to. Its path may be secret.
@@ -80,15 +115,19 @@ func (t *target) message(body []byte) string {
 	return text
 }
 
-// hider replaces the parts of a URL that may be secret. Many servers repeat the path of a request in their errors.
-func hider(u *url.URL) *strings.Replacer {
+// hider replaces secret headers, and the parts of a URL that may be secret. Many servers repeat them in their errors.
+func hider(u *url.URL, headers map[string]string) *strings.Replacer {
 	secrets := []string{u.RequestURI(), u.EscapedPath(), u.Path, u.RawQuery}
+	for _, value := range headers {
+		secrets = append(append(secrets, value), strings.Fields(value)...) // also a token without its scheme
+	}
 	for _, values := range u.Query() {
 		secrets = append(secrets, values...)
 	}
 	if password, ok := u.User.Password(); ok {
 		secrets = append(secrets, password, base64.StdEncoding.EncodeToString([]byte(u.User.Username()+":"+password)))
 	}
+	slices.SortStableFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may begin with another
 	var pairs []string
 	for _, secret := range secrets {
 		if len(secret) >= 4 { // shorter ones are in any text

@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -30,12 +31,16 @@ func TestErrorClasses(t *testing.T) {
 	defer server.Close()
 	target := open(t, server.URL)
 	defer target.Close()
-	for code, want := range map[int]projectors.ErrorClass{
-		301: projectors.Fatal, 302: projectors.Fatal, 307: projectors.Fatal, 308: projectors.Fatal,
-		400: projectors.Permanent, 409: projectors.Permanent, 413: projectors.Permanent, 415: projectors.Permanent, 422: projectors.Permanent, 431: projectors.Permanent,
-		401: projectors.Fatal, 402: projectors.Fatal, 403: projectors.Fatal, 404: projectors.Fatal, 405: projectors.Fatal, 407: projectors.Fatal, 410: projectors.Fatal,
-		408: projectors.Transient, 425: projectors.Transient, 429: projectors.Transient, 500: projectors.Transient, 502: projectors.Transient, 503: projectors.Transient, 504: projectors.Transient,
+	meanings := map[int]string{}
+	for want, codes := range map[string][]int{
+		"fatal": {410}, "busy": {429}, "permanent": {400, 409, 413, 415, 422, 431}, "transient": {408, 500, 501},
+		"unavailable": {301, 302, 307, 308, 401, 402, 403, 404, 405, 407, 425, 502, 503, 504},
 	} {
+		for _, code := range codes {
+			meanings[code] = want
+		}
+	}
+	for code, want := range meanings {
 		status.Store(int32(code))
 		rejected, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 1)})
 		if err != nil || len(rejected) != 1 {
@@ -43,8 +48,8 @@ func TestErrorClasses(t *testing.T) {
 			continue
 		}
 		got := rejected[0].Err
-		if projectors.Class(got) != want || (projectors.Hint(got) != "") != (want == projectors.Fatal) {
-			t.Errorf("%d is %v with the hint %q, want %v", code, projectors.Class(got), projectors.Hint(got), want)
+		if meaning(got) != want || !strings.Contains(got.Error()+projectors.Hint(got), advice(code, nil)) {
+			t.Errorf("%d is %s with the text %q, want %s", code, meaning(got), got, want)
 		}
 		if text := fmt.Sprintf("%d %s: the reason", code, http.StatusText(code)); !strings.Contains(got.Error(), text) {
 			t.Errorf("%v: want %q in it", got, text)
@@ -55,32 +60,28 @@ func TestErrorClasses(t *testing.T) {
 	}
 }
 
-// TestErrorForAllMessages checks that nothing more is sent after an error that concerns the receiver.
-func TestErrorForAllMessages(t *testing.T) {
-	var requests atomic.Int32
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		requests.Add(1)
-		w.WriteHeader(http.StatusGone)
-	}))
-	defer server.Close()
+func TestNoConnection(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	target := open(t, server.URL)
 	defer target.Close()
-	var messages []relay.Message
-	for i := range maxMessages {
-		messages = append(messages, relaytest.Message(target, fmt.Sprint(i), i))
+	m := relaytest.Message(target, "a", 1)
+	if got := meaning(target.post(t.Context(), &m)); got != "transient" {
+		t.Errorf("a connection that breaks after the request is %s", got)
 	}
-	rejected, err := target.Send(t.Context(), messages)
-	if err != nil || len(rejected) != maxMessages {
-		t.Fatalf("%d messages are rejected, %v", len(rejected), err)
+	server.Close()
+	if got := meaning(target.post(t.Context(), &m)); got != "busy" {
+		t.Errorf("a refused connection is %s", got)
 	}
-	for i, r := range rejected {
-		if r.Index != i || projectors.Class(r.Err) != projectors.Fatal {
-			t.Errorf("message %d is rejected with %v", r.Index, r.Err)
-		}
+}
+
+func meaning(err error) string {
+	switch {
+	case errors.Is(err, relay.ErrBusy):
+		return "busy"
+	case errors.Is(err, relay.ErrUnavailable):
+		return "unavailable"
 	}
-	if n := requests.Load(); n > concurrent {
-		t.Errorf("%d requests were sent to a receiver that wants none", n)
-	}
+	return projectors.Class(err).String()
 }
 
 // TestErrorsHaveNoSecrets: a server repeats what it has received.

@@ -10,9 +10,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/relay"
@@ -22,15 +24,15 @@ import (
 // answerBytes is the largest size that is read of an answer's body.
 const answerBytes = 16 << 10
 
-// post sends a message once. all reports whether an error concerns all messages, and not only this one.
-func (t *target) post(ctx context.Context, m *relay.Message) (all bool, err error) {
+// post sends a message once.
+func (t *target) post(ctx context.Context, m *relay.Message) error {
 	header, err := t.header(m, time.Now())
 	if err != nil {
-		return false, err
+		return err
 	}
 	status, answer, body, err := t.request(ctx, http.MethodPost, header, m.Body)
 	if err != nil {
-		return true, err
+		return err
 	}
 	return t.refusal(status, answer, body)
 }
@@ -39,7 +41,7 @@ func (t *target) post(ctx context.Context, m *relay.Message) (all bool, err erro
 func (t *target) header(m *relay.Message, now time.Time) (http.Header, error) {
 	header := http.Header{}
 	for _, h := range m.Headers {
-		if strings.ContainsFunc(h.Value, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f }) {
+		if hasControl(h.Value) {
 			return nil, projectors.Permanentf("webhook: header %s has a control character", h.Name)
 		}
 		header.Set(h.Name, h.Value)
@@ -70,12 +72,19 @@ func signatures(keys [][]byte, id, seconds string, body []byte) string {
 	return strings.Join(all, " ")
 }
 
-var errNoAnswer = fmt.Errorf("no answer within %s", answerWithin)
+// hasControl reports whether a value has a character that a header must not have.
+func hasControl(value string) bool {
+	return strings.ContainsFunc(value, func(c rune) bool { return c < ' ' && c != '\t' || c == 0x7f })
+}
 
 // request sends a request and reads the answer. An error means that the receiver has not answered.
 func (t *target) request(ctx context.Context, method string, header http.Header, body []byte) (status int, answer http.Header, text []byte, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, answerWithin, errNoAnswer)
+	ctx, cancel := context.WithTimeoutCause(ctx, t.timeout, t.noAnswer)
 	defer cancel()
+	var connecting atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { connecting.Store(true) }, GotConn: func(httptrace.GotConnInfo) { connecting.Store(false) },
+	})
 	r, err := http.NewRequestWithContext(ctx, method, t.url.String(), bytes.NewReader(body))
 	if err != nil {
 		return 0, nil, nil, projectors.Fatalf("", "%s: the URL cannot be used for a request", t.name)
@@ -84,6 +93,9 @@ func (t *target) request(ctx context.Context, method string, header http.Header,
 		r.Header = header
 	}
 	r.Header.Set("User-Agent", "lanternist")
+	for name, value := range t.secretHeaders {
+		r.Header.Set(name, value)
+	}
 	response, err := t.http.Do(r)
 	if err == nil {
 		defer response.Body.Close()
@@ -96,5 +108,8 @@ func (t *target) request(ctx context.Context, method string, header http.Header,
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	return 0, nil, nil, fmt.Errorf("%s: %w", t.name, err)
+	if err = fmt.Errorf("%s: %w", t.name, err); connecting.Load() {
+		err = marked{err, relay.ErrBusy}
+	}
+	return 0, nil, nil, err
 }

@@ -1,11 +1,7 @@
 package webhook
 
 import (
-	"fmt"
-	"net/http"
-	"net/http/httptest"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -60,33 +56,6 @@ func TestHeaderWithLineBreak(t *testing.T) {
 	messages[0].Headers = append(messages[0].Headers, relay.Header{Name: "ce-subject", Value: "a\r\nb: c"})
 	rejected, err := target.Send(t.Context(), messages)
 	if err != nil || len(rejected) != 1 || rejected[0].Index != 0 || projectors.Class(rejected[0].Err) != projectors.Permanent {
-		t.Errorf("rejected %v, %v", rejected, err)
-	}
-}
-
-// TestRequestsAtTheSameTime: the server answers only when the largest number of requests has arrived together.
-func TestRequestsAtTheSameTime(t *testing.T) {
-	var active, most atomic.Int32
-	all := make(chan struct{})
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
-		n := active.Add(1)
-		defer active.Add(-1)
-		if n == concurrent && most.Swap(n) < concurrent {
-			close(all)
-		}
-		if n > concurrent {
-			t.Errorf("%d requests at the same time", n)
-		}
-		<-all
-	}))
-	defer server.Close()
-	target := open(t, server.URL)
-	defer target.Close()
-	var messages []relay.Message
-	for i := range 3 * concurrent {
-		messages = append(messages, relaytest.Message(target, fmt.Sprint(i), i))
-	}
-	if rejected, err := target.Send(t.Context(), messages); err != nil || len(rejected) > 0 {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
 }

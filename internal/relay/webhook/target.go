@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -9,29 +10,27 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/lanternist/lanternist/internal/blob/rest"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
 const (
-	// concurrent is the largest number of requests at the same time.
-	concurrent = 16
-	// maxMessages keeps a call of Send short: a slow receiver answers eight times in it.
-	maxMessages = 8 * concurrent
-	// answerWithin is the longest time that a request may take.
-	answerWithin = 30 * time.Second
+	defaultConcurrency = 16
+	defaultTimeout     = 30 * time.Second
 	// retryAfterMax is the longest wait that a receiver can ask for.
 	retryAfterMax = 24 * time.Hour
 )
 
 type target struct {
-	url  *url.URL
-	name string            // of the receiver, for errors: without the path, which may be secret
-	hide *strings.Replacer // replaces secrets in the receiver's texts
-	keys [][]byte
-	http *http.Client
+	url           *url.URL
+	name          string            // of the receiver, for errors: without the path, which may be secret
+	hide          *strings.Replacer // replaces secrets in the receiver's texts
+	keys          [][]byte
+	secretHeaders map[string]string
+	timeout       time.Duration
+	noAnswer      error // after the timeout
+	concurrency   int
+	http          *http.Client
 
 	mu       sync.Mutex
 	resumeAt time.Time // the receiver asked for no requests before this time
@@ -43,12 +42,21 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &target{url: u, name: u.Scheme + "://" + u.Host, hide: hider(u), keys: keys, http: rest.NewHTTP()}, nil
+	t := &target{
+		url: u, name: u.Scheme + "://" + u.Host, hide: hider(u, address.SecretHeaders), keys: keys, secretHeaders: address.SecretHeaders,
+		timeout: cmp.Or(address.Timeout, defaultTimeout), concurrency: cmp.Or(address.Concurrency, defaultConcurrency), http: rest.NewHTTP(),
+	}
+	t.noAnswer = fmt.Errorf("no answer within %s", t.timeout)
+	if transport, ok := t.http.Transport.(*http.Transport); ok {
+		transport.ResponseHeaderTimeout = 0 // t.timeout applies, and may be longer
+		transport.MaxIdleConns, transport.MaxIdleConnsPerHost = t.concurrency, t.concurrency
+	}
+	return t, nil
 }
 
 // Capabilities implements relay.Target. The receiver decides about sizes, and whether it drops duplicates.
 func (t *target) Capabilities() relay.Capabilities {
-	return relay.Capabilities{Order: true, MaxMessages: maxMessages, Binding: relay.Binding{Prefix: "ce-", Escape: true}}
+	return relay.Capabilities{Order: true, Concurrency: t.concurrency, Binding: relay.Binding{Prefix: "ce-", Escape: true}}
 }
 
 // Close implements relay.Target.
@@ -57,33 +65,13 @@ func (t *target) Close() error {
 	return nil
 }
 
-// Send implements relay.Target. If an answer concerns all messages, those that were not sent yet are returned with the
-// same error.
+// Send implements relay.Target. It sends the messages one after the other, and may be called concurrently.
 func (t *target) Send(ctx context.Context, messages []relay.Message) (rejected []relay.Rejected, err error) {
-	if err := t.awaitResume(ctx); err != nil {
-		return nil, err
-	}
-	unsent, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	errs := make([]error, len(messages))
-	var requests errgroup.Group
-	requests.SetLimit(concurrent)
 	for i := range messages {
-		requests.Go(func() error {
-			if unsent.Err() != nil {
-				errs[i] = fmt.Errorf("not sent, because another request failed: %w", context.Cause(unsent))
-				return nil //nolint:nilerr // errs has the reason
-			}
-			var all bool
-			if all, errs[i] = t.post(ctx, &messages[i]); all {
-				stop(errs[i])
-			}
-			return nil
-		})
-	}
-	_ = requests.Wait() // the functions return no errors
-	for i, err := range errs {
-		if err != nil {
+		if err := t.awaitResume(ctx); err != nil {
+			return nil, err
+		}
+		if err := t.post(ctx, &messages[i]); err != nil {
 			rejected = append(rejected, relay.Rejected{Index: i, Err: err})
 		}
 	}

@@ -55,14 +55,25 @@ func TestReceiverAsksToWait(t *testing.T) {
 }
 
 func TestReceiverDoesNotAnswer(t *testing.T) {
+	for timeout, want := range map[time.Duration]time.Duration{0: 30 * time.Second, 5 * time.Minute: 5 * time.Minute} {
+		receiverDoesNotAnswer(t, timeout, want)
+	}
+}
+
+func receiverDoesNotAnswer(t *testing.T, timeout, want time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
-		target := open(t, "https://partner.example/hooks")
+		opened, err := Open(t.Context(), relay.Address{URL: "https://partner.example/hooks", Timeout: timeout})
+		if err != nil {
+			t.Fatal(err)
+		}
+		target, start := opened.(*target), time.Now()
 		target.http.Transport = transport(func(r *http.Request) (*http.Response, error) {
 			<-r.Context().Done()
 			return nil, r.Context().Err()
 		})
 		rejected, err := target.Send(t.Context(), []relay.Message{relaytest.Message(target, "a", 1)})
-		if err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Transient || !strings.Contains(rejected[0].Err.Error(), "no answer within 30s") {
+		if err != nil || len(rejected) != 1 || projectors.Class(rejected[0].Err) != projectors.Transient || time.Since(start) != want ||
+			!strings.Contains(rejected[0].Err.Error(), "no answer within "+want.String()) {
 			t.Errorf("rejected %v, %v", rejected, err)
 		}
 	})
