@@ -12,6 +12,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -188,11 +189,14 @@ func (a *assignment) value(t *row.Type, variables map[string]any, data json.RawM
 			return celrow.Text(t, types.String(text))
 		}
 	}
-	out, err := a.program.eval(variables)
+	result, err := a.program.program.Eval(expr.Variables(variables))
+	if err == nil {
+		err = result.Required() // a missing amount must not erase a balance
+	}
 	if err != nil {
 		return row.Value{}, err
 	}
-	return celrow.Text(t, out)
+	return celrow.Text(t, result.Value)
 }
 
 // valueAt returns the JSON at a path, as it is written, or nil if the path does not exist.

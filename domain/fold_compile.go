@@ -7,6 +7,7 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/suggest"
@@ -41,13 +42,7 @@ func CompileFolds(folds []*Fold, registry *contracts.Registry) ([]*Fold, error) 
 
 // compile compiles all expressions.
 func (f *Fold) compile() (mistakes []ruleMistake) {
-	s, err := newScope(map[string]tableVersions{"state": {then: f.schema}, "event": {then: storedEvents}}, false)
-	if err == nil {
-		s.env, err = s.env.Extend(cel.Variable("data", cel.DynType))
-	}
-	if err != nil {
-		return []ruleMistake{{f.line, err.Error()}}
-	}
+	s := newScope(map[string]tableVersions{"state": {then: f.schema}, "event": {then: storedEvents}}, map[string]*cel.Type{"data": cel.DynType})
 	cases := make(map[string]*foldCase, len(f.cases))
 	for typ, given := range f.cases {
 		c := *given
@@ -98,19 +93,14 @@ func (f *Fold) assignment(s *scope, typ string, a *assignment) []ruleMistake {
 		return mistakes
 	}
 	if t := &f.columns[at].Type; t.OID != 0 && !fits(t, p.typ.Kind()) {
-		mistakes = append(mistakes, ruleMistake{a.line, fmt.Sprintf("%s is a %s, and the column a %s", what, nullable.ReplaceAllString(p.typ.String(), "$1"), t.Name)})
+		mistakes = append(mistakes, ruleMistake{a.line, fmt.Sprintf("%s is a %s, and the column a %s", what, expr.TypeName(p.typ), t.Name)})
 	}
-	a.program, a.path = p, dataPath(s.env, a.text)
+	a.program, a.path = p, dataPath(p.program.Tree())
 	return mistakes
 }
 
 // dataPath returns the path of the value that an expression takes from the data, or nil if it does more than that.
-func dataPath(env *cel.Env, text string) (path []string) {
-	parsed, issues := env.Parse(text)
-	if issues.Err() != nil {
-		return nil
-	}
-	e := parsed.NativeRep().Expr()
+func dataPath(e ast.Expr) (path []string) {
 	for ; e.Kind() == ast.SelectKind && !e.AsSelect().IsTestOnly(); e = e.AsSelect().Operand() {
 		path = append(path, e.AsSelect().FieldName())
 	}

@@ -93,22 +93,25 @@ func variablesOf(ev *event.Event) map[string]any {
 func (t *Translator) apply(ctx context.Context, c *compiledRule, ev *event.Event, variables map[string]any) (event.Envelope, bool, error) {
 	e := event.Envelope{Type: c.Event, Version: c.Version}
 	if c.when != nil {
-		if holds, err := c.when.holds(variables); !holds || err != nil {
+		if holds, err := c.when.holds(ctx, variables); !holds || err != nil {
 			return e, false, wrap("when", err)
 		}
 	}
 	if c.subject != nil {
-		out, err := c.subject.eval(variables)
+		result, err := c.subject.eval(ctx, variables)
+		if err == nil {
+			err = result.Required()
+		}
 		if err != nil {
 			return e, false, wrap("subject", err)
 		}
-		text, ok := out.(types.String)
+		text, ok := result.Value.(types.String)
 		if !ok {
 			return e, false, errors.New("subject: it is no text")
 		}
 		e.Subject = string(text)
 	}
-	data, err := c.data.append(nil, variables, "data")
+	data, err := c.data.append(ctx, nil, variables, "data")
 	if err != nil {
 		return e, false, err
 	}
@@ -136,9 +139,9 @@ func wrap(what string, err error) error {
 }
 
 // append appends the data as JSON.
-func (d *compiledData) append(dst []byte, variables map[string]any, what string) ([]byte, error) {
+func (d *compiledData) append(ctx context.Context, dst []byte, variables map[string]any, what string) ([]byte, error) {
 	if d.program != nil {
-		out, err := d.program.appendJSON(dst, variables)
+		out, err := d.program.appendJSON(ctx, dst, variables)
 		return out, wrap(what, err)
 	}
 	dst = append(dst, '{')
@@ -148,7 +151,7 @@ func (d *compiledData) append(dst []byte, variables map[string]any, what string)
 		}
 		dst = append(row.AppendJSONString(dst, []byte(member.name)), ':')
 		var err error
-		if dst, err = member.append(dst, variables, what+"."+member.name); err != nil {
+		if dst, err = member.append(ctx, dst, variables, what+"."+member.name); err != nil {
 			return dst, err
 		}
 	}
@@ -212,7 +215,7 @@ func (t *Translator) appendRows(ctx context.Context, dst []byte, w *withRows, ou
 		}
 		data, err := t.rowData(w, other.schema)
 		if err == nil {
-			dst, err = data.append(dst, map[string]any{"row": newRow(other.schema, other.row, true)}, "with."+w.name+".data")
+			dst, err = data.append(ctx, dst, map[string]any{"row": newRow(other.schema, other.row, true)}, "with."+w.name+".data")
 		}
 		if err != nil {
 			return dst, err

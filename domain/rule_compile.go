@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -31,10 +33,7 @@ type compiledData struct {
 // compile compiles the rule for a version of its table. now is the present definition, when that is known.
 func (r *Rule) compile(then, now *row.Schema) (*compiledRule, []ruleMistake) {
 	versions := tableVersions{then, now}
-	s, err := newScope(map[string]tableVersions{"before": versions, "after": versions}, true)
-	if err != nil {
-		return nil, []ruleMistake{{r.line, err.Error()}}
-	}
+	s := newScope(map[string]tableVersions{"before": versions, "after": versions}, map[string]*cel.Type{"changed": cel.ListType(cel.StringType)})
 	c := &compiledRule{Rule: r}
 	var mistakes []ruleMistake
 	optional := func(e expression, what string, wanted types.Kind, want string) *program {
@@ -43,7 +42,7 @@ func (r *Rule) compile(then, now *row.Schema) (*compiledRule, []ruleMistake) {
 		}
 		p, found := s.compile(e, what)
 		if p != nil && p.typ.Kind() != wanted && p.typ.Kind() != types.DynKind {
-			found = append(found, ruleMistake{e.line, fmt.Sprintf("%s must be %s, and is %s", what, want, nullable.ReplaceAllString(p.typ.String(), "$1"))})
+			found = append(found, ruleMistake{e.line, fmt.Sprintf("%s must be %s, and is %s", what, want, expr.TypeName(p.typ))})
 		}
 		mistakes = append(mistakes, found...)
 		return p
@@ -91,10 +90,7 @@ func (s *scope) template(t *template, what string) (*compiledData, []ruleMistake
 // compile compiles the template for rows of the other table, for one version of it.
 func (w *withRows) compile(then, now *row.Schema) (*compiledData, []ruleMistake) {
 	versions := tableVersions{then, now}
-	s, err := newScope(map[string]tableVersions{"row": versions}, false)
-	if err != nil {
-		return nil, []ruleMistake{{w.line, err.Error()}}
-	}
+	s := newScope(map[string]tableVersions{"row": versions}, nil)
 	of := w.data
 	if !of.object && of.text == "" {
 		of.text, of.line = "row", w.line

@@ -1,64 +1,47 @@
 package domain
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types"
-	"cel.dev/cel-go/common/types/ref"
-	"cel.dev/cel-go/ext"
 
 	"github.com/lanternist/lanternist/internal/celjson"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// costLimit bounds the work of one evaluation, in CEL's units: far above what any event takes, and well below a second.
-const costLimit = 10_000_000
-
-// baseEnv is the CEL environment of rules, which is that of views.
-var baseEnv = sync.OnceValues(func() (*cel.Env, error) {
-	return cel.NewEnv(cel.CrossTypeNumericComparisons(true), ext.Strings(), ext.Math())
-})
-
 // scope has the variables that expressions can name.
 type scope struct {
-	env  *cel.Env
+	env  *expr.Env
 	rows map[string]tableVersions // by variable
 }
 
-// newScope returns the scope of rows, and of the list changed when that is wanted.
-func newScope(rows map[string]tableVersions, changed bool) (*scope, error) {
-	base, err := baseEnv()
-	if err != nil {
-		return nil, fmt.Errorf("CEL environment: %w", err)
-	}
-	provider := &rowTypes{Provider: base.CELTypeProvider(), tables: map[string]tableVersions{}}
-	options := []cel.EnvOption{cel.CustomTypeProvider(provider)}
+// newScope returns the scope of rows and of other variables.
+func newScope(rows map[string]tableVersions, others map[string]*cel.Type) *scope {
+	provider := &rowTypes{Provider: expr.StandardTypes(), tables: map[string]tableVersions{}}
+	declared := map[string]*cel.Type{}
+	maps.Copy(declared, others)
 	for name, v := range rows {
 		provider.tables[rowType(v.then)] = v
-		options = append(options, cel.Variable(name, types.NewObjectType(rowType(v.then))))
+		declared[name] = types.NewObjectType(rowType(v.then))
 	}
-	if changed {
-		options = append(options, cel.Variable("changed", cel.ListType(cel.StringType)))
-	}
-	env, err := base.Extend(options...)
-	if err != nil {
-		return nil, fmt.Errorf("CEL environment: %w", err)
-	}
-	return &scope{env: env, rows: rows}, nil
+	return &scope{env: expr.NewEnv(expr.Config{Variables: declared, Types: provider}), rows: rows}
 }
 
 // program is a compiled expression. It is safe for concurrent use.
 type program struct {
-	program cel.Program
-	typ     *cel.Type
+	program  *expr.Program
+	typ      *cel.Type
+	warnings []ruleMistake
 	// An expression that only names a column gets its exact value, from here.
 	column   *placedColumn
 	variable string
@@ -66,29 +49,26 @@ type program struct {
 
 // compile compiles an expression and returns every mistake in it, with its line.
 func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
-	checked, issues := s.env.Compile(e.text)
-	if issues.Err() != nil {
+	compiled, problems := s.env.Compile(e.text)
+	if compiled == nil {
 		var mistakes []ruleMistake
-		for _, problem := range issues.Errors() {
-			message, meant := nullable.ReplaceAllString(problem.Message, "$1"), s.meant(problem.Message)
+		for _, problem := range problems {
+			meant := s.meant(problem.Message)
 			if strings.HasPrefix(meant, " (") { // the hint knows columns, CEL only variables
-				message, _, _ = strings.Cut(message, " (did you mean ")
+				problem.Message, _, _ = strings.Cut(problem.Message, " (did you mean ")
 			}
-			mistakes = append(mistakes, ruleMistake{e.line + max(problem.Location.Line()-1, 0), fmt.Sprintf("%s: CEL, column %d: %s%s",
-				what, problem.Location.Column()+1, message, meant)})
+			mistakes = append(mistakes, ruleMistake{e.line + problem.Line, fmt.Sprintf("%s: %s%s", what, problem, meant)})
 		}
 		return nil, mistakes
 	}
-	made, err := s.env.Program(checked, cel.CostLimit(costLimit), cel.EvalOptions(cel.OptOptimize))
-	if err != nil {
-		return nil, []ruleMistake{{e.line, fmt.Sprintf("%s: CEL: %v", what, err)}}
+	p := &program{program: compiled, typ: compiled.Type()}
+	for _, warning := range compiled.Warnings(nil) {
+		p.warnings = append(p.warnings, ruleMistake{e.line + warning.Line, what + ": " + warning.String()})
 	}
-	p := &program{program: made, typ: checked.OutputType()}
-	if root := checked.NativeRep().Expr(); root.Kind() == ast.SelectKind && !root.AsSelect().IsTestOnly() {
-		if of := root.AsSelect().Operand(); of.Kind() == ast.IdentKind {
-			if v, ok := s.rows[of.AsIdent()]; ok {
-				p.variable, p.column = of.AsIdent(), v.column(root.AsSelect().FieldName())
-			}
+	if root := compiled.Tree(); root.Kind() == ast.SelectKind && !root.AsSelect().IsTestOnly() {
+		variable, member := expr.Selection(root)
+		if v, ok := s.rows[variable]; ok {
+			p.variable, p.column = variable, v.column(member)
 		}
 	}
 	return p, nil
@@ -103,7 +83,6 @@ type ruleMistake struct {
 var (
 	undefinedField = regexp.MustCompile(`^undefined field '([^']*)'`)
 	undeclaredName = regexp.MustCompile(`^undeclared reference to '([^']*)'`)
-	nullable       = regexp.MustCompile(`wrapper\((\w+)\)`)
 )
 
 // meant returns a suggestion for an unknown name, or nothing.
@@ -127,17 +106,17 @@ func (s *scope) meant(message string) string {
 	return ""
 }
 
-// eval evaluates the expression.
-func (p *program) eval(variables map[string]any) (ref.Val, error) {
-	out, _, err := p.program.Eval(variables)
-	if err == nil && types.IsError(out) {
-		err = out.Value().(error) // the value of a CEL error is a Go error
+// eval evaluates the expression of a rule until ctx ends. That is no failure of the rule.
+func (p *program) eval(ctx context.Context, variables expr.Variables) (expr.Result, error) {
+	result, err := p.program.EvalContext(ctx, variables)
+	if err != nil && ctx.Err() != nil {
+		return result, &passingError{ctx.Err()}
 	}
-	return out, err
+	return result, err
 }
 
 // appendJSON appends the value of the expression as JSON.
-func (p *program) appendJSON(dst []byte, variables map[string]any) ([]byte, error) {
+func (p *program) appendJSON(ctx context.Context, dst []byte, variables expr.Variables) ([]byte, error) {
 	if p.column != nil {
 		if r, ok := variables[p.variable].(*rowValue); ok {
 			if value := p.column.value(r); value.Kind != row.Unchanged {
@@ -145,24 +124,24 @@ func (p *program) appendJSON(dst []byte, variables map[string]any) ([]byte, erro
 			}
 		}
 	}
-	out, err := p.eval(variables)
+	result, err := p.eval(ctx, variables)
 	if err != nil {
 		return dst, err
 	}
-	return celjson.Append(dst, out)
+	return celjson.Append(dst, result.Value)
 }
 
 var errNotBool = errors.New("it is neither true nor false")
 
-// holds evaluates a condition.
-func (p *program) holds(variables map[string]any) (bool, error) {
-	out, err := p.eval(variables)
+// holds evaluates a condition. Null is false.
+func (p *program) holds(ctx context.Context, variables expr.Variables) (bool, error) {
+	result, err := p.eval(ctx, variables)
 	if err != nil {
 		return false, err
 	}
-	b, ok := out.(types.Bool)
+	is, ok := result.Holds()
 	if !ok {
 		return false, errNotBool
 	}
-	return bool(b), nil
+	return is, nil
 }

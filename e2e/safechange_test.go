@@ -39,7 +39,7 @@ func TestChangeThatLosesDocuments(t *testing.T) {
 		}
 	}
 
-	in.put("product", view+"  stars: {cel: \"row.rating * 2.0\"}\n")
+	in.put("product", view+"  stars: {cel: \"100 / int(coalesce(row.rating, 0))\"}\n") // divides by zero without a rating
 	expect(3, 209, "apply --wait", "lacks 169 of the present documents", "field stars", "apply --allow-missing")
 	expect(0, 209, "status", "generation 2 was not promoted")
 	in.database.Exec("UPDATE product SET title = 'lamp' WHERE id = 100")

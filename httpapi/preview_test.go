@@ -66,7 +66,7 @@ func TestPreviewEndsAtItsTimeLimit(t *testing.T) {
 }
 
 func TestPreviewCountsRowsThatCannotBeComposed(t *testing.T) {
-	in := previewOf("row.customer_id * 2")
+	in := previewOf("98 / coalesce(row.customer_id, 0)")
 	in.Body.Check = true
 	out, err := previewer(t, time.Minute).preview(t.Context(), in)
 	must(t, err)

@@ -32,3 +32,36 @@ func TestExpressionsThatMayBeNull(t *testing.T) {
 		t.Errorf("a list or null: %v", err)
 	}
 }
+
+// Order 12 has no customer, no note and no tags.
+func TestNullInDocuments(t *testing.T) {
+	const customer = "c: {one: customers, on: {id: customer_id}, hidden: true, fields: {name: }}, "
+	for rest, want := range map[string]string{
+		`{e: {cel: "row.customer_id + 1"}}`:                            `{"e":null}`,
+		`{e: {cel: "row.?customer_id.orValue(0) + 1"}}`:                `{"e":1}`,
+		`{e: {cel: "row.note.gift"}}`:                                  `{"e":null}`,
+		`{e: {cel: "row.tags.map(t, t + '!')"}}`:                       `{"e":null}`,
+		`{` + customer + `e: {cel: "doc.c.name.upperAscii()"}}`:        `{"e":null}`,
+		`{` + customer + `e: {cel: "coalesce(doc.c.name, 'nobody')"}}`: `{"e":"nobody"}`,
+		`{e: {cel: "row.customer_id * 2"}, f: {cel: "doc.e == null"}}`: `{"e":null,"f":true}`,
+		`{id: }, where: "row.customer_id > 1"`:                         "",
+		`{id: }, where: "row.note.gift != true"`:                       "",
+		`{id: }, where: "row.customer_id > 1 || row.customer_id != 1"`: `{"id":12}`,
+	} {
+		v := compileView(t, "{view: v, from: orders, search: , fields: "+rest+"}")
+		if got := string(openShop(t, v).document(v, "12").Body); got != want {
+			t.Errorf("%s: %s, want %s", rest, got, want)
+		}
+	}
+}
+
+// A comparison with null must not choose the winner of a merge.
+func TestMergeFunctionRefusesNull(t *testing.T) {
+	v := compileView(t, `{view: v, from: orders, search: , fields: {
+		items: {many: order_items, on: {order_id: id}, fields: {line_no: }}, top: {merge: items, cel: "a.price >= b.price ? a : b"}}}`)
+	s := openShop(t, v).snapshot()
+	defer s.Close()
+	if _, err := v.Composer().Compose(s, []byte(textKey("10"))); err == nil || !strings.Contains(err.Error(), "b.price is null; give it a default with coalesce") {
+		t.Errorf("error: %v", err)
+	}
+}

@@ -6,15 +6,13 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-	"sync"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
-	"cel.dev/cel-go/ext"
 
-	"github.com/lanternist/lanternist/internal/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -22,87 +20,52 @@ import (
 // far below it, and one that multiplies such lists with each other does not.
 const costLimit = 100_000_000
 
-// interruptEvery is the number of iterations of an expression's loops after which its context is checked.
-const interruptEvery = 16
-
 // program is a compiled expression. It is safe for concurrent use.
 type program struct {
 	what    string // "field big", "where of items": for messages
 	place   string // file:line
-	program cel.Program
+	program *expr.Program
 	celType *cel.Type
 	typ     row.Type // of the result, or of the elements when it is a list
 	many    bool
-	loops   bool // the expression has a macro such as map or exists
-
-	operands []operand // see untestedOperands
 }
-
-// baseEnv returns the CEL environment: the standard library with its string and math extensions, nullable values, and
-// comparison between numbers of different types, so that doc.total > 1000 works for every numeric type.
-var baseEnv = sync.OnceValues(func() (*cel.Env, error) {
-	return cel.NewEnv(cel.CrossTypeNumericComparisons(true), ext.Strings(), ext.Math(), celrow.Nullable())
-})
 
 // program compiles an expression over the row of an object and, if withDoc, over the object's fields. It returns nil
 // after a problem.
 func (c *compiler) program(o *object, def *exprDef, withDoc bool) *program {
-	variables := []cel.EnvOption{cel.Variable("row", types.NewObjectType(o.rowType))}
+	variables := map[string]*cel.Type{"row": types.NewObjectType(o.rowType)}
 	if withDoc {
-		variables = append(variables, cel.Variable("doc", types.NewObjectType(o.typ)))
+		variables["doc"] = types.NewObjectType(o.typ)
 	}
-	checked := c.check(def, variables, func(message string) string { return c.meantInExpr(o, message, "row", withDoc) })
-	if checked == nil {
+	p := c.expression(def, expr.Config{Variables: variables}, func(message string) string { return c.meantInExpr(o, message, "row", withDoc) })
+	if p == nil {
 		return nil
 	}
-	if name := bareVariable(checked.ast); name != "" {
+	if name := bareVariable(p.program.Tree()); name != "" {
 		c.failf(def.line, "CEL: %s is used as a whole; name one of its fields, as in %s.id", name, name)
 		return nil
-	}
-	p := c.compiled(checked, def)
-	if p != nil {
-		p.operands = c.untestedOperands(o, checked.ast)
 	}
 	return p
 }
 
-// checkedExpr is an expression whose names and types are correct, with the environment that it was checked in.
-type checkedExpr struct {
-	env *cel.Env
-	ast *cel.Ast
-}
-
-// check parses an expression over the given variables and checks its types. After a problem it returns nil, and adds
-// the suggestion that meant returns to the message.
-func (c *compiler) check(def *exprDef, variables []cel.EnvOption, meant func(message string) string) *checkedExpr {
+// expression compiles an expression over the variables of cfg. After a problem it returns nil, and adds the suggestion
+// that meant returns to the message.
+func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message string) string) *program {
 	c.env.line = def.line
-	env, err := c.celEnv(variables)
-	if err != nil {
-		c.failf(def.line, "CEL environment: %v", err)
+	cfg.Types, cfg.CostLimit = c.env, costLimit
+	cfg.RefuseFraction = true // sinks index the field as an integer
+	compiled, problems := expr.NewEnv(cfg).Compile(def.text)
+	for _, problem := range problems {
+		c.failf(def.line+problem.Line, "%s%s%s", problem, nullHint(problem.Message), meant(problem.Message))
+	}
+	if compiled == nil {
 		return nil
 	}
-	checked, issues := celrow.Compile(env, def.text)
-	if issues.Err() != nil {
-		for _, problem := range issues.Errors() {
-			c.failf(def.line+max(problem.Location.Line()-1, 0), "CEL, column %d: %s%s",
-				problem.Location.Column()+1, plainTypes(problem.Message), meant(problem.Message))
-		}
-		return nil
+	for _, warning := range compiled.Warnings(nil) {
+		c.made.warnings = append(c.made.warnings, Problem{c.def.File, def.line + warning.Line, warning.String()})
 	}
-	return &checkedExpr{env, checked}
-}
-
-// compiled makes a program of a checked expression. It returns nil after a problem.
-func (c *compiler) compiled(checked *checkedExpr, def *exprDef) *program {
-	compiled, err := checked.env.Program(checked.ast, cel.CostLimit(costLimit), cel.EvalOptions(cel.OptOptimize),
-		cel.InterruptCheckFrequency(interruptEvery))
-	if err != nil {
-		c.failf(def.line, "CEL: %v", err)
-		return nil
-	}
-	p := &program{program: compiled, celType: checked.ast.OutputType(), place: fmt.Sprintf("%s:%d", c.def.File, def.line)}
+	p := &program{program: compiled, celType: compiled.Type(), place: fmt.Sprintf("%s:%d", c.def.File, def.line)}
 	p.typ, p.many = resultType(p.celType)
-	p.loops = len(ast.MatchDescendants(ast.NavigateAST(checked.ast.NativeRep()), ast.KindMatcher(ast.ComprehensionKind))) > 0
 	return p
 }
 
@@ -113,7 +76,7 @@ func (c *compiler) filter(o *object, def *exprDef, withDoc bool) *program {
 		return nil
 	}
 	if kind := p.celType.Kind(); kind != types.BoolKind && kind != types.DynKind {
-		c.failf(def.line, "where must be true or false, and is %s", plainTypes(p.celType.String()))
+		c.failf(def.line, "where must be true or false, and is %s", expr.TypeName(p.celType))
 		return nil
 	}
 	p.what = "where"
@@ -123,31 +86,17 @@ func (c *compiler) filter(o *object, def *exprDef, withDoc bool) *program {
 	return p
 }
 
-// celEnv returns the environment of expressions over the given variables.
-func (c *compiler) celEnv(variables []cel.EnvOption) (*cel.Env, error) {
-	base, err := baseEnv()
-	if err != nil {
-		return nil, err
-	}
-	if c.env.Provider == nil {
-		c.env.Provider = base.CELTypeProvider()
-	}
-	return base.Extend(append([]cel.EnvOption{cel.CustomTypeProvider(c.env)}, variables...)...)
-}
-
 var (
 	undefinedField = regexp.MustCompile(`^undefined field '([^']*)'`)
 	undeclaredName = regexp.MustCompile(`^undeclared reference to '([^']*)'`)
-	nullableType   = regexp.MustCompile(`wrapper\((\w+)\)`)
 )
 
-// plainTypes removes from a message that a type can be null, because every column can. If the results of a conditional
-// are a list or an object and null, it adds how to write that.
-func plainTypes(message string) string {
+// nullHint returns how to write a conditional whose results are a list or an object and null, or "" for another problem.
+func nullHint(message string) string {
 	if strings.Contains(message, "'_?_:_'") && strings.Contains(message, "null") {
-		message += "; write dyn(…) around the value that is not null"
+		return "; write dyn(…) around the value that is not null"
 	}
-	return nullableType.ReplaceAllString(message, "$1")
+	return ""
 }
 
 // meantInExpr returns a suggestion for an unknown name in an expression of object o, or "". rowName is the variable
@@ -180,70 +129,56 @@ func (c *compiler) meantInExpr(o *object, message, rowName string, withDoc bool)
 }
 
 // bareVariable returns "doc" or "row" if the expression uses that variable other than to select a field from it.
-func bareVariable(checked *cel.Ast) string {
-	selected := map[int64]bool{}
-	bare := ""
-	ast.PreOrderVisit(checked.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
-		switch e.Kind() {
-		case ast.SelectKind:
-			selected[e.AsSelect().Operand().ID()] = true
-		case ast.IdentKind:
-			if name := e.AsIdent(); (name == "doc" || name == "row") && !selected[e.ID()] {
-				bare = name
-			}
-		}
+func bareVariable(root ast.Expr) string {
+	uses := map[string]int{} // other than selections
+	ast.PreOrderVisit(root, ast.NewExprVisitor(func(e ast.Expr) {
+		variable, _ := expr.Selection(e)
+		uses[variable]--
+		uses[e.AsIdent()]++
 	}))
-	return bare
+	for _, name := range []string{"doc", "row"} {
+		if uses[name] > 0 {
+			return name
+		}
+	}
+	return ""
 }
 
-// eval evaluates the expression for an instance. If the expression failed, the error wraps ErrEvaluate. If rows could
-// not be read, it is the error of the mirror.
+// eval evaluates the expression for an instance. It is null if it reads a member that JSON does not have. If the
+// expression failed, the error wraps ErrEvaluate. If rows could not be read, it is the error of the mirror.
 func (p *program) eval(in *instance) (ref.Val, error) {
-	out, err := p.run(in.composer.ctx, (*activation)(in))
-	if in.composer.failure != nil {
+	result, err := p.program.EvalContext(in.composer.ctx, (*activation)(in))
+	switch {
+	case in.composer.failure != nil:
 		return nil, in.composer.failure
+	case expr.IsMissing(err):
+		return types.NullValue, nil
 	}
-	if err != nil {
-		return nil, p.nameNull(in, err)
-	}
-	return out, nil
+	return result.Value, p.failure(in.composer.ctx, err)
 }
 
-// run evaluates the expression over variables. The error wraps ErrEvaluate, or is that of ctx.
-func (p *program) run(ctx context.Context, variables cel.Activation) (ref.Val, error) {
-	out, _, err := p.execute(ctx, variables)
+// failure returns the error of an evaluation, which wraps ErrEvaluate or is that of ctx. It returns nil for nil.
+func (p *program) failure(ctx context.Context, err error) error {
+	if err == nil {
+		return nil
+	}
 	if stopped := ctx.Err(); stopped != nil {
-		return nil, stopped
+		return stopped
 	}
-	if err == nil && types.IsError(out) {
-		err = out.Value().(error)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %s: %w", ErrEvaluate, p.place, p.what, err)
-	}
-	return out, nil
-}
-
-// execute evaluates the expression until ctx ends. Only loops can be interrupted, so other expressions avoid the cost
-// of watching the context.
-func (p *program) execute(ctx context.Context, variables cel.Activation) (ref.Val, *cel.EvalDetails, error) {
-	if p.loops && ctx.Done() != nil {
-		return p.program.ContextEval(ctx, variables)
-	}
-	return p.program.Eval(variables)
+	return fmt.Errorf("%w: %s: %s: %w", ErrEvaluate, p.place, p.what, err)
 }
 
 // errNotBool is the error of a filter whose result is neither true nor false.
 var errNotBool = errors.New("the result is neither true nor false")
 
-// holds evaluates a filter.
+// holds evaluates a filter. Null is false.
 func (p *program) holds(in *instance) (bool, error) {
 	out, err := p.eval(in)
 	if err != nil {
 		return false, err
 	}
 	b, ok := out.(types.Bool)
-	if !ok {
+	if !ok && out != types.NullValue {
 		return false, fmt.Errorf("%w: %s: %s: %w", ErrEvaluate, p.place, p.what, errNotBool)
 	}
 	return bool(b), nil

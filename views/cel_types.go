@@ -1,7 +1,6 @@
 package views
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -10,6 +9,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -26,7 +26,10 @@ type celTypes struct {
 }
 
 func newCELTypes(view string) *celTypes {
-	return &celTypes{view: view, objects: map[string]*object{}, rows: map[string]*object{}, members: map[*object]map[string]*field{}}
+	return &celTypes{
+		Provider: expr.StandardTypes(), view: view,
+		objects: map[string]*object{}, rows: map[string]*object{}, members: map[*object]map[string]*field{},
+	}
 }
 
 // add makes the two types of an object. Their names cannot be written in CEL.
@@ -92,15 +95,12 @@ func (t *celTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 	return t.Provider.FindStructFieldType(name, member)
 }
 
-// errAbsent is the error of reading a member of null.
-var errAbsent = errors.New("is null; guard it with has() or compare it with null first")
-
-// documentField reads a field of a document or of a joined object.
+// documentField reads a field of a document or of a joined object. The fields of an absent object are null.
 func documentField(f *field) *types.FieldType {
 	get := func(target any) (any, error) {
 		d, ok := target.(*documentValue)
 		if !ok {
-			return nil, fmt.Errorf("the object that .%s is read from %w", f.name, errAbsent)
+			return types.NullValue, nil
 		}
 		return (*instance)(d).fieldValue(f)
 	}
@@ -108,7 +108,7 @@ func documentField(f *field) *types.FieldType {
 		Type: fieldCELType(f),
 		IsSet: func(target any) bool {
 			v, err := get(target)
-			return err != nil && !errors.Is(err, errAbsent) || err == nil && v != types.NullValue
+			return err != nil || v != types.NullValue
 		},
 		GetFrom: get,
 	}

@@ -7,6 +7,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -243,20 +244,18 @@ func (c *compiler) function(m *merge, d *mergeDef, hasColumn bool) bool {
 	if hasColumn {
 		t = celrow.Type(&target.slots[m.slot].typ)
 	}
-	variables := []cel.EnvOption{cel.Variable("a", t), cel.Variable("b", t)}
-	checked := c.check(d.expr, variables, func(message string) string { return c.meantInExpr(target, message, "a", false) })
-	if checked == nil {
+	// A comparison with null would be false, and so the order of the rows would choose the winner.
+	cfg := expr.Config{Variables: map[string]*cel.Type{"a": t, "b": t}, RefuseNull: true}
+	m.function = c.expression(d.expr, cfg, func(message string) string { return c.meantInExpr(target, message, "a", false) })
+	if m.function == nil {
 		return false
 	}
-	if out := checked.ast.OutputType(); out.Kind() != t.Kind() || (!hasColumn && out.TypeName() != t.TypeName()) {
+	if out := m.function.celType; out.Kind() != t.Kind() || (!hasColumn && out.TypeName() != t.TypeName()) {
 		given := "two rows must return a or b"
 		if hasColumn {
-			given = "two values must return " + plainTypes(t.String())
+			given = "two values must return " + expr.TypeName(t)
 		}
-		c.failf(d.expr.line, "a merge of %s, not %s", given, plainTypes(out.String()))
-		return false
-	}
-	if m.function = c.compiled(checked, d.expr); m.function == nil {
+		c.failf(d.expr.line, "a merge of %s, not %s", given, expr.TypeName(out))
 		return false
 	}
 	m.function.what = "merge of " + target.path
@@ -266,12 +265,12 @@ func (c *compiler) function(m *merge, d *mergeDef, hasColumn bool) bool {
 				return false
 			}
 		}
-		return c.shownRow(m, d) && c.checkMergeLaws(m, d, checked)
+		return c.shownRow(m, d) && c.checkMergeLaws(m, d)
 	}
 	if d.value.text != "" {
 		c.failf(d.value.line, "value can only be used in a merge of whole rows: {merge: %s, value: %s, …}", m.join.name, d.value.text)
 		return false
 	}
 	m.result, m.typ = evaluated, m.function.typ
-	return c.checkMergeLaws(m, d, checked)
+	return c.checkMergeLaws(m, d)
 }

@@ -193,10 +193,8 @@ search:`, "10", `{"products":[{"sku":"W-8","category":"lamps"},{"sku":"L-7","cat
 // If an expression fails, only that document has an error, and the next one can be composed.
 func TestComposeEvaluateError(t *testing.T) {
 	for name, text := range map[string]string{
-		"null in a field":      `{view: v, from: orders, fields: {id: , e: {cel: "row.customer_id + 1"}}, search: }`,
-		"null in where":        `{view: v, from: orders, fields: {id: }, where: "row.customer_id > 1", search: }`,
-		"member of null":       `{view: v, from: orders, fields: {id: , c: {one: customers, on: {id: customer_id}, fields: {name: }}, e: {cel: "doc.c.name"}}, search: }`,
-		"missing json member":  `{view: v, from: orders, fields: {id: , e: {cel: "row.note.gift"}}, search: }`,
+		"in a field":           `{view: v, from: orders, fields: {id: , e: {cel: "1 / (row.id - 12)"}}, search: }`,
+		"in where":             `{view: v, from: orders, fields: {id: }, where: "1 / (row.id - 12) < 1", search: }`,
 		"where is not boolean": `{view: v, from: orders, fields: {id: }, where: "row.note == null ? dyn(1) : dyn(true)", search: }`,
 		"a filter inside": `{view: v, from: orders, fields: {id: , p: {many: payments, on: {order_id: id}, where: "row.order_id / 0 > 1", hidden: true},
 			e: {cel: "doc.n > 1"}, n: {count: p}}, search: }`,

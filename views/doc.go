@@ -56,8 +56,8 @@
 //
 // In CEL, row has the columns of the table. doc has the fields of the object that contains the expression, except
 // expressions further down. A column may be null: has(row.x) is false then, and row.x == null is true. Calculating with
-// null is an error, which stops the document and not the view (ErrEvaluate). Integers are int, numerics and floats
-// double, dates and timestamps timestamp, json and arrays dyn, and all else string.
+// null gives null, and so does a member that JSON lacks. An error stops the document and not the view (ErrEvaluate).
+// Integers are int, numerics and floats double, dates and timestamps timestamp, json and arrays dyn, and all else string.
 //
 // A lookup is a field of the document, by its path through one joins, or else a column of the root table.
 package views

@@ -73,6 +73,12 @@ func (m *merge) folded(rows []instance) (ref.Val, error) {
 	return merged, nil
 }
 
+// run calls the function. The error wraps ErrEvaluate, or is that of ctx.
+func (p *program) run(ctx context.Context, operands *pair) (ref.Val, error) {
+	result, err := p.program.EvalContext(ctx, operands)
+	return result.Value, p.failure(ctx, err)
+}
+
 // combine calls the function with two values.
 func (p *program) combine(ctx context.Context, a, b ref.Val) (ref.Val, error) {
 	v, err := p.run(ctx, &pair{a, b})

@@ -30,8 +30,8 @@ const trialCost = 10_000_000
 // But of three rows, the same one must win whichever two are merged first.
 //
 // If the function fails even with two equal operands, it is not made for them, and they are skipped.
-func (c *compiler) checkMergeLaws(m *merge, d *mergeDef, checked *checkedExpr) bool {
-	t := newTrial(c.ctx, m, checked)
+func (c *compiler) checkMergeLaws(m *merge, d *mergeDef) bool {
+	t := newTrial(c.ctx, m)
 	random := rand.New(rand.NewPCG(1, 2))
 	for range trials {
 		t.draw(random)
@@ -54,9 +54,9 @@ type trial struct {
 	cost    uint64 // so far
 }
 
-func newTrial(ctx context.Context, m *merge, checked *checkedExpr) *trial {
+func newTrial(ctx context.Context, m *merge) *trial {
 	t := &trial{ctx: ctx, merge: m}
-	words := wordsOf(checked)
+	words := wordsOf(m.function.program.Tree())
 	target := m.join.target
 	if m.result == evaluated {
 		t.used = []int{m.slot}
@@ -195,14 +195,12 @@ func (t *trial) call(a, b ref.Val) ref.Val {
 	if types.IsError(a) || types.IsError(b) || t.cost > trialCost {
 		return errFails
 	}
-	v, details, err := t.merge.function.execute(t.ctx, &pair{a, b})
-	if cost := details.ActualCost(); cost != nil {
-		t.cost += *cost
-	}
-	if err != nil || types.IsError(v) || v == types.NullValue {
+	result, err := t.merge.function.program.EvalContext(t.ctx, &pair{a, b})
+	t.cost += result.Cost
+	if err != nil || result.Value == types.NullValue {
 		return errFails
 	}
-	return v
+	return result.Value
 }
 
 // choose calls the function with two rows as for a document: a is the one that comes first.

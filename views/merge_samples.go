@@ -9,6 +9,7 @@ import (
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -20,10 +21,14 @@ type words struct {
 	numbers  []float64
 }
 
-func wordsOf(checked *checkedExpr) *words {
+func wordsOf(root ast.Expr) *words {
 	w := &words{members: map[string]bool{}}
-	ast.PreOrderVisit(checked.ast.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
+	ast.PreOrderVisit(root, ast.NewExprVisitor(func(e ast.Expr) {
 		switch e.Kind() {
+		case ast.CallKind:
+			if variable, member := expr.Selection(e); variable != "" { // a.?rank
+				w.members[member] = true
+			}
 		case ast.SelectKind:
 			w.members[e.AsSelect().FieldName()] = true
 		case ast.LiteralKind:

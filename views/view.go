@@ -30,7 +30,11 @@ type View struct {
 	lookups  []lookupPath
 	outline  []Line
 	def      *Definition
+	warnings Problems
 }
+
+// Warnings returns the expressions that compile, but may not do what was meant.
+func (v *View) Warnings() Problems { return v.warnings }
 
 // Name returns the view's name.
 func (v *View) Name() string { return v.name }

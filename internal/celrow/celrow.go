@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
-	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -53,15 +53,13 @@ func Value(t *row.Type, v row.Value) (ref.Val, error) {
 	case row.Int:
 		n, err := strconv.ParseInt(text, 10, 64)
 		return types.Int(n), err
-	case row.Float, row.Numeric:
+	case row.Float:
 		f, err := strconv.ParseFloat(text, 64)
-		if err != nil && math.IsInf(f, 0) {
-			err = nil // a numeric beyond the range of floats
-		}
 		return types.Double(f), err
+	case row.Numeric:
+		return expr.Number(text)
 	case row.Money:
-		f, err := strconv.ParseFloat(string(row.AppendMoneyDigits(nil, v.Text)), 64)
-		return types.Double(f), err
+		return expr.Number(string(row.AppendMoneyDigits(nil, v.Text)))
 	case row.Bool:
 		return types.Bool(text == "t"), nil
 	case row.Bytea:
@@ -79,6 +77,7 @@ func Value(t *row.Type, v row.Value) (ref.Val, error) {
 }
 
 // JSON returns the CEL value of JSON. Whole numbers that fit into an int are ints, like those of columns.
+// Other numbers are exact doubles.
 func JSON(text []byte) (ref.Val, error) {
 	decoder := json.NewDecoder(strings.NewReader(string(text)))
 	decoder.UseNumber()
@@ -93,7 +92,7 @@ func JSON(text []byte) (ref.Val, error) {
 	return types.DefaultTypeAdapter.NativeToValue(v), nil
 }
 
-// numbers replaces every json.Number in v by an int64 or a float64.
+// numbers replaces every json.Number in v by an int64 or an exact double.
 func numbers(v any) (any, error) {
 	var err error
 	switch v := v.(type) {
@@ -101,11 +100,7 @@ func numbers(v any) (any, error) {
 		if n, err := strconv.ParseInt(string(v), 10, 64); err == nil {
 			return n, nil
 		}
-		f, err := strconv.ParseFloat(string(v), 64)
-		if err != nil && math.IsInf(f, 0) {
-			err = nil
-		}
-		return f, err
+		return expr.Number(string(v))
 	case []any:
 		for i := range v {
 			if v[i], err = numbers(v[i]); err != nil {

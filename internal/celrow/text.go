@@ -16,6 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/lanternist/lanternist/internal/celjson"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -81,8 +82,9 @@ func integer(t *row.Type, v ref.Val) ([]byte, error) {
 			return nil, errors.New("the number is too large")
 		}
 		n = int64(v)
-	case types.Double:
-		if n = int64(v); float64(n) != float64(v) {
+	case types.Double, *expr.Decimal:
+		var whole bool
+		if n, whole = expr.Integer(v); !whole {
 			return nil, errors.New("the number is not whole, or too large")
 		}
 	case types.String:
@@ -109,6 +111,8 @@ func float(t *row.Type, v ref.Val) ([]byte, error) {
 		f = float64(v)
 	case types.Double:
 		f = float64(v)
+	case *expr.Decimal:
+		f = v.Float()
 	case types.String:
 		var err error
 		if f, err = strconv.ParseFloat(string(v), 64); err != nil {
@@ -133,6 +137,8 @@ func numeric(t *row.Type, v ref.Val) ([]byte, error) {
 		text = strconv.FormatUint(uint64(v), 10)
 	case types.Double:
 		text = strconv.FormatFloat(float64(v), 'f', -1, 64)
+	case *expr.Decimal:
+		text = v.String()
 	case types.String:
 		text = string(v)
 	default:

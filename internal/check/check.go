@@ -55,6 +55,7 @@ func check(ctx context.Context, file string) (problems, notes []engine.Problem, 
 	add("events", engine.CheckEvents(cfg, types, catalog))
 	declared, err := engine.DeclaredFolds(cfg, types, catalog)
 	problems = append(problems, foldProblems(cfg, err)...)
+	problems = append(problems, engine.EventWarnings(cfg, catalog)...)
 	if len(catalog) > 0 {
 		usable := slices.Concat(catalog, folds.Definitions(declared))
 		add("privacy", engine.CheckPrivacy(cfg, usable, nil))
@@ -66,7 +67,7 @@ func check(ctx context.Context, file string) (problems, notes []engine.Problem, 
 		if err == nil {
 			add("projectors", engine.CheckOverrides(cfg, compiled))
 			problems = append(problems, checkIndexed(cfg, compiled)...)
-			problems = append(problems, checkNulls(compiled)...)
+			problems = append(problems, viewWarnings(compiled)...)
 			problems = append(problems, checkSearch(ctx, cfg, compiled)...)
 			problems = append(problems, checkOwners(ctx, cfg, compiled)...)
 		}

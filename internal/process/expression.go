@@ -9,22 +9,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
-	"cel.dev/cel-go/ext"
 
 	"github.com/lanternist/lanternist/internal/celjson"
 	"github.com/lanternist/lanternist/internal/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/views"
 )
-
-// costLimit bounds the work of one evaluation, in CEL's units. Rules of events have the same limit.
-const costLimit = 10_000_000
 
 // The variables that expressions can use, by where they are.
 var (
@@ -41,10 +40,7 @@ var members = map[string][]string{"event": {"id", "subject", "time", "type"}, "f
 // expression is a compiled CEL expression.
 type expression struct {
 	text, what string // what names the place in messages
-	program    cel.Program
-	// decimal is the same expression with decimal numbers in place of whole ones, or nil. CEL cannot add 1 and 0.5, and
-	// whether an amount in JSON is whole must not decide whether an instance gets stuck.
-	decimal cel.Program
+	program    *expr.Program
 	// root and path are set if the expression only names a value, as in data.customer.id. Its JSON is then copied, so
 	// that no digit is lost.
 	root    string
@@ -57,62 +53,63 @@ type expression struct {
 }
 
 var (
-	undeclared    = regexp.MustCompile(`^undeclared reference to '([^']*)'`)
-	allVariables  = []string{"answer", "data", "event", "failure", "key", "state"}
-	wrongOverload = "no such overload"
+	undeclared   = regexp.MustCompile(`^undeclared reference to '([^']*)'`)
+	allVariables = []string{"answer", "data", "event", "failure", "key", "state"}
 )
 
 // compile compiles the expression of a scalar. It returns nil and reports every mistake if that is not possible.
 func (p *parser) compile(text string, line int, what string, variables []string) *expression {
-	env, err := p.environment(variables)
-	if err != nil {
-		p.addf(line, "CEL environment: %v", err)
+	program, problems := environment(variables).Compile(text)
+	for _, problem := range problems {
+		p.addf(line+problem.Line, "%s: %s%s", what, problem, p.meant(problem.Message, variables))
+	}
+	if program == nil {
 		return nil
 	}
-	checked, issues := celrow.Compile(env, text)
-	if issues.Err() != nil {
-		for _, issue := range issues.Errors() {
-			p.addf(line+max(issue.Location.Line()-1, 0), "%s: CEL, column %d: %s%s", what, issue.Location.Column()+1, issue.Message, p.meant(issue.Message, variables))
-		}
-		return nil
-	}
-	columns, valid := p.checkMembers(checked.NativeRep().Expr(), line, what)
+	root := program.Tree()
+	columns, valid := p.checkMembers(root, line, what)
 	if !valid {
 		return nil
 	}
-	e := &expression{text: text, what: what, columns: columns, names: identifiers(checked.NativeRep().Expr())}
-	if e.program, err = env.Program(checked, cel.CostLimit(costLimit), cel.EvalOptions(cel.OptOptimize)); err != nil {
-		p.addf(line, "%s: CEL: %v", what, err)
-		return nil
+	for _, warning := range program.Warnings(p.process.columnType) {
+		p.process.warnings = append(p.process.warnings, views.Problem{File: p.file, Line: line + warning.Line, Text: what + ": " + warning.String()})
 	}
-	e.decimal = decimalProgram(env, text)
-	e.root, e.path = pathOf(checked.NativeRep().Expr())
-	e.category, e.length = categoryOf(checked.NativeRep().Expr()), 1
-	if root := checked.NativeRep().Expr(); root.Kind() == ast.ListKind {
+	e := &expression{text: text, what: what, program: program, columns: columns, names: identifiers(root), category: categoryOf(root), length: 1}
+	e.root, e.path = pathOf(root)
+	if root.Kind() == ast.ListKind {
 		e.length = root.AsList().Size()
 	}
 	return e
 }
 
-// environment returns the CEL environment with these variables.
-func (p *parser) environment(variables []string) (*cel.Env, error) {
-	name := strings.Join(variables, " ")
-	if env := p.environments[name]; env != nil {
-		return env, nil
+// environments has the *expr.Env of each list of variables.
+var environments sync.Map
+
+// environment returns the environment of expressions with these variables.
+func environment(variables []string) *expr.Env {
+	list := strings.Join(variables, " ")
+	if env, ok := environments.Load(list); ok {
+		return env.(*expr.Env)
 	}
-	options := []cel.EnvOption{cel.CrossTypeNumericComparisons(true), ext.Strings(), ext.Math(), celrow.Nullable(), urlencode}
-	for _, v := range variables {
-		typ := cel.DynType
-		if v == "key" {
-			typ = cel.StringType
+	declared := map[string]*cel.Type{}
+	for _, name := range variables {
+		declared[name] = cel.DynType
+		if name == "key" {
+			declared[name] = cel.StringType
 		}
-		options = append(options, cel.Variable(v, typ))
 	}
-	env, err := cel.NewEnv(options...)
-	if err == nil {
-		p.environments[name] = env
+	// Whether an amount in JSON is whole must not decide how much is charged.
+	env := expr.NewEnv(expr.Config{Variables: declared, ExactQuotients: true})
+	environments.Store(list, env)
+	return env
+}
+
+// columnType returns the type of the column that a path such as state.total names, or nil.
+func (p *Process) columnType(path string) *cel.Type {
+	if name, ok := strings.CutPrefix(path, "state."); ok && p.column(name) != nil {
+		return celrow.Type(&p.column(name).Type)
 	}
-	return env, err
+	return nil
 }
 
 // meant returns the likely fix of an unknown name, or nothing.
@@ -135,10 +132,7 @@ func (p *parser) meant(message string, variables []string) string {
 func (p *parser) checkMembers(root ast.Expr, line int, what string) (columns []string, valid bool) {
 	valid = true
 	ast.PostOrderVisit(root, ast.NewExprVisitor(func(e ast.Expr) {
-		if e.Kind() != ast.SelectKind || e.AsSelect().Operand().Kind() != ast.IdentKind {
-			return
-		}
-		variable, member := e.AsSelect().Operand().AsIdent(), e.AsSelect().FieldName()
+		variable, member := expr.Selection(e)
 		known := members[variable]
 		if variable == "state" {
 			columns = append(columns, member)
@@ -154,33 +148,6 @@ func (p *parser) checkMembers(root ast.Expr, line int, what string) (columns []s
 		}
 	}))
 	return columns, valid
-}
-
-// decimalProgram compiles an expression with decimal literals in place of whole ones. It returns nil if that makes no
-// valid expression, as for text.substring(1).
-func decimalProgram(env *cel.Env, text string) cel.Program {
-	parsed, issues := env.Parse(text)
-	if issues.Err() != nil {
-		return nil
-	}
-	factory := ast.NewExprFactory()
-	ast.PostOrderVisit(parsed.NativeRep().Expr(), ast.NewExprVisitor(func(e ast.Expr) {
-		if e.Kind() != ast.LiteralKind {
-			return
-		}
-		if n, ok := e.AsLiteral().(types.Int); ok {
-			e.SetKindCase(factory.NewLiteral(e.ID(), types.Double(n)))
-		}
-	}))
-	checked, issues := env.Check(parsed)
-	if issues.Err() != nil {
-		return nil
-	}
-	program, err := env.Program(checked, cel.CostLimit(costLimit))
-	if err != nil {
-		return nil
-	}
-	return program
 }
 
 // identifiers returns the identifiers in an expression.
@@ -228,42 +195,33 @@ type values struct {
 	failure *Failure
 }
 
-// value evaluates the expression.
+// value evaluates the expression. The result is null if an operand is.
 func (e *expression) value(v *values) (ref.Val, error) {
-	out, err := e.run(e.program, v, false)
-	if err != nil && e.decimal != nil && strings.Contains(err.Error(), wrongOverload) {
-		if decimal, second := e.run(e.decimal, v, true); second == nil {
-			out, err = decimal, nil
-		}
+	result, err := e.evaluate(v)
+	return result.Value, err
+}
+
+func (e *expression) evaluate(v *values) (result expr.Result, err error) {
+	variables, err := v.variables(e.names)
+	if err == nil {
+		result, err = e.program.Eval(variables)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", e.what, err)
+		return expr.Result{}, fmt.Errorf("%s: %w", e.what, err)
 	}
-	if f, ok := out.(types.Double); ok { // 19.99 - 10.0 is 9.99, and not 9.989999999999998
+	if f, ok := result.Value.(types.Double); ok { // with floats, 19.99 - 10.0 is 9.989999999999998
 		if rounded, err := strconv.ParseFloat(strconv.FormatFloat(float64(f), 'g', 15, 64), 64); err == nil {
-			out = types.Double(rounded)
+			result.Value = types.Double(rounded)
 		}
 	}
-	return out, nil
+	return result, nil
 }
 
-func (e *expression) run(program cel.Program, v *values, decimal bool) (ref.Val, error) {
-	variables, err := v.variables(e.names, decimal)
-	if err != nil {
-		return nil, err
-	}
-	out, _, err := program.Eval(variables)
-	if err == nil && types.IsError(out) {
-		err = out.Value().(error) // the value of a CEL error is a Go error
-	}
-	return out, err
-}
-
-// variables returns the variables of CEL that have these names. With decimal, whole numbers are decimal ones.
-func (v *values) variables(names []string, decimal bool) (variables map[string]any, err error) {
-	variables = map[string]any{"key": v.key}
+// variables returns the variables of CEL that have these names.
+func (v *values) variables(names []string) (variables expr.Variables, err error) {
+	variables = expr.Variables{"key": v.key}
 	if slices.Contains(names, "state") {
-		if variables["state"], err = v.state(decimal); err != nil {
+		if variables["state"], err = v.state(); err != nil {
 			return nil, err
 		}
 	}
@@ -274,12 +232,12 @@ func (v *values) variables(names []string, decimal bool) (variables map[string]a
 		variables["event"] = map[string]any{"id": v.input.ID, "type": v.input.Type, "subject": v.input.Subject, "time": v.input.Time}
 	}
 	if v.input != nil && slices.Contains(names, "data") {
-		if variables["data"], err = decode(v.input.Data, decimal); err != nil {
+		if variables["data"], err = decode(v.input.Data); err != nil {
 			return nil, fmt.Errorf("data of %s: %w", v.input.Type, err)
 		}
 	}
 	if v.answer != nil {
-		if variables["answer"], err = decode(v.answer, decimal); err != nil {
+		if variables["answer"], err = decode(v.answer); err != nil {
 			return nil, fmt.Errorf("the answer: %w", err)
 		}
 	}
@@ -287,7 +245,7 @@ func (v *values) variables(names []string, decimal bool) (variables map[string]a
 }
 
 // state returns the variable that has the columns.
-func (v *values) state(decimal bool) (map[string]any, error) {
+func (v *values) state() (map[string]any, error) {
 	state := map[string]any{}
 	for i := range v.process.columns {
 		c := &v.process.columns[i]
@@ -299,28 +257,24 @@ func (v *values) state(decimal bool) (map[string]any, error) {
 		if err != nil {
 			return nil, fmt.Errorf("column %s: %w", c.Name, err)
 		}
-		if n, ok := value.(types.Int); ok && decimal {
-			value = types.Double(n)
-		}
 		state[c.Name] = value
 	}
 	return state, nil
 }
 
-func decode(text json.RawMessage, decimal bool) (any, error) {
+func decode(text json.RawMessage) (any, error) {
 	if len(text) == 0 {
 		return types.NullValue, nil
 	}
-	if !decimal {
-		return celrow.JSON(text)
-	}
-	var v any
-	err := json.Unmarshal(text, &v)
-	return types.DefaultTypeAdapter.NativeToValue(v), err
+	return celrow.JSON(text)
 }
 
-// json evaluates the expression and returns the result as JSON. A member that the data does not have is null.
-func (e *expression) json(v *values) (json.RawMessage, error) {
+// json evaluates the expression for a key, an address or a column, and returns the result as JSON. A member that the
+// data does not have is null. A null operand is an error: a missing amount must not erase a balance.
+func (e *expression) json(v *values) (json.RawMessage, error) { return e.encode(v, true) }
+
+// encode is json. Without required, a null operand makes the result null.
+func (e *expression) encode(v *values, required bool) (json.RawMessage, error) {
 	switch {
 	case e.root == "data" && v.input != nil:
 		return valueAt(v.input.Data, e.path)
@@ -332,11 +286,14 @@ func (e *expression) json(v *values) (json.RawMessage, error) {
 		}
 		return json.RawMessage("null"), nil
 	}
-	out, err := e.value(v)
+	result, err := e.evaluate(v)
 	if err != nil {
 		return nil, err
 	}
-	text, err := celjson.Append(nil, out)
+	text, err := celjson.Append(nil, result.Value)
+	if err == nil && required {
+		err = result.Required()
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", e.what, err)
 	}
@@ -356,20 +313,20 @@ func (e *expression) string(v *values) (string, error) {
 	return string(raw), nil
 }
 
-// holds evaluates a condition.
+// holds evaluates a condition. Null is false.
 func (e *expression) holds(v *values) (bool, error) {
 	if e == nil {
 		return true, nil
 	}
-	out, err := e.value(v)
+	result, err := e.evaluate(v)
 	if err != nil {
 		return false, err
 	}
-	is, ok := out.(types.Bool)
+	is, ok := result.Holds()
 	if !ok {
-		return false, fmt.Errorf("%s is a %s, and neither true nor false", e.what, out.Type().TypeName())
+		return false, fmt.Errorf("%s is a %s, and neither true nor false", e.what, result.Value.Type().TypeName())
 	}
-	return bool(is), nil
+	return is, nil
 }
 
 var errNoJSON = errors.New("it is no JSON")
@@ -437,7 +394,7 @@ func (t *template) json(v *values) (json.RawMessage, error) {
 	case t == nil, t.row != nil:
 		return json.RawMessage("null"), nil
 	case t.value != nil:
-		return t.value.json(v)
+		return t.value.encode(v, false)
 	}
 	out := []byte{'{'}
 	for i, m := range t.members {

@@ -116,7 +116,7 @@ states:
 	for _, c := range []struct{ total, n, want string }{
 		{"19.99", "10", `{"exact":19.99,"given":10,"id":9007199254740993,"less":9.99,"more":21,"same":true,"none":null}`},
 		{"20", "10.00", `{"exact":20.00,"given":10.00,"id":9007199254740993,"less":10,"more":21,"same":true,"none":null}`},
-		{"123456789012345678.90", "0.5", `{"exact":123456789012345678.90,"given":0.5,"id":9007199254740993,"less":1.23456789012346e+17,"more":2,"same":false,"none":null}`},
+		{"123456789012345678.90", "0.5", `{"exact":123456789012345678.90,"given":0.5,"id":9007199254740993,"less":123456789012345678.4,"more":2,"same":false,"none":null}`},
 	} {
 		trial := NewTrial(all[0], time.Unix(0, 0))
 		err := errors.Join(trial.Event("a.b", json.RawMessage(`{"id": 1, "order_id": 9007199254740993, "total": `+c.total+`}`)),

@@ -10,60 +10,46 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
-	"cel.dev/cel-go/ext"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/celrow"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// costLimit bounds the work of one evaluation, in CEL's units. No usual event reaches it, and it takes less than a second.
-const costLimit = 10_000_000
-
 // eventEnv is the language of expressions about events. The variables have the names of the members of events in JSON.
-var eventEnv = sync.OnceValues(func() (*cel.Env, error) {
-	options := []cel.EnvOption{
-		cel.CrossTypeNumericComparisons(true), ext.Strings(), ext.Math(), cel.Variable("event_version", cel.IntType), cel.Variable("timestamp", cel.TimestampType),
+var eventEnv = sync.OnceValue(func() *expr.Env {
+	declared := map[string]*cel.Type{
+		"event_version": cel.IntType, "timestamp": cel.TimestampType, "key": cel.DynType, "data": cel.DynType, "metadata": cel.DynType,
 	}
 	for _, name := range []string{"event_id", "event_type", "source", "subject", "correlation_id", "causation_id", "aggregate_type", "aggregate_id"} {
-		options = append(options, cel.Variable(name, cel.StringType))
+		declared[name] = cel.StringType
 	}
-	for _, name := range []string{"key", "data", "metadata"} {
-		options = append(options, cel.Variable(name, cel.DynType))
-	}
-	return cel.NewEnv(options...)
+	return expr.NewEnv(expr.Config{Variables: declared})
 })
 
 // expression is a compiled CEL expression about an event. It is safe for concurrent use.
 type expression struct {
 	text    string
-	program cel.Program
+	program *expr.Program
 }
 
 // compile compiles an expression that returns a value of one of the types. what names it in errors.
 func compile(text, what string, want ...*cel.Type) (*expression, error) {
-	env, err := eventEnv()
-	if err != nil {
-		return nil, fmt.Errorf("CEL environment: %w", err)
-	}
-	checked, issues := env.Compile(text)
-	if issues.Err() != nil {
+	program, problems := eventEnv().Compile(text)
+	if program == nil {
 		var errs []error
-		for _, problem := range issues.Errors() {
-			errs = append(errs, fmt.Errorf("%s: CEL, column %d: %s", what, problem.Location.Column()+1, problem.Message))
+		for _, problem := range problems {
+			errs = append(errs, fmt.Errorf("%s: %s", what, problem))
 		}
 		return nil, errors.Join(errs...)
 	}
-	typ, suits := checked.OutputType(), false
+	typ, suits := program.Type(), false
 	for _, t := range append(want, cel.DynType) {
 		suits = suits || typ.IsExactType(t)
 	}
 	if !suits {
-		return nil, fmt.Errorf("%s: %s is a %s, want a %s", what, text, typ, want[0])
-	}
-	program, err := env.Program(checked, cel.CostLimit(costLimit), cel.EvalOptions(cel.OptOptimize))
-	if err != nil {
-		return nil, fmt.Errorf("%s: CEL: %w", what, err)
+		return nil, fmt.Errorf("%s: %s is a %s, want a %s", what, text, expr.TypeName(typ), want[0])
 	}
 	return &expression{text, program}, nil
 }
@@ -73,39 +59,52 @@ var errNoField = errors.New("the event has no such field")
 
 // eval evaluates the expression. An error is permanent: it is the same each time.
 func (x *expression) eval(v *variables) (ref.Val, error) {
-	value, _, err := x.program.Eval(v)
-	switch {
-	case err != nil && strings.HasPrefix(err.Error(), "no such key"):
-		return nil, projectors.Permanentf("%s: %w", x.text, errNoField)
-	case err != nil:
-		return nil, projectors.Permanentf("%s: %w", x.text, err)
-	}
-	return value, nil
+	result, err := x.evaluate(v)
+	return result.Value, err
 }
 
-// matches evaluates a condition. An event without one of the fields that it names does not match.
+func (x *expression) evaluate(v *variables) (expr.Result, error) {
+	result, err := x.program.Eval(v)
+	if expr.IsMissing(err) {
+		err = errNoField
+	}
+	if err != nil {
+		return expr.Result{}, projectors.Permanentf("%s: %w", x.text, err)
+	}
+	return result, nil
+}
+
+// matches evaluates a condition. Null is false, and an event without one of the fields that it names does not match.
 func (x *expression) matches(v *variables) (bool, error) {
-	value, err := x.eval(v)
+	result, err := x.evaluate(v)
 	if errors.Is(err, errNoField) {
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	if yes, ok := value.(types.Bool); ok {
-		return bool(yes), nil
+	if yes, ok := result.Holds(); ok {
+		return yes, nil
 	}
-	return false, projectors.Permanentf("%s is a %s, want true or false", x.text, value.Type().TypeName())
+	return false, projectors.Permanentf("%s is a %s, want true or false", x.text, result.Value.Type().TypeName())
 }
 
-// string evaluates an expression whose value is a text or a number.
+// string evaluates an expression whose value is a text or a number. A field that is null gives "", but calculating with
+// one is an error.
 func (x *expression) string(v *variables) (string, error) {
-	value, err := x.eval(v)
+	result, err := x.evaluate(v)
 	if err != nil {
 		return "", err
 	}
+	if err := result.Required(); err != nil {
+		return "", projectors.Permanentf("%s: %w", x.text, err)
+	}
+	value := result.Value
 	if value.Type() == types.NullType {
 		return "", nil
+	}
+	if n, whole := expr.Integer(value); whole && x.program.Type().Kind() == types.IntKind {
+		value = types.Int(n) // data.total * 100 has no exponent
 	}
 	text, ok := value.ConvertToType(types.StringType).(types.String)
 	if !ok {

@@ -5,9 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"cel.dev/cel-go/common/types"
-
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/expr"
 )
 
 // Impossible returns why the route can never select an event of a consumer's types, as far as that can be known. Each
@@ -36,11 +35,12 @@ func (x *expression) isFalseFor(eventTypes []string) bool {
 		eventTypes = []string{"*"}
 	}
 	return !slices.ContainsFunc(eventTypes, func(name string) bool {
-		known := map[string]any{}
+		known := expr.Variables{}
 		if !strings.HasSuffix(name, "*") {
 			known["event_type"] = name
 		}
-		value, _, err := x.program.Eval(known)
-		return err != nil || value != types.False
+		result, err := x.program.Eval(known)
+		is, ok := result.Holds()
+		return err != nil || is || !ok
 	})
 }

@@ -51,7 +51,8 @@ type Config struct {
 
 // Registry has the declared event types.
 type Registry struct {
-	types map[string]*Type
+	types    map[string]*Type
+	warnings Problems
 }
 
 // Load reads all types. Its error is Problems, with every mistake and its file and line. Load then also returns the
@@ -71,8 +72,12 @@ func Load(cfg Config) (*Registry, error) {
 	for _, t := range l.load() {
 		r.types[t.Name] = t
 	}
+	r.warnings = l.warnings
 	return r, l.err()
 }
+
+// Warnings returns the expressions of casts that compile, but may not do what was meant.
+func (r *Registry) Warnings() Problems { return r.warnings }
 
 // Types returns all types, sorted by name.
 func (r *Registry) Types() []*Type {

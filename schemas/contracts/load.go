@@ -20,7 +20,8 @@ const maxFileBytes = 1 << 20
 // loader reads the folder of all types.
 type loader struct {
 	problemList
-	cfg Config
+	cfg      Config
+	warnings Problems
 }
 
 // place returns the name of a file as messages show it.

@@ -2,14 +2,13 @@ package contracts
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 
-	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/internal/celjson"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/schemas/shape"
 )
 
@@ -17,7 +16,7 @@ import (
 //
 // Each leaf below "set" is a CEL expression over data. If it only names a value, such as data.customer.id, that value
 // is copied as it is written; if there is none, the member is left out. Any other expression is evaluated, with
-// integers as int and other numbers as double. If it returns optional.none(), the member is left out. All expressions
+// integers as int and other numbers as exact doubles. If it returns optional.none(), the member is left out. All expressions
 // see the data as it was before the cast.
 type mapping struct {
 	drop []string
@@ -32,7 +31,7 @@ type template struct {
 	members []template
 	object  bool
 	path    []string
-	program cel.Program
+	program *expr.Program
 	place   string // file:line
 }
 
@@ -48,7 +47,7 @@ func (m *mapping) apply(data json.RawMessage) (json.RawMessage, error) {
 		if err != nil {
 			return nil, err
 		}
-		in.variables = map[string]any{"data": m.from.Native(value)}
+		in.variables = expr.Variables{"data": exactNumbers(m.from, value)}
 	}
 	for _, name := range m.drop {
 		out = out.drop(name)
@@ -59,11 +58,36 @@ func (m *mapping) apply(data json.RawMessage) (json.RawMessage, error) {
 	return out.append(make([]byte, 0, len(data)+64)), nil
 }
 
+// exactNumbers replaces each json.Number in a value by an int64 or an exact double, as its shape declares.
+func exactNumbers(of shape.Shape, value any) any {
+	switch v := value.(type) {
+	case json.Number:
+		native := of.Native(v)
+		if _, isDouble := native.(float64); isDouble {
+			if exact, err := expr.Number(string(v)); err == nil {
+				return exact
+			}
+		}
+		return native
+	case []any:
+		items := of.Items()
+		for i := range v {
+			v[i] = exactNumbers(items, v[i])
+		}
+	case map[string]any:
+		for name := range v {
+			member, _ := of.Member(name)
+			v[name] = exactNumbers(member, v[name])
+		}
+	}
+	return value
+}
+
 // input is what templates read from.
 type input struct {
 	data      json.RawMessage
 	members   object // of data
-	variables map[string]any
+	variables expr.Variables
 }
 
 // fill sets members of an object.
@@ -96,10 +120,8 @@ func (in *input) value(t *template) (json.RawMessage, error) {
 	case t.program == nil:
 		return in.members.at(t.path), nil
 	}
-	v, _, err := t.program.Eval(in.variables)
-	if err == nil && types.IsError(v) {
-		err = errors.New(fmt.Sprint(v.Value()))
-	}
+	result, err := t.program.Eval(in.variables)
+	v := result.Value
 	if optional, ok := v.(*types.Optional); ok && err == nil {
 		if !optional.HasValue() {
 			return nil, nil

@@ -4,26 +4,21 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"sync"
+	"strings"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
-	"cel.dev/cel-go/ext"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/schemas/shape"
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// costLimit bounds the work of one evaluation, in CEL's units: far above what any event takes, and well below a second.
-const costLimit = 10_000_000
-
-// castEnv is the language of casts: that of views, with optional values.
-var castEnv = sync.OnceValues(func() (*cel.Env, error) {
-	return cel.NewEnv(cel.CrossTypeNumericComparisons(true), ext.Strings(), ext.Math(), cel.OptionalTypes(), cel.Variable("data", cel.DynType))
-})
+// castEnv is the environment of casts.
+var castEnv = expr.NewEnv(expr.Config{Variables: map[string]*cel.Type{"data": cel.DynType}, Optionals: true})
 
 // mappingCompiler compiles one declared cast.
 type mappingCompiler struct {
@@ -91,35 +86,52 @@ var undeclaredName = regexp.MustCompile(`^undeclared reference to '([^']*)'`)
 
 // expression compiles a leaf.
 func (c *mappingCompiler) expression(t *template, n *yaml.Node) {
-	env, err := castEnv()
-	if err != nil {
-		c.addf(c.file, n.Line, "CEL environment: %v", err)
-		return
-	}
-	checked, issues := env.Compile(n.Value)
-	if issues.Err() != nil {
-		for _, problem := range issues.Errors() {
-			hint := ""
-			if m := undeclaredName.FindStringSubmatch(problem.Message); m != nil {
-				hint = fmt.Sprintf(`; put quotes around text: "'%s'"`, m[1])
-				if _, known := c.made.from.Member(m[1]); known {
-					hint = fmt.Sprintf("; did you mean %q?", "data."+m[1])
-				}
+	program, problems := castEnv.Compile(n.Value)
+	for _, problem := range problems {
+		hint := ""
+		if m := undeclaredName.FindStringSubmatch(problem.Message); m != nil {
+			hint = fmt.Sprintf(`; put quotes around text: "'%s'"`, m[1])
+			if _, known := c.made.from.Member(m[1]); known {
+				hint = fmt.Sprintf("; did you mean %q?", "data."+m[1])
 			}
-			c.addf(c.file, n.Line+max(problem.Location.Line()-1, 0), "%s: CEL, column %d: %s%s", t.name, problem.Location.Column()+1, problem.Message, hint)
 		}
+		c.addf(c.file, n.Line+problem.Line, "%s: %s%s", t.name, problem, hint)
+	}
+	if program == nil {
 		return
 	}
-	root := checked.NativeRep().Expr()
+	root := program.Tree()
 	ast.PreOrderVisit(root, ast.NewExprVisitor(func(e ast.Expr) { c.checkPath(t.name, n.Line, e) }))
 	if path, ok := pathOf(root); ok {
 		t.path = path
 		return
 	}
-	if t.program, err = env.Program(checked, cel.CostLimit(costLimit), cel.EvalOptions(cel.OptOptimize)); err != nil {
-		c.addf(c.file, n.Line, "%s: CEL: %v", t.name, err)
+	t.program, c.made.eval = program, true
+	for _, warning := range program.Warnings(c.numberType) {
+		c.warnings = append(c.warnings, Problem{c.file, n.Line + warning.Line, t.name + ": " + warning.String()})
 	}
-	c.made.eval = true
+}
+
+// numberType returns int or double if the old version declares that for a path such as data.amount, and otherwise nil.
+func (c *mappingCompiler) numberType(path string) (typ *cel.Type) {
+	names := strings.Split(path, ".")
+	if names[0] != "data" {
+		return nil
+	}
+	of := c.made.from
+	for _, name := range names[1:] {
+		of, _ = of.Member(name)
+	}
+	for _, schema := range of {
+		switch {
+		case schema.Types == nil:
+		case slices.Contains(schema.Types.ToStrings(), "number"):
+			return cel.DoubleType
+		case slices.Contains(schema.Types.ToStrings(), "integer"):
+			typ = cel.IntType
+		}
+	}
+	return typ
 }
 
 // checkPath reports a member of data that the old version does not declare.

@@ -108,7 +108,7 @@ func TestDesignerWithManyTables(t *testing.T) {
 				product_id int REFERENCES catalogue_product, option_id int REFERENCES catalogue_attributeoption%[1]d);`, i)
 	}
 	const view = "view: rated\nfrom: catalogue_product\nsearch: {}\n" +
-		`fields: {title: , upc: , structure: {as: keyword}, stars: {cel: "row.rating * 2.0"}}`
+		`fields: {title: , upc: , structure: {as: keyword}, stars: {cel: "100 / (has(row.rating) ? 1 : 0)"}}` // fails without a rating
 	u := &user{t, deployWith(t, shop.Size{Customers: 5, Products: 5, Orders: 5}, schema, map[string]string{"rated": view}), startChromium(t, program)}
 	defer u.finish()
 	u.resize(1280, 800)

@@ -1,0 +1,15 @@
+// Package expr is the language of expressions in views, rules, folds, casts, relays, queues and processes. It is CEL
+// with exact decimals, and with nulls as in SQL. docs/expressions.md describes it for users.
+//
+// cel-go parses, checks and plans an expression. Its operators cannot be bound again, so this package works around them:
+//
+//  1. check.go checks the expression with the declarations that have always existed, and only if that fails with the
+//     newer functions. More overloads would change inferred types, and with them the types of indexed fields. Where the
+//     checker refuses to mix an integer with a double, or a value with null, a conversion is inserted.
+//  2. rewrite.go copies the checked tree. It makes literals exact, and turns the operators that cel-go plans by itself
+//     into calls.
+//  3. plan.go replaces each planned call by one that handles nulls and decimals (call.go), or that evaluates its
+//     arguments only as far as needed (logic.go). Other values reach cel-go's own function.
+//
+// Callers supply variables and their values. Package celrow converts columns, and package celjson writes results.
+package expr

@@ -1,0 +1,71 @@
+package expr
+
+import (
+	"slices"
+
+	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/overloads"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+	"cel.dev/cel-go/common/types/traits"
+	"cel.dev/cel-go/interpreter"
+)
+
+// node is a planned expression.
+type node = interpreter.InterpretableV2
+
+// planner replaces the calls that cel-go has planned.
+type planner struct {
+	cfg   *Config
+	sites map[int64]site
+}
+
+// decorate returns the node that is evaluated in place of n. The arguments of n are decorated already. cel-go's
+// optimizer runs afterwards. It still builds constant lists and maps, but does not recognize the new calls.
+func (p *planner) decorate(n node) (node, error) {
+	planned, ok := n.(interpreter.InterpretableCall)
+	if !ok || planned.Function() == operators.NotStrictlyFalse {
+		return n, nil
+	}
+	name := planned.Function()
+	c := &call{id: n.ID(), name: name, overload: planned.OverloadID(), args: planned.Args(), site: p.sites[n.ID()], cfg: p.cfg}
+	if c.lazy = lazyFunctions[name]; c.lazy != nil {
+		return c, nil
+	}
+	c.own, c.takesNull = ownFunctions[name], slices.Contains(takeNull, name)
+	c.byName, c.byOverload = originals()[name], originals()[c.overload]
+	switch {
+	case name == operators.In && c.overload == overloads.InList && areTexts(constant(c.args[1])):
+		return n, nil // the optimizer makes a set of them
+	case name == "distinct" || name == "sort" || name == sortByKeys:
+		c.overload = "" // they charge their own cost
+	case overloads.IsTypeConversionFunction(name) && len(c.args) == 1:
+		if v := constant(c.args[0]); v != nil && v != types.NullValue {
+			return fold(c)
+		}
+	}
+	return c, compilePattern(c)
+}
+
+// constant returns the value of a node, or nil if that depends on variables.
+func constant(n node) ref.Val {
+	if c, ok := n.(interpreter.InterpretableConst); ok {
+		return c.Value()
+	}
+	return nil
+}
+
+// areTexts reports whether a value is a list of texts.
+func areTexts(v ref.Val) bool {
+	list, ok := v.(traits.Lister)
+	return ok && !slices.ContainsFunc(elements(list), func(v ref.Val) bool { return v.Type() != types.StringType })
+}
+
+// fold computes a call of constants, so that a mistake as in timestamp('noon') is found when it is compiled.
+func fold(c *call) (node, error) {
+	v := c.Eval(interpreter.EmptyActivation())
+	if err, failed := v.(*types.Err); failed {
+		return nil, err
+	}
+	return interpreter.NewConstValue(c.id, v), nil
+}

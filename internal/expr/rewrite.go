@@ -1,0 +1,195 @@
+package expr
+
+import (
+	"maps"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"cel.dev/cel-go/common/ast"
+	"cel.dev/cel-go/common/operators"
+	"cel.dev/cel-go/common/overloads"
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+)
+
+// site is what the source says about a call.
+type site struct {
+	operands []string // for each argument its path, such as "row.total", or ""
+	integer  bool     // an operand asks for integer arithmetic
+}
+
+// rewriter copies a checked tree into the one that is planned. Nodes keep their ids.
+type rewriter struct {
+	ast.ExprFactory
+	checked *ast.AST
+	source  []rune
+	types   map[int64]*types.Type
+	sites   map[int64]site
+	lastID  int64
+	loops   bool
+}
+
+func newRewriter(checked *ast.AST, text string) *rewriter {
+	return &rewriter{
+		ExprFactory: ast.NewExprFactory(), checked: checked, source: []rune(text),
+		types: maps.Clone(checked.TypeMap()), sites: map[int64]site{}, lastID: ast.MaxID(checked),
+	}
+}
+
+func (r *rewriter) tree() *ast.AST {
+	return ast.NewCheckedAST(ast.NewAST(r.copy(r.checked.Expr()), r.checked.SourceInfo()), r.types, r.checked.ReferenceMap())
+}
+
+func (r *rewriter) copy(e ast.Expr) ast.Expr {
+	switch e.Kind() {
+	case ast.LiteralKind:
+		if f, ok := e.AsLiteral().(types.Double); ok {
+			return r.NewLiteral(e.ID(), r.exact(e.ID(), float64(f)))
+		}
+	case ast.SelectKind:
+		s := e.AsSelect()
+		if s.IsTestOnly() {
+			return r.NewPresenceTest(e.ID(), r.copy(s.Operand()), s.FieldName())
+		}
+		return r.NewSelect(e.ID(), r.copy(s.Operand()), s.FieldName())
+	case ast.ListKind:
+		return r.NewList(e.ID(), r.copyAll(e.AsList().Elements()), e.AsList().OptionalIndices())
+	case ast.MapKind:
+		var entries []ast.EntryExpr
+		for _, entry := range e.AsMap().Entries() {
+			m := entry.AsMapEntry()
+			entries = append(entries, r.NewMapEntry(entry.ID(), r.key(m.Key()), r.copy(m.Value()), m.IsOptional()))
+		}
+		return r.NewMap(e.ID(), entries)
+	case ast.ComprehensionKind:
+		c := e.AsComprehension()
+		r.loops = true
+		return r.wrap(loop, r.NewComprehensionTwoVar(e.ID(), r.wrap(asRange, r.copy(c.IterRange())), c.IterVar(), c.IterVar2(), c.AccuVar(),
+			r.copy(c.AccuInit()), r.copy(c.LoopCondition()), r.copy(c.LoopStep()), r.copy(c.Result())))
+	case ast.CallKind:
+		return r.call(e.ID(), e.AsCall())
+	}
+	return e
+}
+
+func (r *rewriter) copyAll(list []ast.Expr) []ast.Expr {
+	copies := make([]ast.Expr, len(list))
+	for i, e := range list {
+		copies[i] = r.copy(e)
+	}
+	return copies
+}
+
+func (r *rewriter) call(id int64, c ast.CallExpr) ast.Expr {
+	name, operands := c.FunctionName(), c.Args()
+	if c.IsMemberFunction() {
+		operands = append([]ast.Expr{c.Target()}, operands...)
+	}
+	if name == operators.Index || name == operators.OptIndex {
+		return r.NewCall(id, name, r.copy(operands[0]), r.key(operands[1]))
+	}
+	args := r.copyAll(operands)
+	switch name {
+	case operators.LogicalAnd:
+		name = and
+	case operators.LogicalOr:
+		name = or
+	case operators.Conditional:
+		args[0] = r.wrap(holds, args[0])
+	}
+	s := site{integer: slices.ContainsFunc(operands, asksForInteger)}
+	for _, operand := range operands {
+		s.operands = append(s.operands, pathOf(operand))
+	}
+	r.sites[id] = s
+	if c.IsMemberFunction() {
+		return r.NewMemberCall(id, name, args[0], args[1:]...)
+	}
+	return r.NewCall(id, name, args...)
+}
+
+// key copies an index or a key. cel-go finds elements only by its own values, so it must not be a Decimal.
+func (r *rewriter) key(e ast.Expr) ast.Expr {
+	if e.Kind() == ast.LiteralKind {
+		return e
+	}
+	return r.wrap(asKey, r.copy(e))
+}
+
+// wrap returns a call with one argument, whose type it has.
+func (r *rewriter) wrap(function string, e ast.Expr) ast.Expr {
+	r.lastID++
+	r.types[r.lastID], r.sites[r.lastID] = r.types[e.ID()], site{operands: []string{pathOf(e)}}
+	return r.NewCall(r.lastID, function, e)
+}
+
+var doubleLiteral = regexp.MustCompile(`^[-\s]*([0-9]*\.?[0-9]+(?:[eE][-+]?[0-9]+)?)`)
+
+// exact returns the number that a literal denotes. The parser has rounded it to f, so its digits come from the source.
+func (r *rewriter) exact(id int64, f float64) ref.Val {
+	text := strconv.FormatFloat(math.Abs(f), 'e', -1, 64)
+	if at, ok := r.checked.SourceInfo().GetOffsetRange(id); ok && at.Start >= 0 && int(at.Start) < len(r.source) {
+		rest := r.source[at.Start:min(int(at.Start)+2*maxDigits, len(r.source))]
+		if m := doubleLiteral.FindStringSubmatch(string(rest)); m != nil {
+			if written, err := strconv.ParseFloat(m[1], 64); err == nil && written == math.Abs(f) {
+				text = m[1]
+			}
+		}
+	}
+	d := parseDecimal(text)
+	if d == nil {
+		return types.Double(f)
+	}
+	d.value.Negative = math.Signbit(f)
+	return d
+}
+
+// pathOf returns the text of an expression that only names a value, such as data.items[0].price, and otherwise "".
+func pathOf(e ast.Expr) string {
+	var of ast.Expr
+	var step string
+	switch {
+	case e.Kind() == ast.IdentKind && !strings.HasPrefix(e.AsIdent(), "@"):
+		return e.AsIdent()
+	case e.Kind() == ast.SelectKind && !e.AsSelect().IsTestOnly():
+		of, step = e.AsSelect().Operand(), "."+e.AsSelect().FieldName()
+	case e.Kind() == ast.CallKind && e.AsCall().FunctionName() == operators.Index && e.AsCall().Args()[1].Kind() == ast.LiteralKind:
+		of, step = e.AsCall().Args()[0], "["+types.Format(e.AsCall().Args()[1].AsLiteral())+"]"
+	default:
+		return ""
+	}
+	if path := pathOf(of); path != "" {
+		return path + step
+	}
+	return ""
+}
+
+// Selection returns the parts of variable.member or variable.?member. For any other expression, variable is "".
+func Selection(e ast.Expr) (variable, member string) {
+	switch {
+	case e.Kind() == ast.SelectKind:
+		return e.AsSelect().Operand().AsIdent(), e.AsSelect().FieldName()
+	case e.Kind() == ast.CallKind && e.AsCall().FunctionName() == operators.OptSelect:
+		name, _ := e.AsCall().Args()[1].AsLiteral().(types.String)
+		return e.AsCall().Args()[0].AsIdent(), string(name)
+	}
+	return "", ""
+}
+
+// isArithmetic reports whether an expression is a call of +, -, * or /.
+func isArithmetic(e ast.Expr) bool {
+	return e.Kind() == ast.CallKind && slices.Contains(
+		[]string{operators.Add, operators.Subtract, operators.Multiply, operators.Divide, operators.Negate}, e.AsCall().FunctionName())
+}
+
+// asksForInteger reports whether an expression calculates with the result of int, uint, size or %.
+func asksForInteger(e ast.Expr) bool {
+	if isArithmetic(e) {
+		return slices.ContainsFunc(e.AsCall().Args(), asksForInteger)
+	}
+	return e.Kind() == ast.CallKind && slices.Contains(
+		[]string{overloads.TypeConvertInt, overloads.TypeConvertUint, overloads.Size, operators.Modulo}, e.AsCall().FunctionName())
+}
