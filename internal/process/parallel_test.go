@@ -20,6 +20,7 @@ func TestConditionOfStep(t *testing.T) {
 	playAll(t, parsed(t, conditional), []scenario{
 		{"true", `begun "n": 1`, "wrap running [wrap]", ""},
 		{"false", `begun "n": 0`, "ship running [ship]", "process.started: entered note, omitted wrap"},
+		{"null", "begun", "completed completed []", "omitted wrap and note and ship"},
 		{"all are false", `begun "n": -1`, "completed completed []", "ended as completed, omitted wrap and note and ship"},
 		{"false in the middle", `begun "n": 10; answer wrap`, "ship running [ship]", "entered ship, omitted note"},
 		{"an omitted step is not undone", `begun "n": 0; refuse ship`, "undone undone []", "undoing from ship: no\nprocess.ended"},

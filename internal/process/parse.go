@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"cel.dev/cel-go/cel"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/domain"
@@ -24,7 +23,7 @@ import (
 // Parse reads the processes of one file, one per YAML document. file is only for messages. The error is views.Problems,
 // with every mistake.
 func Parse(file string, data []byte) ([]*Process, error) {
-	p := &parser{file: file, environments: map[string]*cel.Env{}}
+	p := &parser{file: file}
 	roots := p.documents(data)
 	var all []*Process
 	for _, root := range roots {
@@ -46,10 +45,9 @@ func Parse(file string, data []byte) ([]*Process, error) {
 
 // parser collects the mistakes of a file.
 type parser struct {
-	file         string
-	found        views.Problems
-	nodes        int
-	environments map[string]*cel.Env // by their variables
+	file  string
+	found views.Problems
+	nodes int
 
 	process *Process // that is being read, or tested
 	inCall  bool     // the body or the arguments of a call are being read

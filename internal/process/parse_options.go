@@ -1,28 +1,13 @@
 package process
 
 import (
-	"net/url"
-	"strings"
 	"time"
 
-	"cel.dev/cel-go/cel"
-	"cel.dev/cel-go/common/types"
-	"cel.dev/cel-go/common/types/ref"
 	"go.yaml.in/yaml/v3"
 )
 
 // maxLocks is how many locks an instance may take.
 const maxLocks = 16
-
-// urlencode is the CEL function that escapes a text for a path or a query.
-var urlencode = cel.Function("urlencode", cel.Overload("urlencode_string", []*cel.Type{cel.StringType}, cel.StringType,
-	cel.UnaryBinding(func(v ref.Val) ref.Val {
-		text, ok := v.(types.String)
-		if !ok {
-			return types.MaybeNoSuchOverloadErr(v)
-		}
-		return types.String(strings.ReplaceAll(url.QueryEscape(string(text)), "+", "%20"))
-	})))
 
 // options reads lock, early, moved and start_from. The states must have been read.
 func (p *parser) options(n *yaml.Node) {

@@ -4,11 +4,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
-	"sync"
 
-	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 	"go.yaml.in/yaml/v3"
 )
@@ -56,34 +55,28 @@ func (p *parser) refusals(s *step, n *yaml.Node, what string) {
 	}
 }
 
-// syntaxOnly returns an environment for parsing expressions that are known to be valid.
-var syntaxOnly = sync.OnceValues(func() (*cel.Env, error) { return cel.NewEnv(cel.OptionalTypes()) })
-
 // answerPaths returns the paths of the members of the answer that an expression reads. An empty path is the whole
 // answer.
-func answerPaths(e *expression) (paths [][]string) {
+func answerPaths(e *expression) [][]string {
 	if e == nil {
 		return nil
 	}
-	env, err := syntaxOnly()
-	if err != nil {
-		return [][]string{nil}
-	}
-	parsed, issues := env.Parse(e.text)
-	if issues.Err() != nil {
-		return [][]string{nil}
-	}
-	isAnswer := func(n ast.NavigableExpr) bool {
-		return n.Kind() == ast.IdentKind && strings.TrimPrefix(n.AsIdent(), ".") == "answer"
-	}
-	for _, n := range ast.MatchDescendants(ast.NavigateAST(parsed.NativeRep()), isAnswer) {
-		var path []string
-		for up, ok := n.Parent(); ok && up.Kind() == ast.SelectKind; up, ok = up.Parent() {
-			path = append(path, up.AsSelect().FieldName())
+	// A member is visited before the expression that selects from it, so the longest path replaces the shorter ones.
+	found := map[int64][]string{} // by the ID of the outermost selection
+	ast.PostOrderVisit(e.program.Tree(), ast.NewExprVisitor(func(n ast.Expr) {
+		switch n.Kind() {
+		case ast.IdentKind:
+			if strings.TrimPrefix(n.AsIdent(), ".") == "answer" {
+				found[n.ID()] = nil
+			}
+		case ast.SelectKind:
+			if path, ok := found[n.AsSelect().Operand().ID()]; ok {
+				delete(found, n.AsSelect().Operand().ID())
+				found[n.ID()] = append(path, n.AsSelect().FieldName())
+			}
 		}
-		paths = append(paths, path)
-	}
-	return paths
+	}))
+	return slices.Collect(maps.Values(found))
 }
 
 // excerpt returns valid JSON without the members that no path leads to. The rest of an answer may be large or personal,

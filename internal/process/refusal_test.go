@@ -69,6 +69,7 @@ func TestOnlyCheckedMembersOfAnswerAreStored(t *testing.T) {
 		`has(answer.error) || answer.card.brand == ''`: `{"card":{"brand":"v"}}`,
 		`answer.items.exists(i, !i.ok)`:                `{"items":[{"ok":true}]}`,
 		`answer.n > 1 && answer.status.code == 1`:      `{"n":12345678901234567890,"status":"x"}`,
+		`coalesce(answer.card.brand, answer.no) == ''`: `{"card":{"brand":"v"}}`,
 		`answer['status'] == 'declined'`:               sortedJSON(json.RawMessage(answer)),
 	} {
 		p := parsed(t, `{process: p, start: begun, key: data.id, steps: [{one: {sql: {function: a.b}, undo: none, refuse: {when: "`+when+`"}}}]}`)

@@ -25,11 +25,7 @@ const pastDeadline = "no result before the deadline"
 // moment evaluates the time of a timer. It returns nil for null.
 func (e *expression) moment(v *values) (*time.Time, error) {
 	out, err := e.value(v)
-	isNull := func(column string) bool { return v.columns[column] == nil || string(v.columns[column]) == "null" }
-	switch {
-	case err != nil && slices.ContainsFunc(e.columns, isNull):
-		return nil, nil
-	case err != nil:
+	if err != nil {
 		return nil, err
 	}
 	var at time.Time

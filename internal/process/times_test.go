@@ -41,6 +41,14 @@ func TestStepWaitsForTime(t *testing.T) {
 	})
 }
 
+func TestNullColumnHidesNoMistakeInTime(t *testing.T) {
+	playAll(t, parsed(t, `{process: p, start: begun, key: data.id, columns: {moved: timestamptz, planned: text},
+  states: {open: {at: {go: {time: "coalesce(state.moved, timestamp(state.planned))", to: completed}}}}}`), []scenario{
+		{"a time", `begun "planned": "2026-01-02T00:00:00Z"; pass 24h`, "completed completed []", ""},
+		{"no time", `begun "planned": "soon"`, "open stuck []", "states.open.at.go.time"},
+	})
+}
+
 func TestDeadlineFromAnswer(t *testing.T) {
 	playAll(t, parsed(t, `{process: p, start: begun, key: data.id, columns: {expires: text},
   steps: [{offer: {sql: {function: a.b}, keep: {expires: answer.expires}, until: {accepted: }, deadline: state.expires, undo: none}}]}`), []scenario{

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"cel.dev/cel-go/cel"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/yamlfile"
@@ -75,7 +74,7 @@ type expectation struct {
 
 // ParseTests reads a file with tests and the definition that it names. The error is views.Problems, with every mistake.
 func ParseTests(file string, data []byte) ([]*Test, error) {
-	p := &parser{file: file, environments: map[string]*cel.Env{}}
+	p := &parser{file: file}
 	roots := p.documents(data)
 	var tests []*Test
 	var definitions views.Problems

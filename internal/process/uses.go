@@ -66,6 +66,7 @@ func (a *action) uses() (all []Use) {
 
 // Warnings returns what is valid, but probably not intended.
 func (p *Process) Warnings() (all []views.Problem) {
+	all = slices.Clone(p.warnings)
 	used := p.rowColumns()
 	for _, source := range p.rows {
 		if !slices.ContainsFunc(used, func(c *rowColumn) bool { return c.source == source }) {
