@@ -55,6 +55,12 @@ func (s *memorySystem) reset(p *partner) {
 	}
 }
 
+func (s *memorySystem) checkEmpty() {
+	if len(s.pending) > 0 {
+		s.t.Fatalf("%s is pending for %s", s.pending[0].Name, s.pending[0].stream)
+	}
+}
+
 // restart also checks that the events of each instance result in the state that its decisions have left.
 func (s *memorySystem) restart(definition string) {
 	all, err := process.Parse("p.yaml", []byte(definition))

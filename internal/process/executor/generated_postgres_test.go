@@ -91,8 +91,11 @@ func (s *postgresSystem) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 }
 
 func (s *postgresSystem) reset(p *partner) {
-	s.expect("", "SELECT stream FROM lanternist.pending")
 	s.partner, s.iban, s.decided, s.checkpoint = p, 0, 0, s.position
+}
+
+func (s *postgresSystem) checkEmpty() {
+	s.expect("", "SELECT stream || ':' || name FROM lanternist.pending UNION ALL SELECT stream FROM lanternist.instances")
 }
 
 func (s *postgresSystem) restart(definition string) {

@@ -25,7 +25,7 @@ import (
 // seed is 1, or follows from LANTERNIST_E2E_SEED. LANTERNIST_PROCESSES_ROUND=SEED repeats one round.
 func TestGeneratedProcesses(t *testing.T) {
 	t.Parallel()
-	generate(t, newPostgresSystem(t), 0.8, 8, "generated instances of processes, on Postgres")
+	generate(t, newPostgresSystem(t), 0.8, 12, "generated instances of processes, on Postgres")
 }
 
 // TestGeneratedDecisions runs the same rounds with the pending rows in memory. It reaches far more orders of inputs.
@@ -34,7 +34,7 @@ func TestGeneratedDecisions(t *testing.T) {
 	if testing.Short() {
 		share = 0.03
 	}
-	generate(t, &memorySystem{t: t}, share, 32, "generated instances of processes, in memory")
+	generate(t, &memorySystem{t: t}, share, 100, "generated instances of processes, in memory")
 }
 
 // generate runs rounds for a share of the time. It stops at the first failure.
@@ -77,6 +77,8 @@ const (
 type system interface {
 	// reset begins a round.
 	reset(p *partner)
+	// checkEmpty checks that nothing is pending.
+	checkEmpty()
 	// restart forgets what is not durable, and continues with a definition.
 	restart(definition string)
 	definition() *process.Process
@@ -179,6 +181,7 @@ func (r *round) run(ends map[process.Status]int) {
 		}
 	}
 	r.drain(ends)
+	r.system.checkEmpty()
 }
 
 // disturb may send an event or an operator's request.
@@ -272,6 +275,9 @@ func (r *round) start() bool {
 			f.behaviour = pick(r.random, declines, refuses, notFound, unavailable, unavailable, unauthorized, failsLate, losesAnswer, losesAnswer)
 			f.account.troubled = true
 		}
+		if !r.healthy && c.Undo && f.account.risk > 50 && oneIn(r.random, 2) { // an outage makes the instance stuck
+			f.behaviour = pick(r.random, unavailable, failsLate)
+		}
 		if c.SQL != nil {
 			if r.note(f.account, "function of %s begins; undo: %t", c.Step, c.Undo); c.Undo && f.account.open > 0 {
 				r.fail(f.account, "the undo of %s begins while a call is open", c.Step)
@@ -295,6 +301,11 @@ func (r *round) land(f *flight) {
 	r.note(f.account, "attempt of %s ends; awaited: %t", f.call.Step, f.awaited)
 	if f.response.end(); f.call.SQL != nil {
 		f.outcome = r.system.invoke(f.call, f.behaviour)
+		for _, other := range r.flights { // only one attempt of a function can commit
+			if other.call.id == f.call.id && (f.outcome.class == answered || f.outcome.class == obsolete) {
+				other.response.end()
+			}
+		}
 	} else if f.awaited {
 		f.response.report()
 	}
@@ -305,16 +316,17 @@ func (r *round) land(f *flight) {
 
 // landIf ends the attempts that meet a condition.
 func (r *round) landIf(condition func(*flight) bool) bool {
-	all := r.flights
-	r.flights = nil
-	for _, f := range all {
+	var staying []*flight
+	for _, f := range r.flights {
 		if condition(f) {
 			r.land(f)
 		} else {
-			r.flights = append(r.flights, f)
+			staying = append(staying, f)
 		}
 	}
-	return len(r.flights) < len(all)
+	landed := len(staying) < len(r.flights)
+	r.flights = staying
+	return landed
 }
 
 func (r *round) landSome() bool { return r.landIf(func(*flight) bool { return oneIn(r.random, 3) }) }
@@ -338,7 +350,7 @@ func (r *round) pass() {
 // restart kills the executor or shuts it down. The partner continues its work.
 func (r *round) restart(versions int) {
 	shutdown := oneIn(r.random, 2)
-	r.note(nil, "restart; shutdown: %t", shutdown)
+	r.note(nil, "restart, and rows change; shutdown: %t", shutdown)
 	for _, f := range r.flights {
 		if f.awaited && shutdown {
 			r.system.finish(f.call, outcome{class: failed, reason: "canceled", open: true}, true)
@@ -346,6 +358,7 @@ func (r *round) restart(versions int) {
 		f.awaited, f.account.troubled = false, true
 	}
 	r.version += versions
+	r.system.changeRows()
 	r.system.restart(r.model.text(r.version))
 }
 

@@ -18,10 +18,24 @@ func (c *call) digest() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// digestRow returns the row that lets a resumed undo notice changed rows. It is deleted when the instance ends. The table
+// digestQuery adds the row that lets a resumed undo notice changed rows. It is deleted when the instance ends. The table
 // has no kind for it, and nothing reads an early event without a target.
-func (c *call) digestRow() pendingRow {
-	return pendingRow{Name: digestPrefix + c.Key, Kind: kindEarly, Content: c.digest()}
+const digestQuery = `INSERT INTO lanternist.pending (stream, name, kind, target, due, content)
+	SELECT stream, $2, 'early', '', now(), to_jsonb($3::text) FROM lanternist.instances WHERE stream = $1 ON CONFLICT DO NOTHING`
+
+// storeWithDigest stores the failure of an undo that has values of rows. The result locks the stream first, so the
+// instance cannot end before the digest is stored.
+func (x *Executor) storeWithDigest(ctx context.Context, c *call, result *change) error {
+	text, err := encode(result)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	var batch pgx.Batch // one transaction
+	batch.Queue(advanceQuery, text)
+	batch.Queue(digestQuery, c.stream, digestPrefix+c.Key, c.digest())
+	return x.pool.SendBatch(ctx, &batch).Close()
 }
 
 // renewKey gives a resumed undo its own ID as its key if the values of its rows are not those that the old key had.

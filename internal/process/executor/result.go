@@ -132,7 +132,7 @@ func (x *Executor) submit(ctx context.Context, c *call, o outcome) error {
 	}
 	result := &change{Stream: c.stream, Events: []eventstore.Event{e}, Drop: []string{c.id}}
 	if c.Undo && c.Personal && o.class != answered {
-		result.Set = []pendingRow{c.digestRow()}
+		return x.storeWithDigest(ctx, c, result)
 	}
 	s := &submission{result, make(chan error, 1)}
 	select {

@@ -210,6 +210,40 @@ func TestUndoWaitsForAnAttemptWithoutResponse(t *testing.T) {
 	}
 }
 
+// The running executor is stopped while the service works on the charge.
+func TestUndoWaitsAfterAShutdown(t *testing.T) {
+	ctx, stop := context.WithCancel(t.Context())
+	slow := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {
+		io.Copy(io.Discard, req.Body)
+		stop()
+		<-req.Context().Done()
+	}))
+	defer slow.Close()
+	r := newBankRig(t, strings.Replace(checkout, "within: 10s", "within: 1d", 1))
+	r.Send(1, "begun")
+	r.decide()
+	services := map[string]Service{"bank": {URL: slow.URL, Timeout: 10 * time.Minute}}
+	if err := New(Config{Processes: r.definitions, Services: services}, r.Pool, r.x.log).Run(ctx); !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+	r.send(1, "withdrawn")
+	r.received()
+	r.pass(11 * time.Minute)
+	r.settle()
+	r.received(`1 /refund {"amount": 19.99, "charge": null}`)
+}
+
+func TestUndoAfterASkipDoesNotWaitForAPause(t *testing.T) {
+	r := newRig(t, `{process: p, start: begun, key: data.order_id, steps: [
+  {one: {sql: {function: shop.reserve, with: {order_id: key}}, undo: none}}, {two: {sql: {function: shop.confirm, with: {order_id: key}}, undo: none}}]}`)
+	r.must(r.x.Pause(t.Context(), KindProcess, "p", "test"))
+	r.send(1, "begun")
+	r.ask("1", "skip", "one")
+	r.ask("1", "undo", "")
+	r.is("1", "undone", process.Undone)
+	r.expect("", books)
+}
+
 func TestUndoDoesNotWaitForAResultThatFailed(t *testing.T) {
 	r := newBankRig(t, strings.Replace(checkout, "emit: {requested: }", `emit: {requested: '"\u0000"'}`, 1)) // Postgres refuses the event
 	r.send(1, "begun")
@@ -309,6 +343,21 @@ func TestChangedRowsGetANewKey(t *testing.T) {
 	resume()
 	r.received(second, second, second)
 	r.is("1", "undone", process.Undone)
+	r.expect("", "SELECT name FROM lanternist.pending")
+}
+
+func TestLateFailureOfAnUndoLeavesNoDigest(t *testing.T) {
+	r := newBankRig(t, strings.Replace(checkout, "amount: state.total, charge: state.charge", "iban: rows.account.iban", 1), 200, 402)
+	r.send(1, "begun")
+	r.Send(1, "withdrawn")
+	r.decide()
+	r.lease()
+	r.attempt()
+	_, err := r.x.Ask(t.Context(), "p", "1", uuid.Nil, process.Asked{Action: "cancel", Why: "test"})
+	r.must(err)
+	r.decide()
+	r.finish()
+	r.is("1", "cancelled", process.Cancelled)
 	r.expect("", "SELECT name FROM lanternist.pending")
 }
 

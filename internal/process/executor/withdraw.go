@@ -30,7 +30,9 @@ const (
 		` + becomeTimer + `jsonb_set($3::text::jsonb, '{data}', ($3::text::jsonb -> 'data') || jsonb_build_object(
 			'step', content -> 'step', 'attempt', attempt, 'unknown', content ? 'http' AND (attempt > 0 OR content ->> 'key' <> name)))
 		WHERE stream = $1 AND name = $2 AND kind = 'call'`
-	holdQuery = `UPDATE lanternist.pending SET due = greatest(now(), ` + openUntil + `, CASE WHEN $5 THEN due END), error = $6,
+	// unblockQuery is for results that lanternist.fire has postponed because of another call, which is withdrawn now.
+	unblockQuery = "UPDATE lanternist.pending SET due = now(), blocked = false WHERE stream = $1 AND blocked AND content ? 'service'"
+	holdQuery    = `UPDATE lanternist.pending SET due = greatest(now(), ` + openUntil + `, CASE WHEN $5 THEN due END), error = $6,
 		` + becomeTimer + `$3::text::jsonb WHERE stream = $1 AND name = $2 AND attempt = $4`
 )
 
@@ -54,9 +56,10 @@ func (x *Executor) advanceAndWithdraw(ctx context.Context, query string, changes
 		var batch pgx.Batch
 		batch.Queue(useIndexes)
 		for _, c := range changes {
-			if slices.Contains(skipped, c.Stream) {
+			if c.Withdraw == nil || slices.Contains(skipped, c.Stream) {
 				continue
 			}
+			batch.Queue(unblockQuery, c.Stream)
 			for _, id := range c.Withdraw {
 				e, err := asText((&process.Result{Call: id, Reason: "withdrawn"}).Event(false))
 				if err != nil {
