@@ -23,7 +23,8 @@ type Consumer struct {
 	When string `yaml:"when,omitempty"`
 	// Pattern is an event pattern of Amazon EventBridge: only events that match are sent. Default: all.
 	Pattern any `yaml:"pattern,omitempty"`
-	// From is where a relay or queue begins when it is new: now, or beginning for all stored events. Default now.
+	// From is where a relay or queue begins when it is new: now, beginning for all stored events, or existing for the
+	// rows that its tables have, and their changes from now on. Default now.
 	From string `yaml:"from,omitempty"`
 }
 
@@ -54,7 +55,7 @@ func (p *parser) validateConsumers(consumers map[string]Consumer) {
 		}
 		p.validateDelivery(at, &c)
 		if c.From != "" {
-			p.oneOf(at+".from", c.From, "now", "beginning")
+			p.oneOf(at+".from", c.From, "now", "beginning", "existing")
 		}
 		for _, t := range slices.Sorted(maps.Keys(c.Types)) {
 			line, version := p.line(at+".types."+t), c.Types[t]

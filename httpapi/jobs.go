@@ -24,6 +24,7 @@ type Job struct {
 	Error string `json:"error,omitempty"`
 
 	Retrying string `json:"retrying,omitempty" doc:"Of a running apply: the error of a step that is being repeated."`
+	Waiting  string `json:"waiting,omitempty" doc:"Of existing rows: a table that cannot be sent yet, and why."`
 }
 
 // JobState is the state of a job.

@@ -47,7 +47,7 @@ func (s *Server) routes(parts *Parts) http.Handler {
 		s.registerCheckpoints,
 		s.changes.registerApply,
 		events.registerEvents, streams.registerEventStore, events.registerEventStream, events.registerEventWait, events.registerEventChain,
-		s.registerConsumers,
+		s.registerConsumers, (&existingRoutes{log: s.log, senders: s.existing}).register,
 		letters.registerLetters, letters.registerLetterGroups, letters.registerLetterWork, letters.registerLetterChanges,
 		schemas.registerSchemas, schemas.registerEventTypes,
 		s.registerArchive,

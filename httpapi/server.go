@@ -84,6 +84,8 @@ type Parts struct {
 	EventStore *eventstore.Store
 	// Queues leases events to workers. Optional.
 	Queues Queues
+	// ExistingRows send the rows of tables to relays and queues. Optional.
+	ExistingRows ExistingRows
 	// Processes reads and controls the instances of processes. Optional.
 	Processes Processes
 	// Locks takes and releases semantic locks. Optional.
@@ -109,6 +111,7 @@ type Server struct {
 	log     *slog.Logger
 
 	consumers    *consumers.Set
+	existing     ExistingRows
 	eventStreams chan struct{} // one for each that is open
 
 	follower     *transactions
@@ -142,7 +145,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		cfg: &cfg, views: &servedViews{streams: parts.Streams}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
 		letters: parts.Letters, load: parts.Load, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
-		keeper: parts.Checkpoints, alert: parts.Alert, started: time.Now(),
+		keeper: parts.Checkpoints, alert: parts.Alert, existing: parts.ExistingRows, started: time.Now(),
 		waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
 		follower: newTransactions(parts.Journal, cfg.SourceURL, log), strangers: strangers{idle: strangerIdleTimeout},
 	}

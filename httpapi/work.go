@@ -12,8 +12,9 @@ import (
 
 // Kinds of work that the server observes, but does not start.
 const (
-	kindLoad  = "load"  // of tables, into the mirror
-	kindBuild = "build" // of a projector's generation
+	kindLoad     = "load"          // of tables, into the mirror
+	kindBuild    = "build"         // of a projector's generation
+	kindExisting = "existing-rows" // that are sent to a relay or a queue
 )
 
 // loadSubject is the subject of a load: all tables that are loaded now.
@@ -34,8 +35,8 @@ func (s *Server) registerJobs(api huma.API) {
 		})
 }
 
-// Jobs returns all long-running work: jobs that were started here, the first load, and generations that projectors
-// build without a request to the API. It does no I/O.
+// Jobs returns all long-running work: jobs that were started here, the first load, existing rows, and generations
+// that projectors build without a request to the API. It does no I/O.
 func (s *Server) Jobs() []Job {
 	s.watch.look(s)
 	all := append(s.jobs.list(), s.watch.list()...)
@@ -87,6 +88,13 @@ func (w *watch) look(s *Server) {
 			now[w.see(kindBuild, status.Projector, "documents", b.Done, b.Total)] = true
 		}
 	}
+	for _, sender := range s.existing {
+		if sender.Running() {
+			status, _ := sender.Status()
+			name := w.see(kindExisting, status.Projector, "rows", status.Rows, status.Total)
+			now[name], w.seen[name].job.Waiting = true, status.Waiting()
+		}
+	}
 	for name, other := range w.seen {
 		if !now[name] && other.job.State == JobRunning {
 			other.end()
@@ -109,7 +117,7 @@ func (w *watch) see(kind, subject, unit string, done, total int64) jobName {
 
 // end marks the work as ended. Its projector or the load reports whether it succeeded.
 func (o *watched) end() {
-	o.job.State, o.job.Finished, o.job.Left = JobDone, time.Now().UTC(), nil
+	o.job.State, o.job.Finished, o.job.Left, o.job.Waiting = JobDone, time.Now().UTC(), nil, ""
 }
 
 func (w *watch) list() []Job {

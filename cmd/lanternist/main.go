@@ -28,29 +28,30 @@ const (
 )
 
 type commands struct {
-	Demo        demoCmd        `cmd:"" help:"Run a shop with live traffic on local services. With --once, check all documents and exit."`
-	Init        initCmd        `cmd:"" help:"Read a database's tables and write a first configuration."`
-	Check       checkCmd       `cmd:"" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
-	Run         runCmd         `cmd:"" help:"Run the daemon."`
-	Source      sourceCmd      `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), and accept gaps."`
-	Apply       applyCmd       `cmd:"" help:"Apply a changed configuration (tables and views) to the running daemon."`
-	Status      statusCmd      `cmd:"" help:"Show state, position and lag of each projector."`
-	Rebuild     rebuildCmd     `cmd:"" help:"Build the documents of a view again, and switch readers to them when they are complete."`
-	Replay      replayCmd      `cmd:"" help:"Process stored events again with one projector."`
-	Verify      verifyCmd      `cmd:"" help:"Compare a view's documents with the correct ones. With --repair, correct them."`
-	History     historyCmd     `cmd:"" help:"Show what changed a document: when, by which events, and which fields."`
-	Diff        diffCmd        `cmd:"" help:"Show the differences of a document between two moments."`
-	Schemas     schemasCmd     `cmd:"" help:"List table definitions and event types, show their versions, acknowledge changes."`
-	Deadletters deadlettersCmd `cmd:"" help:"List, try again or discard documents that a sink refused."`
-	Erase       eraseCmd       `cmd:"" help:"Erase what is stored about a subject, such as a customer."`
-	Events      eventsCmd      `cmd:"" help:"Print stored events, or events as they happen."`
-	Processes   processesCmd   `cmd:"" help:"Show, repair, test and draw long business processes."`
-	Journal     journalCmd     `cmd:"" help:"Print, archive, verify or restore the journal."`
-	Mirror      mirrorCmd      `cmd:"" help:"Manage copies of the mirror in the archive, which are needed for views as of a moment."`
-	Migrations  migrationsCmd  `cmd:"" help:"Manage what Lanternist has in the source: the outbox, the event store, and functions that write to the log."`
-	Remove      removeCmd      `cmd:"" help:"Remove everything that Lanternist has in the database, in Elasticsearch, in Redis and on disk."`
-	Config      configCmd      `cmd:"" help:"Print the configuration with all defaults. Secrets are masked."`
-	Version     versionCmd     `cmd:"" help:"Print the version."`
+	Demo         demoCmd         `cmd:"" help:"Run a shop with live traffic on local services. With --once, check all documents and exit."`
+	Init         initCmd         `cmd:"" help:"Read a database's tables and write a first configuration."`
+	Check        checkCmd        `cmd:"" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
+	Run          runCmd          `cmd:"" help:"Run the daemon."`
+	Source       sourceCmd       `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), and accept gaps."`
+	Apply        applyCmd        `cmd:"" help:"Apply a changed configuration (tables and views) to the running daemon."`
+	Status       statusCmd       `cmd:"" help:"Show state, position and lag of each projector."`
+	Rebuild      rebuildCmd      `cmd:"" help:"Build the documents of a view again, and switch readers to them when they are complete."`
+	Replay       replayCmd       `cmd:"" help:"Process stored events again with one projector."`
+	Verify       verifyCmd       `cmd:"" help:"Compare a view's documents with the correct ones. With --repair, correct them."`
+	History      historyCmd      `cmd:"" help:"Show what changed a document: when, by which events, and which fields."`
+	Diff         diffCmd         `cmd:"" help:"Show the differences of a document between two moments."`
+	Schemas      schemasCmd      `cmd:"" help:"List table definitions and event types, show their versions, acknowledge changes."`
+	Deadletters  deadlettersCmd  `cmd:"" help:"List, try again or discard documents that a sink refused."`
+	Erase        eraseCmd        `cmd:"" help:"Erase what is stored about a subject, such as a customer."`
+	Events       eventsCmd       `cmd:"" help:"Print stored events, or events as they happen."`
+	ExistingRows existingRowsCmd `cmd:"" help:"Send the rows that tables have now to a relay or a queue."`
+	Processes    processesCmd    `cmd:"" help:"Show, repair, test and draw long business processes."`
+	Journal      journalCmd      `cmd:"" help:"Print, archive, verify or restore the journal."`
+	Mirror       mirrorCmd       `cmd:"" help:"Manage copies of the mirror in the archive, which are needed for views as of a moment."`
+	Migrations   migrationsCmd   `cmd:"" help:"Manage what Lanternist has in the source: the outbox, the event store, and functions that write to the log."`
+	Remove       removeCmd       `cmd:"" help:"Remove everything that Lanternist has in the database, in Elasticsearch, in Redis and on disk."`
+	Config       configCmd       `cmd:"" help:"Print the configuration with all defaults. Secrets are masked."`
+	Version      versionCmd      `cmd:"" help:"Print the version."`
 }
 
 // app is passed to every command.

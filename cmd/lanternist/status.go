@@ -196,6 +196,9 @@ func printJobs(w io.Writer, jobs []httpapi.Job) {
 			if j.Retrying != "" {
 				fmt.Fprintf(w, "         retrying %s\n", escape.Line(j.Retrying))
 			}
+			if j.Waiting != "" {
+				fmt.Fprintf(w, "         waiting for %s\n", escape.Line(j.Waiting))
+			}
 		}
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/lanternist/lanternist/internal/tracing"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -66,6 +67,8 @@ type Deployment struct {
 	serving func(view string)
 	indexes indexes
 	stored  []*views.View // definitions of generations in the sinks, other than the configured ones
+
+	existing map[string]stream.ExistingRows // by the projector of a relay or a queue
 
 	disks disks
 	past  asofServices

@@ -46,7 +46,8 @@ func declared(cfg *config.Config) (domain.Config, error) {
 	return d, errors.Join(errs...)
 }
 
-// CheckEvents checks outboxes and rules against the captured tables. types are nil if they have errors of their own.
+// CheckEvents checks outboxes, rules and consumers against the captured tables. types are nil if they have errors of
+// their own.
 func CheckEvents(cfg *config.Config, types *contracts.Registry, tables []*row.Schema) error {
 	d, err := declared(cfg)
 	d.Contracts = types
@@ -56,7 +57,7 @@ func CheckEvents(cfg *config.Config, types *contracts.Registry, tables []*row.Sc
 		errs = append(errs, err)
 	}
 	if len(tables) > 0 {
-		errs = append(errs, domain.CheckRules(d.Rules, tables), domain.CheckOutboxes(d.Outboxes, tables))
+		errs = append(errs, domain.CheckRules(d.Rules, tables), domain.CheckOutboxes(d.Outboxes, tables), checkFromExisting(cfg, tables))
 	}
 	return errors.Join(errs...)
 }

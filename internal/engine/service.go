@@ -22,7 +22,7 @@ type kind struct {
 
 // kinds returns all kinds, in the order in which they are opened.
 func kinds() []kind {
-	return []kind{auditKind(), relayKind(), queueKind(), processKind(), consoleKind(), telemetryKind()}
+	return []kind{auditKind(), existingKind(), relayKind(), queueKind(), processKind(), consoleKind(), telemetryKind()}
 }
 
 // service has the open objects of one kind. The zero value does nothing.

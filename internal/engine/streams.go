@@ -58,7 +58,7 @@ func (d *Deployment) dropUnusable(ctx context.Context, projector string) (droppe
 func (d *Deployment) consumerStream(ctx context.Context, projector string, c *config.Consumer) (stream.Config, error) {
 	policy := d.cfg.Projectors.Policy(projector)
 	cfg := stream.Config{
-		Name: projector, Source: d.eventSource(), Start: stream.End(), MaxAttempts: policy.MaxAttempts,
+		Name: projector, Source: d.eventSource(), Start: stream.End(), MaxAttempts: policy.MaxAttempts, Existing: d.existing[projector],
 		Backoff: backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()},
 	}
 	restarted, err := d.dropUnusable(ctx, projector)

@@ -57,7 +57,7 @@ func knownTypes(cfg *config.Config, registry *contracts.Registry, tables []*row.
 	}
 	for _, s := range tables {
 		k.open = k.open || s.Namespace == "lanternist"
-		for _, op := range []event.Op{event.Insert, event.Update, event.Delete, event.Truncate} {
+		for _, op := range []event.Op{event.Insert, event.Update, event.Delete, event.Truncate, event.Existing} {
 			k.all = append(k.all, event.Type(op, s))
 		}
 	}
@@ -106,6 +106,7 @@ func (k *typeNames) doubt(name string) string {
 var sqlOps = map[string]string{
 	"": "*", "*": "*", "insert": "created", "inserted": "created", "create": "created", "created": "created", "update": "updated",
 	"updated": "updated", "delete": "deleted", "deleted": "deleted", "truncate": "truncated", "truncated": "truncated",
+	"existing": "existing", "snapshot": "existing", "read": "existing",
 }
 
 // meant returns the type of a table's events for an unknown name that has the table with a wrong schema, no ending, or

@@ -1,0 +1,103 @@
+package existing
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/control"
+)
+
+const (
+	runPrefix = "existing/"
+	runFormat = 1
+)
+
+// State is the state of a run, or of one of its tables.
+type State string
+
+// The states. A run is Running, Done or Canceled.
+const (
+	Pending  State = "pending" // other tables are sent first
+	Waiting  State = "waiting" // the mirror does not have the table's rows
+	Running  State = "running"
+	Done     State = "done"    // each row was delivered, or is a dead letter
+	Removed  State = "removed" // the table is no longer captured
+	Canceled State = "canceled"
+)
+
+// run is the stored form of one request. A value that a Sender has published is never changed.
+type run struct {
+	Format   int       `json:"format"`
+	State    State     `json:"state"`
+	Started  time.Time `json:"started"` // identifies the run, also in the ids of events
+	Finished time.Time `json:"finished,omitzero"`
+	Tables   []cursor  `json:"tables"`
+}
+
+// cursor records how far a table was sent.
+type cursor struct {
+	Name     string        `json:"name"`
+	OID      uint32        `json:"oid"`
+	State    State         `json:"state"`               // Pending, Running, Done or Removed
+	LoadedAt pglogrepl.LSN `json:"loaded_at,omitempty"` // identifies the load that After belongs to
+	After    []byte        `json:"after,omitempty"`     // key of the last row that was sent
+	Rows     int64         `json:"rows"`
+}
+
+func (c cursor) unfinished() bool { return c.State == Pending || c.State == Running }
+
+func (r *run) running() bool { return r != nil && r.State == Running }
+
+// with returns the run with another cursor for one table.
+func (r *run) with(i int, c cursor) *run {
+	next := *r
+	next.Tables = slices.Clone(r.Tables)
+	if next.Tables[i] = c; !slices.ContainsFunc(next.Tables, cursor.unfinished) {
+		next.State, next.Finished = Done, time.Now().UTC()
+	}
+	return &next
+}
+
+func runKey(projector string) string { return runPrefix + url.PathEscape(projector) }
+
+// loadRun returns the latest run of a projector, or nil.
+func loadRun(ctx context.Context, store control.Store, projector string) (*run, error) {
+	value, found, err := store.Get(ctx, runKey(projector))
+	if err != nil || !found {
+		return nil, err
+	}
+	r := &run{}
+	err = json.Unmarshal(value, r)
+	if r.Format > runFormat {
+		return nil, fmt.Errorf("%s has format %d, and this version reads %d; run the version that wrote it, or a later one",
+			runKey(projector), r.Format, runFormat)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", runKey(projector), err)
+	}
+	return r, nil
+}
+
+func (r *run) save(ctx context.Context, store control.Store, projector string) error {
+	value, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return store.Put(ctx, runKey(projector), value)
+}
+
+// ForgetOthers removes the runs of all projectors but the named ones.
+func ForgetOthers(ctx context.Context, store control.Store, projectors []string) error {
+	return control.ListKeys(ctx, store, runPrefix, func(key string) error {
+		if slices.ContainsFunc(projectors, func(name string) bool { return runKey(name) == key }) {
+			return nil
+		}
+		return store.Delete(ctx, key)
+	})
+}

@@ -1,0 +1,150 @@
+package existing
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/mirror"
+)
+
+var (
+	// ErrRunning is returned by Start while the previous run has not ended.
+	ErrRunning = errors.New("existing rows are being sent")
+	// ErrNotRunning is returned by Cancel if there is nothing to cancel.
+	ErrNotRunning = errors.New("no existing rows are being sent")
+)
+
+// Config configures a Sender. Fields without a default are required.
+type Config struct {
+	Consumer  string
+	Projector string // of the consumer
+	Selection Selection
+	// ChunkRows is how many rows a chunk has at most. Default 1,000.
+	ChunkRows int
+	// ChunkBytes is the size of rows at which a chunk is full. Its last row may exceed it. Default 4 MiB.
+	ChunkBytes int
+}
+
+// Parts are the components that a Sender uses.
+type Parts struct {
+	Mirror  *mirror.Mirror
+	Journal *journal.Journal // reports erasures
+	Control control.Store
+	Tables  func() []Table // returns the captured tables without I/O
+}
+
+// Sender supplies the existing rows of one consumer. It implements stream.ExistingRows, and is safe for concurrent use.
+type Sender struct {
+	cfg   Config
+	parts Parts
+	log   *slog.Logger
+
+	started chan struct{} // has a token after Start
+	storing sync.Mutex    // held while run is stored and replaced
+	run     atomic.Pointer[run]
+	counts  sync.Map // by OID, how many rows a table had in the last snapshot that counted it
+}
+
+// Open loads the consumer's latest run. If that has not ended, Next continues it.
+func Open(ctx context.Context, cfg Config, parts Parts, log *slog.Logger) (*Sender, error) {
+	cfg.ChunkRows, cfg.ChunkBytes = cmp.Or(cfg.ChunkRows, 1000), cmp.Or(cfg.ChunkBytes, 4<<20)
+	r, err := loadRun(ctx, parts.Control, cfg.Projector)
+	if err != nil {
+		return nil, fmt.Errorf("read the progress of existing rows: %w", err)
+	}
+	s := &Sender{cfg: cfg, parts: parts, log: log.With("projector", cfg.Projector), started: make(chan struct{}, 1)}
+	s.run.Store(r)
+	return s, nil
+}
+
+// Consumer returns the name of the consumer.
+func (s *Sender) Consumer() string { return s.cfg.Consumer }
+
+// Start begins a run with the named tables, or with all that the consumer reads. The run is durable when it returns.
+func (s *Sender) Start(ctx context.Context, tables []string) error {
+	chosen, err := s.cfg.Selection.Choose(s.parts.Tables(), tables)
+	if err != nil {
+		return err
+	}
+	s.storing.Lock()
+	defer s.storing.Unlock()
+	last := s.run.Load()
+	if last.running() {
+		return ErrRunning
+	}
+	r := &run{Format: runFormat, State: Running, Started: time.Now().UTC().Truncate(time.Microsecond)}
+	if last != nil && !r.Started.After(last.Started) { // the clock was set back
+		r.Started = last.Started.Add(time.Microsecond)
+	}
+	for _, t := range chosen {
+		r.Tables = append(r.Tables, cursor{Name: t.QualifiedName(), OID: t.OID, State: Pending})
+	}
+	s.counts.Clear()
+	if err := s.publish(ctx, r); err != nil {
+		return err
+	}
+	s.log.Info("existing rows requested", "tables", len(chosen))
+	select {
+	case s.started <- struct{}{}:
+	default:
+	}
+	return nil
+}
+
+// Cancel ends the run. Rows of the chunk that is being delivered may still arrive.
+func (s *Sender) Cancel(ctx context.Context) error {
+	s.storing.Lock()
+	defer s.storing.Unlock()
+	r := s.run.Load()
+	if !r.running() {
+		return ErrNotRunning
+	}
+	canceled := *r
+	canceled.State, canceled.Finished = Canceled, time.Now().UTC()
+	if err := s.publish(ctx, &canceled); err != nil {
+		return err
+	}
+	s.log.Info("existing rows canceled")
+	return nil
+}
+
+// advance stores the cursor of table i, unless the run was canceled meanwhile.
+func (s *Sender) advance(ctx context.Context, r *run, i int, c cursor) error {
+	s.storing.Lock()
+	defer s.storing.Unlock()
+	if s.run.Load() != r {
+		return nil
+	}
+	if err := s.publish(ctx, r.with(i, c)); err != nil {
+		return err
+	}
+	switch c.State {
+	case Done:
+		s.log.Info("existing rows sent", "table", c.Name, "rows", c.Rows)
+	case Removed:
+		s.log.Warn("existing rows not sent, because the table is no longer captured", "table", c.Name)
+	}
+	return nil
+}
+
+// storeTimeout bounds the write of a run.
+const storeTimeout = time.Minute
+
+// publish stores a run and makes it the present one. ctx does not end the write, whose result would then be unknown.
+func (s *Sender) publish(ctx context.Context, r *run) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
+	defer cancel()
+	if err := r.save(ctx, s.parts.Control, s.cfg.Projector); err != nil {
+		return fmt.Errorf("store the progress of existing rows: %w", err)
+	}
+	s.run.Store(r)
+	return nil
+}
