@@ -16,6 +16,7 @@
 //     ends, and hands on nothing after that.
 //   - Live events and replayed ones never share a call of the handler, and calls never overlap.
 //   - A handler with Hold may leave events pending (see PendingError). They come again at the front of the next slice.
+//   - Existing rows (see Config.Existing) are handed on at the offset at which they were read, like events.
 //   - An error repeats the slice, parks the event or stops the projector. Nothing is dropped.
 //   - With Hold, an event is handed on only after every earlier one with its key was handled or discarded. A waiting
 //     event is a dead letter of class waiting, which is durable before the checkpoint passes it. At Config.HoldEvents

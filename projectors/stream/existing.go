@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -20,7 +21,8 @@ type ExistingRows interface {
 }
 
 // Chunk has rows as they are at one offset. They are handed on after all events up to this offset and before all later
-// ones, in calls of their own. So a handler never gets a row that is older than a change that it has handled.
+// ones. So a handler never gets a row that is older than a change that it has handled. Only events that it has left
+// pending share a call with rows.
 type Chunk struct {
 	At   event.Offset  // the end of a batch
 	Rows []event.Event // of the kind event.Existing, with the offset At
@@ -35,76 +37,100 @@ var (
 	errChunkDue   = errors.New("a chunk may be due")
 )
 
-// chunkKey is the key of the chunk that is being handed on in a context.
-type chunkKey struct{}
+func isExisting(ev event.Event) bool { return ev.Op == event.Existing }
 
-// check returns an error that ends all attempts if the chunk is stale.
-func (c *Chunk) check() error {
-	if c.Stale() {
+// rowFeed puts the rows of one chunk at a time between the events of a reader. The reader ends at the chunk's offset until
+// all rows are taken. They may then stay pending while later events are handed on.
+type rowFeed struct {
+	p *Projector
+	r *Reader
+
+	chunk *Chunk        // nil if there is none
+	rest  []event.Event // of the chunk, not taken yet
+	taken bool          // all rows are
+
+	waiting   context.Context // ends when a chunk may be due; nil if that is not being waited for
+	interrupt context.CancelCauseFunc
+	watching  sync.WaitGroup
+}
+
+// feedKey is the key of the rowFeed in the context of a delivery.
+type feedKey struct{}
+
+// checkChunk returns an error that ends all attempts if the chunk that is being handed on is stale.
+func checkChunk(ctx context.Context) error {
+	if f, ok := ctx.Value(feedKey{}).(*rowFeed); ok && f.chunk.Stale() {
 		return projectors.Fatalf("", "%w", errStaleChunk)
 	}
 	return nil
 }
 
-// followForever hands on new events, and existing rows between them.
-func (p *Projector) followForever(ctx context.Context) error {
-	if p.cfg.Existing == nil {
-		return p.follow(ctx, ctx, Forever)
-	}
-	for ctx.Err() == nil {
-		var chunk *Chunk
-		err := p.repeat(ctx, func() (err error) {
-			chunk, err = p.cfg.Existing.Next(ctx, p.checkpoint().Offset)
-			return err
-		})
-		switch {
-		case err != nil:
-		case chunk == nil:
-			err = p.followUntilChunk(ctx)
-		default:
-			err = p.deliverChunk(ctx, chunk)
+// prepare ends a chunk of which no row is pending, and asks for the next one if that may be due. It returns the context
+// with which to wait for events. That ends with errChunkDue.
+func (f *rowFeed) prepare(ctx context.Context, pending []event.Event) (waiting context.Context, err error) {
+	source := f.p.cfg.Existing
+	switch {
+	case source == nil, f.chunk != nil && (!f.taken || slices.ContainsFunc(pending, isExisting)):
+		return ctx, nil
+	case f.chunk != nil:
+		if err := f.p.repeat(ctx, func() error { return f.chunk.Done(ctx) }); err != nil {
+			return nil, err
 		}
-		if err != nil && !errors.Is(err, errChunkDue) && !errors.Is(err, errStaleChunk) {
-			return err
-		}
+	case f.waiting != nil && f.waiting.Err() == nil:
+		return f.waiting, nil
 	}
-	return context.Cause(ctx)
+	f.disarm()
+	if err := f.p.repeat(ctx, func() (err error) {
+		f.chunk, err = source.Next(ctx, f.r.At())
+		return err
+	}); err != nil {
+		return nil, err
+	}
+	if f.chunk == nil {
+		return f.arm(ctx), nil
+	}
+	f.rest, f.taken = slices.DeleteFunc(f.chunk.Rows, func(ev event.Event) bool { return !f.r.wanted.wants(&ev) }), false
+	f.r.span.Last = f.chunk.At
+	return ctx, nil
 }
 
-// followUntilChunk hands on new events until there may be a chunk. It then returns errChunkDue.
-func (p *Projector) followUntilChunk(ctx context.Context) error {
-	var watching sync.WaitGroup
-	defer watching.Wait()
+// arm returns a context that ends when a chunk may be due.
+func (f *rowFeed) arm(ctx context.Context) context.Context {
 	waiting, interrupt := context.WithCancelCause(ctx)
-	defer interrupt(nil)
-	watching.Go(func() {
-		p.cfg.Existing.Wait(waiting)
+	f.waiting, f.interrupt = waiting, interrupt
+	f.watching.Go(func() {
+		f.p.cfg.Existing.Wait(waiting)
 		interrupt(errChunkDue)
 	})
-	return p.follow(ctx, waiting, Forever)
+	return waiting
 }
 
-// deliverChunk hands on the events up to a chunk's offset, and then its rows.
-func (p *Projector) deliverChunk(ctx context.Context, chunk *Chunk) error {
-	if err := p.follow(ctx, ctx, chunk.At); err != nil {
-		return err
+func (f *rowFeed) disarm() {
+	if f.waiting != nil {
+		f.interrupt(nil)
+		f.watching.Wait()
+		f.waiting = nil
 	}
-	if err := p.save(ctx); err != nil { // so that no older change follows the rows after a crash
-		return err
+}
+
+// take returns the next rows within the bounds, and at least one unless none is left. After the last one, the reader
+// continues.
+func (f *rowFeed) take(ctx context.Context, bounds Bounds) (rows []event.Event, err error) {
+	if err := f.p.save(ctx); err != nil { // so that a crash does not repeat older changes after the rows
+		return nil, err
 	}
-	wanted := p.reader(Span{}).wanted
-	rows := slices.DeleteFunc(chunk.Rows, func(ev event.Event) bool { return !wanted.wants(&ev) })
-	p.handlingSince(time.Now())
-	for some := range slices.Chunk(rows, p.cfg.BatchEvents) {
-		if err := chunk.check(); err != nil {
-			return err
-		}
-		if _, err := p.deliver(context.WithValue(ctx, chunkKey{}, chunk), some); err != nil {
-			return err
-		}
-		p.handled(len(some))
+	if err := checkChunk(ctx); err != nil {
+		return nil, err
 	}
-	return p.repeat(ctx, func() error { return chunk.Done(ctx) })
+	n := 0
+	for bytes := 0; n < len(f.rest) && n < bounds.Events && bytes < bounds.Bytes; n++ {
+		bytes += journal.EncodedEventSize(&f.rest[n])
+	}
+	rows, f.rest, f.r.since = f.rest[:n], f.rest[n:], time.Now()
+	if f.taken = len(f.rest) == 0; f.taken {
+		f.r.span.After, f.r.span.Last = f.r.At(), Forever
+	}
+	return rows, nil
 }
 
 // letterOffset returns the offset by which the dead letter of an event is ordered. That of an existing row is the unused

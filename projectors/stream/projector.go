@@ -138,7 +138,9 @@ func (p *Projector) run(ctx context.Context) error {
 	}
 	defer ended()
 	p.enter(projectors.StateRunning, nil)
-	err = p.followForever(ctx)
+	for err = p.follow(ctx); errors.Is(err, errStaleChunk); {
+		err = p.follow(ctx) // from the first event that is not finished
+	}
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
 		err = cause // an error of watchDiscards
 	}
@@ -155,21 +157,23 @@ func (p *Projector) reader(span Span) *Reader {
 	return r
 }
 
-// follow hands on the events after the checkpoint, up to an offset. waiting is ctx or derived from it. When it ends,
-// follow finishes the events that it has read and returns its cause.
-func (p *Projector) follow(ctx, waiting context.Context, last event.Offset) error {
+// follow hands on the events after the checkpoint, and existing rows between them.
+func (p *Projector) follow(ctx context.Context) error {
 	var b backlog
 	defer p.report(&b, nil)
-	for r := p.reader(Span{After: p.checkpoint().Offset, Last: last}); !r.ended() || len(b.events) > 0; {
-		if len(b.events) == 0 {
-			if waiting.Err() != nil {
-				return context.Cause(waiting)
-			}
-			if err := p.wait(waiting, r); err != nil {
-				return err
-			}
+	r := p.reader(Span{After: p.checkpoint().Offset, Last: Forever})
+	rows := &rowFeed{p: p, r: r}
+	defer rows.disarm()
+	ctx = context.WithValue(ctx, feedKey{}, rows)
+	for ctx.Err() == nil {
+		waiting, err := rows.prepare(ctx, b.events)
+		if err == nil && len(b.events) == 0 {
+			err = p.wait(waiting, r)
 		}
-		if err := p.followOnce(ctx, r, &b, waiting.Err() == nil); err != nil {
+		if err == nil {
+			err = p.followOnce(ctx, r, &b, rows)
+		}
+		if err != nil && !errors.Is(err, errChunkDue) {
 			return err
 		}
 		if p.due() <= 0 {
@@ -178,14 +182,19 @@ func (p *Projector) follow(ctx, waiting context.Context, last event.Offset) erro
 			}
 		}
 	}
-	return nil
+	return context.Cause(ctx)
 }
 
-// followOnce hands on the backlog. If more is set, the slice also has the next events that there is room for.
-func (p *Projector) followOnce(ctx context.Context, r *Reader, b *backlog, more bool) (err error) {
+// followOnce hands on the backlog, and the next events or existing rows that there is room for.
+func (p *Projector) followOnce(ctx context.Context, r *Reader, b *backlog, rows *rowFeed) (err error) {
 	events, start := b.events, mark{at: r.At(), lsn: r.LSN()}
-	if bounds, room := b.room(p.bounds()); room && more && !r.ended() {
-		if events, err = p.next(ctx, r, bounds); err != nil {
+	if bounds, room := b.room(p.bounds()); room {
+		if r.ended() { // at the offset of a chunk
+			events, err = rows.take(ctx, bounds)
+		} else {
+			events, err = p.next(ctx, r, bounds)
+		}
+		if err != nil {
 			return err
 		}
 		if start.since = r.since; len(b.events) > 0 {
