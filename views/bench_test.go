@@ -73,6 +73,10 @@ func BenchmarkComposeCEL(b *testing.B) {
 	benchCompose(b, benchView+"where: \"row.status != 'draft' && doc.item_count > 1\"\n")
 }
 
+func BenchmarkComposeArithmetic(b *testing.B) {
+	benchCompose(b, benchView+"where: \"row.total * 1.25 > 1000.0 && doc.items.all(i, i.price * double(i.qty) >= 0.5)\"\n")
+}
+
 func BenchmarkAffected(b *testing.B) {
 	v := compileView(b, benchView)
 	w := benchShop(b, v)

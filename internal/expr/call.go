@@ -32,7 +32,8 @@ type function func(c *call, f *frame, args []ref.Val) ref.Val
 
 // takeNull are the functions for which null is a value like any other.
 var takeNull = []string{
-	operators.Equals, operators.NotEquals, operators.In, "type", "dyn", asNullable, asKey, "optional.of", "optional.ofNonZeroValue", "hasValue",
+	operators.Equals, operators.NotEquals, operators.In, "type", "dyn", asNullable, asDouble, asKey,
+	"optional.of", "optional.ofNonZeroValue", "hasValue",
 }
 
 // ownFunctions are the functions that must see exact numbers, or nulls in a list.

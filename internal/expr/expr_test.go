@@ -18,10 +18,11 @@ import (
 // declared has typed variables, as columns are, and data, as JSON is.
 var declared = map[string]*cel.Type{
 	"total": cel.NullableType(cel.DoubleType), "qty": cel.NullableType(cel.IntType), "weight": cel.NullableType(cel.DoubleType),
-	"discount": cel.NullableType(cel.DoubleType), "note": cel.NullableType(cel.StringType), "data": cel.DynType,
+	"discount": cel.NullableType(cel.DoubleType), "note": cel.NullableType(cel.StringType), "stock": cel.NullableType(cel.IntType),
+	"data": cel.DynType,
 }
 
-// run evaluates an expression. discount and note are null, and weight is binary.
+// run evaluates an expression. discount, note and stock are null, and weight is binary.
 func run(t *testing.T, cfg expr.Config, text string) (expr.Result, error) {
 	t.Helper()
 	cfg.Variables = declared
@@ -37,7 +38,9 @@ func run(t *testing.T, cfg expr.Config, text string) (expr.Result, error) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return program.Eval(expr.Variables{"total": total, "qty": 3, "weight": 0.1, "discount": types.NullValue, "note": types.NullValue, "data": data})
+	return program.Eval(expr.Variables{
+		"total": total, "qty": 3, "weight": 0.1, "discount": types.NullValue, "note": types.NullValue, "stock": types.NullValue, "data": data,
+	})
 }
 
 // expect compares results with their JSON. A wanted text that begins with "error: " is part of an error.
@@ -179,6 +182,8 @@ func TestRequiredNamesTheNullOperand(t *testing.T) {
 		"(data.none + 1) * coalesce(discount, 0)":  "data.none is null",
 		"'/orders/' + string(data.tags[1])":        "data.tags[1] is null",
 		"coalesce(data.none, discount * 2)":        "discount is null",
+		"total * stock":                            "stock is null",
+		"qty > 1 ? stock : 2.5":                    "",
 		"data.none.map(x, x)":                      "data.none is null",
 		"discount > 1 && true":                     "discount is null",
 		"math.least([discount, total])":            "an operand is null",

@@ -66,15 +66,20 @@ func firstValue(c *call, f *frame) ref.Val {
 	charge(f, 1)
 	for i, arg := range c.args {
 		v := arg.Exec(f)
-		var null *nullError
 		switch err, failed := v.(*types.Err); {
-		case failed && (IsMissing(err) || strings.HasPrefix(err.Error(), "index out of bounds") || errors.As(err, &null)):
+		case failed && c.isAbsence(err):
 		case v != types.NullValue || i == len(c.args)-1:
 			return v
 		}
 		stateOf(f).null = ""
 	}
 	return types.NullValue
+}
+
+// isAbsence reports whether an error only says that a value is missing or null.
+func (c *call) isAbsence(err error) bool {
+	var null *nullError
+	return IsMissing(err) || strings.HasPrefix(err.Error(), "index out of bounds") || c.cfg.RefuseNull && errors.As(err, &null)
 }
 
 // nullRange is the error with which a null range ends its loop. cel-go has no other way to skip a loop.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
@@ -85,7 +86,9 @@ func (p *Program) Eval(variables cel.Activation) (Result, error) {
 
 // EvalContext evaluates the expression until ctx ends. The error is then that of ctx.
 func (p *Program) EvalContext(ctx context.Context, variables cel.Activation) (Result, error) {
-	e := &evaluation{variables: variables}
+	e := evaluations.Get().(*evaluation)
+	e.variables = variables
+	defer e.release()
 	result, err := p.run(ctx, e)
 	if e.mixed && e.lossy {
 		// The second evaluation fails if the quotient must be an integer, as an index must.
@@ -168,6 +171,13 @@ type evaluation struct {
 }
 
 const evaluationName = "@evaluation"
+
+var evaluations = sync.Pool{New: func() any { return new(evaluation) }}
+
+func (e *evaluation) release() {
+	*e = evaluation{}
+	evaluations.Put(e)
+}
 
 // ResolveName implements cel.Activation.
 func (e *evaluation) ResolveName(name string) (any, bool) {
