@@ -1,4 +1,4 @@
-// Command table writes columns of the table of targets in docs/relays.md from the reports of their test suite. Its
+// Command table writes columns of the table of targets in docs/targets.md from the reports of their test suite. Its
 // arguments are the folder with the reports, and the page. The first two columns, target and address, stay as they are.
 package main
 
