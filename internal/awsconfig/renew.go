@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// renewBefore is how long before their expiry credentials are renewed. Those with a short life are renewed after half
-	// of it.
+	// renewBefore is how long before their expiry credentials are renewed. Those with a short life are renewed after
+	// half of it.
 	renewBefore = 5 * time.Minute
 	// renewInterval is the time between attempts to renew credentials that are still valid.
 	renewInterval = 10 * time.Second

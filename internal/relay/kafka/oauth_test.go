@@ -23,8 +23,8 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// issuer returns a token endpoint for the client shop with the secret hunter2. It is not started. token gets the number of
-// the token.
+// issuer returns a token endpoint for the client shop with the secret hunter2. It is not started. token gets the number
+// of the token.
 func issuer(t *testing.T, token func(r *http.Request, number int32) string) *httptest.Server {
 	var issued atomic.Int32
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -22,5 +22,6 @@
 // argument hash-header is ce-subject.
 //
 // A routing key has at most 255 bytes, and the headers 100,000: an event with longer attributes is sent in structured
-// mode. RabbitMQ limits the body by max_message_size: 16 MiB by default. Exchanges, queues and bindings are never created.
+// mode. RabbitMQ limits the body by max_message_size: 16 MiB by default. Exchanges, queues and bindings are never
+// created.
 package rabbitmq

@@ -20,13 +20,13 @@
 //   - The id of the event is the message id. A queue or topic with duplicate detection drops a message that is sent again.
 //     Others store it.
 //   - A property has at most 32 KB, and all together 64 KB. An event with longer attributes is sent in structured mode.
-//   - Service Bus gives the same status if a queue is full and if a message is too large. The text tells them apart. After
-//     an unknown text, the message is sent again.
+//   - Service Bus gives the same status if a queue is full and if a message is too large. The text tells them apart.
+//     After an unknown text, the message is sent again.
 //
 // # Messages
 //
-// CloudEvents are sent in binary mode: the body is the data, and properties have the prefix cloudEvents_. The content type
-// is in the message's field for it (see encode), and in the property cloudEvents_datacontenttype. The label is the event's
-// type. Each message has a request of its own, because the answer to several does not say which are stored. By default, up
-// to 50 requests are sent at the same time.
+// CloudEvents are sent in binary mode: the body is the data, and properties have the prefix cloudEvents_. The content
+// type is in the message's field for it (see encode), and in the property cloudEvents_datacontenttype. The label is the
+// event's type. Each message has a request of its own, because the answer to several does not say which are stored. By
+// default, up to 50 requests are sent at the same time.
 package servicebus
