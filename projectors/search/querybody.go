@@ -72,6 +72,17 @@ func nestedClause(nest string, clause object) object {
 
 // clause returns the condition without its nesting.
 func (f *plannedFilter) clause() object {
+	if f.field.kind != kindDate || f.Op == Exists || !strings.Contains(f.field.exact, "*") {
+		return f.comparison()
+	}
+	// Elasticsearch replaces a range that has all dates of a shard by "exists", which reads the name as a pattern.
+	// distance_feature matches the documents that have this very field.
+	hasValue := object{"distance_feature": object{"field": f.field.exact, "origin": "now", "pivot": "1d"}}
+	return object{"bool": object{"filter": []object{f.comparison(), hasValue}}}
+}
+
+// comparison returns the query for the operator.
+func (f *plannedFilter) comparison() object {
 	path, values := f.field.exact, f.Values
 	bound := func(last bool) string {
 		if f.field.kind == kindDate {
