@@ -46,7 +46,7 @@ func valueColumns() []valueColumn {
 		{name: "a_uuid", typ: "uuid", generate: text(func(r *rand.Rand) string { return fmt.Sprintf("%016x%016x", r.Uint64(), r.Uint64()) }), filter: "%s"},
 		{name: "a_date", typ: "date", generate: text(dates), filter: finiteOnly, ordered: true},
 		{name: "a_timestamp", typ: "timestamp", generate: text(timestamps("")), filter: millis, ordered: true},
-		{name: "a_timestamp0", typ: "timestamp(0)", generate: text(timestamps("")), filter: millis, ordered: true},
+		{name: "a_timestamp0", typ: "timestamp(0)", generate: text(timestampsToRound), filter: millis, ordered: true},
 		{name: "a_timestamptz", typ: "timestamptz", generate: text(timestamps("+05:45")), filter: millis, ordered: true},
 		{name: "a_time", typ: "time", generate: text(clocks), filter: asText},
 		{name: "a_timetz", typ: "timetz", generate: text(func(r *rand.Rand) string { return clocks(r) + []string{"+00", "-03:30", "+15:59:59"}[r.IntN(3)] }), filter: asText},
@@ -265,6 +265,12 @@ func timestamps(zone string) func(*rand.Rand) string {
 			return date + " " + clocks(r) + zone + era
 		}
 	}
+}
+
+// timestampsToRound generates timestamps that stay valid when they are rounded to seconds. Postgres rounds the greatest
+// timestamp to one that it stores, but refuses as input.
+func timestampsToRound(r *rand.Rand) string {
+	return strings.Replace(timestamps("")(r), "294276-12-31 23:59:59.999999", "294276-12-31 23:59:59", 1)
 }
 
 func intervals(r *rand.Rand) string {
