@@ -63,10 +63,10 @@ engines: ## run the suites on every search engine, and write down in docs/engine
 	LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_ENGINES_DIR=$(abspath build/engines) $(GO) test -count=1 -run '^Test(Engines|Differences)$$' ./projectors/...
 	$(GO) run ./internal/engines build/engines docs/engines.md
 
-relays: ## run the suite on every target of relays, and write down the results in docs/relays.md
+relays: ## run the suite on every target of relays, and write down the results in docs/targets.md
 	rm -rf build/relays
 	LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./internal/relay/...
-	$(GO) run ./internal/relay/table build/relays docs/relays.md
+	$(GO) run ./internal/relay/table build/relays docs/targets.md
 
 bench: ## the benchmark: ratios to limits measured in the same run
 	$(GO) run ./bench
