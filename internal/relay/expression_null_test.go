@@ -29,9 +29,9 @@ func TestNullInRules(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		key, err := route.Key(e)
-		if (err == nil) != (c.failure == "") || !strings.Contains(fmt.Sprint(err), c.failure) || err == nil && key != c.key {
-			t.Errorf("%+v: key %q, %v", c.rules, key, err)
+		order, err := route.Order(&Change{}, e)
+		if (err == nil) != (c.failure == "") || !strings.Contains(fmt.Sprint(err), c.failure) || err == nil && order.Key != c.key {
+			t.Errorf("%+v: key %q, %v", c.rules, order.Key, err)
 		}
 	}
 	topic, err := parseTemplate("orders.{data.after.total * 2}", "topic")
