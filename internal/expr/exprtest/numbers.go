@@ -76,7 +76,7 @@ func (r *reference) calculate(name string, args []any, integer bool) any {
 	if order, ok := compare(args[0], args[1]); ok {
 		return ordered(name, order)
 	}
-	return invalid
+	return false // NaN has no order
 }
 
 func (r *reference) arithmetic(name string, a, b any, integer bool) any {
@@ -105,7 +105,7 @@ func (r *reference) arithmetic(name string, a, b any, integer bool) any {
 	}
 	x, y := rat(a), rat(b)
 	if name == operators.Divide && binary(b) == 0 {
-		r.unspecified = true
+		r.dividedByZero = true
 	} else if x != nil && y != nil {
 		if value := fraction(name, x, y); name != operators.Divide || fitsDigits(value, 34) {
 			return value

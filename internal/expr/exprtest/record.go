@@ -128,10 +128,10 @@ func (p Place) judge(text, typ, was, is string) (verdict string, ok bool) {
 	if is == Refused {
 		return "refused", was == Refused
 	}
-	want := p.reference(text)
+	want, uncertain := p.reference(text)
 	switch {
-	case want == unspecified:
-		return "unspecified", was == is || was == Failed || was == Refused
+	case uncertain && !p.denotes(is, want):
+		return "sign of zero", was == is || was == Failed || was == Refused
 	case is == Failed && was != is && was != Refused:
 		return "fails now", false
 	case is == Failed && p.Name == "views" && strings.Contains(typ, "int") && hasFraction(want):

@@ -22,8 +22,6 @@ type failure string
 const (
 	invalid failure = "an error"
 	missing failure = "a missing member"
-	// unspecified is the result of dividing by an exact zero, whose sign a big.Rat does not have.
-	unspecified failure = "unspecified"
 )
 
 // numberText is the result of string() for a number, in any notation.
@@ -35,40 +33,38 @@ type reference struct {
 	variables map[string]any
 	// For the rule of processes: mixed types, an integer operation that lost something, and the second evaluation.
 	mixed, lossy, again bool
-	unspecified         bool
+	dividedByZero       bool
 }
 
 var parser = sync.OnceValues(func() (*cel.Env, error) { return cel.NewEnv(cel.ClearMacros()) })
 
-// reference returns the value that an expression must have in the place.
-func (p Place) reference(text string) any {
+// reference returns the value that an expression must have in the place. It reports whether the expression divides a
+// double by zero. The value is then uncertain, because the zero of a big.Rat has no sign.
+func (p Place) reference(text string) (v any, uncertain bool) {
 	env, err := parser()
 	if err != nil {
-		return invalid
+		return invalid, false
 	}
 	parsed, issues := env.Parse(text)
 	if issues.Err() != nil {
-		return invalid
+		return invalid, false
 	}
 	sample := decode(JSON()).(map[string]any)
 	if p.Name != "relays" && p.Name != "contracts" { // the others know the types of columns
 		sample["d"], sample["f"] = big.NewRat(100, 1), 0.1
 	}
 	r := &reference{variables: map[string]any{"r": sample}}
-	v := r.eval(parsed.NativeRep().Expr())
+	v = r.eval(parsed.NativeRep().Expr())
 	if p.Name == "processes" && r.mixed && r.lossy {
 		r.again = true
 		if second := r.eval(parsed.NativeRep().Expr()); !failed(second) {
 			v = second
 		}
 	}
-	switch {
-	case r.unspecified:
-		return unspecified
-	case v == missing && p.Name == "views":
-		return nil
+	if v == missing && p.Name == "views" {
+		v = nil
 	}
-	return v
+	return v, r.dividedByZero
 }
 
 // decode returns the value of JSON.
