@@ -2,6 +2,7 @@ package deadletter
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -25,8 +26,8 @@ type damaged struct {
 // read decodes a letter. For a damaged one it returns a letter of the class Damaged, so that the others can be listed.
 func (s *Store) read(ctx context.Context, id string, value []byte) (Letter, error) {
 	l, cause := decode(id, value)
-	if cause == nil {
-		return l, nil
+	if cause == nil || errors.Is(cause, errNewer) {
+		return l, cause
 	}
 	projector, at, _ := split(id)
 	e := entry{projector: projector, class: escape(Damaged)}

@@ -104,16 +104,34 @@ func letterID(l *Letter) string {
 	return entryOf(l).id()
 }
 
+// format is the present format of letters. In format 1, which has no number, Keys has no groups, and Event is never an
+// existing row.
+const format = 2
+
+// errNewer means that a letter is whole, but has a later format.
+var errNewer = errors.New("run the version of Lanternist that wrote it")
+
+// storedLetter is a letter in the control store.
+type storedLetter struct {
+	*Letter
+	Format int `json:"format"`
+}
+
 func encode(l *Letter) ([]byte, error) {
 	if l.damaged != nil {
 		return l.damaged.value, nil
 	}
-	return json.Marshal(l)
+	return json.Marshal(storedLetter{l, format})
 }
 
 func decode(id string, value []byte) (Letter, error) {
 	var l Letter
-	if err := json.Unmarshal(value, &l); err != nil {
+	stored := storedLetter{Letter: &l}
+	err := json.Unmarshal(value, &stored) // it also reads the format if other members have new types
+	if stored.Format > format {
+		return Letter{}, fmt.Errorf("dead letter %q has format %d, and this version reads up to %d: %w", id, stored.Format, format, errNewer)
+	}
+	if err != nil {
 		return Letter{}, fmt.Errorf("dead letter %q is damaged: %w", id, err)
 	}
 	return l, nil

@@ -80,6 +80,17 @@ func NewChain(t testing.TB) *Chain {
 	return c
 }
 
+// Restore writes keys into the control store, and reads the dead letters again.
+func (c *Chain) Restore(stored map[string][]byte) {
+	c.t.Helper()
+	for key, value := range stored {
+		must(c.t, c.control.Put(c.t.Context(), key, value))
+	}
+	var err error
+	c.Letters, err = deadletter.Open(c.t.Context(), c.control)
+	must(c.t, err)
+}
+
 // SetMode sets the consumer's mode for the relays that are started later.
 func (c *Chain) SetMode(mode consumers.Mode) {
 	c.t.Helper()
