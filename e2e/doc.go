@@ -22,6 +22,8 @@
 //	LANTERNIST_E2E_RELAY_FAULTS      how often each fault of relays is caused; default 1
 //	LANTERNIST_E2E_ROUNDS            rounds of write and read; the default depends on the test
 //	LANTERNIST_E2E_SEED              repeat a run with the seed that it printed
+//	LANTERNIST_RELAYS_FOR            how long rounds of generated changes begin for relays and queues; default 1m
+//	LANTERNIST_RELAYS_ROUND          the seed of the only such round
 //	LANTERNIST_TABLE_CHANGES         names of the table changes to test, separated by commas; default: all
 //	LANTERNIST_VALUES                rows of random values of every type; default 60
 package e2e
