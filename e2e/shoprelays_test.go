@@ -87,13 +87,17 @@ func startFraudDetection(t *testing.T, secret string) *fraudDetection {
 		if err == nil {
 			err = signature.Verify(body, r.Header)
 		}
+		var structured struct{ Data json.RawMessage }
+		if err == nil {
+			err = json.Unmarshal(body, &structured)
+		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusUnauthorized)
 			return
 		}
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		f.orders[r.Header.Get("webhook-id")] = string(body)
+		f.orders[r.Header.Get("webhook-id")] = string(structured.Data)
 	}))
 	t.Cleanup(f.Close)
 	return f

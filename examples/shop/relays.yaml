@@ -6,7 +6,7 @@ events:
     fraud: # detection examines orders over 1,000
       types: {order.placed: 3}
       when: data.total.amount > 1000
-      to: {webhook: "${FRAUD_URL}", secret: "${FRAUD_SECRET}"}
+      to: {webhook: "${FRAUD_URL}", secret: "${FRAUD_SECRET}", mode: structured}
 
     customs: # declarations are for orders to other countries
       types: {order.placed: 3}
