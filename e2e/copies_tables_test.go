@@ -164,7 +164,7 @@ func (c *tableCopy) change(eventType string, data []byte) error {
 			d.Before = d.After
 		}
 		old := c.rows[d.Before.key(table)]
-		if old == nil && !c.partial || old != nil && d.Complete && !maps.Equal(old, d.Before) {
+		if old == nil && !c.partial || old != nil && d.Complete && !c.fits(old, d.Before) {
 			return fmt.Errorf("it changes %v, but the copy has %v", d.Before, old)
 		}
 		maps.Copy(now, old) // an unchanged TOASTed value is missing while the table is not loaded
@@ -174,11 +174,21 @@ func (c *tableCopy) change(eventType string, data []byte) error {
 		return nil
 	}
 	maps.Copy(now, d.After)
-	if old := c.rows[now.key(table)]; old != nil && (op != "existing" || !maps.Equal(old, now)) {
+	if old := c.rows[now.key(table)]; old != nil && (op != "existing" || !c.fits(old, now)) {
 		return fmt.Errorf("it adds %v, but the copy has %v", now, old)
 	}
 	c.rows[now.key(table)] = now
 	return nil
+}
+
+// fits reports whether a row of the copy equals a whole row. In a partial copy it may lack a TOASTed value, because it can
+// come from an update during the table's load.
+func (c *tableCopy) fits(copied, whole copiedRow) bool {
+	if _, known := copied["note"]; c.partial && !known {
+		whole = maps.Clone(whole)
+		delete(whole, "note")
+	}
+	return maps.Equal(copied, whole)
 }
 
 func (c *tableCopy) mistake() error {

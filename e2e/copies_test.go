@@ -63,7 +63,38 @@ type copyVariant struct {
 	partial bool
 }
 
-var copyVariants = []copyVariant{{from: "now"}}
+var copyVariants = []copyVariant{
+	{from: "now", step: (*copyRound).requestRows},
+	{from: "now"},
+	{from: "existing", prepare: (*copyRound).fillTables, step: (*copyRound).requestRows, partial: true},
+}
+
+// fillTables gives the tables rows of which the journal will have no change.
+func (r *copyRound) fillTables() {
+	for range 20 {
+		r.tables.commit()
+	}
+	r.in.database.Exec(
+		"INSERT INTO parts SELECT id, 'owner-' || id % 5, 0, repeat('old ', 1500) FROM generate_series(0, 30) id ON CONFLICT DO NOTHING",
+		"INSERT INTO lines SELECT 'a', id, 'owner-' || id % 5, 0, NULL FROM generate_series(0, 30) id ON CONFLICT DO NOTHING")
+}
+
+// requestRows sometimes asks for the existing rows of a consumer. It may cancel the previous request first.
+func (r *copyRound) requestRows() {
+	if r.random.IntN(8) > 0 {
+		return
+	}
+	path := "/v1/consumers/" + oneOf(r.random, "hook", "ownerhook", "stream", "work", "ownerwork") + "/existing-rows"
+	for _, method := range oneOf(r.random, []string{http.MethodPost}, []string{http.MethodDelete, http.MethodPost}) {
+		a, err := r.in.ask(method, path, nil)
+		check(r.t, err)
+		if a.status < http.StatusMultipleChoices {
+			r.faults.note(method + " existing rows")
+		} else if a.status != http.StatusConflict {
+			r.t.Fatalf("%s %s: status %d: %s", method, path, a.status, a.body)
+		}
+	}
+}
 
 const (
 	copySteps = 150
