@@ -56,6 +56,8 @@ type health struct {
 	unexplained int // those since whose first attempt none was accepted
 	failing     int // these, and those that have failed during the last outage
 
+	lastOutage uint64 // the last period in which outageMessages have failed; periods are numbered from 1
+
 	probes  backoff.Backoff
 	probeAt time.Time // of the next request that is spaced
 	pauseTo time.Time // before which nothing is sent
@@ -91,6 +93,9 @@ func later(a, b time.Time) time.Time {
 func (h *health) began(t *trial, now time.Time) {
 	if h.spaced(t.tries > 0) {
 		h.probeAt = now.Add(h.probes.Next())
+	}
+	if t.tries > 0 && h.lastOutage > t.latest { // so its last failure may have been the beginning of that outage
+		t.failures, t.recovered = min(t.failures, 1), h.lastOutage+outageMessages
 	}
 	if t.latest = h.accepted; t.tries == 0 {
 		t.first = h.accepted
@@ -149,7 +154,9 @@ func (h *health) count(t *trial, now time.Time) {
 	}
 	if (unexplained || h.accepted < t.recovered) && t.failingIn != period {
 		t.failingIn = period
-		h.failing++
+		if h.failing++; h.failing == outageMessages {
+			h.lastOutage = period
+		}
 	}
 	if errors.Is(t.err, ErrBusy) {
 		h.failing = max(h.failing, outageMessages)
