@@ -65,7 +65,7 @@ func TestNoConnection(t *testing.T) {
 	target := open(t, server.URL)
 	defer target.Close()
 	m := relaytest.Message(target, "a", 1)
-	if got := meaning(target.post(t.Context(), &m)); got != "transient" {
+	if got := meaning(target.post(t.Context(), &m)); got != "unavailable" {
 		t.Errorf("a connection that breaks after the request is %s", got)
 	}
 	server.Close()

@@ -108,8 +108,11 @@ func (t *target) request(ctx context.Context, method string, header http.Header,
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	if err = fmt.Errorf("%s: %w", t.name, err); connecting.Load() {
+	switch err = fmt.Errorf("%s: %w", t.name, err); {
+	case connecting.Load():
 		err = marked{err, relay.ErrBusy}
+	case ctx.Err() == nil: // the connection broke, as it does when a server behind a balancer ends
+		err = marked{err, relay.ErrUnavailable}
 	}
 	return 0, nil, nil, err
 }
