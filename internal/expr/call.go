@@ -32,7 +32,7 @@ type function func(c *call, f *frame, args []ref.Val) ref.Val
 
 // takeNull are the functions for which null is a value like any other.
 var takeNull = []string{
-	operators.Equals, operators.NotEquals, operators.In, "type", "dyn", asNullable, asDouble, asKey,
+	operators.Equals, operators.NotEquals, operators.In, "type", "dyn", asNullable, asChoice, asKey,
 	"optional.of", "optional.ofNonZeroValue", "hasValue",
 }
 
@@ -46,7 +46,7 @@ var ownFunctions = map[string]function{
 	operators.Equals: equals, operators.NotEquals: notEquals, operators.In: in, "hasValue": hasValue,
 
 	"int": toInteger(types.IntType), "uint": toInteger(types.UintType), "double": toDouble, "string": toString,
-	"dyn": identity, asNullable: identity, asDouble: mixedDouble, asKey: toKey, "format": format,
+	"dyn": identity, asNullable: identity, asDouble: mixedDouble, asChoice: chosenDouble, asKey: toKey, "format": format,
 	"optional.of": unconverted, "optional.ofNonZeroValue": unconverted,
 
 	"round": round, "math.round": rounding(halfAway), "math.floor": rounding(down), "math.ceil": rounding(up), "math.trunc": rounding(towardsZero),

@@ -128,7 +128,7 @@ func mixedOperands(function, receiver string, args []string) (int, string) {
 		}
 	case "orValue":
 		if integer == 0 && strings.HasSuffix(receiver, "(double)") {
-			return integer, asDouble
+			return integer, asChoice
 		}
 	case operators.Equals, operators.NotEquals:
 		if widened[0] == widened[1] || slices.Contains(args, "null") {
@@ -140,7 +140,7 @@ func mixedOperands(function, receiver string, args []string) (int, string) {
 		}
 	case operators.Conditional, coalesce:
 		if mixed && integer >= len(args)-2 {
-			return integer, asDouble
+			return integer, asChoice
 		}
 	}
 	return valueOrNull(function, receiver, args)

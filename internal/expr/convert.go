@@ -41,6 +41,15 @@ func mixedDouble(_ *call, f *frame, args []ref.Val) ref.Val {
 	return exactOf(args[0])
 }
 
+// chosenDouble converts an integer that a conditional or coalesce returns in place of a double. Nothing is calculated
+// with it, so it does not count as mixed.
+func chosenDouble(_ *call, _ *frame, args []ref.Val) ref.Val {
+	if d := exactOf(args[0]); d != nil {
+		return d
+	}
+	return args[0]
+}
+
 // classify lets math.isNaN and the like take integers.
 func classify(c *call, f *frame, args []ref.Val) ref.Val {
 	return c.original([]ref.Val{toBinary(mixedDouble(c, f, args))})

@@ -228,6 +228,7 @@ func TestExactQuotients(t *testing.T) {
 		"data.price * (data.percent / 100)":            "1851.8505",
 		"[data.id, data.price * (data.percent / 100)]": "[1234567890123456789,1851.8505]",
 		"data.n / 2":                           "49",
+		"[data.n / 2, qty > 1 ? 1 : 2.5]":      "[49,1]",
 		"math.round(data.n / 2)":               "50",
 		"int(data.price * 100) / 2":            "617283",
 		"[data.tags[1 / 2], data.price * 100]": `["b",1234567]`,

@@ -19,6 +19,7 @@ import (
 const (
 	asNullable = "@nullable" // its argument, with a type that includes null
 	asDouble   = "@double"   // an integer that is mixed with a double
+	asChoice   = "@choice"   // an integer that is chosen in place of a double
 	asKey      = "@key"      // an index, or a key of a map
 	asRange    = "@range"    // what a loop iterates over
 	holds      = "@holds"    // a condition, which is false if it is null
@@ -39,10 +40,7 @@ var coreLibrary = sync.OnceValue(func() *cel.Env {
 	return must(cel.NewEnv(
 		cel.CrossTypeNumericComparisons(true), ext.Strings(ext.StringsVersion(5)), ext.Math(ext.MathVersion(3)),
 		cel.Function(asNullable, nullable...),
-		cel.Function(asDouble,
-			cel.Overload("mixed_int", []*cel.Type{cel.IntType}, cel.DoubleType),
-			cel.Overload("mixed_double", []*cel.Type{cel.DoubleType}, cel.DoubleType), // an int until its operands were converted
-			cel.Overload("mixed_uint", []*cel.Type{cel.UintType}, cel.DoubleType)),
+		toDoubleFunction(asDouble), toDoubleFunction(asChoice),
 		textFunction("urlencode", func(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }),
 	))
 })
@@ -82,6 +80,16 @@ func must[T any](v T, err error) T {
 		panic(fmt.Errorf("declare the functions of expressions: %w", err))
 	}
 	return v
+}
+
+// toDoubleFunction declares a function from a number to a double. Its argument can be a double already, if the checker
+// has taken that for an int until its operands were converted.
+func toDoubleFunction(name string) cel.EnvOption {
+	var overloads []cel.FunctionOpt
+	for _, t := range []*cel.Type{cel.IntType, cel.UintType, cel.DoubleType} {
+		overloads = append(overloads, cel.Overload(name+"_"+t.String(), []*cel.Type{t}, cel.DoubleType))
+	}
+	return cel.Function(name, overloads...)
 }
 
 // textFunction declares a function from a text to a text.

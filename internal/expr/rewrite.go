@@ -154,8 +154,6 @@ func pathOf(e ast.Expr) string {
 	switch {
 	case e.Kind() == ast.IdentKind && !strings.HasPrefix(e.AsIdent(), "@"):
 		return e.AsIdent()
-	case e.Kind() == ast.CallKind && e.AsCall().FunctionName() == asDouble:
-		of = e.AsCall().Args()[0]
 	case e.Kind() == ast.SelectKind && !e.AsSelect().IsTestOnly():
 		of, step = e.AsSelect().Operand(), "."+e.AsSelect().FieldName()
 	case e.Kind() == ast.CallKind && e.AsCall().FunctionName() == operators.Index && e.AsCall().Args()[1].Kind() == ast.LiteralKind:
