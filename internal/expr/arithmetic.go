@@ -15,15 +15,32 @@ var quotients = apd.BaseContext.WithPrecision(quotientDigits)
 
 // operation is an arithmetic operator. exact reports false if the result has no exact form.
 type operation struct {
-	exact  func(result, x, y *apd.Decimal) bool
-	binary func(x, y float64) float64
+	exact   func(result, x, y *apd.Decimal) bool
+	binary  func(x, y float64) float64
+	integer func(a, b ref.Val) ref.Val
 }
 
 var (
-	addition       = operation{unrounded(apd.BaseContext.Add), func(x, y float64) float64 { return x + y }}
-	subtraction    = operation{unrounded(apd.BaseContext.Sub), func(x, y float64) float64 { return x - y }}
-	multiplication = operation{unrounded(apd.BaseContext.Mul), func(x, y float64) float64 { return x * y }}
-	division       = operation{divide, func(x, y float64) float64 { return x / y }}
+	addition = operation{
+		unrounded(apd.BaseContext.Add),
+		func(x, y float64) float64 { return x + y },
+		func(a, b ref.Val) ref.Val { return a.(traits.Adder).Add(b) },
+	}
+	subtraction = operation{
+		unrounded(apd.BaseContext.Sub),
+		func(x, y float64) float64 { return x - y },
+		func(a, b ref.Val) ref.Val { return a.(traits.Subtractor).Subtract(b) },
+	}
+	multiplication = operation{
+		unrounded(apd.BaseContext.Mul),
+		func(x, y float64) float64 { return x * y },
+		func(a, b ref.Val) ref.Val { return a.(traits.Multiplier).Multiply(b) },
+	}
+	division = operation{
+		divide,
+		func(x, y float64) float64 { return x / y },
+		func(a, b ref.Val) ref.Val { return a.(traits.Divider).Divide(b) },
+	}
 )
 
 func unrounded(op func(result, x, y *apd.Decimal) (apd.Condition, error)) func(result, x, y *apd.Decimal) bool {
@@ -42,14 +59,11 @@ func divide(result, x, y *apd.Decimal) bool {
 }
 
 // arithmetic returns the function of an operator. Two integers give an integer, two exact numbers an exact one.
-func arithmetic(op operation) function {
-	return func(c *call, f *frame, args []ref.Val) ref.Val {
-		a, b := args[0], args[1]
+func arithmetic(op operation) numberOperator {
+	return func(c *call, f *frame, a, b ref.Val) ref.Val {
 		switch {
-		case !isNumber(a) || !isNumber(b):
-			return nil
 		case isInteger(a) && isInteger(b):
-			if result := c.original(args); !c.repeats(f, result, a, b) {
+			if result := op.integer(a, b); !c.repeats(f, result, a, b) {
 				return result
 			}
 		case isInteger(a) || isInteger(b):

@@ -2,6 +2,7 @@ package expr
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
 	"cel.dev/cel-go/common/decls"
@@ -22,6 +23,7 @@ type call struct {
 	cfg            *Config
 
 	lazy               func(c *call, f *frame) ref.Val // evaluates the arguments itself; or nil
+	numeric            numberOperator                  // or nil
 	own                function                        // or nil
 	takesNull          bool                            // a null argument does not make the result null
 	byName, byOverload *functions.Overload             // cel-go's implementations; each may be nil
@@ -29,6 +31,17 @@ type call struct {
 
 // function computes a call from the values of its arguments. It returns nil to leave them to cel-go.
 type function func(c *call, f *frame, args []ref.Val) ref.Val
+
+// numberOperator computes an operator from two numbers.
+type numberOperator func(c *call, f *frame, a, b ref.Val) ref.Val
+
+// numberOperators are the most frequent calls. They need no list of arguments and no lookup of their cost.
+var numberOperators = map[string]numberOperator{
+	operators.Add: arithmetic(addition), operators.Subtract: arithmetic(subtraction),
+	operators.Multiply: arithmetic(multiplication), operators.Divide: arithmetic(division),
+	operators.Less: comparison(-1, -1), operators.LessEquals: comparison(-1, 0), operators.Equals: comparison(0, 0),
+	operators.Greater: comparison(1, 1), operators.GreaterEquals: comparison(0, 1),
+}
 
 // takeNull are the functions for which null is a value like any other.
 var takeNull = []string{
@@ -38,12 +51,7 @@ var takeNull = []string{
 
 // ownFunctions are the functions that must see exact numbers, or nulls in a list.
 var ownFunctions = map[string]function{
-	operators.Add: arithmetic(addition), operators.Subtract: arithmetic(subtraction),
-	operators.Multiply: arithmetic(multiplication), operators.Divide: arithmetic(division), operators.Negate: negate,
-
-	operators.Less: comparison(-1, -1), operators.LessEquals: comparison(-1, 0),
-	operators.Greater: comparison(1, 1), operators.GreaterEquals: comparison(0, 1),
-	operators.Equals: equals, operators.NotEquals: notEquals, operators.In: in, "hasValue": hasValue,
+	operators.Negate: negate, operators.Equals: equals, operators.NotEquals: notEquals, operators.In: in, "hasValue": hasValue,
 
 	"int": toInteger(types.IntType), "uint": toInteger(types.UintType), "double": toDouble, "string": toString,
 	"dyn": identity, asNullable: identity, asDouble: mixedDouble, asChoice: chosenDouble, asKey: toKey, "format": format,
@@ -75,20 +83,30 @@ func (c *call) Exec(f *frame) ref.Val {
 	if c.lazy != nil {
 		return c.lazy(c, f)
 	}
-	args, null := make([]ref.Val, len(c.args)), ""
+	args, null := make([]ref.Val, 0, 4), ""
 	for i, arg := range c.args {
-		args[i] = arg.Exec(f)
-		if types.IsError(args[i]) {
-			return args[i]
+		v := arg.Exec(f)
+		if types.IsError(v) {
+			return v
 		}
-		if args[i] == types.NullValue && null == "" && !c.takesNull {
+		if _, isNull := v.(types.Null); isNull && null == "" && !c.takesNull {
 			null = c.nullOperand(f, i)
 		}
+		args = append(args, v)
 	}
-	if null != "" {
+	switch {
+	case null != "":
 		charge(f, 1)
 		return c.null(f, null)
+	case c.numeric != nil && isNumber(args[0]) && isNumber(args[1]):
+		charge(f, 1)
+		return c.numeric(c, f, args[0], args[1])
 	}
+	return c.apply(f, slices.Clone(args)) // only the copy is allocated
+}
+
+// apply computes the call from its arguments, and charges what cel-go charges for it.
+func (c *call) apply(f *frame, args []ref.Val) ref.Val {
 	var result ref.Val
 	if c.own != nil {
 		result = c.own(c, f, args)

@@ -21,14 +21,11 @@ func compare(a, b ref.Val) ref.Val {
 	return types.MaybeNoSuchOverloadErr(a)
 }
 
-// comparison returns an operator that is true if compare returns from least to most.
-func comparison(least, most types.Int) function {
-	return func(_ *call, _ *frame, args []ref.Val) ref.Val {
-		order, ok := compare(args[0], args[1]).(types.Int)
-		if !ok {
-			return nil
-		}
-		return types.Bool(order >= least && order <= most)
+// comparison returns an operator that is true if compare returns from least to most. It is false for NaN.
+func comparison(least, most types.Int) numberOperator {
+	return func(_ *call, _ *frame, a, b ref.Val) ref.Val {
+		order, ok := compare(a, b).(types.Int)
+		return types.Bool(ok && order >= least && order <= most)
 	}
 }
 

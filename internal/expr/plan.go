@@ -32,7 +32,7 @@ func (p *planner) decorate(n node) (node, error) {
 	if c.lazy = lazyFunctions[name]; c.lazy != nil {
 		return c, nil
 	}
-	c.own, c.takesNull = ownFunctions[name], slices.Contains(takeNull, name)
+	c.numeric, c.own, c.takesNull = numberOperators[name], ownFunctions[name], slices.Contains(takeNull, name)
 	c.byName, c.byOverload = originals()[name], originals()[c.overload]
 	switch {
 	case name == operators.In && c.overload == overloads.InList && areTexts(constant(c.args[1])):
