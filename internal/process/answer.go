@@ -1,7 +1,9 @@
 package process
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 )
@@ -25,7 +27,7 @@ func (p *Process) TakeAnswer(r *Result, answer json.RawMessage) {
 		err = p.readAnswer(r, answer)
 	}
 	if err != nil {
-		r.Columns, r.Problem = nil, Printable(err.Error())
+		r.Problem = Printable(err.Error())
 	}
 }
 
@@ -42,32 +44,45 @@ func (p *Process) readAnswer(r *Result, answer json.RawMessage) (err error) {
 		if r.Answer, err = excerpt(answer, s.do.answerPaths); err != nil {
 			return err
 		}
+		r.Answer, r.Paths = storable(r.Answer), s.do.answerPaths
 	}
 	r.Columns, err = p.Keep(s.name, answer)
 	return err
 }
 
-// Keep returns the columns that a step takes from the answer to its call.
+// Keep returns the columns that a step takes from the answer to its call. With an error, it returns those that
+// could be evaluated, because the undo may need them.
 func (p *Process) Keep(step string, answer json.RawMessage) (map[string]json.RawMessage, error) {
 	s := p.state(step)
 	if s == nil || s.do == nil {
 		return nil, fmt.Errorf("the process has no step %q", step)
 	}
-	return assign(p, s.do.keep, &values{process: p, answer: answer})
+	columns, v := map[string]json.RawMessage{}, &values{process: p, answer: answer}
+	var errs []error
+	for _, a := range s.do.keep {
+		if value, err := a.value.json(v); err == nil && !bytes.Equal(value, storable(value)) {
+			errs = append(errs, fmt.Errorf(`%s: the value has invalid UTF-8, \u0000 or a lone surrogate, which Postgres cannot store`, a.value.what))
+		} else if kept, err := assign(p, []*assignment{a}, v); err != nil {
+			errs = append(errs, err)
+		} else {
+			maps.Copy(columns, kept)
+		}
+	}
+	return columns, errors.Join(errs...)
 }
 
 // stepResult reacts to the result of a call that does not undo a step.
 func (d *decider) stepResult(step string, result *Result) {
 	s, late := d.process.state(step), d.at.Failure != nil
-	switch verdict, reason, err := d.judge(s, result.Answer); {
+	switch verdict, reason, err := d.judge(s, result); {
 	case d.in.Type == refused:
 		d.refused(step, result.Reason, !result.Unknown, Record{})
 	case verdict != nil:
 		d.declined(s, result, verdict, reason)
 	case err != nil && !late:
-		d.unusable(step, err.Error())
+		d.unusable(step, result, err.Error())
 	case result.Problem != "" && !late:
-		d.unusable(step, result.Problem)
+		d.unusable(step, result, result.Problem)
 	case d.process.code != nil && d.at.State == step && !late:
 		d.runCode(moved, Record{})
 	case s != nil && s.do != nil:
@@ -82,8 +97,17 @@ func (d *decider) stepResult(step string, result *Result) {
 	}
 }
 
-// unusable makes the instance stuck because of an answer. It stays in its state until an operator decides.
-func (d *decider) unusable(step, problem string) {
+// unusable makes the instance stuck because of an answer. It stays in its state until an operator decides. The
+// columns that the step keeps are set, because its undo and the later steps need them.
+func (d *decider) unusable(step string, result *Result, problem string) {
+	if len(result.Columns) > 0 && result.Before == nil {
+		result.Before = map[string]json.RawMessage{}
+		for name := range result.Columns {
+			result.Before[name] = d.at.Columns[name]
+		}
+		d.in.Data = json.RawMessage(sortedJSON(result))
+		d.record(heard, d.answered(d.process.state(step), result))
+	}
 	reason := Printable(fmt.Sprintf("%s: the answer to %s cannot be used: %s", answered, step, problem))
 	change := Record{Status: Stuck, Reason: reason, Done: d.in.done()}
 	if d.process.code == nil {
@@ -92,7 +116,7 @@ func (d *decider) unusable(step, problem string) {
 	d.record(stuck, change)
 }
 
-// answerAgain handles an answer that was unusable. An operator has accepted that keep takes nothing from it, but
+// answerAgain handles an answer that was unusable. An operator has accepted that keep lacks columns, but
 // it must still be shown not to refuse the step.
 func (d *decider) answerAgain() {
 	var result Result
@@ -107,20 +131,9 @@ func (d *decider) answerAgain() {
 	d.stepResult(step, &result)
 }
 
-// answered returns the record of what an answer has brought. The undo sees the kept columns, and the others as the step
-// has seen them.
+// answered returns the record of what an answer has brought. s may be nil.
 func (d *decider) answered(s *state, result *Result) Record {
-	change := Record{Input: answered, Done: result.Call, Columns: result.Columns}
-	if at := d.at.undoOf(s.name); at >= 0 && len(result.Columns) > 0 {
-		earlier := maps.Clone(d.at.Undo[at].Earlier)
-		maps.DeleteFunc(earlier, func(name string, _ json.RawMessage) bool { return result.Columns[name] != nil })
-		v := d.values()
-		v.columns = merge(merge(d.at.Columns, earlier), result.Columns)
-		if change.Undo = s.do.undoing(s.name, v); change.Undo != nil {
-			change.Undo.Earlier = earlier
-		}
-	}
-	return change
+	return Record{Input: answered, Done: result.Call, Columns: result.Columns, Undo: d.undoWith(s, result.Columns)}
 }
 
 // declined reacts to an answer that refuses its step. The columns that the step keeps are set nevertheless.
@@ -137,13 +150,16 @@ func (d *decider) declined(s *state, result *Result, verdict *refusal, reason st
 // settle records a change within a step, and leads to the next step if this one has ended.
 func (d *decider) settle(change Record) {
 	s := d.process.state(d.at.State)
-	proceeds := d.hasEnded(s)
+	proceeds := d.hasEnded(s) && (!d.repeating || d.nextKept(s) < 0) // the kept events come before the next step
 	if change.Undo != nil || !proceeds {
 		d.record(heard, change)
 		change = Record{}
 	}
 	if change.Input = ""; proceeds {
 		if err := d.proceed(s, change); err != nil {
+			if change.Input = answered; !d.entered && len(change.Columns) > 0 {
+				d.record(heard, change)
+			}
 			d.stuck(err)
 		}
 	}

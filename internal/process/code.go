@@ -99,6 +99,8 @@ func (d *decider) runCode(typ string, change Record) {
 	case err != nil:
 	case leadsOn(t.To) && d.in.Type != answered && d.awaitsOutcome():
 		d.hold()
+	case leadsOn(t.To) && d.at.isHalted():
+		d.queue()
 	case t.Keep && len(d.at.Kept) < maxKept:
 		d.record(heard, Record{Input: d.in.Type, Kept: &d.in})
 	case t.To == "":

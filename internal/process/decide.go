@@ -24,6 +24,10 @@ type Input struct {
 	Time          time.Time       `json:"time"` // of its commit
 	Data          json.RawMessage `json:"data,omitempty"`
 	CorrelationID string          `json:"correlation_id,omitempty"`
+	// AfterCall reports that an "unless" event has arrived after the result of its step's call.
+	AfterCall bool `json:"after_call,omitempty"`
+	// Overflow reports that the input has failed because too many earlier ones were kept.
+	Overflow bool `json:"overflow,omitempty"`
 	// Order sorts as the events were committed; "" if that is not known.
 	Order string `json:"-"`
 	// Depth is the number of emitted events in the chain that led to this one.
@@ -134,6 +138,9 @@ type decider struct {
 	halted  bool    // the decision has made the instance stuck
 	queued  []Input // that resume repeats after this one
 
+	repeating bool // failed inputs are being handled again
+	ahead     int  // the number of kept inputs, from the last one, that came after the repeated input
+
 	last      Record // the newest record
 	lastIndex int    // of its event
 	appended  int    // the number of events for other streams
@@ -218,8 +225,12 @@ func (d *decider) handle() {
 		d.asked()
 	case d.in.Type == answered, d.in.Type == refused:
 		d.result()
+	case d.at.Failure != nil && d.feedsUndo(d.in):
+		d.record(heard, Record{Input: d.in.Type, Kept: new(d.in), Held: true})
 	case d.at.Failure != nil: // its steps are being undone
 		d.record(heard, Record{Input: d.in.Type, Done: d.in.done()})
+	case d.in.Type == locked && d.at.isHalted():
+		d.queue()
 	case d.in.Type == locked:
 		d.locked()
 	case s == nil && d.process.code != nil:
@@ -255,6 +266,9 @@ func timerName(name string) string { return name[:max(strings.LastIndexByte(name
 func (d *decider) react(s *state) {
 	v := d.values()
 	r, err := choose(d.process.reactionsTo(d.at, s, d.in), v)
+	if r != nil && r.refused && d.in.ID == d.first.ID {
+		d.in.AfterCall = d.openCall(cmp.Or(r.member, s).name, false) == ""
+	}
 	switch {
 	case d.mustWait(s, r):
 		d.hold()
@@ -282,7 +296,7 @@ func choose(reactions []*reaction, v *values) (*reaction, error) {
 	return nil, nil
 }
 
-// carryOut evaluates everything before it records anything. If it fails, the instance is as it was.
+// carryOut evaluates everything before it records anything. If it fails, only an undo may have changed.
 func (d *decider) carryOut(s *state, r *reaction, v *values) error {
 	columns, err := assign(d.process, r.set, v)
 	if err != nil {
@@ -301,6 +315,9 @@ func (d *decider) carryOut(s *state, r *reaction, v *values) error {
 		}
 	}
 	change := Record{Columns: columns, Reason: reason, Done: d.in.done()}
+	if r.completes && r.member == nil {
+		d.completeUndo(s, columns)
+	}
 	switch next := d.process.state(r.to); {
 	case r.stuck != nil:
 		change.Status = Stuck
@@ -312,7 +329,7 @@ func (d *decider) carryOut(s *state, r *reaction, v *values) error {
 		d.emit(events)
 	case r.to == toUndo:
 		change.Failure = &Failure{Step: cmp.Or(r.member, s).name, Reason: reason}
-		if r.refused {
+		if r.refused && (d.in.AfterCall || cmp.Or(r.member, s).do.emit != nil) { // otherwise the result of the call decides
 			change.Undone = change.Failure.Step
 		}
 		d.undo(change, events)

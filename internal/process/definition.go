@@ -79,10 +79,12 @@ type reaction struct {
 	to     string      // a state, "completed" or "undo"; "" if the instance stays
 	reason *expression // may be nil
 	stuck  *expression // an operator must decide, for this reason; nil otherwise
-	// refused reports that the event proves that the step did nothing. Its undo is then not run.
-	refused bool
-	common  bool   // it is in the "on" of the process, which applies to all states
-	member  *state // the parallel step that the event completes or refuses; nil otherwise
+	// refused reports that the event proves that the step did nothing, unless its call was still open. Its undo is then
+	// not run.
+	refused   bool
+	completes bool   // it is an "until" of a step
+	common    bool   // it is in the "on" of the process, which applies to all states
+	member    *state // the parallel step that the event completes or refuses; nil otherwise
 }
 
 // Targets of a reaction that are no states.

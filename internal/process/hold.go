@@ -1,12 +1,16 @@
 package process
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
 
-// awaitsOutcome reports whether an action may still fail: its call is open, its answer was unusable, or a failed start
-// has not run it. The instance then leaves its state only to undo the steps.
+// isHalted reports whether inputs have failed. Entering a state would drop them, so later inputs wait for an operator.
+func (i *Instance) isHalted() bool { return len(i.Failed) > 0 }
+
+// awaitsOutcome reports whether the instance leaves its state only to undo the steps: a call is open, or an input has
+// failed.
 func (d *decider) awaitsOutcome() bool {
 	done := ""
 	if d.in.Type == answered {
@@ -17,11 +21,7 @@ func (d *decider) awaitsOutcome() bool {
 			return true
 		}
 	}
-	if s := d.process.state(d.at.State); s != nil && s.acts() && d.at.startFailed() {
-		return true
-	}
-	isAnswer := func(in Input) bool { return in.Type == answered }
-	return slices.ContainsFunc(d.at.Failed, isAnswer) || slices.ContainsFunc(d.queued, isAnswer)
+	return d.at.isHalted() || slices.ContainsFunc(d.queued, func(in Input) bool { return in.Type == answered })
 }
 
 // acts reports whether entering the state runs an action.
@@ -32,8 +32,8 @@ func (i *Instance) startFailed() bool {
 	return slices.ContainsFunc(i.Failed, func(in Input) bool { return in.ID == i.Start.ID })
 }
 
-// mustWait reports whether the input is handled only after the outcome of an action. r is its reaction, or nil. An
-// event also waits behind an earlier input that waits, unless it undoes the steps in every state.
+// mustWait reports whether the input is handled only after the outcome of an action, or after the failed inputs. r is
+// its reaction, or nil. An event also waits behind an earlier input that waits, unless it undoes the steps in every state.
 func (d *decider) mustWait(s *state, r *reaction) bool {
 	switch {
 	case !d.awaitsOutcome():
@@ -42,24 +42,38 @@ func (d *decider) mustWait(s *state, r *reaction) bool {
 		return true
 	case d.in.Type == fired, r != nil && r.common && r.to == toUndo:
 		return false
+	case d.at.isHalted() && (r == nil || r.to != toUndo):
+		return true
+	case r != nil && r.refused && slices.ContainsFunc(d.at.Failed, func(in Input) bool { return d.completes(in, cmp.Or(r.member, s)) }):
+		return true
 	}
 	first := d.nextKept(s)
-	return first >= 0 && d.at.Kept[first].ID != d.in.ID
+	return first >= 0 && first < len(d.at.Kept)-d.ahead && d.at.Kept[first].ID != d.in.ID
+}
+
+// completes reports whether an input is an "until" event of a step.
+func (d *decider) completes(in Input, step *state) bool {
+	s, _ := d.untilOf(in)
+	return s == step
 }
 
 // leadsOn reports whether the target of a reaction is a state or the completion.
 func leadsOn(to string) bool { return to != "" && to != toUndo }
 
-// hold keeps the input until the outcome of an action is known.
+// hold keeps the input until the outcome of an action is known, and no failed input is left.
 func (d *decider) hold() {
 	switch {
 	case d.isKept():
 	case len(d.at.Kept) >= maxKept:
-		d.stuck(fmt.Errorf("%d events wait already, and the call has not ended", maxKept))
+		d.in.Overflow = true
+		d.stuck(fmt.Errorf("%d events wait already for a call or a failed input", maxKept))
 	default:
-		d.record(heard, Record{Input: d.in.Type, Done: d.in.done(), Kept: new(d.in), Held: true})
+		d.record(heard, Record{Input: d.in.Type, Done: d.in.done(), Kept: new(d.in), Held: true, Halted: d.at.isHalted(), Ahead: d.ahead})
 	}
 }
+
+// queue adds an input that cannot be kept to the failed ones, so that it is handled after them.
+func (d *decider) queue() { d.record(heard, Record{Input: d.in.Type, Failed: new(d.in), Halted: true}) }
 
 // isKept reports whether the input is among the kept ones.
 func (d *decider) isKept() bool {

@@ -17,7 +17,7 @@ type Status string
 const (
 	Running   Status = "running"
 	Undoing   Status = "undoing"   // its steps are being undone
-	Stuck     Status = "stuck"     // an operator should look at it; it still reacts to events and timers
+	Stuck     Status = "stuck"     // an operator should look at it; unless inputs have failed, it still reacts to events
 	Completed Status = "completed" // ended
 	Undone    Status = "undone"    // ended, and its steps are undone
 	Cancelled Status = "cancelled" // ended by an operator; nothing was undone
@@ -69,7 +69,7 @@ type Instance struct {
 	Calls   map[string]Called          `json:"calls,omitempty"`  // that have no result yet, by the id of their event
 	Undo    []Undo                     `json:"undo,omitempty"`   // what must be undone, the last one first
 	Failure *Failure                   `json:"failure,omitempty"`
-	Kept    []Input                    `json:"kept,omitempty"` // inputs that wait for a later state, or for an answer
+	Kept    []Input                    `json:"kept,omitempty"` // inputs that wait for a later state, an answer or an operator
 	Handled map[string]bool            `json:"handled,omitempty"`
 	Start   Origin                     `json:"start"`
 	Fired   map[string]time.Time       `json:"fired,omitempty"`    // timers of the state that have fired
@@ -160,6 +160,10 @@ type Record struct {
 	Withdrawn   []string `json:"withdrawn,omitempty"`    // IDs of calls; see Called.Withdrawn
 	Skipped     bool     `json:"skipped,omitempty"`      // see Called.Skipped
 	UndoRefused bool     `json:"undo_refused,omitempty"` // see Instance.UndoRefused
+
+	Halted  bool   `json:"halted,omitempty"`  // the input waits behind failed ones
+	Ahead   int    `json:"ahead,omitempty"`   // the number of kept inputs that Kept precedes
+	Dropped string `json:"dropped,omitempty"` // the type of a failed input that an operator has skipped
 
 	Omitted  []string `json:"omitted,omitempty"`  // steps that do not run, because their condition is false
 	Begun    string   `json:"begun,omitempty"`    // a member of a parallel group
@@ -253,7 +257,7 @@ func (i *Instance) apply(e eventstore.Event, r *Record) {
 	i.applySteps(e, r)
 	i.Kept = slices.DeleteFunc(i.Kept, func(in Input) bool { return in.ID == e.CausationID })
 	if r.Kept != nil {
-		i.Kept = append(i.Kept, r.Kept.stored())
+		i.Kept = slices.Insert(i.Kept, len(i.Kept)-min(max(r.Ahead, 0), len(i.Kept)), r.Kept.stored())
 	}
 	if i.Status != Stuck {
 		i.Failed = nil

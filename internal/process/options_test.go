@@ -24,7 +24,7 @@ func checkFold(t *testing.T, trial *Trial) {
 		due = deadline.Format(time.RFC3339Nano)
 	}
 	if row["state"] != at.State || row["status"] != string(at.Status) || row["reason"] != at.Reason || row["due"] != due ||
-		row["total"] != string(at.Columns["total"]) {
+		row["total"] != strings.TrimPrefix(string(at.Columns["total"]), "null") {
 		t.Fatalf("the row is %v, and the instance %+v", row, at)
 	}
 }

@@ -54,7 +54,7 @@ func (d *decider) enterGroup(typ string, s *state, change Record, v *values, bef
 
 // finishMember records the event that a member of a group has waited for, and leaves the group after the last one.
 func (d *decider) finishMember(m *state, change Record) error {
-	change.Input, change.Finished = d.in.Type, m.name
+	change.Input, change.Finished, change.Undo = d.in.Type, m.name, d.undoWith(m, change.Columns)
 	d.record(heard, change)
 	if d.entered = true; d.hasEnded(m.group) {
 		return d.proceed(m.group, Record{})

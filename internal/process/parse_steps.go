@@ -86,7 +86,7 @@ func (p *parser) actingStep(s *state, n *yaml.Node, what string) {
 	if until := find(n, "until"); until != nil {
 		s.awaits = true
 		p.pairs(until, what+".until", nil, func(key, value *yaml.Node) {
-			r := &reaction{line: key.Line}
+			r := &reaction{line: key.Line, completes: true}
 			if !isNull(value) {
 				p.pairs(value, what+".until."+key.Value, []string{"keep"}, func(_, kept *yaml.Node) {
 					r.set = p.assignments(kept, what+".until."+key.Value+".keep", withEvent)

@@ -142,8 +142,11 @@ func TestStuck(t *testing.T) {
 	if at := trial.At; at.Status != Stuck || at.State != before.State || len(at.Timers) != 3 || !strings.Contains(at.Reason, "payment.received.when: no such overload") {
 		t.Errorf("got %+v", at)
 	}
-	if err := trial.Event("payment.received", json.RawMessage(`{"order_id": 42, "amount": 5}`)); err != nil || trial.At.Status != Running || trial.At.Reason != "" {
-		t.Errorf("a valid event does not help: %v, %+v", err, trial.At)
+	if err := trial.Event("payment.received", json.RawMessage(`{"order_id": 42, "amount": 5}`)); err != nil || trial.At.Status != Stuck {
+		t.Errorf("a valid event drops the failed one: %v, %+v", err, trial.At)
+	}
+	if err := trial.Ask(Asked{Action: ActionSkip, Step: before.State, Why: "test"}); err != nil || trial.At.State != "waiting_for_inventory" || trial.At.Reason != "" {
+		t.Errorf("the valid event does not count after skip: %v, %+v", err, trial.At)
 	}
 	trial = NewTrial(p, time.Unix(0, 0))
 	if err := trial.Event(p.Start, json.RawMessage(`{"order_id": 42, "total": "much"}`)); err != nil || trial.At.Status != Stuck || !strings.Contains(trial.At.Reason, "column total") {

@@ -2,7 +2,6 @@ package process
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -18,6 +17,7 @@ var withVerdict = []string{"answer", "key", "state"}
 // refusal is a condition under which an answer refuses its step.
 type refusal struct {
 	when   *expression
+	paths  [][]string  // what when reads of the answer
 	reason *expression // may be nil
 	undo   bool        // the step has had an effect nevertheless, so it is undone too
 }
@@ -51,8 +51,11 @@ func (p *parser) refusals(s *step, n *yaml.Node, what string) {
 				}
 			}
 		})
-		s.refusals, s.answerPaths = append(s.refusals, r), slices.Concat(s.answerPaths, answerPaths(r.when), answerPaths(r.reason))
+		r.paths = answerPaths(r.when)
+		s.refusals, s.answerPaths = append(s.refusals, r), slices.Concat(s.answerPaths, r.paths, answerPaths(r.reason))
 	}
+	slices.SortFunc(s.answerPaths, slices.Compare)
+	s.answerPaths = slices.CompactFunc(s.answerPaths, slices.Equal)
 }
 
 // answerPaths returns the paths of the members of the answer that an expression reads. An empty path is the whole
@@ -76,30 +79,7 @@ func answerPaths(e *expression) [][]string {
 			}
 		}
 	}))
-	return slices.Collect(maps.Values(found))
-}
-
-// excerpt returns valid JSON without the members that no path leads to. The rest of an answer may be large or personal,
-// and is not stored.
-func excerpt(data json.RawMessage, paths [][]string) (json.RawMessage, error) {
-	var members map[string]json.RawMessage
-	isWhole := func(path []string) bool { return len(path) == 0 }
-	if isObject := json.Unmarshal(data, &members) == nil && members != nil; !isObject || slices.ContainsFunc(paths, isWhole) {
-		return data, nil
-	}
-	below, kept := map[string][][]string{}, map[string]json.RawMessage{}
-	for _, path := range paths {
-		if members[path[0]] != nil {
-			below[path[0]] = append(below[path[0]], path[1:])
-		}
-	}
-	for name, rest := range below {
-		var err error
-		if kept[name], err = excerpt(members[name], rest); err != nil {
-			return nil, err
-		}
-	}
-	return json.Marshal(kept)
+	return slices.SortedFunc(maps.Values(found), slices.Compare)
 }
 
 // checksAnswer reports whether an answer can refuse the step. s may be nil.
@@ -107,12 +87,17 @@ func (s *state) checksAnswer() bool { return s != nil && s.do != nil && len(s.do
 
 // judge returns the first refusal of a step that an answer meets, with its reason, or nil. A result without an answer
 // was stored before the definition had a condition, and is accepted.
-func (d *decider) judge(s *state, answer json.RawMessage) (_ *refusal, reason string, _ error) {
-	if !s.checksAnswer() || answer == nil {
+func (d *decider) judge(s *state, result *Result) (_ *refusal, reason string, _ error) {
+	if !s.checksAnswer() || result.Answer == nil {
 		return nil, "", nil
 	}
+	for _, r := range s.do.refusals {
+		if path := result.lacks(r.paths); path != "" {
+			return nil, "", fmt.Errorf("the conditions read %s, which was not stored; skip accepts the answer, and undo refuses it", path)
+		}
+	}
 	v := d.values()
-	v.answer = answer
+	v.answer, v.columns = result.Answer, merge(v.columns, result.Before)
 	for _, r := range s.do.refusals {
 		if holds, err := r.when.holds(v); err != nil {
 			return nil, "", err

@@ -2,14 +2,21 @@ package process
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 )
 
-// repeat handles inputs that have failed before.
+// repeat handles inputs that have failed before, and then the events that have waited behind them.
 func (d *decider) repeat(failed []Input) {
+	later := len(d.at.Kept)
 	for n, in := range failed {
+		if in.Overflow {
+			d.endRepetition()
+			later, in.Overflow = 0, false
+		}
+		d.repeating, d.ahead = true, later
 		_, expired := d.at.Fired[in.done()]
 		_, open := d.at.Calls[in.done()]
 		d.in, d.entered, d.resumed, d.queued = in, false, expired, failed[n+1:]
@@ -23,7 +30,15 @@ func (d *decider) repeat(failed []Input) {
 			d.handle()
 		}
 	}
-	d.in, d.resumed = d.first, false
+	if len(failed) > 0 {
+		d.endRepetition()
+	}
+}
+
+// endRepetition handles the kept events after the failed inputs that preceded them.
+func (d *decider) endRepetition() {
+	d.resumed, d.repeating, d.ahead = false, false, 0
+	d.useKept()
 }
 
 // resumeState leaves a step that has ended. If no input was repeated and all timers have fired, it starts those again
@@ -45,6 +60,7 @@ func (d *decider) resumeState(repeated bool) error {
 }
 
 // allowsSkip returns an error unless the instance is in a step of that name, or in the group of one that has not ended.
+// In a state, only a failed input can be skipped.
 func (p *Process) allowsSkip(at *Instance, step string) error {
 	s, m := p.state(p.currentName(at.State)), p.state(step)
 	switch {
@@ -54,6 +70,10 @@ func (p *Process) allowsSkip(at *Instance, step string) error {
 		}
 	case p.currentName(at.State) != step:
 		return fmt.Errorf("the instance is at %s, not at %q", at.State, step)
+	case (p.code != nil || s != nil && s.next == "") && at.isHalted():
+		if at.startFailed() || at.Failed[0].Type == locked {
+			return errors.New("the instance could not begin; correct the definition and resume it, or use undo or cancel")
+		}
 	case s == nil || s.next == "":
 		return fmt.Errorf("%s is a state, and no step follows it; append an event that it waits for, or use undo or cancel", at.State)
 	}
@@ -80,16 +100,35 @@ func (p *Process) isAnswerTo(step string, in Input) bool {
 // skipStep leaves the current step or group, whatever it waits for, or ends one member of the group.
 func (d *decider) skipStep(step string) error {
 	s := d.process.state(step)
-	if s.group != nil {
+	switch {
+	case s != nil && s.group != nil:
 		return d.skipMember(s)
+	case s == nil || s.next == "":
+		d.skipInput(step)
+		return nil
 	}
 	for _, m := range s.members {
 		if d.process.isOpen(d.at, m.name) {
 			d.abandon(m.name)
 		}
 	}
-	d.abandon(step)
+	if d.abandon(step); d.at.isHalted() && d.nextKept(s) >= 0 { // the kept events come before the next step
+		d.record(moved, Record{Status: Running})
+		if d.useKept(); d.at.State != step || d.at.Status != Running {
+			return nil
+		}
+	}
 	return d.proceed(s, Record{})
+}
+
+// skipInput drops the first failed input of a state, and repeats the others.
+func (d *decider) skipInput(state string) {
+	failed := d.at.Failed
+	if _, open := d.at.Calls[failed[0].done()]; open { // no other result follows
+		d.abandon(state)
+	}
+	d.record(moved, Record{Status: Running, Dropped: failed[0].Type})
+	d.repeat(failed[1:])
 }
 
 // skipMember ends a member of the current group. What has made the instance stuck in other members is tried again.
@@ -97,7 +136,8 @@ func (d *decider) skipMember(m *state) error {
 	failed := slices.DeleteFunc(slices.Clone(d.at.Failed), func(in Input) bool { return d.process.isAnswerTo(m.name, in) })
 	d.abandon(m.name)
 	d.record(moved, Record{Finished: m.name, Status: Running})
-	if d.repeat(failed); d.at.State == m.group.name && d.at.Status == Running && d.hasEnded(m.group) {
+	d.repeat(failed)
+	if d.useKept(); d.at.State == m.group.name && d.at.Status == Running && d.hasEnded(m.group) {
 		return d.proceed(m.group, Record{})
 	}
 	return nil

@@ -121,11 +121,14 @@ func (p *Process) Retrial(r *Recording) (result Retrial, err error) {
 	return result, err
 }
 
-// lacksAnswer reports whether an input is an answer that was stored before its step had "refuse".
+// lacksAnswer reports whether an input is an answer that was stored without the members that "refuse" now reads.
 func (p *Process) lacksAnswer(at *Instance, in *Input) bool {
 	var r Result
-	return in.Type == answered && json.Unmarshal(in.Data, &r) == nil && r.Answer == nil && r.Problem == "" &&
-		!at.Calls[r.Call].Undo && p.state(p.currentName(r.Step)).checksAnswer()
+	if in.Type != answered || json.Unmarshal(in.Data, &r) != nil || at.Calls[r.Call].Undo {
+		return false
+	}
+	s := p.state(p.currentName(r.Step))
+	return s.checksAnswer() && (r.Answer == nil && r.Problem == "" || r.lacks(s.do.answerPaths) != "")
 }
 
 // trimCommon removes the elements with which both lists begin and end.

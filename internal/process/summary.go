@@ -78,6 +78,10 @@ func (r *Record) change(typ string) (text string) {
 		text = "began " + r.Begun
 	case r.Finished != "" && r.Input == "":
 		text = "skipped " + r.Finished
+	case r.Dropped != "":
+		text = "skipped " + r.Dropped
+	case r.Halted:
+		text = "kept " + r.Input + " until the instance is resumed"
 	case r.Held:
 		text = "kept " + r.Input + " until the call has ended"
 	case r.Kept != nil:

@@ -28,6 +28,10 @@ type Result struct {
 	Problem string `json:"problem,omitempty"`
 	// Answer has the members of the answer that refuse reads. A process in Go stores all of it.
 	Answer json.RawMessage `json:"answer,omitempty"`
+	// Paths are the members that were looked for. Answer does not show whether the answer had others.
+	Paths [][]string `json:"paths,omitempty"`
+	// Before has the values that Columns have replaced, which refuse sees. Only the copy in Instance.Failed has it.
+	Before map[string]json.RawMessage `json:"before,omitempty"`
 }
 
 // Event returns the event that reports the result. A call has one result, so the event's ID follows from the call's.
@@ -76,13 +80,7 @@ func (d *decider) result() {
 
 // skippedResult records the result of a step that an operator has skipped. The answer may have what its undo needs.
 func (d *decider) skippedResult(step string, result *Result) {
-	change := Record{Input: d.in.Type, Done: result.Call, Columns: result.Columns}
-	if s := d.process.state(step); s != nil && s.do != nil && len(result.Columns) > 0 && d.at.undoOf(step) >= 0 {
-		v := d.values()
-		v.columns = merge(merge(d.at.Columns, d.at.Undo[d.at.undoOf(step)].Earlier), result.Columns)
-		change.Undo = s.do.undoing(step, v)
-	}
-	d.record(heard, change)
+	d.record(heard, Record{Input: d.in.Type, Done: result.Call, Columns: result.Columns, Undo: d.undoWith(d.process.state(step), result.Columns)})
 	if d.at.Failure != nil {
 		d.continueUndo()
 	}
@@ -137,6 +135,7 @@ func (d *decider) unwind() {
 	if d.at.withdrawn() != "" {
 		return
 	}
+	d.keepForUndo()
 	for len(d.at.Undo) > 0 {
 		last := d.at.Undo[len(d.at.Undo)-1]
 		switch {

@@ -72,6 +72,7 @@ func TestEmitToProcessIsRefused(t *testing.T) {
 		if at := r.is("1", "open", process.Stuck); !strings.Contains(at.Reason, want) {
 			t.Errorf("%s: %s", stream, at.Reason)
 		}
+		r.ask("1", "skip", "open")
 	}
 	r.expect("", "SELECT stream FROM lanternist.events WHERE type = 'passed'")
 

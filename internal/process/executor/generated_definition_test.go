@@ -129,14 +129,14 @@ func (m *model) events() (good, bad []string) {
 
 // text returns the definition. Each version has other requests.
 func (m *model) text(version int) string {
-	columns := []string{"visit: bigint", "price: bigint", "departure: timestamptz"}
+	columns := []string{"visit: bigint", "price: bigint", "audits: bigint", "departure: timestamptz"}
 	for _, name := range m.conditions() {
 		columns = append(columns, name+": boolean")
 	}
 	var stages []string
 	for n, stage := range m.stages {
 		for _, s := range stage.steps {
-			columns = append(columns, "id_"+s.name+": text")
+			columns = append(columns, "id_"+s.name+": text", "receipt_"+s.name+": text")
 		}
 		if !m.states {
 			stages = append(stages, "  - "+stage.name+": "+stage.asStep(version))
@@ -148,13 +148,16 @@ func (m *model) text(version int) string {
 		}
 		stages = append(stages, "  "+stage.name+": "+strings.ReplaceAll(stage.asState(version), "NEXT", next))
 	}
-	form := "steps"
+	form, audit := "steps", "1"
+	if version == 0 {
+		audit = "data.missing" // makes the instance stuck
+	}
 	if m.states {
 		form = "states"
 	}
 	return fmt.Sprintf("process: %s\nstart: begun\nkey: data.key\n%scolumns: %s\nrows: {account: {public.accounts: key}}\n"+
-		"on: {withdrawn: {to: undo}, repriced: {set: {price: state.price + 1}}}\n%s:\n%s\n",
-		m.name, only(m.early, "early: 1d\n"), mapping(columns...), form, strings.Join(stages, "\n"))
+		"on: {withdrawn: {to: undo}, repriced: {set: {price: state.price + 1}}, audited: {set: {audits: state.audits + %s}}}\n%s:\n%s\n",
+		m.name, only(m.early, "early: 1d\n"), mapping(columns...), audit, form, strings.Join(stages, "\n"))
 }
 
 func (stage *modelStage) asStep(version int) string {
@@ -187,7 +190,7 @@ func (s *modelStep) members(version int) []string {
 		only(s.action != byEmit, "retry: {attempts: 2, first: 8m, max: 8m}"),
 		only(s.keeps, "keep: {id_"+s.name+": answer.id}"),
 		only(s.declines, fmt.Sprintf(`refuse: {when: answer.status == "declined", reason: answer.status, undo: %t}`, s.undoesDeclined)),
-		only(s.until, "until: {done."+s.name+": }"),
+		only(s.until, "until: {done."+s.name+": {keep: {receipt_"+s.name+": data.key}}}"),
 		only(s.unless, "unless: {denied."+s.name+`: "'denied'"}`),
 		only(s.conditional, "when: state.runs_"+s.name),
 	}
@@ -196,7 +199,7 @@ func (s *modelStep) members(version int) []string {
 // request returns an action. Its data is an order.
 func (s *modelStep) request(kind string, undo bool, version int) string {
 	data := mapping("key: key", `step: "'`+s.name+`'"`, fmt.Sprintf(`undo: "%t", version: "%d"`, undo, version), "visit: state.visit", "price: state.price",
-		only(undo, "id: state.id_"+s.name), only(s.readsRows && kind != byEmit, "iban: rows.account.iban"))
+		only(undo, "id: state.id_"+s.name+", receipt: state.receipt_"+s.name), only(s.readsRows && kind != byEmit, "iban: rows.account.iban"))
 	switch {
 	case kind == byEmit:
 		return "emit: {ordered: " + data + "}"

@@ -23,16 +23,18 @@ import (
 const orderFunction = `CREATE INDEX ON lanternist.events (position);
 CREATE UNLOGGED TABLE shop.behaviour AS SELECT '' AS next;
 CREATE UNLOGGED TABLE shop.orders (data jsonb);
-CREATE FUNCTION shop.order(key text, step text, undo boolean, version int, visit int, price int, id text = NULL, iban text = NULL)
+CREATE FUNCTION shop.order(key text, step text, undo boolean, version int, visit int, price int, id text = NULL, iban text = NULL,
+  receipt text = NULL)
 RETURNS jsonb LANGUAGE plpgsql AS $$
 DECLARE
   behaviour text := (SELECT next FROM shop.behaviour);
 BEGIN
-  INSERT INTO shop.orders VALUES (jsonb_build_object('key', key, 'step', step, 'undo', undo, 'visit', visit, 'price', price, 'id', id));
+  INSERT INTO shop.orders VALUES (jsonb_build_object('key', key, 'step', step, 'undo', undo, 'visit', visit, 'price', price, 'id', id,
+    'receipt', receipt));
   IF behaviour ~ '^[0-9A-Z]{5}$' THEN
     RAISE 'no' USING ERRCODE = behaviour;
   END IF;
-  RETURN jsonb_build_object('id', step || '/' || visit, 'status', behaviour);
+  RETURN jsonb_strip_nulls(jsonb_build_object('id', step || '/' || visit, 'status', nullif(behaviour, 'omitted')));
 END $$`
 
 // sqlStates has the errors of the function. It succeeds for other behaviours.
@@ -173,7 +175,7 @@ func (s *postgresSystem) request(c *call, b behaviour) (outcome, response) {
 func (s *postgresSystem) invoke(c *call, b behaviour) outcome {
 	next, fails := sqlStates[b]
 	if !fails {
-		next = only(b == declines, "declined")
+		next = only(b == declines, "declined") + only(b == garbles, "omitted")
 	}
 	s.Exec("UPDATE shop.behaviour SET next = $1", next)
 	o := s.x.attempt(s.t.Context(), c)

@@ -14,6 +14,7 @@ type order struct {
 	Undo         bool
 	Visit, Price int
 	ID           string // that the answer to the step had
+	Receipt      string // that the event of the step had
 }
 
 // behaviour is how the partner treats one request.
@@ -22,6 +23,7 @@ type behaviour string
 const (
 	accepts      behaviour = "accepts"
 	declines     behaviour = "declines" // with status 200
+	garbles      behaviour = "answers without a status"
 	refuses      behaviour = "refuses"
 	notFound     behaviour = "not found" // says a proxy, which knows nothing of earlier requests
 	unavailable  behaviour = "unavailable"
@@ -39,6 +41,7 @@ type visit struct {
 	effect   bool
 	declined bool
 	reported bool            // the executor has received the answer
+	denied   bool            // the event of "unless" was sent after that
 	undone   map[string]bool // the requests that have undone it
 }
 
@@ -54,6 +57,7 @@ type account struct {
 
 	sent                        map[string]bool // types of events
 	skippedSteps, skippedUndos  map[string]bool
+	audits                      int // events that the instance must count before it goes on
 	risk                        int // of a fault, in percent
 	started, troubled, finished bool
 }
@@ -202,6 +206,9 @@ func (p *partner) beginUndo(a *account, v *visit, o order) {
 		p.fail(a, "the undo of %s has the id %q, and not that of the answer", v.id(), o.ID)
 	}
 	for _, later := range a.visits {
+		if later.step.stage > v.step.stage && v.step.until && !a.skips(p.model, v.step) && o.Receipt != a.key {
+			p.fail(a, "the undo of %s has the receipt %q, and not that of the event", v.id(), o.Receipt)
+		}
 		if (later.step.stage > v.step.stage || later.number > v.number) && a.needsUndo(later) {
 			p.fail(a, "%s is undone before %s", v.id(), later.id())
 		}
@@ -219,7 +226,9 @@ func (p *partner) carryOut(o order, request string, b behaviour) string {
 	default:
 		v.effect, v.declined = true, b == declines && v.step.declines
 	}
-	if v.declined {
+	if b == garbles {
+		return fmt.Sprintf(`{"id": %q}`, v.id())
+	} else if v.declined {
 		return fmt.Sprintf(`{"id": %q, "status": "declined"}`, v.id())
 	}
 	return fmt.Sprintf(`{"id": %q, "status": "accepted"}`, v.id())
@@ -234,14 +243,20 @@ func (p *partner) runs(a *account, s *modelStep) bool {
 // needsUndo reports whether a visit has an effect that must still be undone.
 func (a *account) needsUndo(v *visit) bool {
 	s := v.step
-	return v.effect && s.undo != "" && len(v.undone) == 0 && (!v.declined || s.undoesDeclined) && !a.skippedUndos[s.name] && !a.sent["denied."+s.name]
+	return v.effect && s.undo != "" && len(v.undone) == 0 && (!v.declined || s.undoesDeclined) && !a.skippedUndos[s.name] &&
+		!v.denied && (s.action != byEmit || !a.sent["denied."+s.name])
+}
+
+// skips reports whether an operator has skipped a step or its group.
+func (a *account) skips(m *model, s *modelStep) bool {
+	return a.skippedSteps[s.name] || a.skippedSteps[m.stages[s.stage-1].name]
 }
 
 // checkDone checks that the steps of the first stages have succeeded, unless an operator has skipped them.
 func (p *partner) checkDone(a *account, when string, stages int) {
 	for _, stage := range p.model.stages[:stages] {
 		for _, s := range stage.steps {
-			if !p.runs(a, s) || a.skippedSteps[s.name] || a.skippedSteps[stage.name] {
+			if !p.runs(a, s) || a.skips(p.model, s) {
 				continue
 			}
 			called := false

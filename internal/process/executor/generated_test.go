@@ -204,11 +204,22 @@ func (r *round) disturb(a *account) {
 		r.resume(a)
 	case n == 55 && oneIn(r.random, 4):
 		r.ask(a, process.ActionCancel, "")
+	case n == 56, n == 57:
+		r.audit(a)
+	}
+}
+
+// audit sends an event that the first definition cannot evaluate. No other input is waiting, so it comes before the end.
+func (r *round) audit(a *account) {
+	r.system.decide()
+	if at, _ := r.system.load(a.key); at != nil && !at.Ended() && len(at.Kept) == 0 {
+		a.audits, a.troubled = a.audits+1, true
+		r.send(a, "audited")
 	}
 }
 
 func (r *round) begin(a *account) {
-	data := map[string]any{"key": a.key, "visit": 0, "price": 1, "departure": r.system.now().Add(85 * time.Minute).UTC()}
+	data := map[string]any{"key": a.key, "visit": 0, "audits": 0, "price": 1, "departure": r.system.now().Add(85 * time.Minute).UTC()}
 	for name, holds := range a.conditions {
 		data[name] = holds
 	}
@@ -223,6 +234,9 @@ func (r *round) begin(a *account) {
 
 func (r *round) send(a *account, typ string) {
 	a.sent[typ] = true
+	for _, v := range a.visits {
+		v.denied = v.denied || v.reported && typ == "denied."+v.step.name
+	}
 	r.note(a, "event %s", typ)
 	r.system.send(typ, fmt.Appendf(nil, `{"key": %q}`, a.key))
 }
@@ -272,7 +286,7 @@ func (r *round) start() bool {
 		_, key, _ := strings.Cut(c.stream, "-")
 		f := &flight{call: c, account: r.accounts[key], behaviour: accepts, awaited: true}
 		if !r.healthy && r.random.IntN(100) < f.account.risk {
-			f.behaviour = pick(r.random, declines, refuses, notFound, unavailable, unavailable, unauthorized, failsLate, losesAnswer, losesAnswer)
+			f.behaviour = pick(r.random, declines, garbles, refuses, notFound, unavailable, unavailable, unauthorized, failsLate, losesAnswer, losesAnswer)
 			f.account.troubled = true
 		}
 		if !r.healthy && c.Undo && f.account.risk > 50 && oneIn(r.random, 2) { // an outage makes the instance stuck
@@ -399,6 +413,9 @@ func (r *round) drain(ends map[process.Status]int) {
 				if a.finished = true; pending > 0 {
 					r.fail(a, "the instance has ended with %d timers and calls", pending)
 				}
+				if counted := string(at.Columns["audits"]); at.Status == process.Completed && len(a.skippedSteps) == 0 && counted != strconv.Itoa(a.audits) {
+					r.fail(a, "the instance has counted %s of %d audits", counted, a.audits)
+				}
 				r.checkEnd(a, at.Status)
 				ends[at.Status]++
 			default:
@@ -423,7 +440,11 @@ func (r *round) help(a *account, at *process.Instance, pending int, entered bool
 		awaited = slices.DeleteFunc(r.system.definition().Awaits(at), func(typ string) bool { return !strings.HasPrefix(typ, "done.") })
 	}
 	stuck := at.Status == process.Stuck
-	if stuck && (at.Reason == "" || !r.ask(a, process.ActionResume, "")) {
+	action := process.ActionResume
+	if strings.Contains(at.Reason, "no such key: status") {
+		action = process.ActionUndo
+	}
+	if stuck && (at.Reason == "" || !r.ask(a, action, "")) {
 		r.fail(a, "the instance is stuck without a reason, or cannot be resumed")
 	}
 	if !stuck && len(awaited) == 0 && pending == 0 {
