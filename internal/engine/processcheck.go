@@ -168,13 +168,16 @@ func checkProcessTypes(cfg *config.Config, all []*process.Process) (problems []P
 	return problems
 }
 
-// CheckProcessTables compares the rows that processes read with the tables of the mirror. It also warns of columns of
+// CheckProcessTables compares the rows and events that processes read with the mirror's tables. It warns of columns of
 // processes that have the name of a personal column.
 func CheckProcessTables(cfg *config.Config, tables []*row.Schema) (problems []Problem) {
 	all, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
 	for _, p := range all {
 		for _, problem := range p.CheckRows(tables) {
 			problems = append(problems, Problem{Where: "processes", What: problem.Error()})
+		}
+		for _, warning := range p.CheckEvents(tables) {
+			problems = append(problems, Problem{Where: "processes", What: warning.Error(), Warning: true})
 		}
 		if cfg.Privacy != nil {
 			problems = append(problems, personalColumns(p, cfg.Privacy)...)

@@ -40,6 +40,7 @@ var members = map[string][]string{"event": {"id", "subject", "time", "type"}, "f
 // expression is a compiled CEL expression.
 type expression struct {
 	text, what string // what names the place in messages
+	line       int
 	program    *expr.Program
 	// root and path are set if the expression only names a value, as in data.customer.id. Its JSON is then copied, so
 	// that no digit is lost.
@@ -74,7 +75,10 @@ func (p *parser) compile(text string, line int, what string, variables []string)
 	for _, warning := range program.Warnings(p.process.columnType) {
 		p.process.warnings = append(p.process.warnings, views.Problem{File: p.file, Line: line + warning.Line, Text: what + ": " + warning.String()})
 	}
-	e := &expression{text: text, what: what, program: program, columns: columns, names: identifiers(root), category: categoryOf(root), length: 1}
+	for _, warning := range p.process.typeWarnings(root, what) {
+		p.process.warnings = append(p.process.warnings, views.Problem{File: p.file, Line: line, Text: what + ": " + warning})
+	}
+	e := &expression{text: text, what: what, line: line, program: program, columns: columns, names: identifiers(root), category: categoryOf(root), length: 1}
 	e.root, e.path = pathOf(root)
 	if root.Kind() == ast.ListKind {
 		e.length = root.AsList().Size()

@@ -51,16 +51,16 @@ func (p *parser) refusals(s *step, n *yaml.Node, what string) {
 				}
 			}
 		})
-		r.paths = answerPaths(r.when)
-		s.refusals, s.answerPaths = append(s.refusals, r), slices.Concat(s.answerPaths, r.paths, answerPaths(r.reason))
+		r.paths = memberPaths(r.when, "answer")
+		s.refusals, s.answerPaths = append(s.refusals, r), slices.Concat(s.answerPaths, r.paths, memberPaths(r.reason, "answer"))
 	}
 	slices.SortFunc(s.answerPaths, slices.Compare)
 	s.answerPaths = slices.CompactFunc(s.answerPaths, slices.Equal)
 }
 
-// answerPaths returns the paths of the members of the answer that an expression reads. An empty path is the whole
-// answer.
-func answerPaths(e *expression) [][]string {
+// memberPaths returns the paths of the members of a variable that an expression reads. An empty path is the whole
+// value.
+func memberPaths(e *expression, variable string) [][]string {
 	if e == nil {
 		return nil
 	}
@@ -69,7 +69,7 @@ func answerPaths(e *expression) [][]string {
 	ast.PostOrderVisit(e.program.Tree(), ast.NewExprVisitor(func(n ast.Expr) {
 		switch n.Kind() {
 		case ast.IdentKind:
-			if strings.TrimPrefix(n.AsIdent(), ".") == "answer" {
+			if strings.TrimPrefix(n.AsIdent(), ".") == variable {
 				found[n.ID()] = nil
 			}
 		case ast.SelectKind:

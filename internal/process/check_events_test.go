@@ -1,0 +1,59 @@
+package process
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+const ordering = `process: p
+start: orders.created
+key: data.after.id
+columns: {total: numeric, note: text, gift: boolean, charge: text, fence: bigint}
+lock: key
+on: {orders.updated: {when: data.before.total != data.after.total, set: {note: "'changed'"}}}
+steps:
+  - charge:
+      when: state.gift
+      sql: {function: a.b, with: {total: state.total, note: state.note, fence: state.fence}}
+      keep: {charge: answer.id}
+      undo: {emit: {refunded: {charge: state.charge}}}
+`
+
+func TestCheckEvents(t *testing.T) {
+	tables := []*row.Schema{{Namespace: "public", Name: "orders", Columns: []row.Column{{Name: "id"}, {Name: "total"}, {Name: "gift"}}}}
+	for _, c := range []struct{ from, to, want string }{
+		{"", "", ""},
+		{"data.after.id", "data.id", `p.yaml:3: key: the data of orders.created has no "id"; write data.after.id`},
+		{"data.after.id", `"has(data.id) ? data.id : data.after.id"`, ""},
+		{"data.after.id", "data.after.idd", `p.yaml:3: key: public.orders has no column "idd" (did you mean "id"?)`},
+		{"orders.created", "orders.deleted", "p.yaml:3: key: data.after is null in orders.deleted; write data.before.id"},
+		{"data.before.total", "data.before.totl", `p.yaml:6: on.orders.updated.when: public.orders has no column "totl"`},
+		{"gift", "gif", `p.yaml:8: charge uses state.gif, which is always null: public.orders has no column "gif" (did you mean "gift"?)`},
+		{"lock: key\n", "", "charge uses state.fence, which is always null"},
+		{"orders.", "order.", ""},
+	} {
+		got := parsed(t, strings.ReplaceAll(ordering, c.from, c.to)).CheckEvents(tables)
+		if c.want == "" && got != nil || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Error(), c.want)) {
+			t.Errorf("%s: got %v, want %q", c.to, got, c.want)
+		}
+	}
+}
+
+func TestConditionDoesNotFitColumn(t *testing.T) {
+	for when, want := range map[string]string{
+		"state.total > '5'":      "p.yaml:9: steps.charge.when: state.total is a number and is compared with a text, which fails",
+		"'10.50' != state.total": "state.total is a number and is compared with a text, so they are never equal",
+		"state.note == 5":        "state.note is a text and is compared with a number",
+		"state.gift == 'true'":   "state.gift is a boolean and is compared with a text",
+		"state.note":             "p.yaml:9: steps.charge.when: state.note is a text, and neither true nor false",
+		"state.total > 5 && state.fence < 1.5 && state.note != '' && state.gift != null": "",
+	} {
+		got := parsed(t, strings.Replace(ordering, "when: state.gift", `when: "`+when+`"`, 1)).warnings
+		if want == "" && got != nil || !strings.Contains(fmt.Sprint(got), want) {
+			t.Errorf("%s: got %v, want %q", when, got, want)
+		}
+	}
+}
