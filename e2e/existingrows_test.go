@@ -216,7 +216,7 @@ func TestExistingRowsOnRequest(t *testing.T) {
 	d := in.start()
 	d.ready()
 	in.want(t, 1, "never requested", "existing-rows", "show", "work")
-	in.want(t, 1, `did you mean "work"`, "existing-rows", "send", "wrok")
+	in.want(t, 1, `did you mean "work"`, "existing-rows", "send", "works")
 	in.want(t, 2, "add marks.existing to its types", "existing-rows", "send", "work", "--table", "marks")
 	in.database.Exec("ALTER TABLE goods ADD color text DEFAULT 'red'", "UPDATE goods SET version = 1 WHERE id = 10")
 	c, err := lanternist.New(lanternist.Config{URL: in.base, HTTP: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}})

@@ -79,8 +79,9 @@ func (p Problem) String() string {
 
 // Compile compiles an expression. It returns nil and every mistake if that is not possible.
 func (e *Env) Compile(text string) (*Program, []Problem) {
-	env, checked, problems := check(e.first, valueOrNull, text)
+	env, checked, _ := check(e.first, valueOrNull, text) // the second check reports the problems
 	if checked == nil {
+		var problems []Problem
 		if env, checked, problems = check(e.full, mixedOperands, text); checked == nil {
 			return nil, problems
 		}
