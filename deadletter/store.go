@@ -295,3 +295,15 @@ func (s *Store) lock(digest uint64) (unlock func()) {
 		s.writing.RUnlock()
 	}
 }
+
+// CountStored returns how many letters of a projector a control store has. Unlike Open, it writes nothing.
+func CountStored(ctx context.Context, store control.Store, projector string) (n int, err error) {
+	err = control.ListKeys(ctx, store, (&Filter{Projector: projector}).prefix(), func(string) error {
+		n++
+		return nil
+	})
+	if err != nil {
+		return 0, fmt.Errorf("count the dead letters of %s: %w", projector, err)
+	}
+	return n, nil
+}

@@ -13,6 +13,7 @@ type Consumer struct {
 	Projector string       `json:"projector"` // "relay.hook"
 	Offset    event.Offset `json:"offset" doc:"The journal was read up to this offset."`
 	Messages  int          `json:"messages" doc:"Unacknowledged messages of a queue, with its dead letters."`
+	Letters   int          `json:"letters" doc:"Dead letters of a relay, with the events that wait behind them."`
 }
 
 // LostBacklogs returns a warning for each deployed relay or queue that is not wanted. A start removes it, and one with
@@ -30,10 +31,14 @@ func LostBacklogs(deployed, wanted []Consumer) (warnings []string) {
 		if c.Messages > 0 {
 			lost = fmt.Sprintf("its unacknowledged messages (%d) are deleted, and %s", c.Messages, lost)
 		}
+		if c.Letters > 0 {
+			lost = fmt.Sprintf("its dead letters (%d) can no longer be redriven, and %s", c.Letters, lost)
+		}
 		text := fmt.Sprintf("%s %s is not configured any more, so a start removes it: %s", kind, name, lost)
 		for _, next := range wanted {
 			if strings.HasPrefix(next.Projector, kind+".") && !isIn(deployed, next) {
-				text += fmt.Sprintf(".\n%s does not continue its work. To rename it, first wait until lanternist status shows no lag for %s",
+				text += fmt.Sprintf(".\n%s does not continue its work. To rename it, first wait until "+
+					"lanternist status shows no lag and no dead letters for %s",
 					next.Projector, c.Projector)
 				break
 			}

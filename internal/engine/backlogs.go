@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -29,6 +30,8 @@ func (n *Daemon) runningConsumers() (all []plan.Consumer) {
 			if q, ok := p.(queueProjector); ok {
 				stats := q.queue.Stats()
 				c.Messages = stats.Waiting + stats.Leased + stats.Held
+			} else {
+				c.Letters = status.Parked
 			}
 			if isConsumer(c.Projector) {
 				all = append(all, c)
@@ -57,6 +60,8 @@ func StoredConsumers(ctx context.Context, store control.Store) (all []plan.Consu
 		c.Offset = cp.Offset
 		if name, ok := strings.CutPrefix(c.Projector, queue.Prefix); ok && err == nil {
 			c.Messages, err = queue.Count(ctx, store, name)
+		} else if err == nil {
+			c.Letters, err = deadletter.CountStored(ctx, store, c.Projector)
 		}
 	}
 	return all, err
