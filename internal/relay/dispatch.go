@@ -144,8 +144,21 @@ func (c *dispatch) take(a answer) {
 		c.fatal = a.err
 	default:
 		c.failures++
-		a.delivery.dead = c.health.failed(&a.delivery.trial, a.err, time.Now(), c.stalled)
+		a.delivery.dead = c.health.failed(&a.delivery.trial, a.err, time.Now(), c.heldBy(a.delivery))
 	}
+}
+
+// heldBy returns what a message holds up, if it is the only one that can be sent.
+func (c *dispatch) heldBy(d *delivery) hold {
+	switch {
+	case len(c.batch.ready) > 0 || len(c.active) != 1 || c.active[0].delivery != d:
+		return holdsNothing
+	case c.stalled:
+		return holdsRelay
+	case c.batch.entries[c.active[0].entry].followers > 0:
+		return holdsFollowers
+	}
+	return holdsNothing
 }
 
 // settle passes the messages that are stored or dead to the batch.
@@ -267,6 +280,7 @@ func (d *dispatcher) redrive(ctx context.Context, round []Message) (rejected []R
 	for i := range round {
 		err := d.sendOne(ctx, round[i])
 		if err == nil {
+			d.health.succeeded()
 			continue
 		}
 		if ctx.Err() == nil && projectors.Class(err) == projectors.Transient && !errors.Is(err, ErrBusy) {

@@ -242,3 +242,46 @@ func TestRollingDeploymentMakesNoDeadLetters(t *testing.T) {
 		s.want(300, 0)
 	})
 }
+
+// The events behind a failing one cannot show that the receiver works, and there may never be others.
+func TestLoneMessageWithFollowers(t *testing.T) {
+	for _, test := range []struct {
+		err        error
+		keys, dead int
+	}{{errCrash, 1, 1}, {errCrash, 2, 0}, {errNotFound, 1, 0}, {errRefused, 1, 0}} {
+		simulate(t, failing(latency, test.err), func(s *simulation) {
+			s.add("bad", test.keys)
+			s.add("bad", test.keys)
+			s.run(stalledWaits*backoff.DefaultMax - time.Minute)
+			s.want(0, 0)
+			s.run(10 * time.Minute)
+			s.want(0, test.dead)
+		})
+	}
+}
+
+func TestLoneMessageWithoutFollowersIsRepeated(t *testing.T) {
+	simulate(t, failing(latency, errCrash), func(s *simulation) {
+		s.add("bad", 1)
+		s.run(10 * time.Minute)
+		s.want(0, 0)
+	})
+}
+
+// The events behind a discarded letter are sent as a redrive. They show that the receiver works.
+func TestLoneMessageAfterRedrive(t *testing.T) {
+	simulate(t, failing(latency, errCrash), func(s *simulation) {
+		for i, key := range []string{"bad0", "bad1"} {
+			s.pending = []string{key, key}
+			for range 600 {
+				if s.run(time.Second); len(s.dead) > i {
+					break
+				}
+			}
+			if rejected, err := s.dispatcher.redrive(s.ctx, []Message{{Key: "good"}}); err != nil || len(rejected) > 0 {
+				s.t.Fatal(rejected, err)
+			}
+			s.want(1, i+1)
+		}
+	})
+}

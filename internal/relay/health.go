@@ -26,8 +26,17 @@ const (
 	unavailableAttempts = 10
 	// lastAttemptDelay is the least wait before the last attempt. Meanwhile other messages can show that an outage has begun.
 	lastAttemptDelay = 3 * time.Second
-	// stalledWaits is how many of the longest waits a single message may keep the relay from reading on.
+	// stalledWaits is how many of the longest waits a single message may hold other events.
 	stalledWaits = 20
+)
+
+// hold is what the only message that can be sent holds up.
+type hold int
+
+const (
+	holdsNothing   hold = iota // or other messages can be sent
+	holdsFollowers             // events that stay in order with it
+	holdsRelay                 // the relay cannot read further events
 )
 
 // trial is the history of the attempts to send one message.
@@ -109,9 +118,9 @@ func (h *health) succeeded() {
 	h.probes.Reset()
 }
 
-// failed records a failed request, and reports whether the message is a dead letter. stalled is set if the relay cannot
-// read further events, so that no other message can show that the receiver works.
-func (h *health) failed(t *trial, err error, now time.Time, stalled bool) (dead bool) {
+// failed records a failed request, and reports whether the message is a dead letter. held is what the message holds up
+// while no other one can show that the receiver works.
+func (h *health) failed(t *trial, err error, now time.Time, held hold) (dead bool) {
 	if t.tries, t.err = t.tries+1, err; t.since.IsZero() {
 		t.since = now
 	}
@@ -129,8 +138,9 @@ func (h *health) failed(t *trial, err error, now time.Time, stalled bool) (dead 
 	if unavailable {
 		limit += unavailableAttempts
 	}
+	blocks := held == holdsRelay || held == holdsFollowers && !unavailable
 	switch {
-	case stalled && !unavailable && h.failing == 1 && t.tries >= limit && now.Sub(t.since) >= stalledWaits*h.backoff.Max:
+	case blocks && h.failing == 1 && t.tries >= limit && now.Sub(t.since) >= stalledWaits*h.backoff.Max:
 		return true
 	case t.latest == t.first || h.outage(): // nothing shows that the receiver has worked meanwhile
 		t.failures = 1

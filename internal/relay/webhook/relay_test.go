@@ -96,9 +96,9 @@ func failsFirst(_ *http.Request, id string) int {
 
 func TestFailingEventHoldsOnlyItsKey(t *testing.T) {
 	p := newPartner(t, relay.Address{}, failsFirst)
-	p.publish("a", "a")
+	p.publish("a")
 	p.awaitError("500")
-	p.publish("b", "c")
+	p.publish("a", "b", "c")
 	p.Finish(p.projector)
 	p.await("e3", "e4")
 	refused, waiting := p.Held()
@@ -116,9 +116,18 @@ func TestFailingEventHoldsOnlyItsKey(t *testing.T) {
 
 // More events wait behind the failing one than the relay reads ahead, so no other event shows that the receiver works.
 func TestFailingEventWithLongBacklog(t *testing.T) {
-	p := newPartner(t, relay.Address{}, failsFirst)
-	p.publish(append(slices.Repeat([]string{"a"}, p.BatchEvents+1), "b")...)
-	p.await(fmt.Sprint("e", p.Appended))
+	for _, code := range []int{http.StatusInternalServerError, http.StatusNotFound} {
+		t.Run(fmt.Sprint(code), func(t *testing.T) {
+			p := newPartner(t, relay.Address{}, func(_ *http.Request, id string) int {
+				if id == "e1" {
+					return code
+				}
+				return http.StatusOK
+			})
+			p.publish(append(slices.Repeat([]string{"a"}, p.BatchEvents+1), "b")...)
+			p.await(fmt.Sprint("e", p.Appended))
+		})
+	}
 }
 
 func TestOpenRequestHoldsOnlyItsKey(t *testing.T) {
