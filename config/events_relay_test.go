@@ -72,3 +72,31 @@ events: {consumers: {hook: {to: {webhook: "https://a/b", secret_headers: {Author
 		t.Errorf("the header is %q", got)
 	}
 }
+
+func TestHeadersThatLookSecretAreMasked(t *testing.T) {
+	parse := func(token string) *Config {
+		text := `source: {url: 'postgres://h/d', tables: [public.orders]}
+views: [views/*.yaml]
+events: {consumers: {hook: {to: {webhook: "https://a/b", headers: {
+  Authorization: "Bearer ${TOKEN}", X-Api-Key: "{subject}:${TOKEN}", Idempotency-Key: "{event_id}", region: north}}}}}
+`
+		c, err := Parse("lanternist.yaml", []byte(text), lookup(map[string]string{"TOKEN": token}))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	c := parse("s3cret")
+	settings, err := c.Settings()
+	if shown := fmt.Sprint(settings); err != nil || strings.Contains(shown, "s3cret") || !strings.Contains(shown, "{event_id}") || !strings.Contains(shown, "north") {
+		t.Errorf("%s: %v", shown, err)
+	}
+	if got := c.Events.Consumers["hook"].To.Headers["Authorization"]; got != "Bearer s3cret" {
+		t.Errorf("the header is %q", got)
+	}
+	for token, want := range map[string]int{"s3cret": 0, "other": 2} {
+		if changed, err := c.HiddenChanges(parse(token)); err != nil || len(changed) != want {
+			t.Errorf("%s: the hidden changes are %v, want %d: %v", token, changed, want, err)
+		}
+	}
+}

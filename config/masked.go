@@ -29,6 +29,12 @@ func (c *Config) withHiddenEndpoints() *Config {
 			for header := range relay.SecretHeaders {
 				relay.SecretHeaders[header] = NewSecret("hidden") // also a value that looks like a URL
 			}
+			relay.Headers = maps.Clone(relay.Headers)
+			for header, value := range relay.Headers {
+				if connurl.IsSecretHeader(header, value) {
+					relay.Headers[header] = NewSecret("hidden").String()
+				}
+			}
 			consumer.To = &relay
 			shown.Events.Consumers[name] = consumer
 		}
@@ -64,6 +70,11 @@ func collectSecrets(found map[string]Secret, name string, v reflect.Value) {
 	if secret, ok := v.Interface().(Secret); ok {
 		found[name] = secret
 		return
+	}
+	if relay, ok := v.Interface().(Relay); ok {
+		for header, value := range relay.Headers { // some of them are masked
+			found[below("headers."+header)] = NewSecret(value)
+		}
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
