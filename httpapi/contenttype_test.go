@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 )
@@ -20,4 +21,17 @@ func TestContentType(t *testing.T) {
 		}
 	}
 	w.send(http.MethodPost, "/v1/jobs/nothing", body, "Content-Type", "text/plain").want(t, 404)
+}
+
+// A connection that is closed with unread data is reset, and the client loses the rest of the answer.
+func TestUnusedBodyIsRead(t *testing.T) {
+	w := newWorld(t, nil)
+	for size, want := range map[int]int{2: 0, 2 * maxBodyBytes: maxBodyBytes - 1} {
+		body, answer := strings.NewReader(strings.Repeat(" ", size)), httptest.NewRecorder()
+		request := httptest.NewRequestWithContext(t.Context(), http.MethodPost, "http://localhost"+redrivePath+"?dry_run=true&projector=none", body)
+		w.server.Handler().ServeHTTP(answer, request)
+		if answer.Code != http.StatusNotFound || body.Len() != want {
+			t.Errorf("%d of %d bytes are unread, want %d; the answer is %d %s", body.Len(), size, want, answer.Code, answer.Body)
+		}
+	}
 }

@@ -1,0 +1,16 @@
+package httpapi
+
+import (
+	"io"
+
+	"github.com/danielgtaylor/huma/v2"
+)
+
+// discardUnusedBody reads the body of a request whose operation takes none. Closing a connection that has unread data
+// resets it, and the client loses the rest of the answer. guard bounds the size, and the server the time.
+func discardUnusedBody(ctx huma.Context, next func(huma.Context)) {
+	if ctx.Operation().RequestBody == nil {
+		_, _ = io.Copy(io.Discard, ctx.BodyReader()) // the operation does not depend on the body
+	}
+	next(ctx)
+}
