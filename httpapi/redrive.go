@@ -225,11 +225,13 @@ const redriveBatch = 100
 // meanwhile are not tried twice.
 func (s *letterRoutes) redrive(ctx context.Context, j *job, f letterSelection) error {
 	mark, damaged := s.letters.Mark(), 0
+	parkedSince := map[string]int{} // by projector
 	for {
 		var some []deadletter.Letter
 		err := f.list(ctx, s.letters, func(l deadletter.Letter) error {
 			f.After = l.ID
 			if l.Mark == mark {
+				parkedSince[l.Projector]++
 				return nil
 			}
 			if len(some) > 0 && some[0].Projector != l.Projector {
@@ -248,6 +250,7 @@ func (s *letterRoutes) redrive(ctx context.Context, j *job, f letterSelection) e
 			return err
 		}
 		if len(some) == 0 {
+			j.countReleased(parkedSince)
 			return s.redriven(j, damaged)
 		}
 		r, _, refusal := s.redriver(&some[0])
@@ -291,6 +294,16 @@ func (s *letterRoutes) settled(ctx context.Context, some []deadletter.Letter) (d
 		}
 	}
 	return done, left, nil
+}
+
+// countReleased counts the selected letters that were gone before their turn as done. A stream sends waiting letters
+// together with the one that they wait for.
+func (j *job) countReleased(parkedSince map[string]int) {
+	for _, p := range lettersState(j).Projectors {
+		if gone := p.Letters - p.Done - p.Left - parkedSince[p.Projector]; gone > 0 && p.Refusal == "" {
+			j.letters(p.Projector, gone, 0, "")
+		}
+	}
 }
 
 // redriven returns the result of a redrive: an error if letters are left that cannot be tried.

@@ -286,3 +286,19 @@ func TestWaitForLettersEndsWithTheServer(t *testing.T) {
 		t.Errorf("got %+v, want to go on with %s", got, next)
 	}
 }
+
+// A relay also sends the letters that wait behind those that it is given.
+func TestRedriveCountsReleasedLetters(t *testing.T) {
+	w := newWorld(t, nil)
+	parkMany(t, w, "orders.search", 250)
+	w.search.redrive = func(ctx context.Context, _ []deadletter.Letter) error {
+		for i := range 240 {
+			must(t, w.letters.Resolve(ctx, "orders.search", fmt.Sprint(i+1), event.Offset(i+1)))
+		}
+		return nil
+	}
+	w.do(http.MethodPost, redrivePath+"?projector=orders.search").want(t, 202)
+	if work := lettersDone(t, w, redrivePath); work.Done != 240 || work.Left != 10 || work.Projectors[0].Done != 240 {
+		t.Errorf("%+v", work)
+	}
+}
