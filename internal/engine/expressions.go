@@ -35,7 +35,7 @@ func EventWarnings(cfg *config.Config, tables []*row.Schema) (problems []Problem
 	}
 	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
 		c := cfg.Events.Consumers[name]
-		for _, warning := range consumerRules(&c).Warnings() {
+		for _, warning := range slices.Concat(consumerRules(&c).Warnings(), deleteWarnings(&c, tables), headerWarnings(c.To)) {
 			problems = append(problems, Problem{Where: "consumers", What: "events.consumers." + name + "." + warning, Warning: true})
 		}
 	}

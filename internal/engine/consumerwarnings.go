@@ -1,0 +1,45 @@
+package engine
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/connurl"
+	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/row"
+)
+
+// headerWarnings returns the headers of a webhook that probably have a secret.
+func headerWarnings(to *config.Relay) (warnings []string) {
+	if to == nil || to.Webhook.IsZero() {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(to.Headers)) {
+		if connurl.IsSecretHeader(name, to.Headers[name]) {
+			warnings = append(warnings, "to.headers."+name+" looks like a secret; if it is one, move it to secret_headers")
+		}
+	}
+	return warnings
+}
+
+// deleteWarnings returns the rules of a consumer that do not work for deletes, for the first table that has any.
+func deleteWarnings(c *config.Consumer, tables []*row.Schema) []string {
+	route, err := relay.NewRoute(consumerRules(c)) // other checks report the error
+	// The preset sends no changes of tables.
+	if err != nil || c.To != nil && presetOf(c.To) == relay.Debezium {
+		return nil
+	}
+	for _, s := range tables {
+		deleted := event.Type(event.Delete, s)
+		known := typeNames{all: []string{deleted}}
+		if s.Namespace == "lanternist" || len(c.Types) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(c.Types)), known.has) {
+			continue
+		}
+		if warnings := route.DeleteWarnings(deleted, c.From == "existing"); len(warnings) > 0 {
+			return warnings
+		}
+	}
+	return nil
+}
