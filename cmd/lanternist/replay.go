@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/output"
@@ -97,6 +98,10 @@ func (c *replayCmd) print(a *app, o replayOutcome) error {
 	} else if o.Error == "" {
 		fmt.Fprintln(a.stdout, o.summary())
 	}
+	if o.Error != "" && o.consumer() != "" {
+		return fmt.Errorf("replay through %s did not come to its end: %s; it had replayed %s events, which a new replay sends again",
+			c.Projector, o.Error, output.Thousands(o.Touching))
+	}
 	if o.Error != "" {
 		return fmt.Errorf("replay through %s did not come to its end: %s; it had read %s events and written %s documents; beginning again is harmless",
 			c.Projector, o.Error, output.Thousands(o.Events), output.Thousands(o.Documents+o.Deleted))
@@ -104,7 +109,29 @@ func (c *replayCmd) print(a *app, o replayOutcome) error {
 	return nil
 }
 
+// consumer returns the name of the relay or queue that is replayed, or "" for other projectors.
+func (o replayOutcome) consumer() string {
+	if kind, name, _ := strings.Cut(o.Projector, "."); (kind == "relay" || kind == "queue") && o.Documents+o.Deleted == 0 {
+		return name
+	}
+	return "" // also for a view with one of these names, which writes documents
+}
+
+// consumerSummary is the summary for a relay or a queue.
+func (o replayOutcome) consumerSummary() string {
+	done := "would be replayed"
+	if !o.DryRun {
+		done = fmt.Sprintf("replayed, %s parked, in %s", output.Thousands(o.Parked), output.Duration(o.Finished.Sub(o.Started)))
+	}
+	return fmt.Sprintf("%s: %s events read, %s %s\n"+
+		"A replay sends old events beside new ones, so a receiver's copy can get old values back. To repair a copy: lanternist existing-rows send %s",
+		o.Projector, output.Thousands(o.Events), output.Thousands(o.Touching), done, o.consumer())
+}
+
 func (o replayOutcome) summary() string {
+	if o.consumer() != "" {
+		return o.consumerSummary()
+	}
 	read := fmt.Sprintf("%s: %s events read, %s of them affect documents", o.Projector, output.Thousands(o.Events), output.Thousands(o.Touching))
 	if o.DryRun {
 		return fmt.Sprintf("%s; %s documents would be written", read, output.Thousands(o.Documents))
