@@ -90,12 +90,12 @@ func TestCodeWaitsBehindFailedInput(t *testing.T) {
 		Name: "p", Start: "begun", On: []string{"garbled", "delivered"},
 		Key: func(*Input) (string, error) { return "1", nil },
 		Decide: func(at *Instance, in Input, _ string) (Transition, error) {
-			switch {
-			case in.Type == "begun":
+			switch in.Type {
+			case "begun":
 				return Transition{To: "ship", Do: &Request{SQL: &SQLRequest{Function: "a.b"}}}, nil
-			case in.Type == "garbled":
+			case "garbled":
 				return Transition{}, errors.New("no amount")
-			case in.Type == answered:
+			case answered:
 				return Transition{To: "shipped"}, nil
 			}
 			return Transition{To: toCompleted}, nil
