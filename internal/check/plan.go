@@ -119,7 +119,7 @@ func whatIsDeployed(ctx context.Context, cfg *config.Config, client *remote.Clie
 	if deployed, err = engine.ReadRecord(ctx, store); err != nil {
 		return nil, "", err
 	}
-	if deployed.Consumers, err = engine.StoredConsumers(ctx, store); err != nil {
+	if deployed.Consumers, err = engine.StoredConsumers(ctx, store, cfg); err != nil {
 		return nil, "", err
 	}
 	if len(deployed.Tables) == 0 {

@@ -45,16 +45,21 @@ func isConsumer(projector string) bool {
 	return strings.HasPrefix(projector, relayPrefix) || strings.HasPrefix(projector, queue.Prefix)
 }
 
-// StoredConsumers returns the relays and queues that have a checkpoint in the control store.
-func StoredConsumers(ctx context.Context, store control.Store) (all []plan.Consumer, err error) {
+// StoredConsumers returns the relays and queues that have a checkpoint in the control store. Those that cfg still
+// has keep their backlogs, so it returns only their names.
+func StoredConsumers(ctx context.Context, store control.Store, cfg *config.Config) (all []plan.Consumer, err error) {
 	err = control.ListKeys(ctx, store, streamCheckpoints, func(key string) error {
 		if name := strings.TrimPrefix(key, streamCheckpoints); isConsumer(name) {
 			all = append(all, plan.Consumer{Projector: name})
 		}
 		return nil
 	})
+	wanted := wantedConsumers(cfg)
 	for i := 0; i < len(all) && err == nil; i++ {
 		c := &all[i]
+		if slices.Contains(wanted, *c) {
+			continue
+		}
 		var cp stream.Checkpoint
 		cp, _, err = stream.LoadCheckpoint(ctx, store, c.Projector)
 		c.Offset = cp.Offset
@@ -69,7 +74,7 @@ func StoredConsumers(ctx context.Context, store control.Store) (all []plan.Consu
 
 // warnOfConsumers logs which backlogs this start drops, and which types of consumers probably match no event.
 func (n *Daemon) warnOfConsumers(ctx context.Context) {
-	stored, err := StoredConsumers(ctx, n.control)
+	stored, err := StoredConsumers(ctx, n.control, n.cfg)
 	if err != nil { // it must not prevent the removal of a consumer whose checkpoint is damaged
 		n.log.Warn("backlogs of removed consumers not known", "error", err)
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/plan"
@@ -28,7 +29,9 @@ func TestRemovedRelayLosesItsLetters(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	stored, err := StoredConsumers(ctx, store)
+	cfg := &config.Config{}
+	cfg.Events.Consumers = map[string]config.Consumer{"ab": {To: &config.Relay{}}}
+	stored, err := StoredConsumers(ctx, store, cfg)
 	if err != nil {
 		t.Fatal(err)
 	}
