@@ -37,7 +37,7 @@ func deleteWarnings(c *config.Consumer, tables []*row.Schema) []string {
 		if s.Namespace == "lanternist" || len(c.Types) > 0 && !slices.ContainsFunc(slices.Collect(maps.Keys(c.Types)), known.has) {
 			continue
 		}
-		if warnings := route.DeleteWarnings(deleted, c.From == "existing"); len(warnings) > 0 {
+		if warnings := route.DeleteWarnings(deleted, c.From == fromExisting); len(warnings) > 0 {
 			return warnings
 		}
 	}

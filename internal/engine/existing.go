@@ -81,7 +81,7 @@ func (n *Daemon) openSender(ctx context.Context, name, projector string, c *conf
 	return sender, err
 }
 
-// existingSelection returns of which tables a consumer can get the rows.
+// existingSelection returns the selection of tables for a consumer's existing rows.
 func existingSelection(c *config.Consumer) (existing.Selection, error) {
 	types := map[string]int{} // without versions, which need the contracts
 	for name := range c.Types {
@@ -92,7 +92,7 @@ func existingSelection(c *config.Consumer) (existing.Selection, error) {
 		return existing.Selection{}, err
 	}
 	consumer, err := set.Get("")
-	return existing.Selection{Wants: consumer.Wants, OnlyOutbox: c.To != nil && c.To.Preset == string(relay.Debezium)}, err
+	return existing.Selection{Wants: consumer.Wants, OnlyOutbox: c.To != nil && presetOf(c.To) == relay.Debezium}, err
 }
 
 // existingTables describes captured tables. problems has those that are not followed, by name.
