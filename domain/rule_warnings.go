@@ -46,7 +46,7 @@ func (f *Fold) Warnings() views.Problems {
 	return warningsOf(f.file, programs)
 }
 
-// warningsOf returns the warnings of a file's programs, some of which may be nil.
+// warningsOf returns the warnings of a file's programs. It skips nil programs.
 func warningsOf(file string, programs []*program) (warnings views.Problems) {
 	for _, p := range programs {
 		if p == nil {

@@ -69,7 +69,7 @@ var copyVariants = []copyVariant{
 	{from: "existing", prepare: (*copyRound).fillTables, step: (*copyRound).requestRows, partial: true},
 }
 
-// fillTables gives the tables rows of which the journal will have no change.
+// fillTables inserts rows that the journal will have no events for.
 func (r *copyRound) fillTables() {
 	for range 20 {
 		r.tables.commit()

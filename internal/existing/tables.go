@@ -19,7 +19,7 @@ type Table struct {
 	HasEvents bool        // its rows are events: it is an outbox or the event store
 }
 
-// Selection decides of which tables a consumer can get the rows.
+// Selection selects the tables whose existing rows a consumer can receive.
 type Selection struct {
 	Wants      func(eventType string) bool
 	OnlyOutbox bool // the consumer's form of messages exists only for the events of outboxes

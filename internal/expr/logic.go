@@ -76,7 +76,7 @@ func firstValue(c *call, f *frame) ref.Val {
 	return types.NullValue
 }
 
-// isAbsence reports whether an error only says that a value is missing or null.
+// isAbsence reports whether a missing or null value caused err.
 func (c *call) isAbsence(err error) bool {
 	var null *nullError
 	return IsMissing(err) || strings.HasPrefix(err.Error(), "index out of bounds") || c.cfg.RefuseNull && errors.As(err, &null)

@@ -76,7 +76,7 @@ func (e *nullError) Error() string {
 	return fmt.Sprintf("%[1]s is null; give it a default with coalesce(%[1]s, …)", e.operand)
 }
 
-// IsMissing reports whether an error of Eval says that an object lacks a member.
+// IsMissing reports whether Eval failed because an object lacks a member.
 func IsMissing(err error) bool { return err != nil && strings.HasPrefix(err.Error(), "no such key") }
 
 // Eval evaluates the expression.

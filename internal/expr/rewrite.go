@@ -15,7 +15,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 )
 
-// site is what the source says about a call.
+// site describes the operands of a call as they are written.
 type site struct {
 	operands []string // for each argument its path, such as "row.total", or ""
 	integer  bool     // an operand asks for integer arithmetic

@@ -7,7 +7,7 @@ import (
 	"github.com/cockroachdb/apd/v3"
 )
 
-// direction says where a number is rounded to.
+// direction is a rounding mode.
 type direction int
 
 const (

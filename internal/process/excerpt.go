@@ -55,7 +55,7 @@ func covers(data json.RawMessage, stored [][]string, path []string) bool {
 	return rest != nil && (members[path[0]] == nil || covers(members[path[0]], rest, path[1:]))
 }
 
-// lacks returns the first of some paths about which the stored answer says nothing, as in answer.status, or "".
+// lacks returns the first path that the stored excerpt does not cover, as in answer.status, or "".
 func (r *Result) lacks(paths [][]string) string {
 	for _, path := range paths {
 		if !covers(r.Answer, r.Paths, path) {

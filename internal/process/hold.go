@@ -90,7 +90,7 @@ func (d *decider) usesKept() bool {
 	return !d.at.Ended() && d.at.Failure == nil && (d.at.Status != Stuck || d.first.Type == answered && !d.halted)
 }
 
-// useKept handles the kept inputs that the instance's state reacts to, until there is none or the next one must wait.
+// useKept handles, in order, the kept inputs that the current state reacts to. It stops at one that must wait.
 func (d *decider) useKept() {
 	defer func() { d.in = d.first }()
 	if d.process.code != nil {

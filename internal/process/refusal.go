@@ -19,7 +19,7 @@ type refusal struct {
 	when   *expression
 	paths  [][]string  // what when reads of the answer
 	reason *expression // may be nil
-	undo   bool        // the step has had an effect nevertheless, so it is undone too
+	undo   bool        // the step's own undo also runs
 }
 
 // refusals reads "refuse": one condition, or a list of them.

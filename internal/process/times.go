@@ -106,7 +106,7 @@ func (d *decider) countRound() (int, error) {
 	return d.at.Rounds + 1, nil
 }
 
-// retime makes the timers that take their time from the data agree with the columns. change says why they may not.
+// retime recalculates the timers that depend on columns. change records the cause.
 func (d *decider) retime(change Record) {
 	s := d.process.state(d.at.State)
 	if s == nil || !s.hasTimes() || d.at.Ended() || d.at.Failure != nil || d.at.startFailed() {

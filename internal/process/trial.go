@@ -237,8 +237,8 @@ func (t *Trial) Calls() (steps []string) {
 	return steps
 }
 
-// AnswerAll answers open calls with an empty object, one after the other, until there is none, or a step has an open
-// call. These answers refuse no step. Pending calls stay open.
+// AnswerAll answers open calls in order, each with an empty object. It stops when the step named by until has an open
+// call. The answers never refuse a step, and pending calls stay open.
 func (t *Trial) AnswerAll(until string) error {
 	for !slices.Contains(t.Calls(), until) {
 		at := slices.IndexFunc(t.calls, func(c Call) bool { return !t.pending[c.ID.String()] })

@@ -34,7 +34,7 @@ type group struct {
 	messages []*message
 	leased   int      // number of leased messages
 	held     int      // number of messages, if the first one is dead or waits for a held group
-	blocker  *message // of another group, for which the first message waits; nil if there is none
+	blocker  *message // the message of another group that blocks the first message, or nil
 
 	heap  *groupHeap // that has the group; nil if it is held or has a blocker
 	index int        // in the heap

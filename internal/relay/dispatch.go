@@ -29,7 +29,7 @@ type delivery struct {
 type answer struct {
 	delivery *delivery
 	err      error
-	canceled bool // by the context of Handle, so err says nothing about the message
+	canceled bool // the context of Handle ended the request, so err does not count as a failure
 }
 
 // dispatcher sends the messages of a batch in requests of their own, and repeats each one separately. So a message that

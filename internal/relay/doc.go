@@ -9,7 +9,7 @@
 //     order with the changes of its table, and a gap with all changes (see Order). The later event is sent after the
 //     answer to the earlier one.
 //   - A rejected event becomes a dead letter. The events that stay in order with it wait behind it, and all others continue.
-//   - An outage of the whole target makes no dead letters. For a webhook, health tells it from the failure of a message.
+//   - An outage of the whole target makes no dead letters. For a webhook, health distinguishes it from a failing message.
 //   - The checkpoint passes an event only after the target has confirmed its messages.
 //   - Delivery is at least once. A message has the same id each time.
 package relay

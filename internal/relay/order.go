@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
-// Order says which other events an event stays in order with. Two events stay in order if they have a key in common, or
+// Order determines which other events an event stays in order with. Two events stay in order if they have a key in common, or
 // if one concerns the whole of a scope that the other is in. The zero value belongs to an event that is not selected.
 type Order struct {
 	// Key is the key of the event's message.

@@ -65,7 +65,7 @@ func checkChunk(ctx context.Context) error {
 	return nil
 }
 
-// prepare ends a chunk of which no row is pending, and asks for the next one if that may be due. It returns the context
+// prepare ends a chunk once it has no pending rows, and asks for the next one if that may be due. It returns the context
 // with which to wait for events. That ends with errChunkDue.
 func (f *rowFeed) prepare(ctx context.Context, pending []event.Event) (waiting context.Context, err error) {
 	source := f.p.cfg.Existing

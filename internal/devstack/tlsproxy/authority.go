@@ -44,7 +44,7 @@ func (a *Authority) Issue(name string) (certFile, keyFile string) {
 	return certFile, keyFile
 }
 
-// Server returns the configuration of a server that treats the certificates of clients as clients says.
+// Server returns the configuration of a server with the given policy for client certificates.
 func (a *Authority) Server(clients tls.ClientAuthType) *tls.Config {
 	a.t.Helper()
 	pair, err := tls.LoadX509KeyPair(a.Issue("server"))

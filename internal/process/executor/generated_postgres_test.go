@@ -19,7 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/process"
 )
 
-// orderFunction records its committed calls. shop.behaviour says how it treats the next one.
+// orderFunction records its committed calls. shop.behaviour sets the result of the next call.
 const orderFunction = `CREATE INDEX ON lanternist.events (position);
 CREATE UNLOGGED TABLE shop.behaviour AS SELECT '' AS next;
 CREATE UNLOGGED TABLE shop.orders (data jsonb);

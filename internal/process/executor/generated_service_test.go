@@ -57,7 +57,7 @@ type account struct {
 
 	sent                        map[string]bool // types of events
 	skippedSteps, skippedUndos  map[string]bool
-	audits                      int // events that the instance must count before it goes on
+	audits                      int // events that the instance must count before it continues
 	risk                        int // of a fault, in percent
 	started, troubled, finished bool
 }

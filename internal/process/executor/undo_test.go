@@ -176,7 +176,7 @@ func TestUndoDoesNotWaitWithoutAnOpenAttempt(t *testing.T) {
 	r.received()
 }
 
-// A service may work on a request until its timeout, also if nobody listens any more.
+// A service may work on a request until its timeout, even after the client has disconnected.
 func TestUndoWaitsForAnAttemptWithoutResponse(t *testing.T) {
 	for name, test := range map[string]struct {
 		statuses []int

@@ -36,8 +36,8 @@ const (
 		` + becomeTimer + `$3::text::jsonb WHERE stream = $1 AND name = $2 AND attempt = $4`
 )
 
-// advanceAndWithdraw is advance for changes of which some withdraw calls. One transaction does both, so no attempt is
-// leased after the decision.
+// advanceAndWithdraw stores changes and withdraws their calls in one transaction, so that no attempt is leased after
+// the decision.
 func (x *Executor) advanceAndWithdraw(ctx context.Context, query string, changes []*change) (skipped []string, err error) {
 	text, err := encode(changes...)
 	if err != nil {

@@ -20,7 +20,7 @@
 //   - The id of the event is the message id. A queue or topic with duplicate detection drops a message that is sent again.
 //     Others store it.
 //   - A property has at most 32 KB, and all together 64 KB. An event with longer attributes is sent in structured mode.
-//   - Service Bus gives the same status if a queue is full and if a message is too large. The text tells them apart.
+//   - Service Bus gives the same status if a queue is full and if a message is too large. Only the text differs.
 //     After an unknown text, the message is sent again.
 //
 // # Messages
