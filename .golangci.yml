@@ -72,9 +72,9 @@ linters:
     presets:
       - std-error-handling  # Close of what was only read, Flush, Remove of what may be gone
     rules:
-      - path: internal/devstack/
+      - path: internal/testing/devstack/
         linters: [noctx]  # servers outlive the context that they are started under
-      - path: internal/devstack/
+      - path: internal/testing/devstack/
         linters: [errcheck]  # cleaning up after a server that is gone; what matters is checked by tests of what is left
       - path: _test\.go
         linters: [errcheck, noctx, bodyclose]  # a test's cleanup may fail quietly; its assertions do not

@@ -57,16 +57,16 @@ faults-random: ## cause faults at random for FOR, under traffic, and judge every
 	LANTERNIST_FAULTS_FOR=$(FOR) $(CAUSE) -v -run '^TestFaultRandom$$' ./e2e
 
 faults-report: ## write the stored results of faults to build/faults/report.md
-	$(GO) run ./internal/faults/report $(FAULTS) > $(FAULTS)/report.md
+	$(GO) run ./internal/testing/faults/report $(FAULTS) > $(FAULTS)/report.md
 
 engines: ## run the suites on every search engine, and write down in docs/engines.md where they differ
 	LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_ENGINES_DIR=$(abspath build/engines) $(GO) test -count=1 -run '^Test(Engines|Differences)$$' ./projectors/...
-	$(GO) run ./internal/engines build/engines docs/engines.md
+	$(GO) run ./internal/tools/enginetable build/engines docs/engines.md
 
 relays: ## run the suite on every target of relays, and write down the results in docs/targets.md
 	rm -rf build/relays
 	LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./internal/relay/...
-	$(GO) run ./internal/relay/table build/relays docs/targets.md
+	$(GO) run ./internal/tools/targettable build/relays docs/targets.md
 
 bench: ## the benchmark: ratios to limits measured in the same run
 	$(GO) run ./bench
@@ -78,7 +78,7 @@ verify: ## the demo that checks itself and exits
 	$(GO) run ./cmd/lanternist demo --once
 
 release: ## archives, Debian packages, module lists and checksums in build/release
-	$(GO) run ./internal/release
+	$(GO) run ./internal/tools/release
 
 clean: ## remove what was built
 	rm -f lanternist

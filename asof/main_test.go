@@ -19,7 +19,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/mirror"
@@ -113,7 +113,7 @@ func newWorld(t testing.TB, retention journal.Retention) *world {
 	check(t, m.SetJournalID(j.Identity()))
 	head := j.Head()
 	check(t, m.Begin().Commit(head.Offset, 0, true))
-	store := bucket.NewLazy("file://"+filepath.Join(w.dir, "archive"), "")
+	store := bloburl.NewLazy("file://"+filepath.Join(w.dir, "archive"), "")
 	w.closers = append(w.closers, store.Close)
 	copies := checkpoint.New(store.Bucket, j.Identity(), checkpoint.Config{}, log)
 	w.keeper = checkpoint.NewKeeper(checkpoint.KeeperConfig{Dir: filepath.Join(w.dir, "mirror-checkpoint"), Every: time.Hour, Epoch: "e"}, copies, m, j, catalog, log)

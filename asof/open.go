@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/projectors"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/devstack"
-	_ "github.com/lanternist/lanternist/internal/devstack/imitation" // where there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
 )
 
 // TestBenchmark runs every workload with small numbers. The results have no meaning.

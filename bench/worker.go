@@ -15,7 +15,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/profile"
+	"github.com/lanternist/lanternist/internal/cli/profile"
 )
 
 // workerFlag begins the command line of a worker. A worker is this binary, started again to do one task in its own

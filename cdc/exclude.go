@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/columnname"
+	"github.com/lanternist/lanternist/internal/base/columnname"
 	"github.com/lanternist/lanternist/row"
 )
 

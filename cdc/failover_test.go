@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // TestSlotIsKeptOnStandbys checks that from Postgres 17 on a slot is created so that standbys keep it, and that an

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 func TestWhichServersRememberTooLong(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"net/url"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/connurl"
+	"github.com/lanternist/lanternist/internal/base/connurl"
 )
 
 // Config configures how a Client reaches the daemon.

@@ -1,6 +1,6 @@
 package config
 
-import "github.com/lanternist/lanternist/internal/columnname"
+import "github.com/lanternist/lanternist/internal/base/columnname"
 
 // validateExcludeColumns checks the form of the entries. Whether the columns exist is checked with the source.
 func (p *parser) validateExcludeColumns(entries []string) {

@@ -16,9 +16,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/bucket"
-	"github.com/lanternist/lanternist/internal/connurl"
-	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/suggest"
 )
 
@@ -365,7 +365,7 @@ func (p *parser) validate(c *Config) {
 func (p *parser) validateArchive(a *Archive) {
 	if a.URL.IsZero() {
 		p.missing("archive.url", "for example file://data/archive or s3://bucket")
-	} else if err := bucket.Validate(a.URL.Reveal()); err != nil {
+	} else if err := bloburl.Validate(a.URL.Reveal()); err != nil {
 		p.add(p.line("archive.url"), "archive.url: %v", err)
 	}
 	if a.FileSize < 1<<20 {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/connurl"
+	"github.com/lanternist/lanternist/internal/base/connurl"
 )
 
 // withHiddenEndpoints returns a copy in which the URLs of webhooks and other HTTP endpoints have only scheme and host.

@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/connurl"
-	"github.com/lanternist/lanternist/internal/duration"
+	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/base/duration"
 )
 
 // Duration is a time.Duration that YAML writes as "500ms", "2s", "7d".

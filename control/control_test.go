@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 )
 
 func TestMain(m *testing.M) {

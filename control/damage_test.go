@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // TestFaultControlStoreDamaged damages each file of a store in several ways: overwritten in the middle, cut in

@@ -10,7 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/internal/natsconn"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 )
 
 // purgeEvery is how many deletes leave markers behind before they are cleared away.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/internal/natsconn"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 )
 
 const (

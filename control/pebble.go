@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
 // pebbleStore is the store on one machine.

@@ -3,7 +3,7 @@ package control
 import (
 	"context"
 
-	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
 // purger is a Store that can remove deleted data from the disk.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 )
 
 // TestReplicasReadWhatWasWritten: with replicas, a read and a listing have every write that was acknowledged before

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // Two hundred thousand letters are neither read when the daemon starts nor held in memory. The check after every write

@@ -11,8 +11,8 @@ import (
 
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/internal/celrow"
 	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/row"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // client sends the requests of all tests to the APIs.

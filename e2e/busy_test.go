@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // busyRate is the rate of traffic that keeps the daemon busy but does not overload it, in transactions per second. It

@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 )
 
 // TestCopiesEqualTables generates changes of tables, and failures of receivers and of the daemon. The consumers of three

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // The longest times that a test waits for the daemon. They allow for slow machines and are no claim about speed.

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/deadletter/alert"
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // alarms is a webhook that accepts every notice with a correct signature.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // TestEmptyTextKey: Elasticsearch accepts no empty document id. So a row whose text key is empty becomes a dead letter

@@ -22,7 +22,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // installGoods returns an installation that captures the tables goods and marks. It needs only Postgres.

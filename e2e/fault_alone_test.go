@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // TestFaultAlone causes every kind of fault of a storm separately, with the same traffic and readers. After each it

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/faultpoint"
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // crash is a place on the path of a change where the process ends.

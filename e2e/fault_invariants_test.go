@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/faults"
-	"github.com/lanternist/lanternist/internal/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // These tests break the invariants of ARCHITECTURE.md, with a daemon without the safeguards for them. Another check

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/faultproxy"
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // kind is one kind of fault of a storm. Storms cause one at a time, or several at random.

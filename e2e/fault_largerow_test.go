@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/faults"
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 var paperViews = map[string][]byte{

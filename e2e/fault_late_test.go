@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/faults"
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // TestFaultLateOldWrite pauses a daemon that has a write to send, and replaces it. Meanwhile the document is deleted

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // variableFaultsFor is the environment variable for how long random faults are caused.

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // gate is a proxy of Postgres that delays the COPY of chosen tables. So a test can change the database during a first

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/jsondiff"
+	"github.com/lanternist/lanternist/internal/base/jsondiff"
 )
 
 // TestDocumentWas reads an order as it was before its customer was renamed, through the API and with commands.

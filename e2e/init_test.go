@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // TestInitWritesWhatRuns does the first steps of a new user: it runs init on a database, then check, then the daemon,

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // options configure an installation. Zero values select the services of the shared stack.

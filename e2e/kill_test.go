@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // kills is the number of times that the daemon is killed.

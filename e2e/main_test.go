@@ -16,7 +16,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	_ "github.com/lanternist/lanternist/internal/devstack/imitation" // where there is no redis-server
+	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
 )
 
 func TestMain(m *testing.M) {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 )
 
 // TestNATSAwayWhileIdle stops the journal's NATS server while only tables are written that are not captured. The daemon

@@ -18,7 +18,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // oscarPackages are django-oscar, its driver for Postgres, and all that they need.

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/locks"
+	"github.com/lanternist/lanternist/internal/process/locks"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // TestProcessCommands follows an operator through 60 orders. Order 4 is stuck, and 10, 30 and 50 are not paid.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	lanternist "github.com/lanternist/lanternist/client"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // jobOwners is the number of keys. Job n has the key n % jobOwners.

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // fence matches a block of code in Markdown: its language and its text.

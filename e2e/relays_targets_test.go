@@ -26,10 +26,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/faultproxy"
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 )
 
 // relayTarget is a server that a relay sends to, through a proxy. The test reads from the server itself.

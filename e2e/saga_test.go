@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/process/processtest"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // sagas is an installation with processes, and with Postgres as its only sink.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/process/inspect"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // processShop is a running shop with its processes and their partners. Its views are in Postgres.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // The daemon, which writes through a pooler here, repairs what an application's tools do to the SQL view.

@@ -13,7 +13,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/examples/readyourwrites"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // threeWaysRounds is how often each way is used. LANTERNIST_E2E_ROUNDS overrides it.

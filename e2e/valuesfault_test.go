@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // valueFault is a fault with values that a service cannot store. It has one table t and one view of it in both sinks.

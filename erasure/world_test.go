@@ -26,8 +26,8 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/bucket"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -111,7 +111,7 @@ func open(t *testing.T, dir string) *world {
 	w.must(err)
 	w.closers = append(w.closers, j.Close)
 	w.lsn = max(w.lsn, j.Head().EndLSN)
-	bucket := bucket.NewLazy("file://"+filepath.Join(dir, "archive"), "")
+	bucket := bloburl.NewLazy("file://"+filepath.Join(dir, "archive"), "")
 	w.closers = append(w.closers, bucket.Close)
 	id, err := journal.ParseID(j.Identity())
 	w.must(err)

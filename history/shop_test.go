@@ -19,8 +19,8 @@ import (
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/history"
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/jsondiff"
+	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // kept has all documents at one moment, computed by the source.

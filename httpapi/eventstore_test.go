@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/schemas/contracts"

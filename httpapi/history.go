@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
-	"github.com/lanternist/lanternist/internal/jsondiff"
+	"github.com/lanternist/lanternist/internal/base/jsondiff"
 	"github.com/lanternist/lanternist/projectors/cache"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/meter"
+	"github.com/lanternist/lanternist/internal/base/meter"
 )
 
 // Job is a long-running piece of work, with its progress.

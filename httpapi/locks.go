@@ -8,8 +8,8 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/duration"
-	"github.com/lanternist/lanternist/internal/locks"
+	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/process/locks"
 )
 
 // Locks is what the API needs of locks; see locks.Client.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/locks"
+	"github.com/lanternist/lanternist/internal/process/locks"
 )
 
 // sharedAnswers has the answers that come from code which many operations share: the gate, the middleware, the reader

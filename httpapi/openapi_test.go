@@ -14,8 +14,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/lanternist/lanternist/internal/locks"
-	"github.com/lanternist/lanternist/internal/openapitest"
+	"github.com/lanternist/lanternist/internal/process/locks"
+	"github.com/lanternist/lanternist/internal/testing/openapitest"
 )
 
 var openAPI struct {

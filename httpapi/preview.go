@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/lanternist/lanternist/internal/duration"
+	"github.com/lanternist/lanternist/internal/base/duration"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
 )

@@ -22,7 +22,7 @@ import (
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/history"
-	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/mirror/checkpoint"

@@ -10,8 +10,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/devstack"
-	_ "github.com/lanternist/lanternist/internal/devstack/imitation" // where there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/views"

@@ -12,7 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/jsondiff"
+	"github.com/lanternist/lanternist/internal/base/jsondiff"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"

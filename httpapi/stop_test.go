@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/locks"
+	"github.com/lanternist/lanternist/internal/process/locks"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // run runs the world's server on a port of its own. stop returns when Run has.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/meter"
+	"github.com/lanternist/lanternist/internal/base/meter"
 )
 
 // Kinds of work that the server observes, but does not start.

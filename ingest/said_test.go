@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/migrations"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // Append writes the parts as one batch and returns the offset of its last event, with index 0 when it has none. The

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/escape"
+	"github.com/lanternist/lanternist/internal/base/escape"
 )
 
 // DumpOptions select what Dump shows of a log.

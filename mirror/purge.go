@@ -11,7 +11,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2"
 
-	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
 // Purge removes deleted rows, and the old versions of overwritten ones, from the disk. It covers everything in these

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/escape"
+	"github.com/lanternist/lanternist/internal/base/escape"
 )
 
 // Text returns the plan as text for people: + is added, ~ changed, - removed, ! waits for a restart.

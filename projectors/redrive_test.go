@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/views"
 )
 

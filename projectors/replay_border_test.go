@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 )
@@ -19,7 +19,7 @@ import (
 // attach connects the source's journal to the archive in a folder.
 func (s *source) attach(dir string) *archive.Archive {
 	s.t.Helper()
-	store, err := bucket.Open(s.t.Context(), "file://"+dir, "")
+	store, err := bloburl.Open(s.t.Context(), "file://"+dir, "")
 	check(s.t, err)
 	s.closers = append(s.closers, store.Close)
 	id, err := journal.ParseID(s.journal.Identity())

@@ -15,8 +15,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/devstack"
-	_ "github.com/lanternist/lanternist/internal/devstack/imitation" // used if there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // used if there is no redis-server
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"

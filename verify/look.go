@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/jsondiff"
+	"github.com/lanternist/lanternist/internal/base/jsondiff"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -1,6 +1,6 @@
 package verify
 
-import "github.com/lanternist/lanternist/internal/jsondiff"
+import "github.com/lanternist/lanternist/internal/base/jsondiff"
 
 // Result is what a comparison found.
 type Result struct {

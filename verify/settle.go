@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/jsondiff"
+	"github.com/lanternist/lanternist/internal/base/jsondiff"
 )
 
 // How often documents are compared again before those that keep changing are given up. Each time needs a new point,

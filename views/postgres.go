@@ -6,7 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/stem"
+	"github.com/lanternist/lanternist/internal/text/stem"
 )
 
 // PostgresOptions is a view's postgres section.

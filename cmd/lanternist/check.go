@@ -6,9 +6,9 @@ import (
 	"io"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/check"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/check"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/output"
 )
 
 type checkCmd struct {

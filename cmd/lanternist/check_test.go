@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/check"
+	"github.com/lanternist/lanternist/internal/cli/check"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/plan"
 )

@@ -9,8 +9,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/connurl"
-	"github.com/lanternist/lanternist/internal/remote"
+	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 )
 
 // configFlag is the one flag that every command with a configuration has.

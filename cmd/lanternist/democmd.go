@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/demo"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/demo"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/output"
 )
 
 type demoCmd struct {

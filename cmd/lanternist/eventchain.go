@@ -7,9 +7,9 @@ import (
 	"net/url"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/escape"
-	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/internal/remote"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 )
 
 type eventsChainCmd struct {

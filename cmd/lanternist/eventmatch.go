@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/escape"
 )
 
 type eventsMatchCmd struct {

@@ -13,11 +13,11 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/causes"
-	"github.com/lanternist/lanternist/internal/duration"
+	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/cli/causes"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/escape"
-	"github.com/lanternist/lanternist/internal/remote"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 

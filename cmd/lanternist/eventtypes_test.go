@@ -9,8 +9,8 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // TestStrictEventTypes: `migrations apply` makes the database refuse types without a contract, and allows them when the

@@ -15,9 +15,9 @@ import (
 
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/escape"
-	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/internal/remote"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 )
 
 type historyCmd struct {

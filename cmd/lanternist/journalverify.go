@@ -7,9 +7,9 @@ import (
 	"io"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/output"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/meter"
+	"github.com/lanternist/lanternist/internal/base/meter"
 	"github.com/lanternist/lanternist/projectors"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/internal/remote"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/remote"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 )
 
 // Commands report the daemon of another deployment, and do not use it.

@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/process/inspect"
-	"github.com/lanternist/lanternist/internal/remote"
 )
 
 // instanceRequest has the arguments of an operator's request.

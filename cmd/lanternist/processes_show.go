@@ -6,9 +6,9 @@ import (
 	"net/url"
 	"strconv"
 
-	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/process/inspect"
-	"github.com/lanternist/lanternist/internal/remote"
 )
 
 // instanceFilter selects instances of a process.

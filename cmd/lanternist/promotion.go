@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/escape"
-	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/projectors"
 )
 

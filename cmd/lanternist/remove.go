@@ -8,7 +8,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/removal"
+	"github.com/lanternist/lanternist/internal/cli/removal"
 	"golang.org/x/term"
 )
 

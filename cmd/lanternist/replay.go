@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/internal/remote"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 )
 
 type replayCmd struct {

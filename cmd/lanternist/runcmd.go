@@ -9,10 +9,10 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/profile"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/internal/profile"
-	"github.com/lanternist/lanternist/internal/remote"
 )
 
 type runCmd struct {

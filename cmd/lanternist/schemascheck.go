@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/output"
 )
 
 type sourceCmd struct {

@@ -13,7 +13,7 @@ import (
 	"unicode"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/base/output"
 )
 
 // forged is a value that colors the terminal, reverses the text and begins a line.

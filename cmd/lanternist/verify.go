@@ -12,9 +12,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/escape"
-	"github.com/lanternist/lanternist/internal/output"
-	"github.com/lanternist/lanternist/internal/remote"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/verify"
 )
 

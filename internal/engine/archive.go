@@ -9,10 +9,10 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
-	_ "github.com/lanternist/lanternist/internal/blob/azure" // the stores that package bucket opens
-	_ "github.com/lanternist/lanternist/internal/blob/gcs"
-	_ "github.com/lanternist/lanternist/internal/blob/s3"
-	"github.com/lanternist/lanternist/internal/bucket"
+	_ "github.com/lanternist/lanternist/internal/cloud/blob/azure" // the stores that package bloburl opens
+	_ "github.com/lanternist/lanternist/internal/cloud/blob/gcs"
+	_ "github.com/lanternist/lanternist/internal/cloud/blob/s3"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 )
@@ -20,7 +20,7 @@ import (
 // Archiving has the archive of the journal and the archiver that writes it. It is empty if the configuration has no
 // archive.
 type Archiving struct {
-	Store    *bucket.Lazy
+	Store    *bloburl.Lazy
 	archive  *archive.Archive
 	Archiver *archive.Archiver
 }
@@ -74,7 +74,7 @@ func (n *Daemon) apiArchiver() httpapi.Archiver {
 var ErrNoArchive = BadInput(errors.New("the configuration has no archive; see docs/configuration.md"))
 
 // StoredArchive opens the archive of a journal for commands, and lists its files. The caller closes the store.
-func StoredArchive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, *bucket.Lazy, error) {
+func StoredArchive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, *bloburl.Lazy, error) {
 	store := ArchiveStore(cfg, id.String(), Quiet)
 	a := archive.New(store.Bucket, id, Quiet)
 	if err := a.Load(ctx); err != nil {

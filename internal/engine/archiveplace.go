@@ -10,8 +10,8 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 )
@@ -32,10 +32,10 @@ func ArchiveAtRoot(journalID string) Problem {
 }
 
 // ArchiveStore returns the blob store with the archive of a journal. It connects when it is first used.
-func ArchiveStore(cfg *config.Config, journalID string, log *slog.Logger) *bucket.Lazy {
+func ArchiveStore(cfg *config.Config, journalID string, log *slog.Logger) *bloburl.Lazy {
 	address, dir := cfg.Archive.URL.Reveal(), cfg.Dir
-	return bucket.NewLazyFunc(func(ctx context.Context) (*blob.Bucket, error) {
-		b, atRoot, err := bucket.Locate(ctx, address, dir, ArchiveFolders(journalID))
+	return bloburl.NewLazyFunc(func(ctx context.Context) (*blob.Bucket, error) {
+		b, atRoot, err := bloburl.Locate(ctx, address, dir, ArchiveFolders(journalID))
 		if atRoot {
 			warning := ArchiveAtRoot(journalID)
 			log.Warn(warning.What, "hint", warning.Fix)
@@ -69,8 +69,8 @@ func ArchivedID(ctx context.Context, cfg *config.Config, named string) (id journ
 // Deployments with different paths shared the root, so only the control store shows which journal is the right one.
 func archivedAtRoot(ctx context.Context, cfg *config.Config) (id journal.ID, err error) {
 	var ids []journal.ID
-	if root, hasPath := bucket.Root(cfg.Archive.URL.Reveal()); hasPath {
-		if ids, err = archivedJournals(ctx, root, cfg.Dir); err != nil && !bucket.IsForbidden(err) {
+	if root, hasPath := bloburl.Root(cfg.Archive.URL.Reveal()); hasPath {
+		if ids, err = archivedJournals(ctx, root, cfg.Dir); err != nil && !bloburl.IsForbidden(err) {
 			return id, err
 		}
 	}
@@ -89,7 +89,7 @@ func archivedAtRoot(ctx context.Context, cfg *config.Config) (id journal.ID, err
 }
 
 func archivedJournals(ctx context.Context, address, dir string) ([]journal.ID, error) {
-	b, err := bucket.Open(ctx, address, dir)
+	b, err := bloburl.Open(ctx, address, dir)
 	if err != nil {
 		return nil, err
 	}

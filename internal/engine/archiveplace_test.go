@@ -12,8 +12,8 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/blob/s3/s3test"
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/blob/s3/s3test"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -41,7 +41,7 @@ func archiveConfig(t *testing.T, address string) *config.Config {
 // uploadReleased copies the release's archive to a store.
 func uploadReleased(t *testing.T, address string) {
 	t.Helper()
-	b, err := bucket.Open(t.Context(), address, "")
+	b, err := bloburl.Open(t.Context(), address, "")
 	noError(t, err)
 	files := os.DirFS("testdata/rootarchive")
 	keys, err := fs.Glob(files, "journal/*/*.lnja")
@@ -62,7 +62,7 @@ func writesTo(t *testing.T, cfg *config.Config, journalID, address string) strin
 	noError(t, err)
 	key := ArchiveFolders(journalID)[1] + "object"
 	noError(t, errors.Join(b.WriteAll(t.Context(), key, []byte("text")), store.Close()))
-	b, err = bucket.Open(t.Context(), address, "")
+	b, err = bloburl.Open(t.Context(), address, "")
 	noError(t, err)
 	noError(t, errors.Join(b.Copy(t.Context(), "copy", key), b.Delete(t.Context(), key), b.Close()))
 	return log.String()

@@ -6,7 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/connurl"
+	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/row"
 )

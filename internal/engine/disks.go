@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
 // disks has the disks of the daemon's stores. With a journal on NATS servers that is only the mirror's.

@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/erasure"
-	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/privacy/keys"

@@ -2,9 +2,9 @@ package engine
 
 import (
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/locks"
 	"github.com/lanternist/lanternist/internal/process/executor"
 	"github.com/lanternist/lanternist/internal/process/inspect"
+	"github.com/lanternist/lanternist/internal/process/locks"
 	"github.com/lanternist/lanternist/row"
 )
 

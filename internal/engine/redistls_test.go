@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
 
 // parseWith returns a configuration in dir that has a source and the given sections.

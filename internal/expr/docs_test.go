@@ -7,8 +7,8 @@ import (
 
 	"cel.dev/cel-go/cel"
 
-	"github.com/lanternist/lanternist/internal/celrow"
 	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/internal/expr/celrow"
 )
 
 // TestDocumentedResults evaluates the rows of the manual's tables that have an expression and its result.

@@ -10,9 +10,9 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/internal/celjson"
-	"github.com/lanternist/lanternist/internal/celrow"
 	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/internal/expr/celjson"
+	"github.com/lanternist/lanternist/internal/expr/celrow"
 )
 
 // declared has typed variables, as columns are, and data, as JSON is.

@@ -8,7 +8,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
 
-	"github.com/lanternist/lanternist/internal/celjson"
+	"github.com/lanternist/lanternist/internal/expr/celjson"
 )
 
 // sortByKeys is the function that the macro sortBy calls, with a list and its keys.

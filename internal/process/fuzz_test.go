@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/yamlfile"
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/views"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/duration"
+	"github.com/lanternist/lanternist/internal/base/duration"
 	"github.com/lanternist/lanternist/row"
 )
 

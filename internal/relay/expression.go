@@ -12,8 +12,8 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/celrow"
 	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/projectors"
 )
 

@@ -7,7 +7,7 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/celjson"
+	"github.com/lanternist/lanternist/internal/expr/celjson"
 	"github.com/lanternist/lanternist/internal/expr/exprtest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/pattern"
+	"github.com/lanternist/lanternist/internal/expr/pattern"
 )
 
 // Rules select the events of a relay by content, and say where each goes.

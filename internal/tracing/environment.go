@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/relay/broker"
+	"github.com/lanternist/lanternist/internal/cloud/broker"
 )
 
 // defaultService is the service.name if neither the configuration nor the environment has another one.

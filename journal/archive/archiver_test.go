@@ -15,9 +15,9 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/bucket"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -232,7 +232,7 @@ func TestHalfAnUploadIsNotSeen(t *testing.T) {
 	w := newWorld(t, store, journal.Retention{})
 	w.append(20, 2, 100)
 	for upTo := uint64(1); upTo <= 21; upTo += 4 {
-		out, err := bucket.Create(t.Context(), store, nameOf(w.archive.id, 1, 21))
+		out, err := bloburl.Create(t.Context(), store, nameOf(w.archive.id, 1, 21))
 		if err != nil {
 			t.Fatal(err)
 		}

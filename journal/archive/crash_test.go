@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 )
@@ -28,7 +28,7 @@ func TestArchiverChild(t *testing.T) {
 		t.Skip("is run by TestAKilledArchiver")
 	}
 	ctx := context.Background()
-	store, err := bucket.Open(ctx, "file://"+dirs[1], "")
+	store, err := bloburl.Open(ctx, "file://"+dirs[1], "")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -72,7 +72,7 @@ func TestAKilledArchiver(t *testing.T) {
 	}
 	w := newWorld(t, folderStore(t), journal.Retention{})
 	dir := t.TempDir()
-	store, err := bucket.Open(t.Context(), "file://"+dir, "")
+	store, err := bloburl.Open(t.Context(), "file://"+dir, "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 )
 
 // errFault is what a faulty store answers.

@@ -18,8 +18,8 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/row"
@@ -178,7 +178,7 @@ func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
 // folderStore returns a store in an empty folder.
 func folderStore(t testing.TB) *blob.Bucket {
 	t.Helper()
-	b, err := bucket.Open(t.Context(), "file://"+t.TempDir(), "")
+	b, err := bloburl.Open(t.Context(), "file://"+t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)
 	}

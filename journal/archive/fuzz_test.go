@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/journal"
 )
 

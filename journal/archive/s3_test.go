@@ -8,9 +8,9 @@ import (
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
-	"github.com/lanternist/lanternist/internal/blob"
-	_ "github.com/lanternist/lanternist/internal/blob/s3"
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	_ "github.com/lanternist/lanternist/internal/cloud/blob/s3"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -26,7 +26,7 @@ func s3Store(t *testing.T) *blob.Bucket {
 	t.Setenv("AWS_ACCESS_KEY_ID", "key")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
 	query := url.Values{"region": {"eu-west-1"}, "endpoint": {server.URL}, "use_path_style": {"true"}}
-	b, err := bucket.Open(t.Context(), "s3://archive?"+query.Encode(), "")
+	b, err := bloburl.Open(t.Context(), "s3://archive?"+query.Encode(), "")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -26,11 +26,11 @@ func (r *Archiver) write(ctx context.Context, first, last uint64) error {
 	}
 	about := description{Program: r.cfg.Program, First: first, Last: last, Previous: l.previous(first)}
 	f := &file{name: nameOf(r.archive.id, first, last), id: r.archive.id, first: first, last: last}
-	f.size, err = r.upload(ctx, store, f, about, bucket.Create)
-	if errors.Is(err, bucket.ErrNotExclusive) {
-		f.size, err = r.upload(ctx, store, f, about, bucket.CreateOver)
+	f.size, err = r.upload(ctx, store, f, about, bloburl.Create)
+	if errors.Is(err, bloburl.ErrNotExclusive) {
+		f.size, err = r.upload(ctx, store, f, about, bloburl.CreateOver)
 	}
-	if errors.Is(err, bucket.ErrExists) {
+	if errors.Is(err, bloburl.ErrExists) {
 		f.size, err = r.adopt(ctx, store, f)
 	}
 	if err != nil {
@@ -67,7 +67,7 @@ func (l *listing) previous(first uint64) string {
 
 // upload writes the file. It reads the entries as the journal has them, with the memory of one block.
 func (r *Archiver) upload(ctx context.Context, store *blob.Bucket, f *file, about description,
-	create func(context.Context, *blob.Bucket, string) (*bucket.Writer, error),
+	create func(context.Context, *blob.Bucket, string) (*bloburl.Writer, error),
 ) (size int64, err error) {
 	out, err := create(ctx, store, f.name)
 	if err != nil {
@@ -80,7 +80,7 @@ func (r *Archiver) upload(ctx context.Context, store *blob.Bucket, f *file, abou
 }
 
 // fill writes the entries.
-func (r *Archiver) fill(ctx context.Context, out *bucket.Writer, about description) (int64, error) {
+func (r *Archiver) fill(ctx context.Context, out *bloburl.Writer, about description) (int64, error) {
 	w, err := newFileWriter(out, r.archive.id, about, r.cfg.BlockSize)
 	if err != nil {
 		return 0, err

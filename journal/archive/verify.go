@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/journal"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/journal"
 )
 

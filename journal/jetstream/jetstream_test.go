@@ -15,7 +15,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )

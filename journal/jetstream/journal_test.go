@@ -11,7 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
 )

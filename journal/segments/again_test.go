@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft-wal/metadb"
 
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/faults"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 )
 
 // Renew removes the stale copies at once and for good. If there are any, it first makes a new copy, so that there is

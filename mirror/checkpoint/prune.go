@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 )
 
 // Pruned is what Prune removed.

@@ -16,9 +16,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/bucket"
-	"github.com/lanternist/lanternist/internal/faultpoint"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 )
 
 // errSlow means that a copy took so long to write that objects it shares with older copies may have been removed.
@@ -178,7 +178,7 @@ func (s *Store) store(ctx context.Context, path string, f *File, there map[strin
 
 // write writes an object, which appears whole or not at all.
 func (s *Store) write(ctx context.Context, key string, from io.Reader) error {
-	w, err := bucket.CreateOver(ctx, s.bucket, key)
+	w, err := bloburl.CreateOver(ctx, s.bucket, key)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 )
 
 // Restore writes the files of a copy to dir. It creates dir, which must be empty if it exists. After an error dir has

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/blob"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 )
 
 // Config is the configuration of a Store. Zero fields have their defaults.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/lanternist/lanternist/internal/disk"
+	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
 var (

@@ -8,8 +8,8 @@ import (
 
 	"github.com/clipperhouse/uax29/v2/words"
 
-	"github.com/lanternist/lanternist/internal/analysis"
-	"github.com/lanternist/lanternist/internal/stem"
+	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/internal/text/stem"
 )
 
 // analyzer finds the words of a generation's documents, and of its queries. Postgres does not do this, because its

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/internal/analysis"
+	"github.com/lanternist/lanternist/internal/text/analysis"
 )
 
 // Highlights are fragments of a text around the words that were searched for.

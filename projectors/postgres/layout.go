@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/stem"
+	"github.com/lanternist/lanternist/internal/text/stem"
 	"github.com/lanternist/lanternist/projectors"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/analysis"
-	"github.com/lanternist/lanternist/internal/textquery"
+	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/internal/text/textquery"
 	"github.com/lanternist/lanternist/projectors/search"
 )
 

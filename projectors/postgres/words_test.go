@@ -12,8 +12,8 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/analysis"
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"

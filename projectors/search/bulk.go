@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/textquery"
+	"github.com/lanternist/lanternist/internal/text/textquery"
 )
 
 // Query is what a reader asks of the live generation. The zero value asks for the first documents in no special order.

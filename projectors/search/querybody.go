@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/textquery"
+	"github.com/lanternist/lanternist/internal/text/textquery"
 )
 
 // object is a JSON object of a request.

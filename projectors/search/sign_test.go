@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/awsconfig/awstest"
+	"github.com/lanternist/lanternist/internal/cloud/awsconfig/awstest"
 	"github.com/lanternist/lanternist/projectors"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/analysis"
-	"github.com/lanternist/lanternist/internal/textquery"
+	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/internal/text/textquery"
 )
 
 // Limits of q. They are the same on every engine, and keep a query from exhausting the stack, the heap or the

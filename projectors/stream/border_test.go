@@ -15,8 +15,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/lanternist/lanternist/internal/blob"
-	"github.com/lanternist/lanternist/internal/bucket"
+	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/projectors"
@@ -27,7 +27,7 @@ import (
 func bordered(t *testing.T) (*world, string) {
 	t.Helper()
 	dir := t.TempDir()
-	store, err := bucket.Open(t.Context(), "file://"+dir, "")
+	store, err := bloburl.Open(t.Context(), "file://"+dir, "")
 	must(t, err)
 	t.Cleanup(func() { must(t, store.Close()) })
 	w := newWorld(t, journal.Config{CacheBytes: 1, Retention: journal.Retention{Size: 1 << 20}})
@@ -156,7 +156,7 @@ func TestReplayMeetsADamagedFile(t *testing.T) {
 // reopen attaches the archive again, without anything that was already read of it.
 func reopen(t *testing.T, w *world, dir string) {
 	t.Helper()
-	store, err := bucket.Open(t.Context(), "file://"+dir, "")
+	store, err := bloburl.Open(t.Context(), "file://"+dir, "")
 	must(t, err)
 	t.Cleanup(func() { must(t, store.Close()) })
 	id, err := journal.ParseID(w.journal.Identity())

@@ -7,8 +7,8 @@ import (
 
 	"cel.dev/cel-go/common/types"
 
-	"github.com/lanternist/lanternist/internal/celjson"
 	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/internal/expr/celjson"
 	"github.com/lanternist/lanternist/schemas/shape"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // user operates the console with the keyboard alone. Scripts only read the page.

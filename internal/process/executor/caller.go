@@ -10,9 +10,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/lanternist/lanternist/internal/faultpoint"
 	"github.com/lanternist/lanternist/internal/process"
-	"github.com/lanternist/lanternist/internal/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // leaseMargin is by how much a lease outlasts the timeout of an attempt.

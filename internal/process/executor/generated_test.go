@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // TestGeneratedProcesses generates definitions and schedules, and runs them on the executor and Postgres. Events come

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/process"
-	"github.com/lanternist/lanternist/internal/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // maxDepth is how many emitted events may cause one another. It is above the number of steps that a process can have.

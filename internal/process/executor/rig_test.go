@@ -11,9 +11,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/processtest"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // rig runs an executor one transaction at a time. The event store stands for the journal, and the clock can be set.

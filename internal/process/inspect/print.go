@@ -11,7 +11,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/output"
+	"github.com/lanternist/lanternist/internal/base/output"
 )
 
 // Print prints the numbers of instances for a person.

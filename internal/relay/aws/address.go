@@ -10,7 +10,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/credentials"
 
-	"github.com/lanternist/lanternist/internal/awsconfig"
+	"github.com/lanternist/lanternist/internal/cloud/awsconfig"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 

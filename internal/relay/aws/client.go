@@ -15,8 +15,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
-	"github.com/lanternist/lanternist/internal/awsconfig"
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/cloud/awsconfig"
+	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
 )
 
 // requestTimeout ends a request, with its answer, unless the relay has a timeout.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/requests"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/lanternist/lanternist/internal/awsconfig/awstest"
+	"github.com/lanternist/lanternist/internal/cloud/awsconfig/awstest"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/projectors"

@@ -14,7 +14,7 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/lanternist/lanternist/internal/awsconfig/awstest"
+	"github.com/lanternist/lanternist/internal/cloud/awsconfig/awstest"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/broker"
 )
 
 const form = "kafka://[user:password@]host:port[,host:port]/topic?tls=true&sasl=scram-sha-512"

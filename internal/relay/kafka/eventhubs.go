@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
-	"github.com/lanternist/lanternist/internal/azureauth"
+	"github.com/lanternist/lanternist/internal/cloud/azureauth"
 )
 
 // maxEventHubsBytes is the largest message. Event Hubs closes the connection after a request of 1,046,528 bytes.

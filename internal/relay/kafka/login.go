@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"github.com/lanternist/lanternist/internal/awsconfig"
+	"github.com/lanternist/lanternist/internal/cloud/awsconfig"
 )
 
 // logins returns the ways to log in, best first. The client takes the first that the broker offers.

@@ -13,7 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nkeys"
 
-	"github.com/lanternist/lanternist/internal/relay/broker"
+	"github.com/lanternist/lanternist/internal/cloud/broker"
 )
 
 // files are the options of an address.

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/oauth2/google"
 	"golang.org/x/oauth2/jwt"
 
-	"github.com/lanternist/lanternist/internal/googleauth"
+	"github.com/lanternist/lanternist/internal/cloud/googleauth"
 )
 
 const scope = "https://www.googleapis.com/auth/pubsub"

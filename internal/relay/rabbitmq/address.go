@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/broker"
 )
 
 const form = "amqp://user:password@host:port/vhost?exchange=NAME"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/broker"
 )
 
 const (

@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/faultproxy"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/projectors"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"github.com/redis/go-redis/v9"
 
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // server is a Redis of one test, and a client of its own.

@@ -11,8 +11,8 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
+	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/broker"
 	"github.com/lanternist/lanternist/projectors"
 )
 

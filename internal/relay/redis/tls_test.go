@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/devstack/tlsproxy"
+	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
 
 func TestPrivateAuthority(t *testing.T) {

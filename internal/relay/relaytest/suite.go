@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
 )
 

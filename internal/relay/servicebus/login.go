@@ -14,7 +14,7 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
 	"github.com/Azure/azure-sdk-for-go/sdk/azidentity"
 
-	"github.com/lanternist/lanternist/internal/azureauth"
+	"github.com/lanternist/lanternist/internal/cloud/azureauth"
 )
 
 // validity is how long a signature can be used. It allows for clocks that differ.

@@ -9,8 +9,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/azureauth"
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/cloud/azureauth"
+	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors"

@@ -24,10 +24,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/internal/devstack"
-	"github.com/lanternist/lanternist/internal/devstack/tlsproxy"
-	"github.com/lanternist/lanternist/internal/natsconn/natstest"
-	"github.com/lanternist/lanternist/internal/relay/broker"
+	"github.com/lanternist/lanternist/internal/cloud/broker"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
 
 // nullValue stands for the value of a tombstone.

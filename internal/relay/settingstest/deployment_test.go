@@ -19,8 +19,8 @@ import (
 
 	"github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/devstack"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // service is a server of one kind of target.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"github.com/lanternist/lanternist/internal/blob/rest"
+	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
 	"github.com/lanternist/lanternist/projectors"
 )
 

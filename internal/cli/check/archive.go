@@ -1,0 +1,78 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/journal/archive"
+)
+
+// checkArchive tests that the archive can be listed, written and read. It leaves no file there.
+func checkArchive(ctx context.Context, cfg *config.Config) (problems []engine.Problem) {
+	if cfg.Archive == nil || bloburl.Validate(cfg.Archive.URL.Reveal()) != nil {
+		return nil // the problems of the configuration name an invalid URL
+	}
+	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	defer cancel()
+	isFolder, err := bloburl.ProbeFolder(cfg.Archive.URL.Reveal(), cfg.Dir)
+	if !isFolder {
+		problems, err = probeBucket(ctx, cfg)
+	}
+	switch {
+	case errors.Is(err, bloburl.ErrNotDeleted):
+		problems = append(problems, engine.Problem{
+			Where: "archive", What: err.Error(), Fix: "allow deleting in the archive; otherwise old copies of the mirror stay", Warning: true,
+		})
+	case err != nil:
+		problems = append(problems, engine.Problem{
+			Where: "archive", What: err.Error(),
+			Fix: "see that archive.url is right, and that this user may list, write, read and delete there; until then the journal only grows",
+		})
+	}
+	return problems
+}
+
+// probeBucket probes the place in the bucket that the daemon would use.
+func probeBucket(ctx context.Context, cfg *config.Config) (warnings []engine.Problem, err error) {
+	address := cfg.Archive.URL.Reveal()
+	var id string
+	var folders []string
+	if _, hasPath := bloburl.Root(address); hasPath {
+		if id, err = ownJournal(ctx, cfg); err != nil {
+			warnings = append(warnings, engine.Problem{
+				Where: "archive", What: "the root of the bucket was not searched for an archive of an earlier release: " + err.Error(), Warning: true,
+			})
+		} else if id != "" {
+			folders = engine.ArchiveFolders(id)
+		}
+	}
+	b, atRoot, err := bloburl.Locate(ctx, address, cfg.Dir, folders)
+	if err != nil {
+		return warnings, err
+	}
+	if atRoot {
+		warnings = append(warnings, engine.ArchiveAtRoot(id))
+	}
+	return warnings, errors.Join(bloburl.Probe(ctx, b, archive.Prefix), b.Close())
+}
+
+// ownJournal returns the identity of this deployment's journal, or "" if it has none yet.
+func ownJournal(ctx context.Context, cfg *config.Config) (string, error) {
+	if id := remote.LocalJournal(ctx, cfg); id != "" {
+		return id, nil
+	}
+	client, err := remote.NewClient(cfg)
+	if err != nil {
+		return "", err
+	}
+	var it remote.DaemonIdentity
+	if client.Send(ctx, http.MethodGet, "/v1/status", &it) == nil && client.Compare(ctx, it) == nil {
+		return it.Journal.Identity, nil
+	}
+	return engine.RecordedJournal(ctx, cfg)
+}

@@ -1,0 +1,40 @@
+package check
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
+)
+
+// checkOwners finds views whose names another deployment uses in a sink. A running daemon knows the earlier names of
+// its deployment, so the generations that it has accepted are not compared.
+func checkOwners(ctx context.Context, cfg *config.Config, compiled []*views.View) []engine.Problem {
+	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	defer cancel()
+	running := sync.OnceValue(func() []projectors.Status { return runningProjectors(ctx, cfg) })
+	return engine.CheckOwners(ctx, cfg, compiled, func(projector string) bool {
+		return slices.ContainsFunc(running(), func(s projectors.Status) bool {
+			return s.Projector == projector && s.Generation != 0 && s.State != projectors.StateStopped
+		})
+	})
+}
+
+// runningProjectors returns the projectors of this configuration's daemon, or nil if it does not answer.
+func runningProjectors(ctx context.Context, cfg *config.Config) []projectors.Status {
+	var status struct {
+		remote.DaemonIdentity
+		Projectors []projectors.Status `json:"projectors"`
+	}
+	client, err := remote.NewClient(cfg)
+	if err != nil || client.Send(ctx, http.MethodGet, "/v1/status", &status) != nil || client.Compare(ctx, status.DaemonIdentity) != nil {
+		return nil
+	}
+	return status.Projectors
+}

@@ -1,0 +1,130 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Report is the result of a check, as --json prints it.
+type Report struct {
+	Problems []engine.Problem `json:"problems"`
+	Notes    []engine.Problem `json:"notes,omitempty"`         // what will happen in cases that have not occurred yet
+	Plan     *plan.Plan       `json:"plan,omitempty"`          // absent if a problem must be solved first
+	Against  string           `json:"compared_with,omitempty"` // what the plan is compared with
+	SQL      string           `json:"sql,omitempty"`           // with --sql
+}
+
+// Values of Report.Against.
+const (
+	AgainstDaemon = "the running daemon"
+	againstRecord = "what the last daemon has left"
+	againstNone   = "nothing: no daemon has run yet"
+)
+
+// Run examines the configuration, the views, the source and the sinks, and compares them with what is deployed. withSQL
+// adds the statements that give a role the least privileges it needs.
+func Run(ctx context.Context, file string, withSQL bool) *Report {
+	r := &Report{}
+	var tables []*row.Schema
+	var source *cdc.Config
+	r.Problems, r.Notes, tables, source = check(ctx, file)
+	if ctx.Err() != nil {
+		return r
+	}
+	var problems []engine.Problem
+	r.Plan, r.Against, problems = planFor(ctx, file, r.Problems, tables)
+	r.Problems = append(r.Problems, problems...)
+	if withSQL && source != nil {
+		r.SQL = cdc.LeastPrivilegeSQL(*source, tables)
+	}
+	return r
+}
+
+// planFor returns what would change, unless there is a problem that the daemon would refuse.
+func planFor(ctx context.Context, file string, problems []engine.Problem, tables []*row.Schema) (*plan.Plan, string, []engine.Problem) {
+	for _, p := range problems {
+		if !p.Warning && !slices.Contains([]string{"elasticsearch", "redis", "postgres", "http"}, p.Where) {
+			return nil, "", []engine.Problem{}
+		}
+	}
+	made, against, err := compare(ctx, file, tables)
+	if err != nil {
+		return nil, "", []engine.Problem{{Where: "plan", What: err.Error(), Warning: true}}
+	}
+	return made, against, []engine.Problem{}
+}
+
+func compare(ctx context.Context, file string, tables []*row.Schema) (*plan.Plan, string, error) {
+	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	defer cancel()
+	cfg, client, err := remote.Connect(file)
+	if err != nil {
+		return nil, "", err
+	}
+	defs, err := engine.ParseViews(cfg)
+	if err != nil {
+		return nil, "", err
+	}
+	types, err := engine.LoadContracts(cfg)
+	if err != nil {
+		return nil, "", err
+	}
+	declared, err := engine.DeclaredFolds(cfg, types, tables)
+	if err != nil {
+		return nil, "", err
+	}
+	compiled, err := engine.CompileViews(cfg, defs, slices.Concat(tables, folds.Definitions(declared)))
+	if err != nil {
+		return nil, "", err
+	}
+	wanted, err := engine.Describe(ctx, cfg, tables, compiled)
+	if err != nil {
+		return nil, "", err
+	}
+	deployed, against, err := whatIsDeployed(ctx, cfg, client)
+	if err != nil {
+		return nil, "", err
+	}
+	return plan.New(deployed, wanted, plan.Options{}), against, nil
+}
+
+// whatIsDeployed asks the running daemon. Without one, it reads the record that the last daemon stored.
+func whatIsDeployed(ctx context.Context, cfg *config.Config, client *remote.Client) (deployed *plan.Deployment, against string, err error) {
+	deployed = &plan.Deployment{}
+	err = client.Get(ctx, "/v1/deployment", nil, deployed)
+	if err == nil {
+		return deployed, AgainstDaemon, nil
+	}
+	if !errors.Is(err, remote.ErrNoDaemon) {
+		return nil, "", fmt.Errorf("what is deployed cannot be asked: %w", err)
+	}
+	if cfg.Journal.URL.IsZero() && !engine.StateExists(cfg) {
+		return deployed, againstNone, nil
+	}
+	store, err := engine.OpenControl(ctx, cfg, engine.Quiet)
+	if err != nil {
+		return nil, "", fmt.Errorf("what is deployed cannot be read: %w", err)
+	}
+	defer func() { err = errors.Join(err, store.Close()) }()
+	if deployed, err = engine.ReadRecord(ctx, store); err != nil {
+		return nil, "", err
+	}
+	if deployed.Consumers, err = engine.StoredConsumers(ctx, store, cfg); err != nil {
+		return nil, "", err
+	}
+	if len(deployed.Tables) == 0 {
+		against = againstNone
+		return deployed, against, nil
+	}
+	return deployed, againstRecord, nil
+}

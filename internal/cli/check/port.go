@@ -1,0 +1,70 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"slices"
+	"syscall"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/engine"
+)
+
+// checkDaemon adds a problem if another program uses the port. If the daemon of this configuration runs, it removes the
+// warnings that the slot is in use and has been read, because that daemon reads it.
+func checkDaemon(ctx context.Context, cfg *config.Config, problems []engine.Problem) []engine.Problem {
+	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	defer cancel()
+	running := foldersInUse(ctx, cfg)
+	client, err := remote.NewClient(cfg)
+	if err != nil {
+		return problems // the configuration's problems name it
+	}
+	var it remote.DaemonIdentity
+	if client.Send(ctx, http.MethodGet, "/v1/status", &it) == nil {
+		if other, ok := errors.AsType[*remote.OtherDaemonError](client.Compare(ctx, it)); ok {
+			problems = append(problems, portProblem(cfg, "the daemon of another deployment: "+other.Theirs))
+		} else {
+			running = running || it.Place().Slot == cfg.Source.Slot
+		}
+	} else if !running && cfg.Journal.URL.IsZero() && portInUse(ctx, cfg.HTTP.Listen) {
+		problems = append(problems, portProblem(cfg, "another program"))
+	}
+	if running {
+		problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == "slot-active" || p.Code == codeStartOver })
+	}
+	return problems
+}
+
+func portProblem(cfg *config.Config, user string) engine.Problem {
+	return engine.Problem{
+		Where: "http", What: cfg.HTTP.Listen + " is in use by " + user,
+		Fix: "set http.listen in " + cfg.File + " to another port, such as 127.0.0.1:8081",
+	}
+}
+
+// foldersInUse reports whether a daemon of this configuration has its folders open.
+func foldersInUse(ctx context.Context, cfg *config.Config) bool {
+	if !cfg.Journal.URL.IsZero() || !engine.StateExists(cfg) {
+		return false
+	}
+	store, err := engine.OpenControl(ctx, cfg, engine.Quiet)
+	if err == nil {
+		_ = store.Close() // nothing was written
+	}
+	return errors.Is(err, control.ErrLocked)
+}
+
+// portInUse reports whether another program listens on the address, so that a daemon could not.
+func portInUse(ctx context.Context, address string) bool {
+	var lc net.ListenConfig
+	listener, err := lc.Listen(ctx, "tcp", address)
+	if err == nil {
+		_ = listener.Close() // nothing has connected
+	}
+	return errors.Is(err, syscall.EADDRINUSE)
+}

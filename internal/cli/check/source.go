@@ -1,0 +1,81 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/row"
+)
+
+// checkSource is lookAtSource with the withheld columns that a daemon remembers. It also checks source.exclude_columns.
+func checkSource(ctx context.Context, cfg *config.Config, used []string) (problems, notes []engine.Problem, tables []*row.Schema) {
+	source := engine.SourceConfig(cfg)
+	limited, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	defer cancel()
+	var err error
+	source.Columns, err = engine.StoredColumns(limited, cfg) // checkIdentity reports a store that cannot be read
+	running := errors.Is(err, control.ErrLocked)
+	// This comes first, because lookAtSource adds to the memory what the entries match.
+	excluded, excludedNotes, err := checkExclusions(limited, cfg, source, running)
+
+	problems, notes, tables = lookAtSource(ctx, source, used)
+	if err != nil && len(tables) > 0 { // else the problems explain it
+		excluded = append(excluded, engine.Problem{Where: "source", What: err.Error()})
+	}
+	for i := range problems {
+		if running && problems[i].Code == "publication-tables" {
+			problems[i].Fix += "\n-- if a table had a column list, take the statement from `lanternist status`, which has the list"
+		}
+	}
+	return append(problems, excluded...), append(notes, excludedNotes...), tables
+}
+
+// checkExclusions checks the entries of source.exclude_columns. The memory of a running daemon cannot be read. Its
+// entries were right at its start, so that their problems are only warnings.
+func checkExclusions(ctx context.Context, cfg *config.Config, source cdc.Config, running bool) (problems, notes []engine.Problem, err error) {
+	var accepted []string
+	if running && len(source.ExcludeColumns) > 0 {
+		accepted, _ = exclusionsInForce(ctx, cfg)
+	}
+	entries := source.ExcludeColumns
+	for _, inForce := range []bool{false, true} {
+		source.ExcludeColumns = slices.DeleteFunc(slices.Clone(entries), func(e string) bool { return slices.Contains(accepted, e) != inForce })
+		report, err := cdc.CheckExclusions(ctx, source)
+		if err != nil {
+			return nil, nil, err
+		}
+		for _, p := range report.Problems {
+			if inForce && p.Code == "exclude-missing" {
+				p.What += "; if it was renamed, the running daemon still excludes it"
+			}
+			problems = append(problems, engine.Problem{Where: "source", What: p.What, Fix: p.Fix, Warning: inForce || p.Severity == cdc.Warning, Code: p.Code})
+		}
+		for _, n := range report.Notes {
+			notes = append(notes, engine.Problem{Where: "source", What: n.What, Fix: n.Fix, Code: n.Code})
+		}
+	}
+	return problems, notes, nil
+}
+
+// exclusionsInForce returns the entries with which the running daemon was started, and whether it answers.
+func exclusionsInForce(ctx context.Context, cfg *config.Config) (entries []string, answered bool) {
+	var deployed plan.Deployment
+	client, err := remote.NewClient(cfg)
+	if err != nil || client.Get(ctx, "/v1/deployment", nil, &deployed) != nil {
+		return nil, false
+	}
+	for _, s := range deployed.Settings {
+		if strings.HasPrefix(s.Name, "source.exclude_columns[") {
+			entries = append(entries, s.Value)
+		}
+	}
+	return entries, true
+}

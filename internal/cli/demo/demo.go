@@ -1,0 +1,356 @@
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+// Options configure the demonstration and its output.
+type Options struct {
+	Once      bool          // generate traffic for a limited time, then compare
+	For       time.Duration // how long the traffic of Once lasts
+	Rate      int           // transactions per second; 0 means as many as possible
+	Workers   int           // connections that generate traffic
+	Customers int
+	Products  int
+	Orders    int
+	Postgres  string // version; "" is the installed one, else 17
+	Listen    string // address of the API; if it is in use, another port is used
+	Seed      uint64 // of the traffic; 0 chooses one at random
+
+	Out      io.Writer // for example commands
+	Messages io.Writer // for progress messages
+	Log      func(config.Log) *slog.Logger
+	Progress func(what, unit string) engine.Progress
+}
+
+// demonstration is a running demo.
+type demonstration struct {
+	Options
+	services *services
+	partners *partners
+	cfg      *config.Config
+}
+
+func (c *demonstration) say(format string, args ...any) {
+	fmt.Fprintf(c.Messages, format+"\n", args...)
+}
+
+// Run starts Postgres with a shop, runs the daemon on it and generates traffic until ctx ends. With Once it returns the
+// result of a comparison.
+func Run(ctx context.Context, o Options) (s *Summary, err error) {
+	c := &demonstration{Options: o}
+	say := c.say
+	say("Starting Postgres …")
+	began := time.Now()
+	stack, err := devstack.Start(ctx, devstack.Options{Postgres: &devstack.PostgresOptions{Version: c.Postgres}, Progress: o.Messages})
+	if err != nil {
+		return nil, fmt.Errorf("start Postgres: %w", err)
+	}
+	defer func() { err = errors.Join(err, stack.Close()) }()
+	say("Postgres is up after %s.", output.Duration(time.Since(began)))
+
+	database, err := c.createShop(ctx, stack.Postgres())
+	if err != nil {
+		return nil, err
+	}
+	dir, err := os.MkdirTemp("", "lanternist-demo-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if c.partners, err = startPartners(ctx, &o); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, c.partners.close()) }()
+	return c.deploy(ctx, dir, database)
+}
+
+// deploy configures the daemon, and runs it during the demonstration.
+func (c *demonstration) deploy(ctx context.Context, dir, database string) (s *Summary, err error) {
+	cfg, err := c.configure(ctx, dir, database)
+	if err != nil {
+		return nil, err
+	}
+	c.cfg = cfg
+	c.services = &services{file: cfg.File, progress: c.Messages, say: c.say}
+	defer func() { err = errors.Join(err, c.services.close()) }()
+	d, err := engine.OpenDeployment(ctx, cfg, c.Log(cfg.Log), engine.Options{Load: c.Progress("load tables", "rows")})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, d.Close()) }()
+	err = d.While(ctx, func(running context.Context, n *engine.Daemon) (err error) {
+		if s, err = c.perform(running, n); ctx.Err() != nil {
+			return nil //nolint:nilerr // interrupted by the user
+		}
+		return err
+	})
+	return s, err
+}
+
+// createShop creates the shop's database and fills it.
+func (c *demonstration) createShop(ctx context.Context, server string) (string, error) {
+	admin, err := pgx.Connect(ctx, server)
+	if err != nil {
+		return "", fmt.Errorf("connect to Postgres: %w", err)
+	}
+	defer admin.Close(context.WithoutCancel(ctx))
+	if _, err := admin.Exec(ctx, "CREATE DATABASE shop"); err != nil {
+		return "", fmt.Errorf("create database: %w", err)
+	}
+	u, err := url.Parse(server)
+	if err != nil {
+		return "", fmt.Errorf("connect to Postgres: %w", err)
+	}
+	u.Path = "/shop"
+	database := u.String()
+	conn, err := pgx.Connect(ctx, database)
+	if err != nil {
+		return "", fmt.Errorf("connect to the shop: %w", err)
+	}
+	defer conn.Close(context.WithoutCancel(ctx))
+	if err := shop.CreateProcesses(ctx, conn); err != nil {
+		return "", err
+	}
+	return database, shop.Create(ctx, conn, shop.Size{Customers: c.Customers, Products: c.Products, Orders: c.Orders})
+}
+
+// configure writes the files that a user would write, and reads them. Each view also has a copy in Postgres, which
+// stays when other sinks join.
+func (c *demonstration) configure(ctx context.Context, dir, database string) (*config.Config, error) {
+	if err := os.Mkdir(filepath.Join(dir, "views"), 0o700); err != nil {
+		return nil, err
+	}
+	for _, v := range shop.Views() {
+		text := append(shop.Definition(v), "postgres:\n"...)
+		if err := os.WriteFile(filepath.Join(dir, "views", v+".yaml"), text, 0o600); err != nil {
+			return nil, err
+		}
+	}
+	if err := os.CopyFS(filepath.Join(dir, "events"), shop.Events()); err != nil {
+		return nil, err
+	}
+	if err := writeProcesses(filepath.Join(dir, "processes")); err != nil {
+		return nil, err
+	}
+	file := filepath.Join(dir, "lanternist.yaml")
+	if err := os.WriteFile(file+".postgres", []byte(database), 0o600); err != nil {
+		return nil, err
+	}
+	text := fmt.Sprintf(`source: {url: "${file:%[1]s.postgres}", tables: [%[2]s, lanternist.events]}
+postgres: {url: "${file:%[1]s.postgres}"}
+http: {listen: %[3]q}
+views: {files: [views/*.yaml], editable: true}
+events:
+  contracts: {dir: events}
+  rules: [events/*.yaml]
+  store: {url: "${file:%[1]s.postgres}"}
+  processes: [processes/*.yaml]
+  consumers:
+    fraud: {types: {order.placed: 3}, when: data.total.amount > 1000, to: {webhook: "%[4]s/fraud"}}
+processes: {services: {payments: {url: %[4]q}, carrier: {url: %[4]q}}}
+`, file, strings.Join(shop.Tables(), ", "), FreeAddress(ctx, c.Listen), c.partners.url)
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		return nil, err
+	}
+	return config.Load(file)
+}
+
+// perform waits for the views and generates traffic. With Once, it then compares the documents.
+func (c *demonstration) perform(ctx context.Context, n *engine.Daemon) (*Summary, error) {
+	say, services := c.say, c.services
+	began := time.Now()
+	if err := n.WaitUntilRunning(ctx, c.Progress("build views", "documents")); err != nil {
+		return nil, err
+	}
+	load := n.LoadStatus()
+	say("%s rows loaded and %d views built in Postgres after %s.", output.Thousands(load.Rows), len(shop.Views()), output.Duration(time.Since(began)))
+	c.printURLs()
+	say("Redis and Elasticsearch are starting, and join when they are up.")
+	services.start(ctx, n)
+
+	pool, err := c.pool(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer pool.Close()
+	seed := c.Seed
+	if seed == 0 {
+		seed = uint64(time.Now().UnixNano())
+	}
+	traffic := &shop.Traffic{Pool: pool, Workers: c.Workers, Rate: c.Rate, Seed: seed}
+	if c.Rate > 0 {
+		traffic.Hold = func(ctx context.Context) error { return keepUp(ctx, n) }
+	}
+	if !c.Once {
+		say("Traffic is on (seed %d). Ctrl-C ends everything.", seed)
+		return nil, c.trafficFor(ctx, n, traffic, 0)
+	}
+	say("Traffic for %s (seed %d) …", c.For, seed)
+	if err := c.trafficFor(ctx, n, traffic, c.For); err != nil {
+		return nil, err
+	}
+	if err := services.wait(ctx); err != nil {
+		return nil, err
+	}
+	say("Traffic is over. Comparing every document with the source …")
+	return c.report(ctx, n, traffic)
+}
+
+func (c *demonstration) pool(ctx context.Context) (*pgxpool.Pool, error) {
+	cfg, err := pgxpool.ParseConfig(c.cfg.Source.URL.Reveal())
+	if err != nil {
+		return nil, err
+	}
+	cfg.MaxConns = int32(c.Workers) + 1
+	return pgxpool.NewWithConfig(ctx, cfg)
+}
+
+// trafficFor generates traffic for a limited time or until ctx ends, and shows the lag of the projectors.
+func (c *demonstration) trafficFor(ctx context.Context, n *engine.Daemon, traffic *shop.Traffic, limit time.Duration) error {
+	tctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if limit > 0 {
+		tctx, cancel = context.WithTimeout(ctx, limit)
+		defer cancel()
+	}
+	line := newLiveLine(c.Messages, n, traffic)
+	defer line.stop()
+	err := c.partners.alongside(tctx, traffic.Pool, "http://"+c.cfg.HTTP.Listen, traffic.Run)
+	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+		err = nil
+	}
+	return errors.Join(err, ctx.Err())
+}
+
+// Summary is the result of a demo with Once.
+type Summary struct {
+	Documents    int             `json:"documents_compared"`
+	Views        int             `json:"views"`
+	Sinks        int             `json:"sinks"`
+	Events       uint64          `json:"events"`
+	Transactions int64           `json:"transactions"`
+	RolledBack   int64           `json:"rolled_back"`
+	Written      uint64          `json:"documents_written"`
+	Parked       int             `json:"dead_letters"`
+	Comparison   shop.Comparison `json:"comparison"`
+}
+
+// Equal reports whether all documents match the source and there are no dead letters.
+func (s *Summary) Equal() bool { return s.Comparison.Equal() && s.Parked == 0 }
+
+func (c *demonstration) report(ctx context.Context, n *engine.Daemon, traffic *shop.Traffic) (*Summary, error) {
+	result, err := compareShop(ctx, c.cfg.Source.URL.Reveal(), n)
+	if err != nil {
+		return nil, err
+	}
+	counts := traffic.Counts()
+	s := &Summary{
+		Documents: result.Compared, Views: len(shop.Views()), Events: n.Events(), Transactions: counts.Committed,
+		RolledBack: counts.RolledBack + counts.Conflicts, Comparison: result,
+	}
+	sinks := map[string]bool{}
+	for _, r := range n.Projectors() {
+		status := r.Status()
+		s.Written += status.Documents
+		s.Parked += status.Parked
+		sinks[status.Sink] = true
+	}
+	s.Sinks = len(sinks)
+	return s, nil
+}
+
+// Print prints the summary for a person.
+func (s *Summary) Print(w io.Writer) {
+	fmt.Fprintf(w, "transactions  %s committed, %s rolled back\n", output.Thousands(s.Transactions), output.Thousands(s.RolledBack))
+	fmt.Fprintf(w, "events        %s in the journal\n", output.Thousands(s.Events))
+	fmt.Fprintf(w, "written       %s documents\n", output.Thousands(s.Written))
+	fmt.Fprintf(w, "compared      %s documents of %d views in %d sinks\n", output.Thousands(s.Documents), s.Views, s.Sinks)
+	fmt.Fprintf(w, "different %d, missing %d, extra %d, dead letters %d\n",
+		s.Comparison.Different, s.Comparison.Missing, s.Comparison.Extra, s.Parked)
+	for _, d := range s.Comparison.Differences {
+		fmt.Fprintln(w, "  "+d.String())
+	}
+}
+
+func (c *demonstration) printURLs() {
+	base := "http://" + c.cfg.HTTP.Listen
+	fmt.Fprintf(c.Out, `
+Console: %[1]s/ui/
+
+Try:
+  curl %[1]s/v1/views/order_summary/43
+  curl '%[1]s/v1/views/order_summary?customer_id=33'
+  curl '%[1]s/v1/views/order_summary/search?q=lamp&filter=status:paid&facets=customer.country&sort=-total'
+  curl %[1]s/v1/processes/place_order/3
+  curl %[1]s/v1/status
+  curl %[1]s/openapi.json
+
+Change something and read it back:
+  token=$(%[2]s)
+  curl "%[1]s/v1/views/order_summary/43?after=$token"
+
+`, base, writeCommand(c.cfg.Source.URL.Reveal(), "UPDATE orders SET note = 'seen' WHERE id = 43"))
+	if c.partners.LeaveOpen {
+		fmt.Fprintf(c.Out, `For one order in 100, a refund fails on purpose and is logged as an error. Find these orders:
+  lanternist processes stuck --config '%s'
+
+`, c.cfg.File)
+	}
+}
+
+// demoLag is the largest lag of a projector before the demo's traffic waits for it. Everything runs on one machine,
+// which may be small.
+const demoLag = time.Second
+
+// keepUp waits while a projector has a larger lag than demoLag.
+func keepUp(ctx context.Context, n *engine.Daemon) error {
+	tick := time.NewTicker(20 * time.Millisecond)
+	defer tick.Stop()
+	for {
+		behind := 0.0
+		for _, s := range takeSinks(n) {
+			behind = max(behind, s.lag)
+		}
+		if behind < demoLag.Seconds() {
+			return nil
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// writeCommand returns a shell command that runs a statement on a database and prints a token. It uses psql if that is
+// installed.
+func writeCommand(database, sql string) string {
+	if _, err := exec.LookPath("psql"); err == nil {
+		return fmt.Sprintf(`psql '%s' -Atqc "%s" -c "SELECT pg_current_wal_flush_lsn()"`, database, sql)
+	}
+	program, err := os.Executable()
+	if err != nil {
+		program = "lanternist"
+	}
+	return fmt.Sprintf(`%s demo --database '%s' --sql "%s"`, program, database, sql)
+}
