@@ -42,6 +42,7 @@ func (u *user) signIn() {
 	}
 	u.call("Page.navigate", object{"url": u.url + "/ui"})
 	u.see("h1", "Sign in")
+	u.await(`document.activeElement.name === "secret"`)
 	u.fill("Token", token)
 	u.press("Enter")
 	u.see("h1", "Pipeline")
@@ -81,6 +82,7 @@ func requireToken(u *user) {
 	u.miss(token)
 	u.activate("Sign out")
 	u.see("h1", "Sign in")
+	u.await(`document.activeElement.name === "secret"`)
 	u.open("views/order_summary/43", "Sign in")
 	u.fill("Token", "wrong")
 	u.press("Enter")
