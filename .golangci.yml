@@ -1,11 +1,14 @@
 version: "2"
 run:
   timeout: 20m
+formatters:
+  enable: [gofmt]
 linters:
   default: none
   enable:
     - bodyclose      # a leaked body is a leaked connection
     - copyloopvar
+    - depguard       # imports point from higher layers to lower ones
     - errcheck       # no error is swallowed
     - errorlint      # wrapped errors are compared with errors.Is and errors.As
     - forbidigo
@@ -23,6 +26,22 @@ linters:
     - unused
     - usestdlibvars
     - wastedassign
+  exclusions:
+    presets:
+      - std-error-handling  # Close of what was only read, Flush, Remove of what may be gone
+    rules:
+      - path: internal/testing/devstack/
+        linters: [noctx]  # servers outlive the context that they are started under
+      - path: internal/testing/devstack/
+        linters: [errcheck]  # cleaning up after a server that is gone; what matters is checked by tests of what is left
+      - path: _test\.go
+        linters: [errcheck, noctx, bodyclose]  # a test's cleanup may fail quietly; its assertions do not
+      - path: cmd/lanternist/main\.go
+        linters: [forbidigo]  # the one place that exits
+      - path: main_test\.go
+        linters: [forbidigo]  # TestMain exits
+      - path: cdc/feedback_test\.go
+        linters: [forbidigo]  # it sleeps in a synctest bubble, in no time
   settings:
     errcheck:
       exclude-functions:
@@ -68,21 +87,173 @@ linters:
         - all
         - -ST1003  # names such as XID and OID are Postgres'
         - -QF1001  # De Morgan's form is not always the one that reads better
-  exclusions:
-    presets:
-      - std-error-handling  # Close of what was only read, Flush, Remove of what may be gone
-    rules:
-      - path: internal/testing/devstack/
-        linters: [noctx]  # servers outlive the context that they are started under
-      - path: internal/testing/devstack/
-        linters: [errcheck]  # cleaning up after a server that is gone; what matters is checked by tests of what is left
-      - path: _test\.go
-        linters: [errcheck, noctx, bodyclose]  # a test's cleanup may fail quietly; its assertions do not
-      - path: cmd/lanternist/main\.go
-        linters: [forbidigo]  # the one place that exits
-      - path: main_test\.go
-        linters: [forbidigo]  # TestMain exits
-      - path: cdc/feedback_test\.go
-        linters: [forbidigo]  # it sleeps in a synctest bubble, in no time
-formatters:
-  enable: [gofmt]
+    # The order of imports. It is written from ARCHITECTURE.md by: go test ./docs -run TestLinterHasTheLayers -update
+    depguard:
+      rules:
+        engine:
+          files:
+            - '${config-path}/{internal/engine}/**'
+            - '!$test'
+            - '!${config-path}/**test/*.go'
+          deny:
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+        api:
+          files:
+            - '${config-path}/{httpapi,internal/console}/**'
+            - '!$test'
+            - '!${config-path}/**test/*.go'
+          deny:
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+        delivery:
+          files:
+            - '${config-path}/{internal/relay,internal/queue,internal/existing,internal/process,eventstore/decider}/**'
+            - '!$test'
+            - '!${config-path}/**test/*.go'
+          deny:
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+        readers:
+          files:
+            - '${config-path}/{domain,folds,audit,asof,history,verify}/**'
+            - '!$test'
+            - '!${config-path}/**test/*.go'
+          deny:
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+        views:
+          files:
+            - '${config-path}/{projectors,views,plan}/**'
+            - '!$test'
+            - '!${config-path}/**test/*.go'
+          deny:
+            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see ARCHITECTURE.md}
+        data:
+          files:
+            - '${config-path}/{ingest,cdc,journal,mirror,control,schemas,identity,deadletter,consumers,privacy,erasure,config,client,eventstore,migrations}/**'
+            - '!$test'
+            - '!${config-path}/**test/*.go'
+            - '!${config-path}/eventstore/decider/**'
+          deny:
+            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see ARCHITECTURE.md}
+        base:
+          files:
+            - '${config-path}/{row,event,internal/expr,internal/text,internal/cloud,internal/tracing,internal/testing,internal/base,backoff,suggest}/**'
+            - '!$test'
+            - '!${config-path}/**test/*.go'
+          deny:
+            - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/cdc, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/client, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/config, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/consumers, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/control, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/deadletter, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/erasure, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/eventstore/decider, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/identity, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/ingest, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/journal, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/migrations, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/mirror, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/privacy, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/schemas, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see ARCHITECTURE.md}
