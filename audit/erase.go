@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/privacy"
+	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -125,8 +127,9 @@ func (x *Index) recompose(ctx context.Context, h *hit) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	events, err := x.reread(ctx, e.Place.Offset, e.Place.Offset)
-	if err != nil {
+	span := stream.Span{After: e.Place.Offset - 1, Last: e.Place.Offset}
+	events, err := stream.NewReader(x.Journal, span, stream.Filter{}).Read(ctx, stream.Bounds{})
+	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	w := writes{index: x, now: time.Now(), docs: map[string][]views.Document{}}

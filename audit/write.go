@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"time"
@@ -35,7 +34,10 @@ func (x *Index) Handle(ctx context.Context, events []event.Event) error {
 	if err := x.prepare(ctx); err != nil {
 		return err
 	}
-	if events, err = x.known(ctx, events); err != nil {
+	// An erasure may have ended while this call waited in begin. Only a dead letter can be older than the journal, and it
+	// was read a moment ago.
+	events = slices.Clone(events)
+	if err := x.Journal.ReadAgain(ctx, events); err != nil && !errors.Is(err, journal.ErrTrimmed) {
 		return err
 	}
 	w := writes{index: x, now: time.Now(), docs: map[string][]views.Document{}}
@@ -63,33 +65,6 @@ func (x *Index) begin(ctx context.Context) (done func(), err error) {
 		return func() { <-x.writing }, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
-	}
-}
-
-// known returns the events as the journal has them now, because data in them may have been erased since they were read.
-func (x *Index) known(ctx context.Context, events []event.Event) ([]event.Event, error) {
-	_, end := x.Journal.Forgotten()
-	if x.Sealer == nil || len(events) == 0 || events[0].Offset > end {
-		return events, nil
-	}
-	again, err := x.reread(ctx, events[0].Offset, events[len(events)-1].Offset)
-	if errors.Is(err, journal.ErrTrimmed) {
-		return events, nil // dead letters that are older than the journal; they were read a moment ago
-	}
-	return again, err
-}
-
-// reread reads the events of a span again from the journal.
-func (x *Index) reread(ctx context.Context, first, last event.Offset) (all []event.Event, err error) {
-	r := stream.NewReader(x.Journal, stream.Span{After: first - 1, Last: last}, stream.Filter{})
-	for {
-		some, err := r.Read(ctx, stream.Bounds{})
-		if all = append(all, some...); errors.Is(err, io.EOF) {
-			return all, nil
-		}
-		if err != nil {
-			return nil, err
-		}
 	}
 }
 

@@ -1,8 +1,11 @@
 package journal
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/row"
@@ -82,9 +85,44 @@ func (j *Journal) Forget() {
 }
 
 // Forgotten returns how often Forget was called, and the journal's end at the last call. A reader that has kept an
-// event up to this end from before the call may have erased data, and must read the event again.
+// event up to this end from before the call may have erased data, and must read the event again; see ReadAgain.
 func (j *Journal) Forgotten() (times uint64, end event.Offset) {
 	j.mu.RLock()
 	defer j.mu.RUnlock()
 	return j.forgets, j.forgotten
+}
+
+// ReadAgain replaces the events that are older than the last call of Forget by what is stored now, so that they have no
+// erased data. The events must be in the order of the journal. Existing rows are skipped, because they are not stored.
+func (j *Journal) ReadAgain(ctx context.Context, events []event.Event) error {
+	_, end := j.Forgotten()
+	var sequence uint64
+	var stored []*event.Event // of that batch, in order
+	for i := range events {
+		offset := events[i].Offset
+		if offset > end {
+			return nil
+		}
+		if events[i].Op == event.Existing {
+			continue
+		}
+		if stored == nil || offset.Sequence() != sequence {
+			sequence, stored = offset.Sequence(), stored[:0]
+			batch, err := j.Read(ctx, sequence)
+			if err != nil {
+				return err
+			}
+			for _, part := range batch.Parts {
+				for k := range part.Events {
+					stored = append(stored, &part.Events[k])
+				}
+			}
+		}
+		at, found := slices.BinarySearchFunc(stored, offset, func(e *event.Event, o event.Offset) int { return cmp.Compare(e.Offset, o) })
+		if !found {
+			return fmt.Errorf("the journal has no event %s", offset)
+		}
+		events[i] = *stored[at]
+	}
+	return nil
 }

@@ -81,8 +81,24 @@ func TestSealer(t *testing.T) {
 	if times, end := j.Forgotten(); times != 1 || end != offset {
 		t.Errorf("forgotten %d times, up to %s", times, end)
 	}
+	batch, err := j.Read(t.Context(), offset.Sequence())
+	if err != nil {
+		t.Fatal(err)
+	}
+	ev := batch.Parts[0].Events[0]
+	existing, later := ev, ev
+	existing.Op, later.Offset = event.Existing, offset+1
+	kept := []event.Event{existing, ev, later}
 	if sealer.forgot = true; strings.Contains(read(), text) {
 		t.Error("what cannot be opened any more is read")
+	}
+	if err := j.ReadAgain(t.Context(), kept); err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []bool{true, false, true} {
+		if got := strings.Contains(string(kept[i].After), text); got != want {
+			t.Errorf("after ReadAgain, event %d has the text: %t", i, got)
+		}
 	}
 	if err := j.Close(); err != nil {
 		t.Fatal(err)

@@ -15,23 +15,5 @@ func (p *Projector) readErasedAgain(ctx context.Context, events []event.Event) e
 			return err
 		}
 	}
-	_, end := p.parts.Journal.Forgotten()
-	for len(events) > 0 && events[0].Offset <= end {
-		if isExisting(events[0]) { // it is not in the journal
-			events = events[1:]
-			continue
-		}
-		batch, err := p.parts.Journal.Read(ctx, events[0].Offset.Sequence())
-		if err != nil {
-			return lasting(err)
-		}
-		for i := range batch.Parts {
-			for _, now := range batch.Parts[i].Events {
-				if len(events) > 0 && events[0].Offset == now.Offset && !isExisting(events[0]) {
-					events[0], events = now, events[1:]
-				}
-			}
-		}
-	}
-	return nil
+	return lasting(p.parts.Journal.ReadAgain(ctx, events))
 }
