@@ -12,11 +12,11 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/base/retryafter"
 )
 
 const (
@@ -95,7 +95,7 @@ func (t *Tracer) export(ctx context.Context, spans []span) (accepted int, err er
 			break
 		}
 		select {
-		case <-time.After(min(transient.retryAfter, retryDelayMax) + waits.Next()):
+		case <-time.After(transient.retryAfter + waits.Next()):
 		case <-ctx.Done():
 			return 0, err
 		}
@@ -154,21 +154,9 @@ func (t *Tracer) post(ctx context.Context, body []byte) ([]byte, error) {
 	err = errors.Join(fmt.Errorf("collector answered %s: %s", res.Status, t.reason(response)), err)
 	switch res.StatusCode {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
-		return nil, &transientError{err, retryAfter(res.Header)}
+		return nil, &transientError{err, retryafter.Parse(res.Header, time.Now(), retryDelayMax)}
 	}
 	return nil, err
-}
-
-// retryAfter returns the wait that the header Retry-After asks for, or 0.
-func retryAfter(header http.Header) time.Duration {
-	text := header.Get("Retry-After")
-	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
-		return time.Duration(seconds) * time.Second
-	}
-	if at, err := http.ParseTime(text); err == nil {
-		return max(0, time.Until(at))
-	}
-	return 0
 }
 
 // reason returns the beginning of an answer for the log. It hides the request's credentials, which a refusal may repeat.

@@ -14,6 +14,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/retryafter"
 )
 
 // Service is an HTTP service that steps call.
@@ -93,7 +95,7 @@ func (c *client) send(ctx context.Context, one *call) outcome {
 	if err != nil {
 		return outcome{class: failed, reason: "read the response: " + err.Error()}
 	}
-	o := outcome{class: classify(resp.StatusCode), answer: body, wait: retryAfter(resp.Header.Get("Retry-After"), time.Now())}
+	o := outcome{class: classify(resp.StatusCode), answer: body, wait: retryafter.Parse(resp.Header, time.Now(), maxRetryAfter)}
 	o.open = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout // a proxy has given up
 	if o.class != answered && one.Personal {
 		o.reason = strings.TrimSpace(strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode))
@@ -130,18 +132,4 @@ func classify(status int) class {
 		return answered
 	}
 	return refused
-}
-
-// retryAfter returns the pause that a Retry-After header asks for, or 0.
-func retryAfter(header string, now time.Time) time.Duration {
-	if header == "" {
-		return 0
-	}
-	if seconds, err := strconv.ParseUint(header, 10, 32); err == nil {
-		return min(time.Duration(seconds)*time.Second, maxRetryAfter)
-	}
-	if at, err := http.ParseTime(header); err == nil {
-		return min(max(at.Sub(now), 0), maxRetryAfter)
-	}
-	return 0
 }

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/retryafter"
 	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors"
@@ -38,7 +38,7 @@ func (t *target) refusal(status int, header http.Header, body []byte) error {
 	if status/100 == 4 && !unavailable && status != http.StatusRequestTimeout && status != http.StatusTooManyRequests {
 		return projectors.Permanentf("%w", answer)
 	}
-	wait := retryAfter(header, time.Now())
+	wait := retryafter.Parse(header, time.Now(), retryAfterMax)
 	switch t.pause(wait); {
 	case wait > 0, status == http.StatusTooManyRequests:
 		return marked{answer, relay.ErrBusy}
@@ -85,22 +85,6 @@ func redirectHost(header http.Header) string {
 		return ""
 	}
 	return " (" + to.Scheme + "://" + to.Host + "/…)"
-}
-
-// retryAfter returns how long the receiver asks to wait, or 0. A date is compared with the receiver's own clock.
-func retryAfter(header http.Header, now time.Time) time.Duration {
-	value := strings.TrimSpace(header.Get("Retry-After"))
-	if seconds, err := strconv.ParseUint(value, 10, 64); err == nil {
-		return time.Duration(min(seconds, uint64(retryAfterMax/time.Second))) * time.Second
-	}
-	at, err := http.ParseTime(value)
-	if err != nil {
-		return 0
-	}
-	if date, err := http.ParseTime(header.Get("Date")); err == nil {
-		now = date
-	}
-	return min(max(at.Sub(now), 0), retryAfterMax)
 }
 
 // messageLength is the largest number of characters that errors show of an answer.

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
@@ -109,24 +108,5 @@ func TestErrorsHaveNoSecrets(t *testing.T) {
 	}
 	if !strings.Contains(answered, "Cannot POST ****") {
 		t.Errorf("%s", answered)
-	}
-}
-
-func TestRetryAfter(t *testing.T) {
-	now := time.Date(2026, 12, 24, 12, 0, 0, 0, time.UTC)
-	for _, test := range []struct {
-		value, date string
-		want        time.Duration
-	}{
-		{"", "", 0}, {"0", "", 0}, {"120", "", 2 * time.Minute}, {"-5", "", 0}, {"soon", "", 0}, {"9999999999", "", retryAfterMax},
-		{"Thu, 24 Dec 2026 12:00:30 GMT", "", 30 * time.Second},
-		{"Thu, 24 Dec 2026 11:00:00 GMT", "", 0},
-		{"Thu, 24 Dec 2026 13:00:30 GMT", "Thu, 24 Dec 2026 13:00:00 GMT", 30 * time.Second}, // the receiver's clock is an hour ahead
-		{"Fri, 31 Dec 2027 12:00:00 GMT", "", retryAfterMax},
-	} {
-		header := http.Header{"Retry-After": {test.value}, "Date": {test.date}}
-		if got := retryAfter(header, now); got != test.want {
-			t.Errorf("Retry-After %q at %q: %s, want %s", test.value, test.date, got, test.want)
-		}
 	}
 }
