@@ -16,7 +16,7 @@ import (
 
 // check examines configuration, views, source and sinks. It returns the tables that it found and, if the configuration
 // could be read, how to reach the source.
-func check(ctx context.Context, file string) (problems, notes []engine.Problem, catalog []*row.Schema, source *cdc.Config) {
+func check(ctx context.Context, file string, daemon *daemonQuery) (problems, notes []engine.Problem, catalog []*row.Schema, source *cdc.Config) {
 	add := func(where string, err error) {
 		for _, one := range engine.Flatten(err) {
 			problems = append(problems, engine.Problem{Where: where, What: one.Error()})
@@ -39,13 +39,13 @@ func check(ctx context.Context, file string) (problems, notes []engine.Problem, 
 		s := engine.SourceConfig(cfg)
 		source = &s
 		var some []engine.Problem
-		some, notes, catalog = checkSource(ctx, cfg, engine.UsedTables(cfg, defs))
+		some, notes, catalog = checkSource(ctx, cfg, daemon, engine.UsedTables(cfg, defs))
 		problems = append(problems, some...)
 		problems = checkIdentity(ctx, cfg, problems)
 		if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p engine.Problem) bool { return p.Where == "identity" }) {
 			problems = append(problems, checkStartOver(ctx, cfg)...)
 		}
-		problems = append(problems, checkChangedExclusions(ctx, cfg)...)
+		problems = append(problems, checkChangedExclusions(ctx, cfg, daemon)...)
 		problems = append(problems, engine.CheckEventStore(ctx, cfg)...)
 	}
 	types, err := engine.LoadContracts(cfg)

@@ -18,7 +18,7 @@ func TestMistakesOfProcessesHaveTheirLabel(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	problems, _, _, _ := check(t.Context(), filepath.Join(dir, "lanternist.yaml"))
+	problems, _, _, _ := check(t.Context(), filepath.Join(dir, "lanternist.yaml"), &daemonQuery{})
 	for file, want := range map[string]string{"fold.yaml:1": "folds", "process.yaml:1": "processes"} {
 		found := false
 		for _, p := range problems {

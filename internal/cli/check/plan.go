@@ -37,12 +37,13 @@ func Run(ctx context.Context, file string, withSQL bool) *Report {
 	r := &Report{}
 	var tables []*row.Schema
 	var source *cdc.Config
-	r.Problems, r.Notes, tables, source = check(ctx, file)
+	daemon := &daemonQuery{}
+	r.Problems, r.Notes, tables, source = check(ctx, file, daemon)
 	if ctx.Err() != nil {
 		return r
 	}
 	var problems []engine.Problem
-	r.Plan, r.Against, problems = planFor(ctx, file, r.Problems, tables)
+	r.Plan, r.Against, problems = planFor(ctx, file, daemon, r.Problems, tables)
 	r.Problems = append(r.Problems, problems...)
 	if withSQL && source != nil {
 		r.SQL = cdc.LeastPrivilegeSQL(*source, tables)
@@ -51,23 +52,23 @@ func Run(ctx context.Context, file string, withSQL bool) *Report {
 }
 
 // planFor returns what would change, unless there is a problem that the daemon would refuse.
-func planFor(ctx context.Context, file string, problems []engine.Problem, tables []*row.Schema) (*plan.Plan, string, []engine.Problem) {
+func planFor(ctx context.Context, file string, daemon *daemonQuery, problems []engine.Problem, tables []*row.Schema) (*plan.Plan, string, []engine.Problem) {
 	for _, p := range problems {
 		if !p.Warning && !slices.Contains([]string{"elasticsearch", "redis", "postgres", "http"}, p.Where) {
 			return nil, "", []engine.Problem{}
 		}
 	}
-	made, against, err := compare(ctx, file, tables)
+	made, against, err := compare(ctx, file, daemon, tables)
 	if err != nil {
 		return nil, "", []engine.Problem{{Where: "plan", What: err.Error(), Warning: true}}
 	}
 	return made, against, []engine.Problem{}
 }
 
-func compare(ctx context.Context, file string, tables []*row.Schema) (*plan.Plan, string, error) {
+func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*row.Schema) (*plan.Plan, string, error) {
 	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
 	defer cancel()
-	cfg, client, err := remote.Connect(file)
+	cfg, _, err := remote.Connect(file)
 	if err != nil {
 		return nil, "", err
 	}
@@ -91,7 +92,7 @@ func compare(ctx context.Context, file string, tables []*row.Schema) (*plan.Plan
 	if err != nil {
 		return nil, "", err
 	}
-	deployed, against, err := whatIsDeployed(ctx, cfg, client)
+	deployed, against, err := whatIsDeployed(ctx, cfg, daemon)
 	if err != nil {
 		return nil, "", err
 	}
@@ -99,9 +100,8 @@ func compare(ctx context.Context, file string, tables []*row.Schema) (*plan.Plan
 }
 
 // whatIsDeployed asks the running daemon. Without one, it reads the record that the last daemon stored.
-func whatIsDeployed(ctx context.Context, cfg *config.Config, client *remote.Client) (deployed *plan.Deployment, against string, err error) {
-	deployed = &plan.Deployment{}
-	err = client.Get(ctx, "/v1/deployment", nil, deployed)
+func whatIsDeployed(ctx context.Context, cfg *config.Config, daemon *daemonQuery) (deployed *plan.Deployment, against string, err error) {
+	deployed, err = daemon.deployment(ctx, cfg)
 	if err == nil {
 		return deployed, AgainstDaemon, nil
 	}

@@ -39,11 +39,9 @@ func hasCode(problems []engine.Problem, code string) bool {
 }
 
 // checkChangedExclusions warns if the running daemon excludes other columns than the configuration.
-func checkChangedExclusions(ctx context.Context, cfg *config.Config) []engine.Problem {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
-	defer cancel()
+func checkChangedExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery) []engine.Problem {
 	set := func(entries []string) []string { return slices.Compact(slices.Sorted(slices.Values(entries))) }
-	inForce, answered := exclusionsInForce(ctx, cfg)
+	inForce, answered := daemon.exclusions(ctx, cfg)
 	if !answered || slices.Equal(set(inForce), set(cfg.Source.ExcludeColumns)) {
 		return nil
 	}

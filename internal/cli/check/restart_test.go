@@ -20,14 +20,14 @@ func TestCheckWarnsOfAStartOver(t *testing.T) {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	problems, notes, _, _ := check(t.Context(), file)
+	problems, notes, _, _ := check(t.Context(), file, &daemonQuery{})
 	if hasCode(problems, codeStartOver) || hasCode(problems, "exclude-missing") || !hasCode(notes, "exclude-missing") {
 		t.Errorf("with a slot that was never read: problems %v, notes %v", problems, notes)
 	}
 
 	db.Exec(`INSERT INTO users VALUES (1, 'a')`)
 	db.Exec(`SELECT count(*) FROM pg_logical_slot_get_binary_changes('` + db.Name() + `', NULL, NULL, 'proto_version', '1', 'publication_names', 'lanternist')`)
-	problems, notes, _, _ = check(t.Context(), file)
+	problems, notes, _, _ = check(t.Context(), file, &daemonQuery{})
 	for _, code := range []string{codeStartOver, "exclude-missing"} {
 		if !slices.ContainsFunc(problems, func(p engine.Problem) bool { return p.Code == code && p.Warning }) || hasCode(notes, code) {
 			t.Errorf("%s is not a warning: problems %v, notes %v", code, problems, notes)

@@ -4,19 +4,16 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"strings"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 )
 
 // checkSource is lookAtSource with the withheld columns that a daemon remembers. It also checks source.exclude_columns.
-func checkSource(ctx context.Context, cfg *config.Config, used []string) (problems, notes []engine.Problem, tables []*row.Schema) {
+func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, used []string) (problems, notes []engine.Problem, tables []*row.Schema) {
 	source := engine.SourceConfig(cfg)
 	limited, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
 	defer cancel()
@@ -24,7 +21,7 @@ func checkSource(ctx context.Context, cfg *config.Config, used []string) (proble
 	source.Columns, err = engine.StoredColumns(limited, cfg) // checkIdentity reports a store that cannot be read
 	running := errors.Is(err, control.ErrLocked)
 	// This comes first, because lookAtSource adds to the memory what the entries match.
-	excluded, excludedNotes, err := checkExclusions(limited, cfg, source, running)
+	excluded, excludedNotes, err := checkExclusions(limited, cfg, daemon, source, running)
 
 	problems, notes, tables = lookAtSource(ctx, source, used)
 	if err != nil && len(tables) > 0 { // else the problems explain it
@@ -40,10 +37,10 @@ func checkSource(ctx context.Context, cfg *config.Config, used []string) (proble
 
 // checkExclusions checks the entries of source.exclude_columns. The memory of a running daemon cannot be read. Its
 // entries were right at its start, so that their problems are only warnings.
-func checkExclusions(ctx context.Context, cfg *config.Config, source cdc.Config, running bool) (problems, notes []engine.Problem, err error) {
+func checkExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config, running bool) (problems, notes []engine.Problem, err error) {
 	var accepted []string
 	if running && len(source.ExcludeColumns) > 0 {
-		accepted, _ = exclusionsInForce(ctx, cfg)
+		accepted, _ = daemon.exclusions(ctx, cfg)
 	}
 	entries := source.ExcludeColumns
 	for _, inForce := range []bool{false, true} {
@@ -63,19 +60,4 @@ func checkExclusions(ctx context.Context, cfg *config.Config, source cdc.Config,
 		}
 	}
 	return problems, notes, nil
-}
-
-// exclusionsInForce returns the entries with which the running daemon was started, and whether it answers.
-func exclusionsInForce(ctx context.Context, cfg *config.Config) (entries []string, answered bool) {
-	var deployed plan.Deployment
-	client, err := remote.NewClient(cfg)
-	if err != nil || client.Get(ctx, "/v1/deployment", nil, &deployed) != nil {
-		return nil, false
-	}
-	for _, s := range deployed.Settings {
-		if strings.HasPrefix(s.Name, "source.exclude_columns[") {
-			entries = append(entries, s.Value)
-		}
-	}
-	return entries, true
 }

@@ -1,0 +1,51 @@
+package check
+
+import (
+	"context"
+	"strings"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/plan"
+)
+
+// daemonQuery asks the running daemon what is deployed. It sends one request, so all parts of a check see the same
+// answer. The zero value is ready for use.
+type daemonQuery struct {
+	asked    bool
+	deployed plan.Deployment
+	err      error
+}
+
+// deployment returns what the daemon has deployed. The error wraps remote.ErrNoDaemon if none is running.
+func (q *daemonQuery) deployment(ctx context.Context, cfg *config.Config) (*plan.Deployment, error) {
+	if !q.asked {
+		q.asked, q.err = true, q.ask(ctx, cfg)
+	}
+	return &q.deployed, q.err
+}
+
+func (q *daemonQuery) ask(ctx context.Context, cfg *config.Config) error {
+	client, err := remote.NewClient(cfg)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	defer cancel()
+	return client.Get(ctx, "/v1/deployment", nil, &q.deployed)
+}
+
+// exclusions returns the entries of source.exclude_columns with which the daemon was started, and whether it answers.
+func (q *daemonQuery) exclusions(ctx context.Context, cfg *config.Config) (entries []string, answered bool) {
+	deployed, err := q.deployment(ctx, cfg)
+	if err != nil {
+		return nil, false
+	}
+	for _, s := range deployed.Settings {
+		if strings.HasPrefix(s.Name, "source.exclude_columns[") {
+			entries = append(entries, s.Value)
+		}
+	}
+	return entries, true
+}
