@@ -21,6 +21,11 @@ type Checkpoint struct {
 	Time      time.Time     `json:"time"`
 }
 
+// restartHint is the remedy for a checkpoint from which the projector cannot continue. The daemon removes such a
+// checkpoint when it starts.
+const restartHint = "restart the daemon (lanternist run): the projector then continues with the oldest event of the journal; " +
+	"in a Go program, call stream.Forget"
+
 // checkpointKey returns the key of a projector's checkpoint in the control store.
 func checkpointKey(name string) string { return "streams/checkpoint/" + name }
 
@@ -35,7 +40,7 @@ func LoadCheckpoint(ctx context.Context, store control.Store, name string) (cp C
 		return Checkpoint{}, false, nil
 	}
 	if err := json.Unmarshal(value, &cp); err != nil {
-		return Checkpoint{}, false, projectors.Fatalf("have the checkpoint forgotten", "read checkpoint of %s: %w", name, err)
+		return Checkpoint{}, false, projectors.Fatalf(restartHint, "read checkpoint of %s: %w", name, err)
 	}
 	return cp, true, nil
 }
@@ -65,11 +70,11 @@ func (p *Projector) resume(ctx context.Context) (Checkpoint, error) {
 		return cp, p.put(ctx, cp) // so that it begins at the same place if it ends before its first event
 	}
 	if id := j.Identity(); cp.JournalID != id {
-		return Checkpoint{}, projectors.Fatalf("say where it is to begin, and have its checkpoint forgotten",
+		return Checkpoint{}, projectors.Fatalf(restartHint,
 			"the checkpoint is of journal %s, not of %s: its offset means nothing here", cp.JournalID, id)
 	}
 	if head := j.Head().Offset; cp.Offset > head {
-		return Checkpoint{}, projectors.Fatalf("restore the newer journal, or have the checkpoint forgotten",
+		return Checkpoint{}, projectors.Fatalf("restore the newer journal, or "+restartHint,
 			"the journal ends at %s, before the checkpoint at %s: it is an older copy", head, cp.Offset)
 	}
 	if err := j.Retains(cp.Offset + 1); err != nil {

@@ -273,7 +273,7 @@ func (p *Projector) saveLast(ctx context.Context) error {
 // lasting makes an error of the journal fatal if repeating the operation cannot succeed.
 func lasting(err error) error {
 	if _, gone := errors.AsType[*projectors.NotRetainedError](err); gone {
-		return projectors.Fatalf("have its checkpoint forgotten and say where it is to begin: what is missing is not held any more", "%w", err)
+		return projectors.Fatalf(restartHint, "%w", err)
 	}
 	if errors.Is(err, journal.ErrCorrupt) || errors.Is(err, journal.ErrUnknownSchema) {
 		return projectors.Fatalf("restore the damaged batches, or have the projector begin after them", "%w", err)
