@@ -90,7 +90,7 @@ type lastingError struct{ text string }
 
 func (e *lastingError) Error() string { return e.text }
 
-// transaction returns the writes of a transaction, which may still have to be read.
+// transaction returns the cache entry of a transaction. A new entry is empty, and the caller fills it from the journal.
 func (w *writes) transaction(j *journal.Journal, lsn pglogrepl.LSN) *transactionWrites {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -26,7 +26,8 @@ type item struct {
 	key, value uint32 // lengths
 }
 
-// add copies a record. Its value is a header, which the caller writes into the returned slice, followed by value.
+// add appends a copy of key and value, and reserves header bytes before the value. It returns the reserved bytes, which
+// the caller fills.
 func (r *records) add(key []byte, header int, value []byte) (head []byte) {
 	size := len(key) + header + len(value)
 	b := r.room(size)

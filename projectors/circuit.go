@@ -364,7 +364,8 @@ func (c *Circuit) wasRead(probe bool, err error) {
 	if probe {
 		c.reads.probing = false
 	}
-	// A reader that reached its deadline has often waited for a request of another one.
+	// An exceeded deadline counts as a failure. Readers can share one request, so a reader's own deadline may pass before
+	// that request returns ErrUnanswered.
 	if errors.Is(err, ErrUnanswered) || errors.Is(err, context.DeadlineExceeded) {
 		c.reads.failed(err, probe, c.failuresMax)
 		return

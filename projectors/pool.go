@@ -26,7 +26,7 @@ type pool struct {
 	last             event.Offset // see Overwriter; 0 in most rounds
 	running          sync.WaitGroup
 	written          bool              // something was handed to a worker
-	piecesInProgress []pieceInProgress // of rows; see beginRows
+	piecesInProgress []pieceInProgress // pieces of rows that were handed to workers and may not be written yet
 }
 
 func newPool(workers []*worker) *pool {

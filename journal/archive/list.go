@@ -21,8 +21,8 @@ type listing struct {
 	files     []*file // that follow each other up to the newest, including missing ones
 	older     []*file // from before a time in which nothing was archived
 	beginning bool    // the first of files has the journal's first batch
-	count     int     // of files that are there, older ones too
-	bytes     int64   // of them
+	count     int     // number of files that exist in the blob store, including the older ones
+	bytes     int64   // total size of these files
 }
 
 // listFiles finds the files of a journal, in order.

@@ -29,8 +29,9 @@ const fixQuery = `UPDATE lanternist.pending SET content = CASE WHEN content ? 'r
 	WHERE stream = $1 AND name = $2 AND kind = 'call'
 	RETURNING content, CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'local', true) END`
 
-// fixRows replaces the request of a call by the one that all attempts send. If that is not possible, it returns the
-// outcome of the attempt.
+// fixRows reads the row values that a call uses and stores them in its request, so that every attempt sends the same
+// values. If an earlier attempt has stored values, the call uses those. If fixed is false, the call must not be sent, and
+// o is the outcome of this attempt.
 func (x *Executor) fixRows(ctx context.Context, c *call) (o outcome, fixed bool) {
 	ctx, cancel := context.WithTimeout(ctx, rowsTimeout)
 	defer cancel()
