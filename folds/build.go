@@ -44,6 +44,7 @@ func (s *Set) Run(ctx context.Context, between Turns, after After) error {
 		waits.Reset()
 		select {
 		case <-tick.C:
+		case <-s.wake:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -51,11 +52,11 @@ func (s *Set) Run(ctx context.Context, between Turns, after After) error {
 }
 
 func (s *Set) buildAll(ctx context.Context, between Turns, after After) error {
-	for _, t := range s.tables {
+	for _, t := range s.all() {
 		if _, loaded := s.load(); !loaded || s.current(t) {
 			continue
 		}
-		if err := s.build(ctx, t, between, after); err != nil {
+		if err := s.buildUnlessLeaving(ctx, t, between, after); err != nil {
 			return fmt.Errorf("build fold %s: %w", t.Name, err)
 		}
 	}
@@ -120,7 +121,7 @@ func (s *Set) build(ctx context.Context, t *table, between Turns, after After) e
 // Fill builds the table of a fold in another mirror, from the event store that is there. oid is the fold's table, and
 // events that of the event store.
 func (s *Set) Fill(ctx context.Context, m *mirror.Mirror, oid, events uint32) error {
-	for _, t := range s.tables {
+	for _, t := range s.all() {
 		if t.schema.OID != oid {
 			continue
 		}

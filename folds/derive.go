@@ -28,12 +28,12 @@ func (s *Set) Derive(dst []event.Event, batch *mirror.Batch, events, rest []even
 		s.later = nil
 	}
 	ev := &events[len(events)-1]
-	if ev.Schema == nil || !domain.IsEventStore(ev.Schema) {
+	if len(s.all()) == 0 || ev.Schema == nil || !domain.IsEventStore(ev.Schema) {
 		return dst, nil
 	}
 	switch ev.Op {
 	case event.Truncate:
-		for _, t := range s.tables {
+		for _, t := range s.all() {
 			if t.live {
 				clear(t.absent)
 				dst = append(dst, event.Event{Op: event.Truncate, Schema: t.schema})
@@ -55,7 +55,7 @@ func (s *Set) Derive(dst []event.Event, batch *mirror.Batch, events, rest []even
 // each calls derive for the folds of the stream's category.
 func (s *Set) each(dst []event.Event, e *domain.StoredEvent, derive func(*table, []event.Event) ([]event.Event, error)) ([]event.Event, error) {
 	category, _, ok := strings.Cut(e.Stream, "-")
-	for _, t := range s.tables {
+	for _, t := range s.all() {
 		if !t.live || !ok || category != t.Category {
 			continue
 		}

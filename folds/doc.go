@@ -8,7 +8,7 @@
 // Invariants: a row follows from its stream's events and the fold alone. So both ways make the same row, and a crash
 // loses nothing that the journal does not bring again. A table is complete only when it has a row of every stream, by
 // the present declaration of the fold. It is built again when the fold, the contracts that it casts by, or the load of
-// the event store has changed.
+// the event store has changed. Put and Remove change the folds while the pump runs, with the same result as a start.
 //
 // It does not read definitions or evaluate them: that is package domain's. See ARCHITECTURE.md.
 package folds

@@ -47,7 +47,8 @@ type world struct {
 	catalog []*row.Schema
 	set     *Set
 
-	stop func()
+	stop         func()
+	beforeFinish func(context.Context) // called when a build has loaded its rows; may be nil
 }
 
 func newWorld(t *testing.T) *world {
@@ -119,6 +120,9 @@ func (w *world) start(declared string) {
 
 // after returns a position after lsn, and makes the stream reach it.
 func (w *world) after(ctx context.Context, lsn pglogrepl.LSN) (pglogrepl.LSN, error) {
+	if w.beforeFinish != nil {
+		w.beforeFinish(ctx)
+	}
 	after, err := cdc.PositionAfter(ctx, w.cfg, lsn)
 	w.reader.RequestPosition(after)
 	return after, err
@@ -137,7 +141,7 @@ func (w *world) reach() {
 			return fmt.Errorf("mirror is at %v, want %v", p.LSN, until)
 		}
 		return w.pump.Do(w.t.Context(), func(context.Context) error {
-			for _, t := range w.set.tables {
+			for _, t := range w.set.all() {
 				if !t.built.Load() || !w.set.current(t) {
 					return fmt.Errorf("fold %s is not built", t.Name)
 				}
@@ -220,7 +224,7 @@ func (w *world) compare() (rows int) {
 	snapshot, err := w.mirror.Snapshot(w.t.Context())
 	w.check(err)
 	defer snapshot.Close()
-	for _, t := range w.set.tables {
+	for _, t := range w.set.all() {
 		want := w.replay(t.Fold)
 		w.check(snapshot.Scan(t.schema.OID, nil, func(key []byte, rec mirror.Record) error {
 			rows++

@@ -29,7 +29,7 @@ func (c collector) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c collector) Collect(out chan<- prometheus.Metric) {
-	for _, t := range c.set.tables {
+	for _, t := range c.set.all() {
 		complete := 0.0
 		if t.built.Load() {
 			complete = 1

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -52,12 +53,17 @@ type record struct {
 
 // Set is the declared folds with their tables. Derive and Derives are those of ingest.Deriver.
 type Set struct {
-	control control.Store
-	mirror  *mirror.Mirror
-	events  func() *row.Schema
-	log     *slog.Logger
-	tables  []*table
-	retired []uint32 // tables of folds that are not declared any more
+	control  control.Store
+	registry *schemas.Registry
+	mirror   *mirror.Mirror
+	events   func() *row.Schema
+	log      *slog.Logger
+	tables   atomic.Pointer[[]*table] // replaced only between two deliveries
+	wake     chan struct{}            // makes Run look at the tables
+	retired  []uint32                 // tables of folds that are not declared any more
+
+	mu      sync.Mutex
+	records map[string]record // as stored, by name; also of folds that are not declared any more
 
 	later map[string]int // see last
 }
@@ -76,20 +82,22 @@ type table struct {
 	told     time.Time     // when the log was told last of an event that could not be applied
 	failures atomic.Uint64 // events that could not be applied, each time that it was tried; safe
 	built    atomic.Bool   // the table is complete; safe
+
+	building  sync.Mutex                              // held during a build
+	interrupt atomic.Pointer[context.CancelCauseFunc] // ends that build
+	leaving   atomic.Bool                             // the fold is being replaced or removed, or was; safe
 }
 
 // Open registers the tables of compiled folds; there may be none. The tables do not change before Attach.
 func Open(ctx context.Context, declared []*domain.Fold, store control.Store, registry *schemas.Registry, log *slog.Logger) (*Set, error) {
-	s := &Set{control: store, log: log}
-	records, taken := map[string]record{}, map[uint32]bool{}
+	s := &Set{control: store, registry: registry, log: log, wake: make(chan struct{}, 1), records: map[string]record{}}
 	err := store.List(ctx, keyRecord, func(key string, value []byte) error {
 		var r record
 		if err := json.Unmarshal(value, &r); err != nil || !Owns(r.OID) {
 			return errors.Join(fmt.Errorf("%s is damaged: %q", key, value), err)
 		}
 		name := strings.TrimPrefix(key, keyRecord)
-		records[name] = r
-		taken[r.OID] = true
+		s.records[name] = r
 		if !slices.ContainsFunc(declared, func(f *domain.Fold) bool { return f.Name == name }) {
 			s.retired = append(s.retired, r.OID)
 		}
@@ -98,31 +106,73 @@ func Open(ctx context.Context, declared []*domain.Fold, store control.Store, reg
 	if err != nil {
 		return nil, fmt.Errorf("read folds: %w", err)
 	}
+	var tables []*table
 	for _, f := range declared {
-		t := &table{Fold: f, record: records[f.Name], absent: map[string]int64{}, log: log}
-		if t.record.OID == 0 {
-			oid := oidOf(f.Name)
-			for taken[oid] {
-				oid = firstOID + (oid+1)%(1<<16)
-			}
-			taken[oid], t.record.OID = true, oid
-			if err := s.put(ctx, t, t.record); err != nil {
-				return nil, err
-			}
+		t, err := s.register(ctx, f)
+		if err != nil {
+			return nil, err
 		}
-		schema := *f.Schema()
-		schema.OID = t.record.OID
-		for _, had := range registry.Versions(schema.OID) {
-			if had.QualifiedName() != schema.QualifiedName() {
-				return nil, fmt.Errorf("table %d of fold %s is %s in the source: the two cannot be told apart", schema.OID, f.Name, had.QualifiedName())
-			}
-		}
-		if t.schema, err = registry.Register(ctx, &schema); err != nil {
-			return nil, fmt.Errorf("register the table of fold %s: %w", f.Name, err)
-		}
-		s.tables = append(s.tables, t)
+		tables = append(tables, t)
 	}
+	s.tables.Store(&tables)
 	return s, nil
+}
+
+// register stores the number and the definition of a fold's table, and returns a table that events do not change yet.
+func (s *Set) register(ctx context.Context, f *domain.Fold) (t *table, err error) {
+	schema := *f.Schema()
+	s.mu.Lock()
+	t, schema.OID = &table{Fold: f, record: s.records[f.Name], absent: map[string]int64{}, log: s.log}, s.oidFor(f.Name, nil)
+	s.mu.Unlock()
+	if t.record.OID == 0 {
+		if err := s.put(ctx, t, record{OID: schema.OID}); err != nil {
+			return nil, err
+		}
+	}
+	for _, had := range s.registry.Versions(schema.OID) {
+		if had.QualifiedName() != schema.QualifiedName() {
+			return nil, fmt.Errorf("table %d of fold %s is %s in the source: the two cannot be told apart", schema.OID, f.Name, had.QualifiedName())
+		}
+	}
+	if t.schema, err = s.registry.Register(ctx, &schema); err != nil {
+		return nil, fmt.Errorf("register the table of fold %s: %w", f.Name, err)
+	}
+	return t, nil
+}
+
+// oidFor returns the number that a fold's table has. A new fold gets one that is neither stored nor among taken. The
+// caller holds mu.
+func (s *Set) oidFor(name string, taken []uint32) uint32 {
+	if r, known := s.records[name]; known {
+		return r.OID
+	}
+	taken = slices.Clone(taken)
+	for _, r := range s.records {
+		taken = append(taken, r.OID)
+	}
+	oid := oidOf(name)
+	for slices.Contains(taken, oid) {
+		oid = firstOID + (oid+1)%(1<<16)
+	}
+	return oid
+}
+
+// all returns the present tables. The slice must not be changed.
+func (s *Set) all() []*table {
+	if tables := s.tables.Load(); tables != nil {
+		return *tables
+	}
+	return nil
+}
+
+// find returns the table of the fold with a name, or nil.
+func (s *Set) find(name string) *table {
+	for _, t := range s.all() {
+		if t.Name == name {
+			return t
+		}
+	}
+	return nil
 }
 
 // Definitions returns the definitions of the tables that folds will have. They are not registered, and serve to check
@@ -139,22 +189,14 @@ func Definitions(declared []*domain.Fold) []*row.Schema {
 
 // Are reports whether the set has exactly these folds, as they are declared now.
 func (s *Set) Are(declared []*domain.Fold) bool {
-	if len(declared) != len(s.tables) {
-		return false
-	}
-	for _, f := range declared {
-		if !slices.ContainsFunc(s.tables, func(t *table) bool { return t.Name == f.Name && t.Hash() == f.Hash() }) {
-			return false
-		}
-	}
-	return true
+	return len(declared) == len(s.all()) && !slices.ContainsFunc(declared, func(f *domain.Fold) bool { return !s.Has(f) })
 }
 
 // Schemas returns the registered definitions of the folds' tables.
 func (s *Set) Schemas() []*row.Schema {
-	all := make([]*row.Schema, len(s.tables))
-	for i, t := range s.tables {
-		all[i] = t.schema
+	all := []*row.Schema{}
+	for _, t := range s.all() {
+		all = append(all, t.schema)
 	}
 	return all
 }
@@ -173,7 +215,7 @@ func (s *Set) Attach(m *mirror.Mirror, events func() *row.Schema) error {
 			return err
 		}
 	}
-	for _, t := range s.tables {
+	for _, t := range s.all() {
 		t.live = s.current(t)
 		if t.built.Store(t.live); t.live {
 			continue
@@ -211,5 +253,8 @@ func (s *Set) put(ctx context.Context, t *table, r record) error {
 		return fmt.Errorf("write the state of fold %s: %w", t.Name, err)
 	}
 	t.record = r
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.records[t.Name] = r
 	return nil
 }
