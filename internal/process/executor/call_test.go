@@ -63,9 +63,9 @@ func TestSlowServiceKeepsItsLimit(t *testing.T) {
 	r.crash()
 	r.Exec("SELECT shop.send(n, 'begun') FROM generate_series(1, 10) n")
 	r.decide()
-	r.x.callers["slow"].took.Store(1)
+	r.x.now().callers["slow"].took.Store(1)
 	var running sync.WaitGroup
-	running.Go(func() { r.x.callers["slow"].run(ctx) })
+	running.Go(func() { r.x.now().callers["slow"].run(ctx) })
 	defer running.Wait()
 	defer stop()
 	await := func(want, query string) {

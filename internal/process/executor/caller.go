@@ -48,24 +48,50 @@ type call struct {
 	blocked    bool // the attempt before met a configuration error
 	followed   bool // more calls are waiting; their commits make that of an SQL step durable
 	process    *process.Process
+	client     *client // for whose timeout the lease lasts; nil if the caller of SQL steps has leased the call
 }
 
 // caller makes the calls to one service, or all SQL calls. So a slow service delays no other.
 type caller struct {
-	x       *Executor
-	target  string
-	workers int
-	timeout time.Duration
-	wake    signal
-	client  *client // nil for SQL
+	x      *Executor
+	target string
+	wake   signal
 
-	queue   chan []*call // from which idle workers receive: one call, or those of a pipeline
+	settings atomic.Pointer[callerSettings]
+	removed  atomic.Bool // the service is not configured any more
+
+	queue   chan []*call    // from which idle workers receive: one call, or those of a pipeline
+	workers []chan struct{} // one for each worker, which ends when it is closed; belongs to run
 	working sync.WaitGroup
 	leased  atomic.Int64 // calls that run, or wait for a worker
 	storing atomic.Int64 // results that are not stored yet
 	took    atomic.Int64 // the duration of the last attempt
 	backlog atomic.Bool  // more calls may be due than were leased
 }
+
+// callerSettings are the settings of a caller at one moment. A value is immutable.
+type callerSettings struct {
+	workers int
+	timeout time.Duration
+	client  *client // nil for SQL
+}
+
+// closeConnections closes the connections to the service that no request uses.
+func (s *callerSettings) closeConnections() {
+	if s.client != nil {
+		s.client.http.CloseIdleConnections()
+	}
+}
+
+// newCaller returns a caller without workers.
+func newCaller(x *Executor, target string) *caller {
+	c := &caller{x: x, target: target, wake: newSignal(), queue: make(chan []*call)}
+	c.settings.Store(&callerSettings{})
+	return c
+}
+
+// concurrency returns how many calls may run at once.
+func (c *caller) concurrency() int { return c.settings.Load().workers }
 
 // While attempts are fast, a caller leases more calls than it can run at once, because each lease costs a transaction.
 const (
@@ -77,22 +103,33 @@ const (
 
 // free returns how many calls to lease.
 func (c *caller) free() int {
-	limit, leased := c.workers, int(c.leased.Load())
-	if took := time.Duration(c.took.Load()); took > 0 && took < fastAttempt && leased <= 2*c.workers {
+	limit, leased := c.concurrency(), int(c.leased.Load())
+	if took := time.Duration(c.took.Load()); took > 0 && took < fastAttempt && leased <= 2*limit {
 		limit *= aheadFactor
 	}
 	return min(limit-leased, maxChanges-int(c.storing.Load()))
 }
 
 // isBehind reports whether all workers are busy, and more calls may be due than are leased.
-func (c *caller) isBehind() bool { return c.backlog.Load() && int(c.leased.Load()) >= c.workers }
+func (c *caller) isBehind() bool { return c.backlog.Load() && int(c.leased.Load()) >= c.concurrency() }
 
+// run makes calls until the context ends, or the service is removed.
 func (c *caller) run(ctx context.Context) {
-	c.queue = make(chan []*call)
-	for range c.workers {
-		c.working.Go(func() { c.work(ctx) })
-	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
 	c.x.repeat(ctx, "call "+c.target, c.wake, func(limited context.Context) (time.Duration, error) {
+		if dropped, err := c.dropIfUnused(limited); err != nil {
+			return 0, err
+		} else if dropped {
+			stop()
+			return 0, nil
+		}
+		if len(c.x.Processes()) == 0 {
+			c.setWorkers(ctx, 0)
+			c.settings.Load().closeConnections()
+			return pollInterval, nil
+		}
+		c.setWorkers(ctx, c.concurrency())
 		c.backlog.Store(true)
 		free := c.free()
 		if free <= 0 {
@@ -106,10 +143,22 @@ func (c *caller) run(ctx context.Context) {
 		}
 		return pause, err
 	})
+	c.setWorkers(ctx, 0)
 	c.working.Wait()
-	if c.client != nil {
-		c.client.http.CloseIdleConnections()
+	c.settings.Load().closeConnections()
+}
+
+// setWorkers starts or ends workers until there are n. A worker finishes its attempt before it ends.
+func (c *caller) setWorkers(ctx context.Context, n int) {
+	for len(c.workers) < n {
+		ended := make(chan struct{})
+		c.workers = append(c.workers, ended)
+		c.working.Go(func() { c.work(ctx, ended) })
 	}
+	for _, ended := range c.workers[n:] {
+		close(ended)
+	}
+	c.workers = c.workers[:n]
 }
 
 const (
@@ -128,17 +177,18 @@ const (
 // lease takes calls that are due, and returns the time until the next one is. If this program stops, they are due
 // again when the lease ends.
 func (c *caller) lease(ctx context.Context, most int) (calls []*call, pause time.Duration, err error) {
+	now, settings := c.x.now(), c.settings.Load()
 	var batch pgx.Batch
 	batch.Queue(useIndexes)
-	if c.client == nil { // the commit of an SQL step makes its lease durable, too
+	if settings.client == nil { // the commit of an SQL step makes its lease durable, too
 		batch.Queue("SELECT set_config('synchronous_commit', 'off', true)")
 	}
-	batch.Queue(leaseQuery, c.target, c.x.names, most, c.timeout+leaseMargin).Query(func(rows pgx.Rows) (err error) {
+	batch.Queue(leaseQuery, c.target, now.names, most, settings.timeout+leaseMargin).Query(func(rows pgx.Rows) (err error) {
 		calls, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (*call, error) {
-			one := &call{}
+			one := &call{client: settings.client}
 			err := row.Scan(&one.stream, &one.id, &one.attempt, &one.blocked, &one.request)
 			name, _, _ := strings.Cut(one.stream, "-")
-			one.process = c.x.Process(name)
+			one.process = now.process(name)
 			return one, err
 		})
 		return err
@@ -157,7 +207,7 @@ func (c *caller) lease(ctx context.Context, most int) (calls []*call, pause time
 func (c *caller) offer(ctx context.Context, calls []*call) {
 	waiting, cancel := context.WithTimeout(ctx, maxQueued)
 	defer cancel()
-	for _, group := range c.x.group(calls, c.workers) {
+	for _, group := range c.x.group(calls, c.concurrency()) {
 		faultpoint.Hit("process", "leased")
 		if waiting.Err() == nil {
 			select {
@@ -173,8 +223,8 @@ func (c *caller) offer(ctx context.Context, calls []*call) {
 	}
 }
 
-// work makes attempts until the context ends. A goroutine for each attempt would have to grow its stack every time.
-func (c *caller) work(ctx context.Context) {
+// work makes attempts until ended is closed. A goroutine for each attempt would have to grow its stack every time.
+func (c *caller) work(ctx context.Context, ended <-chan struct{}) {
 	for {
 		select {
 		case group := <-c.queue:
@@ -183,11 +233,13 @@ func (c *caller) work(ctx context.Context) {
 			c.took.Store(int64(time.Since(began)) / int64(len(group)))
 			for n, one := range group {
 				if outcomes[n].class != deferred {
-					c.x.metrics.calls.WithLabelValues(one.process.Name, c.target, string(outcomes[n].class)).Inc()
+					c.x.measure(one.process.Name, func() {
+						c.x.metrics.calls.WithLabelValues(one.process.Name, c.target, string(outcomes[n].class)).Inc()
+					})
 				}
 				c.working.Go(func() { c.complete(ctx, one, outcomes[n]) })
 			}
-		case <-ctx.Done():
+		case <-ended:
 			return
 		}
 	}
@@ -201,7 +253,7 @@ func (c *caller) attempt(ctx context.Context, group []*call) []outcome {
 		}
 		return c.x.callPipeline(ctx, group)
 	}
-	group[0].followed = int(c.leased.Load()) > c.workers
+	group[0].followed = int(c.leased.Load()) > c.concurrency()
 	return []outcome{c.x.attempt(ctx, group[0])}
 }
 
@@ -245,8 +297,11 @@ func (x *Executor) attempt(ctx context.Context, c *call) outcome {
 	if err := x.renewKey(ctx, c); err != nil {
 		return outcome{class: failed, reason: err.Error()}
 	}
-	if to := x.callers[c.HTTP.Service]; to != nil && to.client != nil {
-		return to.client.send(ctx, c)
+	if to := x.now().callers[c.HTTP.Service]; c.client == nil && to != nil { // the service was added after the decision
+		c.client = to.settings.Load().client
+	}
+	if c.client != nil {
+		return c.client.send(ctx, c)
 	}
 	return outcome{class: blocked, reason: fmt.Sprintf("the service %q is not configured", c.HTTP.Service)}
 }

@@ -35,6 +35,9 @@ func (d *Decider) Upgrade(ctx context.Context) error {
 func (d *Decider) upgrade(ctx context.Context, keys []string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.retired {
+		return ErrRetired
+	}
 	all := make([]*instance, len(keys))
 	for n, key := range keys {
 		all[n] = d.instance(key)

@@ -17,7 +17,8 @@ const installHint = "run: lanternist migrations apply; then grant the role the r
 // Check returns what keeps the processes from running: missing migrations or privileges, and instances that the
 // definitions would strand. err is set if the database cannot be asked.
 func (x *Executor) Check(ctx context.Context) (problems []error, err error) {
-	if len(x.processes) == 0 {
+	processes := x.Processes()
+	if len(processes) == 0 {
 		return nil, nil
 	}
 	var allowed, typed bool
@@ -34,8 +35,8 @@ func (x *Executor) Check(ctx context.Context) (problems []error, err error) {
 	case !typed:
 		problems = append(problems, errors.New("the database refuses the event types process.*; run: lanternist migrations apply"))
 	}
-	for _, p := range x.processes {
-		for _, check := range []func(context.Context, *process.Process) ([]error, error){x.checkEmit, x.stranded} {
+	for _, p := range processes {
+		for _, check := range []func(context.Context, *process.Process) ([]error, error){x.checkEmit, x.strandedStates, x.strandedCalls} {
 			some, err := check(ctx, p)
 			if err != nil {
 				return nil, err
@@ -105,8 +106,8 @@ func (x *Executor) Active(ctx context.Context, name string) (Group, error) {
 	return all[0], nil
 }
 
-// stranded returns a problem for each state and each service that instances need, and that no longer exists.
-func (x *Executor) stranded(ctx context.Context, p *process.Process) (problems []error, err error) {
+// strandedStates returns a problem for each state that has instances and no longer exists.
+func (x *Executor) strandedStates(ctx context.Context, p *process.Process) (problems []error, err error) {
 	states, err := x.groups(ctx, p.Name, "state", "lanternist.instances WHERE status <> 'undoing' AND")
 	if err != nil {
 		return nil, err
@@ -117,9 +118,14 @@ func (x *Executor) stranded(ctx context.Context, p *process.Process) (problems [
 				"or give its new name: moved: {%s: NEW}", p.Name, g.Name, g, g.Name))
 		}
 	}
+	return problems, nil
+}
+
+// strandedCalls returns a problem for each service that has open calls and no longer exists.
+func (x *Executor) strandedCalls(ctx context.Context, p *process.Process) (problems []error, err error) {
 	targets, err := x.groups(ctx, p.Name, "target", "lanternist.pending WHERE kind = 'call' AND")
 	for _, g := range targets {
-		if x.callers[g.Name] == nil {
+		if x.now().callers[g.Name] == nil {
 			problems = append(problems, p.Problemf(0, "the service %q is not configured any more, which would strand %v of %s; "+
 				"keep it until their calls have ended", g.Name, g, p.Name))
 		}

@@ -55,6 +55,12 @@ func (c *clock) trusts(now reading) bool {
 
 // tick does the work that is due, and returns the time until there is more.
 func (c *clock) tick(ctx context.Context) (pause time.Duration, err error) {
+	names := c.x.now().names
+	if len(names) == 0 {
+		c.last = reading{} // the clocks drift apart until there is a process
+		c.x.metrics.suspended.Store(false)
+		return pollInterval, nil
+	}
 	now := reading{before: time.Now()}
 	if now.database, err = c.read(ctx); err != nil {
 		return 0, err
@@ -62,7 +68,7 @@ func (c *clock) tick(ctx context.Context) (pause time.Duration, err error) {
 	now.after = time.Now()
 	trusted, contended := c.trusts(now), false
 	pause = pollInterval
-	for _, name := range c.x.names {
+	for _, name := range names {
 		var next *time.Time
 		var waiting bool
 		err := c.x.pool.QueryRow(ctx, `SELECT (SELECT due FROM lanternist.pending WHERE kind = 'timer' AND target = $1 ORDER BY due LIMIT 1),

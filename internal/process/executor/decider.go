@@ -28,6 +28,7 @@ type Decider struct {
 	queued  atomic.Bool // a call of the present batch waits behind many others
 
 	mu      sync.Mutex
+	retired bool // see Retire
 	cache   cache
 	expired time.Time // up to when early events were deleted
 }
@@ -48,6 +49,9 @@ func (d *Decider) Reads(eventType, stream string) bool {
 func (d *Decider) Handle(ctx context.Context, events []event.Envelope) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.retired {
+		return ErrRetired
+	}
 	var all []*instance
 	byKey := map[string]*instance{}
 	for n := range events {
@@ -259,7 +263,11 @@ func (d *Decider) stored(p *plan) {
 	for _, row := range p.Set {
 		switch {
 		case row.Kind == kindCall:
-			to := d.x.callers[row.Target]
+			to := d.x.now().callers[row.Target]
+			if to == nil {
+				d.x.log.Error("call waits until its service is configured again", "process", d.process.Name, "key", p.of.key, "service", row.Target)
+				continue
+			}
 			if to.isBehind() {
 				d.queued.Store(true)
 			}

@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/process"
 )
 
-// Config configures an Executor.
+// Config configures an Executor. Processes and services can also be put and removed later.
 type Config struct {
 	Processes []*process.Process
 	// Services has the HTTP services that steps may call, by name. Default none.
@@ -29,9 +29,6 @@ type Config struct {
 type Executor struct {
 	pool      *pgxpool.Pool
 	log       *slog.Logger
-	processes []*process.Process
-	names     []string           // of the processes
-	callers   map[string]*caller // by target
 	clock     *clock
 	results   chan *submission
 	metrics   *metrics
@@ -39,57 +36,51 @@ type Executor struct {
 	slow      slowFunctions
 	noBatches atomic.Bool // lanternist.advance_batch is not installed, or not granted
 	prepares  func() bool // reports whether connections keep prepared statements; those of a pooler do not
+
+	deployed atomic.Pointer[deployed]
+	changing sync.RWMutex // held to replace deployed; its readers record metrics
+	changed  signal       // wakes runCallers
+	recount  signal       // wakes count
 }
 
 // New returns an executor. It does no I/O.
 func New(cfg Config, pool *pgxpool.Pool, log *slog.Logger) *Executor {
-	x := &Executor{pool: pool, log: log, processes: cfg.Processes, results: make(chan *submission), metrics: newMetrics()}
-	x.readRows = cfg.Rows
+	x := &Executor{pool: pool, log: log, results: make(chan *submission), metrics: newMetrics()}
+	x.readRows, x.changed, x.recount = cfg.Rows, newSignal(), newSignal()
 	x.prepares = sync.OnceValue(func() bool { // Config makes a deep copy
 		return pool.Config().ConnConfig.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
 	})
-	for _, p := range cfg.Processes {
-		x.names = append(x.names, p.Name)
-	}
 	x.clock = &clock{x: x, wake: newSignal(), read: x.databaseTime}
-	x.callers = map[string]*caller{
-		sqlTarget: {x: x, target: sqlTarget, workers: cmp.Or(cfg.SQLConcurrency, 2), timeout: sqlTimeout, wake: newSignal()},
-	}
+	sql := newCaller(x, sqlTarget)
+	sql.settings.Store(&callerSettings{workers: cmp.Or(cfg.SQLConcurrency, 2), timeout: sqlTimeout})
+	x.deployed.Store(&deployed{callers: map[string]*caller{sqlTarget: sql}})
 	for name, s := range cfg.Services {
-		c := newClient(s)
-		x.callers[name] = &caller{x: x, target: name, workers: c.Concurrency, timeout: c.Timeout, wake: newSignal(), client: c}
+		x.PutService(name, s)
+	}
+	for _, p := range cfg.Processes {
+		x.PutProcess(p)
 	}
 	return x
 }
 
-// Processes returns the definitions. The slice must not be changed.
-func (x *Executor) Processes() []*process.Process { return x.processes }
+// Processes returns the present definitions. The slice must not be changed.
+func (x *Executor) Processes() []*process.Process { return x.now().processes }
 
-// Process returns the definition with a name, or nil.
-func (x *Executor) Process(name string) *process.Process {
-	for _, p := range x.processes {
-		if p.Name == name {
-			return p
-		}
-	}
-	return nil
-}
+// Process returns the present definition with a name, or nil.
+func (x *Executor) Process(name string) *process.Process { return x.now().process(name) }
 
 // Pool returns the connections to the event store's database.
 func (x *Executor) Pool() *pgxpool.Pool { return x.pool }
 
 // Run runs the clock and the callers until the context ends, and returns its cause. It logs errors and retries.
+// Without processes it only expires locks, so their tables need not exist.
 func (x *Executor) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	running.Go(func() { x.repeat(ctx, "expire locks", nil, x.expireLocks) })
-	if len(x.processes) > 0 {
-		running.Go(func() { x.repeat(ctx, "fire timers", x.clock.wake, x.clock.tick) })
-		running.Go(func() { x.repeat(ctx, "count instances", nil, x.count) })
-		running.Go(func() { x.storeResults(ctx) })
-		for _, c := range x.callers {
-			running.Go(func() { c.run(ctx) })
-		}
-	}
+	running.Go(func() { x.repeat(ctx, "fire timers", x.clock.wake, x.clock.tick) })
+	running.Go(func() { x.repeat(ctx, "count instances", x.recount, x.count) })
+	running.Go(func() { x.storeResults(ctx) })
+	running.Go(func() { x.runCallers(ctx) })
 	running.Wait()
 	return context.Cause(ctx)
 }

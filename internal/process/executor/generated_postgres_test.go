@@ -102,7 +102,7 @@ func (s *postgresSystem) checkEmpty() {
 
 func (s *postgresSystem) restart(definition string) {
 	s.deploy(definition)
-	s.x.callers[sqlTarget].timeout = partnerTimeout
+	s.x.now().callers[sqlTarget].settings.Load().timeout = partnerTimeout
 	s.must(s.deciders[0].Upgrade(s.t.Context()))
 }
 

@@ -37,6 +37,15 @@ func newMetrics() *metrics {
 	}
 }
 
+// forget deletes the series that have these labels.
+func (m *metrics) forget(labels prometheus.Labels) {
+	for _, v := range []*prometheus.MetricVec{
+		m.active.MetricVec, m.stuck.MetricVec, m.overdue.MetricVec, m.blocked.MetricVec, m.inputs.MetricVec, m.calls.MetricVec,
+	} {
+		v.DeletePartialMatch(labels)
+	}
+}
+
 // Register exports the metrics of the processes.
 func (x *Executor) Register(registerer prometheus.Registerer) error {
 	m := x.metrics
@@ -61,7 +70,7 @@ const ofProcess = "stream >= $1::text || '-' AND stream < $1::text || '.'"
 
 // count sets the gauges.
 func (x *Executor) count(ctx context.Context) (time.Duration, error) {
-	for _, name := range x.names {
+	for _, name := range x.now().names {
 		var active, stuck, overdue, blocked float64
 		err := x.pool.QueryRow(ctx, `SELECT count(*), count(*) FILTER (WHERE status = 'stuck'),
 			count(*) FILTER (WHERE status = 'running' AND due < now() - $2::interval),
@@ -70,10 +79,12 @@ func (x *Executor) count(ctx context.Context) (time.Duration, error) {
 		if err != nil {
 			return 0, err
 		}
-		x.metrics.active.WithLabelValues(name).Set(active)
-		x.metrics.stuck.WithLabelValues(name).Set(stuck)
-		x.metrics.overdue.WithLabelValues(name).Set(overdue)
-		x.metrics.blocked.WithLabelValues(name).Set(blocked)
+		x.measure(name, func() {
+			x.metrics.active.WithLabelValues(name).Set(active)
+			x.metrics.stuck.WithLabelValues(name).Set(stuck)
+			x.metrics.overdue.WithLabelValues(name).Set(overdue)
+			x.metrics.blocked.WithLabelValues(name).Set(blocked)
+		})
 	}
 	return countInterval, nil
 }

@@ -31,10 +31,10 @@ const (
 )
 
 // exists returns an error unless a process or a service is configured.
-func (x *Executor) exists(kind, name string) error {
-	known := x.names
+func (d *deployed) exists(kind, name string) error {
+	known := d.names
 	if kind == KindService {
-		known = slices.Sorted(maps.Keys(x.callers))
+		known = slices.Sorted(maps.Keys(d.callers))
 	} else if kind != KindProcess {
 		return fmt.Errorf("%w: %q is neither process nor service", ErrInvalid, kind)
 	}
@@ -45,19 +45,19 @@ func (x *Executor) exists(kind, name string) error {
 }
 
 // stream returns the name of an instance's stream.
-func (x *Executor) stream(name, key string) (string, error) {
-	if err := x.exists(KindProcess, name); err != nil {
+func (d *deployed) stream(name, key string) (string, error) {
+	if err := d.exists(KindProcess, name); err != nil {
 		return "", err
 	}
 	if err := checkKey(key); err != nil {
 		return "", fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
-	return x.Process(name).Stream(key), nil
+	return d.process(name).Stream(key), nil
 }
 
 // Load returns the present state of an instance.
 func (x *Executor) Load(ctx context.Context, name, key string) (*process.Instance, error) {
-	stream, err := x.stream(name, key)
+	stream, err := x.now().stream(name, key)
 	if err != nil {
 		return nil, err
 	}
@@ -89,7 +89,7 @@ type Pending struct {
 // Pending returns what an instance has open, the earliest first. A call that only waits for its open attempt to end is
 // listed with that time.
 func (x *Executor) Pending(ctx context.Context, name, key string) ([]Pending, error) {
-	stream, err := x.stream(name, key)
+	stream, err := x.now().stream(name, key)
 	if err != nil {
 		return nil, err
 	}
@@ -113,6 +113,9 @@ func (x *Executor) Ask(ctx context.Context, name, key string, id uuid.UUID, a pr
 		return id, err
 	}
 	p := x.Process(name)
+	if p == nil {
+		return id, fmt.Errorf("process %q %w: it was just removed", name, ErrNotFound)
+	}
 	if err := p.Allows(at, a); err != nil && !at.Handled[id.String()] {
 		return id, fmt.Errorf("%w: %w", ErrRefused, err)
 	}
@@ -154,7 +157,7 @@ type Pause struct {
 // Pause stops the calls of a process or to a service, also across restarts. Events are still handled. The timers of an
 // instance wait while it has a paused call.
 func (x *Executor) Pause(ctx context.Context, kind, name, reason string) error {
-	if err := x.exists(kind, name); err != nil {
+	if err := x.now().exists(kind, name); err != nil {
 		return err
 	}
 	_, err := x.pool.Exec(ctx, `INSERT INTO lanternist.pauses VALUES ($1, $2, $3)
@@ -168,7 +171,7 @@ func (x *Executor) Pause(ctx context.Context, kind, name, reason string) error {
 
 // Continue ends a pause, and repeats blocked calls at once. Timers that have waited give the calls five more minutes.
 func (x *Executor) Continue(ctx context.Context, kind, name string) error {
-	if err := x.exists(kind, name); err != nil {
+	if err := x.now().exists(kind, name); err != nil {
 		return err
 	}
 	_, err := x.pool.Exec(ctx, `WITH ended AS (DELETE FROM lanternist.pauses WHERE kind = $1 AND name = $2)
@@ -179,7 +182,7 @@ func (x *Executor) Continue(ctx context.Context, kind, name string) error {
 	if err != nil {
 		return fmt.Errorf("continue %s %s: %w", kind, name, err)
 	}
-	for _, c := range x.callers {
+	for _, c := range x.now().callers {
 		c.wake.raise()
 	}
 	x.log.Info("calls continued", kind, name)
@@ -188,7 +191,7 @@ func (x *Executor) Continue(ctx context.Context, kind, name string) error {
 
 // Pauses returns what is paused.
 func (x *Executor) Pauses(ctx context.Context) ([]Pause, error) {
-	if len(x.processes) == 0 { // the table need not exist
+	if len(x.Processes()) == 0 { // the table need not exist
 		return []Pause{}, nil
 	}
 	rows, err := x.pool.Query(ctx, "SELECT kind, name, reason, since FROM lanternist.pauses ORDER BY kind, name")
@@ -201,7 +204,7 @@ func (x *Executor) Pauses(ctx context.Context) ([]Pause, error) {
 // Purge deletes the events of instances that ended before a time, and returns the number of instances. Their keys stay
 // used.
 func (x *Executor) Purge(ctx context.Context, name string, endedBefore time.Time) (total int64, err error) {
-	if err := x.exists(KindProcess, name); err != nil {
+	if err := x.now().exists(KindProcess, name); err != nil {
 		return 0, err
 	}
 	for n := int64(maxChanges); n == maxChanges; total += n {

@@ -91,7 +91,7 @@ func (p *plan) handle(in process.Input, failure error) string {
 func (p *plan) decide(in process.Input) *process.Decision {
 	made := p.decider.process.Decide(p.of.key, p.after, in)
 	for _, stream := range made.Targets(p.after) {
-		if err := process.CheckTarget(stream, p.decider.x.names...); err != nil {
+		if err := process.CheckTarget(stream, p.decider.x.now().names...); err != nil {
 			return p.decider.process.Fail(p.of.key, p.after, in, err)
 		}
 	}
@@ -114,7 +114,7 @@ func (p *plan) add(made *process.Decision) {
 	}
 	for _, c := range made.Calls {
 		target := sqlTarget // its caller also reports a service that is not configured
-		if c.Request.HTTP != nil && p.decider.x.callers[c.Request.HTTP.Service] != nil {
+		if c.Request.HTTP != nil && p.decider.x.now().callers[c.Request.HTTP.Service] != nil {
 			target = c.Request.HTTP.Service
 		}
 		content := request{Request: *c.Request, Step: c.Step, Undo: c.Undo, Key: c.Key, Retry: c.Retry, CorrelationID: made.Events[0].CorrelationID}

@@ -118,7 +118,7 @@ func (r *rig) save() bool {
 }
 
 func (r *rig) lease() bool {
-	for _, c := range r.x.callers {
+	for _, c := range r.x.now().callers {
 		calls, _, err := c.lease(r.t.Context(), 100)
 		r.must(err)
 		r.calls = append(r.calls, calls...)
