@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
 // TestComposeFile loads compose.yaml as Docker Compose would, and the configuration that it mounts.
@@ -88,11 +89,11 @@ func TestComposeConfiguration(t *testing.T) {
 func TestStarterConfigurationIsValid(t *testing.T) {
 	for name, c := range map[string]struct {
 		init  initCmd
-		sinks engine.SinkNames
+		sinks sinks.Names
 	}{
-		"nothing is named":       {initCmd{}, engine.SinkNames{engine.SinkPostgres}},
-		"Elasticsearch is named": {initCmd{Elasticsearch: "http://es:9200"}, engine.SinkNames{engine.SinkPostgres, engine.SinkSearch}},
-		"both are named":         {initCmd{Elasticsearch: "http://es:9200", Redis: "redis://r"}, engine.SinkNames{engine.SinkCache, engine.SinkSearch}},
+		"nothing is named":       {initCmd{}, sinks.Names{sinks.Postgres}},
+		"Elasticsearch is named": {initCmd{Elasticsearch: "http://es:9200"}, sinks.Names{sinks.Postgres, sinks.Search}},
+		"both are named":         {initCmd{Elasticsearch: "http://es:9200", Redis: "redis://r"}, sinks.Names{sinks.Cache, sinks.Search}},
 	} {
 		text := c.init.configuration(&starterSource{database: "Mein Laden"}, defaultListen)
 		text = []byte(strings.Replace(string(text), "  tables:\n", "  tables:\n    - public.orders\n", 1))
@@ -101,7 +102,7 @@ func TestStarterConfigurationIsValid(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
-		if got := engine.ConfiguredSinks(cfg); !slices.Equal(got, c.sinks) {
+		if got := sinks.Configured(cfg); !slices.Equal(got, c.sinks) {
 			t.Errorf("%s: sinks %v, want %v", name, got, c.sinks)
 		}
 	}

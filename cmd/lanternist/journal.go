@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/schemas"
@@ -139,7 +140,7 @@ func (c *journalDumpCmd) dumpStored(a *app, cfg *config.Config) (err error) {
 	if err != nil {
 		return err
 	}
-	sealing, err := engine.OpenSealing(a.ctx, cfg, kv, registry, nil)
+	sealing, err := stores.OpenSealing(a.ctx, cfg, kv, registry, nil)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/schemas"
@@ -90,7 +91,7 @@ func (c *journalArchiveCmd) alone(ctx context.Context, cfg *config.Config, bar *
 	if err != nil {
 		return status, err
 	}
-	sealing, err := engine.OpenSealing(ctx, cfg, kv, registry, nil)
+	sealing, err := stores.OpenSealing(ctx, cfg, kv, registry, nil)
 	if err != nil {
 		return status, err
 	}

@@ -13,9 +13,9 @@ import (
 	"os/signal"
 	"syscall"
 
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/command"
-	"github.com/lanternist/lanternist/internal/engine"
 )
 
 // Exit codes. They are documented in README.md and in lanternist --help.
@@ -83,7 +83,7 @@ func (e *exitError) Error() string {
 func (e *exitError) Unwrap() error { return e.err }
 
 // badInput returns an error that ends the program with exitBadInput.
-func badInput(err error) error { return engine.BadInput(err) }
+func badInput(err error) error { return badinput.Mark(err) }
 
 func main() {
 	os.Exit(realMain(os.Args[1:], os.Stdout, os.Stderr))
@@ -129,7 +129,7 @@ func exitCode(err error, stderr io.Writer) int {
 		if e.err == nil {
 			return code
 		}
-	} else if _, ok := errors.AsType[*engine.BadInputError](err); ok {
+	} else if _, ok := errors.AsType[*badinput.Error](err); ok {
 		code = exitBadInput
 	}
 	fmt.Fprintf(stderr, "lanternist: %v\n", err)

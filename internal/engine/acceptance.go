@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -81,7 +82,7 @@ func (d *Deployment) storeAcceptance(ctx context.Context, view string, a accepta
 	if !d.state.get().view(view).accepted.equal(a) {
 		text, err := json.Marshal(a)
 		if err == nil {
-			err = d.control.Put(ctx, keyAccepted+view, text)
+			err = d.Control.Put(ctx, keyAccepted+view, text)
 		}
 		if err != nil {
 			return fmt.Errorf("write which tables view %s is made of: %w", view, err)
@@ -98,11 +99,11 @@ func (d *Deployment) readAcceptances(ctx context.Context) (map[string]acceptance
 	accepted := map[string]acceptance{}
 	if d.gap != nil && !d.gap.SameDatabase {
 		// The definitions are those of another database, because a gap was accepted.
-		if err := control.DeleteAll(ctx, d.control, keyAccepted); err != nil {
+		if err := control.DeleteAll(ctx, d.Control, keyAccepted); err != nil {
 			return nil, fmt.Errorf("forget what views go by: %w", err)
 		}
 	}
-	err := d.control.List(ctx, keyAccepted, func(key string, value []byte) error {
+	err := d.Control.List(ctx, keyAccepted, func(key string, value []byte) error {
 		var a acceptance
 		if err := json.Unmarshal(value, &a); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
@@ -136,7 +137,7 @@ func (d *Deployment) compileAccepted(ctx context.Context, defs []*views.Definiti
 				tables = tables.withGone(s.OID)
 			}
 		}
-		list = append(list, deployedView{name: v.Name(), wanted: v, sinks: ConfiguredSinks(d.cfg).of(v), accepted: accepted[v.Name()]})
+		list = append(list, deployedView{name: v.Name(), wanted: v, sinks: sinks.Configured(d.cfg).Of(v), accepted: accepted[v.Name()]})
 	}
 	if len(errs) > 0 {
 		// All definitions are compiled together, so that two views of one name are found.
@@ -161,7 +162,7 @@ func (d *Deployment) compileOne(def *views.Definition, was acceptance, catalog [
 	}
 	var earlier []*row.Schema
 	for _, id := range was.Tables {
-		if s, ok := d.registry.Schema(id); ok {
+		if s, ok := d.Registry.Schema(id); ok {
 			earlier = append(earlier, s)
 		}
 	}

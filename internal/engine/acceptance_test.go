@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -35,7 +36,7 @@ func (c changedTable) open(s *row.Schema) (*Deployment, *views.View) {
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	d := &Deployment{cfg: &config.Config{Redis: &config.Redis{}}, control: c.store, registry: registry}
+	d := &Deployment{cfg: &config.Config{Redis: &config.Redis{}}, Stores: &stores.Stores{Control: c.store, Registry: registry}}
 	if s, err = registry.Register(c.t.Context(), s); err != nil {
 		c.t.Fatal(err)
 	}
@@ -107,7 +108,7 @@ func TestRefusalEndsWithTheChange(t *testing.T) {
 	c := changedTable{t, store, defs}
 	d, v := c.open(c.orders("id", "status"))
 	was := d.state.get().tables.latest[1]
-	changed, err := d.registry.Register(t.Context(), c.orders("id", "status", "new"))
+	changed, err := d.Registry.Register(t.Context(), c.orders("id", "status", "new"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,22 +4,23 @@ import (
 	"context"
 
 	"github.com/lanternist/lanternist/deadletter/alert"
+	"github.com/lanternist/lanternist/httpapi"
 )
 
-// newAlert returns the sender of alerts about dead letters, or nil if none is configured.
-func newAlert(d *Deployment) (*alert.Alert, error) {
-	c := d.cfg.DeadLetters.Alert
-	if c == nil {
-		return nil, nil
-	}
-	return alert.New(alert.Config{URL: c.URL.Reveal(), Secret: c.Secret.Reveal(), Depth: c.Depth, Age: c.Age.D()}, d.letters, d.control, d.log)
-}
+// alertKind is the sender of alerts about dead letters.
+func alertKind() kind { return kind{open: openAlert} }
 
-// runAlert sends alerts about dead letters until the context ends.
-func (n *Daemon) runAlert(ctx context.Context) error {
-	if n.alert == nil {
-		<-ctx.Done()
-		return context.Cause(ctx)
+func openAlert(_ context.Context, h *host) (service, error) {
+	c := h.cfg.DeadLetters.Alert
+	if c == nil {
+		return service{}, nil
 	}
-	return n.alert.Run(ctx)
+	a, err := alert.New(alert.Config{URL: c.URL.Reveal(), Secret: c.Secret.Reveal(), Depth: c.Depth, Age: c.Age.D()}, h.Letters, h.Control, h.log)
+	if err != nil {
+		return service{}, err
+	}
+	return service{jobs: []func(context.Context) error{a.Run}, expose: func(parts *httpapi.Parts) error {
+		parts.Alert = a
+		return nil
+	}}, nil
 }

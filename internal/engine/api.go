@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/views"
@@ -28,26 +27,17 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	if err := projectors.Register(registry, n.Projectors, n.services.statuses); err != nil {
 		return nil, err
 	}
-	if err := deadletter.Register(registry, n.letters); err != nil {
+	if err := deadletter.Register(registry, n.Letters); err != nil {
 		return nil, err
 	}
-	if err := projectors.RegisterSinks(registry, n.sinkStatuses); err != nil {
+	if err := projectors.RegisterSinks(registry, n.Sinks.Statuses); err != nil {
 		return nil, err
 	}
-	if n.archiving.Archiver != nil {
-		if err := archive.Register(registry, n.archiving.Archiver); err != nil {
-			return nil, err
-		}
-	}
-	store, err := newEventStore(n)
+	store, err := newEventStore(n.host)
 	if err != nil {
 		return nil, err
 	}
-	frozen, err := n.frozenViews()
-	if err != nil {
-		return nil, err
-	}
-	translator, err := NewTranslator(n.cfg, n.contracts, n.eventSource(), n.journal, n.tablesNow)
+	translator, err := NewTranslator(n.cfg, n.contracts, n.host.source, n.Journal, n.host.tablesNow)
 	if err != nil {
 		return nil, err
 	}
@@ -65,11 +55,11 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	cfg := apiConfig(n.cfg, n.options.Version)
 	cfg.Listener, cfg.Epoch, cfg.Deployment = n.listener, n.epoch(), identity.Deployment(&n.identity.Source, n.identity.Slot.Name)
 	parts := httpapi.Parts{
-		Views: append(n.apiViews(), frozen...), AsOf: n.past.service, History: n.past.history, Erasures: n.erasures, Checkpoints: n.past.keeper, Verify: n.verify, Changes: n, Schemas: n, Sinks: n.sinkStatuses,
-		Source: n.reader, Journal: n.journal, Mirror: n.mirror, Letters: n.letters, Alert: n.alert,
-		Archive: n.apiArchiver(), Load: n.LoadStatus, Metrics: registry, EventStore: store,
+		Views: n.apiViews(), Verify: n.verify, Changes: n, Schemas: n, Sinks: n.Sinks.Statuses,
+		Source: n.reader, Journal: n.Journal, Mirror: n.Mirror, Letters: n.Letters,
+		Load: n.LoadStatus, Metrics: registry, EventStore: store,
 		Disks: n.disks.waiting, Slot: n.slots.status,
-		Translator: translator, Consumers: n.consumers,
+		Translator: translator, Consumers: n.host.consumers,
 	}
 	if err := n.services.expose(&parts); err != nil {
 		return nil, err
@@ -145,7 +135,7 @@ func (n *Daemon) apiView(v deployedView) (served *httpapi.View) {
 		if served == nil {
 			served = &httpapi.View{Definition: now.View, Added: p.added}
 		}
-		n.sinks.find(p.sink).serve(served, now, p, n.composeFor(now.View))
+		n.Sinks.Find(p.sink).Serve(served, now, p, n.composeFor(now.View))
 	}
 	return served
 }
@@ -155,7 +145,7 @@ func (n *Daemon) apiView(v deployedView) (served *httpapi.View) {
 func (d *Deployment) composeFor(v *views.View) cache.Compose {
 	loading := func() error {
 		for _, s := range v.Schemas() {
-			if !d.mirror.Loaded(s.OID) {
+			if !d.Mirror.Loaded(s.OID) {
 				return fmt.Errorf("%w: %s is being loaded", cache.ErrUnavailable, s.QualifiedName())
 			}
 		}
@@ -165,7 +155,7 @@ func (d *Deployment) composeFor(v *views.View) cache.Compose {
 		if err := loading(); err != nil {
 			return nil, 0, err
 		}
-		s, err := d.mirror.Snapshot(ctx)
+		s, err := d.Mirror.Snapshot(ctx)
 		if err != nil {
 			return nil, 0, fmt.Errorf("take a snapshot: %w", err)
 		}

@@ -29,7 +29,7 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 
 	progress.set(kindTable, plan.Add, httpapi.StepRunning, "")
 	err := progress.await(ctx, request{step: step{name: "capture tables", locks: []string{lockTables}, run: func(ctx context.Context) error {
-		if err := r.sinks.add(t.sinks, r.log); err != nil {
+		if err := r.Sinks.Open(t.sinks, r.log); err != nil {
 			return err
 		}
 		return r.captureTables(ctx, t)
@@ -68,7 +68,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 			}
 		}
 	}
-	sinks := r.sinks.names()
+	sinks := r.Sinks.Names()
 	r.steps.forgetResults()
 	r.state.update(func(next *state) {
 		next.tables.names, next.keepData = t.names, o.KeepData
@@ -80,7 +80,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 		for _, v := range compiled {
 			next.changeView(v.Name(), func(now *deployedView) {
 				now.want(v)
-				now.sinks, now.switching = sinks.of(v), &tables
+				now.sinks, now.switching = sinks.Of(v), &tables
 				for _, p := range now.projectors {
 					p.ForgetRefusal()
 					p.again.Store(now.wants(p) && p.failedOwnBuild() != nil)

@@ -121,7 +121,7 @@ func setStep(s *httpapi.Step, running, done bool, err error) {
 }
 
 func (a *applyProgress) updateTable(s *httpapi.Step, oid uint32) {
-	loaded := a.mirror.Loaded(oid)
+	loaded := a.Mirror.Loaded(oid)
 	if load := a.load(); !loaded && load.Total > 0 {
 		s.Done, s.Total = load.Rows, load.Total
 	}
@@ -167,7 +167,7 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 func (a *applyProgress) addLetters(ctx context.Context) (err error) {
 	for i := range a.list {
 		if s := &a.list[i]; s.Kind == kindProjector && s.Action != plan.Remove {
-			s.DeadLetters = int64(a.letters.Count(s.Subject))
+			s.DeadLetters = int64(a.Letters.Count(s.Subject))
 			if s.Reason, err = a.firstReason(ctx, s.Subject); err != nil {
 				return err
 			}
@@ -180,7 +180,7 @@ func (a *applyProgress) addLetters(ctx context.Context) (err error) {
 // projectors that have stopped without documents.
 func (a *applyProgress) filling() (bool, error) {
 	for _, t := range a.plan.Tables {
-		if t.Action == plan.Add && !a.mirror.Loaded(t.OID) {
+		if t.Action == plan.Add && !a.Mirror.Loaded(t.OID) {
 			return true, nil
 		}
 	}

@@ -9,21 +9,15 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	_ "github.com/lanternist/lanternist/internal/cloud/blob/azure" // the stores that package bloburl opens
 	_ "github.com/lanternist/lanternist/internal/cloud/blob/gcs"
 	_ "github.com/lanternist/lanternist/internal/cloud/blob/s3"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 )
-
-// Archiving has the archive of the journal and the archiver that writes it. It is empty if the configuration has no
-// archive.
-type Archiving struct {
-	Store    *bloburl.Lazy
-	archive  *archive.Archive
-	Archiver *archive.Archiver
-}
 
 // archiveListing is how long the start waits for the list of the archive's files. After that it continues, and the list
 // is read later.
@@ -31,47 +25,30 @@ const archiveListing = 10 * time.Second
 
 // OpenArchive connects the journal to its archive, and makes sure that nothing leaves the journal before it is
 // archived. An unreachable blob store does not stop the daemon.
-func OpenArchive(ctx context.Context, cfg *config.Config, j *journal.Journal, schemas journal.Schemas, version string, log *slog.Logger) (Archiving, error) {
+func OpenArchive(ctx context.Context, cfg *config.Config, j *journal.Journal, schemas journal.Schemas, version string, log *slog.Logger) (stores.Archiving, error) {
 	if cfg.Archive == nil {
-		return Archiving{}, nil
+		return stores.Archiving{}, nil
 	}
 	id, err := journal.ParseID(j.Identity())
 	if err != nil {
-		return Archiving{}, err
+		return stores.Archiving{}, err
 	}
-	p := Archiving{Store: ArchiveStore(cfg, j.Identity(), log)}
-	p.archive = archive.New(p.Store.Bucket, id, log)
+	p := stores.Archiving{Store: ArchiveStore(cfg, j.Identity(), log)}
+	p.Archive = archive.New(p.Store.Bucket, id, log)
 	p.Archiver = archive.NewArchiver(archive.Config{
 		FileSize: int64(cfg.Archive.FileSize), Every: cfg.Archive.Every.D(), Program: "lanternist " + version,
-	}, p.archive, j, schemas, log)
-	j.Attach(p.archive)
+	}, p.Archive, j, schemas, log)
+	j.Attach(p.Archive)
 	ctx, cancel := context.WithTimeout(ctx, archiveListing)
 	defer cancel()
-	if err := p.archive.Load(ctx); err != nil {
+	if err := p.Archive.Load(ctx); err != nil {
 		log.Warn("archive not there; trying again, and nothing leaves the journal until then", "error", err)
 	}
 	return p, nil
 }
 
-// runArchive archives until ctx ends.
-func (n *Daemon) runArchive(ctx context.Context) error {
-	if n.archiving.Archiver == nil {
-		<-ctx.Done()
-		return context.Cause(ctx)
-	}
-	return n.archiving.Archiver.Run(ctx)
-}
-
-// apiArchiver returns the archiver for the API, or nil without an archive section.
-func (n *Daemon) apiArchiver() httpapi.Archiver {
-	if n.archiving.Archiver == nil {
-		return nil
-	}
-	return n.archiving.Archiver
-}
-
 // ErrNoArchive means that a command needs an archive.
-var ErrNoArchive = BadInput(errors.New("the configuration has no archive; see docs/configuration.md"))
+var ErrNoArchive = badinput.Mark(errors.New("the configuration has no archive; see docs/configuration.md"))
 
 // StoredArchive opens the archive of a journal for commands, and lists its files. The caller closes the store.
 func StoredArchive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, *bloburl.Lazy, error) {
@@ -98,4 +75,18 @@ func JournalID(ctx context.Context, engine journal.Log) (journal.ID, bool, error
 		return journal.ID{}, false, fmt.Errorf("read batch %d: %w", last, err)
 	}
 	return e.Journal(), true, nil
+}
+
+// archiveKind is the archiver, which copies the journal to the archive.
+func archiveKind() kind { return kind{open: openArchiver} }
+
+func openArchiver(_ context.Context, h *host) (service, error) {
+	a := h.Archiving.Archiver
+	if a == nil {
+		return service{}, nil
+	}
+	return service{jobs: []func(context.Context) error{a.Run}, expose: func(parts *httpapi.Parts) error {
+		parts.Archive = a
+		return archive.Register(parts.Metrics, a)
+	}}, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/journal"
@@ -49,7 +50,7 @@ func ArchiveStore(cfg *config.Config, journalID string, log *slog.Logger) *blobu
 func ArchivedID(ctx context.Context, cfg *config.Config, named string) (id journal.ID, err error) {
 	if named != "" {
 		if id, err = journal.ParseID(named); err != nil {
-			return id, BadInput(fmt.Errorf("--journal: %w", err))
+			return id, badinput.Mark(fmt.Errorf("--journal: %w", err))
 		}
 		return id, nil
 	}
@@ -60,7 +61,7 @@ func ArchivedID(ctx context.Context, cfg *config.Config, named string) (id journ
 	case len(ids) == 0:
 		return archivedAtRoot(ctx, cfg)
 	case len(ids) > 1:
-		return id, BadInput(fmt.Errorf("the archive has several journals; name one with --journal: %v", ids))
+		return id, badinput.Mark(fmt.Errorf("the archive has several journals; name one with --journal: %v", ids))
 	}
 	return ids[0], nil
 }
@@ -75,7 +76,7 @@ func archivedAtRoot(ctx context.Context, cfg *config.Config) (id journal.ID, err
 		}
 	}
 	if len(ids) == 0 {
-		return id, BadInput(errors.New("the archive has no journal"))
+		return id, badinput.Mark(errors.New("the archive has no journal"))
 	}
 	own, err := RecordedJournal(ctx, cfg)
 	if err != nil && !errors.Is(err, control.ErrLocked) {
@@ -84,7 +85,7 @@ func archivedAtRoot(ctx context.Context, cfg *config.Config) (id journal.ID, err
 	if i := slices.IndexFunc(ids, func(id journal.ID) bool { return id.String() == own }); i >= 0 {
 		return ids[i], nil
 	}
-	return id, BadInput(fmt.Errorf("the archive has no journal below its path. The root of the bucket, where earlier releases wrote, has %v; "+
+	return id, badinput.Mark(fmt.Errorf("the archive has no journal below its path. The root of the bucket, where earlier releases wrote, has %v; "+
 		"if one belongs to this deployment, name it with --journal", ids))
 }
 

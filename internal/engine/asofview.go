@@ -9,6 +9,8 @@ import (
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/schemas"
 )
 
@@ -16,16 +18,16 @@ import (
 func (n *Daemon) MakeAsOf(ctx context.Context, view string, moment asof.Moment, into string, progress func(asof.Progress)) (*asof.View, error) {
 	now := n.state.get().view(view).wanted
 	if now == nil {
-		return nil, BadInput(fmt.Errorf("there is no view %q", view))
+		return nil, badinput.Mark(fmt.Errorf("there is no view %q", view))
 	}
-	plan, err := n.past.service.Plan(ctx, now, moment, into)
+	plan, err := n.host.past.service.Plan(ctx, now, moment, into)
 	switch {
 	case errors.Is(err, asof.ErrName), errors.Is(err, asof.ErrFuture):
-		return nil, BadInput(err)
+		return nil, badinput.Mark(err)
 	case err != nil:
 		return nil, err
 	}
-	return n.past.service.Make(ctx, plan, progress)
+	return n.host.past.service.Make(ctx, plan, progress)
 }
 
 // DropAsOf removes a view as of a moment while no daemon runs. It opens only the stores that it needs, so it also works
@@ -35,21 +37,22 @@ func DropAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, name st
 	if err != nil {
 		return err
 	}
-	d := &Deployment{cfg: cfg, log: log, control: kv}
-	d.onClose(kv.Close)
+	d := &host{Stores: &stores.Stores{Control: kv}, cfg: cfg, log: log}
+	d.OnClose(kv.Close)
 	defer func() { err = errors.Join(err, d.Close()) }()
-	if d.registry, err = schemas.Open(ctx, kv); err != nil {
+	if d.Registry, err = schemas.Open(ctx, kv); err != nil {
 		return err
 	}
-	if d.letters, err = deadletter.Open(ctx, kv); err != nil {
+	if d.Letters, err = deadletter.Open(ctx, kv); err != nil {
 		return err
 	}
-	if err := d.openSinks(); err != nil {
-		return BadInput(err)
+	d.OnClose(d.Sinks.Close)
+	if err := d.Sinks.Open(cfg, log); err != nil {
+		return badinput.Mark(err)
 	}
-	s := asof.New(d.asofConfig(), asof.Parts{Control: kv, Schemas: d.registry, Letters: d.letters, Stores: d.frozenStores}, d.log)
+	s := asof.New(d.asofConfig(), asof.Parts{Control: kv, Schemas: d.Registry, Letters: d.Letters, Stores: d.frozenStores}, d.log)
 	if err := s.Drop(ctx, name, nil); errors.Is(err, asof.ErrUnknown) {
-		return BadInput(err)
+		return badinput.Mark(err)
 	} else if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -17,7 +18,7 @@ const auditor = "audit"
 
 // auditing has the index of events and the projector that writes it.
 type auditing struct {
-	*Daemon
+	*host
 	index     *audit.Index
 	projector *stream.Projector
 }
@@ -31,17 +32,17 @@ func auditKind() kind {
 	}}
 }
 
-// openAudit opens the index of events, if one is configured. Erasures find it in Daemon.audit.
-func openAudit(_ context.Context, n *Daemon) (service, error) {
-	if n.cfg.Events.Audit == nil {
+// openAudit opens the index of events, if one is configured. Erasures find it in host.audit.
+func openAudit(_ context.Context, h *host) (service, error) {
+	if h.cfg.Events.Audit == nil {
 		return service{}, nil
 	}
-	a, err := newAuditing(n)
+	a, err := newAuditing(h)
 	if err != nil {
-		return service{}, BadInput(err)
+		return service{}, badinput.Mark(err)
 	}
-	n.audit = a
-	expire := func(ctx context.Context) { _ = a.index.Run(ctx, n.log) } // it returns only the cause of the context
+	h.audit = a
+	expire := func(ctx context.Context) { _ = a.index.Run(ctx, h.log) } // it returns only the cause of the context
 	return service{
 		projectors: []httpapi.Replayer{a.projector},
 		tasks:      []func(context.Context){expire, a.run},
@@ -58,14 +59,14 @@ func AuditConfig(c *config.Audit) audit.Config {
 }
 
 // newAuditing returns the index of events with its projector.
-func newAuditing(n *Daemon) (*auditing, error) {
-	declared, err := declared(n.cfg)
+func newAuditing(h *host) (*auditing, error) {
+	declared, err := declared(h.cfg)
 	if err != nil {
 		return nil, err
 	}
-	declared.Contracts, declared.Tables = n.contracts, n.tablesNow
-	parts := audit.Parts{Client: n.sinks.elasticsearch(), Journal: n.journal, Source: n.eventSource(), Sealer: n.sealing.sealer}
-	if parts.Translator, err = domain.New(declared, parts.Source, n.journal); err != nil {
+	declared.Contracts, declared.Tables = h.contracts, h.tablesNow
+	parts := audit.Parts{Client: h.Sinks.Elasticsearch(), Journal: h.Journal, Source: h.source, Sealer: h.Sealing.Sealer}
+	if parts.Translator, err = domain.New(declared, parts.Source, h.Journal); err != nil {
 		return nil, err
 	}
 	if parts.Sealer != nil {
@@ -73,12 +74,12 @@ func newAuditing(n *Daemon) (*auditing, error) {
 			left, _, err := parts.Sealer.Without(e)
 			return left, err
 		}
-		if parts.Erased, err = domain.New(declared, parts.Source, n.journal); err != nil {
+		if parts.Erased, err = domain.New(declared, parts.Source, h.Journal); err != nil {
 			return nil, err
 		}
 	}
-	a := &auditing{Daemon: n, index: audit.New(AuditConfig(n.cfg.Events.Audit), parts)}
-	policy := n.cfg.Projectors.Policy(auditor)
+	a := &auditing{host: h, index: audit.New(AuditConfig(h.cfg.Events.Audit), parts)}
+	policy := h.cfg.Projectors.Policy(auditor)
 	cfg := stream.Config{
 		Name: auditor, Source: parts.Source, MaxAttempts: policy.MaxAttempts, Backoff: backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()},
 	}
@@ -86,8 +87,8 @@ func newAuditing(n *Daemon) (*auditing, error) {
 		cfg.OnRefusal = stream.Park // each event is a document of its own: their order means nothing
 	}
 	a.projector, err = stream.New(cfg, a.index, stream.Parts{
-		Journal: n.journal, Control: n.control, Letters: n.letters, Schemas: n.sealing.Schemas, Mirror: n.mirror,
-	}, n.log)
+		Journal: h.Journal, Control: h.Control, Letters: h.Letters, Schemas: h.Sealing.Schemas, Mirror: h.Mirror,
+	}, h.log)
 	return a, err
 }
 

@@ -22,8 +22,8 @@ func wantedConsumers(cfg *config.Config) (all []plan.Consumer) {
 }
 
 // runningConsumers returns the relays and queues of the daemon. It does no I/O.
-func (n *Daemon) runningConsumers() (all []plan.Consumer) {
-	for _, s := range n.services {
+func (list services) runningConsumers() (all []plan.Consumer) {
+	for _, s := range list {
 		for _, p := range s.projectors {
 			status := p.Status()
 			c := plan.Consumer{Projector: status.Projector, Offset: status.Offset}
@@ -73,15 +73,15 @@ func StoredConsumers(ctx context.Context, store control.Store, cfg *config.Confi
 }
 
 // warnOfConsumers logs which backlogs this start drops, and which types of consumers probably match no event.
-func (n *Daemon) warnOfConsumers(ctx context.Context) {
-	stored, err := StoredConsumers(ctx, n.control, n.cfg)
+func (h *host) warnOfConsumers(ctx context.Context) {
+	stored, err := StoredConsumers(ctx, h.Control, h.cfg)
 	if err != nil { // it must not prevent the removal of a consumer whose checkpoint is damaged
-		n.log.Warn("backlogs of removed consumers not known", "error", err)
+		h.log.Warn("backlogs of removed consumers not known", "error", err)
 	}
-	for _, warning := range plan.LostBacklogs(stored, wantedConsumers(n.cfg)) {
-		n.log.Warn("consumer removed", "detail", warning)
+	for _, warning := range plan.LostBacklogs(stored, wantedConsumers(h.cfg)) {
+		h.log.Warn("consumer removed", "detail", warning)
 	}
-	for _, p := range CheckEventNames(n.cfg, n.contracts, n.tablesNow()) {
-		n.log.Warn("event type not known", "detail", p.What)
+	for _, p := range CheckEventNames(h.cfg, h.contracts, h.tablesNow()) {
+		h.log.Warn("event type not known", "detail", p.What)
 	}
 }

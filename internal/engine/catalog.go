@@ -20,7 +20,7 @@ type catalog interface {
 type sourceCatalog struct{ *Deployment }
 
 func (c sourceCatalog) load(ctx context.Context, names []string) ([]*row.Schema, error) {
-	return ingest.LoadCatalog(ctx, c.sourceConfig(), c.registry, names)
+	return ingest.LoadCatalog(ctx, c.sourceConfig(), c.Registry, names)
 }
 
 func (c sourceCatalog) existing(ctx context.Context, tables []*row.Schema) (found []*row.Schema, err error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -30,8 +31,8 @@ type target struct {
 // Deployed implements httpapi.Changes.
 func (n *Daemon) Deployed() *plan.Deployment {
 	now := n.deployed(n.state.get())
-	now.Consumers = n.runningConsumers()
-	now.Settings, _ = settings(n.sinks.inForce(n.cfg)) // it succeeded at the start
+	now.Consumers = n.services.runningConsumers()
+	now.Settings, _ = settings(n.Sinks.InForce(n.cfg)) // it succeeded at the start
 	return now
 }
 
@@ -62,7 +63,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if cfg == nil {
 		return nil, problems
 	}
-	running := n.sinks.inForce(n.cfg)
+	running := n.Sinks.InForce(n.cfg)
 	merged := *running
 	merged.Source.Tables, merged.Views = cfg.Source.Tables, cfg.Views
 	defs, err := ParseViews(&merged)
@@ -75,13 +76,13 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if len(tables) == 0 {
 		return nil, problems
 	}
-	addSinkSections(&merged, cfg)
+	sinks.AddSections(&merged, cfg)
 	compiled, err := CompileViews(&merged, defs, slices.Concat(tables, n.state.get().tables.ofFolds()))
 	add(err)
 	add(CheckOverrides(cfg, compiled))
 	add(n.checkFrozenNames(compiled))
 	add(n.foldsChanged(cfg, tables))
-	restart, err := n.changedProcesses(ctx, cfg)
+	restart, err := n.host.changedProcesses(ctx, cfg)
 	add(err)
 	if len(problems) > 0 {
 		return nil, problems
@@ -104,26 +105,12 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 // checkFrozenNames refuses views that have the name of a view as of a moment.
 func (n *Daemon) checkFrozenNames(compiled []*views.View) error {
 	var errs []error
-	for _, frozen := range n.past.service.All() {
+	for _, frozen := range n.host.past.service.All() {
 		if slices.ContainsFunc(compiled, func(v *views.View) bool { return v.Name() == frozen.Name }) {
-			errs = append(errs, n.frozenNameError(&frozen.Record))
+			errs = append(errs, n.host.frozenNameError(&frozen.Record))
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// addSinkSections copies the sinks that only the new configuration has to the running one. A sink that is in use
-// keeps its settings until a restart.
-func addSinkSections(running, next *config.Config) {
-	if running.Elasticsearch == nil && next.Elasticsearch != nil {
-		running.Elasticsearch = next.Elasticsearch
-	}
-	if running.Redis == nil && next.Redis != nil {
-		running.Redis = next.Redis
-	}
-	if running.Postgres == nil && next.Postgres != nil {
-		running.Postgres = next.Postgres
-	}
 }
 
 // capturable checks the tables of a configuration, and whether the daemon may add them to the publication.
@@ -169,7 +156,7 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 		d.Tables = append(d.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: rows[i]})
 	}
 	for _, v := range compiled {
-		for _, sink := range ConfiguredSinks(cfg).of(v) {
+		for _, sink := range sinks.Configured(cfg).Of(v) {
 			d.Projectors = append(d.Projectors, plan.Describe(v, sink))
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 )
 
 // isErasable reports whether values may have to be removed from the files of the mirror.
@@ -22,7 +23,7 @@ func (d *Deployment) settleColumns(ctx context.Context, sameDatabase bool) (err 
 	// The stored memory is read again, because the checks of the source have added this start's entries to d.columns.
 	d.columns = &cdc.ColumnMemory{}
 	if sameDatabase {
-		if d.columns, err = ingest.ReadColumnMemory(ctx, d.control); err != nil {
+		if d.columns, err = ingest.ReadColumnMemory(ctx, d.Control); err != nil {
 			return err
 		}
 	}
@@ -31,7 +32,7 @@ func (d *Deployment) settleColumns(ctx context.Context, sameDatabase bool) (err 
 		return fmt.Errorf("look at the source: %w", err)
 	}
 	if !report.OK() {
-		return BadInput(preflightError(report))
+		return badinput.Mark(preflightError(report))
 	}
 	for _, p := range slices.Concat(report.Problems, report.Notes) {
 		if p.Code != "exclude-copy" { // the memory logs each copy once
@@ -39,7 +40,7 @@ func (d *Deployment) settleColumns(ctx context.Context, sameDatabase bool) (err 
 		}
 	}
 	d.columns.LogTo(d.log)
-	return ingest.KeepColumnMemory(ctx, d.control, d.columns)
+	return ingest.KeepColumnMemory(ctx, d.Control, d.columns)
 }
 
 // errExclusionsChanged refuses an apply. It could otherwise capture a new table with the columns that are to be excluded.

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -18,10 +19,10 @@ import (
 
 // consoleKind gives the API the components that the web console needs.
 func consoleKind() kind {
-	return kind{open: func(_ context.Context, n *Daemon) (service, error) {
+	return kind{open: func(_ context.Context, h *host) (service, error) {
 		return service{expose: func(parts *httpapi.Parts) error {
-			parts.Designer, parts.Events = &designer{daemon: n}, n.Events
-			parts.Personal = func(s *row.Schema) []string { return n.sealing.rules.Columns(s, n.registry) }
+			parts.Designer, parts.Events = &designer{host: h}, h.pump.Events
+			parts.Personal = func(s *row.Schema) []string { return h.Sealing.Rules.Columns(s, h.Registry) }
 			return nil
 		}}, nil
 	}}
@@ -35,13 +36,13 @@ const draftFile = "definition"
 
 // designer implements httpapi.Designer.
 type designer struct {
-	daemon   *Daemon
+	host     *host
 	querying sync.Mutex // so that requests use at most one connection to the source
 	saving   sync.Mutex
 }
 
 func (d *designer) Tables() []*row.Schema {
-	return slices.SortedFunc(slices.Values(d.daemon.state.get().tables.usable()), func(a, b *row.Schema) int {
+	return slices.SortedFunc(slices.Values(d.host.state.get().tables.usable()), func(a, b *row.Schema) int {
 		return cmp.Compare(a.QualifiedName(), b.QualifiedName())
 	})
 }
@@ -51,22 +52,22 @@ func (d *designer) ForeignKeys(ctx context.Context) ([]cdc.ForeignKey, error) {
 	defer cancel()
 	d.querying.Lock()
 	defer d.querying.Unlock()
-	conn, err := cdc.Connect(ctx, d.daemon.thisSource())
+	conn, err := cdc.Connect(ctx, d.host.thisSource())
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	var oids []uint32
-	for _, s := range d.daemon.state.get().tables.captured() {
+	for _, s := range d.host.state.get().tables.captured() {
 		oids = append(oids, s.OID)
 	}
 	return cdc.ForeignKeysOf(ctx, conn, oids)
 }
 
 func (d *designer) Sections() []string {
-	open := d.daemon.sinks.names()
-	return slices.DeleteFunc([]string{SinkSearch, SinkCache}, func(section string) bool {
-		return !slices.Contains(open, section) && !slices.Contains(open, SinkPostgres)
+	open := d.host.Sinks.Names()
+	return slices.DeleteFunc([]string{sinks.Search, sinks.Cache}, func(section string) bool {
+		return !slices.Contains(open, section) && !slices.Contains(open, sinks.Postgres)
 	})
 }
 
@@ -85,7 +86,7 @@ func (d *designer) CompileContext(ctx context.Context, text string) (*views.View
 		return nil, err
 	}
 	if len(compiled) > 0 {
-		compiling = d.daemon.sinks.names().missingSinks(compiled[0], d.daemon.cfg.File)
+		compiling = d.host.Sinks.Names().MissingSinks(compiled[0], d.host.cfg.File)
 	}
 	var problems views.Problems
 	for _, err := range []error{parsing, compiling} {
@@ -104,8 +105,8 @@ func (d *designer) CompileContext(ctx context.Context, text string) (*views.View
 
 // Plan returns what apply would do if this view were the only change of the configuration.
 func (d *designer) Plan(v *views.View, rows map[uint32]int64) *plan.Plan {
-	deployed := d.daemon.Deployed()
-	compiled := d.daemon.state.get().keepServed([]*views.View{v})
+	deployed := d.host.deployed()
+	compiled := d.host.state.get().keepServed([]*views.View{v})
 	wanted := *deployed
 	wanted.Tables = slices.Clone(deployed.Tables)
 	for i, table := range wanted.Tables {
@@ -115,23 +116,23 @@ func (d *designer) Plan(v *views.View, rows map[uint32]int64) *plan.Plan {
 	}
 	wanted.Folds = slices.Concat(deployed.Folds, foldsOf(compiled))
 	wanted.Projectors = slices.DeleteFunc(slices.Clone(deployed.Projectors), func(p plan.Projector) bool { return p.View == v.Name() })
-	for _, sink := range d.daemon.sinks.names().of(v) {
+	for _, sink := range d.host.Sinks.Names().Of(v) {
 		wanted.Projectors = append(wanted.Projectors, plan.Describe(compiled[0], sink))
 	}
 	return plan.New(deployed, &wanted, plan.Options{})
 }
 
-func (d *designer) Editable() bool { return d.daemon.cfg.Views.Editable }
+func (d *designer) Editable() bool { return d.host.cfg.Views.Editable }
 
 func (d *designer) Save(view, text string, replace bool) (string, error) {
 	d.saving.Lock()
 	defer d.saving.Unlock()
-	for _, frozen := range d.daemon.past.service.All() {
+	for _, frozen := range d.host.past.service.All() {
 		if frozen.Name == view {
-			return "", refuseSave("%v", d.daemon.frozenNameError(&frozen.Record))
+			return "", refuseSave("%v", d.host.frozenNameError(&frozen.Record))
 		}
 	}
-	cfg, err := config.Load(d.daemon.cfg.File) // views.files may have changed since the start
+	cfg, err := config.Load(d.host.cfg.File) // views.files may have changed since the start
 	if err != nil {
 		return "", refuseSave("%v", err)
 	}

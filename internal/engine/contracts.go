@@ -61,12 +61,12 @@ func DerivedTypes(registry *schemas.Registry, tables []*row.Schema) ([]listing.E
 // EventTypes implements httpapi.Schemas.
 func (n *Daemon) EventTypes() ([]listing.Entry, error) {
 	captured, known := []*row.Schema{}, n.state.get().tables.latest
-	for _, s := range n.registry.Tables() {
+	for _, s := range n.Registry.Tables() {
 		if _, ok := known[s.OID]; ok && !folds.Owns(s.OID) {
 			captured = append(captured, s)
 		}
 	}
-	derived, err := DerivedTypes(n.registry, captured)
+	derived, err := DerivedTypes(n.Registry, captured)
 	if len(n.cfg.Events.Processes) > 0 {
 		derived = append(derived, process.Listing()...)
 	}

@@ -50,16 +50,16 @@ func (d *Deployment) compileFor(of placement) func(context.Context, projectors.I
 			return def, err
 		}
 		d.indexes.add(v)
-		return def, d.indexes.ensure(ctx, d.mirror)
+		return def, d.indexes.ensure(ctx, d.Mirror)
 	}
 }
 
 // redefined returns the store of the same documents for another definition of the view.
 func (d *Deployment) redefined(sink string, store projectors.Store, v *views.View) (projectors.Definition, error) {
-	if !slices.Contains(d.sinks.names().of(v), sink) {
+	if !slices.Contains(d.Sinks.Names().Of(v), sink) {
 		return projectors.Definition{}, errors.New("the definition has no section for this sink")
 	}
-	return projectors.Definition{View: v, Store: d.sinks.find(sink).redefined(store, v)}, nil
+	return projectors.Definition{View: v, Store: d.Sinks.Find(sink).Redefined(store, v)}, nil
 }
 
 // addStoredDefinitions registers the definitions of a view's generations with its store. Readers use the configured

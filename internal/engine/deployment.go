@@ -13,16 +13,15 @@ import (
 	"github.com/lanternist/lanternist/audit"
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/tracing"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -31,6 +30,9 @@ import (
 
 // Deployment has the open stores and services of a configuration. The daemon runs it, and commands read parts of it.
 type Deployment struct {
+	*stores.Stores
+	host *host // of the kinds
+
 	cfg     *config.Config
 	log     *slog.Logger
 	options Options
@@ -50,30 +52,16 @@ type Deployment struct {
 	gap         *PendingGap // the accepted gap; nil if no gap was accepted
 	startedOver bool        // this start has begun the journal with a gap, because all earlier state was removed
 
-	control   control.Store
 	engine    journal.Log // nil once the journal has it
-	registry  *schemas.Registry
 	contracts *contracts.Registry
 	folds     *folds.Set
-	sealing   Sealing
-	journal   *journal.Journal
-	archiving Archiving
-	mirror    *mirror.Mirror
-	letters   *deadletter.Store
-	tracer    *tracing.Tracer // nil if traces are off
 
-	sinks sinks
 	// serving makes the API read a view from its present projectors. It is set before any of them runs.
 	serving func(view string)
 	indexes indexes
 	stored  []*views.View // definitions of generations in the sinks, other than the configured ones
 
-	existing map[string]stream.ExistingRows // by the projector of a relay or a queue
-
 	disks disks
-	past  asofServices
-
-	closers []func() error // in order of opening
 }
 
 // OpenDeployment opens the stores and services of a configuration. On error nothing stays open.
@@ -83,7 +71,7 @@ func OpenDeployment(ctx context.Context, cfg *config.Config, log *slog.Logger, o
 
 // openDeploymentOn is OpenDeployment on disks that another goroutine watches.
 func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger, on disks, o Options) (d *Deployment, err error) {
-	d = &Deployment{cfg: cfg, log: log, options: o, disks: on, steps: newScheduler()}
+	d = &Deployment{Stores: &stores.Stores{}, cfg: cfg, log: log, options: o, disks: on, steps: newScheduler()}
 	d.catalog = sourceCatalog{d}
 	d.state.update(func(next *state) { next.tables.names = cfg.Source.Tables })
 	defer func() {
@@ -94,10 +82,10 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 	}()
 	defs, err := ParseViews(cfg)
 	if err != nil {
-		return d, BadInput(err)
+		return d, badinput.Mark(err)
 	}
 	if d.contracts, err = LoadContracts(cfg); err != nil {
-		return d, BadInput(err)
+		return d, badinput.Mark(err)
 	}
 	if err := d.openControl(ctx); err != nil {
 		return d, err
@@ -118,17 +106,18 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		return d, err
 	}
 	if err := d.compileAccepted(ctx, defs); err != nil {
-		return d, BadInput(err)
+		return d, badinput.Mark(err)
 	}
 	now := d.state.get()
-	if err := errors.Join(CheckOverrides(cfg, now.wantedViews()), CheckPrivacy(cfg, now.tables.usable(), d.registry)); err != nil {
-		return d, BadInput(err)
+	if err := errors.Join(CheckOverrides(cfg, now.wantedViews()), CheckPrivacy(cfg, now.tables.usable(), d.Registry)); err != nil {
+		return d, badinput.Mark(err)
 	}
-	if err := d.checkFrozen(ctx); err != nil {
+	d.host = d.newHost()
+	if err := d.host.checkFrozen(ctx); err != nil {
 		return d, err
 	}
 	if err := d.openSinks(); err != nil {
-		return d, BadInput(err)
+		return d, badinput.Mark(err)
 	}
 	if err := d.openJournal(ctx); err != nil {
 		return d, err
@@ -136,45 +125,44 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 	if err := d.openMirror(ctx); err != nil {
 		return d, err
 	}
-	if err := d.openPast(ctx); err != nil {
+	d.host.startedOver = d.startedOver
+	if err := d.host.openPast(ctx); err != nil {
 		return d, err
 	}
-	d.tracer = newTracer(d)
+	d.host.tracer = newTracer(d.host)
 	if _, err := d.createProjectors(ctx, false); err != nil {
 		return d, err
 	}
 	return d, d.settleIdentity(ctx)
 }
 
-// Close closes everything in the reverse order.
-func (d *Deployment) Close() error {
-	var errs []error
-	for i := len(d.closers) - 1; i >= 0; i-- {
-		errs = append(errs, d.closers[i]())
+// newHost returns the host of a deployment whose source is known.
+func (d *Deployment) newHost() *host {
+	return &host{
+		Stores: d.Stores, cfg: d.cfg, log: d.log, version: d.options.Version, contracts: d.contracts, state: &d.state,
+		source: event.Source{SystemID: d.source.SystemID, Database: d.source.Database}, epoch: d.epoch(), deployments: d.identity.Deployments,
 	}
-	d.closers = nil
-	return errors.Join(errs...)
 }
 
-// onClose makes Close call f.
-func (d *Deployment) onClose(f func() error) { d.closers = append(d.closers, f) }
+// Checkpoints returns the keeper that copies the mirror to the archive, or nil without an archive.
+func (d *Deployment) Checkpoints() *checkpoint.Keeper { return d.host.past.keeper }
 
 func (d *Deployment) openControl(ctx context.Context) (err error) {
-	if d.control, err = openControlOn(ctx, d.disks.control, d.cfg, d.log); err != nil {
+	if d.Control, err = openControlOn(ctx, d.disks.control, d.cfg, d.log); err != nil {
 		return err
 	}
-	d.onClose(d.control.Close)
-	if d.registry, err = schemas.Open(ctx, d.control); err != nil {
+	d.OnClose(d.Control.Close)
+	if d.Registry, err = schemas.Open(ctx, d.Control); err != nil {
 		return err
 	}
-	if d.columns, err = ingest.ReadColumnMemory(ctx, d.control); err != nil {
+	if d.columns, err = ingest.ReadColumnMemory(ctx, d.Control); err != nil {
 		return err
 	}
-	if d.sealing, err = OpenSealing(ctx, d.cfg, d.control, d.registry, d.disks.control); err != nil {
+	if d.Sealing, err = stores.OpenSealing(ctx, d.cfg, d.Control, d.Registry, d.disks.control); err != nil {
 		return err
 	}
-	d.onClose(d.sealing.Close)
-	d.letters, err = deadletter.Open(ctx, d.control)
+	d.OnClose(d.Sealing.Close)
+	d.Letters, err = deadletter.Open(ctx, d.Control)
 	return err
 }
 
@@ -206,8 +194,8 @@ func (d *Deployment) sourceConfig() cdc.Config {
 }
 
 func (d *Deployment) openSinks() error {
-	d.onClose(d.sinks.close)
-	return d.sinks.add(d.cfg, d.log)
+	d.OnClose(d.Sinks.Close)
+	return d.Sinks.Open(d.cfg, d.log)
 }
 
 func (d *Deployment) openJournal(ctx context.Context) (err error) {
@@ -223,17 +211,17 @@ func (d *Deployment) openJournal(ctx context.Context) (err error) {
 		}
 	}
 	retention := journal.Retention{Age: d.cfg.Journal.Retention.Age.D(), Size: int64(d.cfg.Journal.Retention.Size)}
-	d.journal, err = journal.Open(ctx, d.engine, d.sealing.Schemas, journal.Config{Retention: retention, MinSequence: minimum}, d.log)
+	d.Journal, err = journal.Open(ctx, d.engine, d.Sealing.Schemas, journal.Config{Retention: retention, MinSequence: minimum}, d.log)
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)
 	}
 	d.engine = nil
-	d.onClose(d.journal.Close)
-	if d.archiving, err = OpenArchive(ctx, d.cfg, d.journal, d.registry, d.options.Version, d.log); err != nil {
+	d.OnClose(d.Journal.Close)
+	if d.Archiving, err = OpenArchive(ctx, d.cfg, d.Journal, d.Registry, d.options.Version, d.log); err != nil {
 		return err
 	}
-	if d.archiving.Store != nil {
-		d.onClose(d.archiving.Store.Close)
+	if d.Archiving.Store != nil {
+		d.OnClose(d.Archiving.Store.Close)
 	}
 	return nil
 }
@@ -265,7 +253,7 @@ func (d *Deployment) minSequence(ctx context.Context) uint64 {
 		}
 	}
 	if d.cfg.Events.Audit != nil {
-		last, err := audit.New(AuditConfig(d.cfg.Events.Audit), audit.Parts{Client: d.sinks.elasticsearch()}).Last(ctx)
+		last, err := audit.New(AuditConfig(d.cfg.Events.Audit), audit.Parts{Client: d.Sinks.Elasticsearch()}).Last(ctx)
 		if err != nil {
 			d.log.Warn("audit index did not say what it has seen", "error", err)
 		}
@@ -286,25 +274,25 @@ func (d *Deployment) openMirror(ctx context.Context) (err error) {
 		return err
 	}
 	dir := d.cfg.Path(d.cfg.Mirror.Dir)
-	d.journal.Retain(mirrorReader, d.mirror.DurableOffset())
-	switch id, err := d.mirror.JournalID(); {
+	d.Journal.Retain(mirrorReader, d.Mirror.DurableOffset())
+	switch id, err := d.Mirror.JournalID(); {
 	case err != nil:
 		return fmt.Errorf("open mirror: %w", err)
 	case id == "":
-		if err := d.mirror.SetJournalID(d.journal.Identity()); err != nil {
+		if err := d.Mirror.SetJournalID(d.Journal.Identity()); err != nil {
 			return fmt.Errorf("open mirror: %w", err)
 		}
-	case id != d.journal.Identity():
+	case id != d.Journal.Identity():
 		return fmt.Errorf("mirror %s belongs to journal %s, not to %s; restore the journal, or remove the mirror's folder to load it again: rm -r %s",
-			dir, id, d.journal.Identity(), dir)
+			dir, id, d.Journal.Identity(), dir)
 	}
-	if err := ingest.CatchUp(ctx, d.journal, d.mirror); err != nil {
+	if err := ingest.CatchUp(ctx, d.Journal, d.Mirror); err != nil {
 		return err
 	}
-	if err := ingest.DropChangedTables(ctx, d.control, d.mirror, d.state.get().tables.captured(), d.log); err != nil {
+	if err := ingest.DropChangedTables(ctx, d.Control, d.Mirror, d.state.get().tables.captured(), d.log); err != nil {
 		return err
 	}
-	if err := d.folds.Attach(d.mirror, func() *row.Schema { return eventStoreOf(d.state.get().tables.captured()) }); err != nil {
+	if err := d.folds.Attach(d.Mirror, func() *row.Schema { return eventStoreOf(d.state.get().tables.captured()) }); err != nil {
 		return err
 	}
 	return d.openIndexes(ctx)

@@ -70,12 +70,9 @@ func (s *sinkDocuments) Get(ctx context.Context, id string) (verify.Held, error)
 }
 
 func (d *Deployment) sinkDocuments(sink string, def projectors.Definition) *sinkDocuments {
-	s := d.sinks.find(sink)
-	return &sinkDocuments{store: s.store(def.View), held: s.held(def.Store, def.View)}
+	s := d.Sinks.Find(sink)
+	return &sinkDocuments{store: s.Store(def.View), held: s.Held(def.Store, def.View)}
 }
-
-// SinkTitles has the names of the services behind the sinks.
-var SinkTitles = map[string]string{SinkSearch: "Elasticsearch", SinkCache: "Redis", SinkPostgres: "Postgres"}
 
 // Documents has the documents of a view in a sink.
 type Documents struct {

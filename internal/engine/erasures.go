@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/erasure"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/privacy"
@@ -16,43 +17,49 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
+// erasureKind erases subjects on request, and finishes erasures that a crash interrupted. It is opened after the audit
+// index.
+func erasureKind() kind {
+	return kind{open: func(_ context.Context, h *host) (service, error) {
+		erasures := newErasures(h)
+		if erasures == nil {
+			return service{}, nil
+		}
+		return service{jobs: []func(context.Context) error{erasures.Run}, expose: func(parts *httpapi.Parts) error {
+			parts.Erasures = erasures
+			return nil
+		}}, nil
+	}}
+}
+
 // newErasures returns the service that erases subjects from all stores, or nil without a privacy section.
-func newErasures(n *Daemon) *erasure.Service {
-	if n.sealing.keys == nil {
+func newErasures(h *host) *erasure.Service {
+	if h.Sealing.Keys == nil {
 		return nil
 	}
-	stores := []erasure.Store{{Name: "mirror", Eraser: erasure.Mirror{Mirror: n.mirror, Sealer: n.sealing.sealer, Tables: func() []*row.Schema { return n.state.get().tables.usable() }}}}
-	if n.past.keeper != nil {
-		stores = append(stores, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: n.past.keeper, Rules: n.sealing.rules}})
+	stores := []erasure.Store{{Name: "mirror", Eraser: erasure.Mirror{Mirror: h.Mirror, Sealer: h.Sealing.Sealer, Tables: func() []*row.Schema { return h.state.get().tables.usable() }}}}
+	if h.past.keeper != nil {
+		stores = append(stores, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.keeper, Rules: h.Sealing.Rules}})
 	}
 	stores = append(stores,
-		erasure.Store{Name: "dead letters", Eraser: erasure.Letters{Letters: n.letters, Control: n.control}},
-		erasure.Store{Name: "views", Eraser: keptViews{n}})
-	if n.audit != nil {
-		stores = append(stores, erasure.Store{Name: "audit index", Eraser: n.audit.index})
+		erasure.Store{Name: "dead letters", Eraser: erasure.Letters{Letters: h.Letters, Control: h.Control}},
+		erasure.Store{Name: "views", Eraser: keptViews{h}})
+	if h.audit != nil {
+		stores = append(stores, erasure.Store{Name: "audit index", Eraser: h.audit.index})
 	}
 	return erasure.New(erasure.Parts{
-		Rules: n.sealing.rules, Keys: n.sealing.keys, Control: n.control, Journal: n.journal, Schemas: n.registry, Mirror: n.mirror,
-		Between: n.between, Arrive: n.arrive, Stores: stores,
-	}, n.log)
+		Rules: h.Sealing.Rules, Keys: h.Sealing.Keys, Control: h.Control, Journal: h.Journal, Schemas: h.Registry, Mirror: h.Mirror,
+		Between: h.between, Arrive: h.arrive, Stores: stores,
+	}, h.log)
 }
 
 // between runs f between two deliveries and while no copy of the mirror is being made. Otherwise a copy could have rows
 // from before an erasure, encrypted with the subject's next key.
-func (n *Daemon) between(ctx context.Context, f func(context.Context) error) error {
-	if n.past.keeper == nil {
-		return n.pump.Do(ctx, f)
+func (h *host) between(ctx context.Context, f func(context.Context) error) error {
+	if h.past.keeper == nil {
+		return h.pump.Do(ctx, f)
 	}
-	return n.past.keeper.Between(func() error { return n.pump.Do(ctx, f) })
-}
-
-// runErasures finishes erasures that a crash interrupted.
-func (n *Daemon) runErasures(ctx context.Context) error {
-	if n.erasures == nil {
-		<-ctx.Done()
-		return context.Cause(ctx)
-	}
-	return n.erasures.Run(ctx)
+	return h.past.keeper.Between(func() error { return h.pump.Do(ctx, f) })
 }
 
 // arriveWithin is how long an erasure waits for the changes that the source has committed.
@@ -62,19 +69,19 @@ const arriveWithin = 10 * time.Second
 const askEvery = 250 * time.Millisecond
 
 // arrive waits until the mirror has everything that the source has committed by now.
-func (n *Daemon) arrive(ctx context.Context) error {
+func (h *host) arrive(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, arriveWithin)
 	defer cancel()
-	_, end, err := n.past.source.Now(ctx)
+	_, end, err := h.past.source.Now(ctx)
 	if err != nil {
 		return err
 	}
 	for {
-		progress, changed := n.mirror.Progress()
+		progress, changed := h.Mirror.Progress()
 		if progress.LSN >= end {
 			return nil
 		}
-		n.past.source.RequestKeepalive()
+		h.past.source.RequestKeepalive()
 		select {
 		case <-changed:
 		case <-time.After(askEvery):
@@ -86,11 +93,11 @@ func (n *Daemon) arrive(ctx context.Context) error {
 
 // keptViews finds documents that are not updated from the source: those of views as of moments, and of older
 // generations. An erasure reports them and does not delete them, because they are kept on purpose.
-type keptViews struct{ n *Daemon }
+type keptViews struct{ h *host }
 
 // Find implements erasure.Eraser.
 func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found, err error) {
-	records, err := asof.Records(ctx, k.n.control)
+	records, err := asof.Records(ctx, k.h.Control)
 	if err != nil {
 		return f, err
 	}
@@ -99,7 +106,7 @@ func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found
 			f.Left = append(f.Left, fmt.Sprintf("%s is being made of %s as of %s, and may show the subject; remove it then: lanternist rebuild --drop %s", r.Name, r.View, r.At, r.Name))
 		}
 	}
-	for _, v := range k.n.past.service.All() {
+	for _, v := range k.h.past.service.All() {
 		if yes, err := k.personal(v.Definition); err != nil || !yes {
 			if err != nil {
 				return f, err
@@ -108,7 +115,7 @@ func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found
 		}
 		f.Left = append(f.Left, fmt.Sprintf("%s shows %s as of %s, and may show the subject; remove it: lanternist rebuild --drop %s", v.Name, v.View, v.At, v.Name))
 	}
-	for _, r := range k.n.state.get().projectors() {
+	for _, r := range k.h.state.get().projectors() {
 		d := r.Definition()
 		yes, err := k.personal(d.View)
 		if err != nil {
@@ -137,7 +144,7 @@ func (k keptViews) Erase(ctx context.Context, who privacy.Subject) (erasure.Foun
 // personal reports whether a view reads a table with personal columns.
 func (k keptViews) personal(v *views.View) (bool, error) {
 	for _, s := range v.Schemas() {
-		if yes, err := k.n.sealing.sealer.Personal(s); err != nil || yes {
+		if yes, err := k.h.Sealing.Sealer.Personal(s); err != nil || yes {
 			return yes, err
 		}
 	}
@@ -148,13 +155,13 @@ func (k keptViews) personal(v *views.View) (bool, error) {
 const copyCache = 32 << 20
 
 // copies returns the functions that encrypt and decrypt copies of the mirror. They are nil if nothing is personal.
-func (d *Deployment) copies() (seal func(context.Context, string) (checkpoint.Sealed, error), unseal func(context.Context, *mirror.Mirror, []uint32) error) {
-	if d.sealing.keys == nil {
+func (h *host) copies() (seal func(context.Context, string) (checkpoint.Sealed, error), unseal func(context.Context, *mirror.Mirror, []uint32) error) {
+	if h.Sealing.Keys == nil {
 		return nil, nil
 	}
-	c := privacy.Copies{Sealer: d.sealing.sealer, Tables: d.registry, CacheSize: copyCache}
+	c := privacy.Copies{Sealer: h.Sealing.Sealer, Tables: h.Registry, CacheSize: copyCache}
 	return func(ctx context.Context, dir string) (checkpoint.Sealed, error) {
 		tables, err := c.Seal(ctx, dir)
-		return checkpoint.Sealed{Rules: d.sealing.rules.Name(), Tables: tables}, err
+		return checkpoint.Sealed{Rules: h.Sealing.Rules.Name(), Tables: tables}, err
 	}, c.Open
 }

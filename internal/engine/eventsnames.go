@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -60,7 +61,7 @@ func (s StoredJournal) CheckNames(ctx context.Context, t *domain.Translator, dec
 		}
 	}
 	if len(problems) > 0 {
-		return BadInput(errors.Join(problems...))
+		return badinput.Mark(errors.Join(problems...))
 	}
 	return nil
 }

@@ -13,19 +13,20 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 )
 
 // newEventStore returns the client with which the API appends events, or nil if the configuration has no connection for
 // it. It connects at the first request.
-func newEventStore(n *Daemon) (*eventstore.Store, error) {
-	if n.cfg.Events.Store.URL.IsZero() {
+func newEventStore(h *host) (*eventstore.Store, error) {
+	if h.cfg.Events.Store.URL.IsZero() {
 		return nil, nil
 	}
-	pool, err := eventStorePool(n.cfg)
+	pool, err := eventStorePool(h.cfg)
 	if err != nil {
-		return nil, BadInput(err)
+		return nil, badinput.Mark(err)
 	}
-	n.onClose(func() error {
+	h.OnClose(func() error {
 		pool.Close()
 		return nil
 	})

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/internal/relay"
@@ -25,12 +26,12 @@ const fromExisting = "existing"
 func existingKind() kind { return kind{open: openExisting} }
 
 // openExisting opens the sender of existing rows for each relay and queue.
-func openExisting(ctx context.Context, n *Daemon) (s service, err error) {
+func openExisting(ctx context.Context, h *host) (s service, err error) {
 	var senders httpapi.ExistingRows
 	var names []string
-	n.existing = map[string]stream.ExistingRows{}
-	for _, name := range slices.Sorted(maps.Keys(n.cfg.Events.Consumers)) {
-		c := n.cfg.Events.Consumers[name]
+	h.existing = map[string]stream.ExistingRows{}
+	for _, name := range slices.Sorted(maps.Keys(h.cfg.Events.Consumers)) {
+		c := h.cfg.Events.Consumers[name]
 		if c.To == nil && c.Queue == nil {
 			continue
 		}
@@ -38,45 +39,45 @@ func openExisting(ctx context.Context, n *Daemon) (s service, err error) {
 		if c.Queue != nil {
 			projector = queue.Prefix + name
 		}
-		sender, err := n.openSender(ctx, name, projector, &c)
+		sender, err := h.openSender(ctx, name, projector, &c)
 		if err != nil {
 			return s, err
 		}
-		n.existing[projector], senders, names = sender, append(senders, sender), append(names, projector)
+		h.existing[projector], senders, names = sender, append(senders, sender), append(names, projector)
 	}
 	s.expose = func(parts *httpapi.Parts) error {
 		parts.ExistingRows = senders
 		return nil
 	}
-	return s, existing.ForgetOthers(ctx, n.control, names)
+	return s, existing.ForgetOthers(ctx, h.Control, names)
 }
 
 // openSender opens the sender of a consumer, and starts it if the consumer is new and begins with existing rows.
-func (n *Daemon) openSender(ctx context.Context, name, projector string, c *config.Consumer) (*existing.Sender, error) {
+func (h *host) openSender(ctx context.Context, name, projector string, c *config.Consumer) (*existing.Sender, error) {
 	selection, err := existingSelection(c)
 	if err != nil {
 		return nil, err
 	}
 	tables := func() []existing.Table {
-		now := n.state.get().tables
-		return existingTables(n.cfg, now.captured(), now.problems)
+		now := h.state.get().tables
+		return existingTables(h.cfg, now.captured(), now.problems)
 	}
 	sender, err := existing.Open(ctx, existing.Config{Consumer: name, Projector: projector, Selection: selection},
-		existing.Parts{Mirror: n.mirror, Journal: n.journal, Control: n.control, Tables: tables}, n.log)
+		existing.Parts{Mirror: h.Mirror, Journal: h.Journal, Control: h.Control, Tables: tables}, h.log)
 	if err != nil || c.From != fromExisting {
 		return sender, err
 	}
-	_, begun, err := stream.LoadCheckpoint(ctx, n.control, projector)
+	_, begun, err := stream.LoadCheckpoint(ctx, h.Control, projector)
 	if _, requested := sender.Status(); err != nil || requested {
 		return sender, err
 	}
 	if begun {
-		n.log.Warn("from: existing applies only to a new consumer", "projector", projector, "hint", "lanternist existing-rows send "+name)
+		h.log.Warn("from: existing applies only to a new consumer", "projector", projector, "hint", "lanternist existing-rows send "+name)
 		return sender, nil
 	}
 	err = sender.Start(ctx, nil)
 	if _, refused := errors.AsType[*existing.RefusedError](err); refused {
-		err = BadInput(fromExistingError(name, err))
+		err = badinput.Mark(fromExistingError(name, err))
 	}
 	return sender, err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
@@ -25,18 +26,18 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 		return err
 	}
 	errs := []error{CheckOverrides(cfg, compiled), CheckPrivacy(cfg, usable, nil), checkProcessStore(ctx, cfg)}
-	if search, err := SearchClient(cfg, nil); err != nil {
+	if search, err := sinks.SearchClient(cfg, nil); err != nil {
 		errs = append(errs, err)
 	} else if search != nil {
 		errs = append(errs, search.Close(ctx))
 	}
-	if cache, err := CacheClient(cfg, nil, Quiet); err != nil {
+	if cache, err := sinks.CacheClient(cfg, nil, Quiet); err != nil {
 		errs = append(errs, err)
 	} else if cache != nil {
 		errs = append(errs, cache.Close())
 	}
 	if cfg.Postgres != nil {
-		client, err := PostgresClient(cfg, nil, nil)
+		client, err := sinks.PostgresClient(cfg, nil, nil)
 		if err == nil {
 			err = client.Close()
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -80,9 +81,9 @@ func eventStoreOf(tables []*row.Schema) *row.Schema {
 func (d *Deployment) openFolds(ctx context.Context) error {
 	declared, err := DeclaredFolds(d.cfg, d.contracts, d.state.get().tables.captured())
 	if err != nil {
-		return BadInput(err)
+		return badinput.Mark(err)
 	}
-	if d.folds, err = folds.Open(ctx, declared, d.control, d.registry, d.log); err != nil {
+	if d.folds, err = folds.Open(ctx, declared, d.Control, d.Registry, d.log); err != nil {
 		return err
 	}
 	d.state.update(func(next *state) { next.tables = next.tables.with(d.folds.Schemas()...) })

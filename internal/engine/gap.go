@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/journal/jetstream"
 )
 
@@ -89,11 +90,11 @@ func newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
 func (d *Deployment) acceptGap(ctx context.Context, facts *identity.Facts, findings identity.Findings, p *PendingGap) (err error) {
 	for _, f := range findings {
 		if !f.Heals && !f.Gap {
-			return BadInput(findings) // accepting a gap does not resolve all of them
+			return badinput.Mark(findings) // accepting a gap does not resolve all of them
 		}
 	}
 	if reader := facts.Reader(); reader != nil {
-		return BadInput(identity.Findings{*reader})
+		return badinput.Mark(identity.Findings{*reader})
 	}
 	if p == nil {
 		p = newPending(facts, findings)
@@ -101,7 +102,7 @@ func (d *Deployment) acceptGap(ctx context.Context, facts *identity.Facts, findi
 	if err := d.settleColumns(ctx, p.SameDatabase); err != nil {
 		return err
 	}
-	if err := p.write(ctx, d.control); err != nil {
+	if err := p.write(ctx, d.Control); err != nil {
 		return err
 	}
 	source := d.sourceConfig()
@@ -120,7 +121,7 @@ func (d *Deployment) acceptGap(ctx context.Context, facts *identity.Facts, findi
 	if p.Point == 0 {
 		p.Point = d.source.ConfirmedFlush
 		p.Info.To, p.Info.Epoch = p.Point.String(), d.epoch()
-		if err := p.write(ctx, d.control); err != nil {
+		if err := p.write(ctx, d.Control); err != nil {
 			return err
 		}
 		for _, what := range p.Info.What {
@@ -177,19 +178,19 @@ func (d *Deployment) finishGap(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
-	offset, err := ingest.AppendGap(ctx, d.journal, p.Point, p.Info)
+	offset, err := ingest.AppendGap(ctx, d.Journal, p.Point, p.Info)
 	if err != nil {
 		return err
 	}
-	if err := ingest.StartAfterGap(ctx, d.control, p.Point, p.SameDatabase); err != nil {
+	if err := ingest.StartAfterGap(ctx, d.Control, p.Point, p.SameDatabase); err != nil {
 		return err
 	}
 	if p.Anew {
-		was, err := d.mirror.JournalID()
+		was, err := d.Mirror.JournalID()
 		if err != nil {
 			return fmt.Errorf("open mirror: %w", err)
 		}
-		if was != "" && was != d.journal.Identity() {
+		if was != "" && was != d.Journal.Identity() {
 			if err := d.renewMirror(); err != nil {
 				return err
 			}
@@ -203,9 +204,9 @@ func (d *Deployment) finishGap(ctx context.Context) error {
 // recordStartOver begins a new journal with a gap if the state of an earlier daemon was removed. Consumers and relays then
 // learn that they may have missed events. The earlier daemon has read from the slot, or left generations in the sinks.
 func (d *Deployment) recordStartOver(ctx context.Context) error {
-	fresh := d.gap == nil && d.identity.Journal.ID == "" && d.journal.Head().CommitLSN == 0
+	fresh := d.gap == nil && d.identity.Journal.ID == "" && d.Journal.Head().CommitLSN == 0
 	slotWasRead := !d.source.Created && d.identity.Slot.Decoded > 0
-	if !fresh || !slotWasRead && d.journal.Head().Offset.Sequence() <= 1 {
+	if !fresh || !slotWasRead && d.Journal.Head().Offset.Sequence() <= 1 {
 		return nil
 	}
 	to := d.source.ConfirmedFlush
@@ -214,7 +215,7 @@ func (d *Deployment) recordStartOver(ctx context.Context) error {
 		What:     []string{fmt.Sprintf("the journal of an earlier daemon is gone: events before %s that were not delivered are lost", to)},
 		Accepted: time.Now().UTC().Truncate(time.Second),
 	}
-	offset, err := ingest.AppendGap(ctx, d.journal, to, info)
+	offset, err := ingest.AppendGap(ctx, d.Journal, to, info)
 	if err != nil {
 		return err
 	}
@@ -231,7 +232,7 @@ func (d *Deployment) settleIdentity(ctx context.Context) error {
 	if d.gap == nil {
 		return nil
 	}
-	if err := d.control.Delete(ctx, keyPending); err != nil {
+	if err := d.Control.Delete(ctx, keyPending); err != nil {
 		return fmt.Errorf("end accepted gap: %w", err)
 	}
 	return nil

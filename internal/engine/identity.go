@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -64,21 +65,21 @@ func (d *Deployment) openStores(ctx context.Context) (err error) {
 	if d.engine, err = openJournalLogOn(ctx, d.disks.journal, d.cfg, d.log); err != nil {
 		return err
 	}
-	d.onClose(func() error {
+	d.OnClose(func() error {
 		if d.engine == nil {
 			return nil // the journal closes it
 		}
 		return d.engine.Close()
 	})
-	d.mirror, err = mirror.Open(mirror.Config{Dir: d.cfg.Path(d.cfg.Mirror.Dir), CacheSize: int64(d.cfg.Mirror.Cache), Disk: d.disks.mirror, Erasable: isErasable(d.cfg)}, d.registry, d.log)
+	d.Mirror, err = mirror.Open(mirror.Config{Dir: d.cfg.Path(d.cfg.Mirror.Dir), CacheSize: int64(d.cfg.Mirror.Cache), Disk: d.disks.mirror, Erasable: isErasable(d.cfg)}, d.Registry, d.log)
 	if err != nil {
 		return fmt.Errorf("open mirror: %w", err)
 	}
-	d.onClose(func() error {
-		if d.mirror == nil {
+	d.OnClose(func() error {
+		if d.Mirror == nil {
 			return nil
 		}
-		return d.mirror.Close()
+		return d.Mirror.Close()
 	})
 	return nil
 }
@@ -86,16 +87,16 @@ func (d *Deployment) openStores(ctx context.Context) (err error) {
 // readIdentity reads the record and everything that it is compared with, except the source.
 func (d *Deployment) readIdentity(ctx context.Context) (facts *identity.Facts, err error) {
 	facts = &identity.Facts{Slot: d.cfg.Source.Slot, Publication: d.cfg.Source.Publication}
-	if facts.Record, facts.Early, err = identity.Read(ctx, d.control); err != nil {
+	if facts.Record, facts.Early, err = identity.Read(ctx, d.Control); err != nil {
 		return nil, err
 	}
 	if facts.Journal, err = journalFacts(ctx, d.cfg, d.engine); err != nil {
 		return nil, err
 	}
-	if facts.Mirror, err = mirrorFacts(d.cfg, d.mirror); err != nil {
+	if facts.Mirror, err = mirrorFacts(d.cfg, d.Mirror); err != nil {
 		return nil, err
 	}
-	facts.Acknowledged, err = ingest.Acknowledged(ctx, d.control)
+	facts.Acknowledged, err = ingest.Acknowledged(ctx, d.Control)
 	return facts, err
 }
 
@@ -109,7 +110,7 @@ func (d *Deployment) openSource(ctx context.Context) error {
 	source := d.sourceConfig()
 	defs, err := ParseViews(d.cfg)
 	if err != nil {
-		return BadInput(err)
+		return badinput.Mark(err)
 	}
 	report, err := cdc.Preflight(ctx, source, UsedTables(d.cfg, defs)...)
 	if err != nil {
@@ -126,30 +127,30 @@ func (d *Deployment) openSource(ctx context.Context) error {
 	}
 	findings := identity.Compare(facts)
 	d.logHealing(findings)
-	pending, err := readPending(ctx, d.control)
+	pending, err := readPending(ctx, d.Control)
 	if err != nil {
 		return err
 	}
 	switch {
 	case findings.Has(identity.SlotInUse), pending == nil && findings.Stops() && !d.options.AcceptGap:
-		return BadInput(refused(findings, report))
+		return badinput.Mark(refused(findings, report))
 	case facts.Source == nil || problemsBesideIdentity(report) != nil:
 		if isTemporary(report) {
 			return preflightError(report)
 		}
-		return BadInput(preflightError(report))
+		return badinput.Mark(preflightError(report))
 	case pending != nil || findings.Stops() || d.options.AcceptGap && report.Has("slot-lost"):
 		return d.acceptGap(ctx, facts, findings, pending)
 	}
 	if !report.OK() {
-		return BadInput(preflightError(report))
+		return badinput.Mark(preflightError(report))
 	}
 	if err := d.settleColumns(ctx, true); err != nil {
 		return err
 	}
 	if facts.Record == nil && facts.Early == "" {
 		if err := checkFirstStart(ctx, d.cfg, d.contracts, defs, report.Tables); err != nil {
-			return BadInput(err)
+			return badinput.Mark(err)
 		}
 	}
 	if d.source, err = cdc.Setup(ctx, source); err != nil {
@@ -166,7 +167,7 @@ const slotRelease = 2 * time.Second
 func (d *Deployment) lookAtIdleSource(ctx context.Context, facts *identity.Facts) error {
 	end, waits := time.Now().Add(slotRelease), backoff.New(backoff.Config{Min: 100 * time.Millisecond, Max: 500 * time.Millisecond})
 	for {
-		if err := lookAtSource(ctx, d.cfg, d.control, facts); err != nil {
+		if err := lookAtSource(ctx, d.cfg, d.Control, facts); err != nil {
 			return err
 		}
 		if facts.Reader() == nil || !identity.Compare(facts).Stops() || time.Now().After(end) {
@@ -230,7 +231,7 @@ func (d *Deployment) recordSource(ctx context.Context, facts *identity.Facts) er
 	case d.findings.Has(identity.SourceUpgraded):
 		acknowledged = max(acknowledged, d.source.ConfirmedFlush)
 		r.Continue(acknowledged)
-		if err := ingest.KeepPublished(ctx, d.sourceConfig(), d.control); err != nil {
+		if err := ingest.KeepPublished(ctx, d.sourceConfig(), d.Control); err != nil {
 			return err
 		}
 	case promoted && acknowledged > left:
@@ -239,7 +240,7 @@ func (d *Deployment) recordSource(ctx context.Context, facts *identity.Facts) er
 		acknowledged = d.source.ConfirmedFlush // a slot that is created later begins after this position
 	}
 	if acknowledged != facts.Acknowledged {
-		if err := ingest.SetAcknowledged(ctx, d.control, acknowledged); err != nil {
+		if err := ingest.SetAcknowledged(ctx, d.Control, acknowledged); err != nil {
 			return err
 		}
 	}
@@ -264,15 +265,15 @@ func (d *Deployment) updateSourceRecord(ctx context.Context) error {
 		d.source.PublicationOID = now.Publication.OID
 	}
 	// This is stored before a journal exists. A journal without a record then means that the control store was lost.
-	return r.Write(ctx, d.control)
+	return r.Write(ctx, d.Control)
 }
 
 // saveIdentity stores the record when journal and mirror are open, and again after a change.
 func (d *Deployment) saveIdentity(ctx context.Context) error {
 	d.identityMu.Lock()
 	defer d.identityMu.Unlock()
-	r, head := d.identity, d.journal.Head().Offset
-	mirrorID, err := d.mirror.Identity()
+	r, head := d.identity, d.Journal.Head().Offset
+	mirrorID, err := d.Mirror.Identity()
 	if err != nil {
 		return err
 	}
@@ -284,12 +285,12 @@ func (d *Deployment) saveIdentity(ctx context.Context) error {
 			generations[runner.Name()] = was // the generation is not known yet
 		}
 	}
-	now := identity.Journal{ID: d.journal.Identity(), Head: head}
+	now := identity.Journal{ID: d.Journal.Identity(), Head: head}
 	if r.Journal == now && r.Mirror == mirrorID && sameMap(r.Generations, generations) && !r.Written.IsZero() && time.Since(r.Written) < time.Hour {
 		return nil
 	}
 	r.Journal, r.Mirror, r.Generations = now, mirrorID, generations
-	return r.Write(ctx, d.control)
+	return r.Write(ctx, d.Control)
 }
 
 func sameMap(a, b map[string]string) bool {
@@ -324,7 +325,7 @@ func (d *Deployment) countDecoded(ctx context.Context) error {
 	defer d.identityMu.Unlock()
 	if slot.Decoded > d.identity.Slot.Decoded {
 		d.identity.Slot.Decoded = slot.Decoded
-		return d.identity.Write(ctx, d.control)
+		return d.identity.Write(ctx, d.Control)
 	}
 	return nil
 }
@@ -333,23 +334,23 @@ func (d *Deployment) countDecoded(ctx context.Context) error {
 // cdc.ErrUndone.
 func (d *Deployment) findingsNow(ctx context.Context, undone bool) (identity.Findings, error) {
 	facts := &identity.Facts{Slot: d.cfg.Source.Slot, Publication: d.cfg.Source.Publication, Record: d.identity}
-	head := d.journal.Head()
-	facts.Journal = identity.JournalFacts{ID: d.journal.Identity(), Where: journalPlace(d.cfg), Head: head.Offset, CommitLSN: head.CommitLSN, EndLSN: head.EndLSN}
+	head := d.Journal.Head()
+	facts.Journal = identity.JournalFacts{ID: d.Journal.Identity(), Where: journalPlace(d.cfg), Head: head.Offset, CommitLSN: head.CommitLSN, EndLSN: head.EndLSN}
 	var err error
-	if facts.Mirror, err = mirrorFacts(d.cfg, d.mirror); err != nil {
+	if facts.Mirror, err = mirrorFacts(d.cfg, d.Mirror); err != nil {
 		return nil, err
 	}
-	if facts.Acknowledged, err = ingest.Acknowledged(ctx, d.control); err != nil {
+	if facts.Acknowledged, err = ingest.Acknowledged(ctx, d.Control); err != nil {
 		return nil, err
 	}
-	if err = lookAtSource(ctx, d.cfg, d.control, facts); err != nil {
+	if err = lookAtSource(ctx, d.cfg, d.Control, facts); err != nil {
 		return nil, err
 	}
 	if slot := facts.Source.Slot; undone && slot != nil {
 		d.identityMu.Lock()
 		defer d.identityMu.Unlock()
 		d.identity.Undone = identity.Undone{Slot: slot.ConfirmedFlush, CommitLSN: head.CommitLSN}
-		if err := d.identity.Write(ctx, d.control); err != nil {
+		if err := d.identity.Write(ctx, d.Control); err != nil {
 			return nil, err
 		}
 	}
@@ -373,7 +374,7 @@ func (n *Daemon) explain(err error) error {
 	ctx, cancel := context.WithTimeout(context.Background(), CheckTimeout)
 	defer cancel()
 	// A slot ahead of our journal is no loss if another process has journaled what is in between.
-	if other := n.journal.Alone(ctx); errors.Is(other, journal.ErrFenced) {
+	if other := n.Journal.Alone(ctx); errors.Is(other, journal.ErrFenced) {
 		return fmt.Errorf("another process has taken this one's place: stop this one: %w; %w", other, err)
 	}
 	findings, looking := n.findingsNow(ctx, errors.Is(err, cdc.ErrUndone))
@@ -383,7 +384,7 @@ func (n *Daemon) explain(err error) error {
 	case findings.Has(identity.SourceUpgraded) && !findings.Stops():
 		return fmt.Errorf("%w: %w", errUpgraded, err)
 	case findings.Has(identity.SlotInUse):
-		return BadInput(findings)
+		return badinput.Mark(findings)
 	case !findings.Stops():
 		return fmt.Errorf("%w\nsee: lanternist source show", err)
 	}
@@ -392,19 +393,19 @@ func (n *Daemon) explain(err error) error {
 
 // renewMirror replaces the mirror by an empty one.
 func (d *Deployment) renewMirror() error {
-	dir, was := d.cfg.Path(d.cfg.Mirror.Dir), d.mirror
-	d.mirror = nil
+	dir, was := d.cfg.Path(d.cfg.Mirror.Dir), d.Mirror
+	d.Mirror = nil
 	if err := was.Close(); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		return fmt.Errorf("remove mirror: %w", err)
 	}
-	fresh, err := mirror.Open(mirror.Config{Dir: dir, CacheSize: int64(d.cfg.Mirror.Cache), Disk: d.disks.mirror, Erasable: isErasable(d.cfg)}, d.registry, d.log)
+	fresh, err := mirror.Open(mirror.Config{Dir: dir, CacheSize: int64(d.cfg.Mirror.Cache), Disk: d.disks.mirror, Erasable: isErasable(d.cfg)}, d.Registry, d.log)
 	if err != nil {
 		return fmt.Errorf("open mirror: %w", err)
 	}
-	d.mirror = fresh
+	d.Mirror = fresh
 	return nil
 }
 

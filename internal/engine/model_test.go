@@ -19,6 +19,8 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/mirror"
@@ -209,14 +211,14 @@ func (m *model) start(t modelTarget, killAt int) *modelDaemon {
 	p.capture = &modelCapture{modelDaemon: p, look: make(chan struct{}, 1)}
 	d := &Deployment{
 		cfg: m.cfg, log: Quiet, source: &cdc.Source{}, identity: &identity.Record{}, catalog: p.capture, steps: newScheduler(), serving: p.serve,
-		control: modelControl{p: p}, registry: m.registry, journal: m.journal, mirror: m.mirror, letters: m.letters,
+		Stores: &stores.Stores{Control: modelControl{p: p}, Registry: m.registry, Journal: m.journal, Mirror: m.mirror, Letters: m.letters},
 	}
 	p.reconciler = &reconciler{Deployment: d, tables: p.capture}
-	d.sinks.open = map[string]*openSink{}
-	for _, name := range ConfiguredSinks(m.cfg) {
-		d.sinks.open[name] = &openSink{sink: modelSink{modelDaemon: p, name: name}, name: name, shared: newSharedSink(m.cfg, 2)}
-	}
-	if err := p.open(t); err != nil {
+	d.host = d.newHost()
+	opening := d.Sinks.OpenWith(m.cfg, func(name string, _ *projectors.Circuit) (sinks.Sink, error) {
+		return modelSink{modelDaemon: p, name: name}, nil
+	})
+	if err := errors.Join(opening, p.open(t)); err != nil {
 		if !errors.Is(err, errKilled) {
 			m.t.Fatal(err)
 		}
@@ -277,7 +279,7 @@ func (p *modelDaemon) applyWith(ctx context.Context, t modelTarget, o plan.Optio
 		wanted.Tables = append(wanted.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName()})
 	}
 	for _, v := range compiled {
-		for _, sink := range p.sinks.names().of(v) {
+		for _, sink := range p.Sinks.Names().Of(v) {
 			wanted.Projectors = append(wanted.Projectors, plan.Describe(v, sink))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -36,18 +37,20 @@ func (m *model) liveGenerations() map[string]*modelGeneration {
 
 // modelSink is a sink as one process sees it. Reconcile calls no other methods of a sink.
 type modelSink struct {
-	sink
+	sinks.Sink
 	modelDaemon *modelDaemon
 	name        string
 }
 
-func (s modelSink) store(v *views.View) projectors.Store {
+func (s modelSink) Store(v *views.View) projectors.Store {
 	return modelStore{s.modelDaemon, v, v.Name() + "." + s.name}
 }
 
-func (s modelSink) redefined(_ projectors.Store, v *views.View) projectors.Store { return s.store(v) }
+func (s modelSink) Redefined(_ projectors.Store, v *views.View) projectors.Store { return s.Store(v) }
 
-func (s modelSink) drop(_ context.Context, view string) error {
+func (s modelSink) Generations(context.Context, string) ([]projectors.Info, error) { return nil, nil }
+
+func (s modelSink) Drop(_ context.Context, view string) error {
 	m, name := s.modelDaemon.model, view+"."+s.name
 	return s.modelDaemon.write("drop", func() {
 		if s.modelDaemon.state.get().projector(name) != nil {

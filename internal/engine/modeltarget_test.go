@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -47,7 +48,7 @@ func randomTarget(random *rand.Rand) (t modelTarget) {
 		if random.IntN(3) == 0 {
 			continue
 		}
-		v := modelView{name: name, root: table(), sinks: [][]string{{SinkSearch}, {SinkCache}, {SinkSearch, SinkCache}}[random.IntN(3)]}
+		v := modelView{name: name, root: table(), sinks: [][]string{{sinks.Search}, {sinks.Cache}, {sinks.Search, sinks.Cache}}[random.IntN(3)]}
 		if t.tables = append(t.tables, v.root); random.IntN(2) == 0 {
 			v.joined = table()
 			t.tables = append(t.tables, v.joined)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -13,7 +14,7 @@ import (
 func (d *Deployment) resumeMoves(ctx context.Context) error {
 	for _, left := range d.state.get().removed {
 		v := d.state.get().view(left.View)
-		if v.wanted == nil || slices.Contains(v.sinks, left.Sink) || d.sinks.find(left.Sink) == nil {
+		if v.wanted == nil || slices.Contains(v.sinks, left.Sink) || d.Sinks.Find(left.Sink) == nil {
 			continue
 		}
 		if !slices.ContainsFunc(v.sinks, func(sink string) bool { return d.liveGeneration(ctx, v.wanted, sink).Number == 0 }) {
@@ -29,7 +30,7 @@ func (d *Deployment) resumeMoves(ctx context.Context) error {
 			continue
 		}
 		d.indexes.add(old)
-		if err := d.indexes.ensure(ctx, d.mirror); err != nil {
+		if err := d.indexes.ensure(ctx, d.Mirror); err != nil {
 			return err
 		}
 		p, err := d.makeRunner(d.place(old, left.Sink), false)
@@ -52,8 +53,8 @@ func (d *Deployment) liveGeneration(ctx context.Context, v *views.View, sink str
 	ctx, cancel := context.WithTimeout(ctx, storedViewsTimeout)
 	defer cancel()
 	var store projectors.Store
-	if redis, ok := d.sinks.find(sink).sink.(*cacheSink); ok {
-		store = redis.client.Store(anyCacheView{v})
+	if redis := d.Sinks.Redis(); sink == sinks.Cache && redis != nil {
+		store = redis.Store(anyCacheView{v})
 	} else {
 		store = d.place(v, sink).Store
 	}
@@ -61,7 +62,7 @@ func (d *Deployment) liveGeneration(ctx context.Context, v *views.View, sink str
 	if err != nil {
 		d.log.Warn("sink did not say what it holds", "view", v.Name(), "sink", sink, "error", err)
 	}
-	live, _ := liveGeneration(generations)
+	live, _ := sinks.LiveGeneration(generations)
 	return live
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -20,21 +21,21 @@ func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View
 		cfg.Elasticsearch != nil && cfg.Elasticsearch.URL.IsZero() {
 		return nil // a problem of the configuration
 	}
-	var open sinks
-	defer open.close()
-	if open.add(cfg, Quiet) != nil {
+	var open sinks.Set
+	defer open.Close()
+	if open.Open(cfg, Quiet) != nil {
 		return nil
 	}
 	var names []string
 	failed := map[string]bool{} // by sink
 	for _, v := range compiled {
-		for _, sink := range open.names().of(v) {
+		for _, sink := range open.Names().Of(v) {
 			if failed[sink] {
 				continue
 			}
-			infos, err := open.find(sink).store(v).Generations(ctx)
+			infos, err := open.Find(sink).Store(v).Generations(ctx)
 			failed[sink] = err != nil
-			live, ok := liveGeneration(infos)
+			live, ok := sinks.LiveGeneration(infos)
 			if err != nil || !ok || follows(v.Name()+"."+sink) {
 				continue
 			}
@@ -45,7 +46,7 @@ func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View
 			}
 			if err := projectors.Owned(live, v.Name(), sink, names); err != nil {
 				problems = append(problems, Problem{
-					Where: "views", What: fmt.Sprintf("view %s in %s: %v", v.Name(), SinkTitles[sink], err), Fix: projectors.Hint(err),
+					Where: "views", What: fmt.Sprintf("view %s in %s: %v", v.Name(), sinks.Titles[sink], err), Fix: projectors.Hint(err),
 				})
 			}
 		}
@@ -79,34 +80,15 @@ func deploymentNames(ctx context.Context, cfg *config.Config) (names []string, e
 }
 
 // dropOwn removes a view from a sink, unless its live generation belongs to another deployment.
-func (d *Deployment) dropOwn(ctx context.Context, s *openSink, view string) error {
-	infos, err := storedGenerations(ctx, s.sink, view)
+func (d *Deployment) dropOwn(ctx context.Context, s *sinks.OpenSink, view string) error {
+	infos, err := s.Generations(ctx, view)
 	if err != nil {
 		return err
 	}
-	if live, ok := liveGeneration(infos); ok && errors.Is(projectors.Owned(live, view, s.name, d.identity.Deployments), projectors.ErrForeign) {
+	if live, ok := sinks.LiveGeneration(infos); ok && errors.Is(projectors.Owned(live, view, s.Name, d.identity.Deployments), projectors.ErrForeign) {
 		d.log.Warn("documents of a removed view stay where they are: they belong to another deployment",
-			"view", view, "sink", s.name, "deployment", live.Deployment)
+			"view", view, "sink", s.Name, "deployment", live.Deployment)
 		return nil
 	}
-	return s.drop(ctx, view)
-}
-
-// storedGenerations returns the generations of a view that has no definition.
-func storedGenerations(ctx context.Context, s sink, view string) (infos []projectors.Info, err error) {
-	switch s := s.(type) {
-	case *postgresSink:
-		return s.client.Generations(ctx, view)
-	case *cacheSink:
-		return s.client.Generations(ctx, view)
-	case *searchSink:
-		holdings, err := s.client.Holdings(ctx)
-		for _, h := range holdings {
-			if h.View == view {
-				infos = append(infos, h.Info)
-			}
-		}
-		return infos, err
-	}
-	return nil, nil
+	return s.Drop(ctx, view)
 }

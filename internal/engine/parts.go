@@ -11,14 +11,11 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/jetstream"
 	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -35,31 +32,6 @@ func SourceConfig(c *config.Config) cdc.Config {
 	s.CreateSlot, s.CreatePublication = *c.Source.Create, *c.Source.Create
 	s.BatchBytes = int(c.Source.BatchBytes)
 	return s
-}
-
-// SearchClient returns the client of Elasticsearch, or nil if the configuration has none. circuit may be nil.
-func SearchClient(c *config.Config, circuit *projectors.Circuit) (*search.Client, error) {
-	e := c.Elasticsearch
-	if e == nil {
-		return nil, nil
-	}
-	return search.NewClient(search.Config{
-		URLs:     connurl.Split(e.URL.Reveal()),
-		Username: e.Username, Password: e.Password.Reveal(), APIKey: e.APIKey.Reveal(), AWSRegion: e.AWSRegion,
-		CAFile: c.Path(e.CAFile), Fingerprint: e.Fingerprint, Prefix: e.Prefix, BulkBytes: int(e.BulkBytes),
-		BulkTimeout: e.BulkTimeout.D(), Circuit: circuit,
-	})
-}
-
-// CacheClient returns the client of Redis, or nil if the configuration has none. circuit may be nil.
-func CacheClient(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (*cache.Client, error) {
-	r := c.Redis
-	if r == nil {
-		return nil, nil
-	}
-	return cache.NewClient(cache.Config{
-		URL: r.URL.Reveal(), TLS: cache.TLS{CAFile: c.Path(r.CAFile)}, Prefix: *r.Prefix, Timeout: r.Timeout.D(), Circuit: circuit,
-	}, log)
 }
 
 // zeroAsNone converts a setting in which 0 means none. For the projectors, 0 means the default.
@@ -128,26 +100,26 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 
 // CompileViews compiles the definitions with the tables, and checks that the configuration has the sinks of each view.
 func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
-	return compileFor(ConfiguredSinks(c), c.File, defs, catalog)
+	return compileFor(sinks.Configured(c), c.File, defs, catalog)
 }
 
 // compileViews is CompileViews with the sinks that are open.
 func (d *Deployment) compileViews(defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
-	names := d.sinks.names()
+	names := d.Sinks.Names()
 	if len(names) == 0 { // they are opened later
-		names = ConfiguredSinks(d.cfg)
+		names = sinks.Configured(d.cfg)
 	}
 	return compileFor(names, d.cfg.File, defs, catalog)
 }
 
-func compileFor(sinks SinkNames, file string, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
+func compileFor(names sinks.Names, file string, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
 	compiled, err := views.Compile(defs, catalog)
 	if err != nil {
 		return nil, err
 	}
 	var problems []error
 	for _, v := range compiled {
-		problems = append(problems, sinks.missingSinks(v, file))
+		problems = append(problems, names.MissingSinks(v, file))
 	}
 	if err := errors.Join(problems...); err != nil {
 		return nil, err
@@ -159,7 +131,7 @@ func compileFor(sinks SinkNames, file string, defs []*views.Definition, catalog 
 func CheckOverrides(c *config.Config, compiled []*views.View) error {
 	names := serviceProjectors(c)
 	for _, v := range compiled {
-		for _, sink := range ConfiguredSinks(c).of(v) {
+		for _, sink := range sinks.Configured(c).Of(v) {
 			names = append(names, v.Name()+"."+sink)
 		}
 	}

@@ -67,7 +67,7 @@ func (s *state) isAsked(v *views.View) bool {
 // table as it was when the view was compiled.
 func (d *Deployment) halted(v *views.View, now *state, used *row.Schema) (reasons []string) {
 	name, latest := used.QualifiedName(), now.tables.latest[used.OID]
-	accepted, known := d.registry.Schema(now.view(v.Name()).accepted.seen(used.OID))
+	accepted, known := d.Registry.Schema(now.view(v.Name()).accepted.seen(used.OID))
 	if !d.pausesOnEveryChange(name) || !known || latest == nil && !now.tables.isTaken(name) {
 		return nil
 	}

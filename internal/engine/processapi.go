@@ -9,8 +9,8 @@ import (
 )
 
 // exposeProcesses adds processes and semantic locks to the API.
-func exposeProcesses(n *Daemon, x *executor.Executor, parts *httpapi.Parts) error {
-	scan := inspect.ScanFolds(n.mirror, func() []*row.Schema { return n.state.get().tables.ofFolds() })
+func exposeProcesses(h *host, x *executor.Executor, parts *httpapi.Parts) error {
+	scan := inspect.ScanFolds(h.Mirror, func() []*row.Schema { return h.state.get().tables.ofFolds() })
 	parts.Processes = httpapi.Processes{Executor: x, Inspector: inspect.New(x, scan)}
 	parts.Locks = locks.New(x.Pool())
 	return nil

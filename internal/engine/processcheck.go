@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
 	"github.com/lanternist/lanternist/plan"
@@ -18,9 +19,9 @@ import (
 )
 
 // deployedProcesses returns the hashes of the processes of the last start, by name.
-func (n *Daemon) deployedProcesses(ctx context.Context) (map[string]string, error) {
+func (h *host) deployedProcesses(ctx context.Context) (map[string]string, error) {
 	hashes := map[string]string{}
-	return hashes, n.control.List(ctx, processRecords, func(key string, value []byte) error {
+	return hashes, h.Control.List(ctx, processRecords, func(key string, value []byte) error {
 		var r processRecord
 		err := json.Unmarshal(value, &r)
 		hashes[strings.TrimPrefix(key, processRecords)] = r.Definition
@@ -30,10 +31,10 @@ func (n *Daemon) deployedProcesses(ctx context.Context) (map[string]string, erro
 
 // admitProcesses refuses processes that cannot run or would strand instances. It returns the deployed processes that
 // the executor does not have.
-func (n *Daemon) admitProcesses(ctx context.Context, x *executor.Executor) (removed []string, err error) {
+func (h *host) admitProcesses(ctx context.Context, x *executor.Executor) (removed []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
-	deployed, err := n.deployedProcesses(ctx)
+	deployed, err := h.deployedProcesses(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -55,14 +56,14 @@ func (n *Daemon) admitProcesses(ctx context.Context, x *executor.Executor) (remo
 		}
 	}
 	if problems != nil {
-		return nil, BadInput(errors.Join(problems...))
+		return nil, badinput.Mark(errors.Join(problems...))
 	}
 	return removed, nil
 }
 
 // changedProcesses refuses a configuration that would strand instances. It returns the changed definitions, which wait
 // for a restart as settings do.
-func (n *Daemon) changedProcesses(ctx context.Context, next *config.Config) (changed []plan.SettingChange, err error) {
+func (h *host) changedProcesses(ctx context.Context, next *config.Config) (changed []plan.SettingChange, err error) {
 	if _, invalid := DeclaredProcesses(next); invalid != nil || next.Events.Store.URL.IsZero() {
 		return nil, nil // DeclaredFolds reports it
 	}
@@ -71,10 +72,10 @@ func (n *Daemon) changedProcesses(ctx context.Context, next *config.Config) (cha
 		return nil, err
 	}
 	defer x.Pool().Close()
-	if _, err := n.admitProcesses(ctx, x); err != nil {
+	if _, err := h.admitProcesses(ctx, x); err != nil {
 		return nil, err
 	}
-	deployed, err := n.deployedProcesses(ctx)
+	deployed, err := h.deployedProcesses(ctx)
 	for _, p := range x.Processes() {
 		if deployed[p.Name] != p.Hash() {
 			changed = append(changed, plan.SettingChange{Name: "process " + p.Name, Deployed: deployed[p.Name], Configured: p.Hash()})

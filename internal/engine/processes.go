@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
 	"github.com/lanternist/lanternist/suggest"
@@ -98,37 +99,37 @@ func newExecutor(cfg *config.Config, rows executor.ReadRows, log *slog.Logger) (
 }
 
 // openProcesses opens the executor and a projector for each process. Without processes, the executor serves locks.
-func openProcesses(ctx context.Context, n *Daemon) (s service, err error) {
-	if n.cfg.Events.Store.URL.IsZero() {
+func openProcesses(ctx context.Context, h *host) (s service, err error) {
+	if h.cfg.Events.Store.URL.IsZero() {
 		return s, nil
 	}
-	x, err := newExecutor(n.cfg, newProcessRows(n).read, n.log)
+	x, err := newExecutor(h.cfg, newProcessRows(h).read, h.log)
 	if err != nil {
-		return s, BadInput(err)
+		return s, badinput.Mark(err)
 	}
-	n.onClose(func() error {
+	h.OnClose(func() error {
 		x.Pool().Close()
 		return nil
 	})
-	removed, err := n.admitProcesses(ctx, x)
+	removed, err := h.admitProcesses(ctx, x)
 	if err != nil {
 		return s, err
 	}
 	for _, name := range removed {
-		if err := n.forgetProcess(ctx, name); err != nil {
+		if err := h.forgetProcess(ctx, name); err != nil {
 			return s, err
 		}
 	}
 	for _, p := range x.Processes() {
-		feed, err := openProcessFeed(ctx, n, p, x.Decider(p))
+		feed, err := openProcessFeed(ctx, h, p, x.Decider(p))
 		if err != nil {
 			return s, fmt.Errorf("process %s: %w", p.Name, err)
 		}
 		s.projectors, s.tasks = append(s.projectors, feed.projector), append(s.tasks, feed.run, feed.upgrade)
 	}
-	s.tasks = append(s.tasks, func(ctx context.Context) { n.serveStream(ctx, "processes", x.Run) })
+	s.tasks = append(s.tasks, func(ctx context.Context) { h.serveStream(ctx, "processes", x.Run) })
 	s.expose = func(parts *httpapi.Parts) error {
-		return errors.Join(x.Register(parts.Metrics), exposeProcesses(n, x, parts))
+		return errors.Join(x.Register(parts.Metrics), exposeProcesses(h, x, parts))
 	}
 	return s, nil
 }

@@ -34,7 +34,7 @@ type processRecord struct {
 
 // processFeed hands the events of the journal to the decider of a process.
 type processFeed struct {
-	daemon     *Daemon
+	host       *host
 	process    *process.Process
 	decider    *executor.Decider
 	translator *domain.Translator
@@ -45,23 +45,23 @@ type processFeed struct {
 	storeHasRules bool // rules derive events from rows of the event store
 }
 
-func openProcessFeed(ctx context.Context, n *Daemon, p *process.Process, d *executor.Decider) (f *processFeed, err error) {
-	f = &processFeed{daemon: n, process: p, decider: d}
-	if f.translator, err = NewTranslator(n.cfg, n.contracts, n.eventSource(), n.journal, n.tablesNow); err != nil {
+func openProcessFeed(ctx context.Context, h *host, p *process.Process, d *executor.Decider) (f *processFeed, err error) {
+	f = &processFeed{host: h, process: p, decider: d}
+	if f.translator, err = NewTranslator(h.cfg, h.contracts, h.source, h.Journal, h.tablesNow); err != nil {
 		return nil, err
 	}
-	events, err := declared(n.cfg)
+	events, err := declared(h.cfg)
 	if err != nil {
 		return nil, err
 	}
 	f.storeHasRules = slices.ContainsFunc(events.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
-	policy := n.cfg.Projectors.Policy(f.name())
-	cfg := stream.Config{Name: f.name(), Source: n.eventSource(), Backoff: backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()}}
+	policy := h.cfg.Projectors.Policy(f.name())
+	cfg := stream.Config{Name: f.name(), Source: h.source, Backoff: backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()}}
 	cfg.BatchEvents = 4000 // about one in five is an input
 	if err := f.position(ctx); err != nil {
 		return nil, err
 	}
-	f.projector, err = stream.New(cfg, f, stream.Parts{Journal: n.journal, Control: n.control, Mirror: n.mirror}, n.log)
+	f.projector, err = stream.New(cfg, f, stream.Parts{Journal: h.Journal, Control: h.Control, Mirror: h.Mirror}, h.log)
 	return f, err
 }
 
@@ -70,18 +70,18 @@ func (f *processFeed) name() string { return processPrefix + f.process.Name }
 // position determines where the projector begins. A new process begins at the end of the journal before ingest runs, so
 // that it misses no event that is committed after the start.
 func (f *processFeed) position(ctx context.Context) error {
-	n := f.daemon
-	value, known, err := n.control.Get(ctx, processRecords+f.process.Name)
+	h := f.host
+	value, known, err := h.Control.Get(ctx, processRecords+f.process.Name)
 	if err == nil && known {
 		err = json.Unmarshal(value, &f.record)
 	}
 	if err != nil {
 		return fmt.Errorf("read its record: %w", err)
 	}
-	if _, err := n.dropUnusable(ctx, f.name()); err != nil {
+	if _, err := h.dropUnusable(ctx, f.name()); err != nil {
 		return err
 	}
-	_, continues, err := stream.LoadCheckpoint(ctx, n.control, f.name())
+	_, continues, err := stream.LoadCheckpoint(ctx, h.Control, f.name())
 	if err != nil {
 		return err
 	}
@@ -91,7 +91,7 @@ func (f *processFeed) position(ctx context.Context) error {
 	f.rewound = known && !continues
 	f.record.Definition, f.record.Recover = f.process.Hash(), f.record.Recover || f.rewound
 	if !known && !continues && !f.process.FromBeginning {
-		if err := f.daemon.putStreamCheckpoint(ctx, f.name(), n.journal.Head().Offset); err != nil {
+		if err := f.host.putStreamCheckpoint(ctx, f.name(), h.Journal.Head().Offset); err != nil {
 			return err
 		}
 	}
@@ -103,12 +103,12 @@ func (f *processFeed) save(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return f.daemon.control.Put(ctx, processRecords+f.process.Name, value)
+	return f.host.Control.Put(ctx, processRecords+f.process.Name, value)
 }
 
 // forgetProcess removes what is stored about a process. If it is configured again, it begins as a new one.
-func (n *Daemon) forgetProcess(ctx context.Context, name string) error {
-	return errors.Join(stream.Forget(ctx, n.control, processPrefix+name), n.control.Delete(ctx, processRecords+name))
+func (h *host) forgetProcess(ctx context.Context, name string) error {
+	return errors.Join(stream.Forget(ctx, h.Control, processPrefix+name), h.Control.Delete(ctx, processRecords+name))
 }
 
 // failoverCheckInterval is how often the timeline of the source is compared.
@@ -119,7 +119,7 @@ func (f *processFeed) run(ctx context.Context) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
 	f.retry(ctx, "recover inputs", f.recoverInputs)
-	serving.Go(func() { f.daemon.serveStream(ctx, f.name(), f.projector.Serve) })
+	serving.Go(func() { f.host.serveStream(ctx, f.name(), f.projector.Serve) })
 	for {
 		select {
 		case <-ctx.Done():
@@ -155,14 +155,14 @@ func (f *processFeed) upgrade(ctx context.Context) {
 func (f *processFeed) retry(ctx context.Context, task string, work func(context.Context) error) {
 	waits := backoff.New(backoff.Config{Min: time.Second, Max: 15 * time.Second})
 	for err := work(ctx); err != nil && waits.Wait(ctx) == nil; err = work(ctx) {
-		f.daemon.log.Warn("retrying", "projector", f.name(), "task", task, "error", err)
+		f.host.log.Warn("retrying", "projector", f.name(), "task", task, "error", err)
 	}
 }
 
 // Handle implements stream.Handler.
 func (f *processFeed) Handle(ctx context.Context, events []event.Event) (err error) {
 	if sabotage.Off(sabotage.DecideFirst) {
-		if err := f.daemon.putStreamCheckpoint(ctx, f.name(), events[len(events)-1].Offset); err != nil {
+		if err := f.host.putStreamCheckpoint(ctx, f.name(), events[len(events)-1].Offset); err != nil {
 			return err
 		}
 	}
@@ -170,7 +170,7 @@ func (f *processFeed) Handle(ctx context.Context, events []event.Event) (err err
 	for i := range events {
 		switch ev := &events[i]; {
 		case ev.Op == event.Gap:
-			f.daemon.log.Warn("the journal has a gap; inputs are read from the event store, and those of rules and outboxes are lost", "projector", f.name())
+			f.host.log.Warn("the journal has a gap; inputs are read from the event store, and those of rules and outboxes are lost", "projector", f.name())
 			if err = f.decide(ctx, envelopes); err == nil {
 				envelopes, err = nil, f.decider.Recover(ctx, f.record.Since)
 			}

@@ -23,11 +23,11 @@ type processRows struct {
 	tables func() []*row.Schema
 }
 
-func newProcessRows(n *Daemon) processRows {
+func newProcessRows(h *host) processRows {
 	return processRows{
-		mirror: n.mirror,
-		head:   func() event.Offset { return n.journal.Head().Offset },
-		tables: func() []*row.Schema { return n.state.get().tables.usable() },
+		mirror: h.Mirror,
+		head:   func() event.Offset { return h.Journal.Head().Offset },
+		tables: func() []*row.Schema { return h.state.get().tables.usable() },
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -43,20 +44,20 @@ func (p queueProjector) Redrive(ctx context.Context, letters []deadletter.Letter
 	return p.queue.Redrive(ctx, letters)
 }
 
-func openQueues(ctx context.Context, n *Daemon) (s service, err error) {
+func openQueues(ctx context.Context, h *host) (s service, err error) {
 	var queues httpapi.Queues
 	var errs []error
-	names := queueNames(n.cfg)
+	names := queueNames(h.cfg)
 	for _, name := range names {
-		p, err := openQueue(ctx, n, strings.TrimPrefix(name, queue.Prefix))
+		p, err := openQueue(ctx, h, strings.TrimPrefix(name, queue.Prefix))
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		queues, s.projectors = append(queues, p.queue), append(s.projectors, p)
 		s.tasks = append(s.tasks,
-			func(ctx context.Context) { n.serveStream(ctx, name, p.Run) },
-			func(ctx context.Context) { n.serveStream(ctx, name, p.queue.Run) })
+			func(ctx context.Context) { h.serveStream(ctx, name, p.Run) },
+			func(ctx context.Context) { h.serveStream(ctx, name, p.queue.Run) })
 	}
 	if err := errors.Join(errs...); err != nil {
 		return s, err
@@ -65,24 +66,24 @@ func openQueues(ctx context.Context, n *Daemon) (s service, err error) {
 		parts.Queues = queues
 		return queue.Register(parts.Metrics, queues)
 	}
-	return s, forgetQueues(ctx, n, names)
+	return s, forgetQueues(ctx, h, names)
 }
 
-func openQueue(ctx context.Context, n *Daemon, name string) (p queueProjector, err error) {
-	c := n.cfg.Events.Consumers[name]
+func openQueue(ctx context.Context, h *host, name string) (p queueProjector, err error) {
+	c := h.cfg.Events.Consumers[name]
 	route, err := consumerRoute(name, &c)
 	if err != nil {
-		return p, BadInput(err)
+		return p, badinput.Mark(err)
 	}
-	consumer, err := n.consumers.Get(name)
+	consumer, err := h.consumers.Get(name)
 	if err != nil {
 		return p, err
 	}
-	translator, err := NewTranslator(n.cfg, n.contracts, n.eventSource(), n.journal, n.tablesNow)
+	translator, err := NewTranslator(h.cfg, h.contracts, h.source, h.Journal, h.tablesNow)
 	if err != nil {
 		return p, err
 	}
-	cfg, err := n.consumerStream(ctx, queue.Prefix+name, &c)
+	cfg, err := h.consumerStream(ctx, queue.Prefix+name, &c)
 	if err != nil {
 		return p, err
 	}
@@ -90,30 +91,30 @@ func openQueue(ctx context.Context, n *Daemon, name string) (p queueProjector, e
 		Consumer: consumer, Route: route, Lease: c.Queue.Lease.D(), Attempts: cmp.Or(c.Queue.Attempts, cfg.MaxAttempts),
 		Backoff: cfg.Backoff, MaxMessages: c.Queue.MaxMessages,
 	}, queue.Parts{
-		Journal: n.journal, Schemas: n.sealing.Schemas, Translator: translator, Control: n.control, Letters: n.letters, Now: time.Now,
-	}, n.log)
+		Journal: h.Journal, Schemas: h.Sealing.Schemas, Translator: translator, Control: h.Control, Letters: h.Letters, Now: time.Now,
+	}, h.log)
 	if err != nil {
 		return p, err
 	}
 	cfg.Select = func() func(*event.Event) bool { return translator.Candidates(consumer.Wants) }
-	p.Projector, err = stream.New(cfg, p.queue, stream.Parts{Journal: n.journal, Control: n.control, Mirror: n.mirror}, n.log)
+	p.Projector, err = stream.New(cfg, p.queue, stream.Parts{Journal: h.Journal, Control: h.Control, Mirror: h.Mirror}, h.log)
 	return p, err
 }
 
 // forgetQueues removes the messages and checkpoints of queues that are no longer configured.
-func forgetQueues(ctx context.Context, n *Daemon, configured []string) error {
-	removed, err := n.removedStreams(ctx, queue.Prefix, configured)
+func forgetQueues(ctx context.Context, h *host, configured []string) error {
+	removed, err := h.removedStreams(ctx, queue.Prefix, configured)
 	if err != nil {
 		return err
 	}
 	for _, name := range removed {
-		if err := queue.Forget(ctx, n.control, strings.TrimPrefix(name, queue.Prefix)); err != nil {
+		if err := queue.Forget(ctx, h.Control, strings.TrimPrefix(name, queue.Prefix)); err != nil {
 			return err
 		}
-		if err := stream.Forget(ctx, n.control, name); err != nil {
+		if err := stream.Forget(ctx, h.Control, name); err != nil {
 			return err
 		}
-		n.log.Info("queue removed with its messages", "projector", name)
+		h.log.Info("queue removed with its messages", "projector", name)
 	}
 	return nil
 }

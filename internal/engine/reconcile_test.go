@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -25,10 +26,10 @@ var (
 // another definition, and it moves to another sink.
 var (
 	firstTarget = modelTarget{[]string{"a", "b"}, []modelView{
-		{"one", "a", "b", []string{SinkSearch, SinkCache}}, {"two", "b", "", []string{SinkCache}},
+		{"one", "a", "b", []string{sinks.Search, sinks.Cache}}, {"two", "b", "", []string{sinks.Cache}},
 	}}
 	secondTarget = modelTarget{[]string{"a", "c"}, []modelView{
-		{"one", "a", "c", []string{SinkSearch}}, {"three", "c", "", []string{SinkSearch}},
+		{"one", "a", "c", []string{sinks.Search}}, {"three", "c", "", []string{sinks.Search}},
 	}}
 )
 
@@ -293,7 +294,7 @@ func TestFailedApply(t *testing.T) {
 			t.Errorf("%+v, want %s", s, want)
 		}
 	}
-	m.check(p.readersSee(modelTarget{views: []modelView{{"one", "a", "b", []string{SinkSearch}}, secondTarget.views[1]}}))
+	m.check(p.readersSee(modelTarget{views: []modelView{{"one", "a", "b", []string{sinks.Search}}, secondTarget.views[1]}}))
 	m.beforeCreate.Store(nil)
 	p.mustApply(secondTarget)
 }
@@ -316,7 +317,7 @@ func TestApplyThatKeepsData(t *testing.T) {
 // The automatic build of the definition of the start does not hide that the applied one has failed.
 func TestFailedApplyDuringAnAutomaticBuild(t *testing.T) {
 	joining := func(table string) modelTarget {
-		return modelTarget{modelTables, []modelView{{"one", "a", table, []string{SinkSearch}}}}
+		return modelTarget{modelTables, []modelView{{"one", "a", table, []string{sinks.Search}}}}
 	}
 	m := newModel(t)
 	p := m.start(joining(""), -1)
@@ -353,27 +354,27 @@ func TestViewMovesToAnotherSink(t *testing.T) {
 		return modelTarget{modelTables, []modelView{{"one", "a", "", []string{sink}}}}
 	}
 	m := newModel(t)
-	p := m.start(in(SinkCache), -1)
-	p.reach(in(SinkCache))
+	p := m.start(in(sinks.Cache), -1)
+	p.reach(in(sinks.Cache))
 	reached, release := m.holdBuilds("one.search")
 	applied := make(chan error, 1)
 	go func() {
-		_, err := p.applyTarget(in(SinkSearch), plan.Options{})
+		_, err := p.applyTarget(in(sinks.Search), plan.Options{})
 		applied <- err
 	}()
 	<-reached
 	m.check(<-p.steps.submit(request{step: step{name: "idle", run: func(context.Context) error { return nil }}, whenIdle: true}))
-	m.check(p.readersSee(in(SinkCache)))
+	m.check(p.readersSee(in(sinks.Cache)))
 	release()
 	m.check(<-applied)
-	if p.readersSee(in(SinkCache)) == nil {
+	if p.readersSee(in(sinks.Cache)) == nil {
 		t.Error("apply has ended before the old documents were deleted")
 	}
-	p.reach(in(SinkSearch))
+	p.reach(in(sinks.Search))
 }
 
 func TestNothingIsRemovedWhileIndexesAreMissing(t *testing.T) {
-	now := &state{views: []deployedView{{name: "old", projectors: []*runner{{sink: SinkCache}}}, {name: "new", wanted: &views.View{}}}}
+	now := &state{views: []deployedView{{name: "old", projectors: []*runner{{sink: sinks.Cache}}}, {name: "new", wanted: &views.View{}}}}
 	if got := now.removable(); len(got) > 0 {
 		t.Errorf("%d projectors can be removed", len(got))
 	}

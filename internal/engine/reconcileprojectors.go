@@ -47,7 +47,7 @@ func (d *Deployment) createProjectors(ctx context.Context, running bool) (_ []*r
 	defer func() {
 		for _, p := range added {
 			if err != nil {
-				d.journal.Release(p.Name())
+				d.Journal.Release(p.Name())
 			}
 		}
 	}()
@@ -143,8 +143,8 @@ func (r *reconciler) retireRemoved(now *state) (due []step) {
 
 // retire deletes the documents of a removed projector, unless they are to be kept, and its dead letters.
 func (r *reconciler) retire(ctx context.Context, p plan.Projector, keep bool) error {
-	r.journal.Release(p.Name)
-	switch sink := r.sinks.find(p.Sink); {
+	r.Journal.Release(p.Name)
+	switch sink := r.Sinks.Find(p.Sink); {
 	case keep:
 	case sink == nil:
 		r.log.Warn("documents of a removed view stay where they are: their sink is not configured any more", "view", p.View, "sink", p.Sink)
@@ -153,7 +153,7 @@ func (r *reconciler) retire(ctx context.Context, p plan.Projector, keep bool) er
 			return fmt.Errorf("retire %s: %w", p.Name, err)
 		}
 	}
-	_, err := r.letters.DiscardAll(ctx, deadletter.Filter{View: p.View}, func(l *deadletter.Letter) bool {
+	_, err := r.Letters.DiscardAll(ctx, deadletter.Filter{View: p.View}, func(l *deadletter.Letter) bool {
 		return l.Projector == p.Name || strings.HasPrefix(l.Projector, p.Name+"-g")
 	}, nil)
 	if err != nil {

@@ -135,7 +135,7 @@ func (d *Deployment) ensureIndexes(ctx context.Context, list []deployedView) err
 	for _, v := range list {
 		d.indexes.add(v.wanted)
 	}
-	if err := d.indexes.ensure(ctx, d.mirror); err != nil {
+	if err := d.indexes.ensure(ctx, d.Mirror); err != nil {
 		return err
 	}
 	d.state.update(func(next *state) {

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -48,7 +49,7 @@ type recorder struct {
 // readRecord adds to the state what was deployed and is not configured any more. Until projectors are created, all of
 // those in the record count as removed.
 func (d *Deployment) readRecord(ctx context.Context) error {
-	was, err := ReadRecord(ctx, d.control)
+	was, err := ReadRecord(ctx, d.Control)
 	if err != nil {
 		return err
 	}
@@ -58,11 +59,11 @@ func (d *Deployment) readRecord(ctx context.Context) error {
 	}
 	captures, err := cdc.Captures(d.state.get().tables.names)
 	if err != nil {
-		return BadInput(err)
+		return badinput.Mark(err)
 	}
 	var others []*row.Schema
 	for _, t := range was.Tables {
-		if s, known := d.registry.Latest(t.OID); known && !captures(s) {
+		if s, known := d.Registry.Latest(t.OID); known && !captures(s) {
 			others = append(others, s)
 		}
 	}
@@ -114,7 +115,7 @@ func (d *Deployment) recordAndUpdate(ctx context.Context, change func(next *stat
 	text, err := json.Marshal(d.deployed(&next))
 	if err == nil && !bytes.Equal(text, d.recorder.written) {
 		d.recorder.written = nil // a write that fails may have an effect
-		err = d.control.Put(ctx, keyDeployed, text)
+		err = d.Control.Put(ctx, keyDeployed, text)
 	}
 	if err != nil {
 		return fmt.Errorf("write what is deployed: %w", err)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
@@ -32,7 +33,7 @@ func TestRedisWithPrivateAuthority(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		client, err := CacheClient(cfg, nil, Quiet)
+		client, err := sinks.CacheClient(cfg, nil, Quiet)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/targets"
 	"github.com/lanternist/lanternist/projectors"
@@ -43,11 +44,11 @@ func relayNames(cfg *config.Config) (names []string) {
 	return names
 }
 
-func openRelays(ctx context.Context, n *Daemon) (s service, err error) {
-	relays, err := newRelays(ctx, n)
+func openRelays(ctx context.Context, h *host) (s service, err error) {
+	relays, err := newRelays(ctx, h)
 	for _, r := range relays {
 		s.projectors = append(s.projectors, r)
-		s.tasks = append(s.tasks, func(ctx context.Context) { n.serveStream(ctx, r.Name(), r.Serve) })
+		s.tasks = append(s.tasks, func(ctx context.Context) { h.serveStream(ctx, r.Name(), r.Serve) })
 	}
 	return s, err
 }
@@ -91,27 +92,27 @@ func relayAddress(url string, to *config.Relay) relay.Address {
 }
 
 // newRelays opens the relays of all consumers. They are closed with the deployment.
-func newRelays(ctx context.Context, n *Daemon) (all []*relaying, err error) {
+func newRelays(ctx context.Context, h *host) (all []*relaying, err error) {
 	var translator *domain.Translator // of all relays
 	batches := &stream.SharedBatches{}
 	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(n.cfg.Events.Consumers)) {
-		c := n.cfg.Events.Consumers[name]
+	for _, name := range slices.Sorted(maps.Keys(h.cfg.Events.Consumers)) {
+		c := h.cfg.Events.Consumers[name]
 		target, route, err := OpenRelay(ctx, name, &c)
 		if err != nil || target == nil {
 			errs = append(errs, err)
 			continue
 		}
-		n.onClose(target.Close)
+		h.OnClose(target.Close)
 		for _, warning := range warningsOf(target, c.To) {
-			n.log.Warn("setting ignored", "projector", relayPrefix+name, "reason", warning)
+			h.log.Warn("setting ignored", "projector", relayPrefix+name, "reason", warning)
 		}
 		if translator == nil {
-			if translator, err = NewTranslator(n.cfg, n.contracts, n.eventSource(), n.journal, n.tablesNow); err != nil {
+			if translator, err = NewTranslator(h.cfg, h.contracts, h.source, h.Journal, h.tablesNow); err != nil {
 				return nil, err
 			}
 		}
-		consumer, err := n.consumers.Get(name)
+		consumer, err := h.consumers.Get(name)
 		if err != nil {
 			return nil, err
 		}
@@ -119,27 +120,27 @@ func newRelays(ctx context.Context, n *Daemon) (all []*relaying, err error) {
 			Consumer: consumer, Translator: translator, Route: route, Preset: presetOf(c.To), Mode: relay.Mode(c.To.Mode),
 			Tombstones: c.To.Tombstones,
 		}, target)}
-		cfg, err := n.consumerStream(ctx, relayPrefix+name, &c)
+		cfg, err := h.consumerStream(ctx, relayPrefix+name, &c)
 		if err != nil {
 			return nil, err
 		}
 		r.relay.Configure(&cfg)
-		n.onClose(func() error {
+		h.OnClose(func() error {
 			r.relay.Wait()
 			return nil
 		})
 		r.Projector, err = stream.New(cfg, r.relay, stream.Parts{
-			Journal: n.journal, Control: n.control, Letters: n.letters, Schemas: n.sealing.Schemas, Mirror: n.mirror, Batches: batches,
-		}, n.log)
+			Journal: h.Journal, Control: h.Control, Letters: h.Letters, Schemas: h.Sealing.Schemas, Mirror: h.Mirror, Batches: batches,
+		}, h.log)
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, r)
 	}
 	if err := errors.Join(errs...); err != nil {
-		return nil, BadInput(err)
+		return nil, badinput.Mark(err)
 	}
-	return all, n.forgetRelays(ctx)
+	return all, h.forgetRelays(ctx)
 }
 
 // warningsOf returns the settings that a target accepts although they have no effect.
@@ -162,10 +163,10 @@ func presetOf(to *config.Relay) relay.Preset {
 
 // forgetRelays removes the checkpoints of relays that are not configured any more. One that is configured again begins
 // as a new one.
-func (n *Daemon) forgetRelays(ctx context.Context) error {
-	gone, err := n.removedStreams(ctx, relayPrefix, relayNames(n.cfg))
+func (h *host) forgetRelays(ctx context.Context) error {
+	gone, err := h.removedStreams(ctx, relayPrefix, relayNames(h.cfg))
 	for _, name := range gone {
-		err = errors.Join(err, stream.Forget(ctx, n.control, name))
+		err = errors.Join(err, stream.Forget(ctx, h.Control, name))
 	}
 	return err
 }

@@ -12,11 +12,9 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/deadletter/alert"
-	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
@@ -47,14 +45,9 @@ type Daemon struct {
 	tables     *ingest.Tables
 	reconciler *reconciler
 	api        *httpapi.Server
-	alert      *alert.Alert // nil without alerts about dead letters
 	slots      slotWatch
-	// erasures is nil without a privacy section.
-	erasures *erasure.Service
 
-	consumers *consumers.Set
-	audit     *auditing // nil without an audit index
-	services  services
+	services services
 
 	swapping sync.Mutex // held while the views of the API are changed
 }
@@ -63,7 +56,7 @@ type Daemon struct {
 // opens its own.
 func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
 	source := d.sourceConfig()
-	reader, err := cdc.NewReader(source, d.registry, d.log)
+	reader, err := cdc.NewReader(source, d.Registry, d.log)
 	if err != nil {
 		return nil, err
 	}
@@ -71,24 +64,21 @@ func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
 	reader.Expect(*d.source)
 	source = n.thisSource()
 	n.pump = ingest.NewPump(ingest.PumpConfig{Slot: d.source.ConfirmedFlush, MaxBatch: n.maxBatch(), Deriver: n.deriver()},
-		reader, d.journal, d.mirror, d.control, d.log)
+		reader, d.Journal, d.Mirror, d.Control, d.log)
 	n.loader = ingest.NewLoader(ingest.LoadConfig{
 		Workers: d.cfg.Snapshot.Workers, Rate: d.cfg.Snapshot.Rate, Session: d.cfg.Snapshot.Session.D(), RangeRows: d.cfg.Snapshot.RangeRows,
-	}, source, d.registry, d.mirror, reader.RequestPosition, d.log)
-	n.tables = ingest.NewTables(source, d.registry, n.pump, n.loader, d.mirror, d.state.get().tables.captured(), d.log)
+	}, source, d.Registry, d.Mirror, reader.RequestPosition, d.log)
+	n.tables = ingest.NewTables(source, d.Registry, n.pump, n.loader, d.Mirror, d.state.get().tables.captured(), d.log)
 	n.reconciler = &reconciler{Deployment: d, tables: n.tables}
-	d.past.source.keepalive = reader.RequestKeepalive
-	if n.alert, err = newAlert(d); err != nil {
+	d.host.past.source.keepalive = reader.RequestKeepalive
+	d.host.pump, d.host.thisSource, d.host.deployed = n.pump, n.thisSource, n.Deployed
+	if n.host.consumers, err = NewConsumers(d.cfg, d.contracts); err != nil {
+		return nil, badinput.Mark(err)
+	}
+	n.host.warnOfConsumers(context.Background())
+	if n.services, err = openServices(context.Background(), n.host); err != nil {
 		return nil, err
 	}
-	if n.consumers, err = NewConsumers(d.cfg, d.contracts); err != nil {
-		return nil, BadInput(err)
-	}
-	n.warnOfConsumers(context.Background())
-	if n.services, err = openServices(context.Background(), n); err != nil {
-		return nil, err
-	}
-	n.erasures = newErasures(n)
 	if n.api, err = newAPI(n); err != nil {
 		return nil, err
 	}
@@ -107,7 +97,7 @@ func (n *Daemon) thisSource() cdc.Config {
 // maxBatch returns the largest batch for the journal: one received piece with the rows before the changes, and never
 // more than the log can store as one entry.
 func (n *Daemon) maxBatch() int {
-	return min(8*int(n.cfg.Source.BatchBytes), n.journal.MaxInline()*9/10)
+	return min(8*int(n.cfg.Source.BatchBytes), n.Journal.MaxInline()*9/10)
 }
 
 // run runs all parts until ctx ends or one of them fails. Then it stops them in the order of the data: receiving,
@@ -176,7 +166,7 @@ func (n *Daemon) recordStop() {
 func (n *Daemon) saveConsumers() {
 	ctx, cancel := context.WithTimeout(context.Background(), countTimeout)
 	defer cancel()
-	if err := n.consumers.Save(ctx, n.control); err != nil {
+	if err := n.host.consumers.Save(ctx, n.Control); err != nil {
 		n.log.Warn("account of consumers not kept", "error", err)
 	}
 }
@@ -245,7 +235,7 @@ func (n *Daemon) runIngest(ctx context.Context) error {
 		defer n.showLoad()()
 		return n.loader.Run(ctx)
 	})
-	n.registry.OnNew(func(s *row.Schema) {
+	n.Registry.OnNew(func(s *row.Schema) {
 		n.onDefinition(s)
 		n.tables.Look()
 	})
@@ -258,13 +248,14 @@ func (n *Daemon) runIngest(ctx context.Context) error {
 	g.Go(func() error { return n.runFolds(ctx) })
 	g.Go(func() error { return n.maintain(ctx) })
 	g.Go(func() error { return n.slots.run(ctx, n.thisSource(), n.warnOfHolder, (&writeGuard{daemon: n}).look) })
-	g.Go(func() error { return n.watchSinks(ctx) })
-	g.Go(func() error { return n.mirror.Watch(ctx) })
-	g.Go(func() error { return n.consumers.Run(ctx, n.control, n.log) })
-	g.Go(func() error { return n.runArchive(ctx) })
-	g.Go(func() error { return n.runPast(ctx) })
-	g.Go(func() error { return n.runErasures(ctx) })
-	g.Go(func() error { return n.runAlert(ctx) })
+	g.Go(func() error { return n.Sinks.Watch(ctx) })
+	g.Go(func() error { return n.Mirror.Watch(ctx) })
+	g.Go(func() error { return n.host.consumers.Run(ctx, n.Control, n.log) })
+	for _, s := range n.services {
+		for _, job := range s.jobs {
+			g.Go(func() error { return job(ctx) })
+		}
+	}
 	g.Go(func() error { return keepMemory(ctx) })
 	return n.explain(g.Wait())
 }
@@ -315,12 +306,12 @@ func (n *Daemon) maintain(ctx context.Context) error {
 			return context.Cause(ctx)
 		case <-tick.C:
 		}
-		durable, err := n.mirror.Sync()
+		durable, err := n.Mirror.Sync()
 		if err != nil {
 			return fmt.Errorf("make mirror durable: %w", err)
 		}
-		n.journal.Retain(mirrorReader, durable)
-		if err := n.journal.Trim(ctx); err != nil && ctx.Err() == nil {
+		n.Journal.Retain(mirrorReader, durable)
+		if err := n.Journal.Trim(ctx); err != nil && ctx.Err() == nil {
 			return fmt.Errorf("trim journal: %w", err)
 		}
 		if err := n.saveIdentity(ctx); err != nil && ctx.Err() == nil {
@@ -338,9 +329,9 @@ func (n *Daemon) warnOfHolder(h *cdc.SlotHolder, retained uint64) {
 func (n *Daemon) drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), stopDrain)
 	defer cancel()
-	head, _ := n.mirror.Progress()
+	head, _ := n.Mirror.Progress()
 	for _, r := range n.state.get().projectors() {
-		if n.sinks.find(r.sink).shared.circuit.Status().State != projectors.CircuitClosed {
+		if n.Sinks.Find(r.sink).Circuit.Status().State != projectors.CircuitClosed {
 			n.log.Warn("projector is behind while stopping: its sink does not take writes", "projector", r.Name())
 			continue
 		}
@@ -350,4 +341,16 @@ func (n *Daemon) drain() {
 			}
 		}
 	}
+}
+
+// project runs reconcile, which runs the projectors of views, and the tasks of all services until the context ends.
+func (n *Daemon) project(ctx context.Context) error {
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, s := range n.services {
+		for _, task := range s.tasks {
+			running.Go(func() { task(ctx) })
+		}
+	}
+	return n.reconciler.reconcile(ctx)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -43,12 +44,12 @@ type placement struct {
 
 // place returns a view in an open sink.
 func (d *Deployment) place(v *views.View, sink string) placement {
-	return placement{projectors.Definition{View: v, Store: d.sinks.find(sink).store(v)}, sink}
+	return placement{projectors.Definition{View: v, Store: d.Sinks.Find(sink).Store(v)}, sink}
 }
 
 // placements returns a placement for each sink of a view.
 func (d *Deployment) placements(v *views.View) (all []placement) {
-	for _, sink := range d.sinks.names().of(v) {
+	for _, sink := range d.Sinks.Names().Of(v) {
 		all = append(all, d.place(v, sink))
 	}
 	return all
@@ -85,19 +86,19 @@ func (d *Deployment) makeRunner(def placement, added bool) (p *runner, err error
 			d.steps.wake()
 		},
 	}
-	if d.tracer != nil {
-		cfg.Tracer = d.tracer
+	if d.host.tracer != nil {
+		cfg.Tracer = d.host.tracer
 	}
-	if sink == SinkPostgres {
-		cfg.Workers = postgresWorkers
+	if sink == sinks.Postgres {
+		cfg.Workers = sinks.PostgresWorkers
 	}
-	cfg = d.withPolicy(cfg, cfg.Name, sink)
-	if p.Runner, err = projectors.NewRunner(cfg, def.View, def.Store, d.mirror, d.journal, d.letters, d.log); err != nil {
+	cfg = d.Sinks.WithPolicy(cfg, d.cfg.Projectors.Policy(cfg.Name), sink)
+	if p.Runner, err = projectors.NewRunner(cfg, def.View, def.Store, d.Mirror, d.Journal, d.Letters, d.log); err != nil {
 		return nil, err
 	}
 	d.addStoredDefinitions(def)
 	// The journal keeps everything for the projector until the projector reports what it needs.
-	d.journal.Retain(cfg.Name, 0)
+	d.Journal.Retain(cfg.Name, 0)
 	return p, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -64,7 +65,7 @@ func (p *modelDaemon) wantAllowed(t modelTarget, projector string) {
 
 // However a build begins, readers keep the old documents until a person allows the loss. Nothing is built in a loop.
 func TestGenerationThatLacksDocumentsIsNotPromoted(t *testing.T) {
-	from := oneView("", SinkSearch)
+	from := oneView("", sinks.Search)
 	apply := func(p *modelDaemon, to modelTarget) *modelDaemon {
 		steps, err := p.applyTarget(to, plan.Options{})
 		if err == nil || !slices.ContainsFunc(steps, func(s httpapi.Step) bool { return s.Refused != nil && s.State == httpapi.StepFailed }) {
@@ -80,10 +81,10 @@ func TestGenerationThatLacksDocumentsIsNotPromoted(t *testing.T) {
 		to     modelTarget
 		change func(*modelDaemon, modelTarget) *modelDaemon
 	}{
-		"apply":           {oneView("b", SinkSearch), apply},
-		"restart":         {oneView("b", SinkSearch), restart},
-		"move by apply":   {oneView("", SinkCache), apply},
-		"move by restart": {oneView("", SinkCache), restart},
+		"apply":           {oneView("b", sinks.Search), apply},
+		"restart":         {oneView("b", sinks.Search), restart},
+		"move by apply":   {oneView("", sinks.Cache), apply},
+		"move by restart": {oneView("", sinks.Cache), restart},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, projector := newModel(t), "one."+c.to.views[0].sinks[0]
@@ -105,7 +106,7 @@ func TestGenerationThatLacksDocumentsIsNotPromoted(t *testing.T) {
 }
 
 func TestRefusedBuildAfterATableChangeIsNotRepeated(t *testing.T) {
-	m, target := newModel(t), oneView("b", SinkSearch)
+	m, target := newModel(t), oneView("b", sinks.Search)
 	p := m.start(target, -1)
 	p.reach(target)
 	m.refusing.Store("one.search")
@@ -119,11 +120,11 @@ func TestRefusedBuildAfterATableChangeIsNotRepeated(t *testing.T) {
 }
 
 func TestTakingBackARefusedChangeClearsTheStatus(t *testing.T) {
-	m, from := newModel(t), oneView("", SinkSearch)
+	m, from := newModel(t), oneView("", sinks.Search)
 	p := m.start(from, -1)
 	p.reach(from)
 	m.refusing.Store("one.search")
-	if _, err := p.applyTarget(oneView("b", SinkSearch), plan.Options{}); err == nil {
+	if _, err := p.applyTarget(oneView("b", sinks.Search), plan.Options{}); err == nil {
 		t.Fatal("the change was carried out")
 	}
 	p.mustApply(from)
@@ -142,7 +143,7 @@ func TestFirstBuildIsPromotedWithItsLetters(t *testing.T) {
 	p := m.start(empty, -1)
 	p.reach(empty)
 	m.refusing.Store("one.search")
-	steps, err := p.applyTarget(modelTarget{modelTables, []modelView{{"one", "a", "", []string{SinkSearch, SinkCache}}}}, plan.Options{})
+	steps, err := p.applyTarget(modelTarget{modelTables, []modelView{{"one", "a", "", []string{sinks.Search, sinks.Cache}}}}, plan.Options{})
 	if err != nil || !slices.ContainsFunc(steps, func(s httpapi.Step) bool { return s.Subject == "one.search" && s.DeadLetters == 1 }) {
 		t.Errorf("apply: %v, %+v", err, steps)
 	}
@@ -163,7 +164,7 @@ func TestApplyReplacesABuildThatKeepsFailing(t *testing.T) {
 	m.beforeCreate.Store(&fail)
 	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel()
-	_, err := p.applyWith(ctx, oneView("", SinkSearch), plan.Options{}, func(steps []httpapi.Step) {
+	_, err := p.applyWith(ctx, oneView("", sinks.Search), plan.Options{}, func(steps []httpapi.Step) {
 		if slices.ContainsFunc(steps, func(s httpapi.Step) bool { return strings.Contains(s.Retrying, "is ambiguous") }) {
 			cancel()
 		}
@@ -171,5 +172,5 @@ func TestApplyReplacesABuildThatKeepsFailing(t *testing.T) {
 	if !errors.Is(err, context.Canceled) {
 		t.Fatalf("apply: %v", err)
 	}
-	p.mustApply(oneView("b", SinkSearch))
+	p.mustApply(oneView("b", sinks.Search))
 }

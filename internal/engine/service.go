@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"sync"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
@@ -12,8 +11,8 @@ import (
 // kind is a kind of deployed object other than a view, such as relays. Each kind has one file, and one entry in kinds.
 // Every function may be nil.
 type kind struct {
-	// open creates the configured objects and starts none of them. Deployment.onClose releases their resources.
-	open func(context.Context, *Daemon) (service, error)
+	// open creates the configured objects and starts none of them. host.OnClose releases their resources.
+	open func(context.Context, *host) (service, error)
 	// names returns the names of the configured projectors, which projectors.overrides may use.
 	names func(*config.Config) []string
 	// check returns the problems that "lanternist check" reports.
@@ -22,7 +21,10 @@ type kind struct {
 
 // kinds returns all kinds, in the order in which they are opened.
 func kinds() []kind {
-	return []kind{auditKind(), existingKind(), relayKind(), queueKind(), processKind(), consoleKind(), telemetryKind()}
+	return []kind{
+		alertKind(), archiveKind(), pastKind(), auditKind(), erasureKind(),
+		existingKind(), relayKind(), queueKind(), processKind(), consoleKind(), telemetryKind(),
+	}
 }
 
 // service has the open objects of one kind. The zero value does nothing.
@@ -31,6 +33,9 @@ type service struct {
 	projectors []httpapi.Replayer
 	// tasks start and stop with the projectors of views. Each blocks until its context ends, and reports its own errors.
 	tasks []func(context.Context)
+	// jobs start and stop with ingest, before the projectors. Each blocks until its context ends. Its error stops the
+	// daemon.
+	jobs []func(context.Context) error
 	// expose adds components and metrics to the parts of the API; may be nil.
 	expose func(*httpapi.Parts) error
 }
@@ -39,12 +44,12 @@ type service struct {
 type services []service
 
 // openServices opens the objects of all kinds.
-func openServices(ctx context.Context, n *Daemon) (all services, err error) {
+func openServices(ctx context.Context, h *host) (all services, err error) {
 	for _, k := range kinds() {
 		if k.open == nil {
 			continue
 		}
-		s, err := k.open(ctx, n)
+		s, err := k.open(ctx, h)
 		if err != nil {
 			return nil, err
 		}
@@ -75,18 +80,6 @@ func (all services) statuses() (statuses []projectors.Status) {
 		}
 	}
 	return statuses
-}
-
-// project runs reconcile, which runs the projectors of views, and the tasks of all services until the context ends.
-func (n *Daemon) project(ctx context.Context) error {
-	var running sync.WaitGroup
-	defer running.Wait()
-	for _, s := range n.services {
-		for _, task := range s.tasks {
-			running.Go(func() { task(ctx) })
-		}
-	}
-	return n.reconciler.reconcile(ctx)
 }
 
 // serviceProjectors returns the names of the configured projectors of events.

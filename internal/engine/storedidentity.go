@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -26,7 +27,7 @@ type StoredIdentity struct {
 // Examine compares what is stored with the source while no daemon runs.
 func Examine(ctx context.Context, cfg *config.Config) (report StoredIdentity, err error) {
 	if !AnythingStored(cfg) {
-		return report, BadInput(fmt.Errorf("nothing has run with %s yet; start with: lanternist run --config %s", cfg.File, cfg.File))
+		return report, badinput.Mark(fmt.Errorf("nothing has run with %s yet; start with: lanternist run --config %s", cfg.File, cfg.File))
 	}
 	store, err := OpenControl(ctx, cfg, Quiet)
 	if errors.Is(err, control.ErrLocked) {

@@ -10,6 +10,8 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/row"
@@ -39,7 +41,7 @@ func WithStoredJournal(ctx context.Context, cfg *config.Config, use func(StoredJ
 	if err != nil {
 		return err
 	}
-	sealing, err := OpenSealing(ctx, cfg, kv, registry, nil)
+	sealing, err := stores.OpenSealing(ctx, cfg, kv, registry, nil)
 	if err != nil {
 		return err
 	}
@@ -49,7 +51,7 @@ func WithStoredJournal(ctx context.Context, cfg *config.Config, use func(StoredJ
 		return err
 	}
 	if _, last, err := engine.Bounds(ctx); err != nil || last == 0 {
-		return errors.Join(err, BadInput(errors.New("there is no journal yet")), engine.Close())
+		return errors.Join(err, badinput.Mark(errors.New("there is no journal yet")), engine.Close())
 	}
 	j, err := journal.Open(ctx, engine, sealing.Schemas, journal.Config{}, Quiet)
 	if err != nil {
@@ -79,7 +81,7 @@ func storedSource(ctx context.Context, kv control.Store) (event.Source, error) {
 	}
 	system, database, ok := strings.Cut(string(value), "/")
 	if !found || !ok {
-		return event.Source{}, BadInput(errors.New("nothing is stored yet"))
+		return event.Source{}, badinput.Mark(errors.New("nothing is stored yet"))
 	}
 	return event.Source{SystemID: system, Database: database}, nil
 }
@@ -87,7 +89,7 @@ func storedSource(ctx context.Context, kv control.Store) (event.Source, error) {
 // OpenStoredControl opens the control store of a daemon that is not running, if there is one.
 func OpenStoredControl(ctx context.Context, cfg *config.Config) (control.Store, error) {
 	if cfg.Journal.URL.IsZero() && !StateExists(cfg) {
-		return nil, BadInput(fmt.Errorf("%s does not exist: nothing has run with %s yet; start with: lanternist run --config %s",
+		return nil, badinput.Mark(fmt.Errorf("%s does not exist: nothing has run with %s yet; start with: lanternist run --config %s",
 			cfg.Path(cfg.Control.Dir), cfg.File, cfg.File))
 	}
 	return OpenControl(ctx, cfg, Quiet)

@@ -140,7 +140,7 @@ func (r *reconciler) captureSuccessor(ctx context.Context, name string) error {
 // resolveTables finds captured tables that have another name now, or no longer exist. The daemon starts nevertheless,
 // and the views of these tables are paused.
 func (d *Deployment) resolveTables(ctx context.Context) error {
-	since, err := ingest.CapturedSince(ctx, d.control)
+	since, err := ingest.CapturedSince(ctx, d.Control)
 	if err != nil || len(since) == 0 {
 		return err
 	}
@@ -170,8 +170,8 @@ func (d *Deployment) resolveTables(ctx context.Context) error {
 
 // hadName returns the OIDs of the tables that ever had a name while they were captured.
 func (d *Deployment) hadName(name string) (oids []uint32) {
-	for _, latest := range d.registry.Tables() {
-		if slices.ContainsFunc(d.registry.Versions(latest.OID), func(s *row.Schema) bool { return s.QualifiedName() == name }) {
+	for _, latest := range d.Registry.Tables() {
+		if slices.ContainsFunc(d.Registry.Versions(latest.OID), func(s *row.Schema) bool { return s.QualifiedName() == name }) {
 			oids = append(oids, latest.OID)
 		}
 	}
@@ -181,7 +181,7 @@ func (d *Deployment) hadName(name string) (oids []uint32) {
 // dropKnownProblems removes problems of captured tables from a report. They only keep these tables from being followed,
 // so the daemon runs and logs them.
 func (d *Deployment) dropKnownProblems(ctx context.Context, report *cdc.Report) error {
-	since, err := ingest.CapturedSince(ctx, d.control)
+	since, err := ingest.CapturedSince(ctx, d.Control)
 	if err != nil {
 		return err
 	}

@@ -11,15 +11,15 @@ import (
 // TableSchemas implements httpapi.Schemas.
 func (n *Daemon) TableSchemas() []httpapi.TableSchema {
 	known, tables := n.state.get().tables, []httpapi.TableSchema{}
-	for _, s := range n.registry.Tables() {
+	for _, s := range n.Registry.Tables() {
 		now, ok := known.latest[s.OID]
 		if !ok {
 			continue
 		}
-		t := SchemaOf(n.registry, s)
+		t := SchemaOf(n.Registry, s)
 		t.Gone, t.Problem = now == nil, known.problems[s.QualifiedName()]
-		for _, version := range n.registry.Versions(s.OID) {
-			t.Personal = append(t.Personal, n.sealing.rules.Columns(version, n.registry)...)
+		for _, version := range n.Registry.Versions(s.OID) {
+			t.Personal = append(t.Personal, n.Sealing.Rules.Columns(version, n.Registry)...)
 		}
 		slices.Sort(t.Personal)
 		t.Personal = slices.Compact(t.Personal)

@@ -178,9 +178,3 @@ func (t tableSet) isUsedBy(v *views.View, name string) bool {
 		return s.QualifiedName() == name || now != nil && now.QualifiedName() == name
 	})
 }
-
-// tablesNow returns the captured tables as the source's catalog has them, and then the last registered definitions of
-// all tables. These may be older, and include tables that no longer exist.
-func (d *Deployment) tablesNow() []*row.Schema {
-	return append(d.state.get().tables.captured(), d.registry.Tables()...)
-}

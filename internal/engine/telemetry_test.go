@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -11,10 +12,10 @@ func TestEnvironmentTurnsTracesOn(t *testing.T) {
 	for _, name := range []string{"OTEL_SDK_DISABLED", "OTEL_TRACES_EXPORTER", "OTEL_EXPORTER_OTLP_PROTOCOL", "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"} {
 		t.Setenv(name, "")
 	}
-	d := &Deployment{cfg: &config.Config{}, journal: &journal.Journal{}, log: Quiet}
+	h := &host{cfg: &config.Config{}, Stores: &stores.Stores{Journal: &journal.Journal{}}, log: Quiet}
 	for endpoint, want := range map[string]bool{"": false, "http://collector.invalid": true} { // a tracer sends nothing until it runs
 		t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", endpoint)
-		if on := newTracer(d) != nil; on != want {
+		if on := newTracer(h) != nil; on != want {
 			t.Errorf("with the endpoint %q, traces are on: %t, want %t", endpoint, on, want)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
@@ -122,7 +123,7 @@ func checkSinks(ctx context.Context, cfg *config.Config) []engine.Problem {
 }
 
 func checkPostgres(ctx context.Context, cfg *config.Config) (warnings []string, err error) {
-	client, err := engine.PostgresClient(cfg, nil, nil)
+	client, err := sinks.PostgresClient(cfg, nil, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +134,7 @@ func checkPostgres(ctx context.Context, cfg *config.Config) (warnings []string, 
 }
 
 func pingSearch(ctx context.Context, cfg *config.Config) error {
-	client, err := engine.SearchClient(cfg, nil)
+	client, err := sinks.SearchClient(cfg, nil)
 	if err != nil {
 		return err
 	}
@@ -141,7 +142,7 @@ func pingSearch(ctx context.Context, cfg *config.Config) error {
 }
 
 func pingCache(ctx context.Context, cfg *config.Config) error {
-	client, err := engine.CacheClient(cfg, nil, engine.Quiet)
+	client, err := sinks.CacheClient(cfg, nil, engine.Quiet)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
@@ -16,7 +17,7 @@ func checkSearch(ctx context.Context, cfg *config.Config, compiled []*views.View
 	if cfg.Elasticsearch == nil || cfg.Elasticsearch.URL.IsZero() {
 		return nil
 	}
-	client, err := engine.SearchClient(cfg, nil)
+	client, err := sinks.SearchClient(cfg, nil)
 	if err != nil {
 		return nil // checkSinks makes the same client
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
 // compareShop waits until every projector has applied all commits. Then it compares every document in every sink with
@@ -31,15 +32,15 @@ func compareShop(ctx context.Context, url string, n *engine.Daemon) (shop.Compar
 	if err := n.WaitApplied(ctx, lsn); err != nil {
 		return result, err
 	}
-	sinks := map[string]map[string]shop.Documents{}
+	byView := map[string]map[string]shop.Documents{}
 	for _, d := range n.Documents() {
-		if sinks[d.View] == nil {
-			sinks[d.View] = map[string]shop.Documents{}
+		if byView[d.View] == nil {
+			byView[d.View] = map[string]shop.Documents{}
 		}
-		sinks[d.View][engine.SinkTitles[d.Sink]] = d
+		byView[d.View][sinks.Titles[d.Sink]] = d
 	}
 	err = pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) error {
-		result, err = shop.Compare(ctx, tx, sinks)
+		result, err = shop.Compare(ctx, tx, byView)
 		return err
 	})
 	return result, err

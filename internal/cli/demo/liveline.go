@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
 // liveLine shows the rate of changes and the lag of the projectors. On a terminal it updates one line every second;
@@ -54,7 +55,7 @@ func (l *liveLine) run(w io.Writer, n *engine.Daemon, traffic *shop.Traffic) {
 		text := fmt.Sprintf("%5.0f tx/s %6.0f changes/s", float64(now.transactions-last.transactions)/seconds, float64(now.events-last.events)/seconds)
 		for _, name := range slices.Sorted(maps.Keys(now.sinks)) {
 			s := now.sinks[name]
-			text += fmt.Sprintf(" | %s %5.0f docs/s, behind %4.0f ms", engine.SinkTitles[name], float64(s.written-min(s.written, last.sinks[name].written))/seconds, s.lag*1000)
+			text += fmt.Sprintf(" | %s %5.0f docs/s, behind %4.0f ms", sinks.Titles[name], float64(s.written-min(s.written, last.sinks[name].written))/seconds, s.lag*1000)
 		}
 		show(text)
 		last = now

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine"
 )
 
@@ -72,12 +73,12 @@ func Connect(file string) (*config.Config, *Client, error) {
 	if problems != nil {
 		var err error
 		if cfg, err = config.LoadClient(file); err != nil {
-			return nil, nil, engine.BadInput(err)
+			return nil, nil, badinput.Mark(err)
 		}
 	}
 	client, err := NewClient(cfg)
 	if err != nil {
-		return nil, nil, engine.BadInput(err)
+		return nil, nil, badinput.Mark(err)
 	}
 	client.problems = problems
 	return cfg, client, nil
@@ -180,7 +181,7 @@ func (c *Client) absent(err error) error {
 	if c.problems == nil {
 		return err
 	}
-	return engine.BadInput(fmt.Errorf("%v; the configuration has problems:\n%w", err, c.problems)) //nolint:errorlint // see above
+	return badinput.Mark(fmt.Errorf("%v; the configuration has problems:\n%w", err, c.problems)) //nolint:errorlint // see above
 }
 
 // AnswerError is an error answer of the daemon.
@@ -196,7 +197,7 @@ func (e *AnswerError) Error() string { return e.Text }
 func Refusal(err error, others ...int) error {
 	refused, ok := errors.AsType[*AnswerError](err)
 	if ok && (refused.Status == http.StatusUnprocessableEntity || slices.Contains(others, refused.Status)) {
-		return engine.BadInput(err)
+		return badinput.Mark(err)
 	}
 	return err
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 )
@@ -121,7 +122,7 @@ func errRunning(how string) error {
 func (r *Remover) refuseRunning(ctx context.Context) error {
 	client, err := remote.NewClient(r.cfg)
 	if err != nil {
-		return engine.BadInput(err)
+		return badinput.Mark(err)
 	}
 	err = client.Get(ctx, "/v1/status", nil, nil)
 	if _, refused := errors.AsType[*remote.AnswerError](err); err == nil || refused {
@@ -186,7 +187,7 @@ func (r *Remover) ownRecord() error {
 	s := r.record.Source
 	parsed, err := pgx.ParseConfig(r.cfg.Source.URL.Reveal())
 	if err != nil {
-		return engine.BadInput(fmt.Errorf("source.url: %w", err))
+		return badinput.Mark(fmt.Errorf("source.url: %w", err))
 	}
 	if r.record.Slot.Name != r.cfg.Source.Slot || parsed.Database != "" && s.Database != parsed.Database {
 		return r.foreign(fmt.Sprintf("slot %s of database %s", r.cfg.Source.Slot, parsed.Database))
@@ -197,7 +198,7 @@ func (r *Remover) ownRecord() error {
 
 func (r *Remover) foreign(configured string) error {
 	s := r.record.Source
-	return engine.BadInput(&refusedError{fmt.Sprintf("%s belongs to slot %s of database %s (system %s), and the configuration names %s; "+
+	return badinput.Mark(&refusedError{fmt.Sprintf("%s belongs to slot %s of database %s (system %s), and the configuration names %s; "+
 		"use the configuration of that deployment, or correct source.url and source.slot", r.controlPlace(), r.record.Slot.Name, s.Database, s.SystemID, configured)})
 }
 

@@ -6,13 +6,14 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/postgres"
 )
 
 // onViews calls do with a client of the schema that has the views, and closes the client.
 func (r *Remover) onViews(ctx context.Context, do func(context.Context, *postgres.Client) error) error {
-	client, err := engine.PostgresClient(r.cfg, nil, engine.Quiet)
+	client, err := sinks.PostgresClient(r.cfg, nil, engine.Quiet)
 	if err != nil {
 		return err
 	}

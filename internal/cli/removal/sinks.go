@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/audit"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
 )
@@ -20,7 +21,7 @@ var errNameless = errors.New("which documents belong to this deployment is known
 
 // onSearch calls do with a client of the cluster, and closes the client.
 func (r *Remover) onSearch(ctx context.Context, do func(context.Context, *search.Client) error) error {
-	client, err := engine.SearchClient(r.cfg, nil)
+	client, err := sinks.SearchClient(r.cfg, nil)
 	if err != nil {
 		return err
 	}
@@ -90,7 +91,7 @@ func (r *Remover) lookAudit(ctx context.Context, client *search.Client) error {
 
 // onCache calls do with a client of Redis, and closes the client.
 func (r *Remover) onCache(ctx context.Context, do func(context.Context, *cache.Client) error) error {
-	client, err := engine.CacheClient(r.cfg, nil, engine.Quiet)
+	client, err := sinks.CacheClient(r.cfg, nil, engine.Quiet)
 	if err != nil {
 		return err
 	}

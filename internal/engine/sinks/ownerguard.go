@@ -1,4 +1,4 @@
-package engine
+package sinks
 
 import (
 	"context"
@@ -13,11 +13,8 @@ import (
 	"github.com/lanternist/lanternist/projectors/search"
 )
 
-// ownerTest returns the function that refuses a generation of another deployment.
-func ownerTest(p httpapi.Projector) func(projectors.Info) error { return p.(*runner).Owned }
-
-// liveGeneration returns the generation that readers see. It reports false if no generation is live.
-func liveGeneration(infos []projectors.Info) (projectors.Info, bool) {
+// LiveGeneration returns the generation that readers see. It reports false if no generation is live.
+func LiveGeneration(infos []projectors.Info) (projectors.Info, bool) {
 	i := slices.IndexFunc(infos, func(info projectors.Info) bool { return info.Live })
 	if i < 0 {
 		return projectors.Info{}, false
@@ -78,7 +75,7 @@ func (g *ownerGuard) ask(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	live, ok := liveGeneration(infos)
+	live, ok := LiveGeneration(infos)
 	if err := g.owned(live); err != nil || !ok {
 		g.confirmed.Store(nil)
 		return err

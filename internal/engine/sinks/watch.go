@@ -1,4 +1,4 @@
-package engine
+package sinks
 
 import (
 	"context"
@@ -17,11 +17,11 @@ const (
 	sinkAskLimit = 3 * time.Second
 )
 
-// watchSinks pings each sink until ctx ends. The sink's circuit counts the results like the reads of clients.
-func (n *Daemon) watchSinks(ctx context.Context) error {
+// Watch pings each sink until ctx ends. The sink's circuit counts the results like the reads of clients.
+func (s *Set) Watch(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	for _, s := range n.sinks.list() {
-		g.Go(func() error { return watchSink(ctx, s.shared.circuit, s.ping) })
+	for _, one := range s.List() {
+		g.Go(func() error { return watchSink(ctx, one.Circuit, one.Ping) })
 	}
 	<-ctx.Done()
 	return g.Wait()

@@ -1,4 +1,4 @@
-package engine
+package sinks
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func (s *listedStore) Generations(context.Context) ([]projectors.Info, error) {
 func TestOwnerGuard(t *testing.T) {
 	store, down := &listedStore{}, errors.New("the sink is down")
 	guard := &ownerGuard{store: store, owned: func(live projectors.Info) error {
-		return projectors.Owned(live, "t", SinkCache, []string{"ours"})
+		return projectors.Owned(live, "t", Cache, []string{"ours"})
 	}}
 	for _, step := range []struct {
 		name, deployment string

@@ -1,4 +1,4 @@
-package engine
+package sinks
 
 import (
 	"context"
@@ -14,14 +14,14 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// postgresWorkers is how many writes of a view run at once. It does not depend on the daemon's processors, because a
+// PostgresWorkers is how many writes of a view run at once. It does not depend on the daemon's processors, because a
 // write mostly waits for the server and its commit.
-const postgresWorkers = 4
+const PostgresWorkers = 4
 
 // postgresSink is a schema of a Postgres database.
 type postgresSink struct{ client *postgres.Client }
 
-func openPostgresSink(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (sink, error) {
+func openPostgresSink(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (Sink, error) {
 	client, err := PostgresClient(c, circuit, log)
 	if err != nil {
 		return nil, err
@@ -36,13 +36,13 @@ func PostgresClient(c *config.Config, circuit *projectors.Circuit, log *slog.Log
 	}, log)
 }
 
-func (s *postgresSink) store(v *views.View) projectors.Store { return s.client.Store(v) }
+func (s *postgresSink) Store(v *views.View) projectors.Store { return s.client.Store(v) }
 
-func (s *postgresSink) redefined(store projectors.Store, v *views.View) projectors.Store {
+func (s *postgresSink) Redefined(store projectors.Store, v *views.View) projectors.Store {
 	return store.(*postgres.Store).Redefined(v)
 }
 
-func (s *postgresSink) held(store projectors.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
+func (s *postgresSink) Held(store projectors.Store, _ *views.View) func(context.Context, string) (verify.Held, error) {
 	return func(ctx context.Context, id string) (verify.Held, error) {
 		doc, err := store.(*postgres.Store).Documents().Get(ctx, id)
 		if errors.Is(err, cache.ErrNotFound) {
@@ -52,10 +52,10 @@ func (s *postgresSink) held(store projectors.Store, _ *views.View) func(context.
 	}
 }
 
-// serve makes the API read a view from Postgres where the view's own sinks are missing.
-func (s *postgresSink) serve(view *httpapi.View, def projectors.Definition, p httpapi.Projector, _ cache.Compose) {
+// Serve makes the API read a view from Postgres where the view's own sinks are missing.
+func (s *postgresSink) Serve(view *httpapi.View, def projectors.Definition, p Projector, _ cache.Compose) {
 	store := def.Store.(*postgres.Store)
-	store.Guard(ownerTest(p))
+	store.Guard(p.Owned)
 	view.Postgres = p
 	if view.Cache == nil && def.View.Cache() != nil {
 		view.Definition = def.View
@@ -66,10 +66,24 @@ func (s *postgresSink) serve(view *httpapi.View, def projectors.Definition, p ht
 	}
 }
 
-func (s *postgresSink) drop(ctx context.Context, view string) error { return s.client.Drop(ctx, view) }
+func (s *postgresSink) Generations(ctx context.Context, view string) ([]projectors.Info, error) {
+	return s.client.Generations(ctx, view)
+}
 
-func (s *postgresSink) ping(ctx context.Context) error { return s.client.Ping(ctx) }
+func (s *postgresSink) Drop(ctx context.Context, view string) error { return s.client.Drop(ctx, view) }
 
-func (s *postgresSink) writeBytes() int { return s.client.WriteBytes() }
+func (s *postgresSink) Ping(ctx context.Context) error { return s.client.Ping(ctx) }
 
-func (s *postgresSink) close() error { return s.client.Close() }
+func (s *postgresSink) WriteBytes() int { return s.client.WriteBytes() }
+
+func (s *postgresSink) Close() error { return s.client.Close() }
+
+// Postgres returns the client of Postgres, or nil if that sink is not open.
+func (s *Set) Postgres() *postgres.Client {
+	if one := s.Find(Postgres); one != nil {
+		if sink, ok := one.Sink.(*postgresSink); ok {
+			return sink.client
+		}
+	}
+	return nil
+}

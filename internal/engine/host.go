@@ -1,0 +1,50 @@
+package engine
+
+import (
+	"log/slog"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/consumers"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/tracing"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas/contracts"
+)
+
+// host has what the kinds of deployed objects use of a deployment.
+type host struct {
+	*stores.Stores
+	cfg       *config.Config // of the start
+	log       *slog.Logger
+	version   string // of the program
+	contracts *contracts.Registry
+	state     *stateStore
+
+	source      event.Source // that events name
+	epoch       string       // of the source's history
+	deployments []string     // the present and the earlier names of this deployment
+	startedOver bool         // this start has begun the journal with a gap, because all earlier state was removed
+
+	// These are set when a daemon is created.
+	pump       *ingest.Pump
+	thisSource func() cdc.Config       // for queries to the known server only
+	deployed   func() *plan.Deployment // what is deployed now
+	consumers  *consumers.Set
+
+	// These are opened by one kind, and used by others.
+	existing map[string]stream.ExistingRows // by the projector of a relay or a queue
+	audit    *auditing                      // nil without an audit index
+	past     asofServices
+	tracer   *tracing.Tracer // nil if traces are off
+}
+
+// tablesNow returns the captured tables as the source's catalog has them, and then the last registered definitions of
+// all tables. These may be older, and include tables that no longer exist.
+func (h *host) tablesNow() []*row.Schema {
+	return append(h.state.get().tables.captured(), h.Registry.Tables()...)
+}
