@@ -1,0 +1,54 @@
+package main
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestHeavyLines(t *testing.T) {
+	const stale, unlisted = "plan:4: this heavy line matches no skipped test", "does not list it as heavy"
+	for _, c := range []struct {
+		pkg, name, outcome, reason string
+		parts                      []string
+		want                       string
+	}{
+		{"m/a", "TestFaultDisk/full", "skip", "heavy: set FAULTS=all", nil, "PASS"},
+		{"m/a", "TestFaultDisk", "skip", "cannot mount", nil, unlisted},
+		{"m/a", "TestNoFault", "skip", "set FAULTS=all", nil, unlisted},
+		{"m/b", "TestFaultDisk", "skip", "set FAULTS=all", nil, unlisted},
+		{"m/a", "TestFaultDisk", "pass", "", nil, stale},
+		{"m/a", "TestFaultDisk", "pass", "", []string{"./a"}, "PASS"},
+	} {
+		p, err := parsePlan("plan", "stage s\nlane l\ntest others\nheavy ./a TestFault.* FAULTS=all 'make faults'")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := p.resolve(example); err != nil {
+			t.Fatal(err)
+		}
+		r := results{tests: []*test{{pkg: c.pkg, name: c.name, outcome: c.outcome, reason: c.reason}}}
+		var out strings.Builder
+		passed := r.summarize(&out, p.heavy, options{strict: true, parts: c.parts}, 0)
+		if passed != (c.want == "PASS") || !strings.Contains(out.String(), c.want) {
+			t.Errorf("%+v: passed %v\n%s", c, passed, out.String())
+		}
+	}
+}
+
+func TestSlowest(t *testing.T) {
+	serial, parallel := &test{pkg: "m/a", name: "TestSerial", seconds: 90}, &test{pkg: "m/a", name: "TestParallel"}
+	r := results{tests: []*test{
+		serial, {pkg: "m/a", name: "TestSerial/part", parent: serial, seconds: 80},
+		parallel, {pkg: "m/a", name: "TestParallel/part", parent: parallel, seconds: 100},
+	}}
+	for i := range 30 {
+		r.tests = append(r.tests, &test{pkg: "m/b", name: fmt.Sprint("Test", i), seconds: float64(i)})
+	}
+	var out strings.Builder
+	r.printSlowest(&out)
+	inOrder(t, out.String(), "100.0s  a.TestParallel/part\n", "90.0s  a.TestSerial\n    29.0s  b.Test29\n")
+	if !strings.HasSuffix(out.String(), "12.0s  b.Test12\n") {
+		t.Errorf("the list does not end with the 20th test:\n%s", out.String())
+	}
+}
