@@ -519,7 +519,7 @@ func TestFaultKilledWhileMakingThePast(t *testing.T) {
 	})
 	in := installShop(t, options{more: withArchive}, shop.Size{Customers: 30, Products: 10, Orders: 50})
 	in.only("order_summary")
-	path, err := crashingBinary()
+	path, err := binaryPath()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,8 +8,6 @@ import (
 	"sync"
 	"testing"
 	"time"
-
-	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
 // busyRate is the rate of traffic that keeps the daemon busy but does not overload it, in transactions per second. It
@@ -23,30 +21,22 @@ var busyRate = sync.OnceValue(func() int {
 	return max(rate, fullRate/10)
 })
 
-// roomForLong is how much time go test must have left when a long test begins. Such a test takes up to three minutes,
-// and others follow.
-const roomForLong = 5 * time.Minute
-
-// long begins a test that takes minutes, in parallel with others. The test is skipped on a machine that is much too
-// slow for fullRate, unless heavy faults are requested. It is also skipped if go test has too little time left.
+// long begins a test that takes minutes, in parallel with others.
 func long(t *testing.T) {
 	t.Helper()
-	if !testing.Short() && busyRate() < fullRate*2/5 && !faults.Heavy() {
-		t.Skipf("takes minutes on this machine, which is slow (%d of %d transactions/s): set %s=all", busyRate(), fullRate, faults.VariableSize)
-	}
 	t.Parallel()
-	inTime(t, roomForLong)
+	inTime(t, roomForAny)
 }
 
-// roomForAny is the same for every other test that starts a daemon. Few take more than a minute, and none takes two on
-// a busy machine.
+// roomForAny is how much time go test must have left when a test starts a daemon. Few tests take more than a minute.
 const roomForAny = 150 * time.Second
 
-// inTime skips a test if go test has too little time left. The timeout would end all other tests, too.
+// inTime fails a test if go test has too little time left. The timeout would also end the tests that are running, and
+// its message would not name the fix.
 func inTime(t *testing.T, room time.Duration) {
 	t.Helper()
-	if end, limited := t.Deadline(); limited && time.Until(end) < room {
-		t.Skipf("go test ends in %v: give it -timeout 20m", time.Until(end).Round(time.Second))
+	if end, limited := t.Deadline(); limited && !testing.Short() && time.Until(end) < room {
+		t.Fatalf("not run, because go test ends in %v: run `make test`, or give go test -timeout 1h", time.Until(end).Round(time.Second))
 	}
 }
 

@@ -5,12 +5,14 @@
 // and reads the sinks over their own protocols, without code of the daemon. Plain SQL on the source defines the correct
 // documents.
 //
-// The tests need real services and are skipped under -short. Those that take minutes each are skipped on a very slow
-// machine, and if go test has less than five minutes left (-timeout). These variables change what the tests do:
+// The tests need real services and are skipped under -short. Together they take longer than the default timeout of go
+// test. A test that has too little time left fails, so use `make test` or -timeout 1h. These variables change what the
+// tests do:
 //
 //	LANTERNIST_FAULTS                all: also cause heavy faults
 //	LANTERNIST_FAULTS_FOR            how long random faults are caused; default: none are
 //	LANTERNIST_E2E_ASOF              not empty: more views as of moments, and more kills while they are built
+//	LANTERNIST_E2E_BINARY            absolute path of the daemon, from `make e2e-binary`; default: it is built
 //	LANTERNIST_E2E_FOREIGN           how long only other tables are written; default 5m
 //	LANTERNIST_E2E_KILLS             all: kill at every step in both sinks, and not in one of them
 //	LANTERNIST_E2E_LARGE_ROWS        rows of a large transaction; default 2000000

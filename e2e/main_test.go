@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -66,16 +67,25 @@ func moreAtOnce() error {
 
 var binaryDir string // of this run; removed at its end
 
-// binaryPath returns the path of the daemon's binary. The first call builds it.
+// binaryPath returns the path of the daemon's binary. It has fault points and safeguards that can be turned off, which
+// do nothing unless its environment names them. The first call builds it, unless LANTERNIST_E2E_BINARY names it.
 var binaryPath = sync.OnceValues(func() (string, error) {
-	file := filepath.Join(binaryDir, "lanternist")
-	args := append([]string{"build", "-buildvcs=false", "-o", file}, buildFlags...) // answers contain the version
+	if file := os.Getenv("LANTERNIST_E2E_BINARY"); file != "" {
+		return file, nil
+	}
+	return buildBinary(binaryDir, "-tags=faultpoint,sabotage")
+})
+
+// buildBinary builds the daemon in a folder and returns its path.
+func buildBinary(dir string, flags ...string) (string, error) {
+	file := filepath.Join(dir, "lanternist")
+	args := slices.Concat([]string{"build", "-buildvcs=false", "-o", file}, buildFlags, flags) // answers contain the version
 	build := exec.Command("go", append(args, "github.com/lanternist/lanternist/cmd/lanternist")...)
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the binary: %w\n%s", err, out)
 	}
 	return file, nil
-})
+}
 
 // randomSource returns the test's random numbers. Their seed is printed, and can be set to repeat a run.
 func randomSource(t *testing.T) *rand.Rand {

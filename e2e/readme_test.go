@@ -23,18 +23,22 @@ var fence = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```")
 
 // TestReadme follows README.md in an empty folder: it runs each command in order, and saves the view. Commands must
 // succeed, and those that read must find something. `lanternist demo` and `lanternist run` keep running, each in its
-// own terminal.
+// own terminal. It is the one test of the binary that users get, without fault points.
 func TestReadme(t *testing.T) {
-	t.Parallel()
 	if testing.Short() {
 		t.Skip("needs real services; run without -short")
 	}
+	path, err := buildBinary(t.TempDir()) // while no other test runs
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Parallel()
 	inTime(t, roomForAny)
 	text, err := os.ReadFile("../README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newReadmeRun(t)
+	r := newReadmeRun(t, path)
 	var commands []string
 	for _, block := range fence.FindAllStringSubmatch(string(text), -1) {
 		switch block[1] {
@@ -68,16 +72,12 @@ type readmeRun struct {
 	terminals   map[string]*terminal
 }
 
-func newReadmeRun(t *testing.T) *readmeRun {
+func newReadmeRun(t *testing.T, path string) *readmeRun {
 	t.Helper()
 	for _, tool := range []string{"sh", "curl", "psql"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			devstack.Missing(t, tool, err)
 		}
-	}
-	path, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
 	}
 	r := &readmeRun{t: t, dir: t.TempDir(), demo: freeAddress(t), own: freeAddress(t), terminals: map[string]*terminal{}}
 	r.addresses = strings.NewReplacer("localhost:8090", r.demo, "localhost:8080", r.own)
@@ -133,7 +133,7 @@ func (r *readmeRun) do(line string) {
 	r.t.Helper()
 	line = strings.Replace(r.addresses.Replace(line), "go run ./cmd/lanternist ", "lanternist ", 1)
 	switch {
-	case strings.HasPrefix(line, "go install "), strings.HasPrefix(line, "go test "):
+	case strings.HasPrefix(line, "go install "), strings.HasPrefix(line, "go test "), strings.HasPrefix(line, "make test"):
 		// The binary exists, and the tests are running.
 	case strings.HasPrefix(line, "lanternist demo"):
 		demo := r.open("demo", "lanternist demo --customers 200 --products 100 --orders 1000 --rate 5 --listen "+r.demo)

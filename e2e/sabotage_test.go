@@ -84,7 +84,7 @@ func newSaboteur(t *testing.T, off []sabotage.Safeguard, source func(*devstack.D
 	if source != nil {
 		o.source = source(database)
 	}
-	binary, err := crashingBinary()
+	binary, err := binaryPath()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ import (
 // crashing starts a daemon that kills itself at a fault point of processes. It lacks at most one safeguard.
 func (s *sagas) crashing(place string, off []sabotage.Safeguard) *daemon {
 	s.t.Helper()
-	binary, err := crashingBinary()
+	binary, err := binaryPath()
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -7,13 +7,10 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/redis/go-redis/v9"
@@ -23,17 +20,6 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/projectors"
 )
-
-// crashingBinary returns the path of a daemon's binary with fault points and without fixed safeguards. The first call
-// builds it.
-var crashingBinary = sync.OnceValues(func() (string, error) {
-	file := filepath.Join(binaryDir, "lanternist-faultpoint")
-	args := append([]string{"build", "-tags", "faultpoint,sabotage", "-o", file}, buildFlags...)
-	if out, err := exec.Command("go", append(args, "github.com/lanternist/lanternist/cmd/lanternist")...).CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the binary with fault points: %w\n%s", err, out)
-	}
-	return file, nil
-})
 
 // parted has the steps whose effect has parts, and within how many parts of each the daemon is killed.
 var parted = map[projectors.Step]int{
@@ -110,7 +96,7 @@ func TestFaultKilledAtEveryStep(t *testing.T) {
 				INSERT INTO makers SELECT i, 'maker ' || i FROM generate_series(1, 20) i;
 				INSERT INTO parts SELECT i, 'part ' || i, i %% 9, i %% 25 FROM generate_series(1, %d) i;
 				UPDATE parts SET qty = 'many' WHERE id = %s`, partRows, poisonedID))
-			path, err := crashingBinary()
+			path, err := binaryPath()
 			if err != nil {
 				t.Fatal(err)
 			}
