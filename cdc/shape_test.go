@@ -60,7 +60,7 @@ func TestRewritten(t *testing.T) {
 			db.AwaitOlder()
 			was := readState(t, conn)
 			if strings.HasPrefix(test.name, "partitions") && !was.Definition.Partitioned {
-				t.Skip("the catalog does not say yet which tables are partitioned")
+				t.Fatal("the catalog does not report that the table is partitioned")
 			}
 			db.Exec(test.after...)
 			why, err := cdc.Rewritten(t.Context(), conn, was, readState(t, conn))

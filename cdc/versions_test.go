@@ -1,6 +1,7 @@
 package cdc_test
 
 import (
+	"cmp"
 	"os"
 	"strings"
 	"testing"
@@ -9,13 +10,10 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
-// The catalogs and the protocol differ between versions of Postgres. Other versions than this machine's have to
-// be fetched, so they are asked for by name: LANTERNIST_POSTGRES_VERSIONS=14,18.
+// The catalogs and the protocol differ between versions of Postgres. The test runs on the oldest and the newest, unless
+// LANTERNIST_POSTGRES_VERSIONS names others, such as 16,17.
 func TestEveryVersionOfPostgres(t *testing.T) {
-	versions := os.Getenv("LANTERNIST_POSTGRES_VERSIONS")
-	if versions == "" {
-		t.Skip("LANTERNIST_POSTGRES_VERSIONS names no versions")
-	}
+	versions := cmp.Or(os.Getenv("LANTERNIST_POSTGRES_VERSIONS"), "14,18")
 	for version := range strings.SplitSeq(versions, ",") {
 		t.Run(version, func(t *testing.T) {
 			s := newSource(t, devstack.Postgres(t, devstack.Version(version)), everyType, plainTable,

@@ -157,7 +157,7 @@ const childDisk = "LANTERNIST_TEST_CONTROL_DISK"
 func TestDiskChild(t *testing.T) {
 	dir, text, found := strings.Cut(os.Getenv(childDisk), "\n")
 	if !found {
-		t.Skip("is run by TestFaultControlStoreDiskError")
+		return // this is not the child process of TestFaultControlStoreDiskError
 	}
 	failAt, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {

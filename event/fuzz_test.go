@@ -22,7 +22,7 @@ func FuzzEnvelope(f *testing.F) {
 			Op:          event.Op(op), Ordinal: uint32(class), Offset: event.Offset(uint64(micros)), Prefix: name, Content: content,
 		}
 		if !bytes.ContainsRune([]byte("IUDTM"), rune(op)) {
-			t.Skip("no kind of change")
+			return // no kind of change
 		}
 		if ev.Op != event.Message {
 			ev.Schema = schemaNamed(name, row.Class(class)%(row.Network+1))

@@ -137,7 +137,7 @@ func (d *deployment) checkIndexes(tables *Tables) {
 // TestChildThatIsKilled is the child process of TestKilledWhileTablesComeAndGo, and not a test by itself.
 func TestChildThatIsKilled(t *testing.T) {
 	if os.Getenv(killDir) == "" {
-		t.Skip("run by TestKilledWhileTablesComeAndGo")
+		return // this is not the child process of TestKilledWhileTablesComeAndGo
 	}
 	d := resumeDeployment(t, os.Getenv(killURL), os.Getenv(killName), os.Getenv(killDir))
 	d.cfg.Tables = readNames(t, d.dir)

@@ -2,6 +2,7 @@ package migrations_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"os"
 	"slices"
@@ -161,8 +162,7 @@ func newRole(t *testing.T, db *devstack.Database) string {
 	return role
 }
 
-// migrated returns a database with everything applied. Other versions of Postgres than this machine's have to be
-// fetched, so they are asked for by name: LANTERNIST_POSTGRES_VERSIONS=14,18 with TestEveryVersionOfPostgres.
+// migrated returns a database with everything applied.
 func migrated(t *testing.T, opts ...devstack.DatabaseOption) *devstack.Database {
 	t.Helper()
 	db := devstack.Postgres(t, opts...)
@@ -172,11 +172,9 @@ func migrated(t *testing.T, opts ...devstack.DatabaseOption) *devstack.Database 
 	return db
 }
 
+// TestEveryVersionOfPostgres runs on the oldest and the newest version, unless LANTERNIST_POSTGRES_VERSIONS names others.
 func TestEveryVersionOfPostgres(t *testing.T) {
-	versions := os.Getenv("LANTERNIST_POSTGRES_VERSIONS")
-	if versions == "" {
-		t.Skip("LANTERNIST_POSTGRES_VERSIONS names no versions")
-	}
+	versions := cmp.Or(os.Getenv("LANTERNIST_POSTGRES_VERSIONS"), "14,18")
 	for version := range strings.SplitSeq(versions, ",") {
 		t.Run(version, func(t *testing.T) {
 			migrated(t, devstack.Version(version)).Exec(

@@ -246,7 +246,7 @@ const childDisk = "LANTERNIST_TEST_MIRROR_DISK"
 func TestDiskChild(t *testing.T) {
 	dir, text, found := strings.Cut(os.Getenv(childDisk), "\n")
 	if !found {
-		t.Skip("is run by TestFaultMirrorDiskError")
+		return // this is not the child process of TestFaultMirrorDiskError
 	}
 	failAt, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {

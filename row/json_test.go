@@ -92,11 +92,11 @@ func FuzzAppendJSON(f *testing.F) {
 		if typ.Class == row.Array {
 			typ.Elem = &row.Type{Class: row.Class(elem) % (row.Vector + 1)}
 			if typ.Elem.Class == row.JSON {
-				t.Skip("the elements would have to be JSON")
+				return // the elements would have to be JSON
 			}
 		}
 		if typ.Class == row.JSON && !json.Valid([]byte(text)) {
-			t.Skip("not JSON")
+			return // not JSON
 		}
 		out := row.AppendJSON(nil, typ, []byte(text))
 		if !json.Valid(out) {

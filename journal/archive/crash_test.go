@@ -25,7 +25,7 @@ const childEnv = "LANTERNIST_TEST_ARCHIVER"
 func TestArchiverChild(t *testing.T) {
 	dirs := strings.Split(os.Getenv(childEnv), "\n")
 	if len(dirs) != 2 {
-		t.Skip("is run by TestAKilledArchiver")
+		return // this is not the child process of TestAKilledArchiver
 	}
 	ctx := context.Background()
 	store, err := bloburl.Open(ctx, "file://"+dirs[1], "")

@@ -40,7 +40,7 @@ func FuzzFile(f *testing.F) {
 	f.Add([]byte{0, 0, 0, 2, '{', '}'}, []byte{}, []byte(headMagic), uint32(0))
 	f.Fuzz(func(t *testing.T, rawIndex, rawBlock, head []byte, entries uint32) {
 		if len(rawIndex)+len(rawBlock) > 1<<20 {
-			t.Skip("too long")
+			return // too long
 		}
 		if len(head) >= headSize {
 			binary.BigEndian.PutUint32(head[12:], around(head[:headSize], 12))

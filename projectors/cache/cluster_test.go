@@ -1,17 +1,42 @@
 package cache
 
 import (
+	"fmt"
 	"os"
+	"strings"
 	"testing"
+	"time"
 
+	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// TestCluster runs against a cluster that is given, as redis+cluster://host:port. Its keys are removed at the end.
+// oneNodeCluster starts a cluster and returns its URL. One node is enough to refuse a command whose keys are in
+// different slots.
+func oneNodeCluster(t *testing.T) string {
+	t.Helper()
+	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Version: "8.8.0", Cluster: true}})
+	address := strings.TrimPrefix(stack.Redis(), "redis://")
+	node := redis.NewClient(&redis.Options{Addr: address})
+	defer node.Close()
+	must(t, node.ClusterAddSlotsRange(t.Context(), 0, 16383).Err())
+	devstack.Eventually(t, time.Minute, func() error {
+		if info, err := node.ClusterInfo(t.Context()).Result(); err != nil || !strings.Contains(info, "cluster_state:ok") {
+			return fmt.Errorf("the cluster is not ready: %q, %w", info, err)
+		}
+		return nil
+	})
+	return "redis+cluster://" + address
+}
+
+// TestCluster runs on a cluster of one node, or on LANTERNIST_REDIS_CLUSTER_URL, such as redis+cluster://host:port. Its
+// keys are removed at the end.
 func TestCluster(t *testing.T) {
 	url := os.Getenv("LANTERNIST_REDIS_CLUSTER_URL")
 	if testing.Short() || url == "" {
-		t.Skip("LANTERNIST_REDIS_CLUSTER_URL names no cluster")
+		url = oneNodeCluster(t)
 	}
 	c := clientOf(t, url, "lanternist-test:", nil)
 	must(t, c.Check(t.Context()))

@@ -1,7 +1,6 @@
 package cache
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
@@ -30,21 +29,7 @@ func TestStoreSuite(t *testing.T) {
 }
 
 func TestStoreSuiteOnValkey(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs a server; run without -short")
-	}
-	stack, err := devstack.Start(t.Context(), devstack.Options{Redis: &devstack.RedisOptions{Program: "valkey-server"}})
-	if errors.Is(err, devstack.ErrUnavailable) {
-		t.Skip("valkey-server is not on the PATH")
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		if err := stack.Close(); err != nil {
-			t.Error(err)
-		}
-	}()
+	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Program: "valkey-server", Version: "9.1.0"}})
 	runSuite(t, func(t *testing.T) *Client {
 		t.Helper()
 		return clientOf(t, stack.Redis(), t.Name()+":", nil)

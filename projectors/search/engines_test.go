@@ -12,13 +12,15 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// TestEngines runs the suites on every server that supports the API of Elasticsearch. It takes minutes; `make engines`
-// runs it.
+// TestDifferences records the answers of Elasticsearch 8, which the other tests of the package use too.
+func TestDifferences(t *testing.T) { storetest.RunDifferences(t, "elasticsearch-8", engineOf(open)) }
+
+// TestEngines runs the suites on the other servers that support the API of Elasticsearch. It takes minutes; `make test`
+// and `make engines` run it.
 func TestEngines(t *testing.T) {
-	if os.Getenv(storetest.DifferencesVariable) == "" {
-		t.Skip("set " + storetest.DifferencesVariable + " to the folder for the differences between the engines")
+	if testing.Short() || os.Getenv(storetest.DifferencesVariable) == "" {
+		t.Skip("`make test` runs it, with " + storetest.DifferencesVariable + " set to a folder for the differences between the engines")
 	}
-	t.Run("elasticsearch-8", func(t *testing.T) { runSuites(t, "elasticsearch-8", open) })
 	for _, release := range []string{"elasticsearch-9", "opensearch-2", "opensearch-3"} {
 		t.Run(release, func(t *testing.T) {
 			stack, err := devstack.Start(t.Context(), devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Release: release}})
@@ -51,11 +53,7 @@ func TestEngines(t *testing.T) {
 
 func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.View) *search.Store) {
 	t.Helper()
-	searched := func(t *testing.T, view *views.View) storetest.Engine {
-		s := open(t, view)
-		return storetest.Engine{Store: s, Searcher: s}
-	}
 	t.Run("store", func(t *testing.T) { storetest.Run(t, sinkOf(open)) })
-	t.Run("search", func(t *testing.T) { storetest.RunSearch(t, searched) })
-	t.Run("differences", func(t *testing.T) { storetest.RunDifferences(t, engine, searched) })
+	t.Run("search", func(t *testing.T) { storetest.RunSearch(t, engineOf(open)) })
+	t.Run("differences", func(t *testing.T) { storetest.RunDifferences(t, engine, engineOf(open)) })
 }

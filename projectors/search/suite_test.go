@@ -44,10 +44,12 @@ func sinkOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *
 
 func TestStoreSuite(t *testing.T) { storetest.Run(t, sinkOf(open)) }
 
-func TestSearchSuite(t *testing.T) {
-	storetest.RunSearch(t, func(t *testing.T, view *views.View) storetest.Engine {
+func TestSearchSuite(t *testing.T) { storetest.RunSearch(t, engineOf(open)) }
+
+func engineOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) storetest.Engine {
+	return func(t *testing.T, view *views.View) storetest.Engine {
 		t.Helper()
 		s := open(t, view)
 		return storetest.Engine{Store: s, Searcher: s}
-	})
+	}
 }

@@ -16,8 +16,8 @@
 //   - A cached download is used only when its checksum is the one recorded, pinned or published for it.
 //
 // Servers can also be given: LANTERNIST_POSTGRES_URL, LANTERNIST_ELASTICSEARCH_URL and LANTERNIST_REDIS_URL name
-// servers that the stack uses and never stops. If a service is not available, the tests that need it are skipped. With
-// LANTERNIST_REQUIRE_SERVICES=1 they fail.
+// servers that the stack uses and never stops. If a service is not available, the tests that need it fail. With
+// LANTERNIST_REQUIRE_SERVICES=0 they are skipped.
 //
 // Programs that are missing on this machine are downloaded, except Redis. LANTERNIST_MAVEN_URL names the Maven
 // repository that has the binaries of Postgres, such as a company's mirror (default https://repo1.maven.org/maven2).

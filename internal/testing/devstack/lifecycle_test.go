@@ -118,7 +118,7 @@ func TestPackagesInParallelShareOneStack(t *testing.T) {
 func TestHeldByAnotherTest(t *testing.T) {
 	hold := os.Getenv("DEVSTACK_TEST_HOLD")
 	if hold == "" {
-		t.Skip("part of TestRunsOfGoTest")
+		return // this is not the child process of TestRunsOfGoTest
 	}
 	s := said{Postgres: Postgres(t).URL(), Redis: Redis(t).URL()}
 	if err := s.print(); err != nil {

@@ -19,15 +19,17 @@ import (
 
 // RedisOptions select the Redis of a stack.
 type RedisOptions struct {
-	// URL of a server to use instead of starting one. Default: LANTERNIST_REDIS_URL if Data, Program and Version are empty.
+	// URL of a server to use instead of starting one. Default: LANTERNIST_REDIS_URL if only Persist is set, or nothing.
 	URL string
 	// Data is a folder with the dump.rdb of a server. The server starts with a copy of it. It must not be older
 	// than the one that wrote the file, and Persist must not be set. Default: it starts empty.
 	Data string
 	// Program is the server's program, such as "valkey-server". Default: redis-server.
 	Program string
-	// Version is a release to install from conda-forge, such as "8.8.0". Program must not be set. Default: the installed one.
+	// Version is a release of the program to install from conda-forge, such as "8.8.0". Default: the installed one.
 	Version string
+	// Cluster starts the only node of a cluster, which has no slots yet. It needs Redis 7 or newer.
+	Cluster bool
 	// Persist makes the server store every acknowledged write in an append-only file. So it has its data again
 	// after a stop or a kill. Default: it starts empty.
 	Persist bool
@@ -67,14 +69,14 @@ var Imitate func(address string) (Imitation, error)
 // newRedis starts redis-server from the PATH, or an imitation if it is not installed.
 func newRedis(ctx context.Context, h *host, opts RedisOptions) (server, error) {
 	variable := "LANTERNIST_REDIS_URL"
-	if opts.Data != "" || opts.Program != "" || opts.Version != "" {
+	if opts.Data != "" || opts.Program != "" || opts.Version != "" || opts.Cluster {
 		variable = ""
 	}
 	if url := givenURL(opts.URL, variable); url != "" {
 		return given(url), nil
 	}
 	if opts.Version != "" {
-		installed, err := releasedRedis(ctx, h, opts.Version)
+		installed, err := releasedRedis(ctx, h, cmp.Or(opts.Program, "redis-server"), opts.Version)
 		if err != nil {
 			return nil, err
 		}
@@ -85,7 +87,7 @@ func newRedis(ctx context.Context, h *host, opts RedisOptions) (server, error) {
 		return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	if err != nil {
-		if opts.Data != "" {
+		if opts.Data != "" || opts.Cluster {
 			return nil, fmt.Errorf("%w: %w", ErrUnavailable, err)
 		}
 		if Imitate == nil {
@@ -107,12 +109,20 @@ func newRedis(ctx context.Context, h *host, opts RedisOptions) (server, error) {
 	if opts.Persist {
 		persist = "yes"
 	}
+	portCount := 1
+	if opts.Cluster {
+		portCount = 2
+	}
 	d, err := startDaemon(ctx, h, daemonSpec{
 		name:  "redis",
-		ports: 1,
+		ports: portCount,
 		command: func(ports []int) *exec.Cmd {
 			cmd := exec.Command(binary, "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1",
 				"--save", "", "--appendonly", persist, "--daemonize", "no", "--dir", dir)
+			if opts.Cluster {
+				cmd.Args = append(cmd.Args, "--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(ports[1]),
+					"--cluster-announce-ip", "127.0.0.1")
+			}
 			cmd.Dir, cmd.Env = dir, serviceEnv(dir)
 			return cmd
 		},
@@ -128,13 +138,13 @@ func newRedis(ctx context.Context, h *host, opts RedisOptions) (server, error) {
 }
 
 // releasedRedis returns the program of a release, and installs it if it is missing.
-func releasedRedis(ctx context.Context, h *host, version string) (string, error) {
+func releasedRedis(ctx context.Context, h *host, program, version string) (string, error) {
 	c, err := openCache(h.progress)
 	if err != nil {
 		return "", err
 	}
-	dir, err := condaPackage(ctx, h, c, "redis-server", version)
-	return filepath.Join(dir, "bin", "redis-server"), err
+	dir, err := condaPackage(ctx, h, c, program, version)
+	return filepath.Join(dir, "bin", program), err
 }
 
 func redisURL(ports []int) string { return "redis://" + loopback(ports[0]) }

@@ -22,19 +22,23 @@ func needServices(t testing.TB) {
 	}
 }
 
-// requireService skips or fails the test if starting a service returned an error.
+// requireService fails the test if starting a service returned an error. With LANTERNIST_REQUIRE_SERVICES=0, a service
+// that is not available skips the test instead.
 func requireService(t testing.TB, service string, err error) {
 	t.Helper()
 	switch {
 	case err == nil:
-	case errors.Is(err, ErrUnavailable) && os.Getenv("LANTERNIST_REQUIRE_SERVICES") != "1":
+	case !errors.Is(err, ErrUnavailable):
+		t.Fatalf("no %s: %v", service, err)
+	case os.Getenv("LANTERNIST_REQUIRE_SERVICES") == "0":
 		t.Skipf("no %s: %s", service, strings.ReplaceAll(err.Error(), "\n", "; "))
 	default:
-		t.Fatalf("no %s: %v", service, err)
+		t.Fatalf("no %s: %v\n`make test` installs or names what is missing; LANTERNIST_REQUIRE_SERVICES=0 skips such tests", service, err)
 	}
 }
 
-// Missing skips a test because a program that it runs is not installed. If services are required, the test fails.
+// Missing ends a test because a program that it runs is not installed. The test fails, or is skipped with
+// LANTERNIST_REQUIRE_SERVICES=0.
 func Missing(t testing.TB, program string, err error) {
 	t.Helper()
 	requireService(t, program, fmt.Errorf("%w: %w", ErrUnavailable, err))

@@ -50,8 +50,10 @@ func TestServiceThatCannotBeHad(t *testing.T) {
 	}{
 		{err: nil, silence: true},
 		{err: nil, required: "1", silence: true},
-		{err: missing, skips: true},
-		{err: unavailable(missing.Error()), skips: true},
+		{err: missing, required: "0", skips: true},
+		{err: unavailable(missing.Error()), required: "0", skips: true},
+		{err: missing, fails: true},
+		{err: crashed, required: "0", fails: true},
 		{err: missing, required: "1", fails: true},
 		{err: crashed, fails: true},
 		{err: crashed, required: "1", fails: true},
