@@ -6,22 +6,35 @@ FUZZFLAGS ?=
 FAULTS   ?= build/faults
 FOR      ?= 5m
 
-.PHONY: help build test short race vet lint fuzz faults faults-alone faults-random faults-report engines relays bench demo verify release clean
+E2E_BINARY := $(abspath build/e2e/lanternist)
+ENGINES    := $(abspath build/engines)
+CASES      := $(abspath build/cases)
+TESTRUN     = LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) run ./internal/tools/testrun
+
+.PHONY: help build test programs e2e-binary short race vet lint fuzz faults faults-alone faults-random faults-report engines engines-table relays bench demo verify release clean
 
 help: ## list the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-12s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the binary
 	$(GO) build -trimpath -o lanternist ./cmd/lanternist
 
-test: ## all tests, on real services that start by themselves
-	$(GO) test ./...
+test: programs e2e-binary ## all tests, on real services; ONLY names stages, lanes or packages, RUN tests
+	@rm -f $(CASES)
+	LANTERNIST_CASES=$(CASES) LANTERNIST_ENGINES_DIR=$(ENGINES) \
+		$(TESTRUN) $(if $(CI),-strict) $(if $(value RUN),-run '$(value RUN)') .ci/test.plan $(ONLY)
+
+programs: ## install the programs that the tests need, or print the commands that do
+	@.ci/programs
+
+e2e-binary: ## build the daemon with fault points, for the end-to-end tests
+	$(GO) build -buildvcs=false -tags=faultpoint,sabotage -o $(E2E_BINARY) ./cmd/lanternist
 
 short: ## the tests that need no service
 	$(GO) test -short ./...
 
 race: ## all tests with the race detector
-	$(GO) test -race ./...
+	$(GO) test -race -p 1 -timeout 3h ./...
 
 vet: ## go vet
 	$(GO) vet ./...
@@ -60,12 +73,16 @@ faults-report: ## write the stored results of faults to build/faults/report.md
 	$(GO) run ./internal/testing/faults/report $(FAULTS) > $(FAULTS)/report.md
 
 engines: ## run the suites on every search engine, and write down in docs/engines.md where they differ
-	LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_ENGINES_DIR=$(abspath build/engines) $(GO) test -count=1 -run '^Test(Engines|Differences)$$' ./projectors/...
-	$(GO) run ./internal/tools/enginetable build/engines docs/engines.md
+	LANTERNIST_ENGINES_DIR=$(ENGINES) $(TESTRUN) -record build/engines.json \
+		-run '^Test(Engines|Differences|StoreSuite|SearchSuite)$$' .ci/test.plan ./projectors/postgres ./projectors/search
+	$(MAKE) --no-print-directory engines-table
+
+engines-table: ## write docs/engines.md from the results of make test or make engines
+	$(GO) run ./internal/tools/enginetable $(ENGINES) docs/engines.md
 
 relays: ## run the suite on every target of relays, and write down the results in docs/targets.md
 	rm -rf build/relays
-	LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./internal/relay/...
+	LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./internal/relay/...
 	$(GO) run ./internal/tools/targettable build/relays docs/targets.md
 
 bench: ## the benchmark: ratios to limits measured in the same run
