@@ -55,6 +55,7 @@ func syncFails(t *testing.T, store, area string) {
 		Answer:  "Look at the disk (`dmesg`); a supervisor starts the daemon again: `lanternist run`.",
 		Heavy:   true,
 	})
+	t.Parallel()
 	in := installNotes(t, options{})
 	audit := in.startAudit([]string{"public.notes"})
 	f := diskFaults{t, t.TempDir()}
@@ -87,6 +88,7 @@ func TestFaultSlowDisk(t *testing.T) {
 		Answer:  "See how far behind it is with `lanternist status`; give the journal a faster disk.",
 		Heavy:   true,
 	})
+	t.Parallel()
 	in := installNotes(t, options{})
 	audit := in.startAudit([]string{"public.notes"})
 	f := diskFaults{t, t.TempDir()}

@@ -140,6 +140,7 @@ func diskFull(t *testing.T, f faults.Fault, store string, mib int, grow []string
 	f.Answer = "Make room on the disk; nothing has to be started again. Which store it is: `lanternist status`."
 	f.Heavy = true
 	result := faults.Cause(t, f)
+	t.Parallel()
 	in := installNotes(t, options{})
 	disk := in.mountSmall(store, mib)
 	audit := in.startAudit([]string{"public.notes"})
@@ -232,6 +233,7 @@ func TestFaultStoppedWhileTheDiskIsFull(t *testing.T) {
 		Answer: "Make room, then start it again: `lanternist run`.",
 		Heavy:  true,
 	})
+	t.Parallel()
 	in := installNotes(t, options{})
 	disk := in.mountSmall("mirror", 100)
 	audit := in.startAudit([]string{"public.notes"})
@@ -290,6 +292,7 @@ func TestFaultControlDiskFull(t *testing.T) {
 		Answer: "Make room on the disk; nothing has to be started again. Until then the log names the file: `lanternist run`.",
 		Heavy:  true,
 	})
+	t.Parallel()
 	in := installNotes(t, options{})
 	disk := in.mountSmall("control", 20)
 	audit := in.startAudit([]string{"public.notes"})

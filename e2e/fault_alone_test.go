@@ -1,7 +1,9 @@
 package e2e
 
 import (
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
@@ -9,24 +11,49 @@ import (
 )
 
 // TestFaultAlone causes every kind of fault of a storm separately, with the same traffic and readers. After each it
-// compares everything.
+// compares everything. Each group of kinds has its own storm, and the storms run in parallel.
 func TestFaultAlone(t *testing.T) {
 	if !faults.Heavy() {
 		t.Skipf("heavy: set %s=all", faults.VariableSize)
 	}
+	groups := map[string][]kind{}
+	for _, k := range kinds() {
+		groups[k.group()] = append(groups[k.group()], k)
+	}
 	random := randomSource(t)
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		own := rand.New(rand.NewPCG(random.Uint64(), 0))
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			causeInTurn(t, groups[name], own)
+		})
+	}
+}
+
+// group returns the name of the storm in which TestFaultAlone causes the fault.
+func (k kind) group() string {
+	switch k.uses {
+	case usesSource, usesSearch, usesCache:
+		return k.uses
+	default:
+		return usesDaemon
+	}
+}
+
+// causeInTurn causes faults one after the other in a new storm, and then compares its journal.
+func causeInTurn(t *testing.T, list []kind, random *rand.Rand) {
 	s := newStorm(t, random)
 	s.alone = true
 	s.blow()
-	for _, k := range kinds() {
+	for _, k := range list {
 		k.Heavy = true
+		own, damaged := rand.New(rand.NewPCG(random.Uint64(), 0)), t.Failed()
 		t.Run(k.ID, func(t *testing.T) {
-			result := faults.Cause(t, k.Fault)
-			s.causeAlone(t, k, result, rand.New(rand.NewPCG(random.Uint64(), 0)))
+			if damaged {
+				t.Skip("an earlier fault of this storm has failed, and this one would be judged by its damage")
+			}
+			s.causeAlone(t, k, faults.Cause(t, k.Fault), own)
 		})
-		if t.Failed() {
-			break // later faults would be judged by the damage of this one
-		}
 	}
 	s.stopTraffic()
 	t.Log(s.tally())

@@ -275,7 +275,7 @@ func TestFaultKilledInsideALargeTransaction(t *testing.T) {
 func (d *daemon) reachLarge() {
 	d.in.t.Helper()
 	token := parseLSN(d.in.t, d.in.position())
-	devstack.Eventually(d.in.t, 15*time.Minute, func() error {
+	devstack.Eventually(d.in.t, 30*time.Minute, func() error {
 		d.alive()
 		var s struct {
 			Projectors []struct{ Projector, LSN string }

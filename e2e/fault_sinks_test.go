@@ -28,6 +28,7 @@ func TestFaultElasticsearch(t *testing.T) {
 	if !faults.Heavy() {
 		t.Skip("heavy: set LANTERNIST_FAULTS=all")
 	}
+	t.Parallel()
 	stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Settings: []string{"http.max_content_length=1mb"}}})
 	address, err := url.Parse(stack.Elasticsearch())
 	if err != nil {
@@ -223,6 +224,7 @@ func TestFaultRedis(t *testing.T) {
 	if !faults.Heavy() {
 		t.Skip("heavy: set LANTERNIST_FAULTS=all")
 	}
+	t.Parallel()
 	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
 	in := installShop(t, options{cache: stack.Redis()}, small)
 	in.edit(`prefix: "`+in.cachePrefix+`"}`, `prefix: "`+in.cachePrefix+`", timeout: 1s}`, "read_timeout: 60s", "read_timeout: 2s")

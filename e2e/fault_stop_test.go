@@ -18,6 +18,7 @@ func TestFaultStop(t *testing.T) {
 	if !faults.Heavy() {
 		t.Skip("heavy: set LANTERNIST_FAULTS=all")
 	}
+	t.Parallel()
 	const answer = "nothing: start it again; give the supervisor's stop timeout 60s"
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	installed := installShop(t, options{database: server.Database()}, small)

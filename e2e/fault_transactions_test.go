@@ -229,7 +229,8 @@ func TestFaultTransactionOpenAcrossRestarts(t *testing.T) {
 			t.Fatalf("LANTERNIST_E2E_OPEN: %v", err)
 		}
 	}
-	in, a := installEntries(t, options{})
+	// The test has its own server, because no other test could create a slot while the transaction is open.
+	in, a := installEntries(t, options{database: devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()})
 	d := in.start()
 	d.ready()
 	_, exec := in.session()

@@ -117,6 +117,7 @@ func TestFaultSchemaChanges(t *testing.T) {
 	if !faults.Heavy() {
 		t.Skipf("heavy: set %s=all", faults.VariableSize)
 	}
+	t.Parallel()
 	schemaChanges(t, nil, nil)
 }
 
