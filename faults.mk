@@ -1,0 +1,32 @@
+# The fault suite. Makefile includes this file, and .ci/faults.plan has the order of the tests.
+FAULTS ?= build/faults
+FOR    ?= 5m
+PKG    ?= ./e2e
+
+FAULTS_ENV  = LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_FAULTS=all LANTERNIST_FAULTS_FOR=$(FOR) LANTERNIST_FAULTS_DIR=$(abspath $(FAULTS))
+FAULTS_PLAN = $(FAULTS_ENV) $(TESTRUN) -strict -record $(FAULTS)/tests.jsonl .ci/faults.plan
+FAULTS_TEST = $(FAULTS_ENV) LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 0 -v
+
+.PHONY: faults faults-lane faults-one faults-random faults-report
+
+faults: programs e2e-binary ## cause every fault, heavy ones too, and write the results to build/faults/report.md
+	rm -rf $(FAULTS)
+	mkdir -p $(FAULTS)
+	$(FAULTS_PLAN); failed=$$?; $(MAKE) --no-print-directory faults-report && exit $$failed
+
+faults-lane: programs e2e-binary ## run one LANE of the fault suite: memory, storms, waiting or rest
+	$(if $(LANE),,$(error name a lane, as in: make faults-lane LANE=memory))
+	mkdir -p $(FAULTS)
+	$(FAULTS_PLAN) $(LANE)
+
+faults-one: e2e-binary ## run the fault tests of PKG (default ./e2e) that match RUN, heavy ones too
+	$(if $(value RUN),,$(error name a test, as in: make faults-one RUN=TestFaultAlone/cache/redis-paused))
+	mkdir -p $(FAULTS)
+	$(FAULTS_TEST) -run '$(value RUN)' $(PKG)
+
+faults-random: e2e-binary ## cause faults at random for FOR, under traffic, and judge everything
+	mkdir -p $(FAULTS)
+	$(FAULTS_TEST) -run '^TestFaultRandom$$' ./e2e
+
+faults-report: ## write the stored results of faults to build/faults/report.md
+	$(GO) run ./internal/testing/faults/report $(FAULTS) > $(FAULTS)/report.md
