@@ -3,15 +3,13 @@ GO       ?= go
 LINTER   := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 FUZZTIME ?= 30s
 FUZZFLAGS ?=
-FAULTS   ?= build/faults
-FOR      ?= 5m
 
 E2E_BINARY := $(abspath build/e2e/lanternist)
 ENGINES    := $(abspath build/engines)
 CASES      := $(abspath build/cases)
 TESTRUN     = LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) run ./internal/tools/testrun
 
-.PHONY: help build test programs e2e-binary short race vet lint fuzz faults faults-alone faults-random faults-report engines engines-table relays bench demo verify release clean
+.PHONY: help build test programs e2e-binary short race vet lint fuzz engines engines-table relays bench demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -49,28 +47,7 @@ fuzz: ## fuzz every target in turn, for FUZZTIME each
 		$(GO) test $$package -run '^$$' -fuzz "^$$target\$$" -fuzztime $(FUZZTIME) $(FUZZFLAGS) </dev/null || exit 1; \
 	done
 
-faults: ## cause every fault, heavy ones too, and write the results to build/faults/report.md
-	rm -rf $(FAULTS)
-	$(MAKE) --no-print-directory faults-alone
-	$(MAKE) --no-print-directory faults-random
-	$(MAKE) --no-print-directory faults-report
-
-# Those that take minutes each run beside the others, which wait more than they compute.
-LONG  := TestFault(Alone|Elasticsearch|Redis|Stop|Memory|LargeRow|LargeRowJetStream|TransactionOfTwoMillionRows|SchemaChanges)
-CAUSE := LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_FAULTS_DIR=$(abspath $(FAULTS)) $(GO) test -count=1 -timeout 3h
-
-faults-alone: ## cause every fault by itself
-	mkdir -p $(FAULTS)
-	export LANTERNIST_FAULTS=all; $(CAUSE) -run '^$(LONG)$$' ./e2e & long=$$!; \
-	$(CAUSE) -p 1 -run '^Test(Fault|Sabotage)' -skip '^$(LONG)$$' ./...; failed=$$?; \
-	wait $$long && exit $$failed
-
-faults-random: ## cause faults at random for FOR, under traffic, and judge everything
-	mkdir -p $(FAULTS)
-	LANTERNIST_FAULTS_FOR=$(FOR) $(CAUSE) -v -run '^TestFaultRandom$$' ./e2e
-
-faults-report: ## write the stored results of faults to build/faults/report.md
-	$(GO) run ./internal/testing/faults/report $(FAULTS) > $(FAULTS)/report.md
+include faults.mk
 
 engines: ## run the suites on every search engine, and write down in docs/engines.md where they differ
 	LANTERNIST_ENGINES_DIR=$(ENGINES) $(TESTRUN) -record build/engines.json \

@@ -22,7 +22,7 @@ type diskFaults struct {
 // startFaulty starts a daemon whose disks can be made to fail.
 func (in *installation) startFaulty(f diskFaults) *daemon {
 	in.t.Helper()
-	path, err := crashingBinary()
+	path, err := binaryPath()
 	if err != nil {
 		in.t.Fatal(err)
 	}

@@ -72,7 +72,7 @@ func crashes() []crash {
 func TestFaultCrash(t *testing.T) {
 	t.Parallel()
 	in := installShop(t, options{batch: "16KiB"}, small)
-	path, err := crashingBinary()
+	path, err := binaryPath()
 	if err != nil {
 		t.Fatal(err)
 	}
