@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/suggest"
@@ -29,23 +30,12 @@ type Problem struct {
 	Text string `json:"text"`
 }
 
-func (p Problem) Error() string {
-	if p.Line == 0 {
-		return p.File + ": " + p.Text
-	}
-	return fmt.Sprintf("%s:%d: %s", p.File, p.Line, p.Text)
-}
+func (p Problem) Error() string { return diag.Problem(p).Error() }
 
 // Problems are all the mistakes of a file, in order of line.
 type Problems []Problem
 
-func (p Problems) Error() string {
-	lines := make([]string, len(p))
-	for i, one := range p {
-		lines[i] = one.Error()
-	}
-	return strings.Join(lines, "\n")
-}
+func (p Problems) Error() string { return diag.Lines(p) }
 
 // Load reads a configuration file and fills in defaults. Its error is a Problems that has every mistake. If the file is
 // valid YAML, the configuration is returned with the error, as far as it could be read. A check can then find more

@@ -7,6 +7,7 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/ast"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -20,7 +21,7 @@ func CompileFolds(folds []*Fold, registry *contracts.Registry) ([]*Fold, error) 
 	if registry == nil {
 		registry = &contracts.Registry{}
 	}
-	var l ruleProblems
+	var l diag.List
 	named := map[string]*Fold{}
 	compiled := make([]*Fold, 0, len(folds))
 	for _, given := range folds {
@@ -28,16 +29,16 @@ func CompileFolds(folds []*Fold, registry *contracts.Registry) ([]*Fold, error) 
 		f.contracts = registry
 		f.schema = newFoldSchema(f.Name, f.columns)
 		if first := named[f.Name]; first != nil {
-			l.found = append(l.found, views.Problem{File: f.file, Line: f.line, Text: fmt.Sprintf("there is a fold %q already, in %s", f.Name, place(first.file, first.line))})
+			l.Addf(f.file, f.line, "there is a fold %q already, in %s", f.Name, place(first.file, first.line))
 		}
 		named[f.Name] = &f
 		for _, m := range f.compile() {
-			l.found = append(l.found, views.Problem{File: f.file, Line: m.line, Text: m.text})
+			l.Addf(f.file, m.line, "%s", m.text)
 		}
 		f.hash = f.sum()
 		compiled = append(compiled, &f)
 	}
-	return compiled, l.err()
+	return compiled, diag.Err[views.Problems](l)
 }
 
 // compile compiles all expressions.

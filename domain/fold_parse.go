@@ -6,6 +6,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/base/ident"
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -14,38 +17,38 @@ import (
 // error is views.Problems. The folds that could be read are returned with it, so that a check can find further
 // mistakes. CompileFolds compiles them.
 func ParseFolds(file string, data []byte) ([]*Fold, error) {
-	p := &ruleParser{file: file}
+	p := &ruleParser{yamlfile.Walker{File: file}}
 	var folds []*Fold
 	p.documents(data, func(n *yaml.Node) {
 		if f := p.fold(n); f != nil {
 			folds = append(folds, f)
 		}
 	})
-	if len(folds) == 0 && len(p.found) == 0 {
-		p.addf(1, "no fold is declared here")
+	if len(folds) == 0 && len(p.Problems) == 0 {
+		p.Addf(1, "no fold is declared here")
 	}
-	return folds, p.err()
+	return folds, diag.Err[views.Problems](p.Problems)
 }
 
 var foldKeys = []string{"fold", "category", "columns", "on"}
 
 // fold reads one fold.
 func (p *ruleParser) fold(n *yaml.Node) *Fold {
-	f := &Fold{file: p.file, line: n.Line, cases: map[string]*foldCase{}}
-	p.pairs(n, "a fold", foldKeys, func(key, value *yaml.Node) {
+	f := &Fold{file: p.File, line: n.Line, cases: map[string]*foldCase{}}
+	p.Pairs(n, "a fold", foldKeys, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "fold":
-			if f.Name = p.text(value, "fold"); f.Name != "" && !views.IsName(f.Name) {
-				p.addf(value.Line, "fold: %q is no name: lower-case letters, digits and _, a letter first, at most 63 bytes", f.Name)
+			if f.Name = p.Text(value, "fold"); f.Name != "" && !ident.Valid(f.Name) {
+				p.Addf(value.Line, "fold: %q is no name: %s", f.Name, ident.Rule)
 			}
 		case "category":
-			if f.Category = p.text(value, "category"); strings.Contains(f.Category, "-") {
-				p.addf(value.Line, "category: %q cannot have a '-': a category is the part of a stream's name before the first one; did you mean %q?", f.Category, strings.SplitN(f.Category, "-", 2)[0])
+			if f.Category = p.Text(value, "category"); strings.Contains(f.Category, "-") {
+				p.Addf(value.Line, "category: %q cannot have a '-': a category is the part of a stream's name before the first one; did you mean %q?", f.Category, strings.SplitN(f.Category, "-", 2)[0])
 			}
 		case "columns":
-			p.pairs(value, "columns", nil, func(key, value *yaml.Node) { p.foldColumn(f, key, value) })
+			p.Pairs(value, "columns", nil, func(key, value *yaml.Node) { p.foldColumn(f, key, value) })
 		case "on":
-			p.pairs(value, "on", nil, func(key, value *yaml.Node) { f.cases[key.Value] = p.foldCase(key, value) })
+			p.Pairs(value, "on", nil, func(key, value *yaml.Node) { f.cases[key.Value] = p.foldCase(key, value) })
 		}
 	})
 	if n.Kind != yaml.MappingNode {
@@ -55,8 +58,8 @@ func (p *ruleParser) fold(n *yaml.Node) *Fold {
 		{"fold", "the name of the table, for example orders"}, {"category", "the category of its streams, for example order for order-42"},
 		{"columns", "the columns of its table, for example {status: text, total: numeric}"}, {"on", "how events change a row, for example {order.placed: {status: \"'placed'\"}}"},
 	} {
-		if !hasKey(n, needed.name) {
-			p.addf(n.Line, "the fold has no %q: %s", needed.name, needed.what)
+		if yamlfile.Find(n, needed.name) == nil {
+			p.Addf(n.Line, "the fold has no %q: %s", needed.name, needed.what)
 		}
 	}
 	return f
@@ -68,16 +71,16 @@ func (p *ruleParser) foldColumn(f *Fold, key, value *yaml.Node) {
 	own := func(c row.Column) bool { return c.Name == name }
 	switch {
 	case slices.ContainsFunc(foldHead, own), slices.ContainsFunc(foldTail, own):
-		p.addf(key.Line, "columns: every fold has a column %q already", name)
+		p.Addf(key.Line, "columns: every fold has a column %q already", name)
 		return
-	case name == "delete", !views.IsName(name):
-		p.addf(key.Line, "columns: %q cannot be the name of a column here", name)
+	case name == "delete", !ident.Valid(name):
+		p.Addf(key.Line, "columns: %q cannot be the name of a column here", name)
 		return
 	}
-	text := p.text(value, "columns."+name)
+	text := p.Text(value, "columns."+name)
 	t, err := ColumnType(text)
 	if err != nil && text != "" {
-		p.addf(value.Line, "columns.%s: %v", name, err)
+		p.Addf(value.Line, "columns.%s: %v", name, err)
 	}
 	// The column is added without a type, too, so that its uses are not reported as further mistakes.
 	f.columns = append(f.columns, row.Column{Name: name, Type: t})
@@ -87,22 +90,22 @@ func (p *ruleParser) foldColumn(f *Fold, key, value *yaml.Node) {
 func (p *ruleParser) foldCase(typ, n *yaml.Node) *foldCase {
 	c := &foldCase{line: typ.Line}
 	what := "on." + typ.Value
-	p.pairs(n, what, nil, func(key, value *yaml.Node) {
+	p.Pairs(n, what, nil, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "version":
 			if err := value.Decode(&c.version); err != nil || c.version < 1 {
-				p.addf(value.Line, "%s.version must be a number from 1: the version of the event type that the expressions are written for", what)
+				p.Addf(value.Line, "%s.version must be a number from 1: the version of the event type that the expressions are written for", what)
 			}
 		case "delete":
 			if err := value.Decode(&c.delete); err != nil || !c.delete {
-				p.addf(value.Line, "%s.delete can only be true", what)
+				p.Addf(value.Line, "%s.delete can only be true", what)
 			}
 		default:
 			c.set = append(c.set, &assignment{column: key.Value, expression: p.expression(value, what+"."+key.Value)})
 		}
 	})
 	if c.delete && len(c.set) > 0 {
-		p.addf(typ.Line, "%s deletes the row, and cannot give it values as well", what)
+		p.Addf(typ.Line, "%s deletes the row, and cannot give it values as well", what)
 	}
 	slices.SortFunc(c.set, func(a, b *assignment) int { return strings.Compare(a.column, b.column) })
 	return c

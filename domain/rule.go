@@ -2,9 +2,9 @@ package domain
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
 )
@@ -64,13 +64,13 @@ type joined struct {
 // declared returns the rules with their versions. It checks that each makes a declared type and has a name of its own.
 // The error is views.Problems.
 func declared(rules []*Rule, registry *contracts.Registry) ([]*Rule, error) {
-	var l ruleProblems
+	var l diag.List
 	named := map[[2]string]*Rule{}
 	made := make([]*Rule, 0, len(rules))
 	for _, given := range rules {
 		r := *given
 		addf := func(format string, args ...any) {
-			l.found = append(l.found, views.Problem{File: r.file, Line: r.line, Text: fmt.Sprintf(format, args...)})
+			l.Addf(r.file, r.line, format, args...)
 		}
 		if first := named[[2]string{r.Table, r.Name}]; first != nil {
 			addf("%s has a rule %q already, in %s; give this one a name of its own, as in name: %s.again", r.Table, r.Name, place(first.file, first.line), r.Name)
@@ -88,5 +88,5 @@ func declared(rules []*Rule, registry *contracts.Registry) ([]*Rule, error) {
 		r.Version = cmp.Or(r.Version, 1)
 		made = append(made, &r)
 	}
-	return made, l.err()
+	return made, diag.Err[views.Problems](l)
 }

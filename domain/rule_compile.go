@@ -9,6 +9,7 @@ import (
 	"cel.dev/cel-go/cel"
 	"cel.dev/cel-go/common/types"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
@@ -126,11 +127,11 @@ func CheckRules(rules []*Rule, tables []*row.Schema) error {
 		names = append(names, s.QualifiedName())
 	}
 	slices.Sort(names)
-	var l ruleProblems
+	var l diag.List
 	for _, r := range rules {
 		note := func(mistakes []ruleMistake) {
 			for _, m := range mistakes {
-				l.found = append(l.found, views.Problem{File: r.file, Line: m.line, Text: m.text})
+				l.Addf(r.file, m.line, "%s", m.text)
 			}
 		}
 		missing := func(line int, table string) {
@@ -151,5 +152,5 @@ func CheckRules(rules []*Rule, tables []*row.Schema) error {
 			}
 		}
 	}
-	return l.err()
+	return diag.Err[views.Problems](l)
 }

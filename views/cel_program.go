@@ -62,7 +62,7 @@ func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message 
 		return nil
 	}
 	for _, warning := range compiled.Warnings(nil) {
-		c.made.warnings = append(c.made.warnings, Problem{c.def.File, def.line + warning.Line, warning.String()})
+		c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: def.line + warning.Line, Text: warning.String()})
 	}
 	p := &program{program: compiled, celType: compiled.Type(), place: fmt.Sprintf("%s:%d", c.def.File, def.line)}
 	p.typ, p.many = resultType(p.celType)

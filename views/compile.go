@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -20,28 +21,28 @@ func Compile(defs []*Definition, catalog []*row.Schema) ([]*View, error) {
 // CompileContext is like Compile, but returns the error of ctx when that ends. Compiling can take long, because it
 // tests merge functions.
 func CompileContext(ctx context.Context, defs []*Definition, catalog []*row.Schema) ([]*View, error) {
-	var problems problemList
+	var problems diag.List
 	checkNames(defs, &problems)
 	var list []*View
 	for _, def := range defs {
-		c := &compiler{ctx: ctx, def: def, catalog: catalog, problemList: &problems}
+		c := &compiler{ctx: ctx, def: def, catalog: catalog, problems: &problems}
 		list = append(list, c.view())
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	if err := problems.err(); err != nil {
+	if err := diag.Err[Problems](problems); err != nil {
 		return nil, err
 	}
 	return list, nil
 }
 
 // checkNames reports names that two views have, at both places.
-func checkNames(defs []*Definition, problems *problemList) {
+func checkNames(defs []*Definition, problems *diag.List) {
 	for i, def := range defs {
 		for j, other := range defs {
 			if i != j && def.Name == other.Name && def.Name != "" {
-				problems.addf(def.File, def.Line, "view %q is also declared at %s:%d", def.Name, other.File, other.Line)
+				problems.Addf(def.File, def.Line, "view %q is also declared at %s:%d", def.Name, other.File, other.Line)
 				break
 			}
 		}
@@ -50,18 +51,18 @@ func checkNames(defs []*Definition, problems *problemList) {
 
 // compiler compiles one definition. After a problem it continues, to find the others.
 type compiler struct {
-	*problemList
-	ctx     context.Context
-	def     *Definition
-	catalog []*row.Schema
-	made    *View
-	env     *celTypes
+	problems *diag.List
+	ctx      context.Context
+	def      *Definition
+	catalog  []*row.Schema
+	made     *View
+	env      *celTypes
 
 	tableLines map[uint32]int // where each table is named, by OID; the place that was read last
 }
 
 func (c *compiler) failf(line int, format string, args ...any) {
-	c.addf(c.def.File, line, format, args...)
+	c.problems.Addf(c.def.File, line, format, args...)
 }
 
 // view compiles the definition.
@@ -94,14 +95,14 @@ func (c *compiler) view() *View {
 		v.cache = &CacheOptions{TTL: c.def.cache.ttl}
 		c.lookups(v.root, c.def.cache)
 	}
-	if len(c.found) > 0 {
+	if len(*c.problems) > 0 {
 		return v
 	}
 	v.fields = v.root.describe("")
 	if c.def.postgres != nil {
 		c.postgres(c.def.postgres)
 	}
-	if len(c.found) > 0 {
+	if len(*c.problems) > 0 {
 		return v
 	}
 	v.tables, v.indexes = tablesOf(v.objects), indexesOf(v.objects)

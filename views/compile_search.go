@@ -6,6 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/suggest"
 )
 
@@ -48,7 +49,7 @@ func (c *compiler) searchFields() {
 	}
 	c.searchTypesOf(c.def.fields)
 	if len(c.def.search.options.Mappings) > 0 { // they were read as JSON, so no alias in them contains itself
-		c.searchMappings(member(member(c.def.node, "search"), "mappings"), true)
+		c.searchMappings(yamlfile.Find(yamlfile.Find(c.def.node, "search"), "mappings"), true)
 	}
 }
 
@@ -97,27 +98,14 @@ func (c *compiler) searchMappings(n *yaml.Node, top bool) {
 		return
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
-		name, entry := word{n.Content[i].Value, n.Content[i].Line}, resolve(n.Content[i+1])
+		name, entry := word{n.Content[i].Value, n.Content[i].Line}, yamlfile.Resolve(n.Content[i+1])
 		if top && !slices.ContainsFunc(c.def.fields, func(f *fieldDef) bool { return f.name.text == name.text }) {
 			c.searchName(name, searchNameFor(name.text, nil))
 		}
-		if as := member(entry, "type"); as != nil && as.Kind == yaml.ScalarNode {
+		if as := yamlfile.Find(entry, "type"); as != nil && as.Kind == yaml.ScalarNode {
 			c.searchType(word{name.text, as.Line}, as.Value)
 		}
-		c.searchMappings(member(entry, "properties"), false)
-		c.searchMappings(member(entry, "fields"), false)
+		c.searchMappings(yamlfile.Find(entry, "properties"), false)
+		c.searchMappings(yamlfile.Find(entry, "fields"), false)
 	}
-}
-
-// member returns the value of a key of a mapping, or nil.
-func member(n *yaml.Node, key string) *yaml.Node {
-	if n == nil || n.Kind != yaml.MappingNode {
-		return nil
-	}
-	for i := 0; i+1 < len(n.Content); i += 2 {
-		if n.Content[i].Value == key {
-			return resolve(n.Content[i+1])
-		}
-	}
-	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -33,15 +34,14 @@ func (v *View) Conflicts(latest map[uint32]*row.Schema) Conflicts {
 			c.table(o, now)
 		}
 	}
-	_, _ = c.open.err(), c.replaced.err() // err sorts the problems
-	return Conflicts{Open: slices.Compact(c.open.found), Replaced: slices.Compact(c.replaced.found)}
+	return Conflicts{Open: c.open.Sorted(), Replaced: c.replaced.Sorted()}
 }
 
 // conflicts collects Conflicts.
 type conflicts struct {
 	view           *View
 	latest         map[uint32]*row.Schema
-	open, replaced problemList
+	open, replaced diag.List
 }
 
 // taken reports whether another table has the qualified name.
@@ -59,20 +59,20 @@ func (c *conflicts) table(o *object, now *row.Schema) {
 	taken := c.taken(was, o.schema.OID)
 	switch {
 	case now == nil && taken:
-		c.replaced.addf(file, o.line, "table %s was dropped and created again", was)
+		c.replaced.Addf(file, o.line, "table %s was dropped and created again", was)
 		return
 	case now == nil:
-		c.open.addf(file, o.line, "table %s no longer exists", was)
+		c.open.Addf(file, o.line, "table %s no longer exists", was)
 		return
 	case now.QualifiedName() != was && taken:
-		c.open.addf(file, o.line, "table %s is now %s, and another table has its name: `lanternist apply`, without an edit, builds the view from that one", was, now.QualifiedName())
+		c.open.Addf(file, o.line, "table %s is now %s, and another table has its name: `lanternist apply`, without an edit, builds the view from that one", was, now.QualifiedName())
 	case now.QualifiedName() != was:
-		c.open.addf(file, o.line, "table %s is now %s; did you mean %q?", was, now.QualifiedName(), now.QualifiedName())
+		c.open.Addf(file, o.line, "table %s is now %s; did you mean %q?", was, now.QualifiedName(), now.QualifiedName())
 	}
 	if len(now.Key) == 0 {
-		c.open.addf(file, o.line, "table %s no longer has a primary key, or a replica identity index in its place", was)
+		c.open.Addf(file, o.line, "table %s no longer has a primary key, or a replica identity index in its place", was)
 	} else if !sameKeyColumns(o.schema, now) {
-		c.open.addf(file, o.line, "the key of %s was %v and is now %v", was, keyColumns(o.schema), keyColumns(now))
+		c.open.Addf(file, o.line, "the key of %s was %v and is now %v", was, keyColumns(o.schema), keyColumns(now))
 	}
 	for i := range o.slots {
 		c.column(o, &o.slots[i], now)
@@ -87,22 +87,22 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	case presence == row.NotYet:
 		return // the column is newer than this definition
 	case at < 0 && named < 0 && unsent(now, s.name) != "":
-		c.open.addf(file, line, "column %q of %s %s", s.name, table, unsent(now, s.name))
+		c.open.Addf(file, line, "column %q of %s %s", s.name, table, unsent(now, s.name))
 		return
 	case at < 0 && named < 0:
-		c.open.addf(file, line, "column %q of %s no longer exists%s", s.name, table, suggest.Hint(s.name, columnNames(now)))
+		c.open.Addf(file, line, "column %q of %s no longer exists%s", s.name, table, suggest.Hint(s.name, columnNames(now)))
 		return
 	case at < 0:
-		c.replaced.addf(file, line, "column %q of %s was dropped and added again", s.name, table)
+		c.replaced.Addf(file, line, "column %q of %s was dropped and added again", s.name, table)
 		at = named
 	case now.Columns[at].Name != s.name && named >= 0:
-		c.open.addf(file, line, "column %q of %s is now %q, and another column has its name: `lanternist schemas ack %s` builds the view from that one",
+		c.open.Addf(file, line, "column %q of %s is now %q, and another column has its name: `lanternist schemas ack %s` builds the view from that one",
 			s.name, table, now.Columns[at].Name, now.QualifiedName())
 	case now.Columns[at].Name != s.name:
-		c.open.addf(file, line, "column %q of %s was renamed; did you mean %q?", s.name, table, now.Columns[at].Name)
+		c.open.Addf(file, line, "column %q of %s was renamed; did you mean %q?", s.name, table, now.Columns[at].Name)
 	}
 	if t := &now.Columns[at].Type; !sameMeaning(&s.typ, t) {
-		c.open.addf(file, line, "column %q of %s was %s and is now %s: `lanternist schemas ack %s` builds the view with that", s.name, table, typeText(&s.typ), typeText(t), now.QualifiedName())
+		c.open.Addf(file, line, "column %q of %s was %s and is now %s: `lanternist schemas ack %s` builds the view with that", s.name, table, typeText(&s.typ), typeText(t), now.QualifiedName())
 	}
 }
 

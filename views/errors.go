@@ -1,11 +1,9 @@
 package views
 
 import (
-	"cmp"
 	"errors"
-	"fmt"
-	"slices"
-	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/diag"
 )
 
 // ErrEvaluate is wrapped by the error of Compose when a CEL expression failed on this document, for example
@@ -16,27 +14,15 @@ var ErrEvaluate = errors.New("expression failed")
 // composer's limit. It is permanent for the document.
 var ErrTooLarge = errors.New("document too large")
 
-// Problem is one mistake in a definition.
-type Problem struct {
-	File string
-	Line int
-	Text string
-}
-
-// Error returns "file:line: text".
-func (p Problem) Error() string { return fmt.Sprintf("%s:%d: %s", p.File, p.Line, p.Text) }
+// Problem is one mistake in a definition. It has the fields File, Line and Text, and its Error method returns
+// "file:line: text".
+type Problem = diag.Problem
 
 // Problems are all mistakes found, sorted by file and line. It is the error type of Parse and Compile.
 type Problems []Problem
 
 // Error returns one problem per line.
-func (p Problems) Error() string {
-	lines := make([]string, len(p))
-	for i, problem := range p {
-		lines[i] = problem.Error()
-	}
-	return strings.Join(lines, "\n")
-}
+func (p Problems) Error() string { return diag.Lines(p) }
 
 // Unwrap gives each problem to errors.Is and errors.As.
 func (p Problems) Unwrap() []error {
@@ -45,24 +31,4 @@ func (p Problems) Unwrap() []error {
 		list[i] = problem
 	}
 	return list
-}
-
-// problemList collects problems while a definition is read or compiled.
-type problemList struct {
-	found Problems
-}
-
-func (l *problemList) addf(file string, line int, format string, args ...any) {
-	l.found = append(l.found, Problem{File: file, Line: line, Text: fmt.Sprintf(format, args...)})
-}
-
-// err returns nil if nothing was found, else all problems, sorted and each once.
-func (l *problemList) err() error {
-	if len(l.found) == 0 {
-		return nil
-	}
-	slices.SortStableFunc(l.found, func(a, b Problem) int {
-		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line))
-	})
-	return slices.Compact(l.found)
 }

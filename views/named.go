@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/base/ident"
 	"github.com/lanternist/lanternist/row"
 )
 
 // IsName reports whether name can be the name of a view: it is used unchanged in index names, key prefixes and URLs.
-func IsName(name string) bool { return isViewName(name) }
+func IsName(name string) bool { return ident.Valid(name) }
 
 // Schemas returns the definitions of the tables that the view was compiled against, each once.
 func (v *View) Schemas() []*row.Schema {
@@ -32,7 +33,7 @@ func (v *View) Fixed(name string) (*View, error) {
 // Fixed compiles the view that source declares against these definitions of tables, and returns it as View.Fixed does.
 func Fixed(name, source string, schemas []*row.Schema) (*View, error) {
 	if !IsName(name) {
-		return nil, fmt.Errorf("%q is not a name: lower-case letters, digits and _, a letter first, at most 63 bytes", name)
+		return nil, fmt.Errorf("%q is not a name: %s", name, ident.Rule)
 	}
 	defs, err := Parse(name, []byte(source))
 	if err != nil {

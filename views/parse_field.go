@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 )
 
 var (
@@ -22,28 +24,29 @@ func (p *parser) fieldList(n *yaml.Node, depth int) []*fieldDef {
 		p.fail(n, "fields must be a mapping of names to fields")
 		return nil
 	}
-	if depth > maxDepth {
-		p.fail(n, "joins nest deeper than %d", maxDepth)
+	if depth > yamlfile.MaxDepth {
+		p.fail(n, "joins nest deeper than %d", yamlfile.MaxDepth)
 		return nil
 	}
 	if len(n.Content) == 0 {
 		p.fail(n, "fields is empty")
 	}
 	var list []*fieldDef
-	for key, value := range p.pairs(n) {
-		if p.fields++; p.fields > maxFields {
-			if p.fields == maxFields+1 {
-				p.fail(key, "more than %d fields", maxFields)
-			}
-			return nil
-		}
-		if key.Value == "" || strings.ContainsAny(key.Value, ".\x00") {
+	p.Pairs(n, "fields", nil, func(key, value *yaml.Node) {
+		switch p.fields++; {
+		case p.fields == yamlfile.MaxMembers+1:
+			p.fail(key, "more than %d fields", yamlfile.MaxMembers)
+		case p.fields > yamlfile.MaxMembers:
+		case key.Value == "" || strings.ContainsAny(key.Value, ".\x00"):
 			p.fail(key, "%q cannot be the name of a field: it is empty or has a dot in it", key.Value)
-			continue
+		default:
+			if f := p.field(word{key.Value, key.Line}, value, depth); f != nil {
+				list = append(list, f)
+			}
 		}
-		if f := p.field(word{key.Value, key.Line}, value, depth); f != nil {
-			list = append(list, f)
-		}
+	})
+	if p.fields > yamlfile.MaxMembers {
+		return nil
 	}
 	return list
 }
@@ -51,21 +54,14 @@ func (p *parser) fieldList(n *yaml.Node, depth int) []*fieldDef {
 // field reads one member of a fields mapping. The keys show its kind.
 func (p *parser) field(name word, n *yaml.Node, depth int) *fieldDef {
 	f := &fieldDef{name: name, column: name}
-	if isNull(n) {
+	if yamlfile.IsNull(n) {
 		return f
 	}
 	if n.Kind != yaml.MappingNode {
 		p.fail(n, "field %q must be empty (the column of that name) or a mapping, such as {column: %s}", name.text, n.Value)
 		return nil
 	}
-	has := func(key string) bool {
-		for i := 0; i < len(n.Content); i += 2 {
-			if n.Content[i].Value == key {
-				return true
-			}
-		}
-		return false
-	}
+	has := func(key string) bool { return yamlfile.Find(n, key) != nil }
 	what := "field " + strconv.Quote(name.text)
 	switch {
 	case has("merge"):
@@ -78,7 +74,7 @@ func (p *parser) field(name word, n *yaml.Node, depth int) *fieldDef {
 		f.join = p.join(what, n, depth)
 	case has("cel"):
 		f.kind = exprField
-		p.mapping(n, what, exprKeys, func(key, value *yaml.Node) {
+		p.Pairs(n, what, exprKeys, func(key, value *yaml.Node) {
 			if key.Value == "as" {
 				f.as = p.text(value, "as").text
 				return
@@ -90,7 +86,7 @@ func (p *parser) field(name word, n *yaml.Node, depth int) *fieldDef {
 		}
 	case has("count") || has("sum") || has("min") || has("max"):
 		f.kind = aggregateField
-		p.mapping(n, what, aggregateKeys, func(key, value *yaml.Node) {
+		p.Pairs(n, what, aggregateKeys, func(key, value *yaml.Node) {
 			if key.Value == "as" {
 				f.as = p.text(value, "as").text
 				return
@@ -111,7 +107,7 @@ func (p *parser) field(name word, n *yaml.Node, depth int) *fieldDef {
 				known = fieldKeys // the kind is not clear: suggest from all
 			}
 		}
-		p.mapping(n, what, known, func(key, value *yaml.Node) {
+		p.Pairs(n, what, known, func(key, value *yaml.Node) {
 			switch key.Value {
 			case "column":
 				f.column = p.text(value, "column")
@@ -137,7 +133,7 @@ func (p *parser) strayKey(what string, key *yaml.Node) {
 // join reads a one or many join.
 func (p *parser) join(what string, n *yaml.Node, depth int) *joinDef {
 	j := &joinDef{}
-	seen := p.mapping(n, what, joinKeys, func(key, value *yaml.Node) {
+	seen := p.Pairs(n, what, joinKeys, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "one", "many":
 			if j.table.text != "" {
@@ -195,9 +191,9 @@ func (p *parser) columnPairs(n *yaml.Node, what string) []pairDef {
 		return nil
 	}
 	var list []pairDef
-	for key, value := range p.pairs(n) {
+	p.Pairs(n, what, nil, func(key, value *yaml.Node) {
 		list = append(list, pairDef{joined: word{key.Value, key.Line}, from: p.text(value, what)})
-	}
+	})
 	return list
 }
 

@@ -35,7 +35,7 @@ func policyNames() []string {
 func (p *parser) merge(what string, n *yaml.Node, f *fieldDef) *mergeDef {
 	m := &mergeDef{}
 	keys := map[string]*yaml.Node{}
-	seen := p.mapping(n, what, mergeKeys, func(key, value *yaml.Node) {
+	seen := p.Pairs(n, what, mergeKeys, func(key, value *yaml.Node) {
 		keys[key.Value] = key
 		switch key.Value {
 		case "merge":
@@ -68,7 +68,7 @@ func (p *parser) merge(what string, n *yaml.Node, f *fieldDef) *mergeDef {
 
 // checkMerge reports keys of a merge that are missing or do not go together.
 func (p *parser) checkMerge(what string, n *yaml.Node, m *mergeDef, seen map[string]bool, keys map[string]*yaml.Node) bool {
-	found := len(p.found)
+	found := len(p.Problems)
 	allowed := []string{"merge", "as"}
 	how := "cel"
 	switch {
@@ -82,7 +82,7 @@ func (p *parser) checkMerge(what string, n *yaml.Node, m *mergeDef, seen map[str
 		i := slices.IndexFunc(policies, func(known policy) bool { return known.name == how })
 		if i < 0 {
 			if how != "" {
-				p.addf(p.file, m.by.line, "%s cannot be merged by %q: there are %s%s", what, how, strings.Join(policyNames(), ", "), suggestion(how, policyNames()))
+				p.Addf(m.by.line, "%s cannot be merged by %q: there are %s%s", what, how, strings.Join(policyNames(), ", "), suggestion(how, policyNames()))
 			}
 			return false
 		}
@@ -102,7 +102,7 @@ func (p *parser) checkMerge(what string, n *yaml.Node, m *mergeDef, seen map[str
 	if how == "set" {
 		p.checkSet(what, m, seen, keys)
 	}
-	return len(p.found) == found
+	return len(p.Problems) == found
 }
 
 // checkSet reports keys that do not go together in a set: tag and at are two ways to identify the addition that was

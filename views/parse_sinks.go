@@ -8,15 +8,16 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/base/duration"
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 )
 
 // search reads the search section. Empty means defaults.
 func (p *parser) search(n *yaml.Node) *searchDef {
 	s := &searchDef{}
-	if isNull(n) {
+	if yamlfile.IsNull(n) {
 		return s
 	}
-	p.mapping(n, "search", []string{"settings", "mappings", "analysis", "dynamic"}, func(key, value *yaml.Node) {
+	p.Pairs(n, "search", []string{"settings", "mappings", "analysis", "dynamic"}, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "settings":
 			s.options.Settings = p.raw(value, "settings")
@@ -37,7 +38,7 @@ func (p *parser) search(n *yaml.Node) *searchDef {
 
 // raw reads a mapping that is handed on as JSON.
 func (p *parser) raw(n *yaml.Node, what string) map[string]any {
-	if isNull(n) {
+	if yamlfile.IsNull(n) {
 		return nil
 	}
 	if n.Kind != yaml.MappingNode {
@@ -59,10 +60,10 @@ func (p *parser) raw(n *yaml.Node, what string) map[string]any {
 // cache reads the cache section. Empty means defaults.
 func (p *parser) cache(n *yaml.Node) *cacheDef {
 	c := &cacheDef{}
-	if isNull(n) {
+	if yamlfile.IsNull(n) {
 		return c
 	}
-	p.mapping(n, "cache", []string{"ttl", "lookups"}, func(key, value *yaml.Node) {
+	p.Pairs(n, "cache", []string{"ttl", "lookups"}, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "ttl":
 			ttl, err := duration.Parse(value.Value)
@@ -85,8 +86,8 @@ func (p *parser) lookups(n *yaml.Node) [][]word {
 		return nil
 	}
 	var list [][]word
-	for _, item := range n.Content {
-		list = append(list, p.words(resolve(item), "lookups"))
+	for _, item := range yamlfile.Items(n) {
+		list = append(list, p.words(item, "lookups"))
 	}
 	return list
 }

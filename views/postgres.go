@@ -6,6 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/internal/text/stem"
 )
 
@@ -32,10 +33,10 @@ func (v *View) Postgres() *PostgresOptions { return v.postgres }
 // postgres reads the postgres section. Empty means defaults.
 func (p *parser) postgres(n *yaml.Node) *postgresDef {
 	def := &postgresDef{}
-	if isNull(n) {
+	if yamlfile.IsNull(n) {
 		return def
 	}
-	p.mapping(n, "postgres", []string{"indexes", "language"}, func(key, value *yaml.Node) {
+	p.Pairs(n, "postgres", []string{"indexes", "language"}, func(key, value *yaml.Node) {
 		if key.Value == "language" {
 			def.language = p.language(value)
 			return
@@ -53,8 +54,8 @@ func (p *parser) postgresIndexes(n *yaml.Node) (indexes [][]word) {
 	if len(n.Content) > postgresIndexesMax {
 		p.fail(n, "a view may have up to %d indexes of its own, and has %d", postgresIndexesMax, len(n.Content))
 	}
-	for _, item := range n.Content {
-		indexes = append(indexes, p.words(resolve(item), "indexes"))
+	for _, item := range yamlfile.Items(n) {
+		indexes = append(indexes, p.words(item, "indexes"))
 	}
 	return indexes
 }

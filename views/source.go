@@ -43,9 +43,9 @@ func standalone(n *yaml.Node) *yaml.Node {
 		if left--; left < 0 {
 			return nil
 		}
-		n = resolve(n)
+		n = yamlfile.Resolve(n)
 		own := &yaml.Node{Kind: n.Kind, Style: n.Style, Tag: n.Tag, Value: n.Value}
-		if isNull(own) {
+		if yamlfile.IsNull(own) {
 			own.Value, own.Style = "null", 0 // in some places an empty value would be read as text
 		}
 		for _, child := range n.Content {

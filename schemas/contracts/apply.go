@@ -12,13 +12,13 @@ func (l *loader) apply(t *Type) {
 	}
 	if s.namingException == "" {
 		for _, problem := range nameProblems(t.Name) {
-			l.addf(t.dir, 0, "%s; if the name must stay, say why in %s: naming_exception", problem, settingsFile)
+			l.Addf(t.dir, 0, "%s; if the name must stay, say why in %s: naming_exception", problem, settingsFile)
 		}
 	}
 	for number, why := range s.deprecated {
 		v, err := t.Version(number)
 		if err != nil {
-			l.addf(s.file, why.line, "deprecated: %v", err)
+			l.Addf(s.file, why.line, "deprecated: %v", err)
 			continue
 		}
 		v.Deprecated = why.text
@@ -32,11 +32,11 @@ func (l *loader) apply(t *Type) {
 		}
 		switch {
 		case err != nil:
-			l.addf(s.file, def.line, "cast: %v", err)
+			l.Addf(s.file, def.line, "cast: %v", err)
 		case def.from == def.to:
-			l.addf(s.file, def.line, "a cast from version %d to itself changes nothing", def.from)
+			l.Addf(s.file, def.line, "a cast from version %d to itself changes nothing", def.from)
 		case t.casts[between] != nil:
-			l.addf(s.file, def.line, "the cast from version %d to %d is declared twice", def.from, def.to)
+			l.Addf(s.file, def.line, "the cast from version %d to %d is declared twice", def.from, def.to)
 		default:
 			if m := l.compileMapping(t, &def); m != nil {
 				t.casts[between] = &step{edge: between, cast: m.apply, file: s.file, line: def.line}
@@ -58,16 +58,16 @@ func (l *loader) functions(types []*Type) {
 			found = true
 			switch {
 			case c.From < 1 || c.To < 1 || c.From > len(t.Versions) || c.To > len(t.Versions) || c.From == c.To:
-				l.addf(t.dir, 0, "a cast in Go is from version %d to %d, but the type has versions 1 to %d", c.From, c.To, len(t.Versions))
+				l.Addf(t.dir, 0, "a cast in Go is from version %d to %d, but the type has versions 1 to %d", c.From, c.To, len(t.Versions))
 			case t.casts[between] != nil:
-				l.addf(t.dir, 0, "the cast from version %d to %d is declared twice, once in Go", c.From, c.To)
+				l.Addf(t.dir, 0, "the cast from version %d to %d is declared twice, once in Go", c.From, c.To)
 			default:
 				t.casts[between] = &step{edge: between, cast: c.Func, file: t.dir}
 				t.connect()
 			}
 		}
 		if !found {
-			l.addf(l.place("."), 0, "a cast in Go is for type %q, which has no folder", c.Type)
+			l.Addf(l.place("."), 0, "a cast in Go is for type %q, which has no folder", c.Type)
 		}
 	}
 }

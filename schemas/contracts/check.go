@@ -3,18 +3,20 @@ package contracts
 import (
 	"fmt"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/diag"
 )
 
 // Check reports what is wrong with contracts that could be loaded, each problem with data that shows it. It finds
 // versions that break the type's compatibility, declared casts that fail or break the schema, and examples that break
 // it. Its error is Problems. It also returns a Reading for each pair of versions that must read each other.
 func (r *Registry) Check() ([]*Reading, error) {
-	l := &problemList{}
+	l := &diag.List{}
 	var readings []*Reading
 	for _, t := range r.Types() {
 		readings = append(readings, t.check(l)...)
 	}
-	return readings, l.err()
+	return readings, errorOf(*l)
 }
 
 // Pairs returns the writer and reader of each pair of versions that must read each other, according to the type's
@@ -38,11 +40,11 @@ func (t *Type) Pairs() [][2]int {
 	return pairs
 }
 
-func (t *Type) check(l *problemList) (readings []*Reading) {
+func (t *Type) check(l *diag.List) (readings []*Reading) {
 	for _, v := range t.Versions {
 		for i, example := range v.schema.Examples {
 			if err := v.accepts(example); err != nil {
-				l.addf(v.file, lineOf(v.lines, fmt.Sprintf("/examples/%d", i)), "the example does not match its schema: %v", err)
+				l.Addf(v.file, lineOf(v.lines, fmt.Sprintf("/examples/%d", i)), "the example does not match its schema: %v", err)
 			}
 		}
 	}
@@ -55,7 +57,7 @@ func (t *Type) check(l *problemList) (readings []*Reading) {
 		}
 		found[edge{pair[0], pair[1]}] = true
 		newer := t.Versions[max(pair[0], pair[1])-1]
-		l.addf(newer.file, newer.lineOfMember(reading.at), "%v; compatibility is %s: keep the members that are read, or declare a cast {from: %d, to: %d} in %s",
+		l.Addf(newer.file, newer.lineOfMember(reading.at), "%v; compatibility is %s: keep the members that are read, or declare a cast {from: %d, to: %d} in %s",
 			reading, t.Compatibility, pair[0], pair[1], settingsFile)
 	}
 	for between, s := range t.casts {
@@ -63,7 +65,7 @@ func (t *Type) check(l *problemList) (readings []*Reading) {
 			continue
 		}
 		if reading := t.Read(between.from, between.to); !reading.Reads {
-			l.addf(s.file, s.line, "the cast does not work for all data: %v", reading)
+			l.Addf(s.file, s.line, "the cast does not work for all data: %v", reading)
 		}
 	}
 	return readings

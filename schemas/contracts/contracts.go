@@ -73,7 +73,7 @@ func Load(cfg Config) (*Registry, error) {
 		r.types[t.Name] = t
 	}
 	r.warnings = l.warnings
-	return r, l.err()
+	return r, errorOf(l.List)
 }
 
 // Warnings returns the expressions of casts that compile, but may not do what was meant.

@@ -44,7 +44,7 @@ func (l *loader) keywords(v *Version, schema any, pointer string, refs []placedT
 		kind, known := keywords[word]
 		if !known {
 			if !strings.HasPrefix(word, "x-") {
-				l.addf(v.file, lineOf(v.lines, at), "JSON Schema knows no keyword %q and would ignore it%s; your own keywords must begin with x-", word, suggest.Hint(word, knownKeywords()))
+				l.Addf(v.file, lineOf(v.lines, at), "JSON Schema knows no keyword %q and would ignore it%s; your own keywords must begin with x-", word, suggest.Hint(word, knownKeywords()))
 			}
 			continue
 		}
@@ -55,7 +55,7 @@ func (l *loader) keywords(v *Version, schema any, pointer string, refs []placedT
 			}
 			refs = append(refs, placedText{below, lineOf(v.lines, at)})
 			if !strings.HasPrefix(below, "#") {
-				l.addf(v.file, lineOf(v.lines, at), "%s refers to another file, %q: a version must be one file, so that it never changes; put the definition into its $defs", word, below)
+				l.Addf(v.file, lineOf(v.lines, at), "%s refers to another file, %q: a version must be one file, so that it never changes; put the definition into its $defs", word, below)
 			}
 		case []any:
 			for i, item := range below {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/diag"
 )
 
 // settingsFile is the file in a type's folder that has the settings of the type.
@@ -19,7 +21,7 @@ const maxFileBytes = 1 << 20
 
 // loader reads the folder of all types.
 type loader struct {
-	problemList
+	diag.List
 	cfg      Config
 	warnings Problems
 }
@@ -34,7 +36,7 @@ func (l *loader) load() []*Type {
 		if errors.Is(err, fs.ErrNotExist) {
 			err = errors.New("no such folder; it must have a folder for each event type, as in order.placed/v1.json")
 		}
-		l.addf(l.place("."), 0, "%v", err)
+		l.Addf(l.place("."), 0, "%v", err)
 		return nil
 	}
 	var types []*Type
@@ -46,7 +48,7 @@ func (l *loader) load() []*Type {
 				types = append(types, t)
 			}
 		case path.Ext(name) == ".json":
-			l.addf(l.place(name), 0, "a schema must be in the folder of its type, as in %s/v1.json", strings.TrimSuffix(name, ".json"))
+			l.Addf(l.place(name), 0, "a schema must be in the folder of its type, as in %s/v1.json", strings.TrimSuffix(name, ".json"))
 		}
 	}
 	l.functions(types)
@@ -60,7 +62,7 @@ func (l *loader) loadType(name string) *Type {
 	t := &Type{Name: name, dir: l.place(name), Compatibility: l.cfg.Compatibility}
 	entries, err := fs.ReadDir(l.cfg.Files, name)
 	if err != nil {
-		l.addf(t.dir, 0, "%v", err)
+		l.Addf(t.dir, 0, "%v", err)
 		return nil
 	}
 	numbers := []int{}
@@ -76,20 +78,20 @@ func (l *loader) loadType(name string) *Type {
 				t.settings = l.parseSettings(l.place(file), data)
 			}
 		case path.Ext(e.Name()) == ".json":
-			l.addf(l.place(file), 0, "a version's file is named v1.json, v2.json and so on")
+			l.Addf(l.place(file), 0, "a version's file is named v1.json, v2.json and so on")
 		case path.Ext(e.Name()) == ".yaml", path.Ext(e.Name()) == ".yml":
-			l.addf(l.place(file), 0, "settings of the type must be in %s", settingsFile)
+			l.Addf(l.place(file), 0, "settings of the type must be in %s", settingsFile)
 		}
 	}
 	if len(numbers) == 0 {
-		l.addf(t.dir, 0, "the type has no version; write the JSON Schema of its data to %s", filepath.Join(t.dir, "v1.json"))
+		l.Addf(t.dir, 0, "the type has no version; write the JSON Schema of its data to %s", filepath.Join(t.dir, "v1.json"))
 		return nil
 	}
 	slices.Sort(numbers)
 	complete := true
 	for number := 1; number <= numbers[len(numbers)-1]; number++ {
 		if !slices.Contains(numbers, number) {
-			l.addf(t.dir, 0, "v%d.json is missing: versions are numbered from 1 without gaps, and none may be removed, because the journal may have events of it", number)
+			l.Addf(t.dir, 0, "v%d.json is missing: versions are numbered from 1 without gaps, and none may be removed, because the journal may have events of it", number)
 			complete = false
 			if numbers[len(numbers)-1]-number > 100 {
 				break // one mistyped number
@@ -111,12 +113,12 @@ func (l *loader) loadType(name string) *Type {
 func (l *loader) read(name string) ([]byte, bool) {
 	info, err := fs.Stat(l.cfg.Files, name)
 	if err == nil && info.Size() > maxFileBytes {
-		l.addf(l.place(name), 0, "the file has %d bytes; at most %d are read", info.Size(), maxFileBytes)
+		l.Addf(l.place(name), 0, "the file has %d bytes; at most %d are read", info.Size(), maxFileBytes)
 		return nil, false
 	}
 	data, err := fs.ReadFile(l.cfg.Files, name)
 	if err != nil {
-		l.addf(l.place(name), 0, "%v", err)
+		l.Addf(l.place(name), 0, "%v", err)
 		return nil, false
 	}
 	return data, true

@@ -30,12 +30,12 @@ type mappingCompiler struct {
 
 // compileMapping compiles a cast; nil after a problem.
 func (l *loader) compileMapping(t *Type, def *castDef) *mapping {
-	before := len(l.found)
+	before := len(l.List)
 	c := &mappingCompiler{loader: l, file: t.settings.file, from: t.Versions[def.from-1], to: t.Versions[def.to-1]}
 	c.made.from = shape.Of(c.from.schema)
 	for _, name := range def.drop {
 		if _, known := c.made.from.Member(name.text); !known {
-			c.addf(c.file, name.line, "drop: %s has no member %q%s", c.from, name.text, suggest.Hint(name.text, c.made.from.Names()))
+			c.Addf(c.file, name.line, "drop: %s has no member %q%s", c.from, name.text, suggest.Hint(name.text, c.made.from.Names()))
 		}
 		c.made.drop = append(c.made.drop, name.text)
 	}
@@ -43,9 +43,9 @@ func (l *loader) compileMapping(t *Type, def *castDef) *mapping {
 		c.made.set = c.members(def.set, shape.Of(c.to.schema))
 	}
 	if len(def.drop) == 0 && len(c.made.set) == 0 {
-		c.addf(c.file, def.line, "the cast changes nothing; add set or drop, or remove the cast: without one the data stays as it is")
+		c.Addf(c.file, def.line, "the cast changes nothing; add set or drop, or remove the cast: without one the data stays as it is")
 	}
-	if len(l.found) > before {
+	if len(l.List) > before {
 		return nil
 	}
 	return &c.made
@@ -61,10 +61,10 @@ func (c *mappingCompiler) members(n *yaml.Node, of shape.Shape) []template {
 		}
 		inside, known := of.Member(key.Value)
 		if !known {
-			c.addf(c.file, key.Line, "%s has no member %q%s", c.to, key.Value, suggest.Hint(key.Value, of.Names()))
+			c.Addf(c.file, key.Line, "%s has no member %q%s", c.to, key.Value, suggest.Hint(key.Value, of.Names()))
 		}
 		if slices.ContainsFunc(members, func(t template) bool { return t.name == key.Value }) {
-			c.addf(c.file, key.Line, "%s is set twice", key.Value)
+			c.Addf(c.file, key.Line, "%s is set twice", key.Value)
 		}
 		t := template{name: key.Value, place: fmt.Sprintf("%s:%d", c.file, value.Line)}
 		switch {
@@ -73,9 +73,9 @@ func (c *mappingCompiler) members(n *yaml.Node, of shape.Shape) []template {
 		case value.Kind == yaml.ScalarNode && value.Value != "":
 			c.expression(&t, value)
 		case value.Kind == yaml.SequenceNode:
-			c.addf(c.file, value.Line, `%s: a list is written as one expression, as in "[data.first, data.second]"`, key.Value)
+			c.Addf(c.file, value.Line, `%s: a list is written as one expression, as in "[data.first, data.second]"`, key.Value)
 		default:
-			c.addf(c.file, value.Line, "%s: want an expression", key.Value)
+			c.Addf(c.file, value.Line, "%s: want an expression", key.Value)
 		}
 		members = append(members, t)
 	}
@@ -95,7 +95,7 @@ func (c *mappingCompiler) expression(t *template, n *yaml.Node) {
 				hint = fmt.Sprintf("; did you mean %q?", "data."+m[1])
 			}
 		}
-		c.addf(c.file, n.Line+problem.Line, "%s: %s%s", t.name, problem, hint)
+		c.Addf(c.file, n.Line+problem.Line, "%s: %s%s", t.name, problem, hint)
 	}
 	if program == nil {
 		return
@@ -145,7 +145,7 @@ func (c *mappingCompiler) checkPath(name string, line int, e ast.Expr) {
 		inside, known := of.Member(part)
 		if !known {
 			if i == len(path)-1 { // otherwise it is reported for the shorter path
-				c.addf(c.file, line, "%s: %s has no member %q%s", name, c.from, part, suggest.Hint(part, of.Names()))
+				c.Addf(c.file, line, "%s: %s has no member %q%s", name, c.from, part, suggest.Hint(part, of.Names()))
 			}
 			return
 		}

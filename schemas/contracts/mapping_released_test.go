@@ -13,7 +13,7 @@ func TestExpressionResults(t *testing.T) {
 	exprtest.Run(t, exprtest.Place{Name: "contracts", Variable: "data", Evaluate: func(text string) (typ, result string) {
 		c := &mappingCompiler{loader: &loader{}}
 		c.made.set = []template{{name: "x"}}
-		if c.expression(&c.made.set[0], &yaml.Node{Value: text}); len(c.found) > 0 {
+		if c.expression(&c.made.set[0], &yaml.Node{Value: text}); len(c.List) > 0 {
 			return "", exprtest.Refused
 		}
 		out, err := c.made.apply(exprtest.JSON())

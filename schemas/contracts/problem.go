@@ -2,9 +2,9 @@ package contracts
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/diag"
 )
 
 // Problem is one mistake in a contract.
@@ -15,39 +15,24 @@ type Problem struct {
 }
 
 // Error returns "file:line: text".
-func (p Problem) Error() string {
-	if p.Line == 0 {
-		return p.File + ": " + p.Text
-	}
-	return fmt.Sprintf("%s:%d: %s", p.File, p.Line, p.Text)
-}
+func (p Problem) Error() string { return diag.Problem(p).Error() }
 
 // Problems are all mistakes found, sorted by file and line.
 type Problems []Problem
 
 // Error returns one problem per line.
-func (p Problems) Error() string {
-	lines := make([]string, len(p))
-	for i, one := range p {
-		lines[i] = one.Error()
-	}
-	return strings.Join(lines, "\n")
-}
+func (p Problems) Error() string { return diag.Lines(p) }
 
-// problemList collects problems.
-type problemList struct{ found Problems }
-
-func (l *problemList) addf(file string, line int, format string, args ...any) {
-	l.found = append(l.found, Problem{File: file, Line: line, Text: fmt.Sprintf(format, args...)})
-}
-
-// err returns all problems in order, each once. It returns nil if the files are valid.
-func (l *problemList) err() error {
-	if len(l.found) == 0 {
+// errorOf returns the problems as Problems, or nil if there are none. Those of one line are sorted by their texts,
+// because some are found in the order of a map.
+func errorOf(found diag.List) error {
+	if len(found) == 0 {
 		return nil
 	}
-	slices.SortFunc(l.found, func(a, b Problem) int {
-		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Text, b.Text))
-	})
-	return slices.Compact(l.found)
+	slices.SortFunc(found, func(a, b diag.Problem) int { return cmp.Compare(a.Text, b.Text) })
+	var all Problems
+	for _, p := range found.Sorted() {
+		all = append(all, Problem(p))
+	}
+	return all
 }

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/diag"
 )
 
 // annotations are the keywords that do not restrict data.
@@ -15,26 +17,26 @@ var annotations = []string{"$schema", "$comment", "title", "description", "defau
 // Events of those versions are in the journal, and consumers rely on them. Descriptions, examples and the like may
 // change. Its error is Problems.
 func (r *Registry) Released(before *Registry) error {
-	l := &problemList{}
+	l := &diag.List{}
 	for _, old := range before.Types() {
 		t := r.types[old.Name]
 		if t == nil {
-			l.addf(old.dir, 0, "%s was released and is gone; the journal holds events of it: put it back, and deprecate it", old.Name)
+			l.Addf(old.dir, 0, "%s was released and is gone; the journal holds events of it: put it back, and deprecate it", old.Name)
 			continue
 		}
 		for _, was := range old.Versions {
 			if was.Number > len(t.Versions) {
-				l.addf(t.dir, 0, "%s was released and is gone; put v%d.json back, and deprecate it", was, was.Number)
+				l.Addf(t.dir, 0, "%s was released and is gone; put v%d.json back, and deprecate it", was, was.Number)
 				continue
 			}
 			is := t.Versions[was.Number-1]
 			if changes := Diff(was, is); len(changes) > 0 {
-				l.addf(is.file, is.lineOfMember(changes[0].At), "%s was released and has changed: %s; put it back, and make the change in v%d.json",
+				l.Addf(is.file, is.lineOfMember(changes[0].At), "%s was released and has changed: %s; put it back, and make the change in v%d.json",
 					is, joined(changes), len(t.Versions)+1)
 			}
 		}
 	}
-	return l.err()
+	return errorOf(*l)
 }
 
 // joined returns the first few changes in one line.

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -46,16 +47,16 @@ type castDef struct {
 
 // settingsReader reads type.yaml.
 type settingsReader struct {
-	*problemList
+	*diag.List
 	settings
 }
 
 // parseSettings reads type.yaml. file is its name in messages.
 func (l *loader) parseSettings(file string, data []byte) settings {
-	r := &settingsReader{problemList: &l.problemList, settings: settings{file: file, text: data, deprecated: map[int]placedText{}}}
+	r := &settingsReader{List: &l.List, settings: settings{file: file, text: data, deprecated: map[int]placedText{}}}
 	roots, mistakes := yamlfile.ReadBounded(data)
 	for _, m := range mistakes {
-		r.addf(file, max(m.Line, 1), "YAML: %s", m.Text)
+		r.Addf(file, max(m.Line, 1), "YAML: %s", m.Text)
 	}
 	if len(roots) == 0 {
 		return r.settings
@@ -76,7 +77,7 @@ func (r *settingsReader) members(n *yaml.Node, what string, readers map[string]f
 		n = n.Alias
 	}
 	if n.Kind != yaml.MappingNode {
-		r.addf(r.file, n.Line, "%s must be a mapping of names to values", what)
+		r.Addf(r.file, n.Line, "%s must be a mapping of names to values", what)
 		return
 	}
 	seen := map[string]bool{}
@@ -88,14 +89,14 @@ func (r *settingsReader) members(n *yaml.Node, what string, readers map[string]f
 		read := readers[key.Value]
 		switch {
 		case seen[key.Value]:
-			r.addf(r.file, key.Line, "%s is set twice", key.Value)
+			r.Addf(r.file, key.Line, "%s is set twice", key.Value)
 		case read == nil:
 			known := make([]string, 0, len(readers))
 			for name := range readers {
 				known = append(known, name)
 			}
 			slices.Sort(known)
-			r.addf(r.file, key.Line, "unknown key %q%s; known here: %s", key.Value, suggest.Hint(key.Value, known), strings.Join(known, ", "))
+			r.Addf(r.file, key.Line, "unknown key %q%s; known here: %s", key.Value, suggest.Hint(key.Value, known), strings.Join(known, ", "))
 		default:
 			read(value)
 		}
@@ -107,7 +108,7 @@ func (r *settingsReader) members(n *yaml.Node, what string, readers map[string]f
 func (r *settingsReader) text(to *string) func(*yaml.Node) {
 	return func(n *yaml.Node) {
 		if n.Kind != yaml.ScalarNode || strings.TrimSpace(n.Value) == "" || n.Tag == "!!null" {
-			r.addf(r.file, n.Line, "want text here")
+			r.Addf(r.file, n.Line, "want text here")
 			return
 		}
 		*to = strings.TrimSpace(n.Value)
@@ -119,7 +120,7 @@ func (r *settingsReader) number(to *int) func(*yaml.Node) {
 	return func(n *yaml.Node) {
 		v, err := strconv.Atoi(n.Value)
 		if n.Kind != yaml.ScalarNode || err != nil || v < 1 {
-			r.addf(r.file, n.Line, "want the number of a version here, as in 2")
+			r.Addf(r.file, n.Line, "want the number of a version here, as in 2")
 			return
 		}
 		*to = v
@@ -128,7 +129,7 @@ func (r *settingsReader) number(to *int) func(*yaml.Node) {
 
 func (r *settingsReader) mode(n *yaml.Node) {
 	if !slices.Contains(Modes(), n.Value) {
-		r.addf(r.file, n.Line, "compatibility is %q%s; it must be one of %s", n.Value, suggest.Hint(n.Value, Modes()), strings.Join(Modes(), ", "))
+		r.Addf(r.file, n.Line, "compatibility is %q%s; it must be one of %s", n.Value, suggest.Hint(n.Value, Modes()), strings.Join(Modes(), ", "))
 		return
 	}
 	r.compatibility = Mode(n.Value)
@@ -136,7 +137,7 @@ func (r *settingsReader) mode(n *yaml.Node) {
 
 func (r *settingsReader) deprecations(n *yaml.Node) {
 	if n.Kind != yaml.MappingNode {
-		r.addf(r.file, n.Line, `deprecated must say why, for each version, as in {1: "has no currency; use version 2"}`)
+		r.Addf(r.file, n.Line, `deprecated must say why, for each version, as in {1: "has no currency; use version 2"}`)
 		return
 	}
 	for i := 0; i+1 < len(n.Content); i += 2 {
@@ -150,25 +151,25 @@ func (r *settingsReader) deprecations(n *yaml.Node) {
 
 func (r *settingsReader) castList(n *yaml.Node) {
 	if n.Kind != yaml.SequenceNode {
-		r.addf(r.file, n.Line, "casts must be a list, as in [{from: 1, to: 2, set: {currency: \"'EUR'\"}}]")
+		r.Addf(r.file, n.Line, "casts must be a list, as in [{from: 1, to: 2, set: {currency: \"'EUR'\"}}]")
 		return
 	}
 	for _, item := range n.Content {
 		def := castDef{line: item.Line}
-		before := len(r.found)
+		before := len(*r.List)
 		r.members(item, "a cast", map[string]func(*yaml.Node){
 			"from": r.number(&def.from),
 			"to":   r.number(&def.to),
 			"set": func(n *yaml.Node) {
 				if n.Kind != yaml.MappingNode {
-					r.addf(r.file, n.Line, "set must be a mapping of members to expressions")
+					r.Addf(r.file, n.Line, "set must be a mapping of members to expressions")
 					return
 				}
 				def.set = n
 			},
 			"drop": func(n *yaml.Node) {
 				if err := n.Decode(new([]string)); err != nil || n.Kind != yaml.SequenceNode {
-					r.addf(r.file, n.Line, "drop must be a list of members")
+					r.Addf(r.file, n.Line, "drop must be a list of members")
 					return
 				}
 				for _, name := range n.Content {
@@ -176,8 +177,8 @@ func (r *settingsReader) castList(n *yaml.Node) {
 				}
 			},
 		})
-		if len(r.found) == before && (def.from == 0 || def.to == 0) {
-			r.addf(r.file, item.Line, "a cast needs from and to, as in {from: 1, to: 2}")
+		if len(*r.List) == before && (def.from == 0 || def.to == 0) {
+			r.Addf(r.file, item.Line, "a cast needs from and to, as in {from: 1, to: 2}")
 		}
 		if def.from > 0 && def.to > 0 {
 			r.casts = append(r.casts, def)

@@ -22,23 +22,23 @@ func (l *loader) loadVersion(t *Type, number int) *Version {
 	}
 	doc, bad := readPlaced(data)
 	if bad != nil {
-		l.addf(v.file, bad.line, "JSON: %s", bad.text)
+		l.Addf(v.file, bad.line, "JSON: %s", bad.text)
 		return nil
 	}
 	v.Schema, v.lines = data, doc.lines
 	var err error
-	before := len(l.found)
+	before := len(l.List)
 	for _, pointer := range doc.twice {
-		l.addf(v.file, lineOf(v.lines, pointer), "%s is set twice; the first one would be ignored", pointer)
+		l.Addf(v.file, lineOf(v.lines, pointer), "%s is set twice; the first one would be ignored", pointer)
 	}
 	if root, ok := doc.value.(map[string]any); ok {
 		if draft, ok := root["$schema"].(string); ok && strings.TrimSuffix(draft, "#") != dialect {
-			l.addf(v.file, lineOf(v.lines, "/$schema"), "$schema is %q; contracts are written in %s", draft, dialect)
+			l.Addf(v.file, lineOf(v.lines, "/$schema"), "$schema is %q; contracts are written in %s", draft, dialect)
 			return nil
 		}
 	}
 	refs := l.keywords(v, doc.value, "", nil)
-	if len(l.found) > before {
+	if len(l.List) > before {
 		return nil
 	}
 	if v.schema, err = compileSchema(doc.value); err != nil {
@@ -74,7 +74,7 @@ func (l *loader) schemaProblems(v *Version, refs []placedText, err error) {
 	var several *jsonschema.ValidationError
 	if errors.As(err, &invalid) && errors.As(invalid.Err, &several) {
 		for _, leaf := range leaves(several, nil) {
-			l.addf(v.file, lineOf(v.lines, pointerOf(leaf.InstanceLocation)), "invalid JSON Schema: %v", leaf)
+			l.Addf(v.file, lineOf(v.lines, pointerOf(leaf.InstanceLocation)), "invalid JSON Schema: %v", leaf)
 		}
 		return
 	}
@@ -84,7 +84,7 @@ func (l *loader) schemaProblems(v *Version, refs []placedText, err error) {
 			line = ref.line
 		}
 	}
-	l.addf(v.file, line, "%s", strings.ReplaceAll(err.Error(), schemaURL, ""))
+	l.Addf(v.file, line, "%s", strings.ReplaceAll(err.Error(), schemaURL, ""))
 }
 
 // leaves appends the errors that have no causes below them.

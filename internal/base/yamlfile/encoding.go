@@ -15,9 +15,8 @@ func toUTF8(data []byte) ([]byte, *Error) {
 		}
 	}
 	data = bytes.TrimPrefix(data, []byte("\xef\xbb\xbf"))
-	for at := 0; at < len(data); {
+	for at, line := 0, 1; at < len(data); {
 		r, size := utf8.DecodeRune(data[at:])
-		line := 1 + bytes.Count(data[:at], []byte("\n"))
 		switch {
 		case r == utf8.RuneError && size == 1:
 			e := mistake(line, "the file is not UTF-8: byte %d is %#02x; save it as UTF-8", at, data[at])
@@ -25,6 +24,8 @@ func toUTF8(data []byte) ([]byte, *Error) {
 		case r == 0:
 			e := mistake(line, "the file is not UTF-8: byte %d is 0, as in UTF-16; save it as UTF-8", at)
 			return nil, &e
+		case r == '\n':
+			line++
 		}
 		at += size
 	}

@@ -39,7 +39,7 @@ func membersOf(n *yaml.Node, left *int) (members []Member, err error) {
 		if *left -= len(m.Text); *left < 0 {
 			return nil, errors.New("the text is too large or too deeply nested")
 		}
-		if !isNull(value) {
+		if !IsNull(value) {
 			m.Value = value.Value
 		}
 		if m.Members, err = membersOf(value, left); err != nil {
@@ -66,12 +66,10 @@ func readable(root *yaml.Node) (string, error) {
 	placeholder := "null" + rand.Text()
 	text, err := Write(restyled(root, func(n *yaml.Node) {
 		for i := 1; n.Kind == yaml.MappingNode && i < len(n.Content); i += 2 {
-			if isNull(n.Content[i]) {
+			if IsNull(n.Content[i]) {
 				n.Content[i] = &yaml.Node{Kind: yaml.ScalarNode, Value: placeholder}
 			}
 		}
 	}))
 	return strings.NewReplacer(" "+placeholder+"\n", "\n", placeholder, "").Replace(string(text)), err
 }
-
-func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
