@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/inspect"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 type processesCmd struct {
@@ -51,7 +52,7 @@ func (c *processesTestCmd) Run(a *app) error {
 	if c.History < 0 {
 		return badInput(errors.New("--history needs a positive number of instances"))
 	}
-	var tests []*process.Test
+	var tests []*processfile.Test
 	var errs []error
 	for _, file := range c.Files {
 		text, err := os.ReadFile(file)
@@ -59,7 +60,7 @@ func (c *processesTestCmd) Run(a *app) error {
 			errs = append(errs, err)
 			continue
 		}
-		parsed, err := process.ParseTests(file, text)
+		parsed, err := processfile.ParseTests(file, text)
 		tests, errs = append(tests, parsed...), append(errs, err)
 	}
 	if err := errors.Join(errs...); err != nil {
@@ -142,7 +143,7 @@ func parseProcesses(files ...string) (all []*process.Process, _ error) {
 		var parsed []*process.Process
 		text, err := os.ReadFile(file)
 		if err == nil {
-			parsed, err = process.Parse(file, text)
+			parsed, err = processfile.Parse(file, text)
 		}
 		all, errs = append(all, parsed...), append(errs, err)
 	}

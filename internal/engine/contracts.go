@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/folds"
-	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -68,7 +68,7 @@ func (n *Daemon) EventTypes() ([]listing.Entry, error) {
 	}
 	derived, err := DerivedTypes(n.Registry, captured)
 	if len(n.cfg.Events.Processes) > 0 {
-		derived = append(derived, process.Listing()...)
+		derived = append(derived, processfile.Listing()...)
 	}
 	return listing.Join(listing.Declared(n.contracts), derived, listing.BuiltIn()), err
 }

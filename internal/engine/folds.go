@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -47,7 +48,7 @@ func DeclaredFolds(cfg *config.Config, types *contracts.Registry, tables []*row.
 	for _, p := range processes {
 		if slices.ContainsFunc(parsed, func(f *domain.Fold) bool { return f.Name == p.Name }) {
 			errs = append(errs, p.Problemf(0, "there is a fold %q already, and the table of the process needs that name", p.Name))
-		} else if f, err := p.Fold(); err != nil {
+		} else if f, err := processfile.Fold(p); err != nil {
 			errs = append(errs, err)
 		} else {
 			parsed = append(parsed, f)

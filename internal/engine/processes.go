@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/suggest"
 )
 
@@ -33,7 +34,7 @@ func DeclaredProcesses(cfg *config.Config) (all []*process.Process, err error) {
 			errs = append(errs, fmt.Errorf("read processes: %w", err))
 			continue
 		}
-		some, err := process.Parse(file, data)
+		some, err := processfile.Parse(file, data)
 		errs = append(errs, err)
 		for _, p := range some {
 			if first := defined[p.Name]; first != "" {

@@ -11,24 +11,35 @@ import (
 	"github.com/lanternist/lanternist/eventstore"
 )
 
+// The words of tests that are no event types.
+const (
+	WordAfter      = "after"      // time passes
+	WordAnswered   = "answered"   // a call is answered
+	WordRefused    = "refused"    // a call is refused
+	WordUnanswered = "unanswered" // all attempts of a call had no answer
+	WordPending    = "pending"    // calls stay open until a line gives their results
+	WordRows       = "rows"       // tables have these rows from now on
+	WordExpect     = "expect"
+)
+
 // AsTest returns a file of tests that repeats the inputs of a real instance and expects its state. Time passes only
 // where a timer has fired, unless timers take their time from the data.
 func (p *Process) AsTest(r *Recording) (string, error) {
-	w := &testWriter{process: p, recording: r, pending: map[string]bool{}, absolute: slices.ContainsFunc(p.states, (*state).hasTimes)}
+	w := &testWriter{process: p, recording: r, pending: map[string]bool{}, absolute: slices.ContainsFunc(p.States, (*State).hasTimes)}
 	for _, e := range r.Events {
 		w.elsewhere = append(w.elsewhere, references(e.Event)...)
 	}
-	fmt.Fprintf(&w.text, "file: %s\nprocess: %s\ntests:\n  %s:\n", sortedJSON(p.file), p.Name, sortedJSON("instance "+r.Key))
+	fmt.Fprintf(&w.text, "file: %s\nprocess: %s\ntests:\n  %s:\n", SortedJSON(p.File), p.Name, SortedJSON("instance "+r.Key))
 	at, err := r.walk(w.input)
 	if err != nil {
 		return "", err
 	}
-	if len(at.Calls) > 0 || at.State == waitingForLock {
+	if len(at.Calls) > 0 || at.State == WaitingForLock {
 		return "", fmt.Errorf("the instance waits for a call or a lock in %s, and tests grant these at once; try again when it has moved on", at.State)
 	}
 	emitted := []string{}
 	for _, e := range r.Events {
-		if !strings.HasPrefix(e.Type, reserved) {
+		if !strings.HasPrefix(e.Type, ReservedPrefix) {
 			emitted = append(emitted, e.Type)
 		}
 	}
@@ -36,7 +47,7 @@ func (p *Process) AsTest(r *Recording) (string, error) {
 	if w.elsewhere != nil {
 		expect["emitted_to"] = typesByStream(w.elsewhere)
 	}
-	w.line(wordExpect, expect)
+	w.line(WordExpect, expect)
 	return w.text.String(), nil
 }
 
@@ -52,7 +63,7 @@ type testWriter struct {
 }
 
 func (w *testWriter) line(word string, value any) {
-	fmt.Fprintf(&w.text, "    - %s: %s\n", word, sortedJSON(value))
+	fmt.Fprintf(&w.text, "    - %s: %s\n", word, SortedJSON(value))
 }
 
 func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
@@ -89,11 +100,11 @@ func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
 	case set:
 		w.pass(was, due)
 	case open && in.Type == answered:
-		w.line(wordAnswered, map[string]any{data.Step: w.answer(&data.Result)})
+		w.line(WordAnswered, map[string]any{data.Step: w.answer(&data.Result)})
 	case open && data.Unknown:
-		w.line(wordUnanswered, map[string]any{data.Step: data.Reason})
+		w.line(WordUnanswered, map[string]any{data.Step: data.Reason})
 	case open:
-		w.line(wordRefused, map[string]any{data.Step: data.Reason})
+		w.line(WordRefused, map[string]any{data.Step: data.Reason})
 	}
 	return nil
 }
@@ -113,10 +124,10 @@ func (w *testWriter) prepare(was *Instance, in *Input) {
 		}
 	}
 	if slices.Sort(steps); steps != nil {
-		w.line(wordPending, steps)
+		w.line(WordPending, steps)
 	}
 	if passes {
-		w.line(wordAfter, now.UTC())
+		w.line(WordAfter, now.UTC())
 		w.now = now
 	}
 }
@@ -125,7 +136,7 @@ func (w *testWriter) prepare(was *Instance, in *Input) {
 func (w *testWriter) pass(was *Instance, due time.Time) {
 	if w.absolute {
 		if due.After(w.now) {
-			w.line(wordAfter, due.UTC())
+			w.line(WordAfter, due.UTC())
 			w.now = due
 		}
 		return
@@ -134,7 +145,7 @@ func (w *testWriter) pass(was *Instance, due time.Time) {
 		w.now = was.Since
 	}
 	if due.After(w.now) {
-		w.line(wordAfter, due.Sub(w.now).String())
+		w.line(WordAfter, due.Sub(w.now).String())
 		w.now = due
 	}
 }
@@ -147,10 +158,10 @@ func (w *testWriter) answer(r *Result) any {
 	if decoder.UseNumber(); decoder.Decode(&answer) != nil {
 		answer = map[string]any{}
 	}
-	if s := w.process.state(r.Step); s != nil && s.do != nil {
-		for _, a := range s.do.keep {
-			if value, kept := r.Columns[a.column]; kept && a.value.root == "answer" {
-				answer = withMember(answer, a.value.path, value)
+	if s := w.process.State(r.Step); s != nil && s.Do != nil {
+		for _, a := range s.Do.Keep {
+			if value, kept := r.Columns[a.Column]; kept && a.Value.Root == "answer" {
+				answer = withMember(answer, a.Value.Path, value)
 			}
 		}
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/views"
 )
 
 // changeMembers are the members of the data of a table's event.
@@ -38,8 +38,8 @@ func findTableEvent(tables []*row.Schema, typ string) *tableEvent {
 }
 
 // CheckEvents returns warnings about what the definition expects of the events of tables, and they do not have.
-func (p *Process) CheckEvents(tables []*row.Schema) (all []views.Problem) {
-	reported := map[*expression]bool{} // states share reactions, and types a key
+func (p *Process) CheckEvents(tables []*row.Schema) (all []diag.Problem) {
+	reported := map[*Expression]bool{} // states share reactions, and types a key
 	for _, typ := range p.Types() {
 		of := findTableEvent(tables, typ)
 		if of == nil {
@@ -58,49 +58,49 @@ func (p *Process) CheckEvents(tables []*row.Schema) (all []views.Problem) {
 }
 
 // readersOf returns the expressions that see the data of an event type.
-func (p *Process) readersOf(typ string) []*expression {
-	all := []*expression{p.keys[""], p.keys[typ]}
-	for _, s := range p.states {
-		for _, r := range s.on[typ] {
-			all = append(all, r.when, r.reason, r.stuck)
-			for _, a := range r.set {
-				all = append(all, a.value)
+func (p *Process) readersOf(typ string) []*Expression {
+	all := []*Expression{p.Keys[""], p.Keys[typ]}
+	for _, s := range p.States {
+		for _, r := range s.On[typ] {
+			all = append(all, r.When, r.Reason, r.Stuck)
+			for _, a := range r.Set {
+				all = append(all, a.Value)
 			}
-			for _, e := range r.emit {
-				all = append(append(all, e.to), e.data.expressions()...)
+			for _, e := range r.Emit {
+				all = append(append(all, e.To), e.Data.expressions()...)
 			}
 		}
 	}
-	return slices.DeleteFunc(all, func(e *expression) bool { return e == nil })
+	return slices.DeleteFunc(all, func(e *Expression) bool { return e == nil })
 }
 
 // expressions returns the expressions of a template, which may be nil.
-func (t *template) expressions() (all []*expression) {
+func (t *Template) expressions() (all []*Expression) {
 	if t == nil {
 		return nil
 	}
-	for _, m := range t.members {
+	for _, m := range t.Members {
 		all = append(all, m.expressions()...)
 	}
-	return append(all, t.value)
+	return append(all, t.Value)
 }
 
 // alternative matches an expression that may read other members for other events.
 var alternative = regexp.MustCompile(`\b(has|coalesce)\(|\?`)
 
 // checkData reports the members that an expression reads and the event of a table does not have.
-func (p *Process) checkData(e *expression, of *tableEvent) (all []views.Problem) {
-	for _, path := range memberPaths(e, "data") {
-		switch always := !alternative.MatchString(e.text); {
+func (p *Process) checkData(e *Expression, of *tableEvent) (all []diag.Problem) {
+	for _, path := range e.MemberPaths("data") {
+		switch always := !alternative.MatchString(e.Text); {
 		case len(path) == 0:
 		case always && !slices.Contains(changeMembers, path[0]):
-			all = append(all, p.Problemf(e.line, "%s: the data of %s has no %q; write data.%s.%s", e.what, of.typ, path[0], of.row, strings.Join(path, ".")))
+			all = append(all, p.Problemf(e.Line, "%s: the data of %s has no %q; write data.%s.%s", e.What, of.typ, path[0], of.row, strings.Join(path, ".")))
 		case len(path) == 1, path[0] != "after" && path[0] != "before":
 		case always && path[0] == of.null:
-			all = append(all, p.Problemf(e.line, "%s: data.%s is null in %s; write data.%s.%s", e.what, of.null, of.typ, of.row, strings.Join(path[1:], ".")))
-		case always || e != p.keys[""]: // one key may serve several tables
+			all = append(all, p.Problemf(e.Line, "%s: data.%s is null in %s; write data.%s.%s", e.What, of.null, of.typ, of.row, strings.Join(path[1:], ".")))
+		case always || e != p.Keys[""]: // one key may serve several tables
 			if _, err := FindColumn(of.table, path[1]); err != nil {
-				all = append(all, p.Problemf(e.line, "%s: %v", e.what, err))
+				all = append(all, p.Problemf(e.Line, "%s: %v", e.What, err))
 			}
 		}
 	}
@@ -108,37 +108,37 @@ func (p *Process) checkData(e *expression, of *tableEvent) (all []views.Problem)
 }
 
 // checkFilled reports the first use of each column that neither the starting row nor the definition fills.
-func (p *Process) checkFilled(table *row.Schema) (all []views.Problem) {
+func (p *Process) checkFilled(table *row.Schema) (all []diag.Problem) {
 	missing := map[string]error{}
-	for _, c := range p.columns {
-		if _, err := FindColumn(table, c.Name); err != nil && !slices.Contains(changeMembers, c.Name) && (c.Name != "fence" || p.locks == nil) {
+	for _, c := range p.Columns {
+		if _, err := FindColumn(table, c.Name); err != nil && !slices.Contains(changeMembers, c.Name) && (c.Name != "fence" || p.Locks == nil) {
 			missing[c.Name] = err
 		}
 	}
-	states := p.allStates()
+	states := p.AllStates()
 	for _, s := range states {
-		var sets []*assignment
-		if s.do != nil {
-			sets = slices.Clone(s.do.keep)
+		var sets []*Assignment
+		if s.Do != nil {
+			sets = slices.Clone(s.Do.Keep)
 		}
-		for _, r := range s.reactions() {
-			sets = append(sets, r.set...)
+		for _, r := range s.Reactions() {
+			sets = append(sets, r.Set...)
 		}
 		for _, a := range sets {
-			delete(missing, a.column)
+			delete(missing, a.Column)
 		}
 	}
 	for _, column := range slices.Sorted(maps.Keys(missing)) {
-		if at := slices.IndexFunc(states, func(s *state) bool { return s.reads(column) }); at >= 0 {
-			all = append(all, p.Problemf(states[at].line, `%s uses state.%s, which is always null: %v, and no "set" or "keep" fills it`,
-				states[at].name, column, missing[column]))
+		if at := slices.IndexFunc(states, func(s *State) bool { return s.reads(column) }); at >= 0 {
+			all = append(all, p.Problemf(states[at].Line, `%s uses state.%s, which is always null: %v, and no "set" or "keep" fills it`,
+				states[at].Name, column, missing[column]))
 		}
 	}
 	return all
 }
 
 // reads reports whether the condition, the action or the undo of a state uses a column.
-func (s *state) reads(column string) bool {
-	return s.when != nil && slices.Contains(s.when.columns, column) ||
-		s.do != nil && (s.do.reads(column) || s.do.undo != nil && s.do.undo.reads(column))
+func (s *State) reads(column string) bool {
+	return s.When != nil && slices.Contains(s.When.Columns, column) ||
+		s.Do != nil && (s.Do.reads(column) || s.Do.Undo != nil && s.Do.Undo.reads(column))
 }

@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"fmt"
@@ -51,7 +51,7 @@ func TestConditionDoesNotFitColumn(t *testing.T) {
 		"state.note":             "p.yaml:9: steps.charge.when: state.note is a text, and neither true nor false",
 		"state.total > 5 && state.fence < 1.5 && state.note != '' && state.gift != null": "",
 	} {
-		got := parsed(t, strings.Replace(ordering, "when: state.gift", `when: "`+when+`"`, 1)).warnings
+		got := parsed(t, strings.Replace(ordering, "when: state.gift", `when: "`+when+`"`, 1)).ExpressionWarnings
 		if want == "" && got != nil || !strings.Contains(fmt.Sprint(got), want) {
 			t.Errorf("%s: got %v, want %q", when, got, want)
 		}

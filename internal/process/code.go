@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/internal/base/ident"
 )
 
 // Code is a process whose transitions a Go function decides. Timers, calls, compensation and operators' requests are
@@ -38,10 +38,10 @@ type Transition struct {
 
 // FromCode returns the process that a Go function decides.
 func FromCode(c Code) (*Process, error) {
-	if !views.IsName(c.Name) || c.Start == "" || c.Key == nil || c.Decide == nil {
+	if !ident.Valid(c.Name) || c.Start == "" || c.Key == nil || c.Decide == nil {
 		return nil, fmt.Errorf("process %q needs a name of lower-case letters, digits and _, Start, Key and Decide", c.Name)
 	}
-	return &Process{Name: c.Name, Start: c.Start, Early: c.Early, file: "Go", hash: "go", endings: newEndings(), code: &c}, nil
+	return &Process{Name: c.Name, Start: c.Start, Early: c.Early, File: "Go", Digest: "go", Endings: NewEndings(), code: &c}, nil
 }
 
 // catch turns a panic into an error, so that one instance cannot stop all others.
@@ -74,9 +74,9 @@ func (d *decider) transition() (t Transition, err error) {
 	if t, err = d.process.code.Decide(d.at, in, timer); err != nil {
 		return t, err
 	}
-	enters := t.To != "" && t.To != toUndo && t.To != toCompleted
+	enters := t.To != "" && t.To != ToUndo && t.To != ToCompleted
 	switch {
-	case enters && (!views.IsName(t.To) || t.To == waitingForLock):
+	case enters && (!ident.Valid(t.To) || t.To == WaitingForLock):
 		err = fmt.Errorf("%q is no name of a state", t.To)
 	case !enters && (t.After != nil || t.Do != nil || t.Undo != nil):
 		err = errors.New("timers, calls and their undo belong to a state; set To")
@@ -91,7 +91,7 @@ func (d *decider) transition() (t Transition, err error) {
 // runCode carries out what the function decides.
 func (d *decider) runCode(typ string, change Record) {
 	t, err := d.transition()
-	if err != nil || t.To == toUndo || t.To == toCompleted {
+	if err != nil || t.To == ToUndo || t.To == ToCompleted {
 		d.ensureStarted(nil)
 	}
 	change.Columns, change.Reason, change.Done = t.Columns, t.Reason, d.in.done()
@@ -107,10 +107,10 @@ func (d *decider) runCode(typ string, change Record) {
 		change.Input = d.in.Type
 		d.record(heard, change)
 		d.emit(t.Emit)
-	case t.To == toUndo:
+	case t.To == ToUndo:
 		change.Failure = &Failure{Step: d.at.State, Reason: t.Reason}
 		d.undo(change, t.Emit)
-	case t.To == toCompleted:
+	case t.To == ToCompleted:
 		err = d.end(Completed, change, t.Emit)
 	default:
 		d.enterCode(typ, change, &t)
@@ -121,22 +121,22 @@ func (d *decider) runCode(typ string, change Record) {
 }
 
 func (d *decider) enterCode(typ string, change Record, t *Transition) {
-	s := &state{name: t.To}
+	s := &State{Name: t.To}
 	for _, name := range slices.Sorted(maps.Keys(t.After)) {
-		s.after = append(s.after, &timer{name: name, after: t.After[name]})
+		s.After = append(s.After, &StateTimer{Name: name, After: t.After[name]})
 	}
 	if t.Do != nil || t.Emit != nil {
-		s.do = &step{}
+		s.Do = &Step{}
 	}
 	if t.Undo != nil {
-		change.Undo = &Undo{Step: s.name, Request: t.Undo}
+		change.Undo = &Undo{Step: s.Name, Request: t.Undo}
 	}
 	d.arrive(typ, s, change)
 	d.emit(t.Emit)
 	if t.Do != nil {
-		retry := defaultRetry
+		retry := DefaultRetry
 		retry.Attempts = cmp.Or(t.Attempts, retry.Attempts)
-		d.call(s.name, t.Do, retry, false)
+		d.call(s.Name, t.Do, retry, false)
 	}
 }
 

@@ -76,16 +76,16 @@ func (p *Process) Key(in *Input) (string, error) {
 	if p.code != nil {
 		return p.code.key(in)
 	}
-	e := p.keys[in.Type]
+	e := p.Keys[in.Type]
 	if e == nil {
-		e = p.keys[""]
+		e = p.Keys[""]
 	}
 	if e == nil {
 		return "", fmt.Errorf("the process does not read %s", in.Type)
 	}
-	key, err := e.string(&values{process: p, input: in})
+	key, err := e.string(&Values{Process: p, Input: in})
 	if err == nil && key == "" {
-		err = fmt.Errorf("%s: %q is empty", e.what, e.text)
+		err = fmt.Errorf("%s: %q is empty", e.What, e.Text)
 	}
 	return key, err
 }
@@ -147,8 +147,8 @@ type decider struct {
 }
 
 // values returns what expressions see.
-func (d *decider) values() *values {
-	return &values{process: d.process, key: d.key, columns: d.at.Columns, input: &d.in, failure: d.at.Failure}
+func (d *decider) values() *Values {
+	return &Values{Process: d.process, Key: d.key, Columns: d.at.Columns, Input: &d.in, Failure: d.at.Failure}
 }
 
 // event adds an event to the instance's stream.
@@ -219,7 +219,7 @@ func (in Input) done() string {
 
 // handle decides about an input of a running instance.
 func (d *decider) handle() {
-	s := d.process.state(d.at.State)
+	s := d.process.State(d.at.State)
 	switch {
 	case d.in.Type == asked:
 		d.asked()
@@ -241,7 +241,7 @@ func (d *decider) handle() {
 		d.fired(s)
 	case d.process.reactionsTo(d.at, s, d.in) != nil:
 		d.react(s)
-	case s.later[d.in.Type] && len(d.at.Kept) < maxKept:
+	case s.Later[d.in.Type] && len(d.at.Kept) < maxKept:
 		kept := d.in
 		d.record(heard, Record{Input: d.in.Type, Kept: &kept})
 	default:
@@ -250,7 +250,7 @@ func (d *decider) handle() {
 }
 
 // fired reacts to a timer, unless the instance has left the state that it was set in.
-func (d *decider) fired(s *state) {
+func (d *decider) fired(s *State) {
 	name := d.in.done()
 	if _, set := d.at.Timers[name]; (set || d.resumed) && s.timer(timerName(name)) != nil {
 		d.react(s)
@@ -263,11 +263,11 @@ func (d *decider) fired(s *state) {
 func timerName(name string) string { return name[:max(strings.LastIndexByte(name, '/'), 0)] }
 
 // react carries out the first reaction to the input whose condition holds.
-func (d *decider) react(s *state) {
+func (d *decider) react(s *State) {
 	v := d.values()
 	r, err := choose(d.process.reactionsTo(d.at, s, d.in), v)
-	if r != nil && r.refused && d.in.ID == d.first.ID {
-		d.in.AfterCall = d.openCall(cmp.Or(r.member, s).name, false) == ""
+	if r != nil && r.Refused && d.in.ID == d.first.ID {
+		d.in.AfterCall = d.openCall(cmp.Or(r.Member, s).Name, false) == ""
 	}
 	switch {
 	case d.mustWait(s, r):
@@ -285,9 +285,9 @@ func (d *decider) react(s *state) {
 }
 
 // choose returns the first reaction whose condition holds, or nil.
-func choose(reactions []*reaction, v *values) (*reaction, error) {
+func choose(reactions []*Reaction, v *Values) (*Reaction, error) {
 	for _, r := range reactions {
-		if holds, err := r.when.holds(v); err != nil {
+		if holds, err := r.When.holds(v); err != nil {
 			return nil, err
 		} else if holds {
 			return r, nil
@@ -297,17 +297,17 @@ func choose(reactions []*reaction, v *values) (*reaction, error) {
 }
 
 // carryOut evaluates everything before it records anything. If it fails, only an undo may have changed.
-func (d *decider) carryOut(s *state, r *reaction, v *values) error {
-	columns, err := assign(d.process, r.set, v)
+func (d *decider) carryOut(s *State, r *Reaction, v *Values) error {
+	columns, err := assign(d.process, r.Set, v)
 	if err != nil {
 		return err
 	}
-	events, err := evaluateEvents(r.emit, v)
+	events, err := evaluateEvents(r.Emit, v)
 	if err != nil {
 		return err
 	}
 	reason := ""
-	for _, e := range []*expression{r.reason, r.stuck} {
+	for _, e := range []*Expression{r.Reason, r.Stuck} {
 		if e != nil {
 			if reason, err = e.string(v); err != nil {
 				return err
@@ -315,27 +315,27 @@ func (d *decider) carryOut(s *state, r *reaction, v *values) error {
 		}
 	}
 	change := Record{Columns: columns, Reason: reason, Done: d.in.done()}
-	if r.completes && r.member == nil {
+	if r.Completes && r.Member == nil {
 		d.completeUndo(s, columns)
 	}
-	switch next := d.process.state(r.to); {
-	case r.stuck != nil:
+	switch next := d.process.State(r.To); {
+	case r.Stuck != nil:
 		change.Status = Stuck
 		d.record(stuck, change)
 		d.emit(events)
-	case r.to == "":
+	case r.To == "":
 		change.Input = d.in.Type
 		d.record(heard, change)
 		d.emit(events)
-	case r.to == toUndo:
-		change.Failure = &Failure{Step: cmp.Or(r.member, s).name, Reason: reason}
-		if r.refused && (d.in.AfterCall || cmp.Or(r.member, s).do.emit != nil) { // otherwise the result of the call decides
+	case r.To == ToUndo:
+		change.Failure = &Failure{Step: cmp.Or(r.Member, s).Name, Reason: reason}
+		if r.Refused && (d.in.AfterCall || cmp.Or(r.Member, s).Do.Emit != nil) { // otherwise the result of the call decides
 			change.Undone = change.Failure.Step
 		}
 		d.undo(change, events)
-	case r.member != nil:
-		return d.finishMember(r.member, change)
-	case r.to == toCompleted:
+	case r.Member != nil:
+		return d.finishMember(r.Member, change)
+	case r.To == ToCompleted:
 		return d.end(Completed, change, events)
 	default:
 		return d.enter(moved, next, change, events...)

@@ -5,19 +5,15 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/views"
 )
 
-// Limits of a definition.
-const (
-	maxStates  = 100 // states or steps
-	maxColumns = 100
-	maxDepth   = 16     // of the data of an event or call
-	maxNodes   = 10_000 // in the data of a whole file
-)
+// MaxStates is how many states or steps a definition may have.
+const MaxStates = 100
 
-// Process is a compiled definition. It is immutable and safe for concurrent use.
+// Process is a compiled definition. FromCode or package processfile makes it. After that, neither it nor its parts may
+// be changed, and it is safe for concurrent use.
 type Process struct {
 	// Name begins the names of the instances' streams: order_fulfilment-42.
 	Name string
@@ -28,112 +24,117 @@ type Process struct {
 	// FromBeginning reports that a new process also reads the events that the journal already has.
 	FromBeginning bool
 
-	file     string
-	line     int
-	hash     string
-	keys     map[string]*expression // by event type; "" has the one for all types
-	columns  []row.Column
-	states   []*state // the first is the initial one
-	endings  map[Status]*ending
-	types    []string // of the columns, as they are written
-	locks    []*expression
-	rows     []*rowSource
-	common   map[string][]*reaction // the reactions of all states, by event type
-	waiting  *state                 // for the locks
-	renamed  map[string]string      // new names of states, by their old ones
-	warnings views.Problems         // about expressions, for check
-	code     *Code                  // decides in place of states; nil for a definition in YAML
+	File               string
+	Line               int
+	Digest             string
+	Keys               map[string]*Expression // by event type; "" has the one for all types
+	Columns            []row.Column
+	States             []*State // the first is the initial one
+	Endings            map[Status]*Ending
+	ColumnTypes        []string // of the columns, as they are written
+	Locks              []*Expression
+	Rows               []*RowSource
+	Common             map[string][]*Reaction // the reactions of all states, by event type
+	Waiting            *State                 // for the locks
+	Renamed            map[string]string      // new names of states, by their old ones
+	ExpressionWarnings diag.List              // about expressions, for check
+	// ColumnText returns the text that Postgres has for a JSON value in a column. It is nil if there are no columns.
+	ColumnText func(t *row.Type, value json.RawMessage) (row.Value, error)
+
+	code *Code // decides in place of states; nil for a definition in YAML
 }
 
-// state is a point at which an instance waits. A step is a state, too.
-type state struct {
-	name string
-	line int
-	do   *step  // runs when the state is entered; may be nil
-	next string // the state after a step, or "completed"; "" if only events and timers lead on
-	// awaits reports that the step ends with an event or at a time, and not with the answer to its call alone.
-	awaits bool
-	on     map[string][]*reaction // by event type
-	after  []*timer               // by duration
-	later  map[string]bool        // types that states which can follow react to
+// State is a point at which an instance waits. A step is a state, too.
+type State struct {
+	Name string
+	Line int
+	Do   *Step  // runs when the state is entered; may be nil
+	Next string // the state after a step, or "completed"; "" if only events and timers lead on
+	// Awaits reports that the step ends with an event or at a time, and not with the answer to its call alone.
+	Awaits bool
+	On     map[string][]*Reaction // by event type
+	After  []*StateTimer          // by duration
+	Later  map[string]bool        // types that states which can follow react to
 
-	when    *expression // the step is omitted unless it holds; nil: always
-	members []*state    // the steps of a parallel group; nil for other states
-	group   *state      // of a member. An instance is in the group, and never in a member
+	When    *Expression // the step is omitted unless it holds; nil: always
+	Members []*State    // the steps of a parallel group; nil for other states
+	Group   *State      // of a member. An instance is in the group, and never in a member
 }
 
-// timer is a reaction some time after the state was entered, or at a time from the data.
-type timer struct {
-	name  string // as it is written: 2d, or reminder
-	after time.Duration
-	time  *expression // in place of after; may be nil
-	reaction
+// StateTimer is a reaction some time after the state was entered, or at a time from the data.
+type StateTimer struct {
+	Name  string // as it is written: 2d, or reminder
+	After time.Duration
+	Time  *Expression // in place of After; may be nil
+	Reaction
 }
 
-// reaction is what an event or a timer causes.
-type reaction struct {
-	line   int
-	when   *expression // nil: always
-	set    []*assignment
-	emit   []*emission
-	to     string      // a state, "completed" or "undo"; "" if the instance stays
-	reason *expression // may be nil
-	stuck  *expression // an operator must decide, for this reason; nil otherwise
-	// refused reports that the event proves that the step did nothing, unless its call was still open. Its undo is then
+// Reaction is what an event or a timer causes.
+type Reaction struct {
+	Line   int
+	When   *Expression // nil: always
+	Set    []*Assignment
+	Emit   []*Emission
+	To     string      // a state, "completed" or "undo"; "" if the instance stays
+	Reason *Expression // may be nil
+	Stuck  *Expression // an operator must decide, for this reason; nil otherwise
+	// Refused reports that the event proves that the step did nothing, unless its call was still open. Its undo is then
 	// not run.
-	refused   bool
-	completes bool   // it is an "until" of a step
-	common    bool   // it is in the "on" of the process, which applies to all states
-	member    *state // the parallel step that the event completes or refuses; nil otherwise
+	Refused   bool
+	Completes bool   // it is an "until" of a step
+	Common    bool   // it is in the "on" of the process, which applies to all states
+	Member    *State // the parallel step that the event completes or refuses; nil otherwise
 }
 
 // Targets of a reaction that are no states.
 const (
-	toCompleted = "completed"
-	toUndo      = "undo"
+	ToCompleted = "completed"
+	ToUndo      = "undo"
 )
 
-// assignment gives a column a new value.
-type assignment struct {
-	column string
-	value  *expression
+// Assignment gives a column a new value.
+type Assignment struct {
+	Column string
+	Value  *Expression
 }
 
-// action is exactly one of an emission, an HTTP call and a call of an SQL function.
-type action struct {
-	line int
-	emit []*emission
-	http *httpCall
-	sql  *sqlCall
+// Action is exactly one of an emission, an HTTP call and a call of an SQL function.
+type Action struct {
+	Line int
+	Emit []*Emission
+	HTTP *HTTPCall
+	SQL  *SQLCall
 }
 
-// emission is an event that is appended to a stream.
-type emission struct {
-	to   *expression // the stream; nil for that of the instance
-	typ  string
-	data *template
+// Emission is an event that is appended to a stream.
+type Emission struct {
+	To   *Expression // the stream; nil for that of the instance
+	Type string
+	Data *Template
 }
 
-type httpCall struct {
-	service, method string
-	path            *expression
-	body            *template // may be nil
+// HTTPCall is a request to a configured service, before its values are known.
+type HTTPCall struct {
+	Service, Method string
+	Path            *Expression
+	Body            *Template // may be nil
 }
 
-type sqlCall struct {
-	function string
-	with     *template // may be nil
+// SQLCall is a call of a function, before its values are known.
+type SQLCall struct {
+	Function string
+	With     *Template // may be nil
 }
 
-// step is an action with what belongs to it.
-type step struct {
-	action
-	undo  *action // nil: there is nothing to undo
-	keep  []*assignment
-	retry Retry
+// Step is an action with what belongs to it.
+type Step struct {
+	Action
+	Undo  *Action // nil: there is nothing to undo
+	Keep  []*Assignment
+	Retry Retry
 
-	refusals    []*refusal
-	answerPaths [][]string // what the refusals read of the answer
+	Refusals    []*Refusal
+	AnswerPaths [][]string // what the refusals read of the answer
 }
 
 // Retry is how a call is repeated that gets no answer.
@@ -143,8 +144,8 @@ type Retry struct {
 	Max      time.Duration `json:"max"`      // the longest pause. Default 5m
 }
 
-// defaultRetry applies if a step states nothing else.
-var defaultRetry = Retry{Attempts: 10, First: time.Second, Max: 5 * time.Minute}
+// DefaultRetry applies if a step states nothing else.
+var DefaultRetry = Retry{Attempts: 10, First: time.Second, Max: 5 * time.Minute}
 
 // Pause returns the time between an attempt, counted from 1, and the next one.
 func (r Retry) Pause(attempt int) time.Duration {
@@ -155,14 +156,15 @@ func (r Retry) Pause(attempt int) time.Duration {
 	return min(pause, r.Max)
 }
 
-func newEndings() map[Status]*ending {
-	return map[Status]*ending{Completed: {name: "completed"}, Undone: {name: "undone"}, Cancelled: {name: "cancelled"}}
+// NewEndings returns the endings of a definition that states none.
+func NewEndings() map[Status]*Ending {
+	return map[Status]*Ending{Completed: {Name: "completed"}, Undone: {Name: "undone"}, Cancelled: {Name: "cancelled"}}
 }
 
-// ending is what happens when an instance ends.
-type ending struct {
-	name string // the state that is shown
-	emit []*emission
+// Ending is what happens when an instance ends.
+type Ending struct {
+	Name string // the state that is shown
+	Emit []*Emission
 }
 
 // Types returns the types of the events that the process reads, in order.
@@ -171,8 +173,8 @@ func (p *Process) Types() []string {
 	if p.code != nil {
 		types = append(types, p.code.On...)
 	}
-	for _, s := range p.states {
-		for typ := range s.on {
+	for _, s := range p.States {
+		for typ := range s.On {
 			types = append(types, typ)
 		}
 	}
@@ -181,19 +183,19 @@ func (p *Process) Types() []string {
 }
 
 // Hash changes whenever the definition changes.
-func (p *Process) Hash() string { return p.hash }
+func (p *Process) Hash() string { return p.Digest }
 
-// state returns the state, step or member of that name, or nil.
-func (p *Process) state(name string) *state {
-	if name == waitingForLock {
-		return p.waiting
+// State returns the state, step or member of that name, or nil.
+func (p *Process) State(name string) *State {
+	if name == WaitingForLock {
+		return p.Waiting
 	}
-	for _, s := range p.states {
-		if s.name == name {
+	for _, s := range p.States {
+		if s.Name == name {
 			return s
 		}
-		for _, m := range s.members {
-			if m.name == name {
+		for _, m := range s.Members {
+			if m.Name == name {
 				return m
 			}
 		}
@@ -201,21 +203,41 @@ func (p *Process) state(name string) *state {
 	return nil
 }
 
+// Reactions returns all reactions of a state, those to events in the order of the types.
+func (s *State) Reactions() (all []*Reaction) {
+	for _, typ := range s.Types() {
+		all = append(all, s.On[typ]...)
+	}
+	for _, t := range s.After {
+		all = append(all, &t.Reaction)
+	}
+	return all
+}
+
+// Types returns the event types that a state reacts to, in order.
+func (s *State) Types() (all []string) {
+	for typ := range s.On {
+		all = append(all, typ)
+	}
+	slices.Sort(all)
+	return all
+}
+
 // timer returns the timer of that name, or nil.
-func (s *state) timer(name string) *timer {
-	for _, t := range s.after {
-		if t.name == name {
+func (s *State) timer(name string) *StateTimer {
+	for _, t := range s.After {
+		if t.Name == name {
 			return t
 		}
 	}
 	return nil
 }
 
-// column returns the declared column of that name, or nil.
-func (p *Process) column(name string) *row.Column {
-	for i := range p.columns {
-		if p.columns[i].Name == name {
-			return &p.columns[i]
+// Column returns the declared column of that name, or nil.
+func (p *Process) Column(name string) *row.Column {
+	for i := range p.Columns {
+		if p.Columns[i].Name == name {
+			return &p.Columns[i]
 		}
 	}
 	return nil

@@ -42,25 +42,25 @@ type DiagramEdge struct {
 func (p *Process) Diagram() *Diagram {
 	d := &Diagram{Nodes: []DiagramNode{{ID: startNode, Label: "start", Kind: "start"}}}
 	from, label := startNode, p.Start
-	if p.locks != nil {
-		d.Nodes = append(d.Nodes, DiagramNode{ID: waitingForLock, Label: waitingForLock, Kind: "state"})
-		d.edge(from, waitingForLock, label)
-		from, label = waitingForLock, "locked"
+	if p.Locks != nil {
+		d.Nodes = append(d.Nodes, DiagramNode{ID: WaitingForLock, Label: WaitingForLock, Kind: "state"})
+		d.edge(from, WaitingForLock, label)
+		from, label = WaitingForLock, "locked"
 	}
-	if len(p.states) > 0 { // a process in Go declares none
-		d.edge(from, p.states[0].name, label)
+	if len(p.States) > 0 { // a process in Go declares none
+		d.edge(from, p.States[0].Name, label)
 	}
-	for _, s := range p.states {
-		d.Nodes = append(d.Nodes, DiagramNode{ID: s.name, Label: s.name, Kind: "state"})
+	for _, s := range p.States {
+		d.Nodes = append(d.Nodes, DiagramNode{ID: s.Name, Label: s.Name, Kind: "state"})
 		d.state(s)
 	}
-	if d.leadsTo(toCompleted) {
-		d.Nodes = append(d.Nodes, DiagramNode{ID: toCompleted, Label: p.endings[Completed].name, Kind: "end"})
+	if d.leadsTo(ToCompleted) {
+		d.Nodes = append(d.Nodes, DiagramNode{ID: ToCompleted, Label: p.Endings[Completed].Name, Kind: "end"})
 	}
-	if d.leadsTo(toUndo) {
-		name := p.endings[Undone].name
-		d.Nodes = append(d.Nodes, DiagramNode{ID: toUndo, Label: toUndo, Kind: "undo"}, DiagramNode{ID: undoneNode, Label: name, Kind: "end"})
-		d.edge(toUndo, undoneNode, name)
+	if d.leadsTo(ToUndo) {
+		name := p.Endings[Undone].Name
+		d.Nodes = append(d.Nodes, DiagramNode{ID: ToUndo, Label: ToUndo, Kind: "undo"}, DiagramNode{ID: undoneNode, Label: name, Kind: "end"})
+		d.edge(ToUndo, undoneNode, name)
 	}
 	d.showTargets(p)
 	return d
@@ -68,7 +68,7 @@ func (p *Process) Diagram() *Diagram {
 
 // Node returns the node of instances with a state and a status, or nil if the diagram has none.
 func (d *Diagram) Node(state string, status Status) *DiagramNode {
-	id := map[Status]string{"": startNode, Running: state, Stuck: state, Undoing: toUndo, Completed: toCompleted, Undone: undoneNode}[status]
+	id := map[Status]string{"": startNode, Running: state, Stuck: state, Undoing: ToUndo, Completed: ToCompleted, Undone: undoneNode}[status]
 	if at := slices.IndexFunc(d.Nodes, func(n DiagramNode) bool { return n.ID == id }); at >= 0 {
 		return &d.Nodes[at]
 	}
@@ -76,25 +76,25 @@ func (d *Diagram) Node(state string, status Status) *DiagramNode {
 }
 
 // state adds the transitions that leave a state. Reactions that stay in it have an edge back to it.
-func (d *Diagram) state(s *state) {
-	if s.when != nil {
-		d.edge(s.name, s.next, "omitted unless ["+s.when.text+"]")
+func (d *Diagram) state(s *State) {
+	if s.When != nil {
+		d.edge(s.Name, s.Next, "omitted unless ["+s.When.Text+"]")
 	}
-	for _, m := range s.steps() {
+	for _, m := range s.Steps() {
 		d.refusals(s, m)
 	}
 	switch {
-	case s.members != nil:
-		d.edge(s.name, s.next, s.groupLabel())
-	case s.next != "" && !s.awaits && s.calls():
-		d.edge(s.name, s.next, "answered")
-	case s.next != "" && !s.awaits:
-		d.edge(s.name, s.next, "")
+	case s.Members != nil:
+		d.edge(s.Name, s.Next, s.groupLabel())
+	case s.Next != "" && !s.Awaits && s.calls():
+		d.edge(s.Name, s.Next, "answered")
+	case s.Next != "" && !s.Awaits:
+		d.edge(s.Name, s.Next, "")
 	}
-	for _, typ := range s.types() {
-		for _, r := range s.on[typ] {
-			switch completes := s.next != "" && r.to == s.next && !r.common; {
-			case completes && r.member != nil: // it is in the label of the group
+	for _, typ := range s.Types() {
+		for _, r := range s.On[typ] {
+			switch completes := s.Next != "" && r.To == s.Next && !r.Common; {
+			case completes && r.Member != nil: // it is in the label of the group
 			case completes && s.calls():
 				d.reaction(s, r, "answered and "+typ)
 			default:
@@ -102,74 +102,74 @@ func (d *Diagram) state(s *state) {
 			}
 		}
 	}
-	for _, t := range s.after {
-		if t.time != nil {
-			d.reaction(s, &t.reaction, "at "+t.time.text)
+	for _, t := range s.After {
+		if t.Time != nil {
+			d.reaction(s, &t.Reaction, "at "+t.Time.Text)
 		} else {
-			d.reaction(s, &t.reaction, "after "+t.name)
+			d.reaction(s, &t.Reaction, "after "+t.Name)
 		}
 	}
 }
 
 // calls reports whether the action of a state is a call.
-func (s *state) calls() bool { return s.do != nil && s.do.emit == nil }
+func (s *State) calls() bool { return s.Do != nil && s.Do.Emit == nil }
 
 // refusals adds the ways in which the call of a state, or of a member of it, is refused.
-func (d *Diagram) refusals(s, m *state) {
+func (d *Diagram) refusals(s, m *State) {
 	if !m.calls() {
 		return
 	}
 	name := ""
 	if m != s {
-		name = m.name + " "
+		name = m.Name + " "
 	}
-	d.edge(s.name, toUndo, name+"refused")
-	for _, r := range m.do.refusals {
-		d.edge(s.name, toUndo, name+"answered ["+r.when.text+"]")
+	d.edge(s.Name, ToUndo, name+"refused")
+	for _, r := range m.Do.Refusals {
+		d.edge(s.Name, ToUndo, name+"answered ["+r.When.Text+"]")
 	}
 }
 
 // groupLabel returns the members of a group, each with the events that complete it and its condition.
-func (s *state) groupLabel() string {
+func (s *State) groupLabel() string {
 	var labels []string
-	for _, m := range s.members {
-		label := m.name
-		if until := slices.DeleteFunc(m.types(), func(typ string) bool { return m.on[typ][0].refused }); len(until) > 0 {
+	for _, m := range s.Members {
+		label := m.Name
+		if until := slices.DeleteFunc(m.Types(), func(typ string) bool { return m.On[typ][0].Refused }); len(until) > 0 {
 			label += " (" + strings.Join(until, " or ") + ")"
 		}
-		if m.when != nil {
-			label += " [" + m.when.text + "]"
+		if m.When != nil {
+			label += " [" + m.When.Text + "]"
 		}
 		labels = append(labels, label)
 	}
 	return strings.Join(labels, " and ")
 }
 
-func (d *Diagram) reaction(s *state, r *reaction, label string) {
-	if r.when != nil {
-		label += " [" + r.when.text + "]"
+func (d *Diagram) reaction(s *State, r *Reaction, label string) {
+	if r.When != nil {
+		label += " [" + r.When.Text + "]"
 	}
-	for _, e := range r.emit {
+	for _, e := range r.Emit {
 		label += " / " + e.label()
 	}
-	if r.stuck != nil {
+	if r.Stuck != nil {
 		label += " / stuck"
 	}
-	d.Edges = append(d.Edges, DiagramEdge{From: s.name, To: cmp.Or(r.to, s.name), Label: label, stays: r.to == ""})
+	d.Edges = append(d.Edges, DiagramEdge{From: s.Name, To: cmp.Or(r.To, s.Name), Label: label, stays: r.To == ""})
 }
 
 // label returns the type of the event, with its stream if that is not the instance's.
-func (e *emission) label() string {
-	if e.to == nil {
-		return e.typ
+func (e *Emission) label() string {
+	if e.To == nil {
+		return e.Type
 	}
-	return e.typ + " to " + e.to.text
+	return e.Type + " to " + e.To.Text
 }
 
 // elsewhere returns the part of a label that shows the events for other streams.
-func elsewhere(all []*emission) (label string) {
+func elsewhere(all []*Emission) (label string) {
 	for _, e := range all {
-		if e.to != nil {
+		if e.To != nil {
 			label += " / " + e.label()
 		}
 	}
@@ -178,11 +178,11 @@ func elsewhere(all []*emission) (label string) {
 
 // showTargets adds the events that states and endings append to other streams to the edges that lead there.
 func (d *Diagram) showTargets(p *Process) {
-	labels := map[string]string{toCompleted: elsewhere(p.endings[Completed].emit), undoneNode: elsewhere(p.endings[Undone].emit)}
-	for _, s := range p.states {
-		for _, m := range s.steps() {
-			if m.do != nil {
-				labels[s.name] += elsewhere(m.do.emit)
+	labels := map[string]string{ToCompleted: elsewhere(p.Endings[Completed].Emit), undoneNode: elsewhere(p.Endings[Undone].Emit)}
+	for _, s := range p.States {
+		for _, m := range s.Steps() {
+			if m.Do != nil {
+				labels[s.Name] += elsewhere(m.Do.Emit)
 			}
 		}
 	}

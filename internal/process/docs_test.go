@@ -1,10 +1,12 @@
-package process
+package process_test
 
 import (
 	"os"
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 // TestExamplesInDocs parses the definitions in the manual, and runs its tests.
@@ -23,7 +25,7 @@ func TestExamplesInDocs(t *testing.T) {
 		t.Fatal("the page has no tests")
 	}
 	for _, m := range files {
-		tests, err := ParseTests(filepath.Join(dir, "t.yaml"), []byte(m[1]))
+		tests, err := processfile.ParseTests(filepath.Join(dir, "t.yaml"), []byte(m[1]))
 		if err != nil {
 			t.Fatal(err)
 		}

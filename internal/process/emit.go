@@ -38,10 +38,10 @@ func CheckTarget(stream string, processes ...string) error {
 	return nil
 }
 
-func evaluateEvents(all []*emission, v *values) (events []Emitted, err error) {
+func evaluateEvents(all []*Emission, v *Values) (events []Emitted, err error) {
 	for _, e := range all {
-		made := Emitted{Type: e.typ}
-		if made.Data, err = e.data.json(v); err != nil {
+		made := Emitted{Type: e.Type}
+		if made.Data, err = e.Data.JSON(v); err != nil {
 			return nil, err
 		}
 		if made.To, err = e.target(v); err != nil {
@@ -53,19 +53,19 @@ func evaluateEvents(all []*emission, v *values) (events []Emitted, err error) {
 }
 
 // target returns the stream that the event is for, or "" for that of the instance.
-func (e *emission) target(v *values) (stream string, err error) {
-	if e.to == nil {
+func (e *Emission) target(v *Values) (stream string, err error) {
+	if e.To == nil {
 		return "", nil
 	}
-	value, err := e.to.json(v)
+	value, err := e.To.json(v)
 	if err != nil {
 		return "", err
 	}
 	if json.Unmarshal(value, &stream) != nil || stream == "" || len(stream) > maxStream || strings.ContainsFunc(stream, unicode.IsControl) {
-		return "", fmt.Errorf("%s: %q must be a text of 1 to %d bytes without control characters", e.to.what, e.to.text, maxStream)
+		return "", fmt.Errorf("%s: %q must be a text of 1 to %d bytes without control characters", e.To.What, e.To.Text, maxStream)
 	}
-	if err := CheckTarget(stream, v.process.Name); err != nil {
-		return "", fmt.Errorf("%s: %w", e.to.what, err)
+	if err := CheckTarget(stream, v.Process.Name); err != nil {
+		return "", fmt.Errorf("%s: %w", e.To.What, err)
 	}
 	return stream, nil
 }

@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 const noting = `process: p
@@ -26,9 +28,9 @@ steps:
 completed: {emit: {closed: , to: state.target}}
 `
 
-func parsed(t testing.TB, text string) *Process {
+func parsed(t testing.TB, text string) *process.Process {
 	t.Helper()
-	all, err := Parse("p.yaml", []byte(text))
+	all, err := processfile.Parse("p.yaml", []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,13 +38,13 @@ func parsed(t testing.TB, text string) *Process {
 }
 
 // runTest runs the first test of a file, whose definition is p.yaml.
-func runTest(t *testing.T, definition, file string) (*Trial, error) {
+func runTest(t *testing.T, definition, file string) (*process.Trial, error) {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "p.yaml"), []byte(definition), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	tests, err := ParseTests(filepath.Join(dir, "t.yaml"), []byte(file))
+	tests, err := processfile.ParseTests(filepath.Join(dir, "t.yaml"), []byte(file))
 	if err != nil {
 		return nil, err
 	}
@@ -88,15 +90,15 @@ func TestBadTargets(t *testing.T) {
 		`closed: , to: {a: key}`:            "p.yaml:12: completed.emit.to is empty, or not a text",
 		`to: key`:                           "p.yaml:12: completed.emit has no event",
 	} {
-		if _, err := Parse("p.yaml", []byte(strings.Replace(noting, "closed: , to: state.target", ending, 1))); !strings.Contains(fmt.Sprint(err), want) {
+		if _, err := processfile.Parse("p.yaml", []byte(strings.Replace(noting, "closed: , to: state.target", ending, 1))); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %s", ending, err, want)
 		}
 	}
 }
 
 func TestEmitToInRecordings(t *testing.T) {
-	p, r, at := parsed(t, noting), &Recording{Key: "7"}, &Instance{}
-	decide := func(in Input) *Decision {
+	p, r, at := parsed(t, noting), &process.Recording{Key: "7"}, &process.Instance{}
+	decide := func(in process.Input) *process.Decision {
 		made := p.Decide(r.Key, at, in)
 		for _, e := range made.Events {
 			r.Events = append(r.Events, eventstore.Recorded{Event: e, Version: int64(len(r.Events) + 1)})
@@ -105,9 +107,9 @@ func TestEmitToInRecordings(t *testing.T) {
 		return made
 	}
 	now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	noted := decide(Input{ID: "1", Type: "begun", Time: now, Data: json.RawMessage(`{"id": 7, "n": 7}`)}).Appends[0].Events[0]
-	decide(Input{ID: noted.ID.String(), Type: noted.Type, Time: now, Data: noted.Data})
-	if got, want := Summary(r.Events[0].Event), `entered note, set {"n":7}, emitted noted to order-7, emitted counted to order-7`; got != want {
+	noted := decide(process.Input{ID: "1", Type: "begun", Time: now, Data: json.RawMessage(`{"id": 7, "n": 7}`)}).Appends[0].Events[0]
+	decide(process.Input{ID: noted.ID.String(), Type: noted.Type, Time: now, Data: noted.Data})
+	if got, want := process.Summary(r.Events[0].Event), `entered note, set {"n":7}, emitted noted to order-7, emitted counted to order-7`; got != want {
 		t.Errorf("summary: %s", got)
 	}
 	for _, c := range []struct{ with, want string }{

@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -7,12 +7,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 // react starts an instance whose total is 30.30 and whose fee is null, and sends it payments with these amounts.
-func react(t *testing.T, reaction string, amounts ...string) *Trial {
+func react(t *testing.T, reaction string, amounts ...string) *process.Trial {
 	t.Helper()
-	all, err := Parse("p.yaml", []byte(`
+	all, err := processfile.Parse("p.yaml", []byte(`
 process: p
 start: a.b
 key: data.id
@@ -26,7 +29,7 @@ states:
 	if err != nil {
 		t.Fatal(err)
 	}
-	trial := NewTrial(all[0], time.Unix(0, 0))
+	trial := process.NewTrial(all[0], time.Unix(0, 0))
 	err = trial.Event("a.b", json.RawMessage(`{"id": 1, "total": 30.30, "paid": 10.10}`))
 	for _, amount := range amounts {
 		err = errors.Join(err, trial.Event("c.d", json.RawMessage(`{"id": 1, "amount": `+amount+`}`)))
@@ -39,17 +42,17 @@ states:
 
 func TestPaymentsAddUpToTheTotal(t *testing.T) {
 	const reaction = `{when: state.paid + data.amount >= state.total, to: completed}`
-	if at := react(t, reaction, "null", "20.19").At; at.Status != Running {
+	if at := react(t, reaction, "null", "20.19").At; at.Status != process.Running {
 		t.Errorf("after too little, the instance is %s: %s", at.Status, at.Reason)
 	}
-	if at := react(t, reaction, "null", "20.20").At; at.Status != Completed {
+	if at := react(t, reaction, "null", "20.20").At; at.Status != process.Completed {
 		t.Errorf("after the rest, the instance is %s: %s", at.Status, at.Reason)
 	}
 }
 
 func TestMissingAmountDoesNotEraseAColumn(t *testing.T) {
 	at := react(t, `{set: {paid: state.paid + data.amount}}`, "null").At
-	if at.Status != Stuck || !strings.Contains(at.Reason, "data.amount is null; give it a default with coalesce(data.amount, …)") || string(at.Columns["paid"]) != "10.10" {
+	if at.Status != process.Stuck || !strings.Contains(at.Reason, "data.amount is null; give it a default with coalesce(data.amount, …)") || string(at.Columns["paid"]) != "10.10" {
 		t.Errorf("%s: %s; paid is %s", at.Status, at.Reason, at.Columns["paid"])
 	}
 }
@@ -61,11 +64,10 @@ func TestNullOperandInData(t *testing.T) {
 	}
 }
 
-func TestNullOperandInAKeyOrPath(t *testing.T) {
-	p := &parser{process: &Process{}}
-	e := p.compile("'/orders/' + data.id", 1, "post", withStart)
-	path, err := e.string(&values{process: p.process, input: &Input{Data: json.RawMessage(`{"id": null}`)}})
-	if !strings.Contains(fmt.Sprint(err), "post: data.id is null; give it a default with coalesce") {
-		t.Errorf("%q, %v", path, err)
+func TestNullOperandInAKey(t *testing.T) {
+	p := parsed(t, `{process: p, start: begun, key: "'order-' + data.id", states: {open: {after: {1d: {to: completed}}}}}`)
+	key, err := p.Key(&process.Input{Type: "begun", Data: json.RawMessage(`{"id": null}`)})
+	if !strings.Contains(fmt.Sprint(err), "key: data.id is null; give it a default with coalesce") {
+		t.Errorf("%q, %v", key, err)
 	}
 }

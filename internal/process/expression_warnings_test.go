@@ -1,14 +1,16 @@
-package process
+package process_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 // The type of a column is known, and that of a number in JSON is not.
 func TestWarningOfADivision(t *testing.T) {
-	all, err := Parse("p.yaml", []byte(`
+	all, err := processfile.Parse("p.yaml", []byte(`
 process: p
 start: a.b
 key: data.id

@@ -1,9 +1,11 @@
-package process
+package process_test
 
 import (
 	"errors"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 const discounting = `process: p
@@ -27,7 +29,7 @@ func playCorrected(t *testing.T, definition string, all []scenario) {
 		trial := play(t, parsed(t, definition))
 		for line := range strings.SplitSeq(`begun "total": 10, "ready": "2026-01-01T00:10:00Z"; `+c.lines, "; ") {
 			if line == "correct" {
-				trial.process = parsed(t, corrected)
+				trial.Process = parsed(t, corrected)
 			} else {
 				playOn(t, trial, line)
 			}
@@ -49,7 +51,7 @@ func TestEventsWaitBehindFailedInput(t *testing.T) {
 		{"skip with the event", "discounted; approved; skip approve", done, `charged: {"total":10}`},
 		{"a reaction that undoes", `discounted; approved; cancelled "by": "customer"`, "undone undone []", ""},
 		{"the time limit", "discounted; approved; pass 1h", "undone undone []", ""},
-		{"too many events", "discounted; doubled" + strings.Repeat(`; discounted "n": 1`, maxKept-1) + "; approved; correct; resume", done, `charged: {"total":-81}`},
+		{"too many events", "discounted; doubled" + strings.Repeat(`; discounted "n": 1`, process.MaxKept-1) + "; approved; correct; resume", done, `charged: {"total":-81}`},
 	})
 	playCorrected(t, strings.Replace(discounting, first, "sql: {function: a.b}", 1), []scenario{
 		{"an answer", "discounted; answer approve", "approve stuck []", ""},
@@ -73,32 +75,32 @@ func TestEventsWaitBehindFailedInput(t *testing.T) {
 
 func TestLockWaitsBehindFailedInput(t *testing.T) {
 	p := parsed(t, discounting+"lock: key\n")
-	at := p.Decide("1", &Instance{}, Input{ID: "1", Type: "begun", Data: []byte(`{"total": 10}`)}).After
-	at = p.Fail("1", at, Input{ID: "2", Type: "doubled"}, errors.New("cannot be stored")).After
-	at = p.Decide("1", at, Input{ID: "3", Type: locked}).After
-	if at.State != waitingForLock || at.Status != Stuck {
+	at := p.Decide("1", &process.Instance{}, process.Input{ID: "1", Type: "begun", Data: []byte(`{"total": 10}`)}).After
+	at = p.Fail("1", at, process.Input{ID: "2", Type: "doubled"}, errors.New("cannot be stored")).After
+	at = p.Decide("1", at, process.Input{ID: "3", Type: process.TypeLocked}).After
+	if at.State != process.WaitingForLock || at.Status != process.Stuck {
 		t.Fatalf("the instance is %s in %s", at.Status, at.State)
 	}
-	skip := Input{ID: "skip", Type: asked, Data: []byte(asJSON(t, Asked{Action: ActionSkip, Step: waitingForLock, Why: "test"}))}
-	if at = p.Decide("1", at, skip).After; at.State != "approve" || at.Status != Running {
+	skip := process.Input{ID: "skip", Type: process.TypeAsked, Data: []byte(asJSON(t, process.Asked{Action: process.ActionSkip, Step: process.WaitingForLock, Why: "test"}))}
+	if at = p.Decide("1", at, skip).After; at.State != "approve" || at.Status != process.Running {
 		t.Errorf("after skip, the instance is %s in %s", at.Status, at.State)
 	}
 }
 
 func TestCodeWaitsBehindFailedInput(t *testing.T) {
-	p, err := FromCode(Code{
+	p, err := process.FromCode(process.Code{
 		Name: "p", Start: "begun", On: []string{"garbled", "delivered"},
-		Key: func(*Input) (string, error) { return "1", nil },
-		Decide: func(at *Instance, in Input, _ string) (Transition, error) {
+		Key: func(*process.Input) (string, error) { return "1", nil },
+		Decide: func(at *process.Instance, in process.Input, _ string) (process.Transition, error) {
 			switch in.Type {
 			case "begun":
-				return Transition{To: "ship", Do: &Request{SQL: &SQLRequest{Function: "a.b"}}}, nil
+				return process.Transition{To: "ship", Do: &process.Request{SQL: &process.SQLRequest{Function: "a.b"}}}, nil
 			case "garbled":
-				return Transition{}, errors.New("no amount")
-			case answered:
-				return Transition{To: "shipped"}, nil
+				return process.Transition{}, errors.New("no amount")
+			case process.TypeAnswered:
+				return process.Transition{To: "shipped"}, nil
 			}
-			return Transition{To: toCompleted}, nil
+			return process.Transition{To: process.ToCompleted}, nil
 		},
 	})
 	if err != nil {

@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 // varied has columns of several types, a lock, and ways to become stuck. It can stay in its states for long.
@@ -32,17 +34,17 @@ states:
 // TestFoldEqualsInstance lets random things happen to instances. After every event, the row of the fold must show the
 // instance. After every decision, the events must result in the decider's instance.
 func TestFoldEqualsInstance(t *testing.T) {
-	reached := map[Status]bool{}
-	for _, p := range []*Process{example(t, "place_order"), example(t, "order_fulfilment"), parsed(t, varied), parsed(t, booking), parsed(t, conditional)} {
+	reached := map[process.Status]bool{}
+	for _, p := range []*process.Process{example(t, "place_order"), example(t, "order_fulfilment"), parsed(t, varied), parsed(t, booking), parsed(t, conditional)} {
 		for seed := range uint64(100) {
 			random := rand.New(rand.NewPCG(seed, 0))
-			trial, at := NewTrial(p, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)), &Instance{}
+			trial, at := process.NewTrial(p, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)), &process.Instance{}
 			var row map[string]string
 			for step := 0; step < 40 && !at.Ended(); step++ {
 				err := happen(trial, random)
 				for _, h := range trial.History[at.Version:] {
 					if err == nil {
-						row, err = p.nextRow(row, h.Type, h.Data)
+						row, err = p.NextRow(row, h.Type, h.Data)
 					}
 					if err == nil {
 						err = at.Apply(h.Event)
@@ -69,32 +71,32 @@ func TestFoldEqualsInstance(t *testing.T) {
 func pick[T any](random *rand.Rand, of ...T) T { return of[random.IntN(len(of))] }
 
 // happen causes one random input: an event, the result of a call, a timer or an operator's request.
-func happen(t *Trial, random *rand.Rand) error {
+func happen(t *process.Trial, random *rand.Rand) error {
 	data := json.RawMessage(fmt.Sprintf(`{"id": 42, "order_id": 42, "n": %s, "total": %s, "amount": %s, "note": %s, "done": %s, "doc": %s}`,
 		pick(random, "1", "2", "3", "null"), pick(random, "5", "7.125", "5", "null", `"much"`), pick(random, "1", "100", `"five"`),
 		pick(random, `"a"`, `""`, `"<\"é\">"`, "null"), pick(random, "true", "false", "null"), pick(random, `{"a":[1]}`, `"x"`, "null")))
 	calls, due := t.Calls(), t.At.Due()
 	switch kind := random.IntN(10); {
 	case t.At.Status == "":
-		return t.Event(t.process.Start, data)
+		return t.Event(t.Process.Start, data)
 	case kind < 3 && calls != nil:
 		return t.Answer(pick(random, calls...), data)
 	case kind == 3 && calls != nil:
 		return t.Refuse(pick(random, calls...), "no", pick(random, true, false))
 	case kind == 4 && due != nil:
-		return t.pass(due.Sub(t.Now))
+		return t.Wait(due.Sub(t.Now))
 	case kind == 5:
-		a := Asked{Action: pick(random, ActionResume, ActionResume, ActionResume, ActionSkip, ActionUndo, ActionCancel), Why: "test"}
-		if a.Action == ActionSkip {
-			a.Step = pick(random, t.process.allStates()...).name
+		a := process.Asked{Action: pick(random, process.ActionResume, process.ActionResume, process.ActionResume, process.ActionSkip, process.ActionUndo, process.ActionCancel), Why: "test"}
+		if a.Action == process.ActionSkip {
+			a.Step = pick(random, t.Process.AllStates()...).Name
 		}
-		return t.append(asked, a) // also if it does not fit the instance
+		return t.Append(process.TypeAsked, a) // also if it does not fit the instance
 	}
-	return t.Event(pick(random, t.process.Types()...), data)
+	return t.Event(pick(random, t.Process.Types()...), data)
 }
 
 // rowOf returns the row that shows an instance.
-func rowOf(t *testing.T, p *Process, at *Instance) map[string]string {
+func rowOf(t *testing.T, p *process.Process, at *process.Instance) map[string]string {
 	t.Helper()
 	row := map[string]string{"state": at.State, "status": string(at.Status), "since": at.Since.Format(time.RFC3339Nano)}
 	if at.Reason != "" {

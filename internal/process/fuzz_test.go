@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -57,23 +59,23 @@ func FuzzParse(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		all, err := Parse("p.yaml", text)
+		all, err := processfile.Parse("p.yaml", text)
 		if err != nil {
 			checkPlaces(t, err, "p.yaml")
 		}
 		for _, p := range all {
-			if _, err := p.Fold(); err != nil {
+			if _, err := processfile.Fold(p); err != nil {
 				t.Fatalf("a valid process has no fold: %v", err)
 			}
 			if problems := append(p.Warnings(), p.CheckRows(nil)...); problems != nil {
 				checkPlaces(t, views.Problems(problems), "p.yaml")
 			}
-			if graph := p.Diagram().Mermaid(); !strings.Contains(graph, startNode+" --> ") {
+			if graph := p.Diagram().Mermaid(); !strings.Contains(graph, process.StartNode+" --> ") {
 				t.Fatalf("the graph has no start:\n%s", graph)
 			}
 			p.Uses()
-			start := Input{ID: "1", Type: p.Start, Time: time.Unix(0, 0), Data: json.RawMessage(`{"id": 1, "order_id": 1, "total": 5}`)}
-			if at := p.Decide("1", &Instance{}, start).After; at.Status == "" || !at.Handled[start.ID] {
+			start := process.Input{ID: "1", Type: p.Start, Time: time.Unix(0, 0), Data: json.RawMessage(`{"id": 1, "order_id": 1, "total": 5}`)}
+			if at := p.Decide("1", &process.Instance{}, start).After; at.Status == "" || !at.Handled[start.ID] {
 				t.Fatalf("the first event starts nothing: %+v", at)
 			}
 		}
@@ -108,11 +110,11 @@ func FuzzParseTests(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		roots, _ := yamlfile.Read(text)
 		for _, root := range roots {
-			if name := find(resolve(root), "file"); name != nil && strings.ContainsAny(name.Value, `/\`) {
-				t.Skip("the test would read a file outside of its folder")
+			if name := yamlfile.Find(yamlfile.Resolve(root), "file"); name != nil && strings.ContainsAny(name.Value, `/\`) {
+				return // the test would read a file outside of its folder
 			}
 		}
-		tests, err := ParseTests(file, text)
+		tests, err := processfile.ParseTests(file, text)
 		if err != nil {
 			checkPlaces(t, err, file)
 		}

@@ -66,7 +66,7 @@ func (n *DiagramNode) caption() string {
 
 // node returns the ID of a state.
 func node(name string) string {
-	if name == toCompleted || name == undoneNode {
+	if name == ToCompleted || name == undoneNode {
 		return startNode // Mermaid has one symbol for the start and all ends
 	}
 	if slices.Contains(mermaidWords, name) {

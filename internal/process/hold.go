@@ -25,7 +25,7 @@ func (d *decider) awaitsOutcome() bool {
 }
 
 // acts reports whether entering the state runs an action.
-func (s *state) acts() bool { return s.do != nil || s.members != nil }
+func (s *State) acts() bool { return s.Do != nil || s.Members != nil }
 
 // startFailed reports whether resume must repeat the start.
 func (i *Instance) startFailed() bool {
@@ -34,17 +34,17 @@ func (i *Instance) startFailed() bool {
 
 // mustWait reports whether the input is handled only after the outcome of an action, or after the failed inputs. r is
 // its reaction, or nil. An event also waits behind an earlier input that waits, unless it undoes the steps in every state.
-func (d *decider) mustWait(s *state, r *reaction) bool {
+func (d *decider) mustWait(s *State, r *Reaction) bool {
 	switch {
 	case !d.awaitsOutcome():
 		return false
-	case r != nil && leadsOn(r.to):
+	case r != nil && leadsOn(r.To):
 		return true
-	case d.in.Type == fired, r != nil && r.common && r.to == toUndo:
+	case d.in.Type == fired, r != nil && r.Common && r.To == ToUndo:
 		return false
-	case d.at.isHalted() && (r == nil || r.to != toUndo):
+	case d.at.isHalted() && (r == nil || r.To != ToUndo):
 		return true
-	case r != nil && r.refused && slices.ContainsFunc(d.at.Failed, func(in Input) bool { return d.completes(in, cmp.Or(r.member, s)) }):
+	case r != nil && r.Refused && slices.ContainsFunc(d.at.Failed, func(in Input) bool { return d.completes(in, cmp.Or(r.Member, s)) }):
 		return true
 	}
 	first := d.nextKept(s)
@@ -52,13 +52,13 @@ func (d *decider) mustWait(s *state, r *reaction) bool {
 }
 
 // completes reports whether an input is an "until" event of a step.
-func (d *decider) completes(in Input, step *state) bool {
+func (d *decider) completes(in Input, step *State) bool {
 	s, _ := d.untilOf(in)
 	return s == step
 }
 
 // leadsOn reports whether the target of a reaction is a state or the completion.
-func leadsOn(to string) bool { return to != "" && to != toUndo }
+func leadsOn(to string) bool { return to != "" && to != ToUndo }
 
 // hold keeps the input until the outcome of an action is known, and no failed input is left.
 func (d *decider) hold() {
@@ -81,7 +81,7 @@ func (d *decider) isKept() bool {
 }
 
 // nextKept returns the index of the first kept input that a state reacts to, or -1.
-func (d *decider) nextKept(s *state) int {
+func (d *decider) nextKept(s *State) int {
 	return slices.IndexFunc(d.at.Kept, func(in Input) bool { return d.process.reactionsTo(d.at, s, in) != nil })
 }
 
@@ -98,7 +98,7 @@ func (d *decider) useKept() {
 		return
 	}
 	for d.usesKept() {
-		s := d.process.state(d.at.State)
+		s := d.process.State(d.at.State)
 		if s == nil {
 			return
 		}

@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -7,18 +7,20 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 // play runs a definition without answering any call by itself. Each line is "TYPE [DATA]", "answer STEP [DATA]",
 // "refuse STEP", "lose STEP", "delay STEP", "pass DURATION", "resume", "undo" or "skip STEP".
-func play(t *testing.T, p *Process, lines ...string) *Trial {
+func play(t *testing.T, p *process.Process, lines ...string) *process.Trial {
 	t.Helper()
-	trial := NewTrial(p, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+	trial := process.NewTrial(p, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	playOn(t, trial, lines...)
 	return trial
 }
 
-func playOn(t *testing.T, trial *Trial, lines ...string) {
+func playOn(t *testing.T, trial *process.Trial, lines ...string) {
 	t.Helper()
 	for _, line := range lines {
 		playLine(t, trial, line)
@@ -26,7 +28,7 @@ func playOn(t *testing.T, trial *Trial, lines ...string) {
 	}
 }
 
-func playLine(t *testing.T, trial *Trial, line string) {
+func playLine(t *testing.T, trial *process.Trial, line string) {
 	t.Helper()
 	var err error
 	switch word, rest, _ := strings.Cut(line, " "); word {
@@ -42,9 +44,9 @@ func playLine(t *testing.T, trial *Trial, line string) {
 		err = trial.Delay(rest)
 	case "pass":
 		d, invalid := time.ParseDuration(rest)
-		err = errors.Join(invalid, trial.pass(d))
-	case ActionResume, ActionUndo, ActionSkip:
-		err = trial.Ask(Asked{Action: word, Step: rest, Why: "test"})
+		err = errors.Join(invalid, trial.Wait(d))
+	case process.ActionResume, process.ActionUndo, process.ActionSkip:
+		err = trial.Ask(process.Asked{Action: word, Step: rest, Why: "test"})
 	default:
 		err = trial.Event(word, json.RawMessage(strings.TrimSuffix(`{"id": 1, `+rest, ", ")+"}"))
 	}
@@ -54,16 +56,16 @@ func playLine(t *testing.T, trial *Trial, line string) {
 }
 
 // checkStored checks that the events, and a snapshot, result in the decider's instance.
-func checkStored(t *testing.T, trial *Trial) {
+func checkStored(t *testing.T, trial *process.Trial) {
 	t.Helper()
-	folded := &Instance{}
+	folded := &process.Instance{}
 	for _, h := range trial.History {
 		if err := folded.Apply(h.Event); err != nil {
 			t.Fatal(err)
 		}
 	}
 	want := asJSON(t, trial.At)
-	read, err := ParseSnapshot(json.RawMessage(want))
+	read, err := process.ParseSnapshot(json.RawMessage(want))
 	if err != nil || asJSON(t, folded) != want || asJSON(t, read) != want {
 		t.Fatalf("%v: the instance is\n%s\nand its events make\n%s", err, want, asJSON(t, folded))
 	}
@@ -71,23 +73,23 @@ func checkStored(t *testing.T, trial *Trial) {
 }
 
 // story returns the history as show prints it.
-func story(trial *Trial) string {
+func story(trial *process.Trial) string {
 	var lines []string
 	for _, h := range trial.History {
-		lines = append(lines, h.Type+": "+Summary(h.Event))
+		lines = append(lines, h.Type+": "+process.Summary(h.Event))
 	}
 	return strings.Join(lines, "\n")
 }
 
 // position returns the state, the status and the open calls, as in "ship running [ship]".
-func position(trial *Trial) string {
+func position(trial *process.Trial) string {
 	return trial.At.State + " " + string(trial.At.Status) + " [" + strings.Join(trial.Calls(), " ") + "]"
 }
 
 // scenario has lines for play, separated by semicolons, and the position and a part of the story after them.
 type scenario struct{ name, lines, position, story string }
 
-func playAll(t *testing.T, p *Process, all []scenario) {
+func playAll(t *testing.T, p *process.Process, all []scenario) {
 	t.Helper()
 	for _, c := range all {
 		t.Run(c.name, func(t *testing.T) {
@@ -154,21 +156,21 @@ func TestStateIsLeftAfterItsCall(t *testing.T) {
 		{"stuck meanwhile", "begun; delivered; pass 1h; answer shipping", "completed completed []", ""},
 		{"a timer", "begun; pass 2h", "shipping stuck [shipping]", ""},
 		{"a timer, then the answer", "begun; pass 2h; answer shipping", "checking running []", ""},
-		{"too many events", "begun; delivered" + strings.Repeat("; noted", maxKept), "shipping stuck [shipping]", "100 events wait"},
+		{"too many events", "begun; delivered" + strings.Repeat("; noted", process.MaxKept), "shipping stuck [shipping]", "100 events wait"},
 	})
 }
 
 func TestCodeLeavesStateAfterItsCall(t *testing.T) {
-	p, err := FromCode(Code{
+	p, err := process.FromCode(process.Code{
 		Name: "p", Start: "begun", On: []string{"delivered"},
-		Key: func(*Input) (string, error) { return "1", nil },
-		Decide: func(_ *Instance, in Input, timer string) (Transition, error) {
+		Key: func(*process.Input) (string, error) { return "1", nil },
+		Decide: func(_ *process.Instance, in process.Input, timer string) (process.Transition, error) {
 			if in.Type == "begun" {
-				return Transition{To: "ship", Do: &Request{SQL: &SQLRequest{Function: "a.b"}}, After: map[string]time.Duration{"late": time.Hour}}, nil
+				return process.Transition{To: "ship", Do: &process.Request{SQL: &process.SQLRequest{Function: "a.b"}}, After: map[string]time.Duration{"late": time.Hour}}, nil
 			} else if in.Type == "delivered" || timer == "late" {
-				return Transition{To: toCompleted}, nil
+				return process.Transition{To: process.ToCompleted}, nil
 			}
-			return Transition{}, nil
+			return process.Transition{}, nil
 		},
 	})
 	if err != nil {
@@ -185,13 +187,13 @@ func TestCodeLeavesStateAfterItsCall(t *testing.T) {
 
 // TestCallOfEarlierStep continues an instance that has left a step before the answer, as earlier releases did.
 func TestCallOfEarlierStep(t *testing.T) {
-	for lines, want := range map[string]Status{
-		"answer invoice; approved": Running, "answer invoice; approved; answer reserve": Completed,
-		"answer invoice; approved; refuse reserve": Undone,
+	for lines, want := range map[string]process.Status{
+		"answer invoice; approved": process.Running, "answer invoice; approved; answer reserve": process.Completed,
+		"answer invoice; approved; refuse reserve": process.Undone,
 	} {
 		trial := play(t, parsed(t, approving), "begun")
 		open := trial.At.Calls
-		trial.At.Calls = map[string]Called{}
+		trial.At.Calls = map[string]process.Called{}
 		if err := trial.Event("reserved", json.RawMessage(`{"id": 1}`)); err != nil {
 			t.Fatal(err)
 		}

@@ -23,8 +23,8 @@ const (
 	Cancelled Status = "cancelled" // ended by an operator; nothing was undone
 )
 
-// reserved begins the types of the events that processes write about themselves.
-const reserved = "process."
+// ReservedPrefix begins the types of the events that processes write about themselves.
+const ReservedPrefix = "process."
 
 // The types of these events. The last five report what happened outside; all others are decisions.
 const (

@@ -9,15 +9,15 @@ import (
 
 // undoWith evaluates the undo of a step again. It sees the columns that the step keeps, and the others as the step has
 // seen them. undoWith returns nil if nothing changes. s may be nil.
-func (d *decider) undoWith(s *state, kept map[string]json.RawMessage) *Undo {
-	if s == nil || s.do == nil || len(kept) == 0 || d.at.undoOf(s.name) < 0 {
+func (d *decider) undoWith(s *State, kept map[string]json.RawMessage) *Undo {
+	if s == nil || s.Do == nil || len(kept) == 0 || d.at.undoOf(s.Name) < 0 {
 		return nil
 	}
-	earlier := maps.Clone(d.at.Undo[d.at.undoOf(s.name)].Earlier)
+	earlier := maps.Clone(d.at.Undo[d.at.undoOf(s.Name)].Earlier)
 	maps.DeleteFunc(earlier, func(name string, _ json.RawMessage) bool { return kept[name] != nil })
 	v := d.values()
-	v.columns = merge(merge(d.at.Columns, earlier), kept)
-	undo := s.do.undoing(s.name, v)
+	v.Columns = merge(merge(d.at.Columns, earlier), kept)
+	undo := s.Do.undoing(s.Name, v)
 	if undo != nil {
 		undo.Earlier = earlier
 	}
@@ -25,12 +25,12 @@ func (d *decider) undoWith(s *state, kept map[string]json.RawMessage) *Undo {
 }
 
 // completeUndo gives the undo of a step what its "until" keeps. The record that leaves the step sets the columns.
-func (d *decider) completeUndo(s *state, kept map[string]json.RawMessage) {
+func (d *decider) completeUndo(s *State, kept map[string]json.RawMessage) {
 	undo := d.undoWith(s, kept)
 	if undo == nil {
 		return
 	}
-	changes := sortedJSON(undo.Request) != sortedJSON(d.at.Undo[d.at.undoOf(s.name)].Request)
+	changes := SortedJSON(undo.Request) != SortedJSON(d.at.Undo[d.at.undoOf(s.Name)].Request)
 	for name := range kept {
 		changes = changes || d.at.Columns[name] != nil // a corrected undo would see the old value
 	}
@@ -41,10 +41,10 @@ func (d *decider) completeUndo(s *state, kept map[string]json.RawMessage) {
 }
 
 // untilOf returns the current step or member that an event completes, with its reaction, or nil.
-func (d *decider) untilOf(in Input) (*state, *reaction) {
-	if s := d.process.state(d.at.State); s != nil {
-		if all := d.process.reactionsTo(d.at, s, in); len(all) > 0 && all[0].completes {
-			return cmp.Or(all[0].member, s), all[0]
+func (d *decider) untilOf(in Input) (*State, *Reaction) {
+	if s := d.process.State(d.at.State); s != nil {
+		if all := d.process.reactionsTo(d.at, s, in); len(all) > 0 && all[0].Completes {
+			return cmp.Or(all[0].Member, s), all[0]
 		}
 	}
 	return nil, nil
@@ -53,23 +53,23 @@ func (d *decider) untilOf(in Input) (*state, *reaction) {
 // feedsUndo reports whether an event has columns for an undo that waits for an open call.
 func (d *decider) feedsUndo(in Input) bool {
 	_, r := d.untilOf(in)
-	return r != nil && len(r.set) > 0 && d.at.withdrawn() != "" && !d.isUndoing() && len(d.at.Kept) < maxKept
+	return r != nil && len(r.Set) > 0 && d.at.withdrawn() != "" && !d.isUndoing() && len(d.at.Kept) < maxKept
 }
 
 // keepForUndo sets the columns of the "until" events that have waited in vain for the end of their step. The first event
 // of a step counts.
 func (d *decider) keepForUndo() {
 	defer func(in Input) { d.in = in }(d.in)
-	seen := map[*state]bool{}
+	seen := map[*State]bool{}
 	for _, in := range slices.Clone(d.at.Kept) {
 		s, r := d.untilOf(in)
-		if r == nil || len(r.set) == 0 || d.at.undoOf(s.name) < 0 {
+		if r == nil || len(r.Set) == 0 || d.at.undoOf(s.Name) < 0 {
 			continue
 		}
 		d.in = in
 		change := Record{Input: in.Type}
 		if !seen[s] {
-			if columns, err := assign(d.process, r.set, d.values()); err != nil {
+			if columns, err := assign(d.process, r.Set, d.values()); err != nil {
 				change.Reason = Printable(err.Error())
 			} else {
 				change.Columns, change.Undo, seen[s] = columns, d.undoWith(s, columns), true

@@ -1,9 +1,11 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 const collecting = `process: p
@@ -53,9 +55,9 @@ func TestCorrectedUndoSeesColumnsOfItsStep(t *testing.T) {
 		`answer collect {"id": "c1"}; paid "payment": "p1"; changed "n": 2`:        `{"charge":"c1","n":1,"payment":"p1"}`,
 	} {
 		trial := play(t, parsed(t, definition), strings.Split(`begun "n": 1, "payment": "old"; `+lines+"; refuse ship; refuse collect", "; ")...)
-		trial.process = parsed(t, strings.Replace(definition, "a.wrong", "a.refund", 1))
-		if playOn(t, trial, "resume"); len(trial.calls) != 1 || sortedJSON(trial.calls[0].Request.SQL.With) != want {
-			t.Errorf("%s: the calls are %s, want %s", lines, asJSON(t, trial.calls), want)
+		trial.Process = parsed(t, strings.Replace(definition, "a.wrong", "a.refund", 1))
+		if playOn(t, trial, "resume"); len(trial.OpenCalls()) != 1 || process.SortedJSON(trial.OpenCalls()[0].Request.SQL.With) != want {
+			t.Errorf("%s: the calls are %s, want %s", lines, asJSON(t, trial.OpenCalls()), want)
 		}
 	}
 }
@@ -71,7 +73,7 @@ func TestUnlessDuringCallUndoesStep(t *testing.T) {
 	} {
 		for _, definition := range []string{collecting, inGroup(collecting)} {
 			trial := play(t, parsed(t, definition), strings.Split("begun; "+lines, "; ")...)
-			if trial.At.Status != Undone || strings.Contains(story(trial), "refunded") != undone {
+			if trial.At.Status != process.Undone || strings.Contains(story(trial), "refunded") != undone {
 				t.Errorf("%s: want the undo: %t\n%s", lines, undone, story(trial))
 			}
 		}
@@ -113,7 +115,7 @@ func TestResumeJudgesStoredAnswer(t *testing.T) {
 		"state.total == 10":                   "ended as undone", // as before keep
 	} {
 		trial := play(t, parsed(t, charging), `begun "total": 10`, `answer charge {"id": "c1", "status": "declined", "amount": 9}`, "resume")
-		trial.process = parsed(t, strings.Replace(charging, "answer.state == 'declined'", when, 1))
+		trial.Process = parsed(t, strings.Replace(charging, "answer.state == 'declined'", when, 1))
 		if playOn(t, trial, "resume"); !strings.Contains(story(trial), want) {
 			t.Errorf("%s: want %q in\n%s", when, want, story(trial))
 		}
@@ -122,11 +124,11 @@ func TestResumeJudgesStoredAnswer(t *testing.T) {
 
 func TestHistorySkipsAnswerWithoutMember(t *testing.T) {
 	p := parsed(t, charging)
-	result := Result{Step: "charge"}
+	result := process.Result{Step: "charge"}
 	p.TakeAnswer(&result, json.RawMessage(`{"state": "paid", "status": "declined"}`))
-	in := &Input{Type: answered, Data: json.RawMessage(asJSON(t, result))}
+	in := &process.Input{Type: process.TypeAnswered, Data: json.RawMessage(asJSON(t, result))}
 	changed := parsed(t, strings.Replace(charging, "answer.state == 'declined'", "has(answer.status)", 1))
-	if same, other := p.lacksAnswer(&Instance{}, in), changed.lacksAnswer(&Instance{}, in); same || !other {
+	if same, other := p.LacksAnswer(&process.Instance{}, in), changed.LacksAnswer(&process.Instance{}, in); same || !other {
 		t.Errorf("skipped with the same conditions: %t; with others: %t", same, other)
 	}
 }
@@ -137,7 +139,7 @@ func TestAnswerWithTextThatPostgresRejects(t *testing.T) {
 		"caf\xe9": "caf\ufffd", `a\u0000`: "a\ufffd", `\ud83dx`: "\ufffdx", `\uDE00\ud83d\ud83d\ude00`: "\ufffd\ufffd😀",
 		`\\u0000 \ud83d\ude00 é`: "",
 	} {
-		result := Result{Step: "charge"}
+		result := process.Result{Step: "charge"}
 		p.TakeAnswer(&result, json.RawMessage(`{"id": "c1", "state": "declined", "message": "`+text+`", "name": "`+text+`"}`))
 		if want == "" {
 			if result.Problem != "" || !strings.Contains(string(result.Answer), text) {

@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -7,15 +7,18 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 // checkFold checks that the row of the fold shows the state of the instance.
-func checkFold(t *testing.T, trial *Trial) {
+func checkFold(t *testing.T, trial *process.Trial) {
 	t.Helper()
 	var row map[string]string
 	for _, h := range trial.History {
 		var err error
-		if row, err = trial.process.nextRow(row, h.Type, h.Data); err != nil {
+		if row, err = trial.Process.NextRow(row, h.Type, h.Data); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -30,7 +33,7 @@ func checkFold(t *testing.T, trial *Trial) {
 }
 
 func TestMistakesOfOptions(t *testing.T) {
-	_, err := Parse("p.yaml", []byte(`process: p
+	_, err := processfile.Parse("p.yaml", []byte(`process: p
 start: begun
 key: data.id
 lock: [data.id]
@@ -50,7 +53,7 @@ states: {open: {after: {1d: {to: waiting_for_lock}}}, waiting_for_lock: {after: 
 }
 
 func TestWarnings(t *testing.T) {
-	all, err := Parse("p.yaml", []byte(`{process: p, start: begun, key: data.id, columns: {charge: text}, states: {open: {on: {done: {to: completed}},
+	all, err := processfile.Parse("p.yaml", []byte(`{process: p, start: begun, key: data.id, columns: {charge: text}, states: {open: {on: {done: {to: completed}},
   do: {http: {service: s, post: "'/'"}, keep: {charge: answer.id}, undo: {http: {service: s, delete: "'/' + state.charge"}}}}}}`))
 	if err != nil {
 		t.Fatal(err)
@@ -65,12 +68,12 @@ func TestWarnings(t *testing.T) {
 
 func TestListingHasEveryOwnType(t *testing.T) {
 	var types []string
-	for _, entry := range Listing() {
+	for _, entry := range processfile.Listing() {
 		if types = append(types, entry.Type); !json.Valid(entry.Versions[0].Schema) {
 			t.Errorf("the schema of %s is no JSON", entry.Type)
 		}
 	}
-	if !slices.Equal(types, OwnTypes()) {
+	if !slices.Equal(types, process.OwnTypes()) {
 		t.Errorf("listed: %v", types)
 	}
 }

@@ -1,9 +1,12 @@
-package process
+package process_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 const conditional = `process: p
@@ -28,10 +31,10 @@ func TestConditionOfStep(t *testing.T) {
 	})
 	broken := parsed(t, strings.Replace(conditional, " || state.n == 0", "", 1))
 	trial := play(t, broken, `begun "n": 0`)
-	if trial.At.Status != Stuck || !strings.Contains(trial.At.Reason, "steps.note.when") {
+	if trial.At.Status != process.Stuck || !strings.Contains(trial.At.Reason, "steps.note.when") {
 		t.Fatal(story(trial))
 	}
-	trial.process = parsed(t, conditional)
+	trial.Process = parsed(t, conditional)
 	if playOn(t, trial, "resume"); position(trial) != "ship running [ship]" {
 		t.Error(story(trial))
 	}
@@ -95,7 +98,7 @@ func TestParallelStepsAreUndone(t *testing.T) {
 		"delay flight; delay hotel; pass 10m; refuse hotel; answer flight": "[car flight hold]",
 	} {
 		trial := play(t, parsed(t, booking), strings.Split(bookingBegun+lines, "; ")...)
-		if got := fmt.Sprint(trial.Undone()); got != want || trial.At.Status != Undone {
+		if got := fmt.Sprint(trial.Undone()); got != want || trial.At.Status != process.Undone {
 			t.Errorf("%s: undone are %s, want %s\n%s", lines, got, want, story(trial))
 		}
 	}
@@ -123,22 +126,22 @@ func TestParallelSteps(t *testing.T) {
 		{"skip of the group", bookingBegun + "skip book", "pay running [pay]", ""},
 	})
 	trial := play(t, parsed(t, booking), `begun "nights": 2`, "answer hotel")
-	if err := trial.Ask(Asked{Action: ActionSkip, Step: "hotel", Why: "test"}); !strings.Contains(fmt.Sprint(err), "hotel has ended") {
+	if err := trial.Ask(process.Asked{Action: process.ActionSkip, Step: "hotel", Why: "test"}); !strings.Contains(fmt.Sprint(err), "hotel has ended") {
 		t.Errorf("skip of a member that has ended: %v", err)
 	}
-	if got := fmt.Sprint(trial.process.Awaits(trial.At)); got != "[car.booked car.refused]" {
+	if got := fmt.Sprint(trial.Process.Awaits(trial.At)); got != "[car.booked car.refused]" {
 		t.Errorf("awaits %s", got)
 	}
-	if playOn(t, trial, "skip car"); len(trial.process.Awaits(trial.At)) != 0 {
-		t.Errorf("awaits %s", trial.process.Awaits(trial.At))
+	if playOn(t, trial, "skip car"); len(trial.Process.Awaits(trial.At)) != 0 {
+		t.Errorf("awaits %s", trial.Process.Awaits(trial.At))
 	}
 }
 
 func TestMovedParallelSteps(t *testing.T) {
 	trial := play(t, parsed(t, booking), `begun "nights": 2`, "answer hotel")
 	renamed := strings.NewReplacer("- book:", "- trip:", "- flight:", "- air:", "- car:", "- rental:").Replace(booking)
-	trial.process = parsed(t, renamed+"moved: {book: trip, flight: air, car: rental}")
-	if !trial.process.Continues("book") || trial.process.Continues("hotel") {
+	trial.Process = parsed(t, renamed+"moved: {book: trip, flight: air, car: rental}")
+	if !trial.Process.Continues("book") || trial.Process.Continues("hotel") {
 		t.Error("an instance can be in a group, and not in a member")
 	}
 	if playOn(t, trial, "answer flight"); position(trial) != "trip running []" {
@@ -205,7 +208,7 @@ func TestMistakesOfConditionsGroupsAndTimes(t *testing.T) {
 		"states: {a: {at: {b: {time: state.t}}}}":                                                          "states.a.at.b does nothing",
 		"states: {a: {at: {b: {time: state.t, to: c}}}}":                                                   `there is no state "c"`,
 	} {
-		_, err := Parse("p.yaml", []byte("{process: p, start: s, key: data.id, columns: {n: bigint, t: timestamptz},\n"+text+"}"))
+		_, err := processfile.Parse("p.yaml", []byte("{process: p, start: s, key: data.id, columns: {n: bigint, t: timestamptz},\n"+text+"}"))
 		if got := fmt.Sprint(err); !strings.HasPrefix(got, "p.yaml:2: ") || !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", text, got, want)
 		}

@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -48,7 +50,7 @@ states:
 		`orders.yaml:14: states.lost.do.emit.a.b.id: CEL, column 1: undeclared reference to 'data'; only key, state can be used here`,
 		`orders.yaml:14: states.lost.do.retry.attempts must be a number from 1 to 1000`,
 	}
-	_, err := Parse("orders.yaml", []byte(text))
+	_, err := processfile.Parse("orders.yaml", []byte(text))
 	problems, ok := errors.AsType[views.Problems](err)
 	if !ok {
 		t.Fatalf("got %v", err)
@@ -73,7 +75,7 @@ states:
 // TestMistakesOfSteps reads single mistakes, each in a definition that is valid otherwise.
 func TestMistakesOfSteps(t *testing.T) {
 	const valid = "process: p\nstart: a.b\nkey: data.id\ncolumns: {n: bigint}\nsteps:\n- one: {emit: {c.d: }, undo: none}\n"
-	if _, err := Parse("p.yaml", []byte(valid)); err != nil {
+	if _, err := processfile.Parse("p.yaml", []byte(valid)); err != nil {
 		t.Fatal(err)
 	}
 	for step, want := range map[string]string{
@@ -90,7 +92,7 @@ func TestMistakesOfSteps(t *testing.T) {
 		`{emit: {c.d: }, undo: none, until: {e.f: }, unless: {e.f: "'x'"}}`:                               `e.f cannot both complete and refuse it`,
 		`{emit: {c.d: ` + strings.Repeat("{a: ", 20) + "key" + strings.Repeat("}", 20) + `}, undo: none}`: `is nested more than 16 deep`,
 	} {
-		_, err := Parse("p.yaml", []byte(strings.Replace(valid, "{emit: {c.d: }, undo: none}", step, 1)))
+		_, err := processfile.Parse("p.yaml", []byte(strings.Replace(valid, "{emit: {c.d: }, undo: none}", step, 1)))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %s", step, err, want)
 		}
@@ -109,7 +111,7 @@ states:
     on:
       c.d: {emit: {e.f: {exact: state.total, given: data.n, id: state.order_id, less: state.total - data.n, more: data.n * 2 + 1, same: data.n == 10, none: data.x.y}}, to: completed}
 `
-	all, err := Parse("p.yaml", []byte(text))
+	all, err := processfile.Parse("p.yaml", []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +120,7 @@ states:
 		{"20", "10.00", `{"exact":20.00,"given":10.00,"id":9007199254740993,"less":10,"more":21,"same":true,"none":null}`},
 		{"123456789012345678.90", "0.5", `{"exact":123456789012345678.90,"given":0.5,"id":9007199254740993,"less":123456789012345678.4,"more":2,"same":false,"none":null}`},
 	} {
-		trial := NewTrial(all[0], time.Unix(0, 0))
+		trial := process.NewTrial(all[0], time.Unix(0, 0))
 		err := errors.Join(trial.Event("a.b", json.RawMessage(`{"id": 1, "order_id": 9007199254740993, "total": `+c.total+`}`)),
 			trial.Event("c.d", json.RawMessage(`{"id": 1, "n": `+c.n+`}`)))
 		last := trial.History[len(trial.History)-1]
@@ -131,7 +133,7 @@ states:
 // TestStuck checks that an instance is stuck, and otherwise as before, if a decision cannot be evaluated.
 func TestStuck(t *testing.T) {
 	p := example(t, "order_fulfilment")
-	trial := NewTrial(p, time.Unix(0, 0))
+	trial := process.NewTrial(p, time.Unix(0, 0))
 	if err := trial.Event(p.Start, json.RawMessage(`{"order_id": 42, "total": 5}`)); err != nil {
 		t.Fatal(err)
 	}
@@ -139,17 +141,17 @@ func TestStuck(t *testing.T) {
 	if err := trial.Event("payment.received", json.RawMessage(`{"order_id": 42, "amount": "five"}`)); err != nil {
 		t.Fatal(err)
 	}
-	if at := trial.At; at.Status != Stuck || at.State != before.State || len(at.Timers) != 3 || !strings.Contains(at.Reason, "payment.received.when: no such overload") {
+	if at := trial.At; at.Status != process.Stuck || at.State != before.State || len(at.Timers) != 3 || !strings.Contains(at.Reason, "payment.received.when: no such overload") {
 		t.Errorf("got %+v", at)
 	}
-	if err := trial.Event("payment.received", json.RawMessage(`{"order_id": 42, "amount": 5}`)); err != nil || trial.At.Status != Stuck {
+	if err := trial.Event("payment.received", json.RawMessage(`{"order_id": 42, "amount": 5}`)); err != nil || trial.At.Status != process.Stuck {
 		t.Errorf("a valid event drops the failed one: %v, %+v", err, trial.At)
 	}
-	if err := trial.Ask(Asked{Action: ActionSkip, Step: before.State, Why: "test"}); err != nil || trial.At.State != "waiting_for_inventory" || trial.At.Reason != "" {
+	if err := trial.Ask(process.Asked{Action: process.ActionSkip, Step: before.State, Why: "test"}); err != nil || trial.At.State != "waiting_for_inventory" || trial.At.Reason != "" {
 		t.Errorf("the valid event does not count after skip: %v, %+v", err, trial.At)
 	}
-	trial = NewTrial(p, time.Unix(0, 0))
-	if err := trial.Event(p.Start, json.RawMessage(`{"order_id": 42, "total": "much"}`)); err != nil || trial.At.Status != Stuck || !strings.Contains(trial.At.Reason, "column total") {
+	trial = process.NewTrial(p, time.Unix(0, 0))
+	if err := trial.Event(p.Start, json.RawMessage(`{"order_id": 42, "total": "much"}`)); err != nil || trial.At.Status != process.Stuck || !strings.Contains(trial.At.Reason, "column total") {
 		t.Errorf("an instance with a wrong total: %v, %+v", err, trial.At)
 	}
 }
@@ -165,7 +167,7 @@ states:
       c.d: [{when: "data.a > 1 && data.b != ';'", to: two}, {stuck: "'why'"}]
   two: {after: {1h: {to: completed}}}
 `
-	all, err := Parse("p.yaml", []byte(text))
+	all, err := processfile.Parse("p.yaml", []byte(text))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -184,11 +186,11 @@ states:
 
 func TestAliases(t *testing.T) {
 	const valid = "process: p\nstart: a.b\nkey: data.id\nsteps:\n- one: &step {emit: {c.d: }, undo: none}\n- two: "
-	if p := parsed(t, valid+"*step"); len(p.states) != 2 || p.states[1].do.emit[0].typ != "c.d" {
-		t.Errorf("the alias is not followed: %+v", p.states)
+	if p := parsed(t, valid+"*step"); len(p.States) != 2 || p.States[1].Do.Emit[0].Type != "c.d" {
+		t.Errorf("the alias is not followed: %+v", p.States)
 	}
 	for _, step := range []string{"&self {undo: *self}", manyAliases()} {
-		if _, err := Parse("p.yaml", []byte(valid+step)); err == nil || !strings.HasPrefix(err.Error(), "p.yaml:6: YAML: the alias *") {
+		if _, err := processfile.Parse("p.yaml", []byte(valid+step)); err == nil || !strings.HasPrefix(err.Error(), "p.yaml:6: YAML: the alias *") {
 			t.Errorf("%s: %v", step, err)
 		}
 	}

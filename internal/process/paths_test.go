@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -8,12 +8,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 // choice is something that can happen to an instance at some point.
 type choice struct {
 	name string
-	do   func(*Trial) error
+	do   func(*process.Trial) error
 }
 
 // samples are the events that the services of the examples can send. Each comes at most once on a path.
@@ -26,22 +29,22 @@ var samples = map[string][]string{
 }
 
 // choices returns everything that can happen next. Events also come early, when only a later state awaits them.
-func choices(t *Trial, had []string) (all []choice) {
+func choices(t *process.Trial, had []string) (all []choice) {
 	for _, step := range t.Calls() {
 		all = append(all,
-			choice{step + " answered", func(t *Trial) error { return t.Answer(step, json.RawMessage(`{"id": "x"}`)) }},
-			choice{step + " refused", func(t *Trial) error { return t.Refuse(step, "no", false) }},
-			choice{step + " not answered", func(t *Trial) error { return t.Refuse(step, "silence", true) }})
+			choice{step + " answered", func(t *process.Trial) error { return t.Answer(step, json.RawMessage(`{"id": "x"}`)) }},
+			choice{step + " refused", func(t *process.Trial) error { return t.Refuse(step, "no", false) }},
+			choice{step + " not answered", func(t *process.Trial) error { return t.Refuse(step, "silence", true) }})
 	}
-	for _, typ := range t.process.Types() {
+	for _, typ := range t.Process.Types() {
 		for _, data := range samples[typ] {
 			if name := typ + " " + data; !slices.Contains(had, name) {
-				all = append(all, choice{name, func(t *Trial) error { return t.Event(typ, json.RawMessage(data)) }})
+				all = append(all, choice{name, func(t *process.Trial) error { return t.Event(typ, json.RawMessage(data)) }})
 			}
 		}
 	}
 	if due := t.At.Due(); due != nil {
-		all = append(all, choice{"timer", func(t *Trial) error { return t.pass(due.Sub(t.Now)) }})
+		all = append(all, choice{"timer", func(t *process.Trial) error { return t.Wait(due.Sub(t.Now)) }})
 	}
 	return all
 }
@@ -56,7 +59,7 @@ func TestEveryPath(t *testing.T) {
 			seen := map[string]bool{}
 			var follow func(path []choice, had []string)
 			follow = func(path []choice, had []string) {
-				trial := NewTrial(p, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+				trial := process.NewTrial(p, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 				if err := trial.Event(p.Start, json.RawMessage(`{"order_id": 42, "total": 100.00}`)); err != nil {
 					t.Fatal(err)
 				}
@@ -77,7 +80,7 @@ func TestEveryPath(t *testing.T) {
 				if len(next) == 0 {
 					paths++
 					ends[string(trial.At.Status)]++
-					if trial.At.Status != Stuck || trial.At.Reason == "" {
+					if trial.At.Status != process.Stuck || trial.At.Reason == "" {
 						t.Fatalf("%s: the instance waits for nothing, in %s", strings.Join(had, ", "), trial.At.State)
 					}
 				}
@@ -87,7 +90,7 @@ func TestEveryPath(t *testing.T) {
 			}
 			follow(nil, nil)
 			t.Logf("%d situations, %d ends: %v", len(seen), paths, ends)
-			if ends[p.endings[Completed].name] == 0 || ends[p.endings[Undone].name] == 0 {
+			if ends[p.Endings[process.Completed].Name] == 0 || ends[p.Endings[process.Undone].Name] == 0 {
 				t.Errorf("not every end is reached: %v", ends)
 			}
 		})
@@ -95,8 +98,8 @@ func TestEveryPath(t *testing.T) {
 }
 
 // situationOf returns what determines everything that can follow, and what checkHistory checks.
-func situationOf(t *Trial, had []string) string {
-	at := t.At.clone()
+func situationOf(t *process.Trial, had []string) string {
+	at := t.At.Clone()
 	at.Version, at.Handled, at.Since, at.Kept, at.Calls = 0, nil, time.Time{}, nil, nil
 	timers := []string{}
 	for name := range at.Timers {
@@ -114,7 +117,7 @@ func situationOf(t *Trial, had []string) string {
 }
 
 // checkHistory checks what must hold at every point.
-func checkHistory(t *testing.T, trial *Trial, had []string) {
+func checkHistory(t *testing.T, trial *process.Trial, had []string) {
 	checkFold(t, trial)
 	t.Helper()
 	fail := func(format string, args ...any) {
@@ -124,7 +127,7 @@ func checkHistory(t *testing.T, trial *Trial, had []string) {
 		}
 		t.Fatalf("%s: %s", strings.Join(had, ", "), fmt.Sprintf(format, args...))
 	}
-	again := &Instance{}
+	again := &process.Instance{}
 	for _, h := range trial.History {
 		if err := again.Apply(h.Event); err != nil {
 			fail("%v", err)
@@ -138,14 +141,14 @@ func checkHistory(t *testing.T, trial *Trial, had []string) {
 	steps := map[string]string{}
 	undoing := map[string]int{}
 	for _, h := range trial.History {
-		var r Record
-		var result Result
-		if strings.HasPrefix(h.Type, reserved) {
+		var r process.Record
+		var result process.Result
+		if strings.HasPrefix(h.Type, process.ReservedPrefix) {
 			if err := json.Unmarshal(h.Data, &r); err != nil {
 				fail("%v", err)
 			}
 		}
-		if h.Type == refused {
+		if h.Type == process.TypeRefused {
 			if err := json.Unmarshal(h.Data, &result); err != nil {
 				fail("%v", err)
 			}
@@ -168,15 +171,15 @@ func checkHistory(t *testing.T, trial *Trial, had []string) {
 			fail("%s is undone %d times, refused %t", step, n, refusals[step])
 		}
 	}
-	if trial.At.Status != Undone {
+	if trial.At.Status != process.Undone {
 		return
 	}
 	for _, step := range slices.Backward(begun) {
-		if s := trial.process.state(step); s.do.undo != nil && !refusals[step] {
+		if s := trial.Process.State(step); s.Do.Undo != nil && !refusals[step] {
 			outcome = append(outcome, step)
 		}
 	}
-	calls := slices.DeleteFunc(trial.Undone(), func(step string) bool { return trial.process.state(step).do.emit != nil })
+	calls := slices.DeleteFunc(trial.Undone(), func(step string) bool { return trial.Process.State(step).Do.Emit != nil })
 	if !slices.Equal(calls, outcome) {
 		fail("undone are %v, want %v", calls, outcome)
 	}
@@ -192,13 +195,13 @@ func asJSON(t *testing.T, v any) string {
 }
 
 // example returns a process of testdata.
-func example(t testing.TB, name string) *Process {
+func example(t testing.TB, name string) *process.Process {
 	t.Helper()
 	text, err := os.ReadFile("testdata/" + name + ".yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := Parse(name+".yaml", text)
+	all, err := processfile.Parse(name+".yaml", text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -213,7 +216,7 @@ func TestFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		tests, err := ParseTests(file, text)
+		tests, err := processfile.ParseTests(file, text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -228,23 +231,20 @@ func TestFiles(t *testing.T) {
 // TestRepeatedInput checks that an input that was handled changes nothing, and that a decision is the same each time.
 func TestRepeatedInput(t *testing.T) {
 	p := example(t, "order_fulfilment")
-	in := Input{ID: "1", Type: p.Start, Time: time.Unix(0, 0).UTC(), Data: json.RawMessage(`{"order_id": 42, "total": 5}`)}
-	first := p.Decide("42", &Instance{}, in)
-	if again := p.Decide("42", &Instance{}, in); asJSON(t, first) != asJSON(t, again) || len(first.Events) == 0 {
+	in := process.Input{ID: "1", Type: p.Start, Time: time.Unix(0, 0).UTC(), Data: json.RawMessage(`{"order_id": 42, "total": 5}`)}
+	first := p.Decide("42", &process.Instance{}, in)
+	if again := p.Decide("42", &process.Instance{}, in); asJSON(t, first) != asJSON(t, again) || len(first.Events) == 0 {
 		t.Errorf("%s\nthen\n%s", asJSON(t, first), asJSON(t, again))
 	}
-	if other := p.Decide("43", &Instance{}, in); other.Events[0].ID == first.Events[0].ID {
+	if other := p.Decide("43", &process.Instance{}, in); other.Events[0].ID == first.Events[0].ID {
 		t.Error("events of two instances have the same ID")
 	}
 	if made := p.Decide("42", first.After, in); len(made.Events) != 0 || made.After.Version != first.After.Version {
 		t.Errorf("an input that was handled causes %+v", made)
 	}
-	ignored := Input{ID: "2", Type: "order.confirmed", Data: in.Data}
+	ignored := process.Input{ID: "2", Type: "order.confirmed", Data: in.Data}
 	made := p.Decide("42", first.After, ignored)
-	if len(made.Events) != 1 || made.Events[0].Type != heard || len(p.Decide("42", made.After, ignored).Events) != 0 {
+	if len(made.Events) != 1 || made.Events[0].Type != process.TypeHeard || len(p.Decide("42", made.After, ignored).Events) != 0 {
 		t.Errorf("an ignored event causes %+v", made.Events)
 	}
 }
-
-// pass lets time pass, without answering calls.
-func (t *Trial) pass(d time.Duration) error { return t.passUntil(t.Now.Add(d)) }

@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
@@ -10,23 +10,24 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 // record runs lines as play does, and returns the instance as the event store has it.
-func record(t *testing.T, p *Process, lines string) *Recording {
+func record(t *testing.T, p *process.Process, lines string) *process.Recording {
 	t.Helper()
-	trial, r := NewTrial(p, time.Date(2025, 12, 31, 0, 0, 0, 0, time.UTC)), &Recording{Key: "1"}
+	trial, r := process.NewTrial(p, time.Date(2025, 12, 31, 0, 0, 0, 0, time.UTC)), &process.Recording{Key: "1"}
 	for line := range strings.SplitSeq(lines, "; ") {
 		if typ, data, _ := strings.Cut(line, " "); slices.Contains(p.Types(), typ) {
 			data = strings.TrimSuffix(`{"id": 1, `+data, ", ") + "}"
-			r.Inputs = append(r.Inputs, Input{ID: "input-" + strconv.Itoa(trial.inputs+1), Type: typ, Time: trial.Now, Data: json.RawMessage(data)})
+			r.Inputs = append(r.Inputs, process.Input{ID: "input-" + strconv.Itoa(trial.Inputs()+1), Type: typ, Time: trial.Now, Data: json.RawMessage(data)})
 		}
 		playOn(t, trial, line)
 	}
 	for n, h := range trial.History {
 		r.Events = append(r.Events, eventstore.Recorded{Event: h.Event, Version: int64(n + 1)})
-		if IsInput(h.Type) {
-			r.Inputs = append(r.Inputs, Input{ID: trial.History[n+1].CausationID, Type: h.Type, Time: h.Time, Data: h.Data})
+		if process.IsInput(h.Type) {
+			r.Inputs = append(r.Inputs, process.Input{ID: trial.History[n+1].CausationID, Type: h.Type, Time: h.Time, Data: h.Data})
 		}
 	}
 	return r

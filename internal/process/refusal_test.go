@@ -1,9 +1,11 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 const declining = `process: p
@@ -46,18 +48,18 @@ func TestUnusableAnswerHoldsEvents(t *testing.T) {
 	if got := position(trial); got != "charging stuck []" {
 		t.Fatal(story(trial))
 	}
-	trial.process = parsed(t, strings.Replace(waiting, "answer.failed", "has(answer.failed)", 1))
-	if playOn(t, trial, "resume"); trial.At.Status != Completed {
+	trial.Process = parsed(t, strings.Replace(waiting, "answer.failed", "has(answer.failed)", 1))
+	if playOn(t, trial, "resume"); trial.At.Status != process.Completed {
 		t.Errorf("with a corrected condition:\n%s", story(trial))
 	}
 
 	trial = play(t, parsed(t, waiting), "begun")
-	result := Result{Call: trial.calls[0].ID.String(), Step: "charging"}
-	trial.process.TakeAnswer(&result, json.RawMessage("<html>"))
-	if err := trial.append(answered, result); err != nil {
+	result := process.Result{Call: trial.OpenCalls()[0].ID.String(), Step: "charging"}
+	trial.Process.TakeAnswer(&result, json.RawMessage("<html>"))
+	if err := trial.Append(process.TypeAnswered, result); err != nil {
 		t.Fatal(err)
 	}
-	if playOn(t, trial, "paid", "resume"); trial.At.Status != Stuck || !strings.Contains(trial.At.Reason, "it is no JSON") {
+	if playOn(t, trial, "paid", "resume"); trial.At.Status != process.Stuck || !strings.Contains(trial.At.Reason, "it is no JSON") {
 		t.Errorf("with an answer that is no JSON:\n%s", story(trial))
 	}
 }
@@ -70,11 +72,11 @@ func TestOnlyCheckedMembersOfAnswerAreStored(t *testing.T) {
 		`answer.items.exists(i, !i.ok)`:                `{"items":[{"ok":true}]}`,
 		`answer.n > 1 && answer.status.code == 1`:      `{"n":12345678901234567890,"status":"x"}`,
 		`coalesce(answer.card.brand, answer.no) == ''`: `{"card":{"brand":"v"}}`,
-		`answer['status'] == 'declined'`:               sortedJSON(json.RawMessage(answer)),
+		`answer['status'] == 'declined'`:               process.SortedJSON(json.RawMessage(answer)),
 	} {
 		p := parsed(t, `{process: p, start: begun, key: data.id, steps: [{one: {sql: {function: a.b}, undo: none, refuse: {when: "`+when+`"}}}]}`)
-		result := Result{Step: "one"}
-		if p.TakeAnswer(&result, json.RawMessage(answer)); sortedJSON(result.Answer) != want || result.Problem != "" {
+		result := process.Result{Step: "one"}
+		if p.TakeAnswer(&result, json.RawMessage(answer)); process.SortedJSON(result.Answer) != want || result.Problem != "" {
 			t.Errorf("%s: got %s %s, want %s", when, result.Answer, result.Problem, want)
 		}
 	}

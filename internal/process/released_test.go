@@ -1,15 +1,13 @@
-package process
+package process_test
 
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
 	"strings"
 	"testing"
 
-	"github.com/google/uuid"
-
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 // TestReleasedInstancesContinue reads events of format 1 and snapshots, made by release 5451cac for released.yaml.
@@ -27,34 +25,30 @@ func TestReleasedInstancesContinue(t *testing.T) {
 	for line := range strings.Lines(readFile(t, "testdata/released.jsonl")) {
 		var stored struct {
 			Inputs   string
-			Events   []Happened
+			Events   []process.Happened
 			Snapshot json.RawMessage
 		}
 		if err := json.Unmarshal([]byte(line), &stored); err != nil {
 			t.Fatal(err)
 		}
-		folded := &Instance{}
+		folded := &process.Instance{}
 		for _, h := range stored.Events {
 			if err := folded.Apply(h.Event); err != nil {
 				t.Fatal(err)
 			}
 		}
-		read, err := ParseSnapshot(stored.Snapshot)
+		read, err := process.ParseSnapshot(stored.Snapshot)
 		if err != nil {
 			t.Fatal(err)
 		}
 		c := continuations[stored.Inputs]
 		delete(continuations, stored.Inputs)
-		for _, at := range []*Instance{folded, read} {
-			if got, want := releasedJSON(at), sortedJSON(stored.Snapshot); got != want {
+		for _, at := range []*process.Instance{folded, read} {
+			if got, want := releasedJSON(at), process.SortedJSON(stored.Snapshot); got != want {
 				t.Errorf("%s: the instance is\n%s\nand was\n%s", stored.Inputs, got, want)
 			}
-			trial := NewTrial(example(t, "released"), at.Since)
-			trial.At, trial.key, trial.inputs = at, "1", len(stored.Events)
-			maps.Copy(trial.timers, at.Timers)
-			for id, call := range at.Calls {
-				trial.calls = append(trial.calls, Call{ID: uuid.MustParse(id), Step: call.Step, Undo: call.Undo})
-			}
+			trial := process.NewTrial(example(t, "released"), at.Since)
+			trial.Continue("1", at, len(stored.Events))
 			for line := range strings.SplitSeq(c.lines, "; ") {
 				playLine(t, trial, line)
 			}
@@ -69,13 +63,13 @@ func TestReleasedInstancesContinue(t *testing.T) {
 }
 
 // releasedJSON returns the JSON of an instance without the members that later releases derive from the same events.
-func releasedJSON(at *Instance) string {
-	at = at.clone()
+func releasedJSON(at *process.Instance) string {
+	at = at.Clone()
 	at.Start.CorrelationID = ""
 	for n := range at.Undo {
 		at.Undo[n].Earlier = nil
 	}
-	return sortedJSON(at)
+	return process.SortedJSON(at)
 }
 
 func TestNewerFormatIsRefused(t *testing.T) {
@@ -85,16 +79,16 @@ func TestNewerFormatIsRefused(t *testing.T) {
 		t.Errorf("the record is %s", data)
 	}
 	for _, data := range []string{`{"format": 3, "unknown": 1}`, `{"format": 3, "timers": []}`} {
-		at := trial.At.clone()
-		if err := at.Apply(eventstore.Event{Type: heard, Data: json.RawMessage(data), CausationID: "newer"}); (err != nil) != strings.Contains(data, "timers") {
+		at := trial.At.Clone()
+		if err := at.Apply(eventstore.Event{Type: process.TypeHeard, Data: json.RawMessage(data), CausationID: "newer"}); (err != nil) != strings.Contains(data, "timers") {
 			t.Errorf("%s: %v", data, err)
 		}
-		at, err := ParseSnapshot(json.RawMessage(asJSON(t, at)))
+		at, err := process.ParseSnapshot(json.RawMessage(asJSON(t, at)))
 		if err != nil {
 			t.Fatal(err)
 		}
-		made := p.Decide("1", at, Input{ID: "next", Type: "withdrawn"})
-		if after := made.After; len(made.Events) != 1 || after.Status != Stuck || len(after.Failed) != 1 ||
+		made := p.Decide("1", at, process.Input{ID: "next", Type: "withdrawn"})
+		if after := made.After; len(made.Events) != 1 || after.Status != process.Stuck || len(after.Failed) != 1 ||
 			!strings.Contains(after.Reason, "events of format 3, and this release reads formats 1 to 2") {
 			t.Errorf("%s: the next input results in %+v", data, after)
 		}

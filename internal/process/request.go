@@ -8,46 +8,46 @@ import (
 )
 
 // request evaluates an action.
-func (a *action) request(v *values) (*Request, error) {
+func (a *Action) request(v *Values) (*Request, error) {
 	rows, err := a.rowValues(v)
 	if err != nil {
 		return nil, err
 	}
 	switch {
-	case a.http != nil:
-		path, err := a.http.path.string(v)
+	case a.HTTP != nil:
+		path, err := a.HTTP.Path.string(v)
 		if err != nil {
 			return nil, err
 		}
-		made := &HTTPRequest{Service: a.http.service, Method: a.http.method, Path: path}
-		if a.http.body != nil {
-			made.Body, err = a.http.body.json(v)
+		made := &HTTPRequest{Service: a.HTTP.Service, Method: a.HTTP.Method, Path: path}
+		if a.HTTP.Body != nil {
+			made.Body, err = a.HTTP.Body.JSON(v)
 		}
 		return &Request{HTTP: made, Rows: rows}, err
-	case a.sql != nil:
-		with, err := a.sql.with.json(v)
-		return &Request{SQL: &SQLRequest{Function: a.sql.function, With: with}, Rows: rows}, err
+	case a.SQL != nil:
+		with, err := a.SQL.With.JSON(v)
+		return &Request{SQL: &SQLRequest{Function: a.SQL.Function, With: with}, Rows: rows}, err
 	}
-	events, err := evaluateEvents(a.emit, v)
+	events, err := evaluateEvents(a.Emit, v)
 	return &Request{Emit: events}, err
 }
 
 // assign evaluates the new values of columns. All expressions see the values from before.
-func assign(p *Process, all []*assignment, v *values) (map[string]json.RawMessage, error) {
+func assign(p *Process, all []*Assignment, v *Values) (map[string]json.RawMessage, error) {
 	if len(all) == 0 {
 		return nil, nil
 	}
 	columns := map[string]json.RawMessage{}
 	var errs []error
 	for _, a := range all {
-		value, err := a.value.json(v)
+		value, err := a.Value.json(v)
 		if err == nil {
-			if value, err = columnJSON(&p.column(a.column).Type, value); err != nil {
-				err = fmt.Errorf("%s: %w", a.value.what, err)
+			if value, err = p.ColumnJSON(&p.Column(a.Column).Type, value); err != nil {
+				err = fmt.Errorf("%s: %w", a.Value.What, err)
 			}
 		}
 		errs = append(errs, err)
-		columns[a.column] = value
+		columns[a.Column] = value
 	}
 	return columns, errors.Join(errs...)
 }

@@ -44,7 +44,7 @@ func (d *decider) endRepetition() {
 // resumeState leaves a step that has ended. If no input was repeated and all timers have fired, it starts those again
 // that have a duration.
 func (d *decider) resumeState(repeated bool) error {
-	switch s := d.process.state(d.at.State); {
+	switch s := d.process.State(d.at.State); {
 	case d.hasEnded(s):
 		return d.proceed(s, Record{})
 	case s == nil || repeated || len(d.at.Timers) > 0:
@@ -62,19 +62,19 @@ func (d *decider) resumeState(repeated bool) error {
 // allowsSkip returns an error unless the instance is in a step of that name, or in the group of one that has not ended.
 // In a state, only a failed input can be skipped.
 func (p *Process) allowsSkip(at *Instance, step string) error {
-	s, m := p.state(p.currentName(at.State)), p.state(step)
+	s, m := p.State(p.currentName(at.State)), p.State(step)
 	switch {
-	case m != nil && m.group != nil && m.group == s:
+	case m != nil && m.Group != nil && m.Group == s:
 		if !p.isOpen(at, step) {
-			return fmt.Errorf("%s has ended or has not begun; skip another step of %s, or %s as a whole", step, s.name, s.name)
+			return fmt.Errorf("%s has ended or has not begun; skip another step of %s, or %s as a whole", step, s.Name, s.Name)
 		}
 	case p.currentName(at.State) != step:
 		return fmt.Errorf("the instance is at %s, not at %q", at.State, step)
-	case (p.code != nil || s != nil && s.next == "") && at.isHalted():
+	case (p.code != nil || s != nil && s.Next == "") && at.isHalted():
 		if at.startFailed() || at.Failed[0].Type == locked {
 			return errors.New("the instance could not begin; correct the definition and resume it, or use undo or cancel")
 		}
-	case s == nil || s.next == "":
+	case s == nil || s.Next == "":
 		return fmt.Errorf("%s is a state, and no step follows it; append an event that it waits for, or use undo or cancel", at.State)
 	}
 	return nil
@@ -99,17 +99,17 @@ func (p *Process) isAnswerTo(step string, in Input) bool {
 
 // skipStep leaves the current step or group, whatever it waits for, or ends one member of the group.
 func (d *decider) skipStep(step string) error {
-	s := d.process.state(step)
+	s := d.process.State(step)
 	switch {
-	case s != nil && s.group != nil:
+	case s != nil && s.Group != nil:
 		return d.skipMember(s)
-	case s == nil || s.next == "":
+	case s == nil || s.Next == "":
 		d.skipInput(step)
 		return nil
 	}
-	for _, m := range s.members {
-		if d.process.isOpen(d.at, m.name) {
-			d.abandon(m.name)
+	for _, m := range s.Members {
+		if d.process.isOpen(d.at, m.Name) {
+			d.abandon(m.Name)
 		}
 	}
 	if d.abandon(step); d.at.isHalted() && d.nextKept(s) >= 0 { // the kept events come before the next step
@@ -132,13 +132,13 @@ func (d *decider) skipInput(state string) {
 }
 
 // skipMember ends a member of the current group. What has made the instance stuck in other members is tried again.
-func (d *decider) skipMember(m *state) error {
-	failed := slices.DeleteFunc(slices.Clone(d.at.Failed), func(in Input) bool { return d.process.isAnswerTo(m.name, in) })
-	d.abandon(m.name)
-	d.record(moved, Record{Finished: m.name, Status: Running})
+func (d *decider) skipMember(m *State) error {
+	failed := slices.DeleteFunc(slices.Clone(d.at.Failed), func(in Input) bool { return d.process.isAnswerTo(m.Name, in) })
+	d.abandon(m.Name)
+	d.record(moved, Record{Finished: m.Name, Status: Running})
 	d.repeat(failed)
-	if d.useKept(); d.at.State == m.group.name && d.at.Status == Running && d.hasEnded(m.group) {
-		return d.proceed(m.group, Record{})
+	if d.useKept(); d.at.State == m.Group.Name && d.at.Status == Running && d.hasEnded(m.Group) {
+		return d.proceed(m.Group, Record{})
 	}
 	return nil
 }

@@ -127,8 +127,8 @@ func (p *Process) lacksAnswer(at *Instance, in *Input) bool {
 	if in.Type != answered || json.Unmarshal(in.Data, &r) != nil || at.Calls[r.Call].Undo {
 		return false
 	}
-	s := p.state(p.currentName(r.Step))
-	return s.checksAnswer() && (r.Answer == nil && r.Problem == "" || r.lacks(s.do.answerPaths) != "")
+	s := p.State(p.currentName(r.Step))
+	return s.checksAnswer() && (r.Answer == nil && r.Problem == "" || r.lacks(s.Do.AnswerPaths) != "")
 }
 
 // trimCommon removes the elements with which both lists begin and end.
@@ -146,7 +146,7 @@ func trimCommon(a, b []string) (_, _ []string) {
 func effectsOf(e eventstore.Event) []string {
 	var r Record
 	if !IsDecision(e.Type) || json.Unmarshal(e.Data, &r) != nil {
-		return []string{"emitted " + e.Type + " " + sortedJSON(e.Data)}
+		return []string{"emitted " + e.Type + " " + SortedJSON(e.Data)}
 	}
 	if r.Upgraded { // a changed definition would add this to every decision
 		return nil
@@ -156,13 +156,13 @@ func effectsOf(e eventstore.Event) []string {
 		effects = append(effects, r.timers()...)
 	}
 	if r.Undo != nil {
-		effects = append(effects, "to undo: "+sortedJSON(r.Undo.Request))
+		effects = append(effects, "to undo: "+SortedJSON(r.Undo.Request))
 	}
 	return effects
 }
 
-// sortedJSON returns compact JSON with sorted keys, because Postgres does not keep their order.
-func sortedJSON(v any) string {
+// SortedJSON returns compact JSON with sorted keys, because Postgres does not keep their order.
+func SortedJSON(v any) string {
 	text, err := json.Marshal(v)
 	var plain any
 	if err == nil {

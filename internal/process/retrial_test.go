@@ -1,4 +1,4 @@
-package process
+package process_test
 
 import (
 	"bytes"
@@ -10,17 +10,19 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/eventstore"
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 // changedFulfilment returns the example with one text replaced.
-func changedFulfilment(t *testing.T, old, with string) *Process {
+func changedFulfilment(t *testing.T, old, with string) *process.Process {
 	t.Helper()
 	const file = "../../examples/shop/processes/order_fulfilment.yaml"
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, err := Parse(file, bytes.Replace(text, []byte(old), []byte(with), 1))
+	all, err := processfile.Parse(file, bytes.Replace(text, []byte(old), []byte(with), 1))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,19 +30,19 @@ func changedFulfilment(t *testing.T, old, with string) *Process {
 }
 
 // latePayment records an instance that keeps an event, is reminded twice, and is then paid.
-func latePayment(p *Process) *Recording {
-	r, at := &Recording{Key: "42"}, &Instance{}
+func latePayment(p *process.Process) *process.Recording {
+	r, at := &process.Recording{Key: "42"}, &process.Instance{}
 	for i, in := range []struct {
 		day       int
 		typ, data string
 	}{
 		{0, "order.confirmed", `{"order_id": 42, "total": 10}`},
 		{1, "stock.refused", `{"order_id": 42, "reason": "sold: \"out\"\n"}`},
-		{2, fired, `{"timer": "2d/1"}`},
-		{5, fired, `{"timer": "5d/1"}`},
+		{2, process.TypeFired, `{"timer": "2d/1"}`},
+		{5, process.TypeFired, `{"timer": "5d/1"}`},
 		{6, "payment.received", `{"order_id": 42, "amount": 10}`},
 	} {
-		r.Inputs = append(r.Inputs, Input{ID: fmt.Sprint(i), Type: in.typ, Data: json.RawMessage(in.data), Time: time.Date(2026, 3, 1+in.day, 0, 0, 0, 0, time.UTC)})
+		r.Inputs = append(r.Inputs, process.Input{ID: fmt.Sprint(i), Type: in.typ, Data: json.RawMessage(in.data), Time: time.Date(2026, 3, 1+in.day, 0, 0, 0, 0, time.UTC)})
 		made := p.Decide(r.Key, at, r.Inputs[i])
 		for _, e := range made.Events {
 			r.Events = append(r.Events, eventstore.Recorded{Event: e, Version: int64(len(r.Events) + 1)})
@@ -76,7 +78,7 @@ func TestAsTest(t *testing.T) {
 	if err != nil || !strings.Contains(text, `after: "72h0m0s"`) || !strings.Contains(text, `"status":"undone"`) {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	tests, err := ParseTests("recorded.yaml", []byte(text))
+	tests, err := processfile.ParseTests("recorded.yaml", []byte(text))
 	if err == nil {
 		_, err = tests[0].Run()
 	}

@@ -11,19 +11,19 @@ import (
 // ErrNoRow means that a row that a call reads does not exist.
 var ErrNoRow = errors.New("has no row with the key")
 
-// rowSource is an entry of "rows": the row of a table that has a key.
-type rowSource struct {
-	name, table string
-	line        int
-	key         *expression
+// RowSource is an entry of "rows": the row of a table that has a key.
+type RowSource struct {
+	Name, Table string
+	Line        int
+	Key         *Expression
 }
 
-// rowColumn is a value of a call that names a column of a row, as in rows.customer.email.
-type rowColumn struct {
-	source  *rowSource
-	line    int
-	column  string
-	members []string // within a JSON column
+// RowColumn is a value of a call that names a column of a row, as in rows.customer.email.
+type RowColumn struct {
+	Source  *RowSource
+	Line    int
+	Column  string
+	Members []string // within a JSON column
 }
 
 // RowValue describes a value that a request takes from a row when the call is made. It does not contain the value, so
@@ -56,35 +56,35 @@ func (v *RowValue) KeyTexts() (texts []string) {
 func (v *RowValue) NoRow() error { return fmt.Errorf("%s %w %s", v.Table, ErrNoRow, v.Key) }
 
 // data returns the template of a call's body or arguments, or nil.
-func (a *action) data() *template {
+func (a *Action) data() *Template {
 	switch {
-	case a.http != nil:
-		return a.http.body
-	case a.sql != nil:
-		return a.sql.with
+	case a.HTTP != nil:
+		return a.HTTP.Body
+	case a.SQL != nil:
+		return a.SQL.With
 	}
 	return nil
 }
 
 // rowColumns calls visit for each value that names a column of a row. at is the path of the template.
-func (t *template) rowColumns(at []string, visit func(at []string, c *rowColumn)) {
+func (t *Template) rowColumns(at []string, visit func(at []string, c *RowColumn)) {
 	if t == nil {
 		return
 	}
-	if t.row != nil {
-		visit(at, t.row)
+	if t.Row != nil {
+		visit(at, t.Row)
 	}
-	for _, m := range t.members {
-		m.rowColumns(append(slices.Clip(at), m.name), visit)
+	for _, m := range t.Members {
+		m.rowColumns(append(slices.Clip(at), m.Name), visit)
 	}
 }
 
 // rowValues evaluates the keys of the rows that a call reads.
-func (a *action) rowValues(v *values) (all []RowValue, err error) {
-	a.data().rowColumns(nil, func(at []string, c *rowColumn) {
+func (a *Action) rowValues(v *Values) (all []RowValue, err error) {
+	a.data().rowColumns(nil, func(at []string, c *RowColumn) {
 		if err == nil {
-			value := RowValue{At: at, Table: c.source.table, Column: c.column, Members: c.members}
-			value.Key, err = c.source.key.json(v)
+			value := RowValue{At: at, Table: c.Source.Table, Column: c.Column, Members: c.Members}
+			value.Key, err = c.Source.Key.json(v)
 			all = append(all, value)
 		}
 	})
@@ -122,7 +122,7 @@ func replaceAt(data json.RawMessage, path []string, value json.RawMessage) (_ js
 	}
 	var members map[string]json.RawMessage
 	if json.Unmarshal(data, &members) != nil || members == nil {
-		return nil, errNoJSON
+		return nil, ErrNoJSON
 	}
 	if members[path[0]], err = replaceAt(members[path[0]], path[1:], value); err != nil {
 		return nil, err

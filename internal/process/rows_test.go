@@ -1,10 +1,11 @@
-package process
+package process_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -51,7 +52,7 @@ func TestRowsInTests(t *testing.T) {
 }
 
 func TestMistakesOfRows(t *testing.T) {
-	_, err := Parse("p.yaml", []byte(`process: p
+	_, err := processfile.Parse("p.yaml", []byte(`process: p
 start: begun
 key: data.id
 rows:
@@ -64,7 +65,9 @@ steps:
   - four: {sql: {function: a.b, with: {all: rows.customer}}, undo: none}
   - five: {sql: {function: a.b, with: {name: rows.custommer.name}}, undo: none}
 `))
-	const misplaced = "CEL, column 1: undeclared reference to 'rows'" + rowsHint
+	const misplaced = "CEL, column 1: undeclared reference to 'rows'; a column of a row must be a whole value " +
+		"in the body or the arguments of a call, as in {email: rows.customer.email}"
+	const maxRows = 16
 	for _, want := range []string{
 		`p.yaml:5: rows.customer: "customers" is no table with its schema`, "p.yaml:5: rows.customer: CEL", "p.yaml:6: rows.two needs one table",
 		"p.yaml:8: steps.one.emit.sent.email: " + misplaced, "p.yaml:9: steps.two.http.post: " + misplaced,
@@ -85,7 +88,7 @@ steps:
 	if got := parsed(t, more(maxRows-2)).Warnings(); len(got) != maxRows-2 || got[0].Error() != "p.yaml:6: no call uses rows.r0; remove it" {
 		t.Errorf("warnings: %v", got)
 	}
-	if _, err := Parse("p.yaml", []byte(more(maxRows-1))); !strings.Contains(fmt.Sprint(err), "at most 16 rows") {
+	if _, err := processfile.Parse("p.yaml", []byte(more(maxRows-1))); !strings.Contains(fmt.Sprint(err), "at most 16 rows") {
 		t.Errorf("too many rows: %v", err)
 	}
 }

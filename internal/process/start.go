@@ -9,8 +9,8 @@ import (
 	"unicode"
 )
 
-// waitingForLock is the state of an instance until it has its locks.
-const waitingForLock = "waiting_for_lock"
+// WaitingForLock is the state of an instance until it has its locks.
+const WaitingForLock = "waiting_for_lock"
 
 // Limits in bytes.
 const (
@@ -26,19 +26,19 @@ func (d *decider) start() {
 		typ = moved
 	}
 	columns, err := d.columnsByName()
-	change := Record{Definition: d.process.hash, Columns: columns, Order: d.in.Order}
+	change := Record{Definition: d.process.Digest, Columns: columns, Order: d.in.Order}
 	if err == nil {
 		change.Locks, err = d.subjects(columns)
 	}
 	switch {
 	case err != nil:
 	case change.Locks != nil:
-		d.arrive(typ, d.process.waiting, change)
+		d.arrive(typ, d.process.Waiting, change)
 		d.made.Locks = change.Locks
 	case d.process.code != nil:
 		d.runCode(typ, change)
 	default:
-		err = d.enter(typ, d.process.states[0], change)
+		err = d.enter(typ, d.process.States[0], change)
 	}
 	if err != nil {
 		d.ensureStarted(columns)
@@ -51,12 +51,12 @@ func (d *decider) ensureStarted(columns map[string]json.RawMessage) {
 	if d.at.Status != "" {
 		return
 	}
-	change := Record{Definition: d.process.hash, Columns: columns, Order: d.in.Order, Status: Running, Since: &d.first.Time}
+	change := Record{Definition: d.process.Digest, Columns: columns, Order: d.in.Order, Status: Running, Since: &d.first.Time}
 	switch {
-	case d.process.locks != nil:
-		change.State = waitingForLock
+	case d.process.Locks != nil:
+		change.State = WaitingForLock
 	case d.process.code == nil:
-		change.State = d.process.states[0].name
+		change.State = d.process.States[0].Name
 	}
 	d.record(started, change)
 }
@@ -66,14 +66,14 @@ func (d *decider) columnsByName() (map[string]json.RawMessage, error) {
 	columns := map[string]json.RawMessage{}
 	var errs []error
 	changed := changedRow(d.in.Data)
-	for i := range d.process.columns {
-		c := &d.process.columns[i]
+	for i := range d.process.Columns {
+		c := &d.process.Columns[i]
 		value, err := valueAt(d.in.Data, []string{c.Name})
 		if changed[c.Name] != nil {
 			value = changed[c.Name]
 		}
 		if err == nil {
-			value, err = columnJSON(&c.Type, value)
+			value, err = d.process.ColumnJSON(&c.Type, value)
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("column %s: %w", c.Name, err))
@@ -104,14 +104,14 @@ func changedRow(data json.RawMessage) map[string]json.RawMessage {
 // subjects returns what the instance must lock.
 func (d *decider) subjects(columns map[string]json.RawMessage) (all []string, err error) {
 	v := d.values()
-	v.columns = columns
-	for _, e := range d.process.locks {
+	v.Columns = columns
+	for _, e := range d.process.Locks {
 		subject, err := e.string(v)
 		if err != nil {
 			return nil, err
 		}
 		if subject == "" || len(subject) > maxSubject {
-			return nil, fmt.Errorf("lock: %q has %d bytes; want 1 to %d", e.text, len(subject), maxSubject)
+			return nil, fmt.Errorf("lock: %q has %d bytes; want 1 to %d", e.Text, len(subject), maxSubject)
 		}
 		all = append(all, subject)
 	}
@@ -120,13 +120,13 @@ func (d *decider) subjects(columns map[string]json.RawMessage) (all []string, er
 
 // locked enters the first state. A column named fence gets the fencing token.
 func (d *decider) locked() {
-	if d.at.State != waitingForLock || d.process.code != nil {
+	if d.at.State != WaitingForLock || d.process.code != nil {
 		d.record(heard, Record{Input: locked})
 		return
 	}
 	columns, err := d.columnsByName()
 	if err == nil {
-		err = d.enter(moved, d.process.states[0], Record{Columns: columns})
+		err = d.enter(moved, d.process.States[0], Record{Columns: columns})
 	}
 	if err != nil {
 		d.stuck(err)

@@ -1,9 +1,11 @@
-package process
+package process_test
 
 import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 func TestColumnsOfRowEvent(t *testing.T) {
@@ -33,7 +35,7 @@ func TestHintAboutQuotes(t *testing.T) {
 		"reserve":                      `put quotes around text: "'reserve'"`,
 		`"'/orders/' + urlencode(key"`: "Syntax error",
 	} {
-		_, err := Parse("p.yaml", []byte("process: p\nstart: a.b\nkey: data.id\nsteps:\n- one:\n    http:\n      service: s\n      post: "+text+"\n    undo: none\n"))
+		_, err := processfile.Parse("p.yaml", []byte("process: p\nstart: a.b\nkey: data.id\nsteps:\n- one:\n    http:\n      service: s\n      post: "+text+"\n    undo: none\n"))
 		if got := fmt.Sprint(err); !strings.Contains(got, want) || strings.Contains(got, "\n") {
 			t.Errorf("%s: got %s, want only %s", text, got, want)
 		}

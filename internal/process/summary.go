@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/eventstore"
-	"github.com/lanternist/lanternist/views"
+	"github.com/lanternist/lanternist/internal/base/ident"
 )
 
 // TimerLabel returns the name of a timer as the definition has it: "2d" of "2d/7".
@@ -25,7 +25,7 @@ func Summary(e eventstore.Event) string {
 		Unknown                              bool
 	}
 	switch {
-	case !strings.HasPrefix(e.Type, reserved):
+	case !strings.HasPrefix(e.Type, ReservedPrefix):
 	case IsDecision(e.Type) && json.Unmarshal(e.Data, &r) == nil:
 		return r.summary(e.Type)
 	case json.Unmarshal(e.Data, &in) != nil:
@@ -40,7 +40,7 @@ func Summary(e eventstore.Event) string {
 	case in.Action != "":
 		return fmt.Sprintf("%s by %s: %s", strings.TrimSpace(in.Action+" "+in.Step), cmp.Or(in.By, "an operator"), in.Why)
 	}
-	return sortedJSON(e.Data)
+	return SortedJSON(e.Data)
 }
 
 func (r *Record) summary(typ string) string {
@@ -102,7 +102,7 @@ func (r *Record) change(typ string) (text string) {
 		text += ", omitted " + strings.Join(r.Omitted, " and ")
 	}
 	if len(r.Columns) > 0 {
-		text += ", set " + sortedJSON(r.Columns)
+		text += ", set " + SortedJSON(r.Columns)
 	}
 	return text
 }
@@ -111,7 +111,7 @@ func (r *Record) change(typ string) (text string) {
 func (r *Record) timers() (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(r.Timers)) {
 		text := "timer " + TimerLabel(name)
-		if views.IsName(TimerLabel(name)) {
+		if ident.Valid(TimerLabel(name)) {
 			text += " (" + r.Timers[name].UTC().Format(time.RFC3339) + ")"
 		}
 		all = append(all, text)
@@ -121,11 +121,11 @@ func (r *Record) timers() (all []string) {
 
 // Awaits returns the event types that an instance reacts to, without those that it has kept already.
 func (p *Process) Awaits(at *Instance) []string {
-	s := p.state(p.currentName(at.State))
+	s := p.State(p.currentName(at.State))
 	if s == nil {
 		return nil
 	}
-	return slices.DeleteFunc(s.types(), func(typ string) bool {
+	return slices.DeleteFunc(s.Types(), func(typ string) bool {
 		return p.reactionsTo(at, s, Input{Type: typ}) == nil || slices.ContainsFunc(at.Kept, func(in Input) bool { return in.Type == typ })
 	})
 }

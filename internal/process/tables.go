@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
-	"github.com/lanternist/lanternist/views"
 )
 
 // pendingTable has the requests of calls, with the values of their rows.
@@ -55,41 +55,41 @@ func CheckKey(table *row.Schema, values int) error {
 }
 
 // CheckRows returns the tables, keys and columns of rows that do not agree with the captured tables.
-func (p *Process) CheckRows(tables []*row.Schema) (all []views.Problem) {
-	found := map[*rowSource]*row.Schema{}
-	for _, source := range p.rows {
-		table, err := FindTable(tables, source.table)
+func (p *Process) CheckRows(tables []*row.Schema) (all []diag.Problem) {
+	found := map[*RowSource]*row.Schema{}
+	for _, source := range p.Rows {
+		table, err := FindTable(tables, source.Table)
 		if found[source] = table; err == nil {
-			err = CheckKey(table, source.key.length)
+			err = CheckKey(table, source.Key.Length)
 		}
 		if err != nil {
-			all = append(all, p.Problemf(source.line, "rows.%s: %v", source.name, err))
+			all = append(all, p.Problemf(source.Line, "rows.%s: %v", source.Name, err))
 		}
 	}
 	for _, c := range p.rowColumns() {
-		if found[c.source] == nil {
+		if found[c.Source] == nil {
 			continue
 		}
-		if _, err := FindColumn(found[c.source], c.column); err != nil {
-			all = append(all, p.Problemf(c.line, "rows.%s: %v", c.source.name, err))
+		if _, err := FindColumn(found[c.Source], c.Column); err != nil {
+			all = append(all, p.Problemf(c.Line, "rows.%s: %v", c.Source.Name, err))
 		}
 	}
 	return all
 }
 
 // rowColumns returns the columns of rows that the calls and their undos use.
-func (p *Process) rowColumns() (all []*rowColumn) {
-	add := func(_ []string, c *rowColumn) { all = append(all, c) }
-	for _, s := range p.allStates() {
-		if s.do == nil {
+func (p *Process) rowColumns() (all []*RowColumn) {
+	add := func(_ []string, c *RowColumn) { all = append(all, c) }
+	for _, s := range p.AllStates() {
+		if s.Do == nil {
 			continue
 		}
-		if s.do.data().rowColumns(nil, add); s.do.undo != nil {
-			s.do.undo.data().rowColumns(nil, add)
+		if s.Do.data().rowColumns(nil, add); s.Do.Undo != nil {
+			s.Do.Undo.data().rowColumns(nil, add)
 		}
 	}
 	return all
 }
 
 // HasColumn reports whether the definition declares a column.
-func (p *Process) HasColumn(name string) bool { return p.column(name) != nil }
+func (p *Process) HasColumn(name string) bool { return p.Column(name) != nil }

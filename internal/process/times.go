@@ -6,80 +6,66 @@ import (
 	"maps"
 	"slices"
 	"time"
-
-	"cel.dev/cel-go/common/types"
 )
 
 // maxRounds is how often in a row a timer whose time had passed when its state was entered may lead to a state.
-const maxRounds = maxStates
+const maxRounds = MaxStates
 
 // The names of the timers of steps that have a time.
 const (
-	waitTimer     = "at"
-	deadlineTimer = "deadline"
+	WaitTimer     = "at"
+	DeadlineTimer = "deadline"
 )
 
-// pastDeadline is the reason why a step is undone at its deadline.
-const pastDeadline = "no result before the deadline"
+// PastDeadline is the reason why a step is undone at its deadline.
+const PastDeadline = "no result before the deadline"
 
-// moment evaluates the time of a timer. It returns nil for null.
-func (e *expression) moment(v *values) (*time.Time, error) {
-	out, err := e.value(v)
-	if err != nil {
+// Moment evaluates the time of a timer. It returns nil for null.
+func (e *Expression) Moment(v *Values) (*time.Time, error) {
+	given, err := e.Program.Time(v)
+	if given == nil {
 		return nil, err
 	}
-	var at time.Time
-	switch value := out.(type) {
-	case types.Null:
-		return nil, nil
-	case types.Timestamp:
-		at = value.Time
-	case types.String:
-		if at, err = time.Parse(time.RFC3339, string(value)); err != nil {
-			return nil, fmt.Errorf("%s: %q is no time such as 2026-03-01T10:00:00Z", e.what, string(value))
-		}
-	default:
-		return nil, fmt.Errorf("%s is a %s, and no time such as state.departure - duration('24h')", e.what, out.Type().TypeName())
-	}
-	if at = at.UTC().Truncate(time.Microsecond); at.Year() < 1 || at.Year() > 9999 {
-		return nil, fmt.Errorf("%s is in the year %d; want 1 to 9999", e.what, at.Year())
+	at := given.UTC().Truncate(time.Microsecond)
+	if at.Year() < 1 || at.Year() > 9999 {
+		return nil, fmt.Errorf("%s is in the year %d; want 1 to 9999", e.What, at.Year())
 	}
 	return &at, nil
 }
 
 // hasTimes reports whether a timer of the state takes its time from the data.
-func (s *state) hasTimes() bool {
-	return slices.ContainsFunc(s.after, func(t *timer) bool { return t.time != nil })
+func (s *State) hasTimes() bool {
+	return slices.ContainsFunc(s.After, func(t *StateTimer) bool { return t.Time != nil })
 }
 
 // timeOf evaluates the time of a timer. nil means that it is not set. That is an error in a step if nothing can supply
 // the time any more, because the step might then never end. calling reports whether an answer is still to come.
-func (s *state) timeOf(t *timer, v *values, calling bool) (*time.Time, error) {
-	due, err := t.time.moment(v)
-	if due != nil || err != nil || s.next == "" {
+func (s *State) timeOf(t *StateTimer, v *Values, calling bool) (*time.Time, error) {
+	due, err := t.Time.Moment(v)
+	if due != nil || err != nil || s.Next == "" {
 		return due, err
 	}
-	var sets []*assignment
-	for _, r := range s.reactions() {
-		if r.to == "" || r.member != nil {
-			sets = append(sets, r.set...)
+	var sets []*Assignment
+	for _, r := range s.Reactions() {
+		if r.To == "" || r.Member != nil {
+			sets = append(sets, r.Set...)
 		}
 	}
-	for _, m := range s.steps() {
-		if calling && m.do != nil {
-			sets = append(sets, m.do.keep...)
+	for _, m := range s.Steps() {
+		if calling && m.Do != nil {
+			sets = append(sets, m.Do.Keep...)
 		}
 	}
-	if slices.ContainsFunc(sets, func(a *assignment) bool { return slices.Contains(t.time.columns, a.column) }) {
+	if slices.ContainsFunc(sets, func(a *Assignment) bool { return slices.Contains(t.Time.Columns, a.Column) }) {
 		return nil, nil
 	}
-	return nil, fmt.Errorf(`%s: %q is null, and nothing sets it in this step; use coalesce, or omit the step with "when"`, t.time.what, t.time.text)
+	return nil, fmt.Errorf(`%s: %q is null, and nothing sets it in this step; use coalesce, or omit the step with "when"`, t.Time.What, t.Time.Text)
 }
 
 // missesDeadline reports whether the deadline of a step has passed before it begins.
-func (d *decider) missesDeadline(s *state, v *values) (bool, error) {
-	for _, t := range s.after {
-		if s.next != "" && t.name == deadlineTimer {
+func (d *decider) missesDeadline(s *State, v *Values) (bool, error) {
+	for _, t := range s.After {
+		if s.Next != "" && t.Name == DeadlineTimer {
 			due, err := s.timeOf(t, v, true)
 			return due != nil && !due.After(d.first.Time), err
 		}
@@ -108,7 +94,7 @@ func (d *decider) countRound() (int, error) {
 
 // retime recalculates the timers that depend on columns. change records the cause.
 func (d *decider) retime(change Record) {
-	s := d.process.state(d.at.State)
+	s := d.process.State(d.at.State)
 	if s == nil || !s.hasTimes() || d.at.Ended() || d.at.Failure != nil || d.at.startFailed() {
 		return
 	}
@@ -124,10 +110,10 @@ func (d *decider) retime(change Record) {
 
 // adaptTimes sets, moves and drops the timers of a record. A timer that has fired is set again only for a later time.
 // One whose time cannot be evaluated stays as it is.
-func (d *decider) adaptTimes(s *state, change *Record) error {
+func (d *decider) adaptTimes(s *State, change *Record) error {
 	var errs []error
-	for _, t := range s.after {
-		if t.time == nil {
+	for _, t := range s.After {
+		if t.Time == nil {
 			continue
 		}
 		due, err := s.timeOf(t, d.values(), d.awaitsOutcome())
@@ -135,13 +121,13 @@ func (d *decider) adaptTimes(s *state, change *Record) error {
 			continue
 		}
 		for name, at := range d.at.Fired {
-			if due != nil && timerName(name) == t.name && !due.After(at) {
+			if due != nil && timerName(name) == t.Name && !due.After(at) {
 				due = nil
 			}
 		}
 		for name, at := range d.at.Timers {
 			switch {
-			case timerName(name) != t.name:
+			case timerName(name) != t.Name:
 			case due != nil && due.Equal(at):
 				due = nil
 			default:
@@ -150,21 +136,21 @@ func (d *decider) adaptTimes(s *state, change *Record) error {
 			}
 		}
 		if due != nil {
-			d.setTimer(change, t.name, *due)
+			d.setTimer(change, t.Name, *due)
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // isOvertaken reports whether the input is a kept timer whose time an answer has since removed or made later.
-func (d *decider) isOvertaken(s *state) bool {
+func (d *decider) isOvertaken(s *State) bool {
 	if d.in.Type != fired {
 		return false
 	}
 	t := s.timer(timerName(d.in.done()))
-	if t == nil || t.time == nil {
+	if t == nil || t.Time == nil {
 		return false
 	}
-	due, err := t.time.moment(d.values())
+	due, err := t.Time.Moment(d.values())
 	return err == nil && (due == nil || due.After(d.at.Fired[d.in.done()]))
 }

@@ -1,9 +1,11 @@
-package process
+package process_test
 
 import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/process"
 )
 
 // The clock of play begins on 2026-01-01.
@@ -99,7 +101,7 @@ func TestChangedDefinitionMovesTimes(t *testing.T) {
 		t.Errorf("a changed time causes %+v", made)
 	}
 	made = parsed(t, strings.Replace(reminding, "time: state.departure,", "time: state.departure.getHours(),", 1)).Upgrade("1", was)
-	if made.After.Status != Stuck || len(made.After.Timers) != 2 {
+	if made.After.Status != process.Stuck || len(made.After.Timers) != 2 {
 		t.Errorf("a wrong time results in %+v", made.After)
 	}
 }

@@ -8,16 +8,16 @@ import (
 )
 
 // enter lets the instance enter a state, or the first step from there on whose condition holds.
-func (d *decider) enter(typ string, s *state, change Record, before ...Emitted) (err error) {
+func (d *decider) enter(typ string, s *State, change Record, before ...Emitted) (err error) {
 	v := d.values()
-	v.columns = merge(d.at.Columns, change.Columns)
-	for ; s != nil; s = d.process.state(s.next) {
-		if runs, err := s.when.holds(v); err != nil {
+	v.Columns = merge(d.at.Columns, change.Columns)
+	for ; s != nil; s = d.process.State(s.Next) {
+		if runs, err := s.When.holds(v); err != nil {
 			return err
 		} else if runs {
 			break
 		}
-		change.Omitted = append(change.Omitted, s.name)
+		change.Omitted = append(change.Omitted, s.Name)
 	}
 	if s == nil {
 		d.ensureStarted(change.Columns)
@@ -31,24 +31,24 @@ func (d *decider) enter(typ string, s *state, change Record, before ...Emitted) 
 		return err
 	case late:
 		d.ensureStarted(change.Columns)
-		change.State, change.Reason, change.Failure = s.name, pastDeadline, &Failure{Step: s.name, Reason: pastDeadline}
+		change.State, change.Reason, change.Failure = s.Name, PastDeadline, &Failure{Step: s.Name, Reason: PastDeadline}
 		d.undo(change, before)
 		return nil
-	case s.members != nil:
+	case s.Members != nil:
 		return d.enterGroup(typ, s, change, v, before)
 	}
 	return d.begin(typ, s, change, v, before)
 }
 
 // begin enters a state and runs what it does. A step that only emits events leads to the next.
-func (d *decider) begin(typ string, s *state, change Record, v *values, before []Emitted) error {
+func (d *decider) begin(typ string, s *State, change Record, v *Values, before []Emitted) error {
 	var request *Request
-	if s.do != nil {
+	if s.Do != nil {
 		var err error
-		if request, err = s.do.request(v); err != nil {
+		if request, err = s.Do.request(v); err != nil {
 			return err
 		}
-		change.Undo = s.do.undoing(s.name, v)
+		change.Undo = s.Do.undoing(s.Name, v)
 	}
 	d.arrive(typ, s, change)
 	d.emit(before)
@@ -56,28 +56,28 @@ func (d *decider) begin(typ string, s *state, change Record, v *values, before [
 	case request == nil:
 	case request.Emit != nil:
 		d.emit(request.Emit)
-		if s.next != "" && !s.awaits {
+		if s.Next != "" && !s.Awaits {
 			return d.proceed(s, Record{})
 		}
 	default:
-		d.call(s.name, request, s.do.retry, false)
+		d.call(s.Name, request, s.Do.Retry, false)
 	}
 	return nil
 }
 
 // arrive records that the instance is in a state, and starts the state's timers in place of all others.
-func (d *decider) arrive(typ string, s *state, change Record) {
+func (d *decider) arrive(typ string, s *State, change Record) {
 	d.dropTimers()
-	change.State, change.Status, change.Since, change.Timers = s.name, Running, &d.first.Time, map[string]time.Time{}
+	change.State, change.Status, change.Since, change.Timers = s.Name, Running, &d.first.Time, map[string]time.Time{}
 	d.startTimers(s, &change)
-	for _, t := range s.after {
-		if t.time == nil {
+	for _, t := range s.After {
+		if t.Time == nil {
 			continue
 		}
 		v := d.values()
-		v.columns = merge(d.at.Columns, change.Columns)
-		if due, err := t.time.moment(v); err == nil && due != nil { // retime reports an error at the end of the decision
-			d.setTimer(&change, t.name, *due)
+		v.Columns = merge(d.at.Columns, change.Columns)
+		if due, err := t.Time.Moment(v); err == nil && due != nil { // retime reports an error at the end of the decision
+			d.setTimer(&change, t.Name, *due)
 		}
 	}
 	d.record(typ, change)
@@ -85,13 +85,13 @@ func (d *decider) arrive(typ string, s *state, change Record) {
 }
 
 // startTimers adds the timers of a state that have a duration to the next record.
-func (d *decider) startTimers(s *state, change *Record) {
-	for _, t := range s.after {
-		if t.time != nil {
+func (d *decider) startTimers(s *State, change *Record) {
+	for _, t := range s.After {
+		if t.Time != nil {
 			continue
 		}
-		if d.setTimer(change, t.name, change.Since.Add(t.after)); s.acts() {
-			d.made.Timers[len(d.made.Timers)-1].AtLeast = t.after
+		if d.setTimer(change, t.Name, change.Since.Add(t.After)); s.acts() {
+			d.made.Timers[len(d.made.Timers)-1].AtLeast = t.After
 		}
 	}
 }
@@ -104,11 +104,11 @@ func (d *decider) setTimer(change *Record, name string, due time.Time) {
 }
 
 // proceed leads from a step to the next one, or to the end.
-func (d *decider) proceed(s *state, change Record) error {
-	if s.next == toCompleted {
+func (d *decider) proceed(s *State, change Record) error {
+	if s.Next == ToCompleted {
 		return d.end(Completed, change, nil)
 	}
-	return d.enter(moved, d.process.state(s.next), change)
+	return d.enter(moved, d.process.State(s.Next), change)
 }
 
 // dropTimers cancels the timers of the state that the instance leaves.
@@ -136,10 +136,10 @@ func (d *decider) call(step string, request *Request, retry Retry, undo bool) {
 
 // end ends the instance.
 func (d *decider) end(status Status, change Record, before []Emitted) error {
-	ending := d.process.endings[status]
+	ending := d.process.Endings[status]
 	v := d.values()
-	v.columns = merge(d.at.Columns, change.Columns)
-	events, err := evaluateEvents(ending.emit, v)
+	v.Columns = merge(d.at.Columns, change.Columns)
+	events, err := evaluateEvents(ending.Emit, v)
 	if err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func (d *decider) end(status Status, change Record, before []Emitted) error {
 	for id := range d.at.Calls {
 		d.drop(id)
 	}
-	change.State, change.Status, change.Since = ending.name, status, &d.first.Time
+	change.State, change.Status, change.Since = ending.Name, status, &d.first.Time
 	d.record(ended, change)
 	d.emit(before)
 	d.emit(events)

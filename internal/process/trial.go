@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/eventstore"
@@ -22,16 +23,16 @@ type Trial struct {
 	Now     time.Time
 	At      *Instance
 	History []Happened
+	Process *Process
 
-	process *Process
+	Tables   StatedTables               // the rows that calls read
+	Requests map[string]json.RawMessage // the data of the last call, by step; that of an undo by STEP.undo
+
 	key     string // of the first event
 	timers  map[string]time.Time
 	calls   []Call
 	inputs  int
 	pending map[string]bool // IDs of calls that stay open until they are given a result
-
-	tables   statedTables
-	requests map[string]json.RawMessage // the data of the last call, by step; that of an undo by STEP.undo
 }
 
 // Happened is an event of the instance's stream, and when it was appended.
@@ -43,8 +44,8 @@ type Happened struct {
 // NewTrial returns a trial whose clock begins at a time.
 func NewTrial(p *Process, now time.Time) *Trial {
 	return &Trial{
-		Now: now, At: &Instance{}, process: p, timers: map[string]time.Time{}, pending: map[string]bool{},
-		tables: statedTables{}, requests: map[string]json.RawMessage{},
+		Now: now, At: &Instance{}, Process: p, timers: map[string]time.Time{}, pending: map[string]bool{},
+		Tables: StatedTables{}, Requests: map[string]json.RawMessage{},
 	}
 }
 
@@ -69,11 +70,11 @@ func (t *Trial) deliver(in Input) error {
 				return err
 			}
 		}
-		made := t.process.Decide(t.key, t.At, in)
+		made := t.Process.Decide(t.key, t.At, in)
 		t.At = made.After
 		for _, e := range made.Events {
 			t.History = append(t.History, Happened{t.Now, e})
-			if slices.Contains(t.process.Types(), e.Type) {
+			if slices.Contains(t.Process.Types(), e.Type) {
 				next = append(next, Input{ID: e.ID.String(), Type: e.Type, Data: e.Data})
 			}
 		}
@@ -121,7 +122,7 @@ func (t *Trial) returning(appends []Append) (inputs []Input) {
 	for _, a := range appends {
 		for _, e := range a.Events {
 			in := Input{ID: e.ID.String(), Type: e.Type, Subject: a.Stream, Time: t.Now, Data: e.Data}
-			if slices.Contains(t.process.Types(), e.Type) && t.checkKey(&in) == nil {
+			if slices.Contains(t.Process.Types(), e.Type) && t.checkKey(&in) == nil {
 				inputs = append(inputs, in)
 			}
 		}
@@ -131,7 +132,7 @@ func (t *Trial) returning(appends []Append) (inputs []Input) {
 
 // checkKey reports an event of another instance than the first event's.
 func (t *Trial) checkKey(in *Input) error {
-	key, err := t.process.Key(in)
+	key, err := t.Process.Key(in)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%s: %w", in.Type, err)
@@ -145,7 +146,7 @@ func (t *Trial) checkKey(in *Input) error {
 
 // Ask delivers an operator's request.
 func (t *Trial) Ask(a Asked) error {
-	if err := errors.Join(a.Validate(), t.process.Allows(t.At, a)); err != nil {
+	if err := errors.Join(a.Validate(), t.Process.Allows(t.At, a)); err != nil {
 		return err
 	}
 	return t.append(asked, a)
@@ -167,7 +168,7 @@ func (t *Trial) Pass(d time.Duration) error {
 	if err := t.PassUntil(t.Now.Add(d)); err != nil {
 		return err
 	}
-	return t.catchUp("")
+	return t.CatchUp("")
 }
 
 // PassUntil is like Pass, but the calls that a timer causes at the very end stay open. Before the first event, it sets
@@ -191,8 +192,8 @@ func (t *Trial) PassUntil(end time.Time) error {
 	return nil
 }
 
-// catchUp answers calls and fires the timers whose time has passed, until there is neither, or a step has an open call.
-func (t *Trial) catchUp(step string) error {
+// CatchUp answers calls and fires the timers whose time has passed, until there is neither, or a step has an open call.
+func (t *Trial) CatchUp(step string) error {
 	for {
 		if err := t.AnswerAll(step); err != nil {
 			return err
@@ -285,8 +286,8 @@ func (t *Trial) answer(step string, answer json.RawMessage, mayRefuse bool) erro
 	}
 	result := Result{Call: c.ID.String(), Step: step, Attempt: 1}
 	if !t.At.Calls[result.Call].Undo {
-		t.process.TakeAnswer(&result, answer)
-		if !mayRefuse && t.process.code == nil {
+		t.Process.TakeAnswer(&result, answer)
+		if !mayRefuse && t.Process.code == nil {
 			result.Answer = nil
 		}
 		if result.Problem != "" && result.Answer == nil { // an answer that refuses need not have what the step keeps
@@ -307,4 +308,51 @@ func (t *Trial) Refuse(step, reason string, unknown bool) error {
 		attempts = c.Retry.Attempts
 	}
 	return t.append(refused, Result{Call: c.ID.String(), Step: step, Attempt: attempts, Reason: reason, Unknown: unknown})
+}
+
+// records calls visit for each decision in the history, beginning with an index.
+func (t *Trial) records(from int, visit func(*Record)) {
+	for _, h := range t.History[from:] {
+		var r Record
+		if strings.HasPrefix(h.Type, ReservedPrefix) && json.Unmarshal(h.Data, &r) == nil {
+			visit(&r)
+		}
+	}
+}
+
+// Emitted returns the types of the events that the definition emitted to the instance's stream.
+func (t *Trial) Emitted(from int) (types []string) {
+	for _, h := range t.History[from:] {
+		if !strings.HasPrefix(h.Type, ReservedPrefix) {
+			types = append(types, h.Type)
+		}
+	}
+	return types
+}
+
+// EmittedTo returns the types of the events that the definition emitted to other streams, by stream.
+func (t *Trial) EmittedTo(from int) map[string][]string {
+	var all []Reference
+	t.records(from, func(r *Record) { all = append(all, r.Emitted...) })
+	return typesByStream(all)
+}
+
+// Called returns the steps whose calls were made, without those that undo a step.
+func (t *Trial) Called(from int) (steps []string) {
+	t.records(from, func(r *Record) {
+		if r.Call != nil && !r.Call.Undo {
+			steps = append(steps, r.Call.Step)
+		}
+	})
+	return steps
+}
+
+// Undone returns the steps that were undone, in this order. A refused step that did nothing is not among them.
+func (t *Trial) Undone() (steps []string) {
+	t.records(0, func(r *Record) {
+		if r.Undone != "" && r.Failure == nil && r.Input == "" {
+			steps = append(steps, r.Undone)
+		}
+	})
+	return steps
 }

@@ -80,7 +80,7 @@ func (d *decider) result() {
 
 // skippedResult records the result of a step that an operator has skipped. The answer may have what its undo needs.
 func (d *decider) skippedResult(step string, result *Result) {
-	d.record(heard, Record{Input: d.in.Type, Done: result.Call, Columns: result.Columns, Undo: d.undoWith(d.process.state(step), result.Columns)})
+	d.record(heard, Record{Input: d.in.Type, Done: result.Call, Columns: result.Columns, Undo: d.undoWith(d.process.State(step), result.Columns)})
 	if d.at.Failure != nil {
 		d.continueUndo()
 	}
@@ -143,9 +143,9 @@ func (d *decider) unwind() {
 			d.stuck(fmt.Errorf("%s cannot be undone: %s", last.Step, last.Problem))
 			return
 		case last.Request.Emit == nil:
-			retry := defaultRetry
-			if s := d.process.state(last.Step); s != nil && s.do != nil {
-				retry = s.do.retry
+			retry := DefaultRetry
+			if s := d.process.State(last.Step); s != nil && s.Do != nil {
+				retry = s.Do.Retry
 			}
 			d.call(last.Step, last.Request, retry, true)
 			return
@@ -159,11 +159,11 @@ func (d *decider) unwind() {
 }
 
 // undoing returns what undoes a step that begins or was answered, or nil if nothing needs to be undone.
-func (s *step) undoing(name string, v *values) *Undo {
-	if s.undo == nil {
+func (s *Step) undoing(name string, v *Values) *Undo {
+	if s.Undo == nil {
 		return nil
 	}
-	request, err := s.undo.request(v)
+	request, err := s.Undo.request(v)
 	if err != nil {
 		return &Undo{Step: name, Problem: err.Error()}
 	}
@@ -177,14 +177,14 @@ func (d *decider) correctedUndo() *Undo {
 		return nil
 	}
 	last := d.at.Undo[len(d.at.Undo)-1]
-	s := d.process.state(last.Step)
-	if s == nil || s.do == nil {
+	s := d.process.State(last.Step)
+	if s == nil || s.Do == nil {
 		return nil
 	}
 	v := d.values()
-	v.columns = merge(d.at.Columns, last.Earlier)
-	corrected := s.do.undoing(last.Step, v)
-	if corrected == nil || corrected.Problem == last.Problem && sortedJSON(corrected.Request) == sortedJSON(last.Request) {
+	v.Columns = merge(d.at.Columns, last.Earlier)
+	corrected := s.Do.undoing(last.Step, v)
+	if corrected == nil || corrected.Problem == last.Problem && SortedJSON(corrected.Request) == SortedJSON(last.Request) {
 		return nil
 	}
 	corrected.Earlier = last.Earlier

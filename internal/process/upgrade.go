@@ -9,12 +9,12 @@ import (
 )
 
 // currentName returns the name that a state has in this definition.
-func (p *Process) currentName(state string) string { return cmp.Or(p.renamed[state], state) }
+func (p *Process) currentName(state string) string { return cmp.Or(p.Renamed[state], state) }
 
 // Continues reports whether an instance in a state, possibly of an older definition, can continue with this one.
 func (p *Process) Continues(state string) bool {
-	s := p.state(p.currentName(state))
-	return p.code != nil || s != nil && s.group == nil
+	s := p.State(p.currentName(state))
+	return p.code != nil || s != nil && s.Group == nil
 }
 
 // Upgrade adapts a waiting instance to this definition: states get their new names, and changed timers count from the
@@ -28,35 +28,35 @@ func (p *Process) Upgrade(key string, was *Instance) *Decision {
 }
 
 func (p *Process) upgradeID(at *Instance) string {
-	return "upgrade/" + p.hash + "/" + strconv.FormatInt(at.Version, 10)
+	return "upgrade/" + p.Digest + "/" + strconv.FormatInt(at.Version, 10)
 }
 
 // upgrade records what Upgrade describes. It also precedes every decision.
 func (d *decider) upgrade() {
 	p, since := d.process, d.at.Since
-	change := Record{Definition: p.hash, Upgraded: true, State: p.currentName(d.at.State)}
-	for old := range p.renamed {
+	change := Record{Definition: p.Digest, Upgraded: true, State: p.currentName(d.at.State)}
+	for old := range p.Renamed {
 		if d.at.State == old || slices.Contains(d.at.Awaited, old) || d.at.undoOf(old) >= 0 || d.openCall(old, false) != "" {
-			change.Renamed = p.renamed
+			change.Renamed = p.Renamed
 		}
 	}
 	change.Since, change.Timers = &since, maps.Clone(d.at.Timers)
-	if s := p.state(change.State); s != nil && d.at.Failure == nil && !d.at.startFailed() {
+	if s := p.State(change.State); s != nil && d.at.Failure == nil && !d.at.startFailed() {
 		d.adaptTimers(s, &change)
 	}
 	if change.Renamed != nil || !maps.EqualFunc(change.Timers, d.at.Timers, time.Time.Equal) {
 		d.in = Input{ID: p.upgradeID(d.at)}
 		d.record(moved, change)
 	}
-	if s := p.state(change.State); s != nil && s.hasTimes() {
+	if s := p.State(change.State); s != nil && s.hasTimes() {
 		d.in = Input{ID: p.upgradeID(d.at)}
-		d.retime(Record{Definition: p.hash, Upgraded: true})
+		d.retime(Record{Definition: p.Digest, Upgraded: true})
 	}
 	d.in = d.first
 }
 
 // adaptTimers drops the timers that a state no longer has, and sets its new ones that have a duration.
-func (d *decider) adaptTimers(s *state, change *Record) {
+func (d *decider) adaptTimers(s *State, change *Record) {
 	known := map[string]bool{}
 	for name := range d.at.Fired {
 		known[timerName(name)] = true
@@ -68,9 +68,9 @@ func (d *decider) adaptTimers(s *state, change *Record) {
 			d.drop(name)
 		}
 	}
-	for _, t := range s.after {
-		if !known[t.name] && t.time == nil {
-			d.setTimer(change, t.name, change.Since.Add(t.after))
+	for _, t := range s.After {
+		if !known[t.Name] && t.Time == nil {
+			d.setTimer(change, t.Name, change.Since.Add(t.After))
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 )
 
 // memorySystem has the real decisions, and a simple model of what the executor does in Postgres. It reads no rows.
@@ -63,7 +64,7 @@ func (s *memorySystem) checkEmpty() {
 
 // restart also checks that the events of each instance result in the state that its decisions have left.
 func (s *memorySystem) restart(definition string) {
-	all, err := process.Parse("p.yaml", []byte(definition))
+	all, err := processfile.Parse("p.yaml", []byte(definition))
 	if err != nil {
 		s.t.Fatalf("%v in\n%s", err, definition)
 	}

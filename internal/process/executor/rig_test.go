@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/internal/process/processtest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
@@ -56,7 +57,7 @@ func (r *rig) must(err error) {
 func (r *rig) deploy(definitions string) {
 	r.t.Helper()
 	var err error
-	r.definitions, err = process.Parse("p.yaml", []byte(definitions))
+	r.definitions, err = processfile.Parse("p.yaml", []byte(definitions))
 	r.must(err)
 	r.crash()
 }

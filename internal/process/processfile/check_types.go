@@ -1,4 +1,4 @@
-package process
+package processfile
 
 import (
 	"fmt"
@@ -23,7 +23,7 @@ var mismatchEffects = map[string]string{
 }
 
 // columnKind returns the path and the kind of the column that an expression names. The kind is "" if it is not known.
-func (p *Process) columnKind(e ast.Expr) (path, kind string) {
+func (p *parser) columnKind(e ast.Expr) (path, kind string) {
 	variable, member := expr.Selection(e)
 	path = variable + "." + member
 	if t := p.columnType(path); t != nil && (e.Kind() != ast.SelectKind || !e.AsSelect().IsTestOnly()) {
@@ -33,7 +33,7 @@ func (p *Process) columnKind(e ast.Expr) (path, kind string) {
 }
 
 // typeWarnings returns where the declared type of a column makes a condition fail, or constant.
-func (p *Process) typeWarnings(root ast.Expr, what string) (all []string) {
+func (p *parser) typeWarnings(root ast.Expr, what string) (all []string) {
 	if path, kind := p.columnKind(root); strings.HasSuffix(what, ".when") && !strings.HasSuffix(what, ".set.when") && kind != "" && kind != "boolean" {
 		all = append(all, fmt.Sprintf("%s is a %s, and neither true nor false; compare it with a value", path, kind))
 	}

@@ -1,4 +1,4 @@
-package process
+package processfile
 
 import (
 	"bytes"
@@ -15,6 +15,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -24,10 +26,10 @@ type Test struct {
 	File  string
 	Line  int
 	lines []line
-	of    *Process
+	of    *process.Process
 }
 
-// line is one line of a test: an event, or one of the words below.
+// line is one line of a test: an event, or one of the words such as process.WordAfter.
 type line struct {
 	line    int
 	word    string
@@ -37,7 +39,7 @@ type line struct {
 	pending []string  // steps
 	results []stepResult
 	expect  *expectation
-	tables  statedTables
+	tables  process.StatedTables
 }
 
 type stepResult struct {
@@ -45,17 +47,6 @@ type stepResult struct {
 	answer json.RawMessage
 	reason string
 }
-
-// The words of tests that are no event types.
-const (
-	wordAfter      = "after"      // time passes
-	wordAnswered   = "answered"   // a call is answered
-	wordRefused    = "refused"    // a call is refused
-	wordUnanswered = "unanswered" // all attempts of a call had no answer
-	wordPending    = "pending"    // calls stay open until a line gives their results
-	wordRows       = "rows"       // tables have these rows from now on
-	wordExpect     = "expect"
-)
 
 // expectation is how the instance must be. Members that are not given are not compared.
 type expectation struct {
@@ -74,43 +65,42 @@ type expectation struct {
 
 // ParseTests reads a file with tests and the definition that it names. The error is views.Problems, with every mistake.
 func ParseTests(file string, data []byte) ([]*Test, error) {
-	p := &parser{file: file}
-	roots := p.documents(data)
+	p := &parser{Walker: yamlfile.Walker{File: file}}
+	roots := p.Documents(data)
 	var tests []*Test
 	var definitions views.Problems
 	for _, root := range roots {
-		root = resolve(root)
-		process, err := p.tested(root)
-		if p.process = process; err != nil && !errors.As(err, &definitions) {
-			p.addf(root.Line, "%v", err)
+		tested, err := p.tested(root)
+		if p.process = tested; err != nil && !errors.As(err, &definitions) {
+			p.Addf(root.Line, "%v", err)
 		}
-		p.pairs(root, "a file of tests", []string{"file", "process", "tests"}, func(key, value *yaml.Node) {
+		p.Pairs(root, "a file of tests", []string{"file", "process", "tests"}, func(key, value *yaml.Node) {
 			if key.Value != "tests" {
 				return
 			}
-			p.pairs(value, "tests", nil, func(key, value *yaml.Node) {
-				tests = append(tests, &Test{Name: key.Value, File: file, Line: key.Line, of: process, lines: p.lines(value, key.Value)})
+			p.Pairs(value, "tests", nil, func(key, value *yaml.Node) {
+				tests = append(tests, &Test{Name: key.Value, File: file, Line: key.Line, of: tested, lines: p.lines(value, key.Value)})
 			})
 		})
 	}
-	if len(tests) == 0 && len(p.found) == 0 && len(definitions) == 0 {
-		p.addf(1, "no test is here")
+	if len(tests) == 0 && len(p.Problems) == 0 && len(definitions) == 0 {
+		p.Addf(1, "no test is here")
 	}
-	if all := append(definitions, p.found...); len(all) > 0 {
+	if all := append(definitions, p.Problems...); len(all) > 0 {
 		return nil, all
 	}
 	return tests, nil
 }
 
 // tested returns the process that the tests of a document are about.
-func (p *parser) tested(n *yaml.Node) (*Process, error) {
-	file := find(n, "file")
+func (p *parser) tested(n *yaml.Node) (*process.Process, error) {
+	file := yamlfile.Find(n, "file")
 	if file == nil || file.Value == "" {
 		return nil, errors.New(`the tests need the file of the definition, relative to their own, as in file: place_order.yaml`)
 	}
 	path := file.Value
 	if !filepath.IsAbs(path) {
-		path = filepath.Join(filepath.Dir(p.file), path)
+		path = filepath.Join(filepath.Dir(p.File), path)
 	}
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -120,7 +110,7 @@ func (p *parser) tested(n *yaml.Node) (*Process, error) {
 	if err != nil {
 		return nil, err
 	}
-	name := find(n, "process")
+	name := yamlfile.Find(n, "process")
 	if name == nil && len(all) == 1 {
 		return all[0], nil
 	}
@@ -137,46 +127,45 @@ func (p *parser) tested(n *yaml.Node) (*Process, error) {
 // lines reads the lines of a test.
 func (p *parser) lines(n *yaml.Node, what string) (all []line) {
 	if n.Kind != yaml.SequenceNode {
-		p.addf(n.Line, "%s must be a list, for example: - order.placed: {order_id: 42}", what)
+		p.Addf(n.Line, "%s must be a list, for example: - order.placed: {order_id: 42}", what)
 		return nil
 	}
-	for _, item := range n.Content {
-		item = resolve(item)
+	for _, item := range yamlfile.Items(n) {
 		if item.Kind != yaml.MappingNode || len(item.Content) != 2 {
-			p.addf(item.Line, "%s: each line has one key: an event type, %s, %s, %s, %s, %s, %s or %s",
-				what, wordAfter, wordAnswered, wordRefused, wordUnanswered, wordPending, wordRows, wordExpect)
+			p.Addf(item.Line, "%s: each line has one key: an event type, %s, %s, %s, %s, %s, %s or %s",
+				what, process.WordAfter, process.WordAnswered, process.WordRefused, process.WordUnanswered, process.WordPending, process.WordRows, process.WordExpect)
 			continue
 		}
-		key, value := item.Content[0], resolve(item.Content[1])
+		key, value := item.Content[0], yamlfile.Resolve(item.Content[1])
 		l := line{line: key.Line, word: key.Value}
 		switch key.Value {
-		case wordAfter:
+		case process.WordAfter:
 			var err error
 			if l.until, err = time.Parse(time.RFC3339, value.Value); err != nil {
 				l.after = p.duration(value, what+": after")
 			}
-		case wordPending:
+		case process.WordPending:
 			if value.Kind == yaml.MappingNode { // an event of that type
 				l.event = p.json(value)
 			} else if value.Decode(&l.pending) != nil || len(l.pending) == 0 {
-				p.addf(value.Line, "%s: pending needs a list of steps, as in pending: [charge]", what)
+				p.Addf(value.Line, "%s: pending needs a list of steps, as in pending: [charge]", what)
 			}
-		case wordRows:
+		case process.WordRows:
 			l.tables = p.statedTables(value, what+": rows")
-		case wordExpect:
+		case process.WordExpect:
 			l.expect = &expectation{}
 			text, err := yamlfile.Write(value)
 			decoder := yaml.NewDecoder(bytes.NewReader(text))
 			decoder.KnownFields(true)
 			if err = errors.Join(err, decoder.Decode(l.expect)); err != nil {
-				p.addf(value.Line, "%s: expect has state, status, reason, emitted, emitted_to, called, requests, undone and columns: %s", what, yamlfile.Split(err.Error()).Text)
+				p.Addf(value.Line, "%s: expect has state, status, reason, emitted, emitted_to, called, requests, undone and columns: %s", what, yamlfile.Split(err.Error()).Text)
 			}
-		case wordAnswered, wordRefused, wordUnanswered:
-			p.pairs(value, what+": "+key.Value, nil, func(step, value *yaml.Node) {
+		case process.WordAnswered, process.WordRefused, process.WordUnanswered:
+			p.Pairs(value, what+": "+key.Value, nil, func(step, value *yaml.Node) {
 				l.results = append(l.results, stepResult{step.Value, p.json(value), value.Value})
 			})
 			if value.Kind == yaml.MappingNode && l.results == nil {
-				p.addf(value.Line, "%s: %s names no step; write {STEP: value}", what, key.Value)
+				p.Addf(value.Line, "%s: %s names no step; write {STEP: value}", what, key.Value)
 			}
 		default:
 			l.event = p.json(value)
@@ -196,13 +185,13 @@ func (p *parser) json(n *yaml.Node) json.RawMessage {
 			return text
 		}
 	}
-	p.addf(n.Line, "this is no JSON: %v", err)
+	p.Addf(n.Line, "this is no JSON: %v", err)
 	return nil
 }
 
 // Run runs the test. The error says what differs. The trial has the history of the instance.
-func (t *Test) Run() (*Trial, error) {
-	trial := NewTrial(t.of, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
+func (t *Test) Run() (*process.Trial, error) {
+	trial := process.NewTrial(t.of, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC))
 	from := 0
 	for _, l := range t.lines {
 		if err := t.run(trial, &l, from); err != nil {
@@ -212,52 +201,52 @@ func (t *Test) Run() (*Trial, error) {
 			from = len(trial.History)
 		}
 	}
-	if err := trial.catchUp(""); err != nil {
+	if err := trial.CatchUp(""); err != nil {
 		return trial, fmt.Errorf("%s:%d: after the last line: %w", t.File, t.Line, err)
 	}
 	return trial, nil
 }
 
-func (t *Test) run(trial *Trial, l *line, from int) error {
+func (t *Test) run(trial *process.Trial, l *line, from int) error {
 	for _, step := range l.pending {
-		if err := errors.Join(trial.catchUp(step), trial.Delay(step)); err != nil {
+		if err := errors.Join(trial.CatchUp(step), trial.Delay(step)); err != nil {
 			return err
 		}
 	}
 	for _, r := range l.results {
-		if err := trial.catchUp(r.step); err != nil {
+		if err := trial.CatchUp(r.step); err != nil {
 			return err
 		}
 		var err error
-		if l.word == wordAnswered {
+		if l.word == process.WordAnswered {
 			err = trial.Answer(r.step, r.answer)
 		} else {
-			err = trial.Refuse(r.step, r.reason, l.word == wordUnanswered)
+			err = trial.Refuse(r.step, r.reason, l.word == process.WordUnanswered)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if maps.Copy(trial.tables, l.tables); l.results != nil || l.tables != nil || l.pending != nil {
+	if maps.Copy(trial.Tables, l.tables); l.results != nil || l.tables != nil || l.pending != nil {
 		return nil
 	}
-	if err := trial.catchUp(""); err != nil {
+	if err := trial.CatchUp(""); err != nil {
 		return err
 	}
 	switch l.word {
-	case wordAfter:
+	case process.WordAfter:
 		if l.after == 0 {
 			return trial.PassUntil(l.until.UTC())
 		}
 		return trial.PassUntil(trial.Now.Add(l.after))
-	case wordExpect:
+	case process.WordExpect:
 		return l.expect.compare(trial, from)
 	}
 	return trial.Event(l.word, l.event)
 }
 
 // compare returns everything that differs.
-func (e *expectation) compare(t *Trial, from int) error {
+func (e *expectation) compare(t *process.Trial, from int) error {
 	var errs []error
 	same := func(what string, want *string, got string) {
 		if want != nil && *want != got {
@@ -282,14 +271,14 @@ func (e *expectation) compare(t *Trial, from int) error {
 	}
 	list("called", e.Called, t.Called(from))
 	list("undone", e.Undone, t.Undone())
-	errs = append(errs, t.compareRequests(e.Requests))
+	errs = append(errs, compareRequests(t, e.Requests))
 	for name, want := range e.Columns {
 		text, err := json.Marshal(want)
-		c := t.process.column(name)
+		c := t.Process.Column(name)
 		if c == nil {
 			err = errors.New("the process has no such column")
 		} else if err == nil {
-			text, err = columnJSON(&c.Type, text)
+			text, err = t.Process.ColumnJSON(&c.Type, text)
 		}
 		got := t.At.Columns[name]
 		if got == nil {
@@ -304,49 +293,41 @@ func (e *expectation) compare(t *Trial, from int) error {
 	return errors.Join(errs...)
 }
 
-// records calls visit for each decision in the history, beginning with an index.
-func (t *Trial) records(from int, visit func(*Record)) {
-	for _, h := range t.History[from:] {
-		var r Record
-		if strings.HasPrefix(h.Type, reserved) && json.Unmarshal(h.Data, &r) == nil {
-			visit(&r)
+// statedTables reads a line "rows" of a test.
+func (p *parser) statedTables(n *yaml.Node, what string) process.StatedTables {
+	tables := process.StatedTables{}
+	p.Pairs(n, what, nil, func(table, rows *yaml.Node) {
+		if p.process != nil {
+			var read []string
+			for _, source := range p.process.Rows {
+				read = append(read, source.Table)
+			}
+			if !slices.Contains(read, table.Value) {
+				p.Addf(table.Line, "%s: the process reads no table %q%s", what, table.Value, suggest.Hint(table.Value, read))
+			}
+		}
+		tables[table.Value] = map[string]json.RawMessage{}
+		p.Pairs(rows, what+"."+table.Value, nil, func(key, columns *yaml.Node) {
+			if columns.Kind != yaml.MappingNode {
+				p.Addf(columns.Line, "%s: a row is a mapping of columns, as in {%s: {42: {name: Ann}}}", what, table.Value)
+			}
+			tables[table.Value][key.Value] = p.json(columns)
+		})
+	})
+	return tables
+}
+
+// compareRequests compares the body or the arguments of the last call of each step.
+func compareRequests(t *process.Trial, want map[string]any) error {
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(want)) {
+		request, made := t.Requests[name]
+		var got any // its numbers are written as those of the test: 99.50 is 99.5
+		if !made {
+			errs = append(errs, fmt.Errorf("requests: %s has not been called", name))
+		} else if yaml.Unmarshal(request, &got) != nil || process.SortedJSON(got) != process.SortedJSON(want[name]) {
+			errs = append(errs, fmt.Errorf("the request of %s is %s, want %s", name, process.SortedJSON(request), process.SortedJSON(want[name])))
 		}
 	}
-}
-
-// Emitted returns the types of the events that the definition emitted to the instance's stream.
-func (t *Trial) Emitted(from int) (types []string) {
-	for _, h := range t.History[from:] {
-		if !strings.HasPrefix(h.Type, reserved) {
-			types = append(types, h.Type)
-		}
-	}
-	return types
-}
-
-// EmittedTo returns the types of the events that the definition emitted to other streams, by stream.
-func (t *Trial) EmittedTo(from int) map[string][]string {
-	var all []Reference
-	t.records(from, func(r *Record) { all = append(all, r.Emitted...) })
-	return typesByStream(all)
-}
-
-// Called returns the steps whose calls were made, without those that undo a step.
-func (t *Trial) Called(from int) (steps []string) {
-	t.records(from, func(r *Record) {
-		if r.Call != nil && !r.Call.Undo {
-			steps = append(steps, r.Call.Step)
-		}
-	})
-	return steps
-}
-
-// Undone returns the steps that were undone, in this order. A refused step that did nothing is not among them.
-func (t *Trial) Undone() (steps []string) {
-	t.records(0, func(r *Record) {
-		if r.Undone != "" && r.Failure == nil && r.Input == "" {
-			steps = append(steps, r.Undone)
-		}
-	})
-	return steps
+	return errors.Join(errs...)
 }

@@ -1,0 +1,67 @@
+package processfile
+
+import (
+	"time"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/process"
+)
+
+// maxLocks is how many locks an instance may take.
+const maxLocks = 16
+
+// options reads lock, early, moved and start_from. The states must have been read.
+func (p *parser) options(n *yaml.Node) {
+	if early := yamlfile.Find(n, "early"); early != nil {
+		p.process.Early = p.duration(early, "early")
+	}
+	if from := yamlfile.Find(n, "start_from"); from != nil {
+		if from.Value != "beginning" && from.Value != "end" {
+			p.Addf(from.Line, "start_from must be beginning or end")
+		}
+		p.process.FromBeginning = from.Value == "beginning"
+	}
+	if names := yamlfile.Find(n, "moved"); names != nil {
+		p.moved(names)
+	}
+	if lock := yamlfile.Find(n, "lock"); lock != nil {
+		p.lock(lock)
+	}
+	// The state exists without lock, too: instances of an older definition may be in it.
+	limit := &process.StateTimer{Name: "1h", After: time.Hour}
+	limit.Stuck = p.compile("'another owner has had its lock for 1h'", n.Line, "lock", nil)
+	p.process.Waiting = &process.State{Name: process.WaitingForLock, After: []*process.StateTimer{limit}, Later: map[string]bool{}}
+	for _, s := range p.process.States {
+		for typ := range s.On {
+			p.process.Waiting.Later[typ] = true
+		}
+	}
+}
+
+// moved reads the new names of states and steps.
+func (p *parser) moved(n *yaml.Node) {
+	p.process.Renamed = map[string]string{}
+	p.Pairs(n, "moved", nil, func(key, value *yaml.Node) {
+		old, name := p.name(key, "moved"), p.Text(value, "moved."+key.Value)
+		if p.process.State(old) != nil || old == process.WaitingForLock {
+			p.Addf(key.Line, "moved: %q is still a state or step; write {old_name: new_name}", old)
+		} else if name != "" && p.process.State(name) == nil {
+			p.Addf(value.Line, "moved.%s: there is no state or step %q", old, name)
+		}
+		p.process.Renamed[old] = name
+	})
+}
+
+// lock reads an expression, or a list of them.
+func (p *parser) lock(n *yaml.Node) {
+	nodes := yamlfile.Items(n)
+	if len(nodes) == 0 || len(nodes) > maxLocks {
+		p.Addf(n.Line, `lock needs 1 to %d expressions, such as "'order-' + key"`, maxLocks)
+		return
+	}
+	for _, node := range nodes {
+		p.process.Locks = append(p.process.Locks, p.expression(node, "lock", withState))
+	}
+}
