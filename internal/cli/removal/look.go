@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
 // timeout is the longest time for one removal. A large set of Redis keys takes longest.
@@ -41,7 +42,8 @@ type removal struct {
 // store and by Postgres; one of them is enough.
 type Remover struct {
 	Options
-	cfg *config.Config
+	cfg   *config.Config
+	sinks sinks.Set
 
 	control   control.Store    // locked until Close, so that no daemon starts meanwhile; nil if it does not exist
 	record    *identity.Record // nil without a control store
@@ -68,8 +70,11 @@ func (r *Remover) unreachable(place string, err error) {
 	r.Left = append(r.Left, fmt.Sprintf("%s: what is there cannot be seen: %v", place, err))
 }
 
-// Close unlocks the control store, so that a daemon can start again.
-func (r *Remover) Close() error {
+// Close closes the sinks and the control store.
+func (r *Remover) Close() error { return errors.Join(r.sinks.Close(), r.closeControl()) }
+
+// closeControl unlocks the control store, so that a daemon can start again.
+func (r *Remover) closeControl() error {
 	if r.control == nil {
 		return nil
 	}
@@ -100,9 +105,7 @@ func (r *Remover) look(ctx context.Context) error {
 	if err := r.lookSource(ctx); err != nil {
 		return err
 	}
-	r.lookSearch(ctx)
-	r.lookCache(ctx)
-	r.lookViews(ctx)
+	r.lookSinks(ctx)
 	r.lookArchive(ctx)
 	r.lookJournal(ctx)
 	return r.lookControl(ctx)

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
 )
@@ -19,46 +20,46 @@ import (
 // available.
 var errNameless = errors.New("which documents belong to this deployment is known when Postgres answers")
 
-// onSearch calls do with a client of the cluster, and closes the client.
-func (r *Remover) onSearch(ctx context.Context, do func(context.Context, *search.Client) error) error {
-	client, err := sinks.SearchClient(r.cfg, nil)
-	if err != nil {
-		return err
+// lookSinks opens the configured sinks, and finds what the deployment has in each. They stay open until Close.
+func (r *Remover) lookSinks(ctx context.Context) {
+	if err := r.sinks.Open(r.cfg, engine.Quiet); err != nil {
+		r.unreachable("Sinks", err)
 	}
-	return errors.Join(do(ctx, client), client.Close(ctx))
+	for _, sink := range []struct {
+		name, place string
+		look        func(context.Context) error
+	}{{sinks.Search, "Elasticsearch", r.lookSearch}, {sinks.Cache, "Redis", r.lookCache}, {sinks.Postgres, "views in Postgres", r.lookViews}} {
+		if r.sinks.Find(sink.name) == nil {
+			continue
+		}
+		limited, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+		if err := sink.look(limited); err != nil {
+			r.unreachable(sink.place, err)
+		}
+		cancel()
+	}
 }
 
 // lookSearch finds the deployment's indices.
-func (r *Remover) lookSearch(ctx context.Context) {
-	if r.cfg.Elasticsearch == nil {
-		return
+func (r *Remover) lookSearch(ctx context.Context) error {
+	if len(r.names) == 0 {
+		return errNameless
 	}
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
-	defer cancel()
-	err := r.onSearch(ctx, func(ctx context.Context, client *search.Client) error {
-		if len(r.names) == 0 {
-			return errNameless
-		}
-		holdings, err := client.Holdings(ctx)
-		if err != nil {
-			return err
-		}
-		var others []string
-		for _, h := range holdings {
-			if !r.owns(h.Deployment, h.Epoch, h.View) {
-				others = append(others, h.Index+" of "+deploymentText(h.Deployment))
-				continue
-			}
-			r.remove("Elasticsearch", "index "+h.Index+" with its aliases", func(ctx context.Context) error {
-				return r.onSearch(ctx, func(ctx context.Context, client *search.Client) error { return client.DeleteIndex(ctx, h.Index) })
-			})
-		}
-		r.keepOthers("indices in Elasticsearch", others)
-		return r.lookAudit(ctx, client)
-	})
+	client := r.sinks.Elasticsearch()
+	holdings, err := client.Holdings(ctx)
 	if err != nil {
-		r.unreachable("Elasticsearch", err)
+		return err
 	}
+	var others []string
+	for _, h := range holdings {
+		if !r.owns(h.Deployment, h.Epoch, h.View) {
+			others = append(others, h.Index+" of "+deploymentText(h.Deployment))
+			continue
+		}
+		r.remove("Elasticsearch", "index "+h.Index+" with its aliases", func(ctx context.Context) error { return client.DeleteIndex(ctx, h.Index) })
+	}
+	r.keepOthers("indices in Elasticsearch", others)
+	return r.lookAudit(ctx, client)
 }
 
 // lookAudit finds the audit index.
@@ -66,8 +67,7 @@ func (r *Remover) lookAudit(ctx context.Context, client *search.Client) error {
 	if r.cfg.Events.Audit == nil {
 		return nil
 	}
-	c := engine.AuditConfig(r.cfg.Events.Audit)
-	index := audit.New(c, audit.Parts{Client: client})
+	index := audit.New(engine.AuditConfig(r.cfg.Events.Audit), audit.Parts{Client: client})
 	held, err := index.Held(ctx)
 	if err != nil || len(held) == 0 {
 		return err
@@ -81,48 +81,25 @@ func (r *Remover) lookAudit(ctx context.Context, client *search.Client) error {
 		r.keep("%s: it has events of another database, too", what)
 		return nil
 	}
-	r.remove("Elasticsearch", what, func(ctx context.Context) error {
-		return r.onSearch(ctx, func(ctx context.Context, client *search.Client) error {
-			return audit.New(c, audit.Parts{Client: client}).Delete(ctx)
-		})
-	})
+	r.remove("Elasticsearch", what, index.Delete)
 	return nil
 }
 
-// onCache calls do with a client of Redis, and closes the client.
-func (r *Remover) onCache(ctx context.Context, do func(context.Context, *cache.Client) error) error {
-	client, err := sinks.CacheClient(r.cfg, nil, engine.Quiet)
+// lookCache finds the deployment's keys.
+func (r *Remover) lookCache(ctx context.Context) error {
+	if len(r.names) == 0 {
+		return errNameless
+	}
+	holdings, err := r.sinks.Redis().Holdings(ctx)
 	if err != nil {
 		return err
 	}
-	return errors.Join(do(ctx, client), client.Close())
-}
-
-// lookCache finds the deployment's keys.
-func (r *Remover) lookCache(ctx context.Context) {
-	if r.cfg.Redis == nil {
-		return
+	var others []string
+	for _, h := range holdings {
+		others = append(others, r.lookKeys(h)...)
 	}
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
-	defer cancel()
-	err := r.onCache(ctx, func(ctx context.Context, client *cache.Client) error {
-		if len(r.names) == 0 {
-			return errNameless
-		}
-		holdings, err := client.Holdings(ctx)
-		if err != nil {
-			return err
-		}
-		var others []string
-		for _, h := range holdings {
-			others = append(others, r.lookKeys(h)...)
-		}
-		r.keepOthers("keys in Redis", others)
-		return nil
-	})
-	if err != nil {
-		r.unreachable("Redis", err)
-	}
+	r.keepOthers("keys in Redis", others)
+	return nil
 }
 
 // lookKeys finds the generations of a view that belong to this deployment, and returns descriptions of the others.
@@ -146,11 +123,37 @@ func (r *Remover) lookKeys(h cache.Holding) (others []string) {
 	}
 	slices.Sort(ours)
 	r.remove("Redis", "keys "+*r.cfg.Redis.Prefix+"{"+h.View+"}:*", func(ctx context.Context) error {
-		return r.onCache(ctx, func(ctx context.Context, client *cache.Client) error {
-			return client.DeleteGenerations(ctx, h.View, ours)
-		})
+		return r.sinks.Redis().DeleteGenerations(ctx, h.View, ours)
 	})
 	return others
+}
+
+// lookViews finds the deployment's views in Postgres.
+func (r *Remover) lookViews(ctx context.Context) error {
+	client, schema := r.sinks.Postgres(), r.cfg.Postgres.Schema
+	if exists, err := client.Exists(ctx); err != nil || !exists {
+		return err
+	}
+	if len(r.names) == 0 {
+		return errNameless
+	}
+	holdings, err := client.Holdings(ctx)
+	if err != nil {
+		return err
+	}
+	var others []string
+	for _, h := range holdings {
+		foreign := func(i projectors.Info) bool { return !r.owns(i.Deployment, i.Epoch, h.View) }
+		if i := slices.IndexFunc(h.Generations, foreign); i >= 0 {
+			others = append(others, schema+"."+h.View+" of "+deploymentText(h.Generations[i].Deployment))
+			continue
+		}
+		r.remove("Postgres", "view "+schema+"."+h.View+" with its tables", func(ctx context.Context) error { return client.Drop(ctx, h.View) })
+	}
+	if r.keepOthers("views in Postgres", others); len(others) == 0 {
+		r.remove("Postgres", "schema "+schema, client.DropSchema)
+	}
+	return nil
 }
 
 // othersShown is the largest number of things of other deployments that are printed.

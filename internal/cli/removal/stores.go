@@ -186,7 +186,7 @@ func (r *Remover) lookControl(ctx context.Context) error {
 			if len(r.Left) > 0 {
 				return errors.New("it is needed to find the rest")
 			}
-			return errors.Join(r.Close(), remove(ctx))
+			return errors.Join(r.closeControl(), remove(ctx))
 		}
 	}
 	if stream := r.cfg.Journal.Stream; !r.cfg.Journal.URL.IsZero() {

@@ -29,7 +29,8 @@ type Set struct {
 	open map[string]*OpenSink
 }
 
-// Open opens the configured sinks that are not open. It does not connect to them.
+// Open opens the configured sinks that are not open. It does not connect to them. If one cannot be opened, the others
+// still are, and the error has every problem.
 func (s *Set) Open(c *config.Config, log *slog.Logger) error {
 	return s.OpenWith(c, func(name string, circuit *projectors.Circuit) (Sink, error) {
 		switch name {
@@ -45,7 +46,8 @@ func (s *Set) Open(c *config.Config, log *slog.Logger) error {
 
 // OpenWith is Open with a function that opens one sink. Each sink gets its share of the memory, so that documents that
 // wait for one sink do not delay another.
-func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *projectors.Circuit) (Sink, error)) (err error) {
+func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *projectors.Circuit) (Sink, error)) error {
+	var errs []error
 	wanted := Configured(c)
 	for _, name := range wanted {
 		if s.Find(name) != nil {
@@ -55,8 +57,10 @@ func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *project
 			Name: name, Circuit: projectors.NewCircuit(projectors.CircuitConfig{Pauses: backoff.Config{Max: c.Projectors.BackoffMax.D()}}),
 			congestion: &projectors.Congestion{}, memory: projectors.NewMemory(int64(c.Projectors.Memory) / int64(len(wanted))), config: c,
 		}
+		var err error
 		if one.Sink, err = open(name, one.Circuit); err != nil {
-			return err
+			errs = append(errs, err)
+			continue
 		}
 		s.mu.Lock()
 		if s.open == nil {
@@ -65,7 +69,7 @@ func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *project
 		s.open[name] = one
 		s.mu.Unlock()
 	}
-	return nil
+	return errors.Join(errs...)
 }
 
 // Find returns a sink, or nil when it is not open.
