@@ -1,6 +1,7 @@
 package config
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"reflect"
@@ -62,6 +63,19 @@ func (c *Config) HiddenChanges(next *Config) ([]Setting, error) {
 	collectSecrets(was, "", reflect.ValueOf(c))
 	collectSecrets(is, "", reflect.ValueOf(next))
 	return slices.DeleteFunc(shown, func(s Setting) bool { return was[s.Name] == is[s.Name] || !slices.Contains(nextShown, s) }), nil
+}
+
+// SecretDigests returns a digest of each secret that is set, by the names that Settings gives them. A short secret can
+// be guessed from its digest, so they are only for comparisons in memory.
+func (c *Config) SecretDigests() map[string]string {
+	secrets, digests := map[string]Secret{}, map[string]string{}
+	collectSecrets(secrets, "", reflect.ValueOf(c))
+	for name, secret := range secrets {
+		if !secret.IsZero() {
+			digests[name] = fmt.Sprintf("%x", sha256.Sum256([]byte(secret.Reveal())))
+		}
+	}
+	return digests
 }
 
 // collectSecrets adds the secrets in v to found, by the names that Settings gives them.

@@ -2,6 +2,7 @@ package consumers
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -42,12 +43,15 @@ type Consumer struct {
 	name     string
 	cfg      Config
 	registry *contracts.Registry
-	seen     deliveries
+	seen     *deliveries     // shared with the consumers that this one has replaced
+	current  context.Context // ends when the set has another consumer of this name, or none
+	replace  context.CancelFunc
 }
 
 func newConsumer(name string, cfg Config, registry *contracts.Registry) (*Consumer, error) {
 	cfg.Mode = cmp.Or(cfg.Mode, State)
-	c := &Consumer{name: name, cfg: cfg, registry: registry, seen: deliveries{types: map[string]Seen{}}}
+	c := &Consumer{name: name, cfg: cfg, registry: registry, seen: &deliveries{types: map[string]Seen{}}}
+	c.current, c.replace = context.WithCancel(context.Background())
 	var errs []error
 	for _, pattern := range slices.Sorted(maps.Keys(cfg.Types)) {
 		version := cfg.Types[pattern]

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/control"
@@ -51,8 +52,8 @@ func (s *Set) Restore(ctx context.Context, store control.Store) error {
 	if s.restored {
 		return nil
 	}
-	before := map[string]map[string]Seen{}
-	for _, name := range s.names {
+	byName, before := s.all(), map[string]map[string]Seen{}
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		value, found, err := store.Get(ctx, keyPrefix+name)
 		if err != nil {
 			return fmt.Errorf("read record of consumer %s: %w", name, err)
@@ -66,7 +67,7 @@ func (s *Set) Restore(ctx context.Context, store control.Store) error {
 		before[name] = types
 	}
 	for name, types := range before {
-		s.byName[name].seen.restore(types)
+		byName[name].seen.restore(types)
 	}
 	s.restored = true
 	return nil
@@ -77,8 +78,21 @@ func (s *Set) Save(ctx context.Context, store control.Store) error {
 	if err := s.Restore(ctx, store); err != nil {
 		return err
 	}
-	for _, name := range s.names {
-		seen := &s.byName[name].seen
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	s.mu.Lock()
+	byName, removed := s.byName, s.removed
+	s.mu.Unlock()
+	for _, name := range removed {
+		if err := store.Delete(ctx, keyPrefix+name); err != nil {
+			return fmt.Errorf("delete record of consumer %s: %w", name, err)
+		}
+	}
+	s.mu.Lock()
+	s.removed = s.removed[len(removed):]
+	s.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		seen := byName[name].seen
 		types := seen.changes()
 		if types == nil {
 			continue
@@ -98,6 +112,9 @@ func (s *Set) Save(ctx context.Context, store control.Store) error {
 func (s *deliveries) restore(before map[string]Seen) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.fresh {
+		return
+	}
 	for name, old := range before {
 		now, known := s.types[name]
 		if !known {

@@ -43,6 +43,7 @@ type deliveries struct {
 	mu      sync.Mutex
 	types   map[string]Seen
 	changed bool // since it was saved
+	fresh   bool // Set.Update has added the consumer, so nothing is restored
 }
 
 // note records that the consumer was given an event.

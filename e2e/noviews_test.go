@@ -35,7 +35,7 @@ events:
 
 	configure("tasks", "mirror", "public.jobs.*")
 	lost := []string{
-		"queue work is not configured any more, so a start removes it: its unacknowledged messages (2) are deleted",
+		"queue work is not configured any more, so it is removed: its unacknowledged messages (2) are deleted",
 		"relay copy is not configured any more", "relay.mirror does not continue its work",
 	}
 	wantAll := func(texts []string, args ...string) {
@@ -47,7 +47,7 @@ events:
 			}
 		}
 	}
-	wantAll(append(lost, "Restart the daemon"), "apply")
+	wantAll(append(lost, "- queue.work", "+ relay.mirror", "deleted: 2 unacknowledged messages"), "apply", "--dry-run")
 	d.stop()
 	// check makes no plan while a target cannot be reached.
 	in.write("lanternist.yaml", fmt.Appendf(nil, `source: {url: "${DATABASE_URL}", slot: %[1]s, publication: %[1]s, tables: [public.jobs]}

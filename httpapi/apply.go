@@ -37,15 +37,18 @@ type Changes interface {
 // Change is a planned change of the deployment, ready to be carried out.
 type Change struct {
 	Plan *plan.Plan
+	// Begin is called before Run, and before the request is answered. It must return soon. After an error, Run is not
+	// called. Optional.
+	Begin func(ctx context.Context) error
 	// Run carries out the plan. If it ended early, the next Prepare and Run continue where it stopped.
 	Run func(ctx context.Context, steps func([]Step)) error
 }
 
 // Step is one part of a change, with its progress.
 type Step struct {
-	Action  plan.Action `json:"action" enum:"add,rebuild,remove"`
-	Kind    string      `json:"kind" enum:"table,index,projector"`
-	Subject string      `json:"subject" doc:"The table or projector."`
+	Action  plan.Action `json:"action" enum:"add,rebuild,remove,change"`
+	Kind    string      `json:"kind" enum:"table,index,projector,object"`
+	Subject string      `json:"subject" doc:"The table, projector or object, such as relay.hook."`
 	State   StepState   `json:"state" enum:"waiting,running,done,failed"`
 	Done    int64       `json:"done" doc:"Rows or documents that are done."`
 	Total   int64       `json:"total" doc:"About how many rows or documents there are; 0 while it is not known."`
@@ -87,7 +90,7 @@ type deploymentOutput struct {
 
 type applyInput struct {
 	DryRun   bool `query:"dry_run" doc:"Only return the plan, and change nothing."`
-	KeepData bool `query:"keep_data" doc:"Keep the documents of removed views in the sinks."`
+	KeepData bool `query:"keep_data" doc:"Keep the documents of removed views in the sinks, and the positions, messages and dead letters of removed relays and queues."`
 
 	AllowMissing bool `query:"allow_missing" doc:"Promote new generations even if they lack documents of the live ones because these are dead letters."`
 }
@@ -110,8 +113,8 @@ type applyBody struct {
 }
 
 func (s *changeRoutes) registerApply(api huma.API) {
-	huma.Register(api, get("get-deployment", "/v1/deployment", "operation", "Read what is deployed: tables, views and settings", 501), s.getDeployment)
-	start := get("start-apply", "/v1/apply", "operation", "Read the configuration again and apply its changes to tables and views", 409, 422, 501)
+	huma.Register(api, get("get-deployment", "/v1/deployment", "operation", "Read what is deployed: tables, views, consumers, processes and settings", 501), s.getDeployment)
+	start := get("start-apply", "/v1/apply", "operation", "Read the configuration again and apply its changes to tables, views, consumers and processes", 409, 422, 501)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
 	huma.Register(api, start, s.startApply)
 	huma.Register(api, get("get-apply", "/v1/apply", "operation", "Read the progress of the latest change", 404), s.getApply)
@@ -189,6 +192,11 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 	}
 	if dryRun {
 		return &applyBody{State: "planned", Plan: change.Plan, Steps: []Step{}}, nil
+	}
+	if change.Begin != nil {
+		if err := change.Begin(ctx); err != nil {
+			return nil, err
+		}
 	}
 	replaces := replaceApply(earlier)
 	j, started := s.jobs.start(jobPlan{

@@ -66,6 +66,12 @@ func (s *eventRoutes) streamEvents(ctx context.Context, in *eventStreamInput) (*
 		st.out, st.control = writer, http.NewResponseController(writer)
 		ctx, drained := untilDrained(out.Context(), s.ending)
 		defer drained()
+		if feed.consumer != nil { // the client reconnects, and gets the events of the new configuration
+			var end context.CancelFunc
+			ctx, end = context.WithCancel(ctx)
+			defer end()
+			defer feed.consumer.OnReplaced(end)()
+		}
 		if err := st.run(ctx, first); err != nil {
 			s.log.Debug("stream of events ended", "sent", st.sent, "error", err)
 		}
@@ -123,7 +129,7 @@ func (st *eventStream) run(ctx context.Context, envelopes []event.Envelope) erro
 		return err
 	}
 	told := time.Now()
-	for {
+	for ctx.Err() == nil {
 		if len(envelopes) > 0 {
 			if err := st.write(envelopes); err != nil {
 				return err
@@ -146,6 +152,7 @@ func (st *eventStream) run(ctx context.Context, envelopes []event.Envelope) erro
 			return st.fail(ctx, err)
 		}
 	}
+	return context.Cause(ctx)
 }
 
 // wait waits for new events, but not longer than atMost.

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -40,11 +41,20 @@ func (s *eventRoutes) registerEventWait(api huma.API) {
 		http.StatusNotFound, http.StatusGone, http.StatusServiceUnavailable, http.StatusGatewayTimeout), s.waitForEvent)
 }
 
-// polled is a projector that does not signal changes, so its status must be polled.
-type polled struct{ Replayer }
+// polled is a projector that does not signal changes, so its status must be polled. A changed configuration may
+// replace it meanwhile.
+type polled struct {
+	views *servedViews
+	first Replayer
+}
 
 func (p polled) Watermark() (mirror.Progress, <-chan struct{}) {
-	status := p.Status()
+	status := p.first.Status()
+	if status.State == projectors.StateStopped {
+		if now, err := p.views.projector(status.Projector); err == nil {
+			status = now.Status()
+		}
+	}
 	return mirror.Progress{Offset: status.Offset, LSN: status.LSN}, nil
 }
 
@@ -70,7 +80,7 @@ func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*ev
 	defer drained()
 	ctx, cancel = context.WithDeadline(ctx, until)
 	defer cancel()
-	var mark marked = polled{p}
+	var mark marked = polled{s.views, p}
 	if m, ok := p.(marked); ok {
 		mark = m
 	}

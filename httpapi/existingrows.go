@@ -19,7 +19,7 @@ type ExistingRows []*existing.Sender
 // existingRoutes answers requests to send existing rows.
 type existingRoutes struct {
 	log     *slog.Logger
-	senders ExistingRows
+	objects func() Objects
 }
 
 // ConsumerInput names a relay or a queue.
@@ -56,7 +56,7 @@ func (r *existingRoutes) register(api huma.API) {
 
 func (r *existingRoutes) find(name string) (*existing.Sender, error) {
 	var names []string
-	for _, s := range r.senders {
+	for _, s := range r.objects().ExistingRows {
 		if s.Consumer() == name {
 			return s, nil
 		}
@@ -105,6 +105,8 @@ func (r *existingRoutes) problem(consumer string, err error) error {
 	switch {
 	case refused:
 		return problem(http.StatusUnprocessableEntity, "%s: %v", consumer, err)
+	case errors.Is(err, existing.ErrClosed):
+		return problem(http.StatusNotFound, "%s: %v", consumer, err)
 	case errors.Is(err, existing.ErrRunning):
 		return problem(http.StatusConflict, "%v to %s; wait for the end, or run: lanternist existing-rows cancel %s", err, consumer, consumer)
 	case errors.Is(err, existing.ErrNotRunning):

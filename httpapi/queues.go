@@ -18,10 +18,10 @@ type Queues []*queue.Queue
 
 // queueRoutes answers the requests below /v1/queues.
 type queueRoutes struct {
-	cfg    *Config
-	log    *slog.Logger
-	queues Queues
-	wait   *waiter
+	cfg     *Config
+	log     *slog.Logger
+	objects func() Objects
+	wait    *waiter
 }
 
 // QueueInput names a queue.
@@ -51,8 +51,8 @@ type pullOutput struct {
 	}
 }
 
-func registerQueues(api huma.API, s *Server, parts *Parts) {
-	r := &queueRoutes{cfg: s.cfg, log: s.log, queues: parts.Queues, wait: s.wait}
+func registerQueues(api huma.API, s *Server) {
+	r := &queueRoutes{cfg: s.cfg, log: s.log, objects: s.objects, wait: s.wait}
 	post := func(verb, summary string) huma.Operation {
 		op := get(verb+"-messages", "/v1/queues/{queue}/"+verb, "queues", summary, 404, 422, 503)
 		op.Method = http.MethodPost
@@ -66,9 +66,9 @@ func registerQueues(api huma.API, s *Server, parts *Parts) {
 }
 
 func (r *queueRoutes) list(context.Context, *struct{}) (*queuesOutput, error) {
-	out := &queuesOutput{}
-	out.Body.Queues = make([]queueStats, len(r.queues))
-	for i, q := range r.queues {
+	out, queues := &queuesOutput{}, r.objects().Queues
+	out.Body.Queues = make([]queueStats, len(queues))
+	for i, q := range queues {
 		out.Body.Queues[i] = queueStats(q.Stats())
 	}
 	return out, nil
@@ -76,7 +76,7 @@ func (r *queueRoutes) list(context.Context, *struct{}) (*queuesOutput, error) {
 
 func (r *queueRoutes) find(name string) (*queue.Queue, error) {
 	var names []string
-	for _, q := range r.queues {
+	for _, q := range r.objects().Queues {
 		if q.Name() == name {
 			return q, nil
 		}
@@ -135,6 +135,8 @@ func (r *queueRoutes) problem(ctx context.Context, q *queue.Queue, err error) *P
 	switch {
 	case errors.Is(err, errBusy):
 		return problem(http.StatusServiceUnavailable, "%d requests are waiting already", r.cfg.MaxWaiters).retryAfter(time.Second)
+	case errors.Is(err, queue.ErrClosed):
+		return problem(http.StatusNotFound, "there is no queue %q any more: it was removed from events.consumers", q.Name())
 	case ctx.Err() != nil:
 		return problem(statusClientGone, "the client has gone")
 	}

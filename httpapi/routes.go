@@ -47,7 +47,7 @@ func (s *Server) routes(parts *Parts) http.Handler {
 		s.registerCheckpoints,
 		s.changes.registerApply,
 		events.registerEvents, streams.registerEventStore, events.registerEventStream, events.registerEventWait, events.registerEventChain,
-		s.registerConsumers, (&existingRoutes{log: s.log, senders: s.existing}).register,
+		s.registerConsumers, (&existingRoutes{log: s.log, objects: s.objects}).register,
 		letters.registerLetters, letters.registerLetterGroups, letters.registerLetterWork, letters.registerLetterChanges,
 		schemas.registerSchemas, schemas.registerEventTypes,
 		s.registerArchive,
@@ -56,7 +56,7 @@ func (s *Server) routes(parts *Parts) http.Handler {
 	} {
 		register(api)
 	}
-	registerQueues(api, s, parts)
+	registerQueues(api, s)
 	registerProcesses(api, s, parts)
 	registerLocks(api, s, parts)
 	describeProblems(api.OpenAPI().Components.Schemas)

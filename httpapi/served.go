@@ -13,7 +13,7 @@ import (
 type servedViews struct {
 	mu      sync.Mutex              // held while the list is replaced
 	list    atomic.Pointer[[]*View] // is replaced, and never modified
-	streams []Replayer              // projectors of events
+	objects func() Objects          // has the projectors of events; may be nil
 }
 
 // all returns the views in the order in which they were added.
@@ -95,7 +95,10 @@ func (s *servedViews) projectors() []Replayer {
 			all = append(all, p)
 		}
 	}
-	return append(all, s.streams...)
+	if s.objects != nil {
+		all = append(all, s.objects().Streams...)
+	}
+	return all
 }
 
 // projector returns the projector of a name. Its error is a Problem.

@@ -86,6 +86,9 @@ type Parts struct {
 	Queues Queues
 	// ExistingRows send the rows of tables to relays and queues. Optional.
 	ExistingRows ExistingRows
+	// Objects returns the projectors, queues and senders that can change while the server runs. It is called for each
+	// request that needs them, and must not block. They follow Streams, Queues and ExistingRows. Optional.
+	Objects func() Objects
 	// Processes reads and controls the instances of processes. Optional.
 	Processes Processes
 	// Locks takes and releases semantic locks. Optional.
@@ -111,7 +114,7 @@ type Server struct {
 	log     *slog.Logger
 
 	consumers    *consumers.Set
-	existing     ExistingRows
+	objects      func() Objects
 	eventStreams chan struct{} // one for each that is open
 
 	follower     *transactions
@@ -141,11 +144,12 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		return nil, err
 	}
 	cfg = cfg.withDefaults()
+	objects := parts.allObjects()
 	s := &Server{
-		cfg: &cfg, views: &servedViews{streams: parts.Streams}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
+		cfg: &cfg, views: &servedViews{objects: objects}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
 		letters: parts.Letters, load: parts.Load, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
-		keeper: parts.Checkpoints, alert: parts.Alert, existing: parts.ExistingRows, started: time.Now(),
+		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),
 		waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
 		follower: newTransactions(parts.Journal, cfg.SourceURL, log), strangers: strangers{idle: strangerIdleTimeout},
 	}

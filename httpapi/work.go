@@ -88,7 +88,7 @@ func (w *watch) look(s *Server) {
 			now[w.see(kindBuild, status.Projector, "documents", b.Done, b.Total)] = true
 		}
 	}
-	for _, sender := range s.existing {
+	for _, sender := range s.objects().ExistingRows {
 		if sender.Running() {
 			status, _ := sender.Status()
 			name := w.see(kindExisting, status.Projector, "rows", status.Rows, status.Total)

@@ -16,8 +16,8 @@ type Consumer struct {
 	Letters   int          `json:"letters" doc:"Dead letters of a relay, with the events that wait behind them."`
 }
 
-// LostBacklogs returns a warning for each deployed relay or queue that is not wanted. A start removes it, and one with
-// a new name does not continue its work.
+// LostBacklogs returns a warning for each deployed relay or queue that is not wanted. It is removed, and one with a
+// new name does not continue its work.
 func LostBacklogs(deployed, wanted []Consumer) (warnings []string) {
 	isIn := func(list []Consumer, c Consumer) bool {
 		return slices.ContainsFunc(list, func(other Consumer) bool { return other.Projector == c.Projector })
@@ -32,9 +32,9 @@ func LostBacklogs(deployed, wanted []Consumer) (warnings []string) {
 			lost = fmt.Sprintf("its unacknowledged messages (%d) are deleted, and %s", c.Messages, lost)
 		}
 		if c.Letters > 0 {
-			lost = fmt.Sprintf("its dead letters (%d) can no longer be redriven, and %s", c.Letters, lost)
+			lost = fmt.Sprintf("its dead letters (%d) are deleted, and %s", c.Letters, lost)
 		}
-		text := fmt.Sprintf("%s %s is not configured any more, so a start removes it: %s", kind, name, lost)
+		text := fmt.Sprintf("%s %s is not configured any more, so it is removed: %s", kind, name, lost)
 		for _, next := range wanted {
 			if strings.HasPrefix(next.Projector, kind+".") && !isIn(deployed, next) {
 				text += fmt.Sprintf(".\n%s does not continue its work. To rename it, first wait until "+

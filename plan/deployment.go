@@ -16,7 +16,9 @@ type Deployment struct {
 	Projectors []Projector `json:"projectors"`
 	// Consumers are the relays and queues.
 	Consumers []Consumer `json:"consumers,omitempty"`
-	// Settings are those that a daemon reads once, at its start. Secrets are masked.
+	// Objects are the consumers, relays, queues and processes. It is nil if they are not known.
+	Objects []Object `json:"objects,omitzero"`
+	// Settings are all but the tables and the files of views. Secrets are masked.
 	Settings []Setting `json:"settings,omitempty"`
 }
 

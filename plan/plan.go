@@ -15,6 +15,7 @@ const (
 	Add     Action = "add"     // a table is captured and loaded, an index is built, a view is built for the first time
 	Rebuild Action = "rebuild" // a view is built by another definition, while readers see the documents of the present one
 	Remove  Action = "remove"  // a table is no longer captured, an index is dropped, a view is retired
+	Change  Action = "change"  // an object continues with other settings
 )
 
 // Plan is what has to be done. Each list is in the order in which it is carried out.
@@ -22,10 +23,12 @@ type Plan struct {
 	Tables  []TableChange `json:"tables"`
 	Indexes []IndexChange `json:"indexes"`
 	Views   []ViewChange  `json:"views"`
+	// Objects are the consumers, relays, queues and processes. They do not wait for each other or for views.
+	Objects []ObjectChange `json:"objects,omitempty"`
 	// Restart lists the settings that differ and cannot change while the daemon runs. Other changes do not wait for a
 	// restart.
 	Restart []SettingChange `json:"restart"`
-	// KeepData is set if the documents of removed views stay in the sinks.
+	// KeepData is set if the documents of removed views stay in the sinks, and removed objects keep their backlogs.
 	KeepData bool `json:"keep_data"`
 	// Warnings are about effects that the configuration may not intend, such as an SQL view that is dropped.
 	Warnings []string `json:"warnings,omitempty"`
@@ -79,14 +82,14 @@ type SettingChange struct {
 
 // Options are the options of a plan.
 type Options struct {
-	KeepData bool // the documents of views that are removed stay in the sinks
+	KeepData bool // the documents of views that are removed stay in the sinks, and objects keep their backlogs
 	// AllowMissing promotes new generations even if they lack documents of the live ones, which are dead letters.
 	AllowMissing bool
 }
 
 // Empty reports whether there is nothing to do. Settings that wait for a restart are not counted.
 func (p *Plan) Empty() bool {
-	return len(p.Tables) == 0 && len(p.Indexes) == 0 && len(p.Views) == 0
+	return len(p.Tables) == 0 && len(p.Indexes) == 0 && len(p.Views) == 0 && len(p.Objects) == 0
 }
 
 // New returns the plan that leads from what is deployed to what is wanted.
@@ -96,7 +99,7 @@ func New(deployed, wanted *Deployment, o Options) *Plan {
 	p.indexes(deployed, wanted)
 	p.views(deployed, wanted)
 	p.warnOfSQLViews(wanted)
-	p.Warnings = append(p.Warnings, LostBacklogs(deployed.Consumers, wanted.Consumers)...)
+	p.objects(deployed, wanted)
 	p.restart(deployed, wanted)
 	return p
 }
@@ -279,5 +282,6 @@ func (p *Plan) restart(deployed, wanted *Deployment) {
 	for name, value := range was {
 		p.Restart = append(p.Restart, SettingChange{Name: name, Deployed: value})
 	}
+	p.Restart = slices.DeleteFunc(p.Restart, func(s SettingChange) bool { return deployed.isOfObject(s.Name) || wanted.isOfObject(s.Name) })
 	slices.SortFunc(p.Restart, func(a, b SettingChange) int { return cmp.Compare(a.Name, b.Name) })
 }

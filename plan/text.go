@@ -37,10 +37,18 @@ func (p *Plan) Text() string {
 			p.Views[i].rows(row)
 		}
 	})
+	section(&b, "Consumers and processes", len(p.Objects), func(row func(cells ...string)) {
+		for _, o := range p.Objects {
+			row(o.Action.mark(), o.Name, o.Summary)
+			for _, d := range o.Changes {
+				row("    " + d.text())
+			}
+		}
+	})
 	section(&b, "Settings that need a restart", len(p.Restart), func(row func(cells ...string)) {
 		for _, s := range p.Restart {
 			if s.Configured == s.Deployed {
-				row("!", s.Name, shown(s.Configured)+" (a hidden part has changed)")
+				row("!", s.Name, shown(s.Configured)+" ("+hiddenChange+")")
 				continue
 			}
 			row("!", s.Name, fmt.Sprintf("%s (now: %s)", shown(s.Configured), shown(s.Deployed)))
@@ -153,6 +161,8 @@ func (c *ViewChange) rows(row func(cells ...string)) {
 
 func (d *Edit) text() string {
 	switch {
+	case d.Was == hiddenChange && d.Now == hiddenChange:
+		return "~ " + d.Path + ": " + hiddenChange
 	case d.Was == "":
 		return "+ " + d.Path + ": " + d.Now
 	case d.Now == "":

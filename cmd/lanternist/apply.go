@@ -19,7 +19,7 @@ import (
 type applyCmd struct {
 	configFlag
 	DryRun       bool `help:"Only print what would be done."`
-	KeepData     bool `help:"Keep the documents of removed views in the sinks."`
+	KeepData     bool `help:"Keep the documents of removed views in the sinks, and the backlogs of removed relays and queues."`
 	AllowMissing bool `help:"Switch readers to a changed view even if documents that they see now are dead letters in it."`
 	Wait         bool `help:"Wait for the end. The exit code is the result."`
 	JSON         bool `help:"Print as JSON."`

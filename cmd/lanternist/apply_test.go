@@ -9,11 +9,11 @@ import (
 )
 
 func TestApplySaysWhenOnlyARestartHelps(t *testing.T) {
-	p := &plan.Plan{Restart: []plan.SettingChange{{Name: "events.consumers.hook.to.webhook", Configured: "https://partner.example"}}}
+	p := &plan.Plan{Restart: []plan.SettingChange{{Name: "telemetry.traces.url", Configured: "https://partner.example"}}}
 	const want = `Tables and views are as configured.
 
 Settings that need a restart
-  ! events.consumers.hook.to.webhook  https://partner.example (now: nothing)
+  ! telemetry.traces.url  https://partner.example (now: nothing)
 
 Restart the daemon for the settings marked with ! to take effect.
 `

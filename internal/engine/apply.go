@@ -15,7 +15,7 @@ import (
 
 // apply makes a configuration the target, and waits until the deployment has reached it or a step has failed. Only one
 // apply may run at a time. If its context ends, the steps continue. The plan is only used for the progress: all steps
-// look at the present state.
+// look at the present state. objectSet.setTarget has set the target of objects before.
 func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progress *applyProgress) error {
 	r.state.update(func(next *state) { next.applying = true })
 	defer r.steps.wake()

@@ -18,6 +18,7 @@ const (
 	kindTable     = "table"
 	kindIndex     = "index"
 	kindProjector = "projector"
+	kindObject    = "object"
 )
 
 // applyProgress derives the progress of an apply from the state, and reports it. It is not safe for concurrent use.
@@ -49,6 +50,9 @@ func newApplyProgress(d *Deployment, p *plan.Plan, load func() httpapi.LoadStatu
 		for _, sink := range v.Sinks {
 			add(sink.Action, kindProjector, sink.Projector)
 		}
+	}
+	for _, o := range p.Objects {
+		add(o.Action, kindObject, o.Name)
 	}
 	// The plan does not have what an earlier apply has begun, and what a projector has failed to build by itself.
 	for _, p := range a.earlier {
@@ -91,6 +95,8 @@ func (a *applyProgress) update() {
 	now, failures := a.state.get(), a.steps.failures()
 	for i := range a.list {
 		switch s := &a.list[i]; {
+		case s.Kind == kindObject:
+			setStep(s, true, now.object(s.Subject).isSettled(), failures[objectStepName(s.Subject)])
 		case !a.begun:
 		case s.Kind == kindTable && s.Action == plan.Add:
 			a.updateTable(s, a.plan.Tables[i].OID)

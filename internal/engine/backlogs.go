@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -21,24 +22,23 @@ func wantedConsumers(cfg *config.Config) (all []plan.Consumer) {
 	return all
 }
 
-// runningConsumers returns the relays and queues of the daemon. It does no I/O.
-func (list services) runningConsumers() (all []plan.Consumer) {
-	for _, s := range list {
-		for _, p := range s.projectors {
-			status := p.Status()
-			c := plan.Consumer{Projector: status.Projector, Offset: status.Offset}
-			if q, ok := p.(queueProjector); ok {
-				stats := q.queue.Stats()
-				c.Messages = stats.Waiting + stats.Leased + stats.Held
-			} else {
-				c.Letters = status.Parked
-			}
-			if isConsumer(c.Projector) {
-				all = append(all, c)
-			}
+// addBacklogs adds the backlogs of the open objects to what is deployed. It does no I/O.
+func addBacklogs(deployed *plan.Deployment, now *state) {
+	for i := range deployed.Objects {
+		described := &deployed.Objects[i]
+		open := now.object(described.Name).open
+		if described.Kept || open.backlog == nil {
+			continue
 		}
+		if described.Backlog = open.backlog(); !isConsumer(described.Name) {
+			continue
+		}
+		c := plan.Consumer{Projector: described.Name, Offset: open.projector.Status().Offset, Messages: described.Backlog.Messages}
+		if strings.HasPrefix(c.Projector, relayPrefix) {
+			c.Letters = described.Backlog.Letters
+		}
+		deployed.Consumers = append(deployed.Consumers, c)
 	}
-	return all
 }
 
 func isConsumer(projector string) bool {
@@ -72,13 +72,42 @@ func StoredConsumers(ctx context.Context, store control.Store, cfg *config.Confi
 	return all, err
 }
 
+// AddStoredObjects completes the record that a daemon has left: it adds the relays and queues that only have a
+// checkpoint, and the backlogs of those that cfg does not have.
+func AddStoredObjects(ctx context.Context, store control.Store, cfg *config.Config, deployed *plan.Deployment) (err error) {
+	if deployed.Objects == nil && len(deployed.Tables) > 0 { // the record does not name objects, so none counts as new
+		wanted, _ := describeWanted(cfg) // the plan reports the error
+		for _, o := range wanted {
+			if !isConsumer(o.Name) {
+				deployed.Objects = append(deployed.Objects, plan.Object{Name: o.Name})
+			}
+		}
+	}
+	intents, err := readIntents(ctx, store)
+	if err != nil {
+		return err
+	}
+	deployed.Consumers, err = StoredConsumers(ctx, store, cfg)
+	for _, c := range deployed.Consumers {
+		i := slices.IndexFunc(deployed.Objects, func(o plan.Object) bool { return o.Name == c.Projector })
+		if i < 0 {
+			i, deployed.Objects = len(deployed.Objects), append(deployed.Objects, plan.Object{Name: c.Projector})
+		}
+		o := &deployed.Objects[i]
+		o.Backlog, o.Kept = plan.Backlog{Messages: c.Messages, Letters: c.Letters}, intents[c.Projector].Keep
+	}
+	return err
+}
+
 // warnOfConsumers logs which backlogs this start drops, and which types of consumers probably match no event.
 func (h *host) warnOfConsumers(ctx context.Context) {
-	stored, err := StoredConsumers(ctx, h.Control, h.cfg)
-	if err != nil { // it must not prevent the removal of a consumer whose checkpoint is damaged
+	stored := &plan.Deployment{}
+	err := AddStoredObjects(ctx, h.Control, h.cfg, stored)
+	wanted, describing := describeConsumers(h.cfg)
+	if err = errors.Join(err, describing); err != nil { // it must not prevent the removal of a consumer whose checkpoint is damaged
 		h.log.Warn("backlogs of removed consumers not known", "error", err)
 	}
-	for _, warning := range plan.LostBacklogs(stored, wantedConsumers(h.cfg)) {
+	for _, warning := range plan.New(stored, &plan.Deployment{Objects: wanted, Consumers: wantedConsumers(h.cfg)}, plan.Options{}).Warnings {
 		h.log.Warn("consumer removed", "detail", warning)
 	}
 	for _, p := range CheckEventNames(h.cfg, h.contracts, h.tablesNow()) {

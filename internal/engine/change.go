@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,15 +26,18 @@ type target struct {
 	defs    []*views.Definition
 	wanted  *plan.Deployment
 	sinks   *config.Config       // has the sections of sinks that the daemon is to open
-	restart []plan.SettingChange // changes of processes and secrets, which the settings do not show
+	restart []plan.SettingChange // changes of files and secrets, which the settings do not show
+	config  *config.Config       // for state.config
+	objects []deployedObject
 }
 
 // Deployed implements httpapi.Changes.
 func (n *Daemon) Deployed() *plan.Deployment {
-	now := n.deployed(n.state.get())
-	now.Consumers = n.services.runningConsumers()
-	now.Settings, _ = settings(n.Sinks.InForce(n.cfg)) // it succeeded at the start
-	return now
+	now := n.state.get()
+	deployed := n.deployed(now)
+	addBacklogs(deployed, now)
+	deployed.Settings, _ = settings(n.Sinks.InForce(cmp.Or(now.config, n.cfg))) // it has succeeded before
+	return deployed
 }
 
 // Prepare implements httpapi.Changes.
@@ -45,7 +49,14 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	p := plan.New(n.Deployed(), t.wanted, o)
 	p.Restart = append(p.Restart, t.restart...)
 	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
-	return &httpapi.Change{Plan: p, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
+	for _, object := range t.objects {
+		p.Warnings = append(p.Warnings, object.wanted.warnings...)
+	}
+	begin := func(ctx context.Context) error {
+		defer n.steps.wake()
+		return n.host.objects.setTarget(ctx, t.config, t.objects, o.KeepData)
+	}
+	return &httpapi.Change{Plan: p, Begin: begin, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
 		return n.reconciler.apply(ctx, t, o, newApplyProgress(n.Deployment, p, n.LoadStatus, steps))
 	}}, nil
 }
@@ -63,7 +74,9 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if cfg == nil {
 		return nil, problems
 	}
-	running := n.Sinks.InForce(n.cfg)
+	now := n.state.get()
+	adopted := adoptSettings(now, cfg)
+	running := n.Sinks.InForce(adopted)
 	merged := *running
 	merged.Source.Tables, merged.Views = cfg.Source.Tables, cfg.Views
 	defs, err := ParseViews(&merged)
@@ -84,13 +97,14 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	add(n.foldsChanged(cfg, tables))
 	restart, err := n.host.changedProcesses(ctx, cfg)
 	add(err)
+	objects, err := n.host.objects.wanted(ctx, objectTarget{cfg: adopted, file: cfg, tables: tables, now: now})
+	add(err)
 	if len(problems) > 0 {
 		return nil, problems
 	}
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
-		wanted.Consumers = wantedConsumers(cfg)
 		wanted.Settings, err = settings(cfg)
 		add(err)
 	}
@@ -99,7 +113,10 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	for _, s := range hidden {
 		restart = append(restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}
-	return &target{names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged, restart: restart}, problems
+	return &target{
+		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged,
+		restart: append(restart, n.host.rules.changedFiles(running)...), config: adopted, objects: objects,
+	}, problems
 }
 
 // checkFrozenNames refuses views that have the name of a view as of a moment.
@@ -161,6 +178,9 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 		}
 	}
 	d.Folds, d.Consumers = foldsOf(compiled), wantedConsumers(cfg)
+	if d.Objects, err = describeWanted(cfg); err != nil {
+		return nil, err
+	}
 	d.Settings, err = settings(cfg)
 	return d, err
 }

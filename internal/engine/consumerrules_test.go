@@ -15,7 +15,7 @@ func TestCheckNamesConsumers(t *testing.T) {
 		"broken": {When: "subject", Queue: &config.Queue{Key: "data."}},
 		"idle":   {When: "false", Queue: &config.Queue{}},
 	}
-	got := fmt.Sprint(checkQueues(t.Context(), cfg))
+	got := fmt.Sprint(checkQueues(cfg))
 	for _, want := range []string{"broken: when:", "broken: key:", "idle.when matches no event"} {
 		if !strings.Contains(got, "events.consumers."+want) {
 			t.Errorf("problems %s, want %q", got, want)

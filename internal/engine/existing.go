@@ -10,10 +10,8 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/domain"
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/existing"
-	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
@@ -22,62 +20,38 @@ import (
 // fromExisting is the value of from with which a new consumer gets the existing rows.
 const fromExisting = "existing"
 
-// existingKind is opened before relays and queues: the request of a new consumer must be stored before its checkpoint.
-func existingKind() kind { return kind{open: openExisting} }
-
-// openExisting opens the sender of existing rows for each relay and queue.
-func openExisting(ctx context.Context, h *host) (s service, err error) {
-	var senders httpapi.ExistingRows
-	var names []string
-	h.existing = map[string]stream.ExistingRows{}
-	for _, name := range slices.Sorted(maps.Keys(h.cfg.Events.Consumers)) {
-		c := h.cfg.Events.Consumers[name]
-		if c.To == nil && c.Queue == nil {
-			continue
-		}
-		projector := relayPrefix + name
-		if c.Queue != nil {
-			projector = queue.Prefix + name
-		}
-		sender, err := h.openSender(ctx, name, projector, &c)
-		if err != nil {
-			return s, err
-		}
-		h.existing[projector], senders, names = sender, append(senders, sender), append(names, projector)
-	}
-	s.expose = func(parts *httpapi.Parts) error {
-		parts.ExistingRows = senders
-		return nil
-	}
-	return s, existing.ForgetOthers(ctx, h.Control, names)
-}
-
-// openSender opens the sender of a consumer, and starts it if the consumer is new and begins with existing rows.
-func (h *host) openSender(ctx context.Context, name, projector string, c *config.Consumer) (*existing.Sender, error) {
-	selection, err := existingSelection(c)
+// openSender opens the sender of a consumer, and starts it if the consumer is new and begins with existing rows. A changed
+// consumer keeps its sender, so that no request is lost.
+func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*existing.Sender, error) {
+	selection, err := existingSelection(&spec.Consumer)
 	if err != nil {
 		return nil, err
 	}
-	tables := func() []existing.Table {
-		now := h.state.get().tables
-		return existingTables(h.cfg, now.captured(), now.problems)
+	sender := spec.previousParts().sender
+	if sender != nil {
+		sender.Select(selection)
+	} else {
+		tables := func() []existing.Table {
+			now := c.state.get().tables
+			return existingTables(c.cfg, now.captured(), now.problems)
+		}
+		sender, err = existing.Open(ctx, existing.Config{Consumer: spec.name, Projector: spec.projector, Selection: selection},
+			existing.Parts{Mirror: c.Mirror, Journal: c.Journal, Control: c.Control, Tables: tables}, c.log)
 	}
-	sender, err := existing.Open(ctx, existing.Config{Consumer: name, Projector: projector, Selection: selection},
-		existing.Parts{Mirror: h.Mirror, Journal: h.Journal, Control: h.Control, Tables: tables}, h.log)
-	if err != nil || c.From != fromExisting {
+	if err != nil || spec.From != fromExisting {
 		return sender, err
 	}
-	_, begun, err := stream.LoadCheckpoint(ctx, h.Control, projector)
+	_, begun, err := stream.LoadCheckpoint(ctx, c.Control, spec.projector)
 	if _, requested := sender.Status(); err != nil || requested {
 		return sender, err
 	}
 	if begun {
-		h.log.Warn("from: existing applies only to a new consumer", "projector", projector, "hint", "lanternist existing-rows send "+name)
+		c.log.Warn("from: existing applies only to a new consumer", "projector", spec.projector, "hint", "lanternist existing-rows send "+spec.name)
 		return sender, nil
 	}
 	err = sender.Start(ctx, nil)
 	if _, refused := errors.AsType[*existing.RefusedError](err); refused {
-		err = badinput.Mark(fromExistingError(name, err))
+		err = badinput.Mark(fromExistingError(spec.name, err))
 	}
 	return sender, err
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/tracing"
 	"github.com/lanternist/lanternist/plan"
-	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
@@ -35,12 +34,13 @@ type host struct {
 	thisSource func() cdc.Config       // for queries to the known server only
 	deployed   func() *plan.Deployment // what is deployed now
 	consumers  *consumers.Set
+	rules      *eventRules
+	objects    *objectSet
 
 	// These are opened by one kind, and used by others.
-	existing map[string]stream.ExistingRows // by the projector of a relay or a queue
-	audit    *auditing                      // nil without an audit index
-	past     asofServices
-	tracer   *tracing.Tracer // nil if traces are off
+	audit  *auditing // nil without an audit index
+	past   asofServices
+	tracer *tracing.Tracer // nil if traces are off
 }
 
 // tablesNow returns the captured tables as the source's catalog has them, and then the last registered definitions of

@@ -3,7 +3,6 @@ package engine
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -11,14 +10,12 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/queue"
+	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
-
-func queueKind() kind { return kind{open: openQueues, names: queueNames, check: checkQueues} }
 
 func queueNames(cfg *config.Config) (names []string) {
 	for name, consumer := range cfg.Events.Consumers {
@@ -44,83 +41,66 @@ func (p queueProjector) Redrive(ctx context.Context, letters []deadletter.Letter
 	return p.queue.Redrive(ctx, letters)
 }
 
-func openQueues(ctx context.Context, h *host) (s service, err error) {
-	var queues httpapi.Queues
-	var errs []error
-	names := queueNames(h.cfg)
-	for _, name := range names {
-		p, err := openQueue(ctx, h, strings.TrimPrefix(name, queue.Prefix))
-		if err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		queues, s.projectors = append(queues, p.queue), append(s.projectors, p)
-		s.tasks = append(s.tasks,
-			func(ctx context.Context) { h.serveStream(ctx, name, p.Run) },
-			func(ctx context.Context) { h.serveStream(ctx, name, p.queue.Run) })
-	}
-	if err := errors.Join(errs...); err != nil {
-		return s, err
-	}
-	s.expose = func(parts *httpapi.Parts) error {
-		parts.Queues = queues
-		return queue.Register(parts.Metrics, queues)
-	}
-	return s, forgetQueues(ctx, h, names)
-}
-
-func openQueue(ctx context.Context, h *host, name string) (p queueProjector, err error) {
-	c := h.cfg.Events.Consumers[name]
-	route, err := consumerRoute(name, &c)
+// openQueue opens a queue. A changed one is not loaded again, so workers notice nothing but the new settings.
+func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*instance, error) {
+	route, err := consumerRoute(spec.name, &spec.Consumer)
 	if err != nil {
-		return p, badinput.Mark(err)
+		return nil, badinput.Mark(err)
 	}
-	consumer, err := h.consumers.Get(name)
+	consumer, err := c.consumers.Get(spec.name)
 	if err != nil {
-		return p, err
+		return nil, err
 	}
-	translator, err := NewTranslator(h.cfg, h.contracts, h.source, h.Journal, h.tablesNow)
+	translator, err := c.newTranslator()
 	if err != nil {
-		return p, err
+		return nil, err
 	}
-	cfg, err := h.consumerStream(ctx, queue.Prefix+name, &c)
+	cfg, sender, err := c.openStream(ctx, spec)
 	if err != nil {
-		return p, err
-	}
-	p.queue, err = queue.Open(ctx, queue.Config{
-		Consumer: consumer, Route: route, Lease: c.Queue.Lease.D(), Attempts: cmp.Or(c.Queue.Attempts, cfg.MaxAttempts),
-		Backoff: cfg.Backoff, MaxMessages: c.Queue.MaxMessages,
-	}, queue.Parts{
-		Journal: h.Journal, Schemas: h.Sealing.Schemas, Translator: translator, Control: h.Control, Letters: h.Letters, Now: time.Now,
-	}, h.log)
-	if err != nil {
-		return p, err
+		return nil, err
 	}
 	cfg.Select = func() func(*event.Event) bool { return translator.Candidates(consumer.Wants) }
-	p.Projector, err = stream.New(cfg, p.queue, stream.Parts{Journal: h.Journal, Control: h.Control, Mirror: h.Mirror}, h.log)
-	return p, err
-}
-
-// forgetQueues removes the messages and checkpoints of queues that are no longer configured.
-func forgetQueues(ctx context.Context, h *host, configured []string) error {
-	removed, err := h.removedStreams(ctx, queue.Prefix, configured)
+	settings := queue.Config{
+		Consumer: consumer, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
+		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages,
+	}
+	q := spec.previousParts().queue
+	if q != nil {
+		err = q.Reconfigure(ctx, settings)
+	} else {
+		q, err = queue.Open(ctx, settings, queue.Parts{
+			Journal: c.Journal, Schemas: c.Sealing.Schemas, Translator: translator, Control: c.Control, Letters: c.Letters, Now: time.Now,
+		}, c.log)
+	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	for _, name := range removed {
-		if err := queue.Forget(ctx, h.Control, strings.TrimPrefix(name, queue.Prefix)); err != nil {
-			return err
+	filling, err := stream.New(cfg, q, stream.Parts{Journal: c.Journal, Control: c.Control, Mirror: c.Mirror}, c.log)
+	if err != nil {
+		if spec.previous == nil {
+			q.Close()
 		}
-		if err := stream.Forget(ctx, h.Control, name); err != nil {
-			return err
-		}
-		h.log.Info("queue removed with its messages", "projector", name)
+		return nil, err
 	}
-	return nil
+	return &instance{
+		projector: queueProjector{filling, q}, value: &openConsumer{sender: sender, queue: q},
+		tasks: []func(context.Context){
+			func(ctx context.Context) { c.serveStream(ctx, spec.projector, filling.Run) },
+			func(ctx context.Context) { c.serveStream(ctx, spec.projector, q.Run) },
+		},
+		release: func() {
+			sender.Close()
+			q.Close()
+		},
+		backlog: func() plan.Backlog {
+			stats := q.Stats()
+			return plan.Backlog{Events: filling.Status().LagEvents, Messages: stats.Waiting + stats.Leased + stats.Held, Letters: c.Letters.Count(spec.projector)}
+		},
+	}, nil
 }
 
 // checkQueues checks the rules of all queues.
-func checkQueues(_ context.Context, cfg *config.Config) (problems []Problem) {
+func checkQueues(cfg *config.Config) (problems []Problem) {
 	for _, projector := range queueNames(cfg) {
 		name := strings.TrimPrefix(projector, queue.Prefix)
 		c := cfg.Events.Consumers[name]

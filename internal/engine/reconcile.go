@@ -22,6 +22,8 @@ var rules = []func(*reconciler, *state) []step{
 	(*reconciler).retireRemoved,    // when the projector has stopped
 	(*reconciler).releaseTables,    // when no document is made of the tables
 	(*reconciler).forgetReplaced,   // when no document is made of the table
+	changeObjects,                  // when the object differs from its definition, and that is ready
+	runObjects,                     // when the object is open
 	(*reconciler).updateRecord,     // every second
 }
 

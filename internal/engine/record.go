@@ -96,7 +96,7 @@ func (d *Deployment) deployed(now *state) *plan.Deployment {
 		found.Projectors, shown = append(found.Projectors, p), append(shown, r.view())
 	}
 	found.Projectors = append(found.Projectors, now.removed...)
-	found.Folds = foldsOf(shown)
+	found.Folds, found.Objects = foldsOf(shown), now.describeObjects()
 	return found
 }
 

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/targets"
+	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -33,8 +33,6 @@ func (r *relaying) Status() projectors.Status {
 	return s
 }
 
-func relayKind() kind { return kind{open: openRelays, names: relayNames, check: checkRelays} }
-
 func relayNames(cfg *config.Config) (names []string) {
 	for name, consumer := range cfg.Events.Consumers {
 		if consumer.To != nil {
@@ -42,15 +40,6 @@ func relayNames(cfg *config.Config) (names []string) {
 		}
 	}
 	return names
-}
-
-func openRelays(ctx context.Context, h *host) (s service, err error) {
-	relays, err := newRelays(ctx, h)
-	for _, r := range relays {
-		s.projectors = append(s.projectors, r)
-		s.tasks = append(s.tasks, func(ctx context.Context) { h.serveStream(ctx, r.Name(), r.Serve) })
-	}
-	return s, err
 }
 
 // OpenRelay opens the target of a consumer and compiles its rules, without connecting. Its error has every problem. It
@@ -91,56 +80,51 @@ func relayAddress(url string, to *config.Relay) relay.Address {
 	return address
 }
 
-// newRelays opens the relays of all consumers. They are closed with the deployment.
-func newRelays(ctx context.Context, h *host) (all []*relaying, err error) {
-	var translator *domain.Translator // of all relays
-	batches := &stream.SharedBatches{}
-	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(h.cfg.Events.Consumers)) {
-		c := h.cfg.Events.Consumers[name]
-		target, route, err := OpenRelay(ctx, name, &c)
-		if err != nil || target == nil {
-			errs = append(errs, err)
-			continue
-		}
-		h.OnClose(target.Close)
-		for _, warning := range warningsOf(target, c.To) {
-			h.log.Warn("setting ignored", "projector", relayPrefix+name, "reason", warning)
-		}
-		if translator == nil {
-			if translator, err = NewTranslator(h.cfg, h.contracts, h.source, h.Journal, h.tablesNow); err != nil {
-				return nil, err
-			}
-		}
-		consumer, err := h.consumers.Get(name)
-		if err != nil {
-			return nil, err
-		}
-		r := &relaying{relay: relay.New(relay.Config{
-			Consumer: consumer, Translator: translator, Route: route, Preset: presetOf(c.To), Mode: relay.Mode(c.To.Mode),
-			Tombstones: c.To.Tombstones,
-		}, target)}
-		cfg, err := h.consumerStream(ctx, relayPrefix+name, &c)
-		if err != nil {
-			return nil, err
-		}
-		r.relay.Configure(&cfg)
-		h.OnClose(func() error {
-			r.relay.Wait()
-			return nil
-		})
-		r.Projector, err = stream.New(cfg, r.relay, stream.Parts{
-			Journal: h.Journal, Control: h.Control, Letters: h.Letters, Schemas: h.Sealing.Schemas, Mirror: h.Mirror, Batches: batches,
-		}, h.log)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, r)
-	}
-	if err := errors.Join(errs...); err != nil {
+// openRelay opens a relay, which continues from its checkpoint and with its dead letters.
+func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (opened *instance, err error) {
+	target, route, err := OpenRelay(ctx, spec.name, &spec.Consumer)
+	if err != nil {
 		return nil, badinput.Mark(err)
 	}
-	return all, h.forgetRelays(ctx)
+	defer func() {
+		if err != nil {
+			err = errors.Join(err, target.Close())
+		}
+	}()
+	for _, warning := range warningsOf(target, spec.To) {
+		c.log.Warn("setting ignored", "projector", spec.projector, "reason", warning)
+	}
+	consumer, err := c.consumers.Get(spec.name)
+	if err != nil {
+		return nil, err
+	}
+	cfg, sender, err := c.openStream(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	r := &relaying{relay: relay.New(relay.Config{
+		Consumer: consumer, Translator: c.translator, Route: route, Preset: presetOf(spec.To), Mode: relay.Mode(spec.To.Mode),
+		Tombstones: spec.To.Tombstones,
+	}, target)}
+	r.relay.Configure(&cfg)
+	r.Projector, err = stream.New(cfg, r.relay, stream.Parts{
+		Journal: c.Journal, Control: c.Control, Letters: c.Letters, Schemas: c.Sealing.Schemas, Mirror: c.Mirror, Batches: c.batches,
+	}, c.log)
+	if err != nil {
+		return nil, err
+	}
+	return &instance{
+		projector: r, value: &openConsumer{sender: sender}, release: sender.Close,
+		tasks: []func(context.Context){func(ctx context.Context) { c.serveStream(ctx, spec.projector, r.Serve) }},
+		close: func() error {
+			r.relay.Wait()
+			return target.Close()
+		},
+		backlog: func() plan.Backlog {
+			status := r.Status()
+			return plan.Backlog{Events: status.LagEvents, Letters: status.Parked}
+		},
+	}, nil
 }
 
 // warningsOf returns the settings that a target accepts although they have no effect.
@@ -159,16 +143,6 @@ func presetOf(to *config.Relay) relay.Preset {
 		return relay.Debezium
 	}
 	return relay.CloudEvents
-}
-
-// forgetRelays removes the checkpoints of relays that are not configured any more. One that is configured again begins
-// as a new one.
-func (h *host) forgetRelays(ctx context.Context) error {
-	gone, err := h.removedStreams(ctx, relayPrefix, relayNames(h.cfg))
-	for _, name := range gone {
-		err = errors.Join(err, stream.Forget(ctx, h.Control, name))
-	}
-	return err
 }
 
 // checkRelays checks the targets and rules of all relays, and connects to the targets without sending anything.

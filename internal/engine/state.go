@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/views"
 )
@@ -19,6 +20,10 @@ type state struct {
 	removed  []plan.Projector
 	keepData bool // the last apply asked to keep the documents of removed projectors
 	applying bool // an apply is running
+
+	objects []deployedObject // ordered by name
+	// config has the settings of the start, and the wanted ones of objects. It is nil until the objects are opened.
+	config *config.Config
 }
 
 // view returns the view with a name, or one without a definition.

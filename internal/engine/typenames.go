@@ -57,10 +57,8 @@ func knownTypes(cfg *config.Config, registry *contracts.Registry, tables []*row.
 	}
 	for _, s := range tables {
 		k.open = k.open || s.Namespace == "lanternist"
-		for _, op := range []event.Op{event.Insert, event.Update, event.Delete, event.Truncate, event.Existing} {
-			k.all = append(k.all, event.Type(op, s))
-		}
 	}
+	k.all = append(k.all, tableTypes(tables)...)
 	events, _ := declared(cfg) // CheckEvents reports the error
 	for _, r := range events.Rules {
 		k.all = append(k.all, r.Event)
@@ -75,6 +73,16 @@ func knownTypes(cfg *config.Config, registry *contracts.Registry, tables []*row.
 	}
 	k.open = k.open && !cfg.Events.Contracts.Strict
 	return k
+}
+
+// tableTypes returns the event types of the rows and changes of tables.
+func tableTypes(tables []*row.Schema) (types []string) {
+	for _, s := range tables {
+		for _, op := range []event.Op{event.Insert, event.Update, event.Delete, event.Truncate, event.Existing} {
+			types = append(types, event.Type(op, s))
+		}
+	}
+	return types
 }
 
 // has reports whether a type, or a pattern such as orders.*, matches a known type.

@@ -92,12 +92,17 @@ func (r *run) save(ctx context.Context, store control.Store, projector string) e
 	return store.Put(ctx, runKey(projector), value)
 }
 
-// ForgetOthers removes the runs of all projectors but the named ones.
-func ForgetOthers(ctx context.Context, store control.Store, projectors []string) error {
-	return control.ListKeys(ctx, store, runPrefix, func(key string) error {
-		if slices.ContainsFunc(projectors, func(name string) bool { return runKey(name) == key }) {
-			return nil
-		}
-		return store.Delete(ctx, key)
+// Forget removes the run of a projector.
+func Forget(ctx context.Context, store control.Store, projector string) error {
+	return store.Delete(ctx, runKey(projector))
+}
+
+// Stored returns the projectors that have a stored run.
+func Stored(ctx context.Context, store control.Store) (projectors []string, err error) {
+	err = control.ListKeys(ctx, store, runPrefix, func(key string) error {
+		name, err := url.PathUnescape(key[len(runPrefix):])
+		projectors = append(projectors, name)
+		return err
 	})
+	return projectors, err
 }

@@ -20,6 +20,8 @@ var (
 	ErrRunning = errors.New("existing rows are being sent")
 	// ErrNotRunning is returned by Cancel if there is nothing to cancel.
 	ErrNotRunning = errors.New("no existing rows are being sent")
+	// ErrClosed is returned by Start and Cancel after Close.
+	ErrClosed = errors.New("the consumer was removed")
 )
 
 // Config configures a Sender. Fields without a default are required.
@@ -48,7 +50,8 @@ type Sender struct {
 	log   *slog.Logger
 
 	started chan struct{} // has a token after Start
-	storing sync.Mutex    // held while run is stored and replaced
+	storing sync.Mutex    // held while run is stored and replaced; guards closed and the selection
+	closed  bool
 	run     atomic.Pointer[run]
 	counts  sync.Map // by OID, how many rows a table had in the last snapshot that counted it
 }
@@ -68,14 +71,28 @@ func Open(ctx context.Context, cfg Config, parts Parts, log *slog.Logger) (*Send
 // Consumer returns the name of the consumer.
 func (s *Sender) Consumer() string { return s.cfg.Consumer }
 
+// Select replaces the selection for later runs.
+func (s *Sender) Select(selection Selection) {
+	s.storing.Lock()
+	defer s.storing.Unlock()
+	s.cfg.Selection = selection
+}
+
+// Close makes the sender refuse all changes, so that its stored run can be removed.
+func (s *Sender) Close() {
+	s.storing.Lock()
+	defer s.storing.Unlock()
+	s.closed = true
+}
+
 // Start begins a run with the named tables, or with all that the consumer reads. The run is durable when it returns.
 func (s *Sender) Start(ctx context.Context, tables []string) error {
+	s.storing.Lock()
+	defer s.storing.Unlock()
 	chosen, err := s.cfg.Selection.Choose(s.parts.Tables(), tables)
 	if err != nil {
 		return err
 	}
-	s.storing.Lock()
-	defer s.storing.Unlock()
 	last := s.run.Load()
 	if last.running() {
 		return ErrRunning
@@ -140,6 +157,9 @@ const storeTimeout = time.Minute
 
 // publish stores a run and makes it the present one. ctx does not end the write, whose result would then be unknown.
 func (s *Sender) publish(ctx context.Context, r *run) error {
+	if s.closed {
+		return ErrClosed
+	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeTimeout)
 	defer cancel()
 	if err := r.save(ctx, s.parts.Control, s.cfg.Projector); err != nil {

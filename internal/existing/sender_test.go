@@ -292,7 +292,10 @@ func TestAStoredRunOfFormat1Continues(t *testing.T) {
 	stored, err := os.ReadFile("testdata/run-1.json")
 	must(t, err)
 	must(t, w.stores.Control.Put(t.Context(), "existing/relay.copy", stored))
-	must(t, ForgetOthers(t.Context(), w.stores.Control, []string{"relay.copy"}))
+	must(t, Forget(t.Context(), w.stores.Control, "queue.copy"))
+	if names, err := Stored(t.Context(), w.stores.Control); err != nil || len(names) != 1 || names[0] != "relay.copy" {
+		t.Errorf("stored are %q, %v", names, err)
+	}
 	w.restart()
 	const id = "0000000000000001-0000000000000064-ebd61b8aea863ad4717694977"
 	if got := w.expect("existing 4=a, existing 5=a")[0].AppendID(nil, source); string(got) != id {
@@ -305,7 +308,7 @@ func TestAStoredRunOfFormat1Continues(t *testing.T) {
 	if _, err := Open(t.Context(), w.cfg, w.stores, quiet); err == nil || !strings.Contains(err.Error(), "has format 2") {
 		t.Errorf("a newer format: %v", err)
 	}
-	must(t, ForgetOthers(t.Context(), w.stores.Control, []string{"queue.copy"}))
+	must(t, Forget(t.Context(), w.stores.Control, "relay.copy"))
 	w.open()
 	if status, found := w.Status(); found {
 		t.Errorf("a removed consumer has %+v", status)

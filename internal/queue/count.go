@@ -2,9 +2,14 @@ package queue
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"net/url"
+	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/event"
 )
 
 // Count returns how many unacknowledged messages the control store has of a queue, which need not be open.
@@ -17,4 +22,39 @@ func Count(ctx context.Context, store control.Store, name string) (n int, err er
 		return 0, fmt.Errorf("count the messages of queue %s: %w", name, err)
 	}
 	return n, nil
+}
+
+// FirstOffset returns the offset of the oldest stored message whose event only the journal has. That leaves out existing
+// rows, and keys that dead letters have held for some time. The queue need not be open.
+func FirstOffset(ctx context.Context, store control.Store, name string) (first event.Offset, found bool, err error) {
+	err = store.List(ctx, keysOf(name).messages(), func(key string, value []byte) error {
+		var m message
+		if err := json.Unmarshal(value, &m); err != nil {
+			return fmt.Errorf("%s: %w", key, err)
+		}
+		if m.Pieces == 0 && (!found || m.Offset < first) {
+			first, found = m.Offset, true
+		}
+		return nil
+	})
+	if err != nil {
+		return 0, false, fmt.Errorf("read the messages of queue %s: %w", name, err)
+	}
+	return first, found, nil
+}
+
+// Stored returns the projectors of the queues of which the control store has something.
+func Stored(ctx context.Context, store control.Store) (projectors []string, err error) {
+	err = control.ListKeys(ctx, store, keyPrefix, func(key string) error {
+		escaped, _, _ := strings.Cut(key[len(keyPrefix):], "/")
+		name, err := url.PathUnescape(escaped)
+		if !slices.Contains(projectors, Prefix+name) {
+			projectors = append(projectors, Prefix+name)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list the stored queues: %w", err)
+	}
+	return projectors, nil
 }

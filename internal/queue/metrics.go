@@ -15,15 +15,15 @@ var (
 		"Finished attempts: acked, nacked or expired.", []string{"queue", "outcome"}, nil)
 )
 
-// Register exports the metrics of queues.
-func Register(registerer prometheus.Registerer, queues []*Queue) error {
+// Register exports the metrics of the queues that a function returns at each collection.
+func Register(registerer prometheus.Registerer, queues func() []*Queue) error {
 	if err := registerer.Register(&collector{queues}); err != nil {
 		return fmt.Errorf("register metrics of queues: %w", err)
 	}
 	return nil
 }
 
-type collector struct{ queues []*Queue }
+type collector struct{ queues func() []*Queue }
 
 // Describe implements prometheus.Collector.
 func (c *collector) Describe(out chan<- *prometheus.Desc) {
@@ -34,7 +34,7 @@ func (c *collector) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *collector) Collect(out chan<- prometheus.Metric) {
-	for _, q := range c.queues {
+	for _, q := range c.queues() {
 		s := q.Stats()
 		out <- prometheus.MustNewConstMetric(oldestDesc, prometheus.GaugeValue, s.OldestSeconds, s.Queue)
 		for state, n := range map[string]int{"waiting": s.Waiting, "leased": s.Leased, "held": s.Held} {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"errors"
 	"strconv"
 	"time"
 
@@ -62,9 +63,10 @@ func (q *Queue) Pull(ctx context.Context, limit int, lease time.Duration) ([]Del
 	return p.deliveries, nil
 }
 
-// Wait blocks until a message can be pulled or ctx ends. Another worker may pull that message first.
+// Wait blocks until a message can be pulled, the queue is closed, or ctx ends. Another worker may pull that
+// message first.
 func (q *Queue) Wait(ctx context.Context) error {
-	return q.await(ctx, func(s *snapshot) bool { return s.stats.ReadyKeys > 0 })
+	return q.await(ctx, func(s *snapshot) bool { return s.stats.ReadyKeys > 0 || errors.Is(s.err, ErrClosed) })
 }
 
 // leaseGroup leases the first messages of a key. A message that has failed is leased alone: if a later one crashes the

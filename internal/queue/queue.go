@@ -56,35 +56,65 @@ type Parts struct {
 
 // Queue has the unacknowledged messages of one consumer. It is safe for concurrent use.
 type Queue struct {
-	cfg       Config
+	name      string
 	parts     Parts
 	projector string
 	log       *slog.Logger
 	published atomic.Pointer[snapshot]
 
 	lock   chan struct{} // holds a token during an operation, and guards the fields below
-	state  *state        // nil if it must be loaded
+	cfg    Config        // Handle also reads it, which never runs during Reconfigure
+	closed bool
+	state  *state // nil if it must be loaded
 	events events
 	totals Totals
 }
 
+// ErrClosed is the error of all operations after Close.
+var ErrClosed = errors.New("the queue was removed")
+
+func (c Config) withDefaults() Config {
+	c.Lease = cmp.Or(c.Lease, 30*time.Second)
+	c.Attempts = cmp.Or(c.Attempts, 3)
+	c.MaxMessages = cmp.Or(c.MaxMessages, 100_000)
+	return c
+}
+
 // Open loads a queue. From then on, the journal keeps the events of its messages.
 func Open(ctx context.Context, cfg Config, parts Parts, log *slog.Logger) (*Queue, error) {
-	cfg.Lease = cmp.Or(cfg.Lease, 30*time.Second)
-	cfg.Attempts = cmp.Or(cfg.Attempts, 3)
-	cfg.MaxMessages = cmp.Or(cfg.MaxMessages, 100_000)
 	name := Prefix + cfg.Consumer.Name()
-	q := &Queue{cfg: cfg, parts: parts, projector: name, log: log.With("projector", name), lock: make(chan struct{}, 1)}
+	q := &Queue{
+		name: cfg.Consumer.Name(), cfg: cfg.withDefaults(), parts: parts, projector: name, log: log.With("projector", name), lock: make(chan struct{}, 1),
+	}
 	q.events = events{parts: &q.parts, keys: keysOf(q.Name()), claimant: name + " (messages)"}
 	q.published.Store(&snapshot{replaced: make(chan struct{})})
 	if err := q.update(ctx, q.retain); err != nil {
+		q.Close()
 		return nil, err
 	}
 	return q, nil
 }
 
 // Name returns the name of the queue's consumer.
-func (q *Queue) Name() string { return q.cfg.Consumer.Name() }
+func (q *Queue) Name() string { return q.name }
+
+// Reconfigure replaces the configuration by one for a consumer of the same name. Messages keep their keys, attempts and
+// leases, and workers keep waiting. Handle must not run meanwhile.
+func (q *Queue) Reconfigure(ctx context.Context, cfg Config) error {
+	return q.update(ctx, func(context.Context) error {
+		q.cfg = cfg.withDefaults()
+		return nil
+	})
+}
+
+// Close waits for the present operation, refuses all later ones, and ends the claim on the journal. Wait returns.
+func (q *Queue) Close() {
+	q.lock <- struct{}{}
+	defer func() { <-q.lock }()
+	q.closed, q.state = true, nil
+	q.parts.Journal.Release(q.events.claimant)
+	q.publish(ErrClosed)
+}
 
 // update runs an operation and stores its changes. Once it has begun, ctx does not end it, because an interrupted write
 // would force the queue to be loaded again.
@@ -94,6 +124,9 @@ func (q *Queue) update(ctx context.Context, operation func(context.Context) erro
 		defer func() { <-q.lock }()
 	case <-ctx.Done():
 		return context.Cause(ctx)
+	}
+	if q.closed {
+		return ErrClosed
 	}
 	err := q.load(ctx)
 	if err == nil {

@@ -15,7 +15,10 @@ import (
 // keys is the prefix of a queue's keys in the control store.
 type keys string
 
-func keysOf(name string) keys { return keys("queues/" + url.PathEscape(name) + "/") }
+// keyPrefix begins the keys of all queues.
+const keyPrefix = "queues/"
+
+func keysOf(name string) keys { return keys(keyPrefix + url.PathEscape(name) + "/") }
 
 func (k keys) cursor() string               { return string(k) + "cursor" }
 func (k keys) messages() string             { return string(k) + "message/" }

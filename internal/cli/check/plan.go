@@ -119,7 +119,7 @@ func whatIsDeployed(ctx context.Context, cfg *config.Config, daemon *daemonQuery
 	if deployed, err = engine.ReadRecord(ctx, store); err != nil {
 		return nil, "", err
 	}
-	if deployed.Consumers, err = engine.StoredConsumers(ctx, store, cfg); err != nil {
+	if err := engine.AddStoredObjects(ctx, store, cfg, deployed); err != nil {
 		return nil, "", err
 	}
 	if len(deployed.Tables) == 0 {

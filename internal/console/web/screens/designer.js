@@ -175,7 +175,7 @@ async function write(view, yaml, effects, replace) {
   }
 }
 
-/** Other files may have changes that nobody has applied yet, such as the removal of a view. */
+/** Other files may have changes that nobody has applied yet, such as the removal of a queue. */
 async function acceptsOtherChanges(view) {
   const { plan } = await request("POST", "/v1/apply?dry_run=true");
   const others = [
@@ -183,6 +183,7 @@ async function acceptsOtherChanges(view) {
       .filter((change) => change.view !== view)
       .map((change) => `${change.action} view ${change.view}`),
     ...(plan.tables ?? []).map((change) => `${change.action} table ${change.name}`),
+    ...(plan.objects ?? []).map((change) => `${change.name} (${change.summary})`),
   ];
   const effect = `The configuration has further changes: ${others.join(", ")}.`;
   return !others.length || confirm({ title: "Apply other changes too?", effect, verb: "Apply all", danger: true });

@@ -1,0 +1,25 @@
+package httpapi
+
+import "slices"
+
+// Objects are the parts of relays, queues and processes that the API uses, at one moment.
+type Objects struct {
+	Streams      []Replayer
+	Queues       Queues
+	ExistingRows ExistingRows
+}
+
+// allObjects returns a function that returns the fixed objects and the present ones of Parts.Objects.
+func (p *Parts) allObjects() func() Objects {
+	fixed, changing := Objects{Streams: p.Streams, Queues: p.Queues, ExistingRows: p.ExistingRows}, p.Objects
+	if changing == nil {
+		return func() Objects { return fixed }
+	}
+	return func() Objects {
+		now := changing()
+		return Objects{
+			Streams: slices.Concat(fixed.Streams, now.Streams), Queues: slices.Concat(fixed.Queues, now.Queues),
+			ExistingRows: slices.Concat(fixed.ExistingRows, now.ExistingRows),
+		}
+	}
+}

@@ -1,0 +1,274 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/existing"
+	"github.com/lanternist/lanternist/internal/queue"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors/stream"
+)
+
+// consumerPrefix begins the names of the consumers that read events through the API.
+const consumerPrefix = "consumer."
+
+// consumerKind has the entries of events.consumers. Each is a plain consumer, a relay or a queue.
+func consumerKind() kind {
+	return kind{
+		open:  openConsumers,
+		names: func(cfg *config.Config) []string { return slices.Concat(relayNames(cfg), queueNames(cfg)) },
+		check: func(ctx context.Context, cfg *config.Config) []Problem {
+			return slices.Concat(checkRelays(ctx, cfg), checkQueues(cfg))
+		},
+		adopt:    func(running, next *config.Config) { running.Events.Consumers = next.Events.Consumers },
+		describe: describeConsumers,
+	}
+}
+
+// consumerObject returns the name of the object of a consumer.
+func consumerObject(name string, c *config.Consumer) string {
+	switch {
+	case c.To != nil:
+		return relayPrefix + name
+	case c.Queue != nil:
+		return queue.Prefix + name
+	}
+	return consumerPrefix + name
+}
+
+// onlyConsumer returns a copy of a configuration without the other consumers.
+func onlyConsumer(cfg *config.Config, name string) *config.Config {
+	narrow := *cfg
+	narrow.Events.Consumers = map[string]config.Consumer{name: cfg.Events.Consumers[name]}
+	return &narrow
+}
+
+func describeConsumers(cfg *config.Config) (all []plan.Object, err error) {
+	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
+		o, err := describeConsumer(cfg, name)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, o)
+	}
+	return all, nil
+}
+
+func describeConsumer(cfg *config.Config, name string) (plan.Object, error) {
+	c := cfg.Events.Consumers[name]
+	o, err := describeObject(onlyConsumer(cfg, name), consumerObject(name, &c), "events.consumers")
+	if c.Pattern != nil { // the settings show neither nulls nor the types of values
+		text, encoding := json.Marshal(c.Pattern)
+		o.Secrets["events.consumers."+name+".pattern"] = fmt.Sprint(string(text), encoding)
+	}
+	if c.To != nil {
+		o.Succeeds = queue.Prefix + name
+	} else if c.Queue != nil {
+		o.Succeeds = relayPrefix + name
+	}
+	return o, err
+}
+
+// consumerObjects makes and removes the objects of consumers.
+type consumerObjects struct {
+	*host
+	// All relays share these.
+	batches    *stream.SharedBatches
+	translator *domain.Translator
+}
+
+// openConsumer is the value of the instance of a relay or a queue.
+type openConsumer struct {
+	sender *existing.Sender
+	queue  *queue.Queue // nil for a relay
+}
+
+// consumerSpec is what a relay or a queue is opened from.
+type consumerSpec struct {
+	config.Consumer
+	opening
+	name, projector string
+	policy          config.Policy
+}
+
+// previousParts returns what the replaced instance has handed over. The parts are nil if there is none.
+func (s *consumerSpec) previousParts() openConsumer {
+	if s.previous == nil {
+		return openConsumer{}
+	}
+	return *s.previous.value.(*openConsumer)
+}
+
+func openConsumers(_ context.Context, h *host) (service, error) {
+	translator, err := h.newTranslator()
+	if err != nil {
+		return service{}, err
+	}
+	c := &consumerObjects{host: h, batches: &stream.SharedBatches{}, translator: translator}
+	readers := func(prefix string, open func(context.Context, *consumerSpec) (*instance, error)) *objectKind {
+		return &objectKind{
+			name: strings.TrimSuffix(prefix, "."),
+			wanted: func(ctx context.Context, t objectTarget) ([]*definition, error) {
+				return c.wanted(ctx, t, prefix, open)
+			},
+			stored: func(ctx context.Context) ([]string, error) { return c.stored(ctx, prefix) },
+			forget: c.forget, finished: c.finished,
+		}
+	}
+	plain := &objectKind{name: strings.TrimSuffix(consumerPrefix, "."), adopted: c.updateSet}
+	plain.wanted = func(ctx context.Context, t objectTarget) ([]*definition, error) {
+		return c.wanted(ctx, t, consumerPrefix, func(context.Context, *consumerSpec) (*instance, error) { return &instance{}, nil })
+	}
+	return service{
+		objects: []*objectKind{plain, readers(relayPrefix, c.openRelay), readers(queue.Prefix, c.openQueue)},
+		expose: func(parts *httpapi.Parts) error {
+			return queue.Register(parts.Metrics, func() []*queue.Queue { return h.objects.parts().Queues })
+		},
+	}, nil
+}
+
+// updateSet makes the API give events to consumers as a configuration says.
+func (c *consumerObjects) updateSet(cfg *config.Config) {
+	next, err := NewConsumers(cfg, c.contracts)
+	if err != nil { // validate has accepted each of them
+		c.log.Error("consumers not changed", "error", err)
+		return
+	}
+	c.consumers.Update(next)
+}
+
+// wanted returns the consumers whose objects have a prefix.
+func (c *consumerObjects) wanted(ctx context.Context, t objectTarget, prefix string, open func(context.Context, *consumerSpec) (*instance, error)) (all []*definition, err error) {
+	var errs []error
+	for _, name := range slices.Sorted(maps.Keys(t.cfg.Events.Consumers)) {
+		consumer := t.cfg.Events.Consumers[name]
+		projector := consumerObject(name, &consumer)
+		if !strings.HasPrefix(projector, prefix) {
+			continue
+		}
+		def := &definition{open: func(ctx context.Context, o opening) (*instance, error) {
+			return open(ctx, &consumerSpec{Consumer: consumer, opening: o, name: name, projector: projector, policy: t.cfg.Projectors.Policy(projector)})
+		}}
+		if def.Object, err = describeConsumer(t.cfg, name); err != nil {
+			return nil, err
+		}
+		if t.file != nil && t.changes(&def.Object) { // at the start, opening reports the problems
+			def.warnings, err = c.validate(ctx, t, name)
+			errs = append(errs, err)
+		}
+		if t.file != nil && consumer.From == fromExisting {
+			def.ready = func(now *state) bool { return now.object(projector).open != nil || now.hasTables(t.tables) }
+		}
+		all = append(all, def)
+	}
+	return all, errors.Join(errs...)
+}
+
+// validate returns the problems of a consumer that apply adds or changes. It connects to nothing.
+func (c *consumerObjects) validate(ctx context.Context, t objectTarget, name string) (warnings []string, err error) {
+	cfg, consumer := onlyConsumer(t.file, name), t.file.Events.Consumers[name]
+	errs := []error{c.rules.checkNeeds(cfg, name, t.tables)}
+	if errs[0] == nil {
+		_, errs[0] = NewConsumers(cfg, c.contracts)
+	}
+	if consumer.Queue != nil {
+		_, err = consumerRoute(name, &consumer)
+		errs = append(errs, err)
+	}
+	target, _, err := OpenRelay(ctx, name, &consumer)
+	if errs = append(errs, err); target != nil {
+		for _, warning := range warningsOf(target, consumer.To) {
+			warnings = append(warnings, "events.consumers."+name+".to: "+warning)
+		}
+		errs = append(errs, target.Close())
+	}
+	if t.now.object(consumerObject(name, &consumer)).wanted == nil {
+		errs = append(errs, checkFromExisting(cfg, t.tables))
+	}
+	for _, p := range CheckEventNames(cfg, c.contracts, t.tables) {
+		if p.Where == "consumers" {
+			warnings = append(warnings, p.What)
+		}
+	}
+	return warnings, errors.Join(errs...)
+}
+
+// stored returns the relays or queues of which the control store has something.
+func (c *consumerObjects) stored(ctx context.Context, prefix string) ([]string, error) {
+	names, err := c.storedStreams(ctx, prefix)
+	sending, errSending := existing.Stored(ctx, c.Control)
+	names = append(names, slices.DeleteFunc(sending, func(name string) bool { return !strings.HasPrefix(name, prefix) })...)
+	if prefix == queue.Prefix && err == nil {
+		var queues []string
+		queues, err = queue.Stored(ctx, c.Control)
+		names = append(names, queues...)
+	}
+	return names, errors.Join(err, errSending)
+}
+
+// forget deletes the dead letters, the messages, the request for existing rows and the checkpoint of a relay or a queue.
+func (c *consumerObjects) forget(ctx context.Context, projector string) error {
+	if _, err := c.Letters.DiscardAll(ctx, deadletter.Filter{Projector: projector}, nil, nil); err != nil {
+		return err
+	}
+	if name, ok := strings.CutPrefix(projector, queue.Prefix); ok {
+		if err := queue.Forget(ctx, c.Control, name); err != nil {
+			return err
+		}
+	}
+	if err := existing.Forget(ctx, c.Control, projector); err != nil {
+		return err
+	}
+	return stream.Forget(ctx, c.Control, projector)
+}
+
+// finished returns the offset up to which a relay has sent all events, or a queue's messages are acknowledged. Dead
+// letters do not count.
+func (c *consumerObjects) finished(ctx context.Context, projector string) (event.Offset, bool, error) {
+	cp, found, err := stream.LoadCheckpoint(ctx, c.Control, projector) // first: later messages follow it
+	if err != nil || !found {
+		return 0, false, err
+	}
+	if usable, err := c.canContinue(cp); err != nil || !usable {
+		return 0, false, err
+	}
+	name, isQueue := strings.CutPrefix(projector, queue.Prefix)
+	if !isQueue {
+		return cp.Offset, true, nil
+	}
+	first, found, err := queue.FirstOffset(ctx, c.Control, name)
+	if found && c.Journal.Retains(first) == nil {
+		cp.Offset = min(cp.Offset, first-1)
+	}
+	return cp.Offset, true, err
+}
+
+// openStream returns the configuration of the projector of a relay or a queue, and the sender of its existing rows. It
+// gives a new one its checkpoint, and drops one that is unusable.
+func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (cfg stream.Config, sender *existing.Sender, err error) {
+	if sender, err = c.openSender(ctx, spec); err != nil { // first: a request for rows is made only without a checkpoint
+		return cfg, nil, err
+	}
+	cfg = stream.Config{
+		Name: spec.projector, Source: c.source, Start: stream.End(), MaxAttempts: spec.policy.MaxAttempts, Existing: sender,
+		Backoff: backoff.Config{Min: spec.policy.BackoffFirst.D(), Max: spec.policy.BackoffMax.D()},
+	}
+	dropped, err := c.dropUnusable(ctx, spec.projector)
+	if err != nil || dropped || spec.starting && c.startedOver || spec.From == "beginning" {
+		cfg.Start = stream.Beginning()
+		return cfg, sender, err
+	}
+	return cfg, sender, c.beginAfter(ctx, spec.projector, spec.after)
+}

@@ -1,0 +1,273 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi"
+)
+
+// objectIntents begins the keys of objectIntent in the control store. The name of the object follows.
+const objectIntents = "deployment/objects/"
+
+// objectIntent is what was promised for an object and is not done yet, or that its data is kept. It is stored before
+// apply answers, so a crash does not change the result. The zero value is not stored.
+type objectIntent struct {
+	// Remove makes a step delete what is stored of the object, even if it is configured again.
+	Remove bool `json:"remove,omitempty"`
+	// Keep is set for a removed object whose stored data stays.
+	Keep bool `json:"keep,omitempty"`
+	// After is where a new object begins in the journal with the identity Journal. That is "" if the object is not new.
+	After   event.Offset `json:"after,omitempty"`
+	Journal string       `json:"journal,omitempty"`
+}
+
+// readIntents returns the stored intents by the names of their objects.
+func readIntents(ctx context.Context, store control.Store) (map[string]objectIntent, error) {
+	all := map[string]objectIntent{}
+	err := store.List(ctx, objectIntents, func(key string, value []byte) error {
+		var intent objectIntent
+		if err := json.Unmarshal(value, &intent); err != nil {
+			return fmt.Errorf("read %s: %w", key, err)
+		}
+		all[strings.TrimPrefix(key, objectIntents)] = intent
+		return nil
+	})
+	return all, err
+}
+
+// objectStopLimit is how long each stage of stopping an object may take.
+const objectStopLimit = 10 * time.Second
+
+// objectSet sets the target of all objects in the state, and has the steps that reach it. It is safe for concurrent use.
+type objectSet struct {
+	host      *host
+	kinds     []*objectKind
+	stopLimit time.Duration
+	mu        sync.Mutex // held while objects of the state are changed, and their intents are stored
+}
+
+// openObjects makes the objects of the configuration the target, and opens them. So they have their places in the
+// journal before ingest runs, and the API has them from its first request. It leaves all removals to steps.
+func openObjects(ctx context.Context, h *host, kinds []*objectKind) (*objectSet, error) {
+	s := &objectSet{host: h, kinds: kinds, stopLimit: objectStopLimit}
+	for _, k := range kinds {
+		k.set = s
+	}
+	h.OnClose(s.close)
+	wanted, err := s.wanted(ctx, objectTarget{cfg: h.cfg, now: h.state.get()})
+	if err != nil {
+		return nil, err
+	}
+	if err := s.load(ctx); err != nil {
+		return nil, err
+	}
+	next, err := s.next(ctx, wanted, false)
+	if err != nil {
+		return nil, err
+	}
+	s.adopt(h.cfg, next)
+	var errs []error
+	for _, o := range next {
+		errs = append(errs, s.open(ctx, o.name, true))
+	}
+	return s, errors.Join(errs...)
+}
+
+// load adds to the state the objects of which something is stored.
+func (s *objectSet) load(ctx context.Context) error {
+	intents, err := readIntents(ctx, s.host.Control)
+	if err != nil {
+		return err
+	}
+	var found []deployedObject
+	for _, k := range s.kinds {
+		var names []string
+		if k.stored != nil {
+			if names, err = k.stored(ctx); err != nil {
+				return err
+			}
+		}
+		for name := range intents {
+			if strings.HasPrefix(name, k.name+".") {
+				names = append(names, name)
+			}
+		}
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+			found = append(found, deployedObject{name: name, kind: k, intent: intents[name]})
+		}
+	}
+	slices.SortFunc(found, func(a, b deployedObject) int { return strings.Compare(a.name, b.name) })
+	s.host.state.update(func(next *state) { next.objects = found })
+	return nil
+}
+
+// wanted returns the objects of a configuration, and the problems of all kinds.
+func (s *objectSet) wanted(ctx context.Context, t objectTarget) (all []deployedObject, err error) {
+	var errs []error
+	for _, k := range s.kinds {
+		defs, err := k.wanted(ctx, t)
+		errs = append(errs, err)
+		for _, def := range defs {
+			all = append(all, deployedObject{name: def.Name, kind: k, wanted: def})
+		}
+	}
+	return all, errors.Join(errs...)
+}
+
+// setTarget makes the wanted objects the target. When it returns, a new one misses no later event, even after a crash.
+// The caller must wake the scheduler.
+func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, wanted []deployedObject, keepData bool) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	next, err := s.next(ctx, wanted, keepData)
+	if err != nil {
+		return err
+	}
+	now := s.host.state.get()
+	changed := slices.DeleteFunc(slices.Clone(next), func(o deployedObject) bool { return o.intent == now.object(o.name).intent })
+	if err := s.storeIntents(ctx, changed...); err != nil {
+		// The write may have had an effect, which must not remove anything at the next start.
+		for i, o := range changed {
+			changed[i].intent = now.object(o.name).intent
+		}
+		return errors.Join(err, s.storeIntents(ctx, changed...))
+	}
+	s.adopt(cfg, next)
+	return nil
+}
+
+// next returns the objects of the state with a new target. The wanted ones come first.
+func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData bool) (next []deployedObject, err error) {
+	now, isWanted := s.host.state.get(), map[string]bool{}
+	for _, w := range wanted {
+		isWanted[w.name] = true
+	}
+	leaves := func(o deployedObject) bool {
+		return o.kind != nil && !isWanted[o.name] && !o.intent.Remove && !o.intent.Keep
+	}
+	for _, w := range wanted {
+		o := now.object(w.name)
+		if isNew := o.kind == nil || o.wanted == nil && (o.intent.Keep || o.intent.Remove && o.intent.Journal == ""); isNew {
+			o.intent.Keep, o.intent.After, o.intent.Journal = false, s.host.Journal.Head().Offset, s.host.Journal.Identity()
+			if before := now.object(w.wanted.Succeeds); leaves(before) && before.kind.finished != nil {
+				at, found, err := before.kind.finished(ctx, before.name)
+				if err != nil {
+					return nil, err
+				}
+				if found {
+					o.intent.After = min(o.intent.After, at)
+				} else if before.intent.Journal == o.intent.Journal { // it was not opened yet
+					o.intent.After = min(o.intent.After, before.intent.After)
+				}
+			}
+		}
+		o.kind, o.wanted, o.intent.Remove = w.kind, w.wanted, o.intent.Remove && !w.kind.resumes
+		next = append(next, o)
+	}
+	for _, o := range now.objects {
+		if isWanted[o.name] {
+			continue
+		}
+		if leaves(o) {
+			o.intent.Keep = keepData && o.kind.forget != nil
+			o.intent.Remove = !o.intent.Keep
+		}
+		o.wanted, o.intent.After, o.intent.Journal = nil, 0, ""
+		next = append(next, o)
+	}
+	return next, nil
+}
+
+// adopt puts a configuration and its objects into the state.
+func (s *objectSet) adopt(cfg *config.Config, objects []deployedObject) {
+	for _, k := range s.kinds {
+		if k.adopted != nil {
+			k.adopted(cfg)
+		}
+	}
+	s.publish(func(next *state) { next.config = cfg }, objects...)
+}
+
+// publish puts objects into the state, together with another change, which may be nil. The journal keeps the events
+// with which new objects begin.
+func (s *objectSet) publish(change func(next *state), objects ...deployedObject) {
+	for _, o := range objects {
+		if claimant := o.name + " (new)"; o.intent.Journal == s.host.Journal.Identity() {
+			s.host.Journal.Retain(claimant, o.intent.After)
+		} else {
+			s.host.Journal.Release(claimant)
+		}
+	}
+	s.host.state.update(func(next *state) {
+		for _, o := range objects {
+			next.putObject(o)
+		}
+		if change != nil {
+			change(next)
+		}
+	})
+}
+
+// storeIntentsTimeout bounds the write of intents. The caller's context does not end it, because its result must be known.
+const storeIntentsTimeout = time.Minute
+
+// storeIntents writes the intents of objects in their order. It skips kinds that store nothing.
+func (s *objectSet) storeIntents(ctx context.Context, objects ...deployedObject) error {
+	var ops []control.Op
+	for _, o := range objects {
+		value, err := json.Marshal(o.intent)
+		if err != nil {
+			return err
+		}
+		if o.kind.forget != nil {
+			ops = append(ops, control.Op{Key: objectIntents + o.name, Value: value, Delete: o.intent == objectIntent{}})
+		}
+	}
+	if len(ops) == 0 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), storeIntentsTimeout)
+	defer cancel()
+	if err := control.Apply(ctx, s.host.Control, ops...); err != nil {
+		return fmt.Errorf("store which objects are added and removed: %w", err)
+	}
+	return nil
+}
+
+// close closes the open objects. Their tasks have ended.
+func (s *objectSet) close() error {
+	var errs []error
+	for _, o := range s.host.state.get().objects {
+		if o.open != nil {
+			o.open.shut()
+			errs = append(errs, o.open.closeError())
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// parts returns what the API uses of the open objects.
+func (s *objectSet) parts() (all httpapi.Objects) {
+	now := s.host.state.get()
+	for _, o := range now.objects {
+		if o.open != nil && o.open.projector != nil {
+			all.Streams = append(all.Streams, guardedProjector{o.open})
+		}
+	}
+	for _, c := range instancesOf[*openConsumer](now) {
+		if all.ExistingRows = append(all.ExistingRows, c.sender); c.queue != nil {
+			all.Queues = append(all.Queues, c.queue)
+		}
+	}
+	return all
+}

@@ -1,0 +1,175 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Object is something deployed that is neither a table nor a view: a consumer, a relay, a queue or a process.
+type Object struct {
+	Name     string    `json:"name" doc:"The kind and the name, such as relay.hook."`
+	Settings []Setting `json:"settings" doc:"What the object is built from. Secrets are masked. Null if that is not known."`
+	Backlog  Backlog   `json:"backlog,omitzero" doc:"What a removal would delete."`
+	Kept     bool      `json:"kept,omitempty" doc:"The object was removed, and its data was kept."`
+	// Secrets has digests of what Settings do not show, by the names of the settings. It is nil if they are not known.
+	Secrets map[string]string `json:"-"`
+	// Succeeds names an object whose work this one continues if the one is removed when the other is added.
+	Succeeds string `json:"-"`
+	// OnChange says what a change does to the object. Default: it continues where it is.
+	OnChange string `json:"-"`
+}
+
+// Backlog is the unfinished work of an object.
+type Backlog struct {
+	Events   int64  `json:"events,omitempty" doc:"At least this many events of the journal were not read yet."`
+	Messages int    `json:"messages,omitempty" doc:"Unacknowledged messages of a queue, with its dead letters."`
+	Letters  int    `json:"letters,omitempty" doc:"Dead letters."`
+	Note     string `json:"note,omitempty" doc:"Other work, in words."`
+}
+
+// ObjectChange is an object that is added, changed or removed.
+type ObjectChange struct {
+	Name    string  `json:"name" doc:"The kind and the name, such as relay.hook."`
+	Action  Action  `json:"action" enum:"add,change,remove"`
+	Changes []Edit  `json:"changes,omitempty" doc:"The settings that differ. Secrets are masked."`
+	Deletes Backlog `json:"deletes,omitzero" doc:"What is deleted with a removed object."`
+	Summary string  `json:"summary" doc:"What happens, in words."`
+}
+
+// Same reports whether two objects are built from the same settings and secrets.
+func (o *Object) Same(other *Object) bool {
+	return slices.Equal(o.Settings, other.Settings) && maps.Equal(o.Secrets, other.Secrets)
+}
+
+// hiddenChange is the text of a setting whose masked values are the same.
+const hiddenChange = "a hidden part has changed"
+
+// edits returns the settings in which next differs. It leaves out what is not known of either object.
+func (o *Object) edits(next *Object) (all []Edit) {
+	if o.Settings == nil {
+		return nil
+	}
+	was, is := values(o.Settings), values(next.Settings)
+	names := slices.Concat(slices.Collect(maps.Keys(was)), slices.Collect(maps.Keys(is)))
+	secretsKnown := o.Secrets != nil && next.Secrets != nil
+	if secretsKnown {
+		names = slices.Concat(names, slices.Collect(maps.Keys(o.Secrets)), slices.Collect(maps.Keys(next.Secrets)))
+	}
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		if was[name] != is[name] {
+			all = append(all, Edit{Path: name, Was: was[name], Now: is[name]})
+		} else if secretsKnown && o.Secrets[name] != next.Secrets[name] {
+			all = append(all, Edit{Path: name, Was: hiddenChange, Now: hiddenChange})
+		}
+	}
+	// A secret may stand for a whole group of settings, which is not named if one of them is.
+	return slices.DeleteFunc(slices.Clone(all), func(e Edit) bool {
+		return e.Was == e.Now && slices.ContainsFunc(all, func(other Edit) bool { return strings.HasPrefix(other.Path, e.Path+".") })
+	})
+}
+
+func values(settings []Setting) map[string]string {
+	byName := make(map[string]string, len(settings))
+	for _, s := range settings {
+		byName[s.Name] = s.Value
+	}
+	return byName
+}
+
+// object returns the object with a name, or nil.
+func (d *Deployment) object(name string) *Object {
+	if i := slices.IndexFunc(d.Objects, func(o Object) bool { return o.Name == name }); i >= 0 {
+		return &d.Objects[i]
+	}
+	return nil
+}
+
+// changeable has the sections and settings that belong to objects, with all below them.
+var changeable = []string{"events.consumers", "events.folds", "events.processes", "processes"}
+
+// isOfObject reports whether a setting belongs to an object of the deployment, or to a section of objects.
+func (d *Deployment) isOfObject(setting string) bool {
+	isBelow := func(section string) bool {
+		rest, ok := strings.CutPrefix(setting, section)
+		return ok && (rest == "" || rest[0] == '.' || rest[0] == '[')
+	}
+	return slices.ContainsFunc(changeable, isBelow) ||
+		slices.ContainsFunc(d.Objects, func(o Object) bool { return isBelow("projectors.overrides." + o.Name) })
+}
+
+func (p *Plan) objects(deployed, wanted *Deployment) {
+	var added, changed, removed []ObjectChange
+	isRemoved := func(name string) bool {
+		was := deployed.object(name)
+		return was != nil && !was.Kept && wanted.object(name) == nil
+	}
+	successors := map[string]string{}
+	for i := range wanted.Objects {
+		next := &wanted.Objects[i]
+		switch was := deployed.object(next.Name); {
+		case was == nil && isRemoved(next.Succeeds):
+			successors[next.Succeeds] = next.Name
+			added = append(added, ObjectChange{Name: next.Name, Action: Add, Summary: "added; it continues the work of " + next.Succeeds})
+		case was == nil:
+			added = append(added, ObjectChange{Name: next.Name, Action: Add, Summary: "added"})
+		case was.Kept:
+			added = append(added, ObjectChange{Name: next.Name, Action: Add, Summary: "added; it continues with the data that was kept"})
+		default:
+			if edits := was.edits(next); len(edits) > 0 {
+				summary := "changed; " + cmp.Or(next.OnChange, "it continues where it is")
+				changed = append(changed, ObjectChange{Name: next.Name, Action: Change, Changes: edits, Summary: summary})
+			}
+		}
+	}
+	for _, was := range deployed.Objects {
+		if isRemoved(was.Name) {
+			removed = append(removed, p.removal(was, successors[was.Name]))
+		}
+	}
+	p.Objects = slices.Concat(added, changed, removed)
+	if !p.KeepData {
+		lost := slices.DeleteFunc(slices.Clone(deployed.Consumers), func(c Consumer) bool {
+			was := deployed.object(c.Projector)
+			return successors[c.Projector] != "" || was != nil && was.Kept
+		})
+		p.Warnings = append(p.Warnings, LostBacklogs(lost, wanted.Consumers)...)
+	}
+}
+
+// removal returns the change that removes an object. successor is "" if no object continues its work.
+func (p *Plan) removal(was Object, successor string) ObjectChange {
+	c := ObjectChange{Name: was.Name, Action: Remove, Deletes: was.Backlog, Summary: "removed"}
+	if successor != "" {
+		c.Deletes.Events, c.Deletes.Messages = 0, 0
+		c.Summary = "replaced by " + successor
+	}
+	if p.KeepData {
+		c.Deletes, c.Summary = Backlog{}, c.Summary+"; its data is kept"
+	}
+	if lost := c.Deletes.text(); lost != "" {
+		c.Summary += "; deleted: " + lost
+	}
+	return c
+}
+
+func (b Backlog) text() string {
+	var parts []string
+	count := func(n int64, prefix, thing string) {
+		if n > 1 {
+			thing += "s"
+		}
+		if n > 0 {
+			parts = append(parts, fmt.Sprintf("%s%d %s", prefix, n, thing))
+		}
+	}
+	count(b.Events, "at least ", "unread event")
+	count(int64(b.Messages), "", "unacknowledged message")
+	count(int64(b.Letters), "", "dead letter")
+	if b.Note != "" {
+		parts = append(parts, b.Note)
+	}
+	return strings.Join(parts, ", ")
+}
