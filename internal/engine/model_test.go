@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -44,6 +45,8 @@ type model struct {
 	beforeCreate atomic.Pointer[func(ctx context.Context, projector string) error]
 	// refusing is the name of a projector whose new generations refuse the document 1 for good.
 	refusing atomic.Value
+	// openObjects opens the objects of a process that starts; may be nil.
+	openObjects func(*modelDaemon) error
 
 	mu          sync.Mutex
 	control     map[string][]byte
@@ -171,6 +174,7 @@ func (p *modelDaemon) stop() (killed bool) {
 	p.killAt(-1)
 	p.cancel()
 	p.running.Wait()
+	p.model.check(p.host.Close())
 	return p.read(func() {}) != nil
 }
 
@@ -190,12 +194,17 @@ func (c modelControl) Put(_ context.Context, key string, value []byte) error {
 	return c.p.write(kind, func() { c.p.model.control[key] = value })
 }
 
+func (c modelControl) Delete(_ context.Context, key string) error {
+	kind, _, _ := strings.Cut(key, "/")
+	return c.p.write(kind, func() { delete(c.p.model.control, key) })
+}
+
 func (c modelControl) List(_ context.Context, prefix string, visit func(string, []byte) error) error {
 	var all map[string][]byte
 	err := c.p.read(func() { all = maps.Clone(c.p.model.control) })
-	for key, value := range all {
+	for _, key := range slices.Sorted(maps.Keys(all)) {
 		if err == nil && strings.HasPrefix(key, prefix) {
-			err = visit(key, value)
+			err = visit(key, all[key])
 		}
 	}
 	return err
@@ -245,6 +254,11 @@ func (p *modelDaemon) open(t modelTarget) error {
 	}
 	for _, v := range t.views {
 		p.serve(v.name)
+	}
+	if open := p.model.openObjects; open != nil {
+		if err := open(p); err != nil {
+			return err
+		}
 	}
 	return p.capture.capture(p.ctx, p.sourceConfig().Tables)
 }

@@ -1,0 +1,57 @@
+package plan
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+func TestPlanOfObjects(t *testing.T) {
+	const at = "events.consumers.partner.to."
+	partner := func(secret string, more ...Setting) Object {
+		return Object{Name: "relay.partner", Settings: append([]Setting{{at + "secret", "***"}}, more...), Secrets: map[string]string{at + "secret": secret}}
+	}
+	same := Object{Name: "relay.same", Settings: []Setting{{"events.consumers.same.mode", "state"}}}
+	deployed := &Deployment{
+		Objects: []Object{
+			partner("digest one"), same, {Name: "relay.unknown"}, {Name: "relay.back", Kept: true}, {Name: "relay.gone", Kept: true},
+			{Name: "queue.mail", Backlog: Backlog{Events: 3, Messages: 12, Letters: 1}},
+			{Name: "queue.turns", Backlog: Backlog{Events: 3, Messages: 5, Letters: 2}},
+		},
+		Consumers: []Consumer{{Projector: "queue.mail", Messages: 12}, {Projector: "queue.turns"}, {Projector: "relay.gone"}},
+		Settings:  []Setting{{"http.listen", ":1"}, {at + "secret", "***"}},
+	}
+	override := Setting{"projectors.overrides.relay.partner.max_attempts", "5"}
+	wanted := &Deployment{
+		Objects: []Object{
+			{Name: "relay.back"}, {Name: "relay.crm", Succeeds: "queue.crm"}, partner("digest two", override), same,
+			{Name: "relay.turns", Succeeds: "queue.turns"}, {Name: "relay.unknown", Settings: same.Settings},
+		},
+		Settings: []Setting{{"http.listen", ":1"}, {"events.consumers.crm.mode", "state"}, override, {"projectors.overrides.audit.max_attempts", "5"}},
+	}
+	const want = `Consumers and processes
+  + relay.back     added; it continues with the data that was kept
+  + relay.crm      added
+  + relay.turns    added; it continues the work of queue.turns
+  ~ relay.partner  changed; it continues where it is
+      ~ events.consumers.partner.to.secret: a hidden part has changed
+      + projectors.overrides.relay.partner.max_attempts: 5
+  - queue.mail     removed; deleted: at least 3 unread events, 12 unacknowledged messages, 1 dead letter
+  - queue.turns    replaced by relay.turns; deleted: 2 dead letters
+
+Settings that need a restart
+  ! projectors.overrides.audit.max_attempts  5 (now: nothing)
+
+Warning: queue mail is not configured any more, so it is removed: its unacknowledged messages (12) are deleted, and the events after offset 0.0 are not delivered
+`
+	p := New(deployed, wanted, Options{})
+	if got := p.Text(); got != want || p.Empty() {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+	if text, err := json.Marshal([]any{deployed, p}); err != nil || strings.Contains(string(text), "digest") {
+		t.Errorf("JSON has a digest of a secret: %s, %v", text, err)
+	}
+	if got := New(deployed, wanted, Options{KeepData: true}).Text(); strings.Contains(got, "deleted") || !strings.Contains(got, "removed; its data is kept") {
+		t.Errorf("with KeepData:\n%s", got)
+	}
+}
