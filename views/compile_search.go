@@ -48,7 +48,7 @@ func (c *compiler) searchFields() {
 		c.searchName(f.name, example)
 	}
 	c.searchTypesOf(c.def.fields)
-	if len(c.def.search.options.Mappings) > 0 { // they were read as JSON, so no alias in them contains itself
+	if len(c.def.search.options.Mappings) > 0 {
 		c.searchMappings(yamlfile.Find(yamlfile.Find(c.def.node, "search"), "mappings"), true)
 	}
 }
