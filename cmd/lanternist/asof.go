@@ -99,25 +99,12 @@ func refusedInput(err error) error {
 }
 
 // aloneAsOf builds the view without a running daemon. It runs one in this process until the view is built.
-func (c *rebuildCmd) aloneAsOf(a *app, cfg *config.Config, moment asof.Moment, bar *phases) (status *httpapi.FrozenStatus, err error) {
+func (c *rebuildCmd) aloneAsOf(a *app, cfg *config.Config, moment asof.Moment, bar *phases) (*httpapi.FrozenStatus, error) {
 	if err := hasRun(a.ctx, cfg); err != nil {
 		return nil, err
 	}
-	d, err := engine.OpenDeployment(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), engine.Options{})
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, d.Close()) }()
-	err = d.While(a.ctx, func(ctx context.Context, n *engine.Daemon) error {
-		made, err := n.MakeAsOf(ctx, c.View, moment, c.Into, func(p asof.Progress) { bar.Set(string(p.Phase), p.Done, p.Total) })
-		if err != nil {
-			return err
-		}
-		shown := httpapi.FrozenStatusOf(made)
-		status = &shown
-		return nil
-	})
-	return status, err
+	return engine.MakeAsOf(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, moment, c.Into,
+		func(p asof.Progress) { bar.Set(string(p.Phase), p.Done, p.Total) })
 }
 
 // drop removes a view that was built as of a moment.

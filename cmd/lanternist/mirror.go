@@ -79,7 +79,7 @@ func (c *mirrorCheckpointCmd) ask(ctx context.Context, client *remote.Client, ba
 }
 
 func (c *mirrorCheckpointCmd) alone(a *app, cfg *config.Config, bar *output.Progress) (status *httpapi.CheckpointStatus, err error) {
-	err = withKeeper(a, cfg, func(k *checkpoint.Keeper) error {
+	err = engine.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *checkpoint.Keeper) error {
 		stored, err := k.Make(a.ctx, bar.Set)
 		if err == nil {
 			told := httpapi.CheckpointStatusOf(stored.Manifest)
@@ -88,20 +88,6 @@ func (c *mirrorCheckpointCmd) alone(a *app, cfg *config.Config, bar *output.Prog
 		return err
 	})
 	return status, err
-}
-
-// withKeeper opens the mirror's checkpoints while no daemon is running.
-func withKeeper(a *app, cfg *config.Config, do func(*checkpoint.Keeper) error) (err error) {
-	d, err := engine.OpenDeployment(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), engine.Options{})
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, d.Close()) }()
-	keeper := d.Checkpoints()
-	if keeper == nil {
-		return badInput(errors.New("no archive is configured, so mirror checkpoints have no place; add: archive: {url: file://data/archive}"))
-	}
-	return do(keeper)
 }
 
 type mirrorListCmd struct {
@@ -149,7 +135,7 @@ func (c *mirrorListCmd) Run(a *app) error {
 
 func (c *mirrorListCmd) alone(a *app, cfg *config.Config) (answer checkpointsAnswer, err error) {
 	answer.Checkpoints = []httpapi.CheckpointStatus{}
-	err = withKeeper(a, cfg, func(k *checkpoint.Keeper) error {
+	err = engine.WithCheckpoints(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), func(k *checkpoint.Keeper) error {
 		list, err := k.List(a.ctx)
 		for _, m := range list.Manifests {
 			answer.Checkpoints = append(answer.Checkpoints, httpapi.CheckpointStatusOf(m))

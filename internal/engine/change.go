@@ -93,7 +93,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	compiled, err := CompileViews(&merged, defs, slices.Concat(tables, n.state.get().tables.ofFolds()))
 	add(err)
 	add(CheckOverrides(cfg, compiled))
-	add(n.checkFrozenNames(compiled))
+	add(n.host.past.checkNames(compiled))
 	add(n.foldsChanged(cfg, tables))
 	restart, err := n.host.changedProcesses(ctx, cfg)
 	add(err)
@@ -117,17 +117,6 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged,
 		restart: append(restart, n.host.rules.changedFiles(running)...), config: adopted, objects: objects,
 	}, problems
-}
-
-// checkFrozenNames refuses views that have the name of a view as of a moment.
-func (n *Daemon) checkFrozenNames(compiled []*views.View) error {
-	var errs []error
-	for _, frozen := range n.host.past.service.All() {
-		if slices.ContainsFunc(compiled, func(v *views.View) bool { return v.Name() == frozen.Name }) {
-			errs = append(errs, n.host.frozenNameError(&frozen.Record))
-		}
-	}
-	return errors.Join(errs...)
 }
 
 // capturable checks the tables of a configuration, and whether the daemon may add them to the publication.

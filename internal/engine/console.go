@@ -127,10 +127,8 @@ func (d *designer) Editable() bool { return d.host.cfg.Views.Editable }
 func (d *designer) Save(view, text string, replace bool) (string, error) {
 	d.saving.Lock()
 	defer d.saving.Unlock()
-	for _, frozen := range d.host.past.service.All() {
-		if frozen.Name == view {
-			return "", refuseSave("%v", d.host.frozenNameError(&frozen.Record))
-		}
+	if err := d.host.past.checkName(view); err != nil {
+		return "", refuseSave("%v", err)
 	}
 	cfg, err := config.Load(d.host.cfg.File) // views.files may have changed since the start
 	if err != nil {

@@ -21,7 +21,6 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -113,7 +112,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		return d, badinput.Mark(err)
 	}
 	d.host = d.newHost()
-	if err := d.host.checkFrozen(ctx); err != nil {
+	if err := checkFrozen(ctx, d.host); err != nil {
 		return d, err
 	}
 	if err := d.openSinks(); err != nil {
@@ -126,7 +125,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		return d, err
 	}
 	d.host.startedOver = d.startedOver
-	if err := d.host.openPast(ctx); err != nil {
+	if d.host.past, err = openPast(ctx, d.host); err != nil {
 		return d, err
 	}
 	d.host.tracer = newTracer(d.host)
@@ -143,9 +142,6 @@ func (d *Deployment) newHost() *host {
 		source: event.Source{SystemID: d.source.SystemID, Database: d.source.Database}, epoch: d.epoch(), deployments: d.identity.Deployments,
 	}
 }
-
-// Checkpoints returns the keeper that copies the mirror to the archive, or nil without an archive.
-func (d *Deployment) Checkpoints() *checkpoint.Keeper { return d.host.past.keeper }
 
 func (d *Deployment) openControl(ctx context.Context) (err error) {
 	if d.Control, err = openControlOn(ctx, d.disks.control, d.cfg, d.log); err != nil {

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/asof"
+	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/privacy"
@@ -19,47 +21,55 @@ import (
 
 // erasureKind erases subjects on request, and finishes erasures that a crash interrupted. It is opened after the audit
 // index.
-func erasureKind() kind {
-	return kind{open: func(_ context.Context, h *host) (service, error) {
-		erasures := newErasures(h)
-		if erasures == nil {
-			return service{}, nil
-		}
-		return service{jobs: []func(context.Context) error{erasures.Run}, expose: func(parts *httpapi.Parts) error {
-			parts.Erasures = erasures
-			return nil
-		}}, nil
-	}}
+func erasureKind() kind { return kind{open: openErasures} }
+
+// openErasures creates the service that erases subjects from all stores, if there is a privacy section.
+func openErasures(_ context.Context, h *host) (service, error) {
+	if h.Sealing.Keys == nil {
+		return service{}, nil
+	}
+	timing := erasureTiming{pump: h.pump, keeper: h.past.keeper, source: h.past.source, mirror: h.Mirror}
+	erasures := erasure.New(erasure.Parts{
+		Rules: h.Sealing.Rules, Keys: h.Sealing.Keys, Control: h.Control, Journal: h.Journal, Schemas: h.Registry, Mirror: h.Mirror,
+		Between: timing.between, Arrive: timing.arrive, Stores: erasedStores(h),
+	}, h.log)
+	return service{jobs: []func(context.Context) error{erasures.Run}, expose: func(parts *httpapi.Parts) error {
+		parts.Erasures = erasures
+		return nil
+	}}, nil
 }
 
-// newErasures returns the service that erases subjects from all stores, or nil without a privacy section.
-func newErasures(h *host) *erasure.Service {
-	if h.Sealing.Keys == nil {
-		return nil
-	}
-	stores := []erasure.Store{{Name: "mirror", Eraser: erasure.Mirror{Mirror: h.Mirror, Sealer: h.Sealing.Sealer, Tables: func() []*row.Schema { return h.state.get().tables.usable() }}}}
+// erasedStores returns the stores that may have personal data, in the order in which an erasure visits them.
+func erasedStores(h *host) []erasure.Store {
+	tables := func() []*row.Schema { return h.state.get().tables.usable() }
+	all := []erasure.Store{{Name: "mirror", Eraser: erasure.Mirror{Mirror: h.Mirror, Sealer: h.Sealing.Sealer, Tables: tables}}}
 	if h.past.keeper != nil {
-		stores = append(stores, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.keeper, Rules: h.Sealing.Rules}})
+		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.keeper, Rules: h.Sealing.Rules}})
 	}
-	stores = append(stores,
+	all = append(all,
 		erasure.Store{Name: "dead letters", Eraser: erasure.Letters{Letters: h.Letters, Control: h.Control}},
-		erasure.Store{Name: "views", Eraser: keptViews{h}})
+		erasure.Store{Name: "views", Eraser: keptViews{control: h.Control, sealer: h.Sealing.Sealer, frozen: h.past.views, state: h.state}})
 	if h.audit != nil {
-		stores = append(stores, erasure.Store{Name: "audit index", Eraser: h.audit.index})
+		all = append(all, erasure.Store{Name: "audit index", Eraser: h.audit.index})
 	}
-	return erasure.New(erasure.Parts{
-		Rules: h.Sealing.Rules, Keys: h.Sealing.Keys, Control: h.Control, Journal: h.Journal, Schemas: h.Registry, Mirror: h.Mirror,
-		Between: h.between, Arrive: h.arrive, Stores: stores,
-	}, h.log)
+	return all
+}
+
+// erasureTiming orders an erasure with the changes of the source and with the copies of the mirror.
+type erasureTiming struct {
+	pump   *ingest.Pump
+	keeper *checkpoint.Keeper // nil without an archive
+	source *sourceClock
+	mirror *mirror.Mirror
 }
 
 // between runs f between two deliveries and while no copy of the mirror is being made. Otherwise a copy could have rows
 // from before an erasure, encrypted with the subject's next key.
-func (h *host) between(ctx context.Context, f func(context.Context) error) error {
-	if h.past.keeper == nil {
-		return h.pump.Do(ctx, f)
+func (t erasureTiming) between(ctx context.Context, f func(context.Context) error) error {
+	if t.keeper == nil {
+		return t.pump.Do(ctx, f)
 	}
-	return h.past.keeper.Between(func() error { return h.pump.Do(ctx, f) })
+	return t.keeper.Between(func() error { return t.pump.Do(ctx, f) })
 }
 
 // arriveWithin is how long an erasure waits for the changes that the source has committed.
@@ -69,19 +79,19 @@ const arriveWithin = 10 * time.Second
 const askEvery = 250 * time.Millisecond
 
 // arrive waits until the mirror has everything that the source has committed by now.
-func (h *host) arrive(ctx context.Context) error {
+func (t erasureTiming) arrive(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, arriveWithin)
 	defer cancel()
-	_, end, err := h.past.source.Now(ctx)
+	_, end, err := t.source.Now(ctx)
 	if err != nil {
 		return err
 	}
 	for {
-		progress, changed := h.Mirror.Progress()
+		progress, changed := t.mirror.Progress()
 		if progress.LSN >= end {
 			return nil
 		}
-		h.past.source.RequestKeepalive()
+		t.source.RequestKeepalive()
 		select {
 		case <-changed:
 		case <-time.After(askEvery):
@@ -93,11 +103,16 @@ func (h *host) arrive(ctx context.Context) error {
 
 // keptViews finds documents that are not updated from the source: those of views as of moments, and of older
 // generations. An erasure reports them and does not delete them, because they are kept on purpose.
-type keptViews struct{ h *host }
+type keptViews struct {
+	control control.Store
+	sealer  *privacy.Sealer
+	frozen  *asof.Service
+	state   *stateStore
+}
 
 // Find implements erasure.Eraser.
 func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found, err error) {
-	records, err := asof.Records(ctx, k.h.Control)
+	records, err := asof.Records(ctx, k.control)
 	if err != nil {
 		return f, err
 	}
@@ -106,7 +121,7 @@ func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found
 			f.Left = append(f.Left, fmt.Sprintf("%s is being made of %s as of %s, and may show the subject; remove it then: lanternist rebuild --drop %s", r.Name, r.View, r.At, r.Name))
 		}
 	}
-	for _, v := range k.h.past.service.All() {
+	for _, v := range k.frozen.All() {
 		if yes, err := k.personal(v.Definition); err != nil || !yes {
 			if err != nil {
 				return f, err
@@ -115,7 +130,7 @@ func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found
 		}
 		f.Left = append(f.Left, fmt.Sprintf("%s shows %s as of %s, and may show the subject; remove it: lanternist rebuild --drop %s", v.Name, v.View, v.At, v.Name))
 	}
-	for _, r := range k.h.state.get().projectors() {
+	for _, r := range k.state.get().projectors() {
 		d := r.Definition()
 		yes, err := k.personal(d.View)
 		if err != nil {
@@ -144,24 +159,9 @@ func (k keptViews) Erase(ctx context.Context, who privacy.Subject) (erasure.Foun
 // personal reports whether a view reads a table with personal columns.
 func (k keptViews) personal(v *views.View) (bool, error) {
 	for _, s := range v.Schemas() {
-		if yes, err := k.h.Sealing.Sealer.Personal(s); err != nil || yes {
+		if yes, err := k.sealer.Personal(s); err != nil || yes {
 			return yes, err
 		}
 	}
 	return false, nil
-}
-
-// copyCache is the size of the cache of a copy that is being encrypted.
-const copyCache = 32 << 20
-
-// copies returns the functions that encrypt and decrypt copies of the mirror. They are nil if nothing is personal.
-func (h *host) copies() (seal func(context.Context, string) (checkpoint.Sealed, error), unseal func(context.Context, *mirror.Mirror, []uint32) error) {
-	if h.Sealing.Keys == nil {
-		return nil, nil
-	}
-	c := privacy.Copies{Sealer: h.Sealing.Sealer, Tables: h.Registry, CacheSize: copyCache}
-	return func(ctx context.Context, dir string) (checkpoint.Sealed, error) {
-		tables, err := c.Seal(ctx, dir)
-		return checkpoint.Sealed{Rules: h.Sealing.Rules.Name(), Tables: tables}, err
-	}, c.Open
 }

@@ -39,7 +39,7 @@ type host struct {
 
 	// These are opened by one kind, and used by others.
 	audit  *auditing // nil without an audit index
-	past   asofServices
+	past   *past
 	tracer *tracing.Tracer // nil if traces are off
 }
 
