@@ -32,10 +32,14 @@ func (h *host) serveStream(ctx context.Context, projector string, serve func(con
 	}
 }
 
-// dropUnusable removes the checkpoint of a projector of events if this journal does not have the events that follow it.
-// It reports whether it did. The projector should then begin with the oldest event of the journal.
+// dropUnusable removes the checkpoint of a projector of events if it is damaged, or if this journal does not have the
+// events that follow it. It reports whether it did. The projector should then begin with the journal's oldest event.
 func (h *host) dropUnusable(ctx context.Context, projector string) (dropped bool, err error) {
 	cp, found, err := stream.LoadCheckpoint(ctx, h.Control, projector)
+	if projectors.Class(err) == projectors.Fatal { // it cannot be decoded
+		h.log.Warn("projector continues with the oldest event of the journal", "projector", projector, "error", err)
+		return true, stream.Forget(ctx, h.Control, projector)
+	}
 	if err != nil || !found {
 		return false, err
 	}
