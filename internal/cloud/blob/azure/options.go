@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/cloud/blob"
 )
 
 // options describe where a container is and how requests are authenticated.
@@ -52,38 +54,29 @@ func (o options) with(u *url.URL) (options, error) {
 
 // parse adds the parameters of a URL. The error lists all that are wrong.
 func (o options) parse(u *url.URL) (options, error) {
-	var errs []error
-	for name, values := range u.Query() {
-		value := values[0]
-		flag := func(to *bool) {
-			on, err := strconv.ParseBool(value)
-			if err != nil {
-				errs = append(errs, fmt.Errorf("parameter %s is %q, want true or false", name, value))
-			}
-			*to = on
+	err := blob.ReadParameters(u, func(p *blob.Parameter) {
+		if p.Repeated {
+			p.Failf("parameter %s is there several times", p.Name)
 		}
-		if len(values) > 1 {
-			errs = append(errs, fmt.Errorf("parameter %s is there several times", name))
-		}
-		switch name {
+		switch p.Name {
 		case "storage_account":
-			o.account = value
+			o.account = p.Value
 		case "domain":
-			o.domain = value
+			o.domain = p.Value
 		case "protocol":
-			o.protocol = value
+			o.protocol = p.Value
 		case "cdn":
-			flag(&o.cdn)
+			o.cdn = p.Bool()
 		case "localemu":
-			flag(&o.emulator)
+			o.emulator = p.Bool()
 		default:
-			errs = append(errs, fmt.Errorf("unknown parameter %q", name))
+			p.Unknown()
 		}
-	}
+	})
 	if o.protocol != "" && o.protocol != "http" && o.protocol != "https" {
-		errs = append(errs, fmt.Errorf("the protocol is %q, want http or https", o.protocol))
+		err = errors.Join(err, fmt.Errorf("the protocol is %q, want http or https", o.protocol))
 	}
-	return o, errors.Join(errs...)
+	return o, err
 }
 
 // origin returns the protocol and the host of the service.

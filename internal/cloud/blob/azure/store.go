@@ -1,14 +1,12 @@
 package azure
 
 import (
-	"bytes"
 	"context"
 	"encoding/xml"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -68,16 +66,8 @@ func (m metadata) isFolder() bool {
 // List omits the folders of a hierarchical namespace, which the service lists as blobs but does not delete as such.
 func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) ([]*blob.ListObject, string, error) {
 	query := url.Values{"restype": {"container"}, "comp": {"list"}, "include": {"metadata"}}
-	for name, value := range map[string]string{"prefix": opts.Prefix, "delimiter": opts.Delimiter, "marker": token} {
-		if value != "" {
-			query.Set(name, value)
-		}
-	}
+	query = rest.ListQuery(query, opts, "marker", token)
 	r := s.request(http.MethodGet, "", query)
-	_, body, err := s.client.Read(ctx, r)
-	if err != nil {
-		return nil, "", err
-	}
 	var answer struct {
 		Blobs struct {
 			Blob []struct {
@@ -88,12 +78,12 @@ func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) (
 					Size     int64  `xml:"Content-Length"`
 				}
 			}
-			BlobPrefix []struct{ Name string }
+			Prefixes []string `xml:"BlobPrefix>Name"`
 		}
 		NextMarker string
 	}
-	if err := xml.Unmarshal(bytes.TrimPrefix(body, []byte("\xef\xbb\xbf")), &answer); err != nil {
-		return nil, "", fmt.Errorf("%s: read the answer: %w", r, err)
+	if err := s.client.ReadInto(ctx, r, xml.Unmarshal, &answer); err != nil { // it skips the byte order mark
+		return nil, "", err
 	}
 	var page []*blob.ListObject
 	for _, b := range answer.Blobs.Blob {
@@ -106,11 +96,7 @@ func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) (
 		}
 		page = append(page, &blob.ListObject{Key: b.Name, Size: b.Properties.Size, ModTime: modified})
 	}
-	for _, p := range answer.Blobs.BlobPrefix {
-		page = append(page, &blob.ListObject{Key: p.Name, IsDir: true})
-	}
-	slices.SortFunc(page, func(a, b *blob.ListObject) int { return strings.Compare(a.Key, b.Key) })
-	return page, answer.NextMarker, nil
+	return rest.Page(page, answer.Blobs.Prefixes), answer.NextMarker, nil
 }
 
 func (s *store) Attributes(ctx context.Context, key string) (*blob.Attributes, error) {

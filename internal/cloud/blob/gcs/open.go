@@ -2,11 +2,9 @@ package gcs
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"os"
-	"strconv"
 	"strings"
 
 	"golang.org/x/oauth2/google"
@@ -34,38 +32,26 @@ type options struct {
 
 // parse reads the parameters. The error lists all that are wrong.
 func parse(u *url.URL) (o options, err error) {
-	var errs []error
-	for name, values := range u.Query() {
-		value := values[0]
-		flag := func() bool {
-			if value == "" {
-				return false
-			}
-			on, err := strconv.ParseBool(value)
-			if err != nil {
-				errs = append(errs, fmt.Errorf("parameter %s is %q, want true or false", name, value))
-			}
-			return on
-		}
-		switch name {
+	err = blob.ReadParameters(u, func(p *blob.Parameter) {
+		switch p.Name {
 		case "anonymous":
-			o.anonymous = flag() || o.anonymous
+			o.anonymous = p.Flag() || o.anonymous
 		case "access_id":
-			o.anonymous = value == "-" || o.anonymous
+			o.anonymous = p.Value == "-" || o.anonymous
 		case "universe_domain":
-			o.universe = value
+			o.universe = p.Value
 		case "grpc":
-			flag()
+			p.Flag()
 		case "zonal":
-			if flag() {
-				errs = append(errs, errors.New("parameter zonal: zonal buckets (Rapid Storage) are not supported; use a regional bucket"))
+			if p.Flag() {
+				p.Failf("parameter zonal: zonal buckets (Rapid Storage) are not supported; use a regional bucket")
 			}
 		case "private_key_path":
 		default:
-			errs = append(errs, fmt.Errorf("unknown parameter %q", name))
+			p.Unknown()
 		}
-	}
-	return o, errors.Join(errs...)
+	})
+	return o, err
 }
 
 // open returns the store of a URL's bucket. It sends no request yet.

@@ -3,11 +3,9 @@ package gcs
 import (
 	"context"
 	"encoding/json"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -54,23 +52,12 @@ func (s *store) object(method, key string, query url.Values) rest.Request {
 
 // read sends a request and reads its answer.
 func (s *store) read(ctx context.Context, r rest.Request, into any) error {
-	_, body, err := s.client.Read(ctx, r)
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(body, into); err != nil {
-		return fmt.Errorf("%s: read the answer: %w", r, err)
-	}
-	return nil
+	return s.client.ReadInto(ctx, r, json.Unmarshal, into)
 }
 
 func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) ([]*blob.ListObject, string, error) {
 	query := url.Values{"projection": {"noAcl"}, "fields": {"nextPageToken,prefixes,items(name,size,updated)"}}
-	for name, value := range map[string]string{"prefix": opts.Prefix, "delimiter": opts.Delimiter, "pageToken": token} {
-		if value != "" {
-			query.Set(name, value)
-		}
-	}
+	query = rest.ListQuery(query, opts, "pageToken", token)
 	var answer struct {
 		Items         []object `json:"items"`
 		Prefixes      []string `json:"prefixes"`
@@ -83,11 +70,7 @@ func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) (
 	for _, o := range answer.Items {
 		page = append(page, &blob.ListObject{Key: o.Name, Size: o.Size, ModTime: o.Updated})
 	}
-	for _, prefix := range answer.Prefixes {
-		page = append(page, &blob.ListObject{Key: prefix, IsDir: true})
-	}
-	slices.SortFunc(page, func(a, b *blob.ListObject) int { return strings.Compare(a.Key, b.Key) })
-	return page, answer.NextPageToken, nil
+	return rest.Page(page, answer.Prefixes), answer.NextPageToken, nil
 }
 
 func (s *store) Attributes(ctx context.Context, key string) (*blob.Attributes, error) {

@@ -84,6 +84,18 @@ func (c *Client) Read(ctx context.Context, r Request) (http.Header, []byte, erro
 	return header, body, err
 }
 
+// ReadInto is Read, and decodes the body with a function such as json.Unmarshal.
+func (c *Client) ReadInto(ctx context.Context, r Request, unmarshal func([]byte, any) error, into any) error {
+	_, body, err := c.Read(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := unmarshal(body, into); err != nil {
+		return fmt.Errorf("%s: read the answer: %w", r, err)
+	}
+	return nil
+}
+
 // ReadStatus is Read for requests where several statuses mean success.
 func (c *Client) ReadStatus(ctx context.Context, r Request) (status int, header http.Header, body []byte, err error) {
 	for wait := c.backoff(); ; {

@@ -1,8 +1,6 @@
 package s3
 
 import (
-	"errors"
-	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -36,76 +34,65 @@ var encryptions = []string{"AES256", "aws:fsx", "aws:kms", "aws:kms:dsse"}
 // parse reads a URL. The error lists all parameters that are wrong.
 func parse(u *url.URL) (options, error) {
 	o := options{bucket: u.Host}
-	var errs []error
 	immutable := false
-	for name, values := range u.Query() {
-		value := values[0]
-		flag := func(to *bool) {
-			if value == "" {
-				return
-			}
-			on, err := strconv.ParseBool(value)
-			if err != nil {
-				errs = append(errs, fmt.Errorf("parameter %s is %q, want true or false", name, value))
-			}
-			*to = *to || on
-		}
-		oneOf := func(valid ...string) string {
-			i := slices.IndexFunc(valid, func(v string) bool { return strings.EqualFold(v, value) })
-			if i >= 0 {
-				return valid[i]
-			}
-			errs = append(errs, fmt.Errorf("parameter %s is %q, want one of %s", name, value, strings.Join(valid, ", ")))
-			return ""
-		}
-		switch name {
+	err := blob.ReadParameters(u, func(p *blob.Parameter) {
+		switch p.Name {
 		case "region":
-			if o.region = value; value != "" && !regionName.MatchString(value) && !u.Query().Has("endpoint") {
-				errs = append(errs, fmt.Errorf("parameter region is %q, which is not the name of a region, such as eu-west-1", value))
+			if o.region = p.Value; p.Value != "" && !regionName.MatchString(p.Value) && !u.Query().Has("endpoint") {
+				p.Failf("parameter region is %q, which is not the name of a region, such as eu-west-1", p.Value)
 			}
 		case "profile":
-			o.profile = value
+			o.profile = p.Value
 		case "role":
-			if o.role = value; !strings.HasPrefix(value, "arn:") {
-				errs = append(errs, fmt.Errorf("parameter role is %q, want an ARN, such as arn:aws:iam::123456789012:role/archive", value))
+			if o.role = p.Value; !strings.HasPrefix(p.Value, "arn:") {
+				p.Want("an ARN, such as arn:aws:iam::123456789012:role/archive")
 			}
 		case "endpoint":
-			if o.endpoint = value; value != "" && parseEndpoint(value) == nil {
-				errs = append(errs, errors.New("parameter endpoint is not a URL such as https://s3.example.com"))
+			if o.endpoint = p.Value; p.Value != "" && parseEndpoint(p.Value) == nil {
+				p.Failf("parameter endpoint is not a URL such as https://s3.example.com")
 			}
 		case "anonymous":
-			flag(&o.anonymous)
+			o.anonymous = p.Flag()
 		case "use_path_style", "s3ForcePathStyle":
-			flag(&o.pathStyle)
+			o.pathStyle = p.Flag() || o.pathStyle
 		case "hostname_immutable":
-			flag(&immutable)
+			immutable = p.Flag()
 		case "disable_https":
-			flag(&o.noHTTPS)
+			o.noHTTPS = p.Flag()
 		case "accelerate":
-			flag(&o.accelerate)
+			o.accelerate = p.Flag()
 		case "dualstack":
-			flag(&o.dualStack)
+			o.dualStack = p.Flag()
 		case "fips":
-			flag(&o.fips)
+			o.fips = p.Flag()
 		case "ssetype":
-			if value != "" {
-				o.encryption = oneOf(encryptions...)
+			if p.Value != "" {
+				o.encryption = oneOf(p, encryptions...)
 			}
 		case "kmskeyid":
-			o.encryptedBy = value
+			o.encryptedBy = p.Value
 		case "request_checksum_calculation":
-			o.noChecksum = oneOf("when_supported", "when_required") == "when_required"
+			o.noChecksum = oneOf(p, "when_supported", "when_required") == "when_required"
 		case "response_checksum_validation":
-			oneOf("when_supported", "when_required")
+			oneOf(p, "when_supported", "when_required")
 		case "rate_limiter_capacity":
-			if _, err := strconv.ParseInt(value, 10, 32); err != nil {
-				errs = append(errs, fmt.Errorf("parameter %s is %q, want a number", name, value))
+			if _, err := strconv.ParseInt(p.Value, 10, 32); err != nil {
+				p.Want("a number")
 			}
 		case "awssdk":
 		default:
-			errs = append(errs, fmt.Errorf("unknown parameter %q", name))
+			p.Unknown()
 		}
-	}
+	})
 	o.pathStyle = o.pathStyle || immutable && o.endpoint != ""
-	return o, errors.Join(errs...)
+	return o, err
+}
+
+// oneOf returns the valid value that a parameter has in any case of letters, or "".
+func oneOf(p *blob.Parameter, valid ...string) string {
+	if i := slices.IndexFunc(valid, func(v string) bool { return strings.EqualFold(v, p.Value) }); i >= 0 {
+		return valid[i]
+	}
+	p.Want("one of " + strings.Join(valid, ", "))
+	return ""
 }

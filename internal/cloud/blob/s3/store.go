@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
@@ -59,30 +58,18 @@ func escape(path string) string {
 // read sends a request and reads its answer. The answer can be an error although its status is 200.
 func (s *store) read(ctx context.Context, r rest.Request, into any) error {
 	r.Failed = isError
-	_, body, err := s.client.Read(ctx, r)
-	if err != nil {
-		return err
-	}
-	if err := xml.Unmarshal(body, into); err != nil {
-		return fmt.Errorf("%s: read the answer: %w", r, err)
-	}
-	return nil
+	return s.client.ReadInto(ctx, r, xml.Unmarshal, into)
 }
 
 func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) ([]*blob.ListObject, string, error) {
-	query := url.Values{"list-type": {"2"}}
-	for name, value := range map[string]string{"prefix": opts.Prefix, "delimiter": opts.Delimiter, "continuation-token": token} {
-		if value != "" {
-			query.Set(name, value)
-		}
-	}
+	query := rest.ListQuery(url.Values{"list-type": {"2"}}, opts, "continuation-token", token)
 	var answer struct {
 		Contents []struct {
 			Key          string
 			Size         int64
 			LastModified time.Time
 		}
-		CommonPrefixes        []struct{ Prefix string }
+		CommonPrefixes        []string `xml:"CommonPrefixes>Prefix"`
 		NextContinuationToken string
 	}
 	if err := s.read(ctx, s.request(http.MethodGet, "", query), &answer); err != nil {
@@ -92,11 +79,7 @@ func (s *store) List(ctx context.Context, opts blob.ListOptions, token string) (
 	for _, o := range answer.Contents {
 		page = append(page, &blob.ListObject{Key: o.Key, Size: o.Size, ModTime: o.LastModified})
 	}
-	for _, p := range answer.CommonPrefixes {
-		page = append(page, &blob.ListObject{Key: p.Prefix, IsDir: true})
-	}
-	slices.SortFunc(page, func(a, b *blob.ListObject) int { return strings.Compare(a.Key, b.Key) })
-	return page, answer.NextContinuationToken, nil
+	return rest.Page(page, answer.CommonPrefixes), answer.NextContinuationToken, nil
 }
 
 func (s *store) Attributes(ctx context.Context, key string) (*blob.Attributes, error) {
