@@ -37,7 +37,10 @@ type Options struct {
 // Load reads the configuration. Credentials are requested when the first request is signed, and temporary ones are
 // renewed before they expire.
 func Load(ctx context.Context, o Options) (aws.Config, error) {
-	with := []func(*config.LoadOptions) error{config.WithHTTPClient(awshttp.NewBuildableClient().WithTimeout(requestTimeout))}
+	// Credentials are requested rarely, and nothing could close the idle connections of this client.
+	client := awshttp.NewBuildableClient().WithTimeout(requestTimeout).
+		WithTransportOptions(func(t *http.Transport) { t.DisableKeepAlives = true })
+	with := []func(*config.LoadOptions) error{config.WithHTTPClient(client)}
 	if o.Region != "" {
 		with = append(with, config.WithRegion(o.Region))
 	}

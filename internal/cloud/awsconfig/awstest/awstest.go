@@ -33,7 +33,6 @@ func Roles(t *testing.T, lifetime time.Duration) {
 	t.Helper()
 	var issued atomic.Int32
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Connection", "close") // nothing closes the idle connections of the SDK
 		fmt.Fprintf(w, `<%[1]sResponse><%[1]sResult><Credentials><AccessKeyId>temporary%[2]d</AccessKeyId><SecretAccessKey>secret</SecretAccessKey>`+
 			`<SessionToken>token</SessionToken><Expiration>%[3]s</Expiration></Credentials></%[1]sResult></%[1]sResponse>`,
 			r.FormValue("Action"), issued.Add(1), time.Now().Add(lifetime).UTC().Format(time.RFC3339Nano))
