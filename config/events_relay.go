@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/internal/base/connurl"
 )
 
 // Relay configures where the events of a consumer are sent. Exactly one target is set. In YAML a URL is enough:
@@ -74,7 +76,7 @@ func (r *Relay) Target() (kind, url string) {
 // The URLs of an SQS queue and of a Service Bus namespace. Other URLs with sqs or servicebus in their host are webhooks.
 const (
 	queueURL     = `^https://sqs[.-]([^/]*/([^?]*/)?[0-9]{12}/|[^/]*\.(amazonaws\.(com|com\.cn|eu)|api\.aws|localstack\.cloud)[:/])`
-	namespaceURL = `^https://[^/]*\.servicebus\.(?i:windows\.net|usgovcloudapi\.net|chinacloudapi\.cn|cloudapi\.(de|microsoft\.scloud|eaglex\.ic\.gov))\.?([:/?]|$)`
+	namespaceURL = `^https://[^/]*` + connurl.AzureNamespaceSuffix + `([:/?]|$)`
 )
 
 // beginnings tell the kind of a target by its address.

@@ -18,6 +18,7 @@ func TestRelayTargets(t *testing.T) {
 		`"arn:aws:events:eu-central-1:1:event-bus/shop"`:          "eventbridge arn:aws:events:eu-central-1:1:event-bus/shop",
 		`projects/shop/topics/orders`:                             "pubsub projects/shop/topics/orders",
 		`"https://shop.servicebus.windows.net/orders"`:            "servicebus https://shop.servicebus.windows.net/orders",
+		`"https://shop.ServiceBus.Windows.net/orders"`:            "servicebus https://shop.ServiceBus.Windows.net/orders",
 		`"https://partner.example/hook"`:                          "webhook https://partner.example/hook",
 		`{webhook: "https://sqs.example/hook", key: data.region}`: "webhook https://sqs.example/hook",
 	} {

@@ -2,6 +2,8 @@ package relay
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"time"
 )
 
@@ -39,7 +41,9 @@ type Target interface {
 	// returns an error, it is not known which messages are stored, and all are sent again. projectors.Class decides what an
 	// error means, that of a rejected message, too: Transient (send it again), Permanent (this message is a dead letter) or
 	// Fatal (a person must act, and the relay stops). Errors name the target's own code and text.
+	// Send returns within seconds after ctx has ended, even if the server is silent.
 	Send(ctx context.Context, messages []Message) ([]Rejected, error)
+	// Close ends the target's connections and goroutines. It returns within seconds, even if the server is silent.
 	Close() error
 }
 
@@ -47,6 +51,14 @@ type Target interface {
 type Rejected struct {
 	Index int // in the messages of the call
 	Err   error
+}
+
+// RejectedOf returns what Send returns for the errors of some messages, by their indexes.
+func RejectedOf(errs map[int]error) (rejected []Rejected) {
+	for _, i := range slices.Sorted(maps.Keys(errs)) {
+		rejected = append(rejected, Rejected{Index: i, Err: errs[i]})
+	}
+	return rejected
 }
 
 // Capabilities describe a target. They do not change while it is open.

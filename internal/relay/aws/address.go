@@ -3,6 +3,7 @@ package aws
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/cloud/awsconfig"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 )
 
 // kind is one of the four services.
@@ -89,15 +91,12 @@ func (k kind) read(address relay.Address) (*place, error) {
 }
 
 func (p *place) readOptions(query string) (errs []error) {
-	values, err := url.ParseQuery(query)
-	if err != nil {
-		errs = append(errs, errors.New("the options after ? are not a list of name=value, separated by &"))
-	}
-	for name, given := range values {
+	values, errs := requests.Options(query)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(p.options, name) {
 			errs = append(errs, fmt.Errorf("unknown option %q; there are %s", name, strings.Join(p.options, ", ")))
 		}
-		if len(given) > 1 {
+		if len(values[name]) > 1 {
 			errs = append(errs, fmt.Errorf("option %s is there several times", name))
 		}
 	}
@@ -171,9 +170,10 @@ func (p *place) readSecret(secret string) []error {
 }
 
 func readEndpoint(text string) (*url.URL, error) {
-	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
+	u := requests.Endpoint(text, "http", "https")
+	if u == nil {
 		return nil, errors.New("the endpoint is not a URL such as https://vpce-1.sqs.eu-central-1.vpce.amazonaws.com")
 	}
-	return &url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimSuffix(u.Path, "/") + "/"}, nil
+	u.Path += "/"
+	return u, nil
 }

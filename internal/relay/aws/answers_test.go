@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -155,7 +156,7 @@ func TestOneSpoilsTheRequest(t *testing.T) {
 	if err != nil || len(rejected) != 1 || rejected[0].Index != 3 || projectors.Class(rejected[0].Err) != projectors.Permanent {
 		t.Errorf("rejected %v, %v", rejected, err)
 	}
-	if want := "a b c d e " + digest(messages[6].Key); strings.Join(stored, " ") != want {
+	if want := "a b c d e " + requests.Digest(messages[6].Key); strings.Join(stored, " ") != want {
 		t.Errorf("stored %s, want %s", stored, want)
 	}
 }

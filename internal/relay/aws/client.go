@@ -17,20 +17,19 @@ import (
 
 	"github.com/lanternist/lanternist/internal/cloud/awsconfig"
 	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
+	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 )
-
-// requestTimeout ends a request, with its answer, unless the relay has a timeout.
-const requestTimeout = time.Minute
 
 // client sends signed requests to one service.
 type client struct {
 	*place
-	rest   rest.Client
+	rest   *requests.Client
 	config aws.Config
 }
 
-// connect returns a client for an address. It sends nothing.
-func connect(ctx context.Context, p *place, explicit bool) (*client, error) {
+// connect returns a client for an address. It sends nothing. parallel is the default of the concurrency.
+func connect(ctx context.Context, p *place, address relay.Address, parallel int) (*client, error) {
 	cfg, err := awsconfig.Load(ctx, p.login)
 	if err != nil {
 		return nil, err
@@ -38,7 +37,7 @@ func connect(ctx context.Context, p *place, explicit bool) (*client, error) {
 	if cfg.Region == "" {
 		cfg.Region = "us-east-1" // servers of one's own expect it
 	}
-	if !explicit {
+	if address.Endpoint == "" {
 		configured, err := awsconfig.Endpoint(ctx, cfg, p.id)
 		if err != nil {
 			return nil, err
@@ -56,8 +55,8 @@ func connect(ctx context.Context, p *place, explicit bool) (*client, error) {
 		}
 		p.endpoint = &url.URL{Scheme: "https", Host: p.host(cfg.Region, fips), Path: "/"}
 	}
-	c := &client{place: p, config: cfg, rest: rest.Client{HTTP: rest.NewHTTP(), Decode: decode, Once: true}}
-	awsconfig.Trust(cfg, c.rest.HTTP.Transport.(*http.Transport))
+	c := &client{place: p, config: cfg, rest: requests.NewClient(address, parallel, decode)}
+	awsconfig.Trust(cfg, c.rest.Transport)
 	c.rest.Sign = c.sign
 	return c, nil
 }

@@ -35,11 +35,10 @@ type buses struct {
 
 // OpenEventBridge returns the target for the ARN of an event bus. It sends no request yet.
 func OpenEventBridge(ctx context.Context, address relay.Address) (relay.Target, error) {
-	return eventBridgeKind.open(ctx, address, func(c *client) *target {
+	return eventBridgeKind.open(ctx, address, requests.Limits{Messages: 10, Bytes: 1_000_000, Parallel: 10}, func(c *client) *target {
 		return &target{
 			service:      eventBridge{c, &buses{seen: map[string]time.Time{}}},
 			capabilities: relay.Capabilities{MaxHeaders: relay.NoHeaders, MaxBytes: 1<<20 - 1},
-			limits:       requests.Limits{Messages: 10, Bytes: 1_000_000, Parallel: 10},
 		}
 	})
 }

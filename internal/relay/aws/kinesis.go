@@ -12,11 +12,10 @@ type kinesis struct{ *client }
 
 // OpenKinesis returns the target for the ARN of a stream. It sends no request yet.
 func OpenKinesis(ctx context.Context, address relay.Address) (relay.Target, error) {
-	return kinesisKind.open(ctx, address, func(c *client) *target {
+	return kinesisKind.open(ctx, address, requests.Limits{Messages: 500, Bytes: 10 << 20, Parallel: 2}, func(c *client) *target {
 		return &target{
 			service:      kinesis{c},
 			capabilities: relay.Capabilities{MaxHeaders: relay.NoHeaders, Order: true, MaxBytes: 10 << 20},
-			limits:       requests.Limits{Messages: 500, Bytes: 10 << 20, Parallel: 2},
 		}
 	})
 }
@@ -28,7 +27,7 @@ func partitionKey(key string) string {
 	if len(key) <= 256 {
 		return key
 	}
-	return digest(key)
+	return requests.Digest(key)
 }
 
 type kinesisRecord struct {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -123,7 +124,7 @@ func attributesArrive(t *testing.T, server string) {
 	for _, h := range all[0].Headers {
 		got[h.Name] = h.Value
 	}
-	if !reflect.DeepEqual(got, want) || all[0].Key != digest(m.Key) || string(all[0].Body) != `{"text":"\uffff"}` {
+	if !reflect.DeepEqual(got, want) || all[0].Key != requests.Digest(m.Key) || string(all[0].Body) != `{"text":"\uffff"}` {
 		t.Errorf("attributes %v, want %v; group %s, body %s", got, want, all[0].Key, all[0].Body)
 	}
 }

@@ -7,25 +7,16 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/requests"
 )
 
 // sns sends to topics of Amazon SNS.
-type sns struct{ *client }
+type sns struct{ batcher }
 
-// OpenSNS returns the target for the ARN of a topic. It sends no request yet.
+// OpenSNS returns the target for the ARN of a topic. It sends no request yet. The topic decides whether it accepts
+// a message of more than 256 KiB.
 func OpenSNS(ctx context.Context, address relay.Address) (relay.Target, error) {
-	return snsKind.open(ctx, address, func(c *client) *target {
-		return &target{
-			service:      sns{c},
-			capabilities: relay.Capabilities{Order: c.isFIFO(""), Deduplicate: c.isFIFO(""), MaxBytes: 1 << 20, MaxHeaders: maxHeaders},
-			// A larger message is sent alone. The topic decides whether it accepts it.
-			limits: requests.Limits{Messages: 10, Bytes: 256 << 10, Parallel: 10},
-		}
-	})
+	return snsKind.openBatcher(ctx, address, 256<<10, func(b batcher) service { return sns{b} })
 }
-
-func (sns) size(m *relay.Message) int { return attributedSize(m) }
 
 func (s sns) send(ctx context.Context, messages []*relay.Message) ([]relay.Rejected, error) {
 	topic := messages[0].Topic
@@ -45,14 +36,11 @@ func (s sns) send(ctx context.Context, messages []*relay.Message) ([]relay.Rejec
 			form.Set(entry+"MessageDeduplicationId", identifier(m.ID))
 		}
 	}
-	var answer struct {
-		Successful []storedEntry `xml:"PublishBatchResult>Successful>member"`
-		Failed     []failedEntry `xml:"PublishBatchResult>Failed>member"`
-	}
+	var answer batchAnswer
 	if err := s.form(ctx, "PublishBatch", form, &answer); err != nil {
 		return nil, s.failure(topic, err)
 	}
-	return s.refusals(topic, answer.Successful, answer.Failed, len(messages))
+	return s.refusals(topic, answer, len(messages))
 }
 
 func (s sns) look(ctx context.Context) error {

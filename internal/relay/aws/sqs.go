@@ -5,24 +5,15 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/internal/relay"
-	"github.com/lanternist/lanternist/internal/relay/requests"
 )
 
 // sqs sends to queues of Amazon SQS.
-type sqs struct{ *client }
+type sqs struct{ batcher }
 
 // OpenSQS returns the target for the URL of a queue. It sends no request yet.
 func OpenSQS(ctx context.Context, address relay.Address) (relay.Target, error) {
-	return sqsKind.open(ctx, address, func(c *client) *target {
-		return &target{
-			service:      sqs{c},
-			capabilities: relay.Capabilities{Order: c.isFIFO(""), Deduplicate: c.isFIFO(""), MaxBytes: 1 << 20, MaxHeaders: maxHeaders},
-			limits:       requests.Limits{Messages: 10, Bytes: 1 << 20, Parallel: 10},
-		}
-	})
+	return sqsKind.openBatcher(ctx, address, 1<<20, func(b batcher) service { return sqs{b} })
 }
-
-func (sqs) size(m *relay.Message) int { return attributedSize(m) }
 
 type sqsEntry struct {
 	ID              string                  `json:"Id"`
@@ -47,14 +38,11 @@ func (s sqs) send(ctx context.Context, messages []*relay.Message) ([]relay.Rejec
 		}
 		entries[i] = e
 	}
-	var answer struct {
-		Successful []storedEntry
-		Failed     []failedEntry
-	}
+	var answer batchAnswer
 	if err := s.call(ctx, "AmazonSQS.SendMessageBatch", map[string]any{"QueueUrl": s.path(topic), "Entries": entries}, &answer); err != nil {
 		return nil, s.failure(topic, err)
 	}
-	return s.refusals(topic, answer.Successful, answer.Failed, len(messages))
+	return s.refusals(topic, answer, len(messages))
 }
 
 func (s sqs) look(ctx context.Context) error {

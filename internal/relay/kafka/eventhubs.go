@@ -10,7 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 
+	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/cloud/azureauth"
+	"github.com/lanternist/lanternist/internal/cloud/broker"
 )
 
 // maxEventHubsBytes is the largest message. Event Hubs closes the connection after a request of 1,046,528 bytes.
@@ -20,19 +22,19 @@ const maxEventHubsBytes = 1_000_000
 const connectionString = "$ConnectionString"
 
 // namespaceHost matches the hosts of namespaces in all of Azure's clouds.
-var namespaceHost = regexp.MustCompile(`(?i)\.servicebus\.(windows\.net|usgovcloudapi\.net|chinacloudapi\.cn|cloudapi\.(de|microsoft\.scloud|eaglex\.ic\.gov))\.?$`)
+var namespaceHost = regexp.MustCompile(connurl.AzureNamespaceSuffix + `$`)
 
 // isEventHubs reports whether a host is a namespace of Azure Event Hubs.
 func isEventHubs(host string) bool { return namespaceHost.MatchString(host) }
 
 // completeEventHubs adds what is the same for every namespace.
-func (a *address) completeEventHubs(problem func(string, ...any)) {
+func (a *address) completeEventHubs(problems *broker.Problems) {
 	a.tls = true
 	switch {
 	case a.sasl == oauthBearer:
 		return
 	case a.sasl != "" && a.sasl != "plain":
-		problem("Event Hubs accepts only a connection string with sasl=plain, sasl=oauthbearer, or the credentials that Azure's tools find")
+		problems.Add("Event Hubs accepts only a connection string with sasl=plain, sasl=oauthbearer, or the credentials that Azure's tools find")
 	case a.password == "" && a.user+a.sasl != "":
 		a.warnings = append(a.warnings, "the user and the option sasl have no effect without a connection string as the secret: "+
 			"the login uses the credentials that Azure's tools find")

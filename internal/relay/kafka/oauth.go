@@ -19,6 +19,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
+	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -39,12 +40,12 @@ type oauthOptions struct {
 var extension = regexp.MustCompile(`^([A-Za-z]+):([!-~]+)$`)
 
 // readExtensions reads name:value,name:value.
-func (o *oauthOptions) readExtensions(text string, problem func(string, ...any)) {
+func (o *oauthOptions) readExtensions(text string, problems *broker.Problems) {
 	o.extensions = map[string]string{}
 	for pair := range strings.SplitSeq(text, ",") {
 		found := extension.FindStringSubmatch(pair)
 		if found == nil || found[1] == "auth" {
-			problem("extensions must be a list such as logicalCluster:lkc-1,identityPoolId:pool-1")
+			problems.Add("extensions must be a list such as logicalCluster:lkc-1,identityPoolId:pool-1")
 			return
 		}
 		o.extensions[found[1]] = found[2]
@@ -52,25 +53,25 @@ func (o *oauthOptions) readExtensions(text string, problem func(string, ...any))
 }
 
 // checkOAuth compares the options with the mechanism, the user and the password.
-func (a *address) checkOAuth(problem func(string, ...any)) {
+func (a *address) checkOAuth(problems *broker.Problems) {
 	o := &a.oauth
 	switch {
 	case a.sasl != oauthBearer:
 		if o.tokenURL+o.tokenFile+o.scope+o.audience != "" || o.extensions != nil {
-			problem("token_url, token_file, scope, audience and extensions need sasl=oauthbearer")
+			problems.Add("token_url, token_file, scope, audience and extensions need sasl=oauthbearer")
 		}
 	case (o.tokenURL == "") == (o.tokenFile == ""):
-		problem("sasl=oauthbearer needs either token_url or token_file")
+		problems.Add("sasl=oauthbearer needs either token_url or token_file")
 	case o.tokenFile != "":
 		if a.user+a.password+o.scope+o.audience != "" {
-			problem("token_file takes no user, password, scope or audience")
+			problems.Add("token_file takes no user, password, scope or audience")
 		}
 	default:
 		if u, err := url.Parse(o.tokenURL); err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" && u.Scheme != "http" {
-			problem("token_url must be a URL such as https://login.example/oauth/token")
+			problems.Add("token_url must be a URL such as https://login.example/oauth/token")
 		}
 		if a.user == "" || a.password == "" {
-			problem("token_url needs the client id as the user, and the client secret as the password or the secret")
+			problems.Add("token_url needs the client id as the user, and the client secret as the password or the secret")
 		}
 	}
 }

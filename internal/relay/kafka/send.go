@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -49,11 +48,7 @@ func (t *Target) send(ctx context.Context, messages []relay.Message) ([]relay.Re
 	if err := t.deliver(call, messages, valid, rejected); err != nil {
 		return nil, t.failed(ctx, t.reason(ctx))
 	}
-	var result []relay.Rejected
-	for _, i := range slices.Sorted(maps.Keys(rejected)) {
-		result = append(result, relay.Rejected{Index: i, Err: rejected[i]})
-	}
-	return result, nil
+	return relay.RejectedOf(rejected), nil
 }
 
 // checkTopic returns an error if a message cannot have the topic that it names.

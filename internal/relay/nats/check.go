@@ -13,6 +13,7 @@ import (
 // Check returns an error if no server answers, the credentials are refused, or no stream has the subject. It does not
 // find out whether the user can publish to the subject.
 func (t *target) Check(ctx context.Context) error {
+	defer t.watch(ctx)()
 	js, err := t.connect()
 	if err != nil {
 		return err

@@ -19,6 +19,7 @@ const contentType = "ce-datacontenttype"
 
 // Send implements relay.Target. It publishes all messages, and then waits for the confirmation of each.
 func (t *target) Send(ctx context.Context, messages []relay.Message) (rejected []relay.Rejected, err error) {
+	defer t.watch(ctx)()
 	if _, err := t.connect(); err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lanternist/lanternist/internal/cloud/natsconn"
+	"github.com/lanternist/lanternist/internal/cloud/sockets"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
@@ -24,11 +26,14 @@ const (
 	maxHeaderBytes = 62_000
 	// confirmWithin is the longest time that the server may take to confirm a message.
 	confirmWithin = 10 * time.Second
+	// interruptAfter is how long a call may continue after its context has ended, before its connection is closed.
+	interruptAfter = time.Second
 )
 
 type target struct {
 	servers, subject string
 	options          []nats.Option
+	sockets          *sockets.Group // of conn
 
 	mu     sync.Mutex
 	conn   *nats.Conn // nil before the first use
@@ -49,7 +54,11 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	if err != nil {
 		return nil, fmt.Errorf("nats: %w", err)
 	}
-	return &target{servers: servers, subject: subject, options: options, denials: make(chan struct{}, 1)}, nil
+	return &target{servers: servers, subject: subject, options: options, sockets: newSockets(), denials: make(chan struct{}, 1)}, nil
+}
+
+func newSockets() *sockets.Group {
+	return sockets.NewGroup((&net.Dialer{Timeout: nats.DefaultTimeout}).DialContext)
 }
 
 // Capabilities implements relay.Target.
@@ -62,12 +71,41 @@ func (t *target) Capabilities() relay.Capabilities {
 
 // Close implements relay.Target.
 func (t *target) Close() error {
+	t.disconnect()
+	return nil
+}
+
+// disconnect closes the sockets first. Otherwise the client waits for the server to read what is not confirmed anyway.
+func (t *target) disconnect() {
+	t.sockets.Close()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.conn != nil {
 		t.conn.Close()
 	}
-	return nil
+}
+
+// watch closes the sockets if ctx ends and stop is not called soon afterwards. The client observes no context while it
+// connects or writes, and each write to a silent server blocks for a minute. The next call begins a new connection.
+func (t *target) watch(ctx context.Context) (stop func()) {
+	if t.sockets.Closed() {
+		t.disconnect()
+		t.sockets = newSockets()
+	}
+	stopped, finished := make(chan struct{}), make(chan struct{})
+	cancel := context.AfterFunc(ctx, func() {
+		defer close(finished)
+		select {
+		case <-stopped:
+		case <-time.After(interruptAfter):
+			t.sockets.Close()
+		}
+	})
+	return func() {
+		if close(stopped); !cancel() {
+			<-finished
+		}
+	}
 }
 
 // connect returns the connection. The client closes it by itself if the server refuses the credentials twice; then this
@@ -80,7 +118,8 @@ func (t *target) connect() (jetstream.JetStream, error) {
 		return t.js, nil
 	}
 	t.denied = nil
-	conn, err := natsconn.Connect(t.servers, "lanternist relay", slog.New(slog.DiscardHandler), t.options...)
+	options := append(slices.Clip(t.options), nats.SetCustomDialer(t.sockets))
+	conn, err := natsconn.Connect(t.servers, "lanternist relay", slog.New(slog.DiscardHandler), options...)
 	if err != nil {
 		return nil, connectError(err)
 	}

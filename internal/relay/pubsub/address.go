@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 )
 
 const example = "projects/shop/topics/orders"
@@ -52,23 +53,16 @@ func read(address relay.Address) (*place, error) {
 			errs = append(errs, fmt.Errorf("%q is not the name of a topic", p.topic))
 		}
 	}
-	values, err := url.ParseQuery(query)
-	if err != nil {
-		errs = append(errs, errors.New("the options after ? are not a list of name=value, separated by &"))
-	}
-	for name, given := range values {
-		if name != "region" || len(given) > 1 {
-			errs = append(errs, fmt.Errorf("unknown or repeated option %q; there is region", name))
-		}
-	}
-	if region := values.Get("region"); regionName.MatchString(region) {
+	region, wrong := requests.OnlyOption(query, "region")
+	errs = append(errs, wrong...)
+	if regionName.MatchString(region) {
 		p.endpoint.Host = region + "-pubsub.googleapis.com"
 	} else if region != "" {
 		errs = append(errs, fmt.Errorf("option region is %q, want a name such as europe-west1", region))
 	}
 	regional := p.endpoint.Host
 	errs = append(errs, p.readEndpoint(address.Endpoint)...)
-	if values.Get("region") != "" && p.endpoint.Host != regional {
+	if region != "" && p.endpoint.Host != regional {
 		p.warnings = append(p.warnings, "the option region has no effect, because requests go to the endpoint "+p.endpoint.Host+"; remove the option")
 	}
 	if p.emulated && address.Secret != "" {
@@ -92,11 +86,11 @@ func (p *place) readEndpoint(given string) []error {
 			given = "http://" + given
 		}
 	}
-	u, err := url.Parse(given)
-	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "http" && u.Scheme != "https" {
+	u := requests.Endpoint(given, "http", "https")
+	if u == nil {
 		return []error{fmt.Errorf("%s is not an address such as https://europe-west1-pubsub.googleapis.com", source)}
 	}
-	p.endpoint = &url.URL{Scheme: u.Scheme, Host: u.Host, Path: strings.TrimSuffix(u.Path, "/")}
+	p.endpoint = u
 	p.emulated = u.Scheme == "http" // anyone on the way could read a token
 	return nil
 }

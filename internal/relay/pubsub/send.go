@@ -1,16 +1,12 @@
 package pubsub
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
 	"github.com/lanternist/lanternist/internal/relay"
@@ -19,8 +15,7 @@ import (
 )
 
 const (
-	// requestTimeout and parallel are the defaults of a relay's timeout and concurrency.
-	requestTimeout = time.Minute
+	// parallel is the default of a relay's concurrency.
 	parallel       = 50
 	messageBytes   = 10_000_000
 	attributeBytes = 1024
@@ -29,9 +24,8 @@ const (
 // target is a relay.Target.
 type target struct {
 	*place
-	rest     rest.Client
-	login    *login // nil for an emulator
-	parallel int
+	rest  *requests.Client
+	login *login // nil for an emulator
 }
 
 // Open returns the target for the path of a topic. It sends no request yet.
@@ -40,8 +34,7 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &target{place: p, parallel: cmp.Or(address.Concurrency, parallel), rest: rest.Client{HTTP: rest.NewHTTP(), Decode: decode, Once: true}}
-	t.rest.HTTP.Timeout = cmp.Or(address.Timeout, requestTimeout)
+	t := &target{place: p, rest: requests.NewClient(address, parallel, decode)}
 	if !p.emulated {
 		if t.login, err = newLogin(address.Secret); err != nil {
 			return nil, fmt.Errorf("address of Pub/Sub: %w", err)
@@ -53,14 +46,14 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 // Capabilities implements relay.Target.
 func (t *target) Capabilities() relay.Capabilities {
 	return relay.Capabilities{
-		Order: true, MaxBytes: messageBytes, MaxMessages: 10 * t.parallel, MaxRequestBytes: 2 * messageBytes,
+		Order: true, MaxBytes: messageBytes, MaxMessages: 10 * t.rest.Parallel, MaxRequestBytes: 2 * messageBytes,
 		Binding: relay.Binding{Prefix: "ce-", ContentType: "content-type", MaxValueBytes: attributeBytes},
 	}
 }
 
 // Send implements relay.Target.
 func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	return requests.Send(ctx, messages, requests.Limits{Messages: 1, Parallel: t.parallel}, (*relay.Message).Size, t.publish)
+	return requests.SendEach(ctx, messages, t.rest.Parallel, t.publish)
 }
 
 type pubsubMessage struct {
@@ -70,10 +63,9 @@ type pubsubMessage struct {
 }
 
 // publish sends one message.
-func (t *target) publish(ctx context.Context, messages []*relay.Message) ([]relay.Rejected, error) {
-	m := messages[0]
+func (t *target) publish(ctx context.Context, m *relay.Message) error {
 	if m.Topic != "" && !isTopic(m.Topic) {
-		return nil, projectors.Permanentf("%q is not the name of a topic", m.Topic)
+		return projectors.Permanentf("%q is not the name of a topic", m.Topic)
 	}
 	sent := pubsubMessage{Data: m.Body, OrderingKey: orderingKey(m.Key), Attributes: map[string]string{}}
 	for _, h := range m.Headers {
@@ -84,12 +76,12 @@ func (t *target) publish(ctx context.Context, messages []*relay.Message) ([]rela
 	}
 	var answer struct{ MessageIDs []string }
 	if err := t.call(ctx, t.path(m.Topic)+":publish", map[string]any{"messages": []pubsubMessage{sent}}, &answer); err != nil {
-		return nil, t.failure(m.Topic, err)
+		return t.failure(m.Topic, err)
 	}
 	if len(answer.MessageIDs) != 1 {
-		return nil, fmt.Errorf("%s: the answer has no id for the message", t.path(m.Topic))
+		return fmt.Errorf("%s: the answer has no id for the message", t.path(m.Topic))
 	}
-	return nil, nil
+	return nil
 }
 
 // orderingKey returns the key, or its SHA-256 if Pub/Sub does not accept it.
@@ -97,8 +89,7 @@ func orderingKey(key string) string {
 	if len(key) <= 1024 {
 		return key
 	}
-	sum := sha256.Sum256([]byte(key))
-	return hex.EncodeToString(sum[:])
+	return requests.Digest(key)
 }
 
 // Check reports whether the service answers and allows this account to publish to the topic. It sends no message.
@@ -146,7 +137,7 @@ func (t *target) call(ctx context.Context, path string, body, answer any) error 
 
 // request sends a request with the current token. If that is refused, the next request gets a new one.
 func (t *target) request(ctx context.Context, r rest.Request) ([]byte, error) {
-	client := t.rest
+	client := t.rest.Client
 	if t.login == nil {
 		_, text, err := client.Read(ctx, r)
 		return text, err
@@ -173,7 +164,4 @@ func (t *target) url(path string) *url.URL {
 }
 
 // Close implements relay.Target.
-func (t *target) Close() error {
-	t.rest.HTTP.CloseIdleConnections()
-	return nil
-}
+func (t *target) Close() error { return t.rest.Close() }

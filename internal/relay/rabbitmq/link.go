@@ -14,7 +14,7 @@ import (
 )
 
 // closeWithin is how long a link waits for the server's answer when it is closed.
-const closeWithin = 5 * time.Second
+const closeWithin = time.Second
 
 // link is a connection with one channel that confirms messages. The order of messages is kept only within a channel.
 type link struct {
@@ -153,7 +153,9 @@ func (l *link) publish(batch []outgoing) (a answers) {
 	}
 }
 
+// close closes the connection. It does not use CloseDeadline, because each heartbeat of the server extends that deadline.
 func (l *link) close() {
-	_ = l.connection.CloseDeadline(time.Now().Add(closeWithin))
+	defer time.AfterFunc(closeWithin, func() { _ = l.socket.Close() }).Stop()
+	_ = l.connection.Close()
 	_ = l.socket.Close()
 }

@@ -3,7 +3,6 @@ package rabbitmq
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/relay"
@@ -50,11 +49,7 @@ func (t *Target) Send(ctx context.Context, messages []relay.Message) ([]relay.Re
 		rejected[largest] = projectors.Permanentf("rabbitmq: message with a body of %d bytes: %w", len(messages[largest].Body), a.broken)
 		waiting = slices.DeleteFunc(waiting, func(i int) bool { return i == largest })
 	}
-	var result []relay.Rejected
-	for _, i := range slices.Sorted(maps.Keys(rejected)) {
-		result = append(result, relay.Rejected{Index: i, Err: rejected[i]})
-	}
-	return result, nil
+	return relay.RejectedOf(rejected), nil
 }
 
 // connect returns when there is an open channel on which all messages of earlier calls are answered. So a message that is

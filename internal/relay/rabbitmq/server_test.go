@@ -38,6 +38,7 @@ func TestRabbitMQ(t *testing.T) {
 	t.Run("rejects what no queue is bound for", s.unroutable)
 	t.Run("repeats what a full queue does not accept", s.fullQueue)
 	t.Run("waits for a server that does not read", s.silent)
+	t.Run("closes in each state of the server", s.closes)
 	t.Run("checks the address", s.check)
 	t.Run("sends a long attribute in the body", func(t *testing.T) {
 		queue := s.queue(t, "", "", nil)

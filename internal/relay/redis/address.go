@@ -2,6 +2,7 @@ package redis
 
 import (
 	"errors"
+	"maps"
 	"net/url"
 	"slices"
 	"strconv"
@@ -55,7 +56,8 @@ func (o *options) read(u *url.URL) (problems []string) {
 	if unreadable != nil {
 		o.warnings = append(o.warnings, "an option with ; or with a % that is not percent-encoded has no effect; separate the options by &")
 	}
-	for name, values := range query {
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		values := query[name]
 		var err error
 		switch name {
 		case "stream":

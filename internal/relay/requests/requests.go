@@ -1,9 +1,12 @@
-// Package requests distributes the messages of one relay.Target.Send to the requests that a service accepts. No two
-// messages have the same key, so requests can be sent at the same time, and the order within a request does not matter.
+// Package requests has the common parts of the targets with an HTTP API: the client, the parts of an address, and the
+// distribution of the messages of one relay.Target.Send to the requests that a service accepts. No two messages have
+// the same key, so requests can be sent at the same time, and the order within a request does not matter.
 package requests
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"slices"
 	"sync"
 
@@ -49,6 +52,20 @@ func Send(ctx context.Context, messages []relay.Message, limits Limits, size fun
 		return nil, worst(rejected)
 	}
 	return rejected, nil
+}
+
+// SendEach is Send for a service that gets each message in a request of its own.
+func SendEach(ctx context.Context, messages []relay.Message, parallel int, call func(context.Context, *relay.Message) error) ([]relay.Rejected, error) {
+	return Send(ctx, messages, Limits{Messages: 1, Parallel: parallel}, (*relay.Message).Size,
+		func(ctx context.Context, one []*relay.Message) ([]relay.Rejected, error) {
+			return nil, call(ctx, one[0])
+		})
+}
+
+// Digest returns the SHA-256 of a key or an id. It replaces one that a service does not accept.
+func Digest(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:])
 }
 
 // worst returns a fatal error if there is one, else the first error.

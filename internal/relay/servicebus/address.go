@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 )
 
 const example = "https://shop.servicebus.windows.net/orders"
@@ -45,8 +46,7 @@ func read(address relay.Address) (*place, error) {
 	text, query, _ := strings.Cut(address.URL, "?")
 	p := &place{maxBytes: standardBytes}
 	errs := p.readOptions(query)
-	u, err := url.Parse(text)
-	if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" {
+	if u := requests.Endpoint(text, "https"); u == nil {
 		errs = append(errs, errors.New("it is not a URL with https and without a password"))
 	} else {
 		p.namespace, p.entity = "https://"+u.Host, strings.Trim(u.Path, "/")
@@ -56,14 +56,12 @@ func read(address relay.Address) (*place, error) {
 		}
 	}
 	if address.Endpoint != "" {
-		u, err := url.Parse(address.Endpoint)
-		if err != nil || u.Host == "" || u.User != nil || u.Scheme != "https" {
+		if p.endpoint = requests.Endpoint(address.Endpoint, "https"); p.endpoint == nil {
 			errs = append(errs, errors.New("the endpoint is not a URL such as https://10.0.0.4"))
-		} else {
-			p.endpoint = &url.URL{Scheme: "https", Host: u.Host, Path: strings.TrimSuffix(u.Path, "/")}
 		}
 	}
 	if address.Secret != "" {
+		var err error
 		if p.key, err = readKey(address.Secret); err != nil {
 			errs = append(errs, err)
 		}
@@ -75,16 +73,9 @@ func read(address relay.Address) (*place, error) {
 }
 
 func (p *place) readOptions(query string) (errs []error) {
-	values, err := url.ParseQuery(query)
-	if err != nil {
-		errs = append(errs, errors.New("the options after ? are not a list of name=value, separated by &"))
-	}
-	for name, given := range values {
-		if name != "max_bytes" || len(given) > 1 {
-			errs = append(errs, fmt.Errorf("unknown or repeated option %q; there is max_bytes", name))
-		}
-	}
-	if text := values.Get("max_bytes"); text != "" {
+	text, errs := requests.OnlyOption(query, "max_bytes")
+	if text != "" {
+		var err error
 		if p.maxBytes, err = strconv.Atoi(text); err != nil || p.maxBytes <= ownBytes {
 			errs = append(errs, fmt.Errorf("option max_bytes is %q, want a number of bytes above %d", text, ownBytes))
 		}

@@ -1,8 +1,6 @@
 package servicebus
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -12,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 )
 
 // requestHeaderBytes is what the properties may take of the headers of a request. The service accepts about 16 KB, and a
@@ -93,6 +92,5 @@ func identifier(text string) string {
 	if utf8.RuneCountInString(text) <= 128 {
 		return text
 	}
-	sum := sha256.Sum256([]byte(text))
-	return hex.EncodeToString(sum[:])
+	return requests.Digest(text)
 }

@@ -2,12 +2,10 @@ package servicebus
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
 	"net/url"
-	"time"
 
 	"github.com/lanternist/lanternist/internal/cloud/azureauth"
 	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
@@ -17,9 +15,8 @@ import (
 )
 
 const (
-	// requestTimeout and parallel are the defaults of a relay's timeout and concurrency.
-	requestTimeout = time.Minute
-	parallel       = 50
+	// parallel is the default of a relay's concurrency.
+	parallel = 50
 	// propertyBytes limits one property with its name, and propertiesBytes all of them.
 	propertyBytes   = 32<<10 - 128
 	propertiesBytes = 64<<10 - ownBytes
@@ -28,9 +25,8 @@ const (
 // target is a relay.Target.
 type target struct {
 	*place
-	rest     rest.Client
-	tokens   *azureauth.Tokens // nil with a shared access key
-	parallel int
+	rest   *requests.Client
+	tokens *azureauth.Tokens // nil with a shared access key
 }
 
 // Open returns the target for the URL of a queue or topic. It sends no request yet.
@@ -39,31 +35,29 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &target{place: p, parallel: cmp.Or(address.Concurrency, parallel), rest: rest.Client{HTTP: newHTTP(), Decode: decode, Once: true}}
-	t.rest.HTTP.Timeout = cmp.Or(address.Timeout, requestTimeout)
+	t := &target{place: p, rest: newClient(address)}
 	if err := t.login(); err != nil {
 		return nil, fmt.Errorf("credentials for Service Bus: %w", err)
 	}
 	return t, nil
 }
 
-// newHTTP returns a client for HTTP/1.1. HTTP/2 would change the names of properties to lower case.
-func newHTTP() *http.Client {
-	client := rest.NewHTTP()
-	transport := client.Transport.(*http.Transport)
+// newClient returns a client for HTTP/1.1. HTTP/2 would change the names of properties to lower case.
+func newClient(address relay.Address) *requests.Client {
+	client := requests.NewClient(address, parallel, decode)
+	transport := client.Transport
 	transport.TLSNextProto, transport.Protocols = nil, new(http.Protocols)
 	transport.Protocols.SetHTTP1(true)
 	if transport.TLSClientConfig != nil {
 		transport.TLSClientConfig.NextProtos = nil
 	}
-	transport.MaxIdleConnsPerHost = parallel
 	return client
 }
 
 // Capabilities implements relay.Target.
 func (t *target) Capabilities() relay.Capabilities {
 	return relay.Capabilities{
-		Order: true, MaxBytes: t.maxBytes - ownBytes, MaxMessages: 10 * t.parallel, MaxRequestBytes: t.parallel * t.maxBytes,
+		Order: true, MaxBytes: t.maxBytes - ownBytes, MaxMessages: 10 * t.rest.Parallel, MaxRequestBytes: t.rest.Parallel * t.maxBytes,
 		Binding: relay.Binding{
 			Prefix: "cloudEvents_", ContentType: "cloudEvents_datacontenttype", MaxValueBytes: propertyBytes, MaxHeaderBytes: propertiesBytes,
 		},
@@ -72,18 +66,17 @@ func (t *target) Capabilities() relay.Capabilities {
 
 // Send implements relay.Target.
 func (t *target) Send(ctx context.Context, messages []relay.Message) ([]relay.Rejected, error) {
-	return requests.Send(ctx, messages, requests.Limits{Messages: 1, Parallel: t.parallel}, (*relay.Message).Size, t.post)
+	return requests.SendEach(ctx, messages, t.rest.Parallel, t.post)
 }
 
 // post sends one message.
-func (t *target) post(ctx context.Context, messages []*relay.Message) ([]relay.Rejected, error) {
-	m := messages[0]
+func (t *target) post(ctx context.Context, m *relay.Message) error {
 	if m.Topic != "" && !entityName.MatchString(m.Topic) {
-		return nil, projectors.Permanentf("%q is not the name of a queue or topic", m.Topic)
+		return projectors.Permanentf("%q is not the name of a queue or topic", m.Topic)
 	}
 	header, body, err := encode(m)
 	if err != nil {
-		return nil, projectors.Permanentf("%s: %w", t.path(m.Topic), err)
+		return projectors.Permanentf("%s: %w", t.path(m.Topic), err)
 	}
 	header.Set("X-Ms-Retrypolicy", "NoRetry")
 	_, _, err = t.rest.Read(ctx, rest.Request{
@@ -91,9 +84,9 @@ func (t *target) post(ctx context.Context, messages []*relay.Message) ([]relay.R
 		Accept: func(status int) bool { return status == http.StatusCreated },
 	})
 	if err != nil {
-		return nil, t.failure(m.Topic, err)
+		return t.failure(m.Topic, err)
 	}
-	return nil, nil
+	return nil
 }
 
 func (t *target) url(entity, rest string) *url.URL {
@@ -123,7 +116,4 @@ func (t *target) Check(ctx context.Context) error {
 }
 
 // Close implements relay.Target.
-func (t *target) Close() error {
-	t.rest.HTTP.CloseIdleConnections()
-	return nil
-}
+func (t *target) Close() error { return t.rest.Close() }

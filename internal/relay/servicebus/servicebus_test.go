@@ -169,7 +169,7 @@ func TestNamesKeepTheirCase(t *testing.T) {
 	server.TLS = &tls.Config{NextProtos: []string{"h2", "http/1.1"}}
 	server.StartTLS()
 	defer server.Close()
-	client := newHTTP()
+	client := newClient(relay.Address{}).HTTP
 	defer client.CloseIdleConnections()
 	client.Transport.(*http.Transport).TLSClientConfig.RootCAs = server.Client().Transport.(*http.Transport).TLSClientConfig.RootCAs
 	header, _, err := encode(&relay.Message{Headers: []relay.Header{{Name: "cloudEvents_id", Value: "1"}}})

@@ -96,7 +96,7 @@ func (t *target) request(ctx context.Context, method string, header http.Header,
 	for name, value := range t.secretHeaders {
 		r.Header.Set(name, value)
 	}
-	response, err := t.http.Do(r)
+	response, err := t.client.HTTP.Do(r)
 	if err == nil {
 		defer response.Body.Close()
 		text, _ = io.ReadAll(io.LimitReader(response.Body, answerBytes)) // the status is what counts

@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cloud/blob/rest"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/relay/requests"
 )
 
 const (
@@ -29,8 +28,7 @@ type target struct {
 	secretHeaders map[string]string
 	timeout       time.Duration
 	noAnswer      error // after the timeout
-	concurrency   int
-	http          *http.Client
+	client        *requests.Client
 
 	mu       sync.Mutex
 	resumeAt time.Time // the receiver asked for no requests before this time
@@ -44,26 +42,20 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	}
 	t := &target{
 		url: u, name: u.Scheme + "://" + u.Host, hide: hider(u, address.SecretHeaders), keys: keys, secretHeaders: address.SecretHeaders,
-		timeout: cmp.Or(address.Timeout, defaultTimeout), concurrency: cmp.Or(address.Concurrency, defaultConcurrency), http: rest.NewHTTP(),
+		timeout: cmp.Or(address.Timeout, defaultTimeout), client: requests.NewClient(address, defaultConcurrency, nil),
 	}
 	t.noAnswer = fmt.Errorf("no answer within %s", t.timeout)
-	if transport, ok := t.http.Transport.(*http.Transport); ok {
-		transport.ResponseHeaderTimeout = 0 // t.timeout applies, and may be longer
-		transport.MaxIdleConns, transport.MaxIdleConnsPerHost = t.concurrency, t.concurrency
-	}
+	t.client.HTTP.Timeout, t.client.Transport.ResponseHeaderTimeout = 0, 0 // t.timeout applies, and may be longer
 	return t, nil
 }
 
 // Capabilities implements relay.Target. The receiver decides about sizes, and whether it drops duplicates.
 func (t *target) Capabilities() relay.Capabilities {
-	return relay.Capabilities{Order: true, Concurrency: t.concurrency, Binding: relay.Binding{Prefix: "ce-", Escape: true}}
+	return relay.Capabilities{Order: true, Concurrency: t.client.Parallel, Binding: relay.Binding{Prefix: "ce-", Escape: true}}
 }
 
 // Close implements relay.Target.
-func (t *target) Close() error {
-	t.http.CloseIdleConnections()
-	return nil
-}
+func (t *target) Close() error { return t.client.Close() }
 
 // Send implements relay.Target. It sends the messages one after the other, and may be called concurrently.
 func (t *target) Send(ctx context.Context, messages []relay.Message) (rejected []relay.Rejected, err error) {

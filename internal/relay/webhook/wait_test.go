@@ -28,7 +28,7 @@ func TestReceiverAsksToWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		target := open(t, "https://partner.example/hooks")
 		start, requests := time.Now(), 0
-		target.http.Transport = transport(func(*http.Request) (*http.Response, error) {
+		target.client.HTTP.Transport = transport(func(*http.Request) (*http.Response, error) {
 			requests++
 			if requests == 1 {
 				return answer(http.StatusTooManyRequests, http.Header{"Retry-After": {"90"}}), nil
@@ -67,7 +67,7 @@ func receiverDoesNotAnswer(t *testing.T, timeout, want time.Duration) {
 			t.Fatal(err)
 		}
 		target, start := opened.(*target), time.Now()
-		target.http.Transport = transport(func(r *http.Request) (*http.Response, error) {
+		target.client.HTTP.Transport = transport(func(r *http.Request) (*http.Response, error) {
 			<-r.Context().Done()
 			return nil, r.Context().Err()
 		})

@@ -29,6 +29,7 @@ type Proxy struct {
 // Stats counts the traffic of a proxy.
 type Stats struct {
 	Connections int      // accepted ones
+	Open        int      // connections that have not ended
 	Bytes       [2]int64 // passed on, by Direction
 	Lost        [2]int64 // lost by Vanish
 	Resets      int      // connections that were reset by Cut, Refuse or ResetAfter
@@ -85,7 +86,9 @@ func (p *Proxy) SetTarget(target string) {
 func (p *Proxy) Stats() Stats {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.stats
+	stats := p.stats
+	stats.Open = len(p.links)
+	return stats
 }
 
 // Close ends all connections and returns when nothing is left. It may be called again.
