@@ -55,12 +55,12 @@ engines: ## run the suites on every search engine, and write down in docs/engine
 	$(MAKE) --no-print-directory engines-table
 
 engines-table: ## write docs/engines.md from the results of make test or make engines
-	$(GO) run ./internal/tools/enginetable $(ENGINES) docs/engines.md
+	$(GO) run ./internal/tools/doctables engines $(ENGINES) docs/engines.md
 
 relays: ## run the suite on every target of relays, and write down the results in docs/targets.md
 	rm -rf build/relays
 	LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./internal/relay/...
-	$(GO) run ./internal/tools/targettable build/relays docs/targets.md
+	$(GO) run ./internal/tools/doctables relays build/relays docs/targets.md
 
 bench: ## the benchmark: ratios to limits measured in the same run
 	$(GO) run ./bench

@@ -45,7 +45,7 @@ func TestPage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(text), begin)
+	_, table, _ := strings.Cut(string(text), begin("relays"))
 	table, _, _ = strings.Cut(table, end)
 	rows := map[string]string{}
 	for line := range strings.Lines(table) {
@@ -88,10 +88,10 @@ func TestUpdate(t *testing.T) {
 		Target: "sqs", Server: "A 2", Capabilities: relay.Capabilities{Order: true, Deduplicate: true},
 		Tests: map[string]relaytest.Outcome{"order": relaytest.Failed, "duplicates": relaytest.Passed},
 	})
-	before := "text\n" + begin + "| Target | Address |\n|---|---|\n| `sqs` | URL |\n"
+	before := "text\n" + begin("relays") + "| Target | Address |\n|---|---|\n| `sqs` | URL |\n"
 	file := filepath.Join(dir, "page.md")
 	for _, test := range []struct{ before, want, problem string }{
-		{before + end + "more\n", "text\n" + begin + "| Target | Address | Order of a key | Drops duplicates | Largest message | Tested on: tests passed |\n|---|---|---|---|---|---|\n" +
+		{before + end + "more\n", "text\n" + begin("relays") + "| Target | Address | Order of a key | Drops duplicates | Largest message | Tested on: tests passed |\n|---|---|---|---|---|---|\n" +
 			"| `sqs` | URL | if `.fifo` | if `.fifo`, 5 minutes | any | A 1, A 2: 1/2, not: order |\n" + end + "more\n", ""},
 		{before, before, "no place for the table"},
 		{before + "| `nats` | URL |\n" + end, before + "| `nats` | URL |\n" + end, "no report of nats"},
@@ -100,7 +100,7 @@ func TestUpdate(t *testing.T) {
 			t.Fatal(err)
 		}
 		for range 2 { // the second time, the table is complete
-			if err := update(dir, file); err != nil && (test.problem == "" || !strings.Contains(err.Error(), test.problem)) || err == nil && test.problem != "" {
+			if err := update("relays", dir, file); err != nil && (test.problem == "" || !strings.Contains(err.Error(), test.problem)) || err == nil && test.problem != "" {
 				t.Errorf("error %v, want %q", err, test.problem)
 			}
 			got, err := os.ReadFile(file)

@@ -1,53 +1,22 @@
-// Command targettable writes columns of the table of targets in docs/targets.md from the reports of their test suite. Its
-// arguments are the folder with the reports, and the page. The first two columns, target and address, stay as they are.
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 )
 
-func main() {
-	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: table REPORTS PAGE")
-		os.Exit(2) //nolint:forbidigo // this is a main
-	}
-	if err := update(os.Args[1], os.Args[2]); err != nil {
-		fmt.Fprintln(os.Stderr, "table:", err)
-		os.Exit(1) //nolint:forbidigo // this is a main
-	}
-}
-
-// The table is between these lines of the page.
-const (
-	begin = "<!-- written by make relays -->\n"
-	end   = "<!-- end -->\n"
-)
-
-func update(dir, page string) error {
-	text, err := os.ReadFile(page)
-	if err != nil {
-		return err
-	}
-	before, rest, found := strings.Cut(string(text), begin)
-	table, after, closed := strings.Cut(rest, end)
-	if !found || !closed {
-		return fmt.Errorf("%s has no place for the table", page)
-	}
+// targetTable returns the table of targets with the results of the reports in dir. The first two columns, target and
+// address, stay as they are.
+func targetTable(dir, table string) (string, error) {
 	reports, err := read(dir)
 	if err != nil {
-		return err
+		return "", err
 	}
-	if table, err = rewrite(table, reports); err != nil {
-		return err
-	}
-	return os.WriteFile(page, []byte(before+begin+table+end+after), 0o644)
+	return rewrite(table, reports)
 }
 
 // read returns the reports of each target. Some have several: of several servers, or of several kinds of queues.
@@ -58,13 +27,9 @@ func read(dir string) (map[string][]relaytest.Report, error) {
 	}
 	reports := map[string][]relaytest.Report{}
 	for _, file := range files {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
 		var r relaytest.Report
-		if err := json.Unmarshal(text, &r); err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
+		if err := readJSON(file, &r); err != nil {
+			return nil, err
 		}
 		reports[r.Target] = append(reports[r.Target], r)
 	}

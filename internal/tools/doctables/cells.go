@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 )
 
-// titles are those of the columns that this command writes.
+// titles are those of the columns that targetTable writes.
 var titles = []string{"Order of a key", "Drops duplicates", "Largest message", "Tested on: tests passed"}
 
 // details explain what a target declares, where it depends on the server. Their keys are the target, the column and the
