@@ -52,6 +52,7 @@ func TestPreflightOfASlotOfAnotherDatabase(t *testing.T) {
 }
 
 func TestPreflightOfASlotThatSendsPreparedTransactions(t *testing.T) {
+	t.Parallel()
 	for _, test := range []struct{ prepared, want string }{{"0", ""}, {"10", "slot-unusable two_phase = true"}} {
 		server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_prepared_transactions": test.prepared}})
 		s := newSource(t, server.Database(), plainTable)

@@ -139,6 +139,7 @@ func TestPreflightOfAConnection(t *testing.T) {
 }
 
 func TestPreflightOfAServersSettings(t *testing.T) {
+	t.Parallel()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{
 		"wal_level": "replica", "max_replication_slots": "1", "max_wal_senders": "1",
 	}})

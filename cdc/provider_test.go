@@ -26,6 +26,7 @@ func TestProviderOfHost(t *testing.T) {
 
 // No user of a managed service is a superuser, so no fix may need one.
 func TestFixesOfManagedServices(t *testing.T) {
+	t.Parallel()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica", "max_replication_slots": "1"}})
 	db := server.Database()
 	db.Exec(`CREATE ROLE reader LOGIN PASSWORD 'p'`, `CREATE TABLE t (id int PRIMARY KEY)`, `GRANT SELECT ON t TO reader`, `CREATE PUBLICATION lanternist FOR TABLE t`)

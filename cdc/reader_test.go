@@ -618,6 +618,7 @@ func TestReaderReturnsWhatTimeCannotCure(t *testing.T) {
 }
 
 func TestReaderGoesOnAfterTheServerRestarts(t *testing.T) {
+	t.Parallel()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	s := newSource(t, server.Database(), plainTable)
 	s.setup()
@@ -663,6 +664,7 @@ func TestReaderSendsPartitionsAsTheirRoot(t *testing.T) {
 
 // Over TLS the stream is read through the same buffers, however the records are cut.
 func TestReaderAndSessionOverTLS(t *testing.T) {
+	t.Parallel()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	s := newSource(t, server.Database(), plainTable)
 	certificate, key := selfSigned(t)

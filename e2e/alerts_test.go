@@ -132,6 +132,7 @@ func TestNoAlertInHealthyDemo(t *testing.T) {
 // TestMonitoringUsesExportedMetrics checks that a daemon exports each metric of the rules and the dashboard. Each query
 // of a panel must return series with the labels of its legend.
 func TestMonitoringUsesExportedMetrics(t *testing.T) {
+	t.Parallel()
 	requirePromtool(t)
 	promtool(t, "check", "config", monitoringDir+"prometheus.yaml")
 	text, err := os.ReadFile(monitoringDir + "dashboard.json")

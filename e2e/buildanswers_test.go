@@ -14,6 +14,7 @@ import (
 // TestAnswersDuringBuild delays the build of a view by a Redis that does not answer. Meanwhile the daemon must answer
 // status, acknowledge a changed table and accept a second apply. Then the build must end.
 func TestAnswersDuringBuild(t *testing.T) {
+	t.Parallel()
 	space := devstack.Redis(t)
 	address, err := url.Parse(space.URL())
 	check(t, err)

@@ -60,6 +60,7 @@ func (in *installation) comparePostgres() {
 // TestPostgresAlone has the views in the source's own database, without Elasticsearch and Redis. Then both are added
 // while the daemon runs.
 func TestPostgresAlone(t *testing.T) {
+	t.Parallel()
 	in := installShop(t, options{}, small)
 	whole := in.configuration()
 	var alone []string

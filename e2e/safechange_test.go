@@ -10,6 +10,7 @@ import (
 
 // TestChangeThatLosesDocuments follows docs/changing-views.md: a changed view cannot compose most of its documents.
 func TestChangeThatLosesDocuments(t *testing.T) {
+	t.Parallel()
 	const view = "view: product\nfrom: public.product\npostgres:\nfields:\n  title:\n"
 	in := installStock(t, devstack.Postgres(t))
 	in.configure(in.configuration(), "public.stock", "public.stock, public.product")

@@ -173,6 +173,7 @@ func startAnalytics(t *testing.T) (address string, received func(context.Context
 
 // TestShopRelays runs the relays of the shop's example under traffic. Each target gets exactly the orders that it should.
 func TestShopRelays(t *testing.T) {
+	t.Parallel()
 	in := installShop(t, options{more: string(shop.Relays())}, small)
 	if err := os.CopyFS(filepath.Join(in.dir, "events"), shop.Events()); err != nil {
 		t.Fatal(err)

@@ -50,6 +50,7 @@ func (p *projector) reached(offset event.Offset) {
 // Pages come from the audit index up to the offset that it has reached, and then from the journal. Their events are
 // those of the journal.
 func TestAuditedEvents(t *testing.T) {
+	t.Parallel()
 	w, index, written := newAuditedWorld(t, nil)
 	appendOrders(t, w, 3)
 	w.get("/v1/events?source=audit").want(t, 503) // the offset of the index is not known yet
@@ -112,6 +113,7 @@ func TestAuditedEvents(t *testing.T) {
 
 // What the journal has dropped is still in the audit index.
 func TestAuditedEventsOfLongAgo(t *testing.T) {
+	t.Parallel()
 	engine, err := segments.Open(filepath.Join(t.TempDir(), "short"), segments.Config{SegmentSize: 1 << 20}, quiet)
 	must(t, err)
 	table := *ordersSchema

@@ -42,6 +42,7 @@ func newStoreWorld(t *testing.T) *world {
 }
 
 func TestStreams(t *testing.T) {
+	t.Parallel()
 	w := newStoreWorld(t)
 	const placed = `{"expected_version": 0, "events": [{"event_id": "0b6a5b5e-6ac1-4d0c-8d5d-3a1f7c1d5c11", "type": "order.placed", "data": {"total": 12.5}}, {"type": "order.paid"}]}`
 	first := w.post("/v1/streams/order-42", placed).want(t, 200)

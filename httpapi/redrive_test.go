@@ -49,6 +49,7 @@ func lettersDone(t *testing.T, w *world, path string) (work lettersWork) {
 // Letters are tried in the order of offsets. Those that the sink accepts are gone. Those that it refuses are parked
 // again, and not tried twice.
 func TestRedrive(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	ids := parkMany(t, w, "orders.search", 250)
 	parkMany(t, w, "orders.cache", 1)
@@ -289,6 +290,7 @@ func TestWaitForLettersEndsWithTheServer(t *testing.T) {
 
 // A relay also sends the letters that wait behind those that it is given.
 func TestRedriveCountsReleasedLetters(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, nil)
 	parkMany(t, w, "orders.search", 250)
 	w.search.redrive = func(ctx context.Context, _ []deadletter.Letter) error {

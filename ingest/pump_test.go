@@ -231,6 +231,7 @@ func (d *deployment) checkJournal() (transactions int) {
 // TestMirrorFollowsTheShop loads the shop while it is being changed, with restarts at random moments, and compares
 // every row at the end.
 func TestMirrorFollowsTheShop(t *testing.T) {
+	t.Parallel()
 	db := devstack.Postgres(t)
 	ctx := t.Context()
 	if err := shop.Create(ctx, db.Conn(ctx), shop.Size{Customers: 400, Products: 100, Orders: 1500}); err != nil {
@@ -281,6 +282,7 @@ func TestMirrorFollowsTheShop(t *testing.T) {
 
 // TestLargeTransactionInParts writes a transaction that is larger than any batch, and stops in the midst of it.
 func TestLargeTransactionInParts(t *testing.T) {
+	t.Parallel()
 	db := devstack.Postgres(t)
 	db.Exec("CREATE TABLE big (id int PRIMARY KEY, note text)")
 	d := newDeployment(t, db, "public.big")

@@ -30,6 +30,7 @@ var killTables = []string{"public.t0", "public.t1", "public.t2"}
 // TestKilledWhileTablesComeAndGo kills a process that adds and removes tables, and their indexes, under traffic. The
 // process that continues in its folder must have exactly what is captured then.
 func TestKilledWhileTablesComeAndGo(t *testing.T) {
+	t.Parallel()
 	db := devstack.Postgres(t)
 	seed := uint64(time.Now().UnixNano())
 	t.Logf("seed %d", seed)

@@ -34,6 +34,7 @@ func oneNodeCluster(t *testing.T) string {
 // TestCluster runs on a cluster of one node, or on LANTERNIST_REDIS_CLUSTER_URL, such as redis+cluster://host:port. Its
 // keys are removed at the end.
 func TestCluster(t *testing.T) {
+	t.Parallel()
 	url := os.Getenv("LANTERNIST_REDIS_CLUSTER_URL")
 	if testing.Short() || url == "" {
 		url = oneNodeCluster(t)

@@ -29,6 +29,7 @@ func TestStoreSuite(t *testing.T) {
 }
 
 func TestStoreSuiteOnValkey(t *testing.T) {
+	t.Parallel()
 	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Program: "valkey-server", Version: "9.1.0"}})
 	runSuite(t, func(t *testing.T) *Client {
 		t.Helper()

@@ -18,6 +18,7 @@ import (
 
 // After a failover to a server without the last commits, no reader may see an older document than before.
 func TestLostWrites(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("needs a server of its own; run without -short")
 	}

@@ -24,6 +24,7 @@ func manyWords(n int) string {
 // Values that Postgres refuses in a column or an index leave the document as it is. Only a document that type json
 // refuses is parked.
 func TestRefusedValues(t *testing.T) {
+	t.Parallel()
 	s := testClient(t, nil).Store(storetest.Shop(t, "postgres: {indexes: [note]}"))
 	g, err := s.Create(t.Context(), projectors.Info{Number: 1})
 	if err != nil {

@@ -50,6 +50,7 @@ func TestSQLViewConvertsEveryType(t *testing.T) {
 // A view, its types and what depends on its SQL view change at random. Each column keeps its path, and has the value of
 // the document unless a warning names it.
 func TestSQLViewUnderRandomChanges(t *testing.T) {
+	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))

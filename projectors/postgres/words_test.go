@@ -102,6 +102,7 @@ func withNotes(texts ...string) []string {
 }
 
 func TestEnginesAgreeOnText(t *testing.T) {
+	t.Parallel()
 	bodies := append(withNotes("città", "Åland хлеб", "land Россия", "公司 ภาษาไทย", "司机 AB-1042", "pizza 🍕 night", "night, salt & pepper",
 		strings.Repeat("x", 255)+"yz it's"), `{"status":"€"}`)
 	const all = "1 2 3 4 5 6 7 8 9"
@@ -137,6 +138,7 @@ func TestRefusedTexts(t *testing.T) {
 
 // TestEveryWordFindsItsDocument has a document for each script of Unicode.
 func TestEveryWordFindsItsDocument(t *testing.T) {
+	t.Parallel()
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
@@ -185,6 +187,7 @@ func TestEveryScriptHasWords(t *testing.T) {
 }
 
 func TestPhrasesInLargeDocuments(t *testing.T) {
+	t.Parallel()
 	numbered := func(n int) string {
 		var b strings.Builder
 		for i := range n {
