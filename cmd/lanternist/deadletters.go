@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 type deadlettersCmd struct {
@@ -156,8 +156,8 @@ var errEnough = errors.New("enough")
 
 func (c *deadlettersListCmd) stored(ctx context.Context, cfg *config.Config) ([]letter, error) {
 	letters := []letter{}
-	err := withLetters(ctx, cfg, func(store *deadletter.Store) error {
-		return store.List(ctx, c.filter(), func(l deadletter.Letter) error {
+	err := stores.With(ctx, cfg, stores.Letters, func(s *stores.Stores) error {
+		return s.Letters.List(ctx, c.filter(), func(l deadletter.Letter) error {
 			if len(letters) == c.Limit {
 				return errEnough
 			}
@@ -171,20 +171,6 @@ func (c *deadlettersListCmd) stored(ctx context.Context, cfg *config.Config) ([]
 	return letters, err
 }
 
-// withLetters opens the store of dead letters while no daemon is running.
-func withLetters(ctx context.Context, cfg *config.Config, use func(*deadletter.Store) error) (err error) {
-	kv, err := engine.OpenStoredControl(ctx, cfg)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, kv.Close()) }()
-	store, err := deadletter.Open(ctx, kv)
-	if err != nil {
-		return err
-	}
-	return use(store)
-}
-
 // Run shows one letter.
 func (c *deadlettersShowCmd) Run(a *app) error {
 	cfg, client, err := c.connect()
@@ -194,8 +180,8 @@ func (c *deadlettersShowCmd) Run(a *app) error {
 	var l letter
 	err = client.Get(a.ctx, "/v1/deadletters/"+url.PathEscape(c.ID), nil, &l)
 	if errors.Is(err, remote.ErrNoDaemon) {
-		err = withLetters(a.ctx, cfg, func(store *deadletter.Store) error {
-			stored, ok, err := store.Get(a.ctx, c.ID)
+		err = stores.With(a.ctx, cfg, stores.Letters, func(s *stores.Stores) error {
+			stored, ok, err := s.Letters.Get(a.ctx, c.ID)
 			if err == nil && !ok {
 				err = badInput(fmt.Errorf("there is no dead letter %s; see: lanternist deadletters list", c.ID))
 			}

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 // letterChoice selects the letters that a command changes.
@@ -245,7 +246,11 @@ func (c *deadlettersDiscardCmd) stored(ctx context.Context, cfg *config.Config) 
 	}
 	f := c.filter()
 	f.ID = c.ID
-	err := withLetters(ctx, cfg, func(store *deadletter.Store) error {
+	err := stores.With(ctx, cfg, stores.ControlOnly, func(open *stores.Stores) error {
+		if err := open.Migrate(ctx); err != nil {
+			return err
+		}
+		store := open.Letters
 		err := store.List(ctx, f, func(l deadletter.Letter) error {
 			if n := len(work.Projectors); n == 0 || work.Projectors[n-1].Projector != l.Projector {
 				work.Projectors = append(work.Projectors, letterWorkProjectors{Projector: l.Projector, Action: "removed; the sink keeps what it has"})

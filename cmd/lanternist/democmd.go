@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/demo"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 )
 
 type demoCmd struct {
@@ -41,7 +41,7 @@ func (c *demoCmd) Run(a *app) error {
 	s, err := demo.Run(a.ctx, demo.Options{
 		Once: c.Once, For: c.For, Rate: c.Rate, Workers: c.Workers, Customers: c.Customers, Products: c.Products, Orders: c.Orders,
 		Postgres: c.Postgres, Listen: c.Listen, Seed: c.Seed, Out: a.stdout, Messages: a.stderr, Log: log,
-		Progress: func(what, unit string) engine.Progress { return a.newProgress(what, unit) },
+		Progress: func(what, unit string) capture.Progress { return a.newProgress(what, unit) },
 	})
 	if s == nil {
 		return err

@@ -18,6 +18,8 @@ import (
 	"github.com/lanternist/lanternist/internal/cli/causes"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -196,7 +198,11 @@ func setFrom(query url.Values, from string) {
 // stored prints the events in journal and archive while no daemon is running.
 func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out io.Writer) error {
 	ctx := a.ctx
-	return engine.WithStoredJournal(ctx, cfg, func(s engine.StoredJournal) error {
+	return stores.With(ctx, cfg, stores.Archive, func(s *stores.Stores) error {
+		source, err := capture.StoredSource(ctx, s.Control)
+		if err != nil {
+			return err
+		}
 		span, err := stream.Resolve(ctx, s.Journal, r)
 		if err != nil {
 			return err
@@ -208,7 +214,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 		if err != nil {
 			return err
 		}
-		translator, err := engine.NewTranslator(cfg, types, s.Source, s.Journal, s.Tables)
+		translator, err := engine.NewTranslator(cfg, types, source, s.Journal, s.Registry.Tables)
 		if err != nil {
 			return err
 		}
@@ -225,7 +231,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 			found = found || len(envelopes) > 0
 			if errors.Is(err, io.EOF) {
 				if !found {
-					return s.CheckNames(ctx, translator, types, c.filter(), a.stderr)
+					return engine.CheckFilterNames(ctx, s, translator, types, c.filter(), a.stderr)
 				}
 				return nil
 			}

@@ -11,11 +11,9 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/schemas"
 )
 
 type journalCmd struct {
@@ -60,7 +58,7 @@ func (c *journalDumpCmd) dumpBatches(a *app, cfg *config.Config) (err error) {
 	if cfg.Journal.URL.IsZero() {
 		entries, err = segments.OpenView(cfg.Path(cfg.Journal.Dir))
 	} else {
-		entries, err = engine.OpenJournalLog(a.ctx, cfg, engine.Quiet)
+		entries, err = stores.OpenLog(a.ctx, cfg)
 	}
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)
@@ -130,25 +128,8 @@ func (c *journalDumpCmd) printEnvelope(a *app, raw json.RawMessage, until event.
 	return false, err
 }
 
-func (c *journalDumpCmd) dumpStored(a *app, cfg *config.Config) (err error) {
-	kv, err := engine.OpenStoredControl(a.ctx, cfg)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, kv.Close()) }()
-	registry, err := schemas.Open(a.ctx, kv)
-	if err != nil {
-		return err
-	}
-	sealing, err := stores.OpenSealing(a.ctx, cfg, kv, registry, nil)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, sealing.Close()) }()
-	entries, err := engine.OpenJournalLog(a.ctx, cfg, engine.Quiet)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, entries.Close()) }()
-	return journal.Dump(a.ctx, a.stdout, entries, sealing.Schemas, journal.DumpOptions{From: c.From, To: c.To, Events: true, JSON: c.JSON})
+func (c *journalDumpCmd) dumpStored(a *app, cfg *config.Config) error {
+	return stores.With(a.ctx, cfg, stores.Keys|stores.Log, func(s *stores.Stores) error {
+		return journal.Dump(a.ctx, a.stdout, s.Log, s.Sealing.Schemas, journal.DumpOptions{From: c.From, To: c.To, Events: true, JSON: c.JSON})
+	})
 }

@@ -12,9 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/stores"
-	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
-	"github.com/lanternist/lanternist/schemas"
 )
 
 type journalArchiveCmd struct {
@@ -29,7 +27,7 @@ func (c *journalArchiveCmd) Run(a *app) error {
 		return err
 	}
 	if cfg.Archive == nil {
-		return engine.ErrNoArchive
+		return stores.ErrNoArchive
 	}
 	client, err := remote.NewClient(cfg)
 	if err != nil {
@@ -81,39 +79,14 @@ func (c *journalArchiveCmd) ask(ctx context.Context, client *remote.Client, bar 
 
 // alone archives while no daemon is running.
 func (c *journalArchiveCmd) alone(ctx context.Context, cfg *config.Config, bar *output.Progress) (status httpapi.ArchiveStatus, err error) {
-	closing := func(close func() error) { err = errors.Join(err, close()) }
-	kv, err := engine.OpenStoredControl(ctx, cfg)
-	if err != nil {
-		return status, err
-	}
-	defer closing(kv.Close)
-	registry, err := schemas.Open(ctx, kv)
-	if err != nil {
-		return status, err
-	}
-	sealing, err := stores.OpenSealing(ctx, cfg, kv, registry, nil)
-	if err != nil {
-		return status, err
-	}
-	defer closing(sealing.Close)
-	entries, err := engine.OpenJournalLog(ctx, cfg, engine.Quiet)
-	if err != nil {
-		return status, err
-	}
-	if _, found, err := engine.JournalID(ctx, entries); err != nil || !found {
-		return status, errors.Join(err, entries.Close(), badInput(errors.New("there is no journal yet")))
-	}
-	j, err := journal.Open(ctx, entries, sealing.Schemas, journal.Config{}, engine.Quiet)
-	if err != nil {
-		return status, errors.Join(err, entries.Close())
-	}
-	defer closing(j.Close)
-	past, err := engine.OpenArchive(ctx, cfg, j, registry, version, engine.Quiet)
-	if err != nil {
-		return status, err
-	}
-	defer closing(past.Store.Close)
-	return c.drain(ctx, past.Archiver, bar)
+	err = stores.With(ctx, cfg, stores.Journal, func(s *stores.Stores) (err error) {
+		if err := s.OpenArchiver(ctx, version); err != nil {
+			return err
+		}
+		status, err = c.drain(ctx, s.Archiving.Archiver, bar)
+		return err
+	})
+	return status, err
 }
 
 // drain runs an archiver until everything is archived.

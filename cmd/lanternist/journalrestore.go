@@ -9,10 +9,10 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/journal/segments"
-	"github.com/lanternist/lanternist/schemas"
 )
 
 type journalRestoreCmd struct {
@@ -38,7 +38,7 @@ func (c *journalRestoreCmd) Run(a *app) error {
 		return err
 	}
 	if cfg.Archive == nil {
-		return engine.ErrNoArchive
+		return stores.ErrNoArchive
 	}
 	outcome, err := c.restore(a, cfg)
 	if err != nil {
@@ -56,12 +56,12 @@ func (c *journalRestoreCmd) restore(a *app, cfg *config.Config) (out restoredJou
 	if err := c.mustBeEmpty(a.ctx, cfg); err != nil {
 		return out, err
 	}
-	id, err := engine.ArchivedID(a.ctx, cfg, c.Journal)
+	id, err := stores.ArchivedID(a.ctx, cfg, c.Journal)
 	if err != nil {
 		return out, err
 	}
 	out.Journal = id.String()
-	stored, store, err := engine.StoredArchive(a.ctx, cfg, id)
+	stored, store, err := stores.OpenArchive(a.ctx, cfg, id)
 	if err != nil {
 		return out, err
 	}
@@ -81,20 +81,16 @@ func (c *journalRestoreCmd) restore(a *app, cfg *config.Config) (out restoredJou
 
 // mustBeEmpty refuses a journal that has batches.
 func (c *journalRestoreCmd) mustBeEmpty(ctx context.Context, cfg *config.Config) error {
-	entries, err := engine.ViewJournalLog(ctx, cfg)
+	entries, err := stores.ViewLog(ctx, cfg)
 	if err != nil || entries == nil {
 		return err
 	}
-	id, found, err := engine.JournalID(ctx, entries)
+	id, found, err := stores.JournalID(ctx, entries)
 	err = errors.Join(err, entries.Close())
 	if err != nil || !found {
 		return err
 	}
-	where := cfg.Path(cfg.Journal.Dir)
-	if !cfg.Journal.URL.IsZero() {
-		where = "stream " + cfg.Journal.Stream
-	}
-	return badInput(fmt.Errorf("%s is not empty: it has journal %s; move it away first", where, id))
+	return badInput(fmt.Errorf("%s is not empty: it has journal %s; move it away first", stores.JournalPlace(cfg), id))
 }
 
 // verify refuses an archive that is damaged.
@@ -120,16 +116,12 @@ func restoreSchemas(ctx context.Context, cfg *config.Config, stored *archive.Arc
 	if err != nil {
 		return 0, err
 	}
-	kv, err := engine.OpenControl(ctx, cfg, engine.Quiet)
+	s, err := stores.Open(ctx, cfg, stores.Options{Parts: stores.Registry, Create: true})
 	if err != nil {
 		return 0, err
 	}
-	defer func() { err = errors.Join(err, kv.Close()) }()
-	registry, err := schemas.Open(ctx, kv)
-	if err != nil {
-		return 0, err
-	}
-	return registry.Restore(ctx, list)
+	defer func() { err = errors.Join(err, s.Close()) }()
+	return s.Registry.Restore(ctx, list)
 }
 
 // fill writes the journal. A local journal's folder appears only when it is complete.
@@ -139,7 +131,7 @@ func (c *journalRestoreCmd) fill(ctx context.Context, cfg *config.Config, stored
 		bytes = 0
 	}
 	if !cfg.Journal.URL.IsZero() {
-		entries, err := engine.OpenJournalLog(ctx, cfg, engine.Quiet)
+		entries, err := stores.OpenLog(ctx, cfg)
 		if err != nil {
 			return r, err
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 )
@@ -61,7 +62,7 @@ func (c *journalVerifyCmd) Run(a *app) error {
 }
 
 func (c *journalVerifyCmd) verify(ctx context.Context, cfg *config.Config, bar *output.Progress) (id journal.ID, v archive.Verified, err error) {
-	entries, err := engine.ViewJournalLog(ctx, cfg)
+	entries, err := stores.ViewLog(ctx, cfg)
 	if err != nil {
 		return id, v, err
 	}
@@ -83,7 +84,7 @@ func (c *journalVerifyCmd) verify(ctx context.Context, cfg *config.Config, bar *
 // journalToVerify returns the id of the journal to verify.
 func (c *journalVerifyCmd) journalToVerify(ctx context.Context, cfg *config.Config, entries journal.Log) (journal.ID, error) {
 	if c.Journal == "" && entries != nil {
-		id, found, err := engine.JournalID(ctx, entries)
+		id, found, err := stores.JournalID(ctx, entries)
 		if err != nil || found {
 			return id, err
 		}
@@ -91,13 +92,13 @@ func (c *journalVerifyCmd) journalToVerify(ctx context.Context, cfg *config.Conf
 	if cfg.Archive == nil {
 		return journal.ID{}, badInput(errors.New("there is no journal yet, and the configuration has no archive"))
 	}
-	return engine.ArchivedID(ctx, cfg, c.Journal)
+	return stores.ArchivedID(ctx, cfg, c.Journal)
 }
 
 // archive returns the journal's archive, or an empty one if none is configured.
 func (c *journalVerifyCmd) archive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, func() error, error) {
 	if cfg.Archive != nil {
-		stored, store, err := engine.StoredArchive(ctx, cfg, id)
+		stored, store, err := stores.OpenArchive(ctx, cfg, id)
 		if err != nil {
 			return nil, nil, err
 		}

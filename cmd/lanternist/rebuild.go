@@ -15,6 +15,8 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -196,8 +198,8 @@ func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([
 // hasRun returns an error if no daemon has ever read the source with this configuration. Otherwise the command would
 // create a replication slot that nothing reads afterwards.
 func hasRun(ctx context.Context, cfg *config.Config) error {
-	if engine.AnythingStored(cfg) { // a start that failed leaves empty folders
-		report, err := engine.Examine(ctx, cfg)
+	if stores.AnyExist(cfg) { // a start that failed leaves empty folders
+		report, err := capture.Examine(ctx, cfg)
 		if errors.Is(err, control.ErrLocked) {
 			return nil // the next function that opens the deployment reports it
 		}

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/profile"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 type runCmd struct {
@@ -46,14 +46,8 @@ func (c *runCmd) Run(a *app) (err error) {
 func whoListens(ctx context.Context, cfg *config.Config) string {
 	ctx, cancel := context.WithTimeout(ctx, remote.SourceQuestion+time.Second)
 	defer cancel()
-	if cfg.Journal.URL.IsZero() && engine.StateExists(cfg) {
-		store, err := engine.OpenControl(ctx, cfg, engine.Quiet)
-		if errors.Is(err, control.ErrLocked) {
-			return fmt.Sprintf("the daemon of this configuration is running already: %v", err)
-		}
-		if err == nil {
-			_ = store.Close() // nothing was written
-		}
+	if err := stores.Locked(ctx, cfg); err != nil {
+		return fmt.Sprintf("the daemon of this configuration is running already: %v", err)
 	}
 	client, err := remote.NewClient(cfg)
 	if err != nil {

@@ -5,19 +5,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
@@ -217,22 +219,26 @@ func tableSchemas(ctx context.Context, flag *configFlag) ([]httpapi.TableSchema,
 
 // storedSchemas reads the tables from the control store, as the last daemon left them.
 func storedSchemas(ctx context.Context, cfg *config.Config) (tables []httpapi.TableSchema, err error) {
-	store, err := engine.OpenControl(ctx, cfg, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	return schemasIn(ctx, store)
+	tables = []httpapi.TableSchema{}
+	err = withCaptured(ctx, cfg, func(registry *schemas.Registry, captured []*row.Schema) error {
+		for _, s := range captured {
+			tables = append(tables, engine.SchemaOf(registry, s))
+		}
+		return nil
+	})
+	return tables, err
 }
 
-func schemasIn(ctx context.Context, store control.Store) ([]httpapi.TableSchema, error) {
-	registry, captured, err := capturedIn(ctx, store)
-	if err != nil {
-		return nil, err
+// withCaptured calls use with the stored registry and the captured tables. It does not call it if nothing has run yet.
+func withCaptured(ctx context.Context, cfg *config.Config, use func(*schemas.Registry, []*row.Schema) error) error {
+	if !stores.Exist(cfg) {
+		return nil
 	}
-	tables := []httpapi.TableSchema{}
-	for _, s := range captured {
-		tables = append(tables, engine.SchemaOf(registry, s))
-	}
-	return tables, nil
+	return stores.With(ctx, cfg, stores.Registry, func(s *stores.Stores) error {
+		since, err := ingest.CapturedSince(ctx, s.Control)
+		if err != nil {
+			return err
+		}
+		return use(s.Registry, slices.DeleteFunc(s.Registry.Tables(), func(t *row.Schema) bool { _, captured := since[t.OID]; return !captured }))
+	})
 }

@@ -4,13 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strconv"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
@@ -35,37 +32,13 @@ func eventTypes(ctx context.Context, cfg *config.Config) ([]listing.Entry, error
 		Types []listing.Entry `json:"types"`
 	}
 	if err = client.Get(ctx, "/v1/event-types", nil, &answer); errors.Is(err, remote.ErrNoDaemon) {
-		answer.Types, err = storedTypes(ctx, cfg)
+		err = withCaptured(ctx, cfg, func(registry *schemas.Registry, captured []*row.Schema) (err error) {
+			answer.Types, err = engine.DerivedTypes(registry, captured)
+			return err
+		})
 	}
 	derived := slices.DeleteFunc(answer.Types, func(e listing.Entry) bool { return e.Table == "" })
 	return listing.Join(listing.Declared(declared), derived, listing.BuiltIn()), err
-}
-
-// storedTypes returns the event types of the tables in the control store, as the last daemon left them.
-func storedTypes(ctx context.Context, cfg *config.Config) (types []listing.Entry, err error) {
-	store, err := engine.OpenControl(ctx, cfg, slog.New(slog.DiscardHandler))
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	registry, captured, err := capturedIn(ctx, store)
-	if err != nil {
-		return nil, err
-	}
-	return engine.DerivedTypes(registry, captured)
-}
-
-// capturedIn returns the registry of a control store and the captured tables.
-func capturedIn(ctx context.Context, store control.Store) (*schemas.Registry, []*row.Schema, error) {
-	registry, err := schemas.Open(ctx, store)
-	if err != nil {
-		return nil, nil, err
-	}
-	since, err := ingest.CapturedSince(ctx, store)
-	if err != nil {
-		return nil, nil, err
-	}
-	return registry, slices.DeleteFunc(registry.Tables(), func(s *row.Schema) bool { _, captured := since[s.OID]; return !captured }), nil
 }
 
 // printTypes prints declared types.

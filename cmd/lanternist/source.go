@@ -7,6 +7,7 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 )
 
 type sourceCmd struct {
@@ -25,7 +26,7 @@ func (c *sourceShowCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	report, err := engine.Examine(a.ctx, cfg)
+	report, err := capture.Examine(a.ctx, cfg)
 	if err != nil {
 		return err
 	}
@@ -40,7 +41,7 @@ func (c *sourceShowCmd) Run(a *app) error {
 	return err
 }
 
-func printIdentity(a *app, report engine.StoredIdentity) error {
+func printIdentity(a *app, report capture.StoredIdentity) error {
 	if r := report.Record; r != nil {
 		fmt.Fprintf(a.stdout, "source       system %s timeline %d, database %s (OID %d)\n", r.Source.SystemID, r.Source.Timeline, r.Source.Database, r.Source.DatabaseOID)
 		fmt.Fprintf(a.stdout, "slot         %s, created at %s\n", r.Slot.Name, r.Slot.Created)

@@ -13,6 +13,8 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -54,12 +56,12 @@ func (c *statusCmd) Run(a *app) error {
 // checked here is reported at the start.
 func (c *statusCmd) whyNot(a *app) error {
 	cfg, err := c.load()
-	if err != nil || !engine.AnythingStored(cfg) {
+	if err != nil || !stores.AnyExist(cfg) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(a.ctx, engine.CheckTimeout)
 	defer cancel()
-	report, err := engine.Examine(ctx, cfg)
+	report, err := capture.Examine(ctx, cfg)
 	if err != nil || !report.Findings.Stops() {
 		return nil
 	}

@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -52,8 +54,15 @@ func definitionIDs(v *views.View) map[uint32]uint32 {
 	return ids
 }
 
+// compiler compiles views, and stores which definitions of its tables each view was accepted with.
+type compiler struct {
+	cfg    *config.Config
+	stores *stores.Stores
+	state  *stateStore
+}
+
 // acceptDefinitions stores that a view, as it was compiled, is correct for the tables.
-func (d *Deployment) acceptDefinitions(ctx context.Context, v *views.View, tables tableSet) error {
+func (c *compiler) acceptDefinitions(ctx context.Context, v *views.View, tables tableSet) error {
 	a := acceptance{Source: v.Source(), Tables: definitionIDs(v)}
 	for _, s := range v.Schemas() {
 		if now := tables.latest[s.OID]; now != nil && now.ID != s.ID {
@@ -63,47 +72,49 @@ func (d *Deployment) acceptDefinitions(ctx context.Context, v *views.View, table
 			a.Seen[s.OID] = now.ID
 		}
 	}
-	return d.storeAcceptance(ctx, v.Name(), a)
+	return c.storeAcceptance(ctx, v.Name(), a)
 }
 
 // acceptNext stores that a person asked for a view to be built with the tables that it was compiled with. A view with a
 // new text needs no such entry, because the next start compiles it with the present tables.
-func (d *Deployment) acceptNext(ctx context.Context, v *views.View) error {
-	a := d.state.get().view(v.Name()).accepted
+func (c *compiler) acceptNext(ctx context.Context, v *views.View) error {
+	a := c.state.get().view(v.Name()).accepted
 	if a.Source != v.Source() {
 		return nil
 	}
 	a.Next = definitionIDs(v)
-	return d.storeAcceptance(ctx, v.Name(), a)
+	return c.storeAcceptance(ctx, v.Name(), a)
 }
 
 // storeAcceptance stores the definitions that a view is composed with. In a running daemon, the caller holds lockViews.
-func (d *Deployment) storeAcceptance(ctx context.Context, view string, a acceptance) error {
-	if !d.state.get().view(view).accepted.equal(a) {
+func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptance) error {
+	if !c.state.get().view(view).accepted.equal(a) {
 		text, err := json.Marshal(a)
 		if err == nil {
-			err = d.Control.Put(ctx, keyAccepted+view, text)
+			err = c.stores.Control.Put(ctx, keyAccepted+view, text)
 		}
 		if err != nil {
 			return fmt.Errorf("write which tables view %s is made of: %w", view, err)
 		}
 	}
-	d.state.update(func(next *state) {
+	c.state.update(func(next *state) {
 		next.changeView(view, func(v *deployedView) { v.accepted, v.refusal = a, "" })
 	})
 	return nil
 }
 
-// readAcceptances returns what is stored, by name of view.
-func (d *Deployment) readAcceptances(ctx context.Context) (map[string]acceptance, error) {
-	accepted := map[string]acceptance{}
-	if d.gap != nil && !d.gap.SameDatabase {
-		// The definitions are those of another database, because a gap was accepted.
-		if err := control.DeleteAll(ctx, d.Control, keyAccepted); err != nil {
-			return nil, fmt.Errorf("forget what views go by: %w", err)
-		}
+// forgetAcceptances deletes all acceptances. After a gap they may name the definitions of another database.
+func (c *compiler) forgetAcceptances(ctx context.Context) error {
+	if err := control.DeleteAll(ctx, c.stores.Control, keyAccepted); err != nil {
+		return fmt.Errorf("forget what views go by: %w", err)
 	}
-	err := d.Control.List(ctx, keyAccepted, func(key string, value []byte) error {
+	return nil
+}
+
+// readAcceptances returns what is stored, by name of view.
+func (c *compiler) readAcceptances(ctx context.Context) (map[string]acceptance, error) {
+	accepted := map[string]acceptance{}
+	err := c.stores.Control.List(ctx, keyAccepted, func(key string, value []byte) error {
 		var a acceptance
 		if err := json.Unmarshal(value, &a); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
@@ -117,17 +128,17 @@ func (d *Deployment) readAcceptances(ctx context.Context) (map[string]acceptance
 
 // compileAccepted adds the configured views to the state, compiled with the present tables. If that fails, or would
 // change the documents without a person's consent, it uses the earlier definitions, and the view is paused.
-func (d *Deployment) compileAccepted(ctx context.Context, defs []*views.Definition) error {
-	accepted, err := d.readAcceptances(ctx)
+func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition) error {
+	accepted, err := c.readAcceptances(ctx)
 	if err != nil {
 		return err
 	}
-	tables := d.state.get().tables
+	tables := c.state.get().tables
 	catalog := tables.of(tables.names)
 	var list []deployedView
 	var errs []error
 	for _, def := range defs {
-		v, err := d.compileOne(def, accepted[def.Name], catalog)
+		v, err := c.compileOne(def, accepted[def.Name], catalog)
 		if err != nil {
 			errs = append(errs, err)
 			continue
@@ -137,23 +148,23 @@ func (d *Deployment) compileAccepted(ctx context.Context, defs []*views.Definiti
 				tables = tables.withGone(s.OID)
 			}
 		}
-		list = append(list, deployedView{name: v.Name(), wanted: v, sinks: sinks.Configured(d.cfg).Of(v), accepted: accepted[v.Name()]})
+		list = append(list, deployedView{name: v.Name(), wanted: v, sinks: sinks.Configured(c.cfg).Of(v), accepted: accepted[v.Name()]})
 	}
 	if len(errs) > 0 {
 		// All definitions are compiled together, so that two views of one name are found.
-		if _, err := d.compileViews(defs, catalog); err != nil {
+		if _, err := c.compileViews(defs, catalog); err != nil {
 			return err
 		}
 		return errors.Join(errs...)
 	}
-	d.state.update(func(next *state) { next.tables, next.views = tables, list })
+	c.state.update(func(next *state) { next.tables, next.views = tables, list })
 	return nil
 }
 
 // compileOne compiles a view with the present tables, or with those that were accepted for it.
-func (d *Deployment) compileOne(def *views.Definition, was acceptance, catalog []*row.Schema) (*views.View, error) {
+func (c *compiler) compileOne(def *views.Definition, was acceptance, catalog []*row.Schema) (*views.View, error) {
 	one := []*views.Definition{def}
-	now, err := d.compileViews(one, catalog)
+	now, err := c.compileViews(one, catalog)
 	if was.Source != def.Source() {
 		if err != nil {
 			return nil, err
@@ -162,7 +173,7 @@ func (d *Deployment) compileOne(def *views.Definition, was acceptance, catalog [
 	}
 	var earlier []*row.Schema
 	for _, id := range was.Tables {
-		if s, ok := d.Registry.Schema(id); ok {
+		if s, ok := c.stores.Registry.Schema(id); ok {
 			earlier = append(earlier, s)
 		}
 	}
@@ -172,7 +183,7 @@ func (d *Deployment) compileOne(def *views.Definition, was acceptance, catalog [
 			earlier = append(earlier, s)
 		}
 	}
-	before, earlierErr := d.compileViews(one, earlier)
+	before, earlierErr := c.compileViews(one, earlier)
 	switch {
 	case earlierErr == nil && (err != nil || !now[0].Same(before[0])):
 		return before[0], nil //nolint:nilerr // conflicts returns the reason, or reconcile compiles the view again
@@ -180,4 +191,37 @@ func (d *Deployment) compileOne(def *views.Definition, was acceptance, catalog [
 		return nil, err
 	}
 	return now[0], nil
+}
+
+// compileViews is CompileViews with the sinks that are open.
+func (c *compiler) compileViews(defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
+	names := c.stores.Sinks.Names()
+	if len(names) == 0 { // they are opened later
+		names = sinks.Configured(c.cfg)
+	}
+	return compileFor(names, c.cfg.File, defs, catalog)
+}
+
+// compileNow compiles a view with the given tables. It uses the text of the running view and not the file, which may
+// have been edited.
+func (c *compiler) compileNow(v *views.View, defs []*views.Definition, tables tableSet) (*views.View, error) {
+	i := slices.IndexFunc(defs, func(d *views.Definition) bool { return d.Name == v.Name() && d.Source() == v.Source() })
+	if i < 0 {
+		stored, err := views.Parse(storedFile, []byte(v.Source()))
+		if err != nil {
+			return nil, err
+		}
+		defs, i = stored, 0
+	}
+	compiled, err := c.compileViews(defs[i:i+1], tables.of(tables.names))
+	if err != nil {
+		return nil, err
+	}
+	return c.state.get().keepServed(compiled)[0], nil
+}
+
+// accept stores that a view, which was compiled with the tables, continues with them.
+func (c *compiler) accept(ctx context.Context, v *views.View, tables tableSet) error {
+	c.state.setChecked(v, tables, "")
+	return c.acceptDefinitions(ctx, v, tables)
 }

@@ -30,23 +30,23 @@ func (c changedTable) orders(names ...string) *row.Schema {
 }
 
 // open opens the deployment while the table has a definition.
-func (c changedTable) open(s *row.Schema) (*Deployment, *views.View) {
+func (c changedTable) open(s *row.Schema) (*reconciler, *views.View) {
 	c.t.Helper()
 	registry, err := schemas.Open(c.t.Context(), c.store)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	d := &Deployment{cfg: &config.Config{Redis: &config.Redis{}}, Stores: &stores.Stores{Control: c.store, Registry: registry}}
+	r := newReconciler(&config.Config{Redis: &config.Redis{}}, &stores.Stores{Control: c.store, Registry: registry}, &stateStore{}, nil, Quiet)
 	if s, err = registry.Register(c.t.Context(), s); err != nil {
 		c.t.Fatal(err)
 	}
-	d.state.update(func(next *state) {
+	r.state.update(func(next *state) {
 		next.tables = tableSet{names: []string{"public.orders"}}.with(s)
 	})
-	if err := d.compileAccepted(c.t.Context(), c.defs); err != nil {
+	if err := r.compiler.compileAccepted(c.t.Context(), c.defs); err != nil {
 		c.t.Fatal(err)
 	}
-	return d, d.state.get().view("order").wanted
+	return r, r.state.get().view("order").wanted
 }
 
 // A build that a person has requested continues after a restart, unless the table changes again.
@@ -62,31 +62,31 @@ func TestBuildThatWasAskedForOutlastsARestart(t *testing.T) {
 	}
 	c := changedTable{t, store, defs}
 
-	d, before := c.open(c.orders("id", "status", "note"))
-	if err := d.acceptDefinitions(t.Context(), before, d.state.get().tables); err != nil {
+	r, before := c.open(c.orders("id", "status", "note"))
+	if err := r.compiler.acceptDefinitions(t.Context(), before, r.state.get().tables); err != nil {
 		t.Fatal(err)
 	}
 	swapped := c.orders("id", "note", "status")
-	d, v := c.open(swapped)
-	if reasons, open := d.conflicts(v); !v.Same(before) || !open || !strings.Contains(strings.Join(reasons, ""), "lanternist schemas ack public.orders") {
+	r, v := c.open(swapped)
+	if reasons, open := r.pauses.conflicts(v); !v.Same(before) || !open || !strings.Contains(strings.Join(reasons, ""), "lanternist schemas ack public.orders") {
 		t.Fatalf("paused for %q, open: %t", reasons, open)
 	}
-	next, err := CompileViews(d.cfg, defs, d.state.get().tables.captured())
+	next, err := CompileViews(r.cfg, defs, r.state.get().tables.captured())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := d.acceptNext(t.Context(), next[0]); err != nil {
+	if err := r.compiler.acceptNext(t.Context(), next[0]); err != nil {
 		t.Fatal(err)
 	}
-	d, v = c.open(swapped)
-	if reasons, open := d.conflicts(v); !v.Same(before) || open || !strings.Contains(strings.Join(reasons, ""), "is being built") {
+	r, v = c.open(swapped)
+	if reasons, open := r.pauses.conflicts(v); !v.Same(before) || open || !strings.Contains(strings.Join(reasons, ""), "is being built") {
 		t.Errorf("paused for %q, open: %t; want the view to be built", reasons, open)
 	}
-	d, v = c.open(c.orders("id", "status_old", "note", "status"))
-	if reasons, open := d.conflicts(v); !open {
+	r, v = c.open(c.orders("id", "status_old", "note", "status"))
+	if reasons, open := r.pauses.conflicts(v); !open {
 		t.Errorf("the table has changed again, and nobody is asked: %q", reasons)
 	}
-	if err := d.acceptDefinitions(t.Context(), next[0], d.state.get().tables); err != nil {
+	if err := r.compiler.acceptDefinitions(t.Context(), next[0], r.state.get().tables); err != nil {
 		t.Fatal(err)
 	}
 	if _, v = c.open(swapped); !v.Same(next[0]) {
@@ -106,19 +106,19 @@ func TestRefusalEndsWithTheChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := changedTable{t, store, defs}
-	d, v := c.open(c.orders("id", "status"))
-	was := d.state.get().tables.latest[1]
-	changed, err := d.Registry.Register(t.Context(), c.orders("id", "status", "new"))
+	r, v := c.open(c.orders("id", "status"))
+	was := r.state.get().tables.latest[1]
+	changed, err := r.stores.Registry.Register(t.Context(), c.orders("id", "status", "new"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	d.onDefinition(changed)
-	d.setChecked(v, d.state.get().tables, "no")
-	if why := d.state.get().refusalOf(v); why != "no" {
+	r.pauses.onDefinition(changed)
+	r.state.setChecked(v, r.state.get().tables, "no")
+	if why := r.state.get().refusalOf(v); why != "no" {
 		t.Errorf("refused for %q", why)
 	}
-	d.onDefinition(was)
-	if why := d.state.get().refusalOf(v); why != "" {
+	r.pauses.onDefinition(was)
+	if why := r.state.get().refusalOf(v); why != "" {
 		t.Errorf("still refused for %q", why)
 	}
 }

@@ -29,7 +29,7 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 
 	progress.set(kindTable, plan.Add, httpapi.StepRunning, "")
 	err := progress.await(ctx, request{step: step{name: "capture tables", locks: []string{lockTables}, run: func(ctx context.Context) error {
-		if err := r.Sinks.Open(t.sinks, r.log); err != nil {
+		if err := r.stores.Sinks.Open(t.sinks, r.log); err != nil {
 			return err
 		}
 		return r.captureTables(ctx, t)
@@ -63,12 +63,12 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 	compiled = now.keepServed(compiled)
 	for _, v := range compiled {
 		if !now.view(v.Name()).shows(v) {
-			if err := r.acceptNext(ctx, v); err != nil {
+			if err := r.compiler.acceptNext(ctx, v); err != nil {
 				return err
 			}
 		}
 	}
-	sinks := r.Sinks.Names()
+	sinks := r.stores.Sinks.Names()
 	r.steps.forgetResults()
 	r.state.update(func(next *state) {
 		next.tables.names, next.keepData = t.names, o.KeepData
@@ -89,7 +89,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 			})
 		}
 	})
-	r.updatePauses()
+	r.pauses.update()
 	return nil
 }
 
@@ -131,7 +131,7 @@ func (r *reconciler) finishApply(ctx context.Context, progress *applyProgress) e
 	note := ""
 	err := progress.await(ctx, request{step: step{name: "finish apply", locks: []string{lockTables}, run: func(ctx context.Context) (err error) {
 		note, err = r.release(ctx)
-		return errors.Join(err, r.record(ctx))
+		return errors.Join(err, r.recorder.record(ctx))
 	}}})
 	if err != nil {
 		progress.set(kindTable, plan.Remove, httpapi.StepFailed, err.Error())

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -23,7 +24,9 @@ const (
 
 // applyProgress derives the progress of an apply from the state, and reports it. It is not safe for concurrent use.
 type applyProgress struct {
-	*Deployment
+	stores  *stores.Stores
+	state   *stateStore
+	steps   *scheduler
 	plan    *plan.Plan
 	list    []httpapi.Step // one for each part of the plan; those of plan.Tables come first
 	earlier []*runner      // the projectors before the apply
@@ -35,8 +38,11 @@ type applyProgress struct {
 
 // newApplyProgress returns the progress of a plan before its first step. load returns the progress of all tables that
 // are being loaded.
-func newApplyProgress(d *Deployment, p *plan.Plan, load func() httpapi.LoadStatus, report func([]httpapi.Step)) *applyProgress {
-	a := &applyProgress{Deployment: d, plan: p, earlier: d.state.get().projectors(), every: 100 * time.Millisecond, load: load, report: report}
+func newApplyProgress(r *reconciler, p *plan.Plan, load func() httpapi.LoadStatus, report func([]httpapi.Step)) *applyProgress {
+	a := &applyProgress{
+		stores: r.stores, state: r.state, steps: r.steps, plan: p, earlier: r.state.get().projectors(), every: 100 * time.Millisecond,
+		load: load, report: report,
+	}
 	add := func(action plan.Action, kind, subject string) {
 		a.list = append(a.list, httpapi.Step{Action: action, Kind: kind, Subject: subject, State: httpapi.StepWaiting})
 	}
@@ -127,7 +133,7 @@ func setStep(s *httpapi.Step, running, done bool, err error) {
 }
 
 func (a *applyProgress) updateTable(s *httpapi.Step, oid uint32) {
-	loaded := a.Mirror.Loaded(oid)
+	loaded := a.stores.Mirror.Loaded(oid)
 	if load := a.load(); !loaded && load.Total > 0 {
 		s.Done, s.Total = load.Rows, load.Total
 	}
@@ -173,8 +179,8 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 func (a *applyProgress) addLetters(ctx context.Context) (err error) {
 	for i := range a.list {
 		if s := &a.list[i]; s.Kind == kindProjector && s.Action != plan.Remove {
-			s.DeadLetters = int64(a.Letters.Count(s.Subject))
-			if s.Reason, err = a.firstReason(ctx, s.Subject); err != nil {
+			s.DeadLetters = int64(a.stores.Letters.Count(s.Subject))
+			if s.Reason, err = firstReason(ctx, a.stores.Letters, s.Subject); err != nil {
 				return err
 			}
 		}
@@ -186,7 +192,7 @@ func (a *applyProgress) addLetters(ctx context.Context) (err error) {
 // projectors that have stopped without documents.
 func (a *applyProgress) filling() (bool, error) {
 	for _, t := range a.plan.Tables {
-		if t.Action == plan.Add && !a.Mirror.Loaded(t.OID) {
+		if t.Action == plan.Add && !a.stores.Mirror.Loaded(t.OID) {
 			return true, nil
 		}
 	}

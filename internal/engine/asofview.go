@@ -8,12 +8,10 @@ import (
 
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
-	"github.com/lanternist/lanternist/schemas"
 )
 
 // MakeAsOf makes a copy of a view as it was at a moment, while no daemon runs. It runs one in this process until the copy
@@ -70,24 +68,16 @@ func WithCheckpoints(ctx context.Context, cfg *config.Config, log *slog.Logger, 
 // DropAsOf removes a view as of a moment while no daemon runs. It opens only the stores that it needs, so it also works
 // when a declared view has the same name.
 func DropAsOf(ctx context.Context, cfg *config.Config, log *slog.Logger, name string) (err error) {
-	kv, err := OpenStoredControl(ctx, cfg)
+	open, err := stores.Open(ctx, cfg, stores.Options{Parts: stores.Registry | stores.Sinks, Log: log})
 	if err != nil {
 		return err
 	}
-	d := &host{Stores: &stores.Stores{Control: kv}, cfg: cfg, log: log}
-	d.OnClose(kv.Close)
-	defer func() { err = errors.Join(err, d.Close()) }()
-	if d.Registry, err = schemas.Open(ctx, kv); err != nil {
+	defer func() { err = errors.Join(err, open.Close()) }()
+	if err := open.Migrate(ctx); err != nil {
 		return err
 	}
-	if d.Letters, err = deadletter.Open(ctx, kv); err != nil {
-		return err
-	}
-	d.OnClose(d.Sinks.Close)
-	if err := d.Sinks.Open(cfg, log); err != nil {
-		return badinput.Mark(err)
-	}
-	s := asof.New(asofConfig(d), asof.Parts{Control: kv, Schemas: d.Registry, Letters: d.Letters, Stores: frozenStores(&d.Sinks)}, d.log)
+	d := &host{Stores: open, cfg: cfg, log: log}
+	s := asof.New(asofConfig(d), asof.Parts{Control: d.Control, Schemas: d.Registry, Letters: d.Letters, Stores: frozenStores(&d.Sinks)}, d.log)
 	if err := s.Drop(ctx, name, nil); errors.Is(err, asof.ErrUnknown) {
 		return badinput.Mark(err)
 	} else if err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -34,9 +35,9 @@ type target struct {
 // Deployed implements httpapi.Changes.
 func (n *Daemon) Deployed() *plan.Deployment {
 	now := n.state.get()
-	deployed := n.deployed(now)
+	deployed := n.reconciler.recorder.deployed(now)
 	addBacklogs(deployed, now)
-	deployed.Settings, _ = settings(n.Sinks.InForce(cmp.Or(now.config, n.cfg))) // it has succeeded before
+	deployed.Settings, _ = settings(n.stores.Sinks.InForce(cmp.Or(now.config, n.cfg))) // it has succeeded before
 	return deployed
 }
 
@@ -53,11 +54,11 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 		p.Warnings = append(p.Warnings, object.wanted.warnings...)
 	}
 	begin := func(ctx context.Context) error {
-		defer n.steps.wake()
+		defer n.reconciler.steps.wake()
 		return n.host.objects.setTarget(ctx, t.config, t.objects, o.KeepData)
 	}
 	return &httpapi.Change{Plan: p, Begin: begin, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
-		return n.reconciler.apply(ctx, t, o, newApplyProgress(n.Deployment, p, n.LoadStatus, steps))
+		return n.reconciler.apply(ctx, t, o, newApplyProgress(n.reconciler, p, n.LoadStatus, steps))
 	}}, nil
 }
 
@@ -76,14 +77,14 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	}
 	now := n.state.get()
 	adopted := adoptSettings(now, cfg)
-	running := n.Sinks.InForce(adopted)
+	running := n.stores.Sinks.InForce(adopted)
 	merged := *running
 	merged.Source.Tables, merged.Views = cfg.Source.Tables, cfg.Views
 	defs, err := ParseViews(&merged)
 	add(err)
-	add(n.checkSameExclusions(cfg))
-	source := SourceConfig(&merged)
-	source.Columns = n.columns
+	add(n.source.CheckSameExclusions(cfg))
+	source := capture.SourceConfig(&merged)
+	source.Columns = n.source.Config().Columns
 	tables, some := capturable(ctx, source)
 	problems = append(problems, some...)
 	if len(tables) == 0 {
@@ -154,7 +155,7 @@ func capturable(ctx context.Context, source cdc.Config) (tables []*row.Schema, p
 // Describe returns the deployment that a configuration wants.
 func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, compiled []*views.View) (*plan.Deployment, error) {
 	d := &plan.Deployment{Tables: []plan.Table{}, Projectors: []plan.Projector{}}
-	rows, err := cdc.EstimateRows(ctx, SourceConfig(cfg), tables)
+	rows, err := cdc.EstimateRows(ctx, capture.SourceConfig(cfg), tables)
 	if err != nil {
 		return nil, err
 	}

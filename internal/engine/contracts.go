@@ -8,8 +8,6 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/folds"
-	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -56,21 +54,6 @@ func DerivedTypes(registry *schemas.Registry, tables []*row.Schema) ([]listing.E
 		all = append(all, entries...)
 	}
 	return all, nil
-}
-
-// EventTypes implements httpapi.Schemas.
-func (n *Daemon) EventTypes() ([]listing.Entry, error) {
-	captured, known := []*row.Schema{}, n.state.get().tables.latest
-	for _, s := range n.Registry.Tables() {
-		if _, ok := known[s.OID]; ok && !folds.Owns(s.OID) {
-			captured = append(captured, s)
-		}
-	}
-	derived, err := DerivedTypes(n.Registry, captured)
-	if len(n.cfg.Events.Processes) > 0 {
-		derived = append(derived, processfile.Listing()...)
-	}
-	return listing.Join(listing.Declared(n.contracts), derived, listing.BuiltIn()), err
 }
 
 // NewConsumers returns the configured consumers with the event types and versions that they read.

@@ -4,10 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
@@ -18,9 +22,38 @@ import (
 // storedFile is used instead of a file name in messages about the stored definition of a generation.
 const storedFile = "stored definition"
 
+// definitions finds the stores of views in the sinks and the definitions of their generations, and gives the mirror the
+// indexes for them.
+type definitions struct {
+	log     *slog.Logger
+	stores  *stores.Stores
+	state   *stateStore
+	indexes indexes
+	stored  []*views.View // of the generations in the sinks at the start, other than the configured ones
+}
+
+// placement is a view in one of its sinks.
+type placement struct {
+	projectors.Definition
+	sink string
+}
+
+// place returns a view in an open sink.
+func (d *definitions) place(v *views.View, sink string) placement {
+	return placement{projectors.Definition{View: v, Store: d.stores.Sinks.Find(sink).Store(v)}, sink}
+}
+
+// placements returns a placement for each sink of a view.
+func (d *definitions) placements(v *views.View) (all []placement) {
+	for _, sink := range d.stores.Sinks.Names().Of(v) {
+		all = append(all, d.place(v, sink))
+	}
+	return all
+}
+
 // compileStored compiles the definition that a generation has stored, with the present tables. The lookups are those of
 // the generation.
-func (d *Deployment) compileStored(built projectors.Info) (*views.View, error) {
+func (d *definitions) compileStored(built projectors.Info) (*views.View, error) {
 	defs, err := views.Parse(storedFile, []byte(views.RepairSource(built.Definition)))
 	if err != nil {
 		return nil, err
@@ -39,7 +72,7 @@ func (d *Deployment) compileStored(built projectors.Info) (*views.View, error) {
 }
 
 // compileFor returns projectors.Config.Compile for the projector of a view in a sink.
-func (d *Deployment) compileFor(of placement) func(context.Context, projectors.Info) (projectors.Definition, error) {
+func (d *definitions) compileFor(of placement) func(context.Context, projectors.Info) (projectors.Definition, error) {
 	return func(ctx context.Context, built projectors.Info) (def projectors.Definition, err error) {
 		v, err := d.compileStored(built)
 		if err != nil {
@@ -50,21 +83,21 @@ func (d *Deployment) compileFor(of placement) func(context.Context, projectors.I
 			return def, err
 		}
 		d.indexes.add(v)
-		return def, d.indexes.ensure(ctx, d.Mirror)
+		return def, d.indexes.ensure(ctx, d.stores.Mirror)
 	}
 }
 
 // redefined returns the store of the same documents for another definition of the view.
-func (d *Deployment) redefined(sink string, store projectors.Store, v *views.View) (projectors.Definition, error) {
-	if !slices.Contains(d.Sinks.Names().Of(v), sink) {
+func (d *definitions) redefined(sink string, store projectors.Store, v *views.View) (projectors.Definition, error) {
+	if !slices.Contains(d.stores.Sinks.Names().Of(v), sink) {
 		return projectors.Definition{}, errors.New("the definition has no section for this sink")
 	}
-	return projectors.Definition{View: v, Store: d.Sinks.Find(sink).Redefined(store, v)}, nil
+	return projectors.Definition{View: v, Store: d.stores.Sinks.Find(sink).Redefined(store, v)}, nil
 }
 
 // addStoredDefinitions registers the definitions of a view's generations with its store. Readers use the configured
 // definition until the projector has found the live generation.
-func (d *Deployment) addStoredDefinitions(def placement) {
+func (d *definitions) addStoredDefinitions(def placement) {
 	for _, v := range d.stored {
 		if v.Name() != def.View.Name() {
 			continue
@@ -72,7 +105,7 @@ func (d *Deployment) addStoredDefinitions(def placement) {
 		// A definition without a section for this sink has no generation in it.
 		if other, err := d.redefined(def.sink, def.Store, v); err == nil {
 			if store, ok := other.Store.(*cache.Store); ok {
-				cache.NewReader(store, d.composeFor(v)) // from now on it composes what is missing in generations of its definition
+				cache.NewReader(store, composeFor(d.stores.Mirror, v)) // from now on it composes what is missing in generations of its definition
 			}
 		}
 	}
@@ -83,7 +116,7 @@ const storedViewsTimeout = 3 * time.Second
 
 // storedViews returns the definitions of the generations in the sinks. A sink that does not answer is left out; the
 // indexes for its definitions are built when it does.
-func (d *Deployment) storedViews(ctx context.Context) (found []*views.View) {
+func (d *definitions) storedViews(ctx context.Context) (found []*views.View) {
 	ctx, cancel := context.WithTimeout(ctx, storedViewsTimeout)
 	defer cancel()
 	for _, v := range d.state.get().wantedViews() {
@@ -104,6 +137,82 @@ func (d *Deployment) storedViews(ctx context.Context) (found []*views.View) {
 	}
 	return found
 }
+
+// highestOffset returns the highest offset that a reader may have seen in the documents of views.
+func (d *definitions) highestOffset(ctx context.Context) event.Offset {
+	var highest event.Offset
+	for _, v := range d.state.get().wantedViews() {
+		for _, placed := range d.placements(v) {
+			store := placed.Store
+			generations, err := store.Generations(ctx)
+			if err != nil {
+				// An unreachable sink must not keep the journal from opening. Its generations belong to another journal and are
+				// built again in any case.
+				d.log.Warn("sink did not say what it has seen", "view", v.Name(), "error", err)
+				continue
+			}
+			for _, info := range generations {
+				g, err := store.Open(ctx, info.Number)
+				if err != nil {
+					d.log.Warn("generation not opened", "view", v.Name(), "generation", info.Number, "error", err)
+					continue
+				}
+				if cp, ok, err := g.Checkpoint(ctx); err == nil && ok {
+					highest = max(highest, cp.Offset)
+				}
+			}
+		}
+	}
+	return highest
+}
+
+// openIndexes gives the mirror the indexes of the configured views, and those of the generations in the sinks.
+func (d *definitions) openIndexes(ctx context.Context) error {
+	d.stored = d.storedViews(ctx)
+	d.indexes.add(d.stored...)
+	return d.ensureIndexes(ctx, d.state.get().views)
+}
+
+// ensureIndexes builds the indexes of the wanted views in a list, and records that in the state.
+func (d *definitions) ensureIndexes(ctx context.Context, list []deployedView) error {
+	for _, v := range list {
+		d.indexes.add(v.wanted)
+	}
+	if err := d.indexes.ensure(ctx, d.stores.Mirror); err != nil {
+		return err
+	}
+	d.state.update(func(next *state) {
+		for _, v := range list {
+			next.changeView(v.name, func(now *deployedView) { now.indexed = now.indexed || now.wanted == v.wanted })
+		}
+	})
+	return nil
+}
+
+// liveGeneration asks a sink for the live generation of a view. It returns the zero Info if no generation is live, or
+// if the sink does not answer.
+func (d *definitions) liveGeneration(ctx context.Context, v *views.View, sink string) projectors.Info {
+	ctx, cancel := context.WithTimeout(ctx, storedViewsTimeout)
+	defer cancel()
+	var store projectors.Store
+	if redis := d.stores.Sinks.Redis(); sink == sinks.Cache && redis != nil {
+		store = redis.Store(anyCacheView{v})
+	} else {
+		store = d.place(v, sink).Store
+	}
+	generations, err := store.Generations(ctx)
+	if err != nil {
+		d.log.Warn("sink did not say what it holds", "view", v.Name(), "sink", sink, "error", err)
+	}
+	live, _ := sinks.LiveGeneration(generations)
+	return live
+}
+
+// anyCacheView is a view that may have no cache section. Its store in Redis can only list generations.
+type anyCacheView struct{ *views.View }
+
+// Cache implements cache.View.
+func (anyCacheView) Cache() *views.CacheOptions { return &views.CacheOptions{} }
 
 // indexes has the indexes that the mirror needs to compose documents of every definition in use.
 type indexes struct {

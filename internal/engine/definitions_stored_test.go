@@ -23,7 +23,7 @@ func TestStoredFoldedExpressionKeepsItsHash(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var d Deployment
+	d := &definitions{state: &stateStore{}}
 	d.state.update(func(next *state) { next.tables.latest = map[uint32]*row.Schema{table.OID: table} })
 	for by, stored := range map[string]string{"this version": built[0].Source(), "release 5451cac": head + "\n" + tail} {
 		v, err := d.compileStored(projectors.Info{Hash: built[0].Hash(), Definition: stored})

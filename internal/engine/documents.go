@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pglogrepl"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/verify"
 )
@@ -69,8 +70,8 @@ func (s *sinkDocuments) Get(ctx context.Context, id string) (verify.Held, error)
 	return s.held(ctx, id)
 }
 
-func (d *Deployment) sinkDocuments(sink string, def projectors.Definition) *sinkDocuments {
-	s := d.Sinks.Find(sink)
+func documentsOf(open *sinks.Set, r *runner) *sinkDocuments {
+	s, def := open.Find(r.sink), r.Definition()
 	return &sinkDocuments{store: s.Store(def.View), held: s.Held(def.Store, def.View)}
 }
 
@@ -83,7 +84,7 @@ type Documents struct {
 // Documents returns the documents of every view in every sink, as readers see them.
 func (n *Daemon) Documents() (all []Documents) {
 	for _, r := range n.state.get().projectors() {
-		all = append(all, Documents{r.view().Name(), r.sink, n.sinkDocuments(r.sink, r.Definition())})
+		all = append(all, Documents{r.view().Name(), r.sink, documentsOf(&n.stores.Sinks, r)})
 	}
 	return all
 }
@@ -92,7 +93,7 @@ func (n *Daemon) Documents() (all []Documents) {
 func (n *Daemon) WaitApplied(ctx context.Context, lsn pglogrepl.LSN) error {
 	for _, r := range n.state.get().projectors() {
 		for {
-			n.reader.RequestPosition(lsn)
+			n.capture.Reader.RequestPosition(lsn)
 			wait, cancel := context.WithTimeout(ctx, time.Second)
 			_, err := r.Wait(wait, lsn)
 			cancel()
@@ -111,4 +112,4 @@ func (n *Daemon) WaitApplied(ctx context.Context, lsn pglogrepl.LSN) error {
 }
 
 // Events returns how many events were journaled since the start.
-func (n *Daemon) Events() uint64 { return n.pump.Events() }
+func (n *Daemon) Events() uint64 { return n.capture.Pump.Events() }

@@ -9,20 +9,21 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
-// CheckNames refuses names of tables and event types that are probably misspelt, and prints notes about those that may
+// CheckFilterNames refuses names of tables and event types that are probably misspelt, and prints notes about those that may
 // be. Like the API, commands call it for a filter that found nothing.
-func (s StoredJournal) CheckNames(ctx context.Context, t *domain.Translator, declared *contracts.Registry, f domain.Filter, notes io.Writer) error {
+func CheckFilterNames(ctx context.Context, s *stores.Stores, t *domain.Translator, declared *contracts.Registry, f domain.Filter, notes io.Writer) error {
 	var tables, types []string
 	for _, e := range listing.Join(listing.Declared(declared), listing.BuiltIn()) {
 		types = append(types, e.Type)
 	}
-	for _, schema := range s.Tables() {
+	for _, schema := range s.Registry.Tables() {
 		tables = append(tables, schema.QualifiedName())
 		derived, err := listing.Derived([]*row.Schema{schema})
 		if err != nil {
@@ -38,7 +39,7 @@ func (s StoredJournal) CheckNames(ctx context.Context, t *domain.Translator, dec
 		if !misspelt {
 			return nil
 		}
-		found, err := s.hasEvents(ctx, t, only)
+		found, err := hasEvents(ctx, s, t, only)
 		if err != nil || found {
 			return err
 		}
@@ -67,7 +68,7 @@ func (s StoredJournal) CheckNames(ctx context.Context, t *domain.Translator, dec
 }
 
 // hasEvents reports whether the journal or its archive has an event that matches a filter.
-func (s StoredJournal) hasEvents(ctx context.Context, t *domain.Translator, f domain.Filter) (bool, error) {
+func hasEvents(ctx context.Context, s *stores.Stores, t *domain.Translator, f domain.Filter) (bool, error) {
 	span, err := stream.Resolve(ctx, s.Journal, stream.Range{To: stream.End()})
 	if err != nil {
 		return false, err

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 )
 
 // newEventStore returns the client with which the API appends events, or nil if the configuration has no connection for
@@ -61,7 +62,7 @@ func (p *poolerProbe) configure(ctx context.Context, conf *pgx.ConnConfig) error
 		if err != nil {
 			return err
 		}
-		defer CloseQuietly(conn)
+		defer capture.CloseQuietly(conn)
 		found, err := cdc.Pooled(ctx, &conf.Config, conn.PgConn())
 		if err != nil {
 			return err
@@ -98,7 +99,7 @@ func CheckEventStore(ctx context.Context, cfg *config.Config) []Problem {
 	if err := eventstore.New(pool).Check(ctx); err != nil {
 		return wrong(err, "lanternist migrations apply, and then what it shows of rights: lanternist migrations print")
 	}
-	if source, err := cdc.Connect(ctx, SourceConfig(cfg)); err == nil { // else the check of the source reports it
+	if source, err := cdc.Connect(ctx, capture.SourceConfig(cfg)); err == nil { // else the check of the source reports it
 		defer source.Close(context.WithoutCancel(ctx))
 		if here, err := databaseOf(ctx, source); err != nil || here != there {
 			return wrong(errors.Join(errOtherDatabase, err), "name the same database, with a role that may append")

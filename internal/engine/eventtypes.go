@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/migrations"
 )
@@ -50,7 +51,7 @@ func checkEventTypes(ctx context.Context, cfg *config.Config) []Problem {
 	if err != nil || len(types) == 0 {
 		return nil // the check of the contracts reports the error
 	}
-	conn, err := cdc.Connect(ctx, SourceConfig(cfg))
+	conn, err := cdc.Connect(ctx, capture.SourceConfig(cfg))
 	if err != nil {
 		return nil // a source that cannot be reached is reported with the source
 	}

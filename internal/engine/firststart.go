@@ -25,23 +25,6 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 	if err != nil {
 		return err
 	}
-	errs := []error{CheckOverrides(cfg, compiled), CheckPrivacy(cfg, usable, nil), checkProcessStore(ctx, cfg)}
-	if search, err := sinks.SearchClient(cfg, nil); err != nil {
-		errs = append(errs, err)
-	} else if search != nil {
-		errs = append(errs, search.Close(ctx))
-	}
-	if cache, err := sinks.CacheClient(cfg, nil, Quiet); err != nil {
-		errs = append(errs, err)
-	} else if cache != nil {
-		errs = append(errs, cache.Close())
-	}
-	if cfg.Postgres != nil {
-		client, err := sinks.PostgresClient(cfg, nil, nil)
-		if err == nil {
-			err = client.Close()
-		}
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
+	var open sinks.Set
+	return errors.Join(CheckOverrides(cfg, compiled), CheckPrivacy(cfg, usable, nil), checkProcessStore(ctx, cfg), open.Open(cfg, Quiet), open.Close())
 }

@@ -105,9 +105,9 @@ func (n *Daemon) runFolds(ctx context.Context) error {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	}
-	return n.folds.Run(ctx, n.pump.Do, func(ctx context.Context, lsn pglogrepl.LSN) (pglogrepl.LSN, error) {
-		after, err := cdc.PositionAfter(ctx, n.sourceConfig(), lsn)
-		n.reader.RequestPosition(after)
+	return n.folds.Run(ctx, n.capture.Pump.Do, func(ctx context.Context, lsn pglogrepl.LSN) (pglogrepl.LSN, error) {
+		after, err := cdc.PositionAfter(ctx, n.source.Config(), lsn)
+		n.capture.Reader.RequestPosition(after)
 		return after, err
 	})
 }

@@ -14,12 +14,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
@@ -218,13 +216,11 @@ func (m *model) start(t modelTarget, killAt int) *modelDaemon {
 	p.ctx, p.cancel = context.WithCancel(m.t.Context())
 	m.t.Cleanup(func() { p.stop() })
 	p.capture = &modelCapture{modelDaemon: p, look: make(chan struct{}, 1)}
-	d := &Deployment{
-		cfg: m.cfg, log: Quiet, source: &cdc.Source{}, identity: &identity.Record{}, catalog: p.capture, steps: newScheduler(), serving: p.serve,
-		Stores: &stores.Stores{Control: modelControl{p: p}, Registry: m.registry, Journal: m.journal, Mirror: m.mirror, Letters: m.letters},
-	}
-	p.reconciler = &reconciler{Deployment: d, tables: p.capture}
-	d.host = d.newHost()
-	opening := d.Sinks.OpenWith(m.cfg, func(name string, _ *projectors.Circuit) (sinks.Sink, error) {
+	open := &stores.Stores{Control: modelControl{p: p}, Registry: m.registry, Journal: m.journal, Mirror: m.mirror, Letters: m.letters}
+	p.reconciler = newReconciler(m.cfg, open, &stateStore{}, p.capture, Quiet)
+	p.tables, p.runners.serving = p.capture, p.serve
+	p.host = &host{Stores: open, cfg: m.cfg, log: Quiet, state: p.state}
+	opening := open.Sinks.OpenWith(m.cfg, func(name string, _ *projectors.Circuit) (sinks.Sink, error) {
 		return modelSink{modelDaemon: p, name: name}, nil
 	})
 	if err := errors.Join(opening, p.open(t)); err != nil {
@@ -243,13 +239,13 @@ func (p *modelDaemon) open(t modelTarget) error {
 	if err := p.loadCatalog(p.ctx); err != nil {
 		return err
 	}
-	if err := p.compileAccepted(p.ctx, p.model.parse(t)); err != nil {
+	if err := p.compiler.compileAccepted(p.ctx, p.model.parse(t)); err != nil {
 		return err
 	}
-	if err := p.openIndexes(p.ctx); err != nil {
+	if err := p.definitions.openIndexes(p.ctx); err != nil {
 		return err
 	}
-	if _, err := p.createProjectors(p.ctx, false); err != nil {
+	if _, err := p.runners.create(p.ctx, false); err != nil {
 		return err
 	}
 	for _, v := range t.views {
@@ -260,7 +256,7 @@ func (p *modelDaemon) open(t modelTarget) error {
 			return err
 		}
 	}
-	return p.capture.capture(p.ctx, p.sourceConfig().Tables)
+	return p.capture.capture(p.ctx, p.state.CapturedNames())
 }
 
 // serve records how the API reads a view.
@@ -285,7 +281,7 @@ func (p *modelDaemon) applyWith(ctx context.Context, t modelTarget, o plan.Optio
 		return nil, err
 	}
 	defs, wanted := p.model.parse(t), &plan.Deployment{}
-	compiled, err := p.compileViews(defs, tables)
+	compiled, err := p.compiler.compileViews(defs, tables)
 	if err != nil {
 		return nil, err
 	}
@@ -293,11 +289,11 @@ func (p *modelDaemon) applyWith(ctx context.Context, t modelTarget, o plan.Optio
 		wanted.Tables = append(wanted.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName()})
 	}
 	for _, v := range compiled {
-		for _, sink := range p.Sinks.Names().Of(v) {
+		for _, sink := range p.stores.Sinks.Names().Of(v) {
 			wanted.Projectors = append(wanted.Projectors, plan.Describe(v, sink))
 		}
 	}
-	progress := newApplyProgress(p.Deployment, plan.New(p.deployed(p.state.get()), wanted, o),
+	progress := newApplyProgress(p.reconciler, plan.New(p.recorder.deployed(p.state.get()), wanted, o),
 		func() httpapi.LoadStatus { return httpapi.LoadStatus{} }, func(steps []httpapi.Step) {
 			last = steps
 			report(steps)

@@ -85,11 +85,11 @@ type modelCapture struct {
 	names []string
 }
 
-func (c *modelCapture) load(_ context.Context, names []string) ([]*row.Schema, error) {
+func (c *modelCapture) Load(_ context.Context, names []string) ([]*row.Schema, error) {
 	return c.model.source.matching(names)
 }
 
-func (c *modelCapture) existing(_ context.Context, tables []*row.Schema) ([]*row.Schema, error) {
+func (c *modelCapture) Existing(_ context.Context, tables []*row.Schema) ([]*row.Schema, error) {
 	present, err := c.model.source.matching(cdc.TableNames(tables))
 	return slices.DeleteFunc(tables, func(s *row.Schema) bool {
 		return !slices.ContainsFunc(present, func(now *row.Schema) bool { return now.OID == s.OID })
@@ -115,7 +115,7 @@ func (c *modelCapture) Add(ctx context.Context, names []string) ([]*row.Schema, 
 	if err := c.capture(ctx, slices.Compact(slices.Sorted(slices.Values(append(c.Names(), names...))))); err != nil {
 		return nil, err
 	}
-	return c.load(ctx, names)
+	return c.Load(ctx, names)
 }
 
 func (c *modelCapture) Remove(ctx context.Context, names []string) error {
@@ -144,7 +144,7 @@ func (c *modelCapture) capture(ctx context.Context, names []string) error {
 			}
 		}
 	}
-	tables, err := c.load(ctx, names)
+	tables, err := c.Load(ctx, names)
 	for _, s := range tables {
 		if err == nil && captured[s.OID] == nil {
 			err = c.write("capture", func() { c.model.loadTable(s) })
@@ -202,7 +202,7 @@ func (c *modelCapture) watch(ctx context.Context) {
 			return
 		}
 		c.turn.Lock()
-		c.onGone(slices.DeleteFunc(c.states(), func(s ingest.TableState) bool { return s.Now != nil }))
+		c.pauses.onGone(slices.DeleteFunc(c.states(), func(s ingest.TableState) bool { return s.Now != nil }))
 		if err := c.capture(ctx, c.Names()); err == nil { // otherwise the process has died
 			c.onTables(c.states())
 		}

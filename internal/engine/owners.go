@@ -9,7 +9,9 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -57,38 +59,20 @@ func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View
 // deploymentNames returns the name that the deployment of a configuration has now. Its earlier names follow, unless a
 // daemon is running.
 func deploymentNames(ctx context.Context, cfg *config.Config) (names []string, err error) {
-	source, err := cdc.Look(ctx, SourceConfig(cfg))
+	source, err := cdc.Look(ctx, capture.SourceConfig(cfg))
 	if err != nil {
 		return nil, err
 	}
 	names = []string{identity.Deployment(&identity.Source{SystemID: source.SystemID, Database: source.Database}, cfg.Source.Slot)}
-	if !AnythingStored(cfg) {
-		return names, nil
-	}
-	store, err := OpenControl(ctx, cfg, Quiet)
-	if errors.Is(err, control.ErrLocked) {
-		return names, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	record, _, err := identity.Read(ctx, store)
-	if record != nil {
-		names = append(names, record.Deployments...)
-	}
-	return names, errors.Join(err, store.Close())
-}
-
-// dropOwn removes a view from a sink, unless its live generation belongs to another deployment.
-func (d *Deployment) dropOwn(ctx context.Context, s *sinks.OpenSink, view string) error {
-	infos, err := s.Generations(ctx, view)
-	if err != nil {
+	err = stores.With(ctx, cfg, stores.ControlOnly, func(s *stores.Stores) error {
+		record, _, err := identity.Read(ctx, s.Control)
+		if record != nil {
+			names = append(names, record.Deployments...)
+		}
 		return err
+	})
+	if errors.Is(err, control.ErrLocked) || errors.Is(err, stores.ErrNothingStored) {
+		return names, nil
 	}
-	if live, ok := sinks.LiveGeneration(infos); ok && errors.Is(projectors.Owned(live, view, s.Name, d.identity.Deployments), projectors.ErrForeign) {
-		d.log.Warn("documents of a removed view stay where they are: they belong to another deployment",
-			"view", view, "sink", s.Name, "deployment", live.Deployment)
-		return nil
-	}
-	return s.Drop(ctx, view)
+	return names, err
 }

@@ -1,38 +1,19 @@
 package engine
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"os"
 	"strings"
 
-	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
-	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/journal/jetstream"
-	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
 // The functions of this file turn the configuration into the configurations of single parts.
-
-// SourceConfig returns how the source is read.
-func SourceConfig(c *config.Config) cdc.Config {
-	s := cdc.DefaultConfig()
-	s.URL = c.Source.URL.Reveal()
-	s.Slot = c.Source.Slot
-	s.Publication = c.Source.Publication
-	s.Tables, s.NamedTables, s.ExcludeColumns = c.Source.Tables, c.Source.Tables, c.Source.ExcludeColumns
-	s.CreateSlot, s.CreatePublication = *c.Source.Create, *c.Source.Create
-	s.BatchBytes = int(c.Source.BatchBytes)
-	return s
-}
 
 // zeroAsNone converts a setting in which 0 means none. For the projectors, 0 means the default.
 func zeroAsNone(setting *int) int {
@@ -40,37 +21,6 @@ func zeroAsNone(setting *int) int {
 		return -1
 	}
 	return *setting
-}
-
-// OpenControl opens the control store, which has small durable state.
-func OpenControl(ctx context.Context, c *config.Config, log *slog.Logger) (control.Store, error) {
-	return openControlOn(ctx, nil, c, log)
-}
-
-// openControlOn is OpenControl on a disk that is watched.
-func openControlOn(ctx context.Context, d *disk.Disk, c *config.Config, log *slog.Logger) (control.Store, error) {
-	if url := c.Journal.URL.Reveal(); url != "" {
-		return control.OpenJetStream(ctx, url, c.Journal.Stream, c.Journal.Replicas, log)
-	}
-	return control.OpenPebbleOn(d, c.Path(c.Control.Dir), log)
-}
-
-// OpenJournalLog opens the log that holds the journal's entries.
-func OpenJournalLog(ctx context.Context, c *config.Config, log *slog.Logger) (journal.Log, error) {
-	return openJournalLogOn(ctx, nil, c, log)
-}
-
-// openJournalLogOn is OpenJournalLog on a disk that is watched.
-func openJournalLogOn(ctx context.Context, d *disk.Disk, c *config.Config, log *slog.Logger) (engine journal.Log, err error) {
-	if url := c.Journal.URL.Reveal(); url != "" {
-		engine, err = jetstream.Open(ctx, url, jetstream.Config{Stream: c.Journal.Stream, Replicas: c.Journal.Replicas}, log)
-	} else {
-		engine, err = segments.Open(c.Path(c.Journal.Dir), segments.Config{Disk: d}, log)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("open journal: %w", err)
-	}
-	return engine, nil
 }
 
 // ParseViews reads all view files. Its error holds every problem of every file.
@@ -101,15 +51,6 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 // CompileViews compiles the definitions with the tables, and checks that the configuration has the sinks of each view.
 func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
 	return compileFor(sinks.Configured(c), c.File, defs, catalog)
-}
-
-// compileViews is CompileViews with the sinks that are open.
-func (d *Deployment) compileViews(defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
-	names := d.Sinks.Names()
-	if len(names) == 0 { // they are opened later
-		names = sinks.Configured(d.cfg)
-	}
-	return compileFor(names, d.cfg.File, defs, catalog)
 }
 
 func compileFor(names sinks.Names, file string, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {

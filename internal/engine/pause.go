@@ -1,36 +1,50 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
 
+// pauser compares views with their tables, and pauses the projectors of those that no longer fit. It is safe for
+// concurrent use.
+type pauser struct {
+	cfg    *config.Config
+	stores *stores.Stores
+	state  *stateStore
+	mu     sync.Mutex // held while projectors are paused or resumed
+}
+
 // conflicts returns why a view is paused, and whether a person must decide. It returns nothing if the view is not
 // paused.
-func (d *Deployment) conflicts(v *views.View) (reasons []string, open bool) {
-	now := d.state.get()
+func (ps *pauser) conflicts(v *views.View) (reasons []string, open bool) {
+	now := ps.state.get()
 	known := maps.Clone(now.tables.successors)
 	if known == nil {
 		known = map[uint32]*row.Schema{}
 	}
 	maps.Copy(known, now.tables.latest)
-	return d.conflictsWith(v, now, known)
+	return ps.conflictsWith(v, now, known)
 }
 
 // conflictsWith is conflicts with the given tables, by OID.
-func (d *Deployment) conflictsWith(v *views.View, now *state, known map[uint32]*row.Schema) (reasons []string, open bool) {
+func (ps *pauser) conflictsWith(v *views.View, now *state, known map[uint32]*row.Schema) (reasons []string, open bool) {
 	found := v.Conflicts(known)
 	for _, problem := range found.Open {
-		reasons = append(reasons, d.shorten(problem.Error()))
+		reasons = append(reasons, ps.shorten(problem.Error()))
 	}
 	for _, s := range v.Schemas() {
-		reasons = append(reasons, d.halted(v, now, s)...)
+		reasons = append(reasons, ps.halted(v, now, s)...)
 	}
 	asked := len(reasons) > 0 && now.isAsked(v)
 	if asked {
@@ -43,7 +57,7 @@ func (d *Deployment) conflictsWith(v *views.View, now *state, known map[uint32]*
 		}
 	}
 	for _, problem := range found.Replaced {
-		text := d.shorten(problem.Error())
+		text := ps.shorten(problem.Error())
 		if !open {
 			text += "; the view is being built from what is there now"
 		}
@@ -65,10 +79,10 @@ func (s *state) isAsked(v *views.View) bool {
 
 // halted returns the changes of a view's table that source.schema_change requires an acknowledgement for. used is the
 // table as it was when the view was compiled.
-func (d *Deployment) halted(v *views.View, now *state, used *row.Schema) (reasons []string) {
+func (ps *pauser) halted(v *views.View, now *state, used *row.Schema) (reasons []string) {
 	name, latest := used.QualifiedName(), now.tables.latest[used.OID]
-	accepted, known := d.Registry.Schema(now.view(v.Name()).accepted.seen(used.OID))
-	if !d.pausesOnEveryChange(name) || !known || latest == nil && !now.tables.isTaken(name) {
+	accepted, known := ps.stores.Registry.Schema(now.view(v.Name()).accepted.seen(used.OID))
+	if !ps.pausesOnEveryChange(name) || !known || latest == nil && !now.tables.isTaken(name) {
 		return nil
 	}
 	changes := []string{"table dropped and made again"}
@@ -82,8 +96,8 @@ func (d *Deployment) halted(v *views.View, now *state, used *row.Schema) (reason
 }
 
 // pausesOnEveryChange reports whether every change of a table pauses its views.
-func (d *Deployment) pausesOnEveryChange(table string) bool {
-	return (d.cfg.Source.SchemaChange == "halt") != slices.Contains(d.cfg.Source.SchemaChangeExcept, table)
+func (ps *pauser) pausesOnEveryChange(table string) bool {
+	return (ps.cfg.Source.SchemaChange == "halt") != slices.Contains(ps.cfg.Source.SchemaChangeExcept, table)
 }
 
 // refusalOf returns why a view cannot be compiled with its tables as they are, or "".
@@ -95,31 +109,31 @@ func (s *state) refusalOf(v *views.View) string {
 }
 
 // shorten removes the folder of the configuration from a message.
-func (d *Deployment) shorten(text string) string {
-	if d.cfg.Dir == "" {
+func (ps *pauser) shorten(text string) string {
+	if ps.cfg.Dir == "" {
 		return text
 	}
-	return strings.ReplaceAll(text, strings.TrimSuffix(d.cfg.Dir, "/")+"/", "")
+	return strings.ReplaceAll(text, strings.TrimSuffix(ps.cfg.Dir, "/")+"/", "")
 }
 
-// updatePauses pauses the projectors whose views cannot continue, and resumes the others. Without arguments it checks
+// update pauses the projectors whose views cannot continue, and resumes the others. Without arguments it checks
 // all projectors.
-func (d *Deployment) updatePauses(only ...*runner) {
-	d.pausing.Lock() // otherwise the result for an older state could replace that for a newer one
-	defer d.pausing.Unlock()
+func (ps *pauser) update(only ...*runner) {
+	ps.mu.Lock() // otherwise the result for an older state could replace that for a newer one
+	defer ps.mu.Unlock()
 	if len(only) == 0 {
-		only = d.state.get().projectors()
+		only = ps.state.get().projectors()
 	}
 	for _, r := range only {
-		d.updatePause(r)
+		ps.updateOne(r)
 	}
 }
 
-// updatePause pauses a projector if its view cannot continue. Otherwise it resumes it.
-func (d *Deployment) updatePause(r *runner) {
+// updateOne pauses a projector if its view cannot continue. Otherwise it resumes it.
+func (ps *pauser) updateOne(r *runner) {
 	v := r.view()
-	reasons, open := d.conflicts(v)
-	if why := d.state.get().refusalOf(v); why != "" && !open {
+	reasons, open := ps.conflicts(v)
+	if why := ps.state.get().refusalOf(v); why != "" && !open {
 		reasons, open = strings.Split(why, "\n"), true
 	}
 	if len(reasons) > 0 {
@@ -136,4 +150,60 @@ func pauseHint(reasons []string, open bool) string {
 		return ""
 	}
 	return "correct the view's file and run `lanternist apply`, or, when the view can go on as it is, `lanternist schemas ack TABLE`"
+}
+
+// onDefinition is called with each new definition before a row of it is stored. Views that do not fit it are then
+// paused in time.
+func (ps *pauser) onDefinition(s *row.Schema) {
+	captured := false
+	ps.state.update(func(next *state) {
+		if _, captured = next.tables.latest[s.OID]; captured {
+			next.tables = next.tables.withNew(s)
+		}
+	})
+	if captured {
+		ps.update()
+	}
+}
+
+// onGone is called by Tables.Watch with tables that no longer exist, before others with their names are captured.
+func (ps *pauser) onGone(tables []ingest.TableState) {
+	ps.state.update(func(next *state) {
+		for _, t := range tables {
+			next.tables = next.tables.withGone(t.OID)
+		}
+	})
+	ps.update()
+}
+
+// needsCompiling reports whether a view is to be compiled with the present tables. During a switch, only a change since
+// its beginning counts.
+func (ps *pauser) needsCompiling(v deployedView, now *state) bool {
+	if v.switching != nil {
+		return v.switching.definitions(v.wanted) != now.tables.definitions(v.wanted) && ps.tablesChanged(v.wanted, now)
+	}
+	if v.notPromoted != "" && v.wanted != nil && v.notPromoted == v.tableVersions(now.tables) {
+		return false // another build would be refused, too
+	}
+	return slices.ContainsFunc(v.projectors, func(p *runner) bool {
+		// After a crash between a promotion and its acceptance, only the configured view still has the old tables.
+		served, configured := p.view(), p.Configured().View
+		return ps.tablesChanged(served, now) || configured.Source() == served.Source() && ps.tablesChanged(configured, now)
+	})
+}
+
+// tablesChanged reports whether a table of a view has changed since the view was compiled or checked. It is false for a
+// view that waits for `lanternist schemas ack` or `lanternist apply`.
+func (ps *pauser) tablesChanged(v *views.View, now *state) bool {
+	reasons, open := ps.conflictsWith(v, now, now.tables.latest) // a table that is not captured yet cannot be built from
+	unchecked := !now.tables.areUnchanged(v) && now.view(v.Name()).checked != now.tables.definitions(v)
+	return !open && (len(reasons) > 0 || unchecked)
+}
+
+// explainConflicts returns why a view cannot be compiled, with the fix if it is known.
+func (ps *pauser) explainConflicts(v *views.View, err error) error {
+	if reasons, open := ps.conflicts(v); open {
+		return errors.New(strings.Join(reasons, "\n"))
+	}
+	return err
 }

@@ -2,10 +2,8 @@ package engine
 
 import (
 	"errors"
-	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 )
 
@@ -46,32 +44,3 @@ func Flatten(err error) []error {
 	}
 	return []error{err}
 }
-
-// preflightError returns the problems of a report as one error.
-func preflightError(report *cdc.Report) error {
-	lines := []string{"the source is not ready:"}
-	for _, p := range report.Problems {
-		if p.Severity == cdc.Warning {
-			continue
-		}
-		lines = append(lines, "  "+continued(p.What))
-		if p.Fix != "" {
-			lines = append(lines, "    fix: "+continued(p.Fix))
-		}
-	}
-	return errors.New(strings.Join(append(lines, "then see: lanternist check"), "\n"))
-}
-
-// isTemporary reports whether all blocking problems may disappear by themselves, such as a source that is starting. The
-// daemon should then be started again.
-func isTemporary(report *cdc.Report) bool {
-	for _, p := range report.Problems {
-		if p.Severity == cdc.Blocking && p.Code != "unreachable" && p.Code != "connections" {
-			return false
-		}
-	}
-	return true
-}
-
-// continued indents the lines of a text that follow the first one.
-func continued(text string) string { return strings.ReplaceAll(text, "\n", "\n        ") }

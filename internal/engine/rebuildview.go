@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -40,7 +41,7 @@ func (o *RebuildOutcome) SetDone(rollback bool, n int64) {
 }
 
 // RebuildView runs the daemon while it rebuilds a view, or rolls it back, in all of its sinks. No other view is built.
-func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view string, rollback, allowMissing bool, bar Progress) (outcomes []RebuildOutcome, err error) {
+func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view string, rollback, allowMissing bool, bar capture.Progress) (outcomes []RebuildOutcome, err error) {
 	manual := *cfg
 	manual.Views.AutoRebuild = new(bool)
 	d, err := OpenDeployment(ctx, &manual, log, Options{})
@@ -71,7 +72,7 @@ func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view
 }
 
 // rebuildAll rebuilds, or rolls back, in all sinks of a view at once.
-func rebuildAll(ctx context.Context, targets []*runner, rollback bool, bar Progress) []RebuildOutcome {
+func rebuildAll(ctx context.Context, targets []*runner, rollback bool, bar capture.Progress) []RebuildOutcome {
 	outcomes, dones, totals := make([]RebuildOutcome, len(targets)), make([]int64, len(targets)), make([]int64, len(targets))
 	var mu sync.Mutex
 	var g errgroup.Group
@@ -109,7 +110,7 @@ func rebuildAll(ctx context.Context, targets []*runner, rollback bool, bar Progr
 
 // WaitUntilRunning waits until every projector follows the journal, and shows the progress of those that build a view.
 // bar may be nil.
-func (n *Daemon) WaitUntilRunning(ctx context.Context, bar Progress) error {
+func (n *Daemon) WaitUntilRunning(ctx context.Context, bar capture.Progress) error {
 	if bar != nil {
 		defer bar.Finish()
 	}

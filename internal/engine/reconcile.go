@@ -45,7 +45,7 @@ func (r *reconciler) reconcile(ctx context.Context) error {
 
 // updateRecord regularly stores what is deployed, because projectors also create generations by themselves.
 func (r *reconciler) updateRecord(*state) []step {
-	return []step{{name: "record", periodic: true, run: r.record}}
+	return []step{{name: "record", periodic: true, run: r.recorder.record}}
 }
 
 // reportLeftover logs why something that is no longer configured was not removed.

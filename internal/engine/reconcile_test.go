@@ -306,7 +306,7 @@ func TestApplyThatKeepsData(t *testing.T) {
 	_, err := p.applyTarget(modelTarget{tables: firstTarget.tables}, plan.Options{KeepData: true})
 	m.check(err)
 	m.check(p.readersSee(firstTarget))
-	if left := p.deployed(p.state.get()).Projectors; len(left) > 0 {
+	if left := p.recorder.deployed(p.state.get()).Projectors; len(left) > 0 {
 		t.Errorf("still deployed: %+v", left)
 	}
 	if readers := m.journal.Stats(t.Context()).Readers; len(readers) > 0 {
@@ -393,7 +393,7 @@ func TestStaleCheckOfTablesResumesNothing(t *testing.T) {
 	defer p.capture.turn.Unlock()
 	before := p.capture.states()
 	m.swapColumns("a")
-	p.onDefinition(m.source.tables["a"])
+	p.pauses.onDefinition(m.source.tables["a"])
 	p.onTables(before)
 	m.check(p.paused("one.cache", "one.search"))
 	p.onTables(before) // the change was taken back
@@ -409,7 +409,7 @@ func TestChangeAfterTheMarkNeedsAnAcknowledgement(t *testing.T) {
 	p.reach(firstTarget)
 	marked := p.state.get().view("one")
 	m.swapColumns("a")
-	p.onDefinition(m.source.tables["a"])
+	p.pauses.onDefinition(m.source.tables["a"])
 	m.check(<-p.steps.submit(request{step: step{name: "compile", locks: []string{lockViews}, run: func(ctx context.Context) error {
 		return p.compileAgain(ctx, []deployedView{marked}, false)
 	}}}))

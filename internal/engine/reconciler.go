@@ -2,15 +2,73 @@ package engine
 
 import (
 	"context"
+	"log/slog"
+	"slices"
 
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 )
 
 // reconciler makes a running deployment reach the target in its state. It starts nothing for a reason that is not in
 // the state, the sinks or a request. So after a crash, an interrupted step is simply due again.
+//
+// It has the rules, which decide what is due. Its parts do the work.
 type reconciler struct {
-	*Deployment
-	tables capturedTables
+	cfg    *config.Config
+	log    *slog.Logger
+	stores *stores.Stores
+	state  *stateStore
+	steps  *scheduler
+
+	catalog catalog
+	tables  capturedTables // set before reconcile runs
+	host    *host          // of the objects other than views; set before reconcile runs
+
+	compiler    *compiler
+	pauses      *pauser
+	definitions *definitions
+	recorder    *recorder
+	runners     *runners
+}
+
+// newReconciler returns the reconciler of a state. It does no I/O.
+func newReconciler(cfg *config.Config, open *stores.Stores, now *stateStore, source catalog, log *slog.Logger) *reconciler {
+	r := &reconciler{
+		cfg: cfg, log: log, stores: open, state: now, steps: newScheduler(), catalog: source,
+		compiler:    &compiler{cfg: cfg, stores: open, state: now},
+		pauses:      &pauser{cfg: cfg, stores: open, state: now},
+		definitions: &definitions{log: log, stores: open, state: now},
+		recorder:    &recorder{stores: open, state: now},
+	}
+	r.runners = &runners{
+		cfg: cfg, log: log, stores: open, state: now, steps: r.steps,
+		definitions: r.definitions, compiler: r.compiler, pauses: r.pauses, recorder: r.recorder,
+	}
+	return r
+}
+
+// loadCatalog reads and registers the definitions of the configured tables, and of those that were captured before,
+// because documents may still be made of them.
+func (r *reconciler) loadCatalog(ctx context.Context) error {
+	if err := r.recorder.readRecord(ctx, r.catalog); err != nil {
+		return err
+	}
+	tables, err := r.catalog.Load(ctx, r.state.CapturedNames())
+	if err != nil {
+		return err
+	}
+	r.state.update(func(next *state) { next.tables = next.tables.with(tables...) })
+	return nil
+}
+
+// catalog reads the definitions of tables in the source. capture.Source implements it.
+type catalog interface {
+	// Load reads and registers the definitions of the named tables.
+	Load(ctx context.Context, names []string) ([]*row.Schema, error)
+	// Existing returns those of the tables that the source still has.
+	Existing(ctx context.Context, tables []*row.Schema) ([]*row.Schema, error)
 }
 
 // capturedTables adds and removes captured tables. ingest.Tables implements it.
@@ -20,4 +78,19 @@ type capturedTables interface {
 	Remove(ctx context.Context, names []string) error
 	Forget(ctx context.Context, oid uint32) error
 	Look()
+}
+
+// CapturedNames implements capture.Deployed.
+func (s *stateStore) CapturedNames() []string {
+	tables := s.get().tables
+	return append(slices.Clone(tables.names), cdc.TableNames(tables.others())...)
+}
+
+// LiveGenerations implements capture.Deployed.
+func (s *stateStore) LiveGenerations() map[string]int {
+	live := map[string]int{}
+	for _, p := range s.get().projectors() {
+		live[p.Name()] = p.Status().Generation
+	}
+	return live
 }

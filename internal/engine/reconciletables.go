@@ -24,12 +24,12 @@ func (r *reconciler) captureTables(ctx context.Context, t *target) error {
 			return err
 		}
 	}
-	loaded, err := r.catalog.load(ctx, t.names)
+	loaded, err := r.catalog.Load(ctx, t.names)
 	if err != nil {
 		return err
 	}
 	r.state.update(func(next *state) { next.tables = next.tables.with(loaded...) })
-	return r.record(ctx)
+	return r.recorder.record(ctx)
 }
 
 // newNames returns the wanted names that are not captured, and the patterns that match a table which is not captured.
@@ -85,9 +85,9 @@ func (r *reconciler) release(ctx context.Context) (note string, err error) {
 		return "", err
 	}
 	now = r.state.update(func(next *state) { next.tables = next.tables.only(next.tables.names) })
-	r.indexes.keep(now.tables.usable())
+	r.definitions.indexes.keep(now.tables.usable())
 	r.log.Info("tables removed", "names", names)
-	return note, r.record(ctx)
+	return note, r.recorder.record(ctx)
 }
 
 // checkUnused returns an error if documents are made of a table that is no longer configured.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/projectors"
@@ -34,7 +33,7 @@ func (r *reconciler) compileChanged(now *state) []step {
 // compileAgain compiles views with the present tables and makes the results the wanted views. asked means that a person
 // requested it. The error lists each view that fails, with the reason. The caller holds lockViews.
 func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, asked bool) error {
-	defer r.updatePauses()
+	defer r.pauses.update()
 	defs, _ := ParseViews(r.cfg) // a view whose file cannot be read continues with the text that it has
 	var errs []error
 	for _, v := range list {
@@ -44,45 +43,19 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 		if v = now.view(v.name); v.wanted == nil || len(v.projectors) == 0 {
 			continue // it is being removed or added
 		}
-		if !asked && !r.needsCompiling(v, now) {
+		if !asked && !r.pauses.needsCompiling(v, now) {
 			continue // a table has changed again since the view was marked, and a person may have to decide
 		}
-		compiled, err := r.compileNow(v.wanted, defs, now.tables)
+		compiled, err := r.compiler.compileNow(v.wanted, defs, now.tables)
 		if err != nil {
 			served := v.projectors[0].view()
-			r.setChecked(served, now.tables, r.shorten(err.Error()))
-			errs = append(errs, r.explainConflicts(served, err))
+			r.state.setChecked(served, now.tables, r.pauses.shorten(err.Error()))
+			errs = append(errs, r.pauses.explainConflicts(served, err))
 			continue
 		}
 		errs = append(errs, r.continueWith(ctx, compiled, now.tables, asked))
 	}
 	return errors.Join(errs...)
-}
-
-// compileNow compiles a view with the given tables. It uses the text of the running view and not the file, which may
-// have been edited.
-func (r *reconciler) compileNow(v *views.View, defs []*views.Definition, tables tableSet) (*views.View, error) {
-	i := slices.IndexFunc(defs, func(d *views.Definition) bool { return d.Name == v.Name() && d.Source() == v.Source() })
-	if i < 0 {
-		stored, err := views.Parse(storedFile, []byte(v.Source()))
-		if err != nil {
-			return nil, err
-		}
-		defs, i = stored, 0
-	}
-	compiled, err := r.compileViews(defs[i:i+1], tables.of(tables.names))
-	if err != nil {
-		return nil, err
-	}
-	return r.state.get().keepServed(compiled)[0], nil
-}
-
-// explainConflicts returns why a view cannot be compiled, with the fix if it is known.
-func (r *reconciler) explainConflicts(v *views.View, err error) error {
-	if reasons, open := r.conflicts(v); open {
-		return errors.New(strings.Join(reasons, "\n"))
-	}
-	return err
 }
 
 // continueWith makes a view that was compiled again the wanted one. If readers see its documents already, it accepts
@@ -91,9 +64,9 @@ func (r *reconciler) continueWith(ctx context.Context, v *views.View, tables tab
 	was := r.state.get().view(v.Name())
 	var err error
 	if was.shows(v) {
-		err = r.accept(ctx, v, tables)
+		err = r.compiler.accept(ctx, v, tables)
 	} else if asked {
-		err = r.acceptNext(ctx, v)
+		err = r.compiler.acceptNext(ctx, v)
 	}
 	if err != nil {
 		return err
@@ -109,12 +82,6 @@ func (r *reconciler) continueWith(ctx context.Context, v *views.View, tables tab
 	return nil
 }
 
-// accept stores that a view, which was compiled with the tables, continues with them.
-func (r *reconciler) accept(ctx context.Context, v *views.View, tables tableSet) error {
-	r.setChecked(v, tables, "")
-	return r.acceptDefinitions(ctx, v, tables)
-}
-
 // buildIndexes makes the mirror build the indexes of the wanted views.
 func (r *reconciler) buildIndexes(now *state) []step {
 	missing := now.filter(func(v deployedView) bool { return v.switching != nil && !v.indexed })
@@ -122,28 +89,12 @@ func (r *reconciler) buildIndexes(now *state) []step {
 		return nil
 	}
 	return []step{{name: stepIndexes, pause: buildPause, run: func(ctx context.Context) error {
-		if err := r.ensureIndexes(ctx, missing); err != nil {
-			r.endSwitches(missing...)
+		if err := r.definitions.ensureIndexes(ctx, missing); err != nil {
+			r.state.endSwitches(missing...)
 			return fmt.Errorf("build indexes: %w", err)
 		}
 		return nil
 	}}}
-}
-
-// ensureIndexes builds the indexes of the wanted views in a list, and records that in the state.
-func (d *Deployment) ensureIndexes(ctx context.Context, list []deployedView) error {
-	for _, v := range list {
-		d.indexes.add(v.wanted)
-	}
-	if err := d.indexes.ensure(ctx, d.Mirror); err != nil {
-		return err
-	}
-	d.state.update(func(next *state) {
-		for _, v := range list {
-			next.changeView(v.name, func(now *deployedView) { now.indexed = now.indexed || now.wanted == v.wanted })
-		}
-	})
-	return nil
 }
 
 // buildGenerations moves projectors to the wanted view. With views.auto_rebuild, it also builds the definitions that
@@ -179,9 +130,9 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) step {
 			return p.removed.Load() || now.switching != nil && !now.wanted.Same(to)
 		},
 		run: func(ctx context.Context) error {
-			defer r.updatePauses(p)
+			defer r.pauses.update(p)
 			p.again.Store(false)
-			def, err := r.redefined(p.sink, p.Definition().Store, to)
+			def, err := r.definitions.redefined(p.sink, p.Definition().Store, to)
 			if err == nil {
 				p.built.Store(nil)
 				err = p.Redefine(ctx, def, func(done, total int64) { p.built.Store(&buildCount{done, total}) })
@@ -195,7 +146,7 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) step {
 						next.changeView(v.name, func(v *deployedView) { v.notPromoted = now.tableVersions(*now.switching) })
 					})
 				}
-				r.endSwitches(now)
+				r.state.endSwitches(now)
 			}
 			return err
 		},
@@ -215,22 +166,22 @@ func (r *reconciler) acceptViews(now *state) []step {
 		return nil
 	}
 	return []step{{name: "accept views", locks: []string{lockViews}, run: func(ctx context.Context) error {
-		defer r.updatePauses()
+		defer r.pauses.update()
 		list := r.state.get().filter(switched)
 		for _, v := range list {
-			if err := r.accept(ctx, v.wanted, *v.switching); err != nil {
+			if err := r.compiler.accept(ctx, v.wanted, *v.switching); err != nil {
 				return err
 			}
 		}
-		r.endSwitches(list...)
+		r.state.endSwitches(list...)
 		r.tables.Look() // tables may have changed during the builds
-		return r.record(ctx)
+		return r.recorder.record(ctx)
 	}}}
 }
 
 // endSwitches ends the switches that views had, but not newer ones.
-func (r *reconciler) endSwitches(list ...deployedView) {
-	r.state.update(func(next *state) {
+func (s *stateStore) endSwitches(list ...deployedView) {
+	s.update(func(next *state) {
 		for _, v := range list {
 			next.changeView(v.name, func(now *deployedView) {
 				if now.switching == v.switching {

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -39,6 +40,9 @@ func ReadRecord(ctx context.Context, store control.Store) (*plan.Deployment, err
 
 // recorder writes the record. It is safe for concurrent use.
 type recorder struct {
+	stores *stores.Stores
+	state  *stateStore
+
 	mu      sync.Mutex
 	written []byte // the stored record
 	// earlier are the projectors of the record at the start, by name. They are written again until it is known which
@@ -46,31 +50,31 @@ type recorder struct {
 	earlier map[string]plan.Projector
 }
 
-// readRecord adds to the state what was deployed and is not configured any more. Until projectors are created, all of
-// those in the record count as removed.
-func (d *Deployment) readRecord(ctx context.Context) error {
-	was, err := ReadRecord(ctx, d.Control)
+// readRecord adds to the state the stored projectors, and the stored tables that are no longer configured. No projector
+// exists yet, so all stored ones are marked as removed. runners.create unmarks the configured ones.
+func (r *recorder) readRecord(ctx context.Context, source catalog) error {
+	was, err := ReadRecord(ctx, r.stores.Control)
 	if err != nil {
 		return err
 	}
-	d.recorder.earlier = map[string]plan.Projector{}
+	r.earlier = map[string]plan.Projector{}
 	for _, p := range was.Projectors {
-		d.recorder.earlier[p.Name] = p
+		r.earlier[p.Name] = p
 	}
-	captures, err := cdc.Captures(d.state.get().tables.names)
+	captures, err := cdc.Captures(r.state.get().tables.names)
 	if err != nil {
 		return badinput.Mark(err)
 	}
 	var others []*row.Schema
 	for _, t := range was.Tables {
-		if s, known := d.Registry.Latest(t.OID); known && !captures(s) {
+		if s, known := r.stores.Registry.Latest(t.OID); known && !captures(s) {
 			others = append(others, s)
 		}
 	}
-	if others, err = d.catalog.existing(ctx, others); err != nil {
+	if others, err = source.Existing(ctx, others); err != nil {
 		return err
 	}
-	d.state.update(func(next *state) {
+	r.state.update(func(next *state) {
 		next.removed = was.Projectors
 		next.tables = next.tables.with(others...)
 	})
@@ -78,22 +82,22 @@ func (d *Deployment) readRecord(ctx context.Context) error {
 }
 
 // deployed returns the captured tables and the projectors of a state.
-func (d *Deployment) deployed(now *state) *plan.Deployment {
+func (r *recorder) deployed(now *state) *plan.Deployment {
 	found := &plan.Deployment{Tables: []plan.Table{}, Projectors: []plan.Projector{}}
 	for _, s := range now.tables.captured() {
 		found.Tables = append(found.Tables, plan.Table{OID: s.OID, Name: s.QualifiedName(), Rows: -1})
 	}
 	var shown []*views.View
-	for _, r := range now.projectors() {
-		p, status := plan.Describe(r.view(), r.sink), r.Status()
-		if was, ok := d.recorder.earlier[p.Name]; ok && status.Generation == 0 {
+	for _, one := range now.projectors() {
+		p, status := plan.Describe(one.view(), one.sink), one.Status()
+		if was, ok := r.earlier[p.Name]; ok && status.Generation == 0 {
 			p = was // it is not known yet what the sink has
 		}
 		p.Generations = nil
 		for _, g := range status.Generations {
 			p.Generations = append(p.Generations, g.Number)
 		}
-		found.Projectors, shown = append(found.Projectors, p), append(shown, r.view())
+		found.Projectors, shown = append(found.Projectors, p), append(shown, one.view())
 	}
 	found.Projectors = append(found.Projectors, now.removed...)
 	found.Folds, found.Objects = foldsOf(shown), now.describeObjects()
@@ -101,27 +105,27 @@ func (d *Deployment) deployed(now *state) *plan.Deployment {
 }
 
 // record stores what is deployed if that has changed.
-func (d *Deployment) record(ctx context.Context) error {
-	return d.recordAndUpdate(ctx, func(*state) {})
+func (r *recorder) record(ctx context.Context) error {
+	return r.recordAndUpdate(ctx, func(*state) {})
 }
 
 // recordAndUpdate stores what is deployed after a change of the state, and then makes the change. change is called
 // twice.
-func (d *Deployment) recordAndUpdate(ctx context.Context, change func(next *state)) error {
-	d.recorder.mu.Lock()
-	defer d.recorder.mu.Unlock()
-	next := *d.state.get()
+func (r *recorder) recordAndUpdate(ctx context.Context, change func(next *state)) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	next := *r.state.get()
 	change(&next)
-	text, err := json.Marshal(d.deployed(&next))
-	if err == nil && !bytes.Equal(text, d.recorder.written) {
-		d.recorder.written = nil // a write that fails may have an effect
-		err = d.Control.Put(ctx, keyDeployed, text)
+	text, err := json.Marshal(r.deployed(&next))
+	if err == nil && !bytes.Equal(text, r.written) {
+		r.written = nil // a write that fails may have an effect
+		err = r.stores.Control.Put(ctx, keyDeployed, text)
 	}
 	if err != nil {
 		return fmt.Errorf("write what is deployed: %w", err)
 	}
-	d.recorder.written = text
-	d.state.update(change)
+	r.written = text
+	r.state.update(change)
 	return nil
 }
 

@@ -4,19 +4,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"sync"
 	"time"
 
-	"golang.org/x/sync/errgroup"
-
-	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
 // How long each stage may take to stop, in this order.
@@ -25,53 +25,47 @@ const (
 	stopDrain      = 5 * time.Second  // to apply what has been journaled
 	stopProjectors = 15 * time.Second // to end what is being written, and to save checkpoints
 	stopHTTP       = 10 * time.Second
-	stopFull       = time.Second // for ingest while a disk is full: it only waits, and loses nothing
+	stopSaving     = 2 * time.Second // to store what consumers have read
+	stopFull       = time.Second     // for ingest while a disk is full: it only waits, and loses nothing
 )
 
 // errStuck is wrapped by the error of a stage that did not stop in time. The stores that it uses are then not closed.
 // This loses no durable data.
 var errStuck = errors.New("did not stop in time")
 
-// maintenanceEvery is how often the journal is trimmed and learns what the mirror still needs.
-const maintenanceEvery = 15 * time.Second
-
 // Daemon is a running deployment.
 type Daemon struct {
-	*Deployment
-	listener   net.Listener // of the API; nil: it opens its own
-	reader     *cdc.Reader
-	pump       *ingest.Pump
-	loader     *ingest.Loader
-	tables     *ingest.Tables
+	cfg       *config.Config
+	log       *slog.Logger
+	options   Options
+	contracts *contracts.Registry
+	folds     *folds.Set
+
+	stores     *stores.Stores
+	disks      stores.Disks
+	source     *capture.Source
+	capture    *capture.Capture
+	state      *stateStore
 	reconciler *reconciler
+	host       *host
+	services   services
 	api        *httpapi.Server
-	slots      slotWatch
-
-	services services
-
-	swapping sync.Mutex // held while the views of the API are changed
 }
 
 // newDaemon creates the parts that run, and starts none of them. The API closes the listener; if it is nil, the API
 // opens its own.
 func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
-	source := d.sourceConfig()
-	reader, err := cdc.NewReader(source, d.Registry, d.log)
+	c, err := capture.New(d.source, d.state.get().tables.captured(), d.deriver())
 	if err != nil {
 		return nil, err
 	}
-	n := &Daemon{Deployment: d, listener: listener, reader: reader}
-	reader.Expect(*d.source)
-	source = n.thisSource()
-	n.pump = ingest.NewPump(ingest.PumpConfig{Slot: d.source.ConfirmedFlush, MaxBatch: n.maxBatch(), Deriver: n.deriver()},
-		reader, d.Journal, d.Mirror, d.Control, d.log)
-	n.loader = ingest.NewLoader(ingest.LoadConfig{
-		Workers: d.cfg.Snapshot.Workers, Rate: d.cfg.Snapshot.Rate, Session: d.cfg.Snapshot.Session.D(), RangeRows: d.cfg.Snapshot.RangeRows,
-	}, source, d.Registry, d.Mirror, reader.RequestPosition, d.log)
-	n.tables = ingest.NewTables(source, d.Registry, n.pump, n.loader, d.Mirror, d.state.get().tables.captured(), d.log)
-	n.reconciler = &reconciler{Deployment: d, tables: n.tables}
-	d.host.past.source.keepalive = reader.RequestKeepalive
-	d.host.pump, d.host.thisSource, d.host.deployed = n.pump, n.thisSource, n.Deployed
+	n := &Daemon{
+		cfg: d.cfg, log: d.log, options: d.options, contracts: d.contracts, folds: d.folds,
+		stores: d.Stores, disks: d.disks, source: d.source, capture: c, state: d.state, reconciler: d.reconciler, host: d.host,
+	}
+	n.reconciler.tables = c.Tables
+	d.host.past.source.keepalive = c.Reader.RequestKeepalive
+	d.host.pump, d.host.thisSource, d.host.deployed = c.Pump, d.source.PinnedConfig, n.Deployed
 	if n.host.consumers, err = NewConsumers(d.cfg, d.contracts); err != nil {
 		return nil, badinput.Mark(err)
 	}
@@ -79,25 +73,10 @@ func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
 	if n.services, err = openServices(context.Background(), n.host); err != nil {
 		return nil, err
 	}
-	if n.api, err = newAPI(n); err != nil {
+	if n.api, err = newAPI(n, listener); err != nil {
 		return nil, err
 	}
 	return n, nil
-}
-
-// thisSource returns the configuration of the source for queries to the known server only. After a major upgrade
-// another server has the same address, and the queries fail. So nothing on it is treated as a change until the reader
-// notices the upgrade.
-func (n *Daemon) thisSource() cdc.Config {
-	source := n.sourceConfig()
-	source.SystemID = n.source.ControlID
-	return source
-}
-
-// maxBatch returns the largest batch for the journal: one received piece with the rows before the changes, and never
-// more than the log can store as one entry.
-func (n *Daemon) maxBatch() int {
-	return min(8*int(n.cfg.Source.BatchBytes), n.Journal.MaxInline()*9/10)
 }
 
 // run runs all parts until ctx ends or one of them fails. Then it stops them in the order of the data: receiving,
@@ -110,33 +89,34 @@ func (n *Daemon) run(ctx context.Context) error {
 	ingesting := start(failed, n.runIngest)
 
 	var cause error
+	journalLost, mirrorLost, controlLost := n.disks.Failures()
 	select {
 	case <-ctx.Done():
 		n.log.Info("stopping", "why", context.Cause(ctx).Error())
 	case cause = <-failed:
-		if lost := n.disks.lost(); lost != nil {
+		if lost := n.disks.Lost(); lost != nil {
 			cause = lost
 		}
 		n.log.Error("stopping", "error", cause)
-	case <-n.disks.journal.Lost():
-	case <-n.disks.mirror.Lost():
-	case <-n.disks.control.Lost():
+	case <-journalLost:
+	case <-mirrorLost:
+	case <-controlLost:
 	}
-	if err := n.disks.lost(); err != nil {
+	if err := n.disks.Lost(); err != nil {
 		return err // nothing can be drained; a goroutine may wait for the disk for ever
 	}
 	patience := stopIngest
-	if len(n.disks.waiting()) > 0 {
+	if len(n.disks.Waiting()) > 0 {
 		patience = stopFull
 	}
 	err := errors.Join(cause, n.stopped("receiving", ingesting, patience))
-	if len(n.disks.waiting()) == 0 { // a write would wait with them
-		n.recordStop()
+	if len(n.disks.Waiting()) == 0 { // a write would wait with them
+		n.source.RecordStop()
 	}
 	n.drain()
 	n.api.Drain()
 	err = errors.Join(err, n.stopped("projectors", projecting, stopProjectors), n.stopped("api", api, stopHTTP))
-	if len(n.disks.waiting()) == 0 {
+	if len(n.disks.Waiting()) == 0 {
 		n.saveConsumers()
 	}
 	if err == nil {
@@ -150,23 +130,11 @@ func removeHint(cfg *config.Config) string {
 	return "if there is no next start, run: lanternist remove --config " + cfg.File
 }
 
-// recordStop updates the record of identities, which helps the next start.
-func (n *Daemon) recordStop() {
-	ctx, cancel := context.WithTimeout(context.Background(), countTimeout)
-	defer cancel()
-	if err := n.countDecoded(ctx); err != nil {
-		n.log.Debug("slot not counted", "error", err)
-	}
-	if err := n.saveIdentity(ctx); err != nil {
-		n.log.Warn("identity not written", "error", err)
-	}
-}
-
 // saveConsumers stores what consumers have read, including what they read while the API stopped.
 func (n *Daemon) saveConsumers() {
-	ctx, cancel := context.WithTimeout(context.Background(), countTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), stopSaving)
 	defer cancel()
-	if err := n.host.consumers.Save(ctx, n.Control); err != nil {
+	if err := n.host.consumers.Save(ctx, n.stores.Control); err != nil {
 		n.log.Warn("account of consumers not kept", "error", err)
 	}
 }
@@ -224,114 +192,13 @@ func (s *stage) stop(name string, limit time.Duration) error {
 	}
 }
 
-// runIngest reads the source, loads missing tables and maintains journal and mirror.
-func (n *Daemon) runIngest(ctx context.Context) error {
-	if err := n.tables.Open(ctx); err != nil {
-		return err
-	}
-	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return n.pump.Run(ctx) })
-	g.Go(func() error {
-		defer n.showLoad()()
-		return n.loader.Run(ctx)
-	})
-	n.Registry.OnNew(func(s *row.Schema) {
-		n.onDefinition(s)
-		n.tables.Look()
-	})
-	g.Go(func() error {
-		if err := n.tables.Start(ctx); err != nil {
-			return err
-		}
-		return n.tables.Watch(ctx, ingest.WatchConfig{Every: n.cfg.Source.SchemaCheck.D(), Changed: n.reconciler.onTables, Gone: n.onGone})
-	})
-	g.Go(func() error { return n.runFolds(ctx) })
-	g.Go(func() error { return n.maintain(ctx) })
-	g.Go(func() error { return n.slots.run(ctx, n.thisSource(), n.warnOfHolder, (&writeGuard{daemon: n}).look) })
-	g.Go(func() error { return n.Sinks.Watch(ctx) })
-	g.Go(func() error { return n.Mirror.Watch(ctx) })
-	g.Go(func() error { return n.host.consumers.Run(ctx, n.Control, n.log) })
-	for _, s := range n.services {
-		for _, job := range s.jobs {
-			g.Go(func() error { return job(ctx) })
-		}
-	}
-	g.Go(func() error { return keepMemory(ctx) })
-	return n.explain(g.Wait())
-}
-
-// showLoad shows the progress of loads until the returned function is called.
-func (n *Daemon) showLoad() (stop func()) {
-	bar := n.options.Load
-	if bar == nil {
-		return func() {}
-	}
-	done, drawn := make(chan struct{}), make(chan struct{})
-	go func() {
-		defer close(drawn)
-		defer bar.Finish()
-		tick := time.NewTicker(200 * time.Millisecond)
-		defer tick.Stop()
-		loading := false
-		for {
-			select {
-			case <-tick.C:
-				switch p := n.loader.Progress(); {
-				case p.Loading:
-					bar.Set(p.Rows, p.Total)
-					loading = true
-				case loading:
-					bar.Finish()
-					loading = false
-				}
-			case <-done:
-				return
-			}
-		}
-	}()
-	return func() {
-		close(done)
-		<-drawn
-	}
-}
-
-// maintain regularly makes the mirror durable, so that the journal need not keep what it has. It also trims the journal
-// of a quiet source.
-func (n *Daemon) maintain(ctx context.Context) error {
-	tick := time.NewTicker(maintenanceEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-tick.C:
-		}
-		durable, err := n.Mirror.Sync()
-		if err != nil {
-			return fmt.Errorf("make mirror durable: %w", err)
-		}
-		n.Journal.Retain(mirrorReader, durable)
-		if err := n.Journal.Trim(ctx); err != nil && ctx.Err() == nil {
-			return fmt.Errorf("trim journal: %w", err)
-		}
-		if err := n.saveIdentity(ctx); err != nil && ctx.Err() == nil {
-			return err
-		}
-	}
-}
-
-// warnOfHolder logs a transaction that makes the source retain WAL.
-func (n *Daemon) warnOfHolder(h *cdc.SlotHolder, retained uint64) {
-	n.log.Warn("an open transaction holds the source's log", "bytes", retained, "by", h.String())
-}
-
 // drain gives the projectors a moment to apply what is in the journal, so that the next start has little to do.
 func (n *Daemon) drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), stopDrain)
 	defer cancel()
-	head, _ := n.Mirror.Progress()
+	head, _ := n.stores.Mirror.Progress()
 	for _, r := range n.state.get().projectors() {
-		if n.Sinks.Find(r.sink).Circuit.Status().State != projectors.CircuitClosed {
+		if n.stores.Sinks.Find(r.sink).Circuit.Status().State != projectors.CircuitClosed {
 			n.log.Warn("projector is behind while stopping: its sink does not take writes", "projector", r.Name())
 			continue
 		}
@@ -353,4 +220,19 @@ func (n *Daemon) project(ctx context.Context) error {
 		}
 	}
 	return n.reconciler.reconcile(ctx)
+}
+
+// runIngest runs the capture, and the jobs that stop with it.
+func (n *Daemon) runIngest(ctx context.Context) error {
+	jobs := []func(context.Context) error{
+		n.runFolds, n.stores.Sinks.Watch, keepMemory,
+		func(ctx context.Context) error { return n.host.consumers.Run(ctx, n.stores.Control, n.log) },
+	}
+	for _, s := range n.services {
+		jobs = append(jobs, s.jobs...)
+	}
+	r := n.reconciler
+	return n.capture.Run(ctx, capture.Hooks{
+		OnDefinition: r.pauses.onDefinition, OnTables: r.onTables, OnGone: r.pauses.onGone, Jobs: jobs, Load: n.options.Load,
+	})
 }

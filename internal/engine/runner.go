@@ -7,7 +7,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -35,72 +34,6 @@ type runner struct {
 
 // buildCount is the progress of a build, in documents.
 type buildCount struct{ done, total int64 }
-
-// placement is a view in one of its sinks.
-type placement struct {
-	projectors.Definition
-	sink string
-}
-
-// place returns a view in an open sink.
-func (d *Deployment) place(v *views.View, sink string) placement {
-	return placement{projectors.Definition{View: v, Store: d.Sinks.Find(sink).Store(v)}, sink}
-}
-
-// placements returns a placement for each sink of a view.
-func (d *Deployment) placements(v *views.View) (all []placement) {
-	for _, sink := range d.Sinks.Names().Of(v) {
-		all = append(all, d.place(v, sink))
-	}
-	return all
-}
-
-// makeRunner returns a projector that does not run yet.
-func (d *Deployment) makeRunner(def placement, added bool) (p *runner, err error) {
-	sink, name := def.sink, def.View.Name()
-	p = &runner{sink: sink, steps: d.steps, state: &d.state, added: added}
-	cfg := projectors.Config{
-		Name: name + "." + sink, Sink: sink, Epoch: d.epoch(),
-		Epochs: d.identity.Epochs, Gap: d.identity.Gap, Deployments: d.identity.Deployments,
-		KeepGenerations: zeroAsNone(d.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(d.cfg.Projectors.VerifySample),
-		Compile:      d.compileFor(def),
-		AllowMissing: func() bool { return d.state.get().view(name).allowMissing },
-		Replaces: func() (list []*projectors.Runner) {
-			for _, other := range p.replaces {
-				if !other.removed.Load() {
-					list = append(list, other.Runner)
-				}
-			}
-			return list
-		},
-		Serving: func(projectors.Definition) { d.serving(name) },
-		Changed: func() {
-			if added && !p.announced.Load() && p.hasDocuments() {
-				d.serving(name)
-				p.announced.Store(true)
-			}
-			if p.resumed && !p.opened.Load() && p.Runner.Status().State != projectors.StateStarting {
-				d.serving(name)
-				p.opened.Store(true)
-			}
-			d.steps.wake()
-		},
-	}
-	if d.host.tracer != nil {
-		cfg.Tracer = d.host.tracer
-	}
-	if sink == sinks.Postgres {
-		cfg.Workers = sinks.PostgresWorkers
-	}
-	cfg = d.Sinks.WithPolicy(cfg, d.cfg.Projectors.Policy(cfg.Name), sink)
-	if p.Runner, err = projectors.NewRunner(cfg, def.View, def.Store, d.Mirror, d.Journal, d.Letters, d.log); err != nil {
-		return nil, err
-	}
-	d.addStoredDefinitions(def)
-	// The journal keeps everything for the projector until the projector reports what it needs.
-	d.Journal.Retain(cfg.Name, 0)
-	return p, nil
-}
 
 func (p *runner) view() *views.View { return p.Definition().View }
 

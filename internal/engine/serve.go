@@ -4,22 +4,19 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"time"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
-
-// Progress shows the progress of long work.
-type Progress interface {
-	Set(done, total int64) // total is 0 when it is not known
-	Finish()
-}
 
 // Options has the settings that are not in the configuration.
 type Options struct {
-	Version   string   // of the program: status and the archive's files name it
-	AcceptGap bool     // continue although changes are missing in the journal
-	Load      Progress // shows how far tables are loaded; may be nil
+	Version   string           // of the program: status and the archive's files name it
+	AcceptGap bool             // continue although changes are missing in the journal
+	Load      capture.Progress // shows how far tables are loaded; may be nil
 }
 
 // Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion or an upgrade of the
@@ -28,7 +25,7 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 	boundMemory(cfg)
 	for {
 		err := serveOnce(ctx, cfg, log, o)
-		if !errors.Is(err, cdc.ErrPromoted) && !errors.Is(err, errUpgraded) || ctx.Err() != nil {
+		if !errors.Is(err, cdc.ErrPromoted) && !errors.Is(err, capture.ErrUpgraded) || ctx.Err() != nil {
 			return err
 		}
 		// Everything that depends on the epoch is created again. This takes a moment in which readers are refused.
@@ -46,11 +43,11 @@ func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, o Opti
 	d, err := openUnlessStuck(entrance.watch(ctx), cfg, log, o)
 	if err != nil {
 		err = errors.Join(err, entrance.Close())
-		if ctx.Err() != nil && !errors.Is(err, errWaits) && !errors.Is(err, errDisk) {
+		if ctx.Err() != nil && !errors.Is(err, stores.ErrWaits) && !errors.Is(err, stores.ErrDisk) {
 			log.Info("stopped while starting", "slot", cfg.Source.Slot, "note", "Postgres retains WAL for this slot if it was created already; "+removeHint(cfg))
 			return nil
 		}
-		return explainDamage(cfg, err)
+		return stores.ExplainDamage(cfg, err)
 	}
 	listener, err := entrance.Leave()
 	if err != nil {
@@ -63,9 +60,9 @@ func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, o Opti
 	defer n.listenForHangUp(ctx)()
 	err = n.run(ctx)
 	if errors.Is(err, errStuck) {
-		return errors.Join(err, n.disks.stuck())
+		return errors.Join(err, n.disks.Stuck())
 	}
-	return errors.Join(explainDamage(cfg, err), n.closeUnlessStuck())
+	return errors.Join(stores.ExplainDamage(cfg, err), d.closeUnlessStuck())
 }
 
 // While runs the daemon of an open deployment until do returns. The context of do ends if the daemon fails.
@@ -84,4 +81,57 @@ func (d *Deployment) While(ctx context.Context, do func(ctx context.Context, n *
 	err = do(ctx, n)
 	stop(errors.New("it is done"))
 	return errors.Join(err, <-ended)
+}
+
+// stuckEvery is how often the disks are checked while the stores are opened or closed.
+const stuckEvery = 100 * time.Millisecond
+
+// openUnlessStuck opens a deployment, which can wait for a disk without limit. It gives up if a disk fails, or if the
+// daemon is stopped while a disk is full. The stores are then left as they are.
+func openUnlessStuck(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (d *Deployment, err error) {
+	disks := stores.NewDisks(cfg, log)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		d, err = openDeploymentOn(ctx, cfg, log, disks, o)
+	}()
+	tick := time.NewTicker(stuckEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-done:
+			return d, err
+		case <-tick.C:
+		}
+		if lost := disks.Lost(); lost != nil {
+			return nil, lost
+		}
+		if ctx.Err() == nil {
+			continue
+		}
+		if stuck := disks.Stuck(); stuck != nil {
+			return nil, stuck
+		}
+	}
+}
+
+// closeUnlessStuck closes the stores unless a disk prevents that.
+func (d *Deployment) closeUnlessStuck() error {
+	if d.disks.Err() != nil {
+		return nil // the error was returned before
+	}
+	closed := make(chan error, 1)
+	go func() { closed <- d.Close() }()
+	tick := time.NewTicker(stuckEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case err := <-closed:
+			return err
+		case <-tick.C:
+		}
+		if err := d.disks.Stuck(); err != nil {
+			return err
+		}
+	}
 }

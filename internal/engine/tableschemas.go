@@ -1,29 +1,45 @@
 package engine
 
 import (
+	"context"
 	"slices"
 
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/schemas/contracts"
+	"github.com/lanternist/lanternist/schemas/listing"
 )
 
+// schemaAPI implements httpapi.Schemas.
+type schemaAPI struct {
+	cfg        *config.Config
+	contracts  *contracts.Registry
+	stores     *stores.Stores
+	state      *stateStore
+	reconciler *reconciler
+}
+
 // TableSchemas implements httpapi.Schemas.
-func (n *Daemon) TableSchemas() []httpapi.TableSchema {
-	known, tables := n.state.get().tables, []httpapi.TableSchema{}
-	for _, s := range n.Registry.Tables() {
+func (a *schemaAPI) TableSchemas() []httpapi.TableSchema {
+	known, tables := a.state.get().tables, []httpapi.TableSchema{}
+	for _, s := range a.stores.Registry.Tables() {
 		now, ok := known.latest[s.OID]
 		if !ok {
 			continue
 		}
-		t := SchemaOf(n.Registry, s)
+		t := SchemaOf(a.stores.Registry, s)
 		t.Gone, t.Problem = now == nil, known.problems[s.QualifiedName()]
-		for _, version := range n.Registry.Versions(s.OID) {
-			t.Personal = append(t.Personal, n.Sealing.Rules.Columns(version, n.Registry)...)
+		for _, version := range a.stores.Registry.Versions(s.OID) {
+			t.Personal = append(t.Personal, a.stores.Sealing.Rules.Columns(version, a.stores.Registry)...)
 		}
 		slices.Sort(t.Personal)
 		t.Personal = slices.Compact(t.Personal)
-		for _, r := range n.state.get().projectors() {
+		for _, r := range a.state.get().projectors() {
 			if len(r.Paused()) > 0 && slices.ContainsFunc(r.view().Schemas(), func(used *row.Schema) bool { return used.OID == s.OID }) {
 				t.Paused = append(t.Paused, r.Name())
 			}
@@ -31,6 +47,26 @@ func (n *Daemon) TableSchemas() []httpapi.TableSchema {
 		tables = append(tables, t)
 	}
 	return tables
+}
+
+// Acknowledge implements httpapi.Schemas.
+func (a *schemaAPI) Acknowledge(ctx context.Context, name string) ([]string, error) {
+	return a.reconciler.acknowledge(ctx, name)
+}
+
+// EventTypes implements httpapi.Schemas.
+func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
+	captured, known := []*row.Schema{}, a.state.get().tables.latest
+	for _, s := range a.stores.Registry.Tables() {
+		if _, ok := known[s.OID]; ok && !folds.Owns(s.OID) {
+			captured = append(captured, s)
+		}
+	}
+	derived, err := DerivedTypes(a.stores.Registry, captured)
+	if len(a.cfg.Events.Processes) > 0 {
+		derived = append(derived, processfile.Listing()...)
+	}
+	return listing.Join(listing.Declared(a.contracts), derived, listing.BuiltIn()), err
 }
 
 // SchemaOf returns a table with all of its versions.

@@ -12,11 +12,14 @@ import (
 
 // verify compares the documents of a view with what they should be.
 func (n *Daemon) verify(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error) {
-	c := verify.Comparison{Truth: verify.Mirror{Mirror: n.Mirror}, Ask: n.reader.RequestPosition}
+	c := verify.Comparison{Truth: verify.Mirror{Mirror: n.stores.Mirror}, Ask: n.capture.Reader.RequestPosition}
 	for _, r := range n.state.get().projectors() {
 		if r.view().Name() == view {
 			c.View = r.view()
-			c.Sinks = append(c.Sinks, n.verifiedSink(r))
+			c.Sinks = append(c.Sinks, verify.Sink{
+				Name: r.sink, Projector: r.Runner, Documents: documentsOf(&n.stores.Sinks, r),
+				SharedGet: r.sink == sinks.Search, // search.Store.GetShared
+			})
 		}
 	}
 	if c.View == nil {
@@ -24,7 +27,7 @@ func (n *Daemon) verify(ctx context.Context, view string, o verify.Options, prog
 	}
 	if o.Against == verify.AgainstSource {
 		c.Truth = &verify.Source{
-			Config: n.sourceConfig(), View: c.View, Tables: n.state.get().tables.captured(), Schemas: n.Registry, Folds: n.copiedFolds(),
+			Config: n.source.Config(), View: c.View, Tables: n.state.get().tables.captured(), Schemas: n.stores.Registry, Folds: n.copiedFolds(),
 			Dir: filepath.Join(filepath.Clean(n.cfg.Path(n.cfg.Mirror.Dir))+"-verify", view), Log: n.log,
 		}
 	}
@@ -35,10 +38,10 @@ func (n *Daemon) verify(ctx context.Context, view string, o verify.Options, prog
 	for i := range result.Sinks {
 		s := &result.Sinks[i]
 		projector := view + "." + s.Sink
-		if s.DeadLetters = int64(n.Letters.Count(projector)); s.Reason != "" {
+		if s.DeadLetters = int64(n.stores.Letters.Count(projector)); s.Reason != "" {
 			continue
 		}
-		if s.Reason, err = n.firstReason(ctx, projector); err != nil {
+		if s.Reason, err = firstReason(ctx, n.stores.Letters, projector); err != nil {
 			return result, err
 		}
 	}
@@ -46,11 +49,11 @@ func (n *Daemon) verify(ctx context.Context, view string, o verify.Options, prog
 }
 
 // firstReason returns the reason of a projector's first dead letter, or "" if it has none.
-func (d *Deployment) firstReason(ctx context.Context, projector string) (reason string, err error) {
-	if d.Letters.Count(projector) == 0 {
+func firstReason(ctx context.Context, letters *deadletter.Store, projector string) (reason string, err error) {
+	if letters.Count(projector) == 0 {
 		return "", nil
 	}
-	err = d.Letters.List(ctx, deadletter.Filter{Projector: projector, Limit: 1}, func(l deadletter.Letter) error {
+	err = letters.List(ctx, deadletter.Filter{Projector: projector, Limit: 1}, func(l deadletter.Letter) error {
 		reason = l.Reason
 		return nil
 	})
@@ -58,12 +61,4 @@ func (d *Deployment) firstReason(ctx context.Context, projector string) (reason 
 		return "", fmt.Errorf("read the dead letters of %s: %w", projector, err)
 	}
 	return reason, nil
-}
-
-func (n *Daemon) verifiedSink(r *runner) verify.Sink {
-	now := r.Definition()
-	return verify.Sink{
-		Name: r.sink, Projector: r.Runner, Documents: n.sinkDocuments(r.sink, now),
-		SharedGet: r.sink == sinks.Search, // search.Store.GetShared
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal/archive"
 )
 
@@ -48,7 +49,7 @@ func probeBucket(ctx context.Context, cfg *config.Config) (warnings []engine.Pro
 				Where: "archive", What: "the root of the bucket was not searched for an archive of an earlier release: " + err.Error(), Warning: true,
 			})
 		} else if id != "" {
-			folders = engine.ArchiveFolders(id)
+			folders = stores.ArchiveFolders(id)
 		}
 	}
 	b, atRoot, err := bloburl.Locate(ctx, address, cfg.Dir, folders)
@@ -56,7 +57,8 @@ func probeBucket(ctx context.Context, cfg *config.Config) (warnings []engine.Pro
 		return warnings, err
 	}
 	if atRoot {
-		warnings = append(warnings, engine.ArchiveAtRoot(id))
+		what, fix := stores.ArchiveAtRoot(id)
+		warnings = append(warnings, engine.Problem{Where: "archive", What: what, Fix: fix, Warning: true})
 	}
 	return warnings, errors.Join(bloburl.Probe(ctx, b, archive.Prefix), b.Close())
 }
@@ -74,5 +76,5 @@ func ownJournal(ctx context.Context, cfg *config.Config) (string, error) {
 	if client.Send(ctx, http.MethodGet, "/v1/status", &it) == nil && client.Compare(ctx, it) == nil {
 		return it.Journal.Identity, nil
 	}
-	return engine.RecordedJournal(ctx, cfg)
+	return stores.RecordedJournal(ctx, cfg)
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/cloud/blob/s3/s3test"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 // archiveConfig returns a configuration with an archive. No daemon answers at its http.listen.
@@ -58,12 +58,12 @@ func TestArchiveInABucket(t *testing.T) {
 	if left, err := root.List(&blob.ListOptions{}).Next(t.Context()); !errors.Is(err, io.EOF) {
 		t.Errorf("left in the bucket: %+v, %v", left, err)
 	}
-	store, err := engine.OpenControl(t.Context(), cfg, engine.Quiet)
+	store, err := stores.Open(t.Context(), cfg, stores.Options{Create: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	record := &identity.Record{Journal: identity.Journal{ID: "ours"}}
-	if err := errors.Join(record.Write(t.Context(), store), store.Close(), root.WriteAll(t.Context(), "journal/ours/file", []byte("text"))); err != nil {
+	if err := errors.Join(record.Write(t.Context(), store.Control), store.Close(), root.WriteAll(t.Context(), "journal/ours/file", []byte("text"))); err != nil {
 		t.Fatal(err)
 	}
 	wantArchiveProblem(t, cfg, "root of its bucket", true)

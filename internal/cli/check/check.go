@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -37,7 +38,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	add("consumers", checkConsumers(cfg))
 	problems = append(problems, engine.CheckServices(ctx, cfg)...)
 	if !cfg.Source.URL.IsZero() {
-		s := engine.SourceConfig(cfg)
+		s := capture.SourceConfig(cfg)
 		source = &s
 		var some []engine.Problem
 		some, notes, catalog = checkSource(ctx, cfg, daemon, engine.UsedTables(cfg, defs))

@@ -10,18 +10,20 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 // checkIdentity adds the differences between source and stored identity. It does nothing if nothing has run before, or
 // while a daemon runs, which compares them itself. Its problems with the slot replace those that were found without the
 // stored identity.
 func checkIdentity(ctx context.Context, cfg *config.Config, problems []engine.Problem) []engine.Problem {
-	if !engine.AnythingStored(cfg) {
+	if !stores.AnyExist(cfg) {
 		return problems
 	}
 	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
 	defer cancel()
-	report, err := engine.Examine(ctx, cfg)
+	report, err := capture.Examine(ctx, cfg)
 	switch {
 	case errors.Is(err, control.ErrLocked):
 		return problems
@@ -32,7 +34,7 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []engine.Pr
 	}
 	for _, f := range report.Findings {
 		if strings.HasPrefix(string(f.Code), "slot-") {
-			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return slices.Contains(engine.AboutIdentity, p.Code) })
+			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return slices.Contains(capture.AboutIdentity, p.Code) })
 		}
 		if f.Code == identity.SlotInUse {
 			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == "slot-active" })

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 )
@@ -108,18 +109,18 @@ func whatIsDeployed(ctx context.Context, cfg *config.Config, daemon *daemonQuery
 	if !errors.Is(err, remote.ErrNoDaemon) {
 		return nil, "", fmt.Errorf("what is deployed cannot be asked: %w", err)
 	}
-	if cfg.Journal.URL.IsZero() && !engine.StateExists(cfg) {
+	if !stores.Exist(cfg) {
 		return deployed, againstNone, nil
 	}
-	store, err := engine.OpenControl(ctx, cfg, engine.Quiet)
+	store, err := stores.Open(ctx, cfg, stores.Options{})
 	if err != nil {
 		return nil, "", fmt.Errorf("what is deployed cannot be read: %w", err)
 	}
 	defer func() { err = errors.Join(err, store.Close()) }()
-	if deployed, err = engine.ReadRecord(ctx, store); err != nil {
+	if deployed, err = engine.ReadRecord(ctx, store.Control); err != nil {
 		return nil, "", err
 	}
-	if err := engine.AddStoredObjects(ctx, store, cfg, deployed); err != nil {
+	if err := engine.AddStoredObjects(ctx, store.Control, cfg, deployed); err != nil {
 		return nil, "", err
 	}
 	if len(deployed.Tables) == 0 {

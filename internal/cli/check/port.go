@@ -9,9 +9,9 @@ import (
 	"syscall"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 // checkDaemon adds a problem if another program uses the port. If the daemon of this configuration runs, it removes the
@@ -19,7 +19,7 @@ import (
 func checkDaemon(ctx context.Context, cfg *config.Config, problems []engine.Problem) []engine.Problem {
 	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
 	defer cancel()
-	running := foldersInUse(ctx, cfg)
+	running := stores.Locked(ctx, cfg) != nil
 	client, err := remote.NewClient(cfg)
 	if err != nil {
 		return problems // the configuration's problems name it
@@ -45,18 +45,6 @@ func portProblem(cfg *config.Config, user string) engine.Problem {
 		Where: "http", What: cfg.HTTP.Listen + " is in use by " + user,
 		Fix: "set http.listen in " + cfg.File + " to another port, such as 127.0.0.1:8081",
 	}
-}
-
-// foldersInUse reports whether a daemon of this configuration has its folders open.
-func foldersInUse(ctx context.Context, cfg *config.Config) bool {
-	if !cfg.Journal.URL.IsZero() || !engine.StateExists(cfg) {
-		return false
-	}
-	store, err := engine.OpenControl(ctx, cfg, engine.Quiet)
-	if err == nil {
-		_ = store.Close() // nothing was written
-	}
-	return errors.Is(err, control.ErrLocked)
 }
 
 // portInUse reports whether another program listens on the address, so that a daemon could not.

@@ -11,6 +11,8 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 // Codes of the warnings about what a start does, or that one is needed.
@@ -59,7 +61,7 @@ func checkStartOver(ctx context.Context, cfg *config.Config) []engine.Problem {
 	fresh, err := hasNoState(ctx, cfg)
 	read := false
 	if fresh {
-		read, err = slotWasRead(ctx, engine.SourceConfig(cfg))
+		read, err = slotWasRead(ctx, capture.SourceConfig(cfg))
 	}
 	switch {
 	case err != nil:
@@ -77,17 +79,17 @@ func checkStartOver(ctx context.Context, cfg *config.Config) []engine.Problem {
 
 // hasNoState reports whether no daemon has stored its identity for this configuration.
 func hasNoState(ctx context.Context, cfg *config.Config) (fresh bool, err error) {
-	if cfg.Journal.URL.IsZero() && !engine.StateExists(cfg) {
+	if !stores.Exist(cfg) {
 		return true, nil
 	}
-	store, err := engine.OpenControl(ctx, cfg, engine.Quiet)
+	store, err := stores.Open(ctx, cfg, stores.Options{})
 	if errors.Is(err, control.ErrLocked) {
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	record, early, err := identity.Read(ctx, store)
+	record, early, err := identity.Read(ctx, store.Control)
 	err = errors.Join(err, store.Close())
 	return err == nil && record == nil && early == "", err
 }

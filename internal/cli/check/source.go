@@ -9,16 +9,17 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/row"
 )
 
 // checkSource is lookAtSource with the withheld columns that a daemon remembers. It also checks source.exclude_columns.
 func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, used []string) (problems, notes []engine.Problem, tables []*row.Schema) {
-	source := engine.SourceConfig(cfg)
+	source := capture.SourceConfig(cfg)
 	limited, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
 	defer cancel()
 	var err error
-	source.Columns, err = engine.StoredColumns(limited, cfg) // checkIdentity reports a store that cannot be read
+	source.Columns, err = capture.StoredColumns(limited, cfg) // checkIdentity reports a store that cannot be read
 	running := errors.Is(err, control.ErrLocked)
 	// This comes first, because lookAtSource adds to the memory what the entries match.
 	excluded, excludedNotes, err := checkExclusions(limited, cfg, daemon, source, running)

@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -39,7 +40,7 @@ type Options struct {
 	Out      io.Writer // for example commands
 	Messages io.Writer // for progress messages
 	Log      func(config.Log) *slog.Logger
-	Progress func(what, unit string) engine.Progress
+	Progress func(what, unit string) capture.Progress
 }
 
 // demonstration is a running demo.

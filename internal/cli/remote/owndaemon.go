@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 )
@@ -117,7 +117,7 @@ func placeOf(ctx context.Context, cfg *config.Config, it DaemonIdentity) Place {
 	if err != nil {
 		return p
 	}
-	defer engine.CloseQuietly(conn)
+	defer capture.CloseQuietly(conn)
 	if conn.QueryRow(ctx, "SELECT system_identifier::text FROM pg_control_system()").Scan(&p.system) != nil {
 		p.system = ""
 	}

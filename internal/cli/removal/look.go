@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 // timeout is the longest time for one removal. A large set of Redis keys takes longest.
@@ -45,7 +45,7 @@ type Remover struct {
 	cfg   *config.Config
 	sinks sinks.Set
 
-	control   control.Store    // locked until Close, so that no daemon starts meanwhile; nil if it does not exist
+	stored    *stores.Stores   // locked until Close, so that no daemon starts meanwhile; nil if it does not exist
 	record    *identity.Record // nil without a control store
 	source    identity.Source  // empty fields are unknown
 	names     []string         // of the deployment in the sinks; empty if neither Postgres nor a record has them
@@ -75,11 +75,11 @@ func (r *Remover) Close() error { return errors.Join(r.sinks.Close(), r.closeCon
 
 // closeControl unlocks the control store, so that a daemon can start again.
 func (r *Remover) closeControl() error {
-	if r.control == nil {
+	if r.stored == nil {
 		return nil
 	}
-	store := r.control
-	r.control = nil
+	store := r.stored
+	r.stored = nil
 	return store.Close()
 }
 
@@ -136,27 +136,27 @@ func (r *Remover) refuseRunning(ctx context.Context) error {
 
 // openRecord reads the deployment's record from the control store.
 func (r *Remover) openRecord(ctx context.Context) (err error) {
-	if r.control, err = r.existingControl(ctx); errors.Is(err, control.ErrLocked) {
+	if r.stored, err = r.existingControl(ctx); errors.Is(err, control.ErrLocked) {
 		return errRunning(r.cfg.Path(r.cfg.Control.Dir) + " is in use")
 	}
 	if err != nil {
 		r.keep("what the control store tells of this deployment, because it cannot be read: %v", err)
 		return nil
 	}
-	if r.control == nil {
+	if r.stored == nil {
 		return nil
 	}
-	if r.record, _, err = identity.Read(ctx, r.control); err != nil {
+	if r.record, _, err = identity.Read(ctx, r.stored.Control); err != nil {
 		return err
 	}
-	deployed, err := engine.ReadRecord(ctx, r.control)
+	deployed, err := engine.ReadRecord(ctx, r.stored.Control)
 	if err != nil {
 		return err
 	}
 	for _, p := range deployed.Projectors {
 		r.views = append(r.views, p.View)
 	}
-	frozen, err := asof.Records(ctx, r.control)
+	frozen, err := asof.Records(ctx, r.stored.Control)
 	if err != nil {
 		return err
 	}
@@ -167,18 +167,17 @@ func (r *Remover) openRecord(ctx context.Context) (err error) {
 }
 
 // existingControl opens the control store. It returns nil if the store does not exist.
-func (r *Remover) existingControl(ctx context.Context) (control.Store, error) {
+func (r *Remover) existingControl(ctx context.Context) (*stores.Stores, error) {
 	if !r.cfg.Journal.URL.IsZero() {
 		there, err := r.streams(ctx)
 		if err != nil || !slices.Contains(there, bucketStream(r.cfg.Journal.Stream)) {
 			return nil, err
 		}
-		return engine.OpenControl(ctx, r.cfg, engine.Quiet)
 	}
-	if _, err := os.Stat(r.cfg.Path(r.cfg.Control.Dir)); errors.Is(err, os.ErrNotExist) {
+	if !stores.Exist(r.cfg) {
 		return nil, nil
 	}
-	return engine.OpenControl(ctx, r.cfg, engine.Quiet)
+	return stores.Open(ctx, r.cfg, stores.Options{})
 }
 
 // ownRecord returns an error if the record belongs to another deployment, because two configurations can name the same

@@ -13,16 +13,17 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/migrations"
 )
 
 // onSource calls do with a connection to the source, and closes the connection.
 func (r *Remover) onSource(ctx context.Context, do func(context.Context, *pgx.Conn) error) error {
-	conn, err := cdc.Connect(ctx, engine.SourceConfig(r.cfg))
+	conn, err := cdc.Connect(ctx, capture.SourceConfig(r.cfg))
 	if err != nil {
 		return err
 	}
-	defer engine.CloseQuietly(conn)
+	defer capture.CloseQuietly(conn)
 	return do(ctx, conn)
 }
 
@@ -68,7 +69,7 @@ func (r *Remover) recognizeSource(ctx context.Context, conn *pgx.Conn) error {
 
 // lookSlot finds the slot. It returns an error if a daemon uses it.
 func (r *Remover) lookSlot(ctx context.Context, conn *pgx.Conn) error {
-	source := engine.SourceConfig(r.cfg)
+	source := capture.SourceConfig(r.cfg)
 	slot, err := cdc.ReadSlot(ctx, conn, source.Slot)
 	switch {
 	case errors.Is(err, cdc.ErrSlotMissing):

@@ -9,12 +9,12 @@ import (
 
 	natsjetstream "github.com/nats-io/nats.go/jetstream"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/journal/jetstream"
 )
@@ -71,7 +71,7 @@ func (r *Remover) lookArchive(ctx context.Context) {
 		r.keep("archive %s: nothing tells which of its journals is this deployment's; delete its folders %s and mirror/ by hand", where, archive.Prefix)
 		return
 	}
-	folders := engine.ArchiveFolders(r.journalID)
+	folders := stores.ArchiveFolders(r.journalID)
 	files, err := r.archived(ctx, folders)
 	if err != nil {
 		r.unreachable("Archive", err)
@@ -86,7 +86,7 @@ func (r *Remover) lookArchive(ctx context.Context) {
 
 // onArchive calls do with the blob store, and closes the store.
 func (r *Remover) onArchive(ctx context.Context, do func(*blob.Bucket) error) (err error) {
-	store := engine.ArchiveStore(r.cfg, r.journalID, engine.Quiet)
+	store := stores.ArchiveStore(r.cfg, r.journalID, engine.Quiet)
 	defer func() { err = errors.Join(err, store.Close()) }()
 	bucket, err := store.Bucket(ctx)
 	if err != nil {
@@ -165,15 +165,14 @@ func (r *Remover) lookJournal(ctx context.Context) {
 
 // lookControl finds the control store. It is removed last.
 func (r *Remover) lookControl(ctx context.Context) error {
-	if r.control == nil {
+	if r.stored == nil {
 		return nil
 	}
-	letters, err := deadletter.Open(ctx, r.control)
-	if err != nil {
+	if err := r.stored.OpenLetters(ctx); err != nil {
 		return err
 	}
 	count := int64(0)
-	depths, err := letters.Depths(ctx)
+	depths, err := r.stored.Letters.Depths(ctx)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,17 @@
 package stores
 
 import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	_ "github.com/lanternist/lanternist/internal/cloud/blob/azure" // the stores that package bloburl opens
+	_ "github.com/lanternist/lanternist/internal/cloud/blob/gcs"
+	_ "github.com/lanternist/lanternist/internal/cloud/blob/s3"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 )
 
@@ -11,4 +21,66 @@ type Archiving struct {
 	Store    *bloburl.Lazy
 	Archive  *archive.Archive
 	Archiver *archive.Archiver
+}
+
+// archiveListing is how long the start waits for the list of the archive's files. After that it continues, and the list
+// is read later.
+const archiveListing = 10 * time.Second
+
+// OpenArchiver connects the open journal to its archive, and makes sure that nothing leaves the journal before it is
+// archived. An unreachable blob store is no error. version is that of the program, which the archive's files name.
+func (s *Stores) OpenArchiver(ctx context.Context, version string) error {
+	c := s.cfg.Archive
+	if c == nil {
+		return nil
+	}
+	id, err := journal.ParseID(s.Journal.Identity())
+	if err != nil {
+		return err
+	}
+	a := &s.Archiving
+	a.Store = ArchiveStore(s.cfg, s.Journal.Identity(), s.log)
+	s.OnClose(a.Store.Close)
+	a.Archive = archive.New(a.Store.Bucket, id, s.log)
+	a.Archiver = archive.NewArchiver(archive.Config{
+		FileSize: int64(c.FileSize), Every: c.Every.D(), Program: "lanternist " + version,
+	}, a.Archive, s.Journal, s.Registry, s.log)
+	s.Journal.Attach(a.Archive)
+	ctx, cancel := context.WithTimeout(ctx, archiveListing)
+	defer cancel()
+	if err := a.Archive.Load(ctx); err != nil {
+		s.log.Warn("archive not there; trying again, and nothing leaves the journal until then", "error", err)
+	}
+	return nil
+}
+
+// attachArchive makes the journal read from its archive what it has trimmed.
+func attachArchive(ctx context.Context, s *Stores) error {
+	if s.cfg.Archive == nil {
+		return nil
+	}
+	id, err := journal.ParseID(s.Journal.Identity())
+	if err != nil {
+		return err
+	}
+	a := &s.Archiving
+	if a.Archive, a.Store, err = OpenArchive(ctx, s.cfg, id); err != nil {
+		return err
+	}
+	s.OnClose(a.Store.Close)
+	s.Journal.Attach(a.Archive)
+	return nil
+}
+
+// ErrNoArchive means that a command needs an archive.
+var ErrNoArchive = badinput.Mark(errors.New("the configuration has no archive; see docs/configuration.md"))
+
+// OpenArchive opens the archive of any journal, and lists its files. The caller closes the store.
+func OpenArchive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, *bloburl.Lazy, error) {
+	store := ArchiveStore(cfg, id.String(), quiet)
+	a := archive.New(store.Bucket, id, quiet)
+	if err := a.Load(ctx); err != nil {
+		return nil, nil, errors.Join(err, store.Close())
+	}
+	return a, store, nil
 }

@@ -2,18 +2,15 @@ package stores
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/privacy/keys"
-	"github.com/lanternist/lanternist/schemas"
 )
 
 // keyKeys is the control store's key for the ID of the folder with the encryption keys.
@@ -27,55 +24,51 @@ type Sealing struct {
 	Sealer *privacy.Sealer
 	// Schemas are the registered definitions. With them, encrypted values can be read.
 	Schemas journal.Schemas
+
+	recorded bool // the control store has the ID of Keys
 }
 
-// OpenSealing opens the keys that the configuration names. The caller closes them.
-func OpenSealing(ctx context.Context, cfg *config.Config, kv control.Store, registry *schemas.Registry, on *disk.Disk) (s Sealing, err error) {
-	s.Schemas = registry
-	if cfg.Privacy == nil {
-		return s, nil
-	}
-	master, err := cfg.Privacy.Keys.Master()
-	if err != nil {
-		return s, badinput.Mark(fmt.Errorf("privacy.keys.key: %w", err))
-	}
-	dir := cfg.Path(cfg.Privacy.Keys.Dir)
-	if s.Keys, err = keys.Open(keys.Config{Dir: dir, Master: master, Disk: on}); err != nil {
-		return s, err
-	}
-	if err := checkKeyFolder(ctx, kv, s.Keys, dir); err != nil {
-		return s, errors.Join(err, s.Keys.Close())
-	}
-	if _, err := erasure.Again(ctx, kv, s.Keys); err != nil {
-		return s, errors.Join(err, s.Keys.Close())
-	}
-	s.Rules = PrivacyRules(cfg.Privacy)
-	s.Sealer = privacy.NewSealer(s.Rules, s.Keys, registry)
-	s.Schemas = journal.WithSealer(registry, s.Sealer)
-	return s, nil
-}
-
-// Close closes the keys.
-func (s *Sealing) Close() error {
-	if s.Keys == nil {
+// openSealing opens the keys that the configuration names. If their folder is an older copy, it destroys the keys of erased
+// subjects again, because not even a reader may use them.
+func openSealing(ctx context.Context, s *Stores) error {
+	s.Sealing.Schemas = s.Registry
+	c := s.cfg.Privacy
+	if c == nil {
 		return nil
 	}
-	return s.Keys.Close()
+	master, err := c.Keys.Master()
+	if err != nil {
+		return badinput.Mark(fmt.Errorf("privacy.keys.key: %w", err))
+	}
+	dir := s.cfg.Path(c.Keys.Dir)
+	folder, err := keys.Open(keys.Config{Dir: dir, Master: master, Disk: s.disks.control})
+	if err != nil {
+		return err
+	}
+	s.OnClose(folder.Close)
+	known, found, err := s.Control.Get(ctx, keyKeys)
+	if err != nil {
+		return err
+	}
+	if found && string(known) != folder.ID() {
+		return badinput.Mark(fmt.Errorf("%s holds other keys (%s) than those that personal data was sealed with (%s); let privacy.keys.dir name their folder, or restore it",
+			dir, folder.ID(), known))
+	}
+	if _, err := erasure.Again(ctx, s.Control, folder); err != nil {
+		return err
+	}
+	rules := PrivacyRules(c)
+	sealer := privacy.NewSealer(rules, folder, s.Registry)
+	s.Sealing = Sealing{Rules: rules, Keys: folder, Sealer: sealer, Schemas: journal.WithSealer(s.Registry, sealer), recorded: found}
+	return nil
 }
 
-// checkKeyFolder refuses a folder of keys that this journal was not encrypted with.
-func checkKeyFolder(ctx context.Context, kv control.Store, k *keys.Store, dir string) error {
-	known, found, err := kv.Get(ctx, keyKeys)
-	switch {
-	case err != nil:
-		return err
-	case !found:
-		return kv.Put(ctx, keyKeys, []byte(k.ID()))
-	case string(known) != k.ID():
-		return badinput.Mark(fmt.Errorf("%s holds other keys (%s) than those that personal data was sealed with (%s); let privacy.keys.dir name their folder, or restore it",
-			dir, k.ID(), known))
+// recordKeyFolder stores the ID of the folder of keys, so that another folder is refused from now on.
+func (s Sealing) recordKeyFolder(ctx context.Context, kv control.Store) error {
+	if s.Keys == nil || s.recorded {
+		return nil
 	}
-	return nil
+	return kv.Put(ctx, keyKeys, []byte(s.Keys.ID()))
 }
 
 // PrivacyRules returns the personal columns of a privacy section.

@@ -1,10 +1,18 @@
-// Package stores has what a deployment has stored: control store, registry, keys, journal, mirror, archive and sinks.
+// Package stores opens what a deployment has stored: control store, registry, dead letters, keys, journal, mirror, archive
+// and sinks. The daemon and all commands open them with Open.
+//
+// Open changes nothing in an existing deployment, so a process can open the stores before it becomes their writer. A
+// local folder only recovers as it does after any crash. The writer then calls Migrate and OpenJournal. Everything that
+// concerns the source is left to package capture.
 package stores
 
 import (
+	"context"
 	"errors"
+	"log/slog"
 	"slices"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -13,17 +21,21 @@ import (
 	"github.com/lanternist/lanternist/schemas"
 )
 
-// Stores has the open stores of a deployment.
+// Stores has the open stores of a deployment. Those that Options.Parts does not name are zero.
 type Stores struct {
 	Control   control.Store
 	Registry  *schemas.Registry
+	Letters   *deadletter.Store // refuses changes until Migrate
 	Sealing   Sealing
-	Letters   *deadletter.Store
+	Log       journal.Log // has the journal's entries; nil once Journal is open
 	Journal   *journal.Journal
 	Archiving Archiving
 	Mirror    *mirror.Mirror
 	Sinks     sinks.Set
 
+	cfg     *config.Config
+	log     *slog.Logger
+	disks   Disks
 	closers []func() error // in order of opening
 }
 
@@ -38,4 +50,14 @@ func (s *Stores) Close() error {
 	}
 	s.closers = nil
 	return errors.Join(errs...)
+}
+
+// Migrate is the first step of a writer. It records the folder of the keys, converts and repairs the dead letters, and
+// opens them for changes. If a crash interrupts it, the next call continues.
+func (s *Stores) Migrate(ctx context.Context) (err error) {
+	if err := s.Sealing.recordKeyFolder(ctx, s.Control); err != nil {
+		return err
+	}
+	s.Letters, err = deadletter.Open(ctx, s.Control)
+	return err
 }

@@ -1,4 +1,4 @@
-package engine
+package capture
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -26,37 +27,27 @@ type StoredIdentity struct {
 
 // Examine compares what is stored with the source while no daemon runs.
 func Examine(ctx context.Context, cfg *config.Config) (report StoredIdentity, err error) {
-	if !AnythingStored(cfg) {
+	if !stores.AnyExist(cfg) {
 		return report, badinput.Mark(fmt.Errorf("nothing has run with %s yet; start with: lanternist run --config %s", cfg.File, cfg.File))
 	}
-	store, err := OpenControl(ctx, cfg, Quiet)
+	s, err := stores.Open(ctx, cfg, stores.Options{Create: true})
 	if errors.Is(err, control.ErrLocked) {
 		return report, fmt.Errorf("a daemon is running, which compares at its start and at every connection; see: lanternist status --config %s: %w", cfg.File, err)
 	}
 	if err != nil {
 		return report, err
 	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	facts, err := storedIdentity(ctx, cfg, store)
+	defer func() { err = errors.Join(err, s.Close()) }()
+	facts, err := storedIdentity(ctx, cfg, s.Control)
 	if err != nil {
 		return report, err
 	}
-	pending, err := readPending(ctx, store)
+	pending, err := readPending(ctx, s.Control)
 	report = StoredIdentity{Record: facts.Record, Findings: identity.Compare(facts), Pending: pending != nil, Begun: facts.Begun()}
 	if report.Findings == nil {
 		report.Findings = identity.Findings{}
 	}
 	return report, err
-}
-
-// AcceptMissing opens the deployment with consent to a gap in the journal, and closes it. It returns nil if there was
-// no gap.
-func AcceptMissing(ctx context.Context, cfg *config.Config, log *slog.Logger) (*PendingGap, error) {
-	d, err := OpenDeployment(ctx, cfg, log, Options{AcceptGap: true})
-	if err != nil {
-		return nil, err
-	}
-	return d.gap, d.Close()
 }
 
 // noSchemas has no definitions. This is enough to open a mirror whose rows are not read.
@@ -71,11 +62,11 @@ func storedIdentity(ctx context.Context, cfg *config.Config, store control.Store
 	if facts.Record, facts.Early, err = identity.Read(ctx, store); err != nil {
 		return nil, err
 	}
-	engine, err := ViewJournalLog(ctx, cfg)
+	engine, err := stores.ViewLog(ctx, cfg)
 	if err != nil {
 		return nil, err
 	}
-	facts.Journal.Where = journalPlace(cfg)
+	facts.Journal.Where = stores.JournalPlace(cfg)
 	if engine != nil {
 		facts.Journal, err = journalFacts(ctx, cfg, engine)
 		if err = errors.Join(err, engine.Close()); err != nil {
@@ -84,7 +75,7 @@ func storedIdentity(ctx context.Context, cfg *config.Config, store control.Store
 	}
 	facts.Mirror.Where = cfg.Path(cfg.Mirror.Dir)
 	if _, err := os.Stat(facts.Mirror.Where); err == nil {
-		m, err := mirror.Open(mirror.Config{Dir: facts.Mirror.Where}, noSchemas{}, Quiet)
+		m, err := mirror.Open(mirror.Config{Dir: facts.Mirror.Where}, noSchemas{}, slog.New(slog.DiscardHandler))
 		if err != nil {
 			return nil, fmt.Errorf("open mirror: %w", err)
 		}
@@ -97,17 +88,4 @@ func storedIdentity(ctx context.Context, cfg *config.Config, store control.Store
 		return nil, err
 	}
 	return facts, lookAtSource(ctx, cfg, store, facts)
-}
-
-// AnythingStored reports whether a daemon may have run before. A missing control store does not prove that none has.
-func AnythingStored(cfg *config.Config) bool {
-	if !cfg.Journal.URL.IsZero() || StateExists(cfg) {
-		return true
-	}
-	for _, dir := range []string{cfg.Journal.Dir, cfg.Mirror.Dir} {
-		if _, err := os.Stat(cfg.Path(dir)); err == nil {
-			return true
-		}
-	}
-	return false
 }

@@ -1,4 +1,4 @@
-package engine
+package stores
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -75,7 +76,7 @@ func TestReleasedArchiveAtTheRootStillOpens(t *testing.T) {
 	cfg := archiveConfig(t, path)
 	id, err := journal.ParseID(releasedJournal)
 	noError(t, err)
-	stored, store, err := StoredArchive(t.Context(), cfg, id)
+	stored, store, err := OpenArchive(t.Context(), cfg, id)
 	noError(t, err)
 	verified, err := stored.Verify(t.Context(), nil, func(int64, int64) {})
 	noError(t, errors.Join(err, store.Close()))
@@ -100,10 +101,10 @@ func TestJournalAtTheRootIsChosenOnlyIfItIsOurs(t *testing.T) {
 	for _, recorded := range []string{"", otherJournal, releasedJournal} {
 		cfg := archiveConfig(t, "s3://bucket/prod"+query)
 		if recorded != "" {
-			store, err := OpenControl(t.Context(), cfg, Quiet)
+			store, err := Open(t.Context(), cfg, Options{Create: true})
 			noError(t, err)
 			record := &identity.Record{Journal: identity.Journal{ID: recorded}}
-			noError(t, errors.Join(record.Write(t.Context(), store), store.Close()))
+			noError(t, errors.Join(record.Write(t.Context(), store.Control), store.Close()))
 		}
 		id, err := ArchivedID(t.Context(), cfg, "")
 		if recorded == releasedJournal {
@@ -139,4 +140,10 @@ func TestParametersOfTheArchiveAreValidated(t *testing.T) {
 			t.Errorf("%s: %v, want %q", address, err, want)
 		}
 	}
+}
+
+// parseWith returns a configuration in dir that has a source and the given sections.
+func parseWith(dir, sections string) (*config.Config, error) {
+	text := "source: {url: \"postgres://source.invalid/shop\", tables: [public.*]}\n" + sections + "\nviews: [views/*.yaml]"
+	return config.Parse(filepath.Join(dir, "lanternist.yaml"), []byte(text), os.LookupEnv)
 }

@@ -1,4 +1,4 @@
-package engine
+package capture
 
 import (
 	"context"
@@ -7,12 +7,14 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/ingest"
 )
 
 // writeGuard removes tables from the publication if the server refuses their updates and deletes, so that applications
 // can write again. Only one goroutine may use it.
 type writeGuard struct {
-	daemon  *Daemon
+	source  *Source
+	tables  *ingest.Tables
 	refused map[uint32]string // why, for tables that the daemon may not take out
 	failed  string            // the last error
 }
@@ -20,11 +22,11 @@ type writeGuard struct {
 // look examines the published tables once. It returns those that the daemon may not remove, with the reason and the
 // fix.
 func (g *writeGuard) look(ctx context.Context, conn *pgx.Conn) (list []string) {
-	tables, err := cdc.KeepWritable(ctx, conn, g.daemon.sourceConfig())
+	tables, err := cdc.KeepWritable(ctx, conn, g.source.Config())
 	if err != nil {
 		if text := err.Error(); !errors.Is(ctx.Err(), context.Canceled) && text != g.failed {
 			g.failed = text
-			g.daemon.log.Warn("it is not known whether applications can write to the published tables", "error", err)
+			g.source.log.Warn("it is not known whether applications can write to the published tables", "error", err)
 		}
 		return nil
 	}
@@ -32,9 +34,9 @@ func (g *writeGuard) look(ctx context.Context, conn *pgx.Conn) (list []string) {
 	refused := map[uint32]string{}
 	for _, t := range tables {
 		if t.Removed {
-			g.daemon.log.Warn("table taken out of the publication, because the server refused its application's updates and deletes",
+			g.source.log.Warn("table taken out of the publication, because the server refused its application's updates and deletes",
 				"table", t.Table, "why", t.Why, "fix", t.Fix)
-			g.daemon.tables.Look() // its views are paused, and it is captured again when it is fixed
+			g.tables.Look() // its views are paused, and it is captured again when it is fixed
 			continue
 		}
 		fix := t.Fix
@@ -43,7 +45,7 @@ func (g *writeGuard) look(ctx context.Context, conn *pgx.Conn) (list []string) {
 		}
 		list = append(list, t.Why+"; fix: "+fix)
 		if refused[t.OID] = t.Why; g.refused[t.OID] != t.Why {
-			g.daemon.log.Error("the server refuses every update and delete of a table, because it is published", "table", t.Table, "why", t.Why, "fix", fix)
+			g.source.log.Error("the server refuses every update and delete of a table, because it is published", "table", t.Table, "why", t.Why, "fix", fix)
 		}
 	}
 	g.refused = refused

@@ -1,15 +1,15 @@
-package engine
+package sinks
 
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/url"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
@@ -33,7 +33,7 @@ func TestRedisWithPrivateAuthority(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		client, err := sinks.CacheClient(cfg, nil, Quiet)
+		client, err := CacheClient(cfg, nil, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}

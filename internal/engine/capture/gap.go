@@ -1,10 +1,9 @@
-package engine
+package capture
 
 import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -15,7 +14,6 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/journal/jetstream"
 )
 
 // keyPending is the key of an accepted gap that is not in the journal yet.
@@ -87,7 +85,7 @@ func newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
 
 // acceptGap creates a new slot after a gap was accepted and, if the journal cannot continue, a new journal and mirror.
 // finishGap does the rest.
-func (d *Deployment) acceptGap(ctx context.Context, facts *identity.Facts, findings identity.Findings, p *PendingGap) (err error) {
+func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings identity.Findings, p *PendingGap) (err error) {
 	for _, f := range findings {
 		if !f.Heals && !f.Gap {
 			return badinput.Mark(findings) // accepting a gap does not resolve all of them
@@ -99,13 +97,13 @@ func (d *Deployment) acceptGap(ctx context.Context, facts *identity.Facts, findi
 	if p == nil {
 		p = newPending(facts, findings)
 	}
-	if err := d.settleColumns(ctx, p.SameDatabase); err != nil {
+	if err := s.settleColumns(ctx, p.SameDatabase); err != nil {
 		return err
 	}
-	if err := p.write(ctx, d.Control); err != nil {
+	if err := p.write(ctx, s.stores.Control); err != nil {
 		return err
 	}
-	source := d.sourceConfig()
+	source := s.Config()
 	if slot := facts.Source.Slot; slot == nil || slot.Lost() || slot.ConfirmedFlush > p.Point {
 		p.Point = 0 // the slot that was created for the gap cannot be used any more
 	}
@@ -115,124 +113,96 @@ func (d *Deployment) acceptGap(ctx context.Context, facts *identity.Facts, findi
 		}
 		source.CreateSlot = true
 	}
-	if d.source, err = cdc.Setup(ctx, source); err != nil {
+	if s.source, err = cdc.Setup(ctx, source); err != nil {
 		return fmt.Errorf("accept gap: set up the source: %w", err)
 	}
 	if p.Point == 0 {
-		p.Point = d.source.ConfirmedFlush
-		p.Info.To, p.Info.Epoch = p.Point.String(), d.epoch()
-		if err := p.write(ctx, d.Control); err != nil {
+		p.Point = s.source.ConfirmedFlush
+		p.Info.To, p.Info.Epoch = p.Point.String(), s.epoch()
+		if err := p.write(ctx, s.stores.Control); err != nil {
 			return err
 		}
 		for _, what := range p.Info.What {
-			d.log.Warn("gap accepted", "what", what)
+			s.log.Warn("gap accepted", "what", what)
 		}
-		d.log.Warn("slot created anew", "slot", source.Slot, "from", p.Point.String())
+		s.log.Warn("slot created anew", "slot", source.Slot, "from", p.Point.String())
 	}
 	if p.Anew && p.Journal != "" && facts.Journal.ID == p.Journal {
-		if err := d.replaceJournal(ctx, p.Journal); err != nil {
+		if err := s.stores.ReplaceLog(ctx, p.Journal); err != nil {
 			return fmt.Errorf("accept gap: %w", err)
 		}
 	}
-	d.identity, d.gap = facts.Record, p
-	if d.identity == nil {
-		d.identity = &identity.Record{}
+	s.identity, s.Gap = facts.Record, p
+	if s.identity == nil {
+		s.identity = &identity.Record{}
 	}
 	if p.Anew {
-		d.identity.Epochs = nil
+		s.identity.Epochs = nil
 	}
-	return d.updateSourceRecord(ctx)
-}
-
-// replaceJournal replaces the journal's log by an empty one. A folder is renamed and kept. A stream is deleted, and
-// only its archived entries remain.
-func (d *Deployment) replaceJournal(ctx context.Context, id string) error {
-	if err := d.engine.Close(); err != nil {
-		return fmt.Errorf("close journal: %w", err)
-	}
-	d.engine = nil
-	if url := d.cfg.Journal.URL.Reveal(); url != "" {
-		if err := jetstream.Remove(ctx, url, d.cfg.Journal.Stream, d.log); err != nil {
-			return err
-		}
-		d.log.Warn("journal removed", "stream", d.cfg.Journal.Stream, "journal", id)
-	} else {
-		dir := d.cfg.Path(d.cfg.Journal.Dir)
-		aside := dir + ".before-" + time.Now().UTC().Format("20060102T150405")
-		if err := os.Rename(dir, aside); err != nil {
-			return fmt.Errorf("lay journal aside: %w", err)
-		}
-		d.log.Warn("journal laid aside; remove it when nobody needs it", "folder", aside, "journal", id)
-	}
-	engine, err := OpenJournalLog(ctx, d.cfg, d.log)
-	if err != nil {
-		return err
-	}
-	d.engine = engine
-	return nil
+	return s.updateSourceRecord(ctx)
 }
 
 // finishGap writes an accepted gap into the open journal and restarts the capture, the mirror and the sinks from there.
-func (d *Deployment) finishGap(ctx context.Context) error {
-	p := d.gap
+func (s *Source) finishGap(ctx context.Context) error {
+	p := s.Gap
 	if p == nil {
 		return nil
 	}
-	offset, err := ingest.AppendGap(ctx, d.Journal, p.Point, p.Info)
+	offset, err := ingest.AppendGap(ctx, s.stores.Journal, p.Point, p.Info)
 	if err != nil {
 		return err
 	}
-	if err := ingest.StartAfterGap(ctx, d.Control, p.Point, p.SameDatabase); err != nil {
+	if err := ingest.StartAfterGap(ctx, s.stores.Control, p.Point, p.SameDatabase); err != nil {
 		return err
 	}
 	if p.Anew {
-		was, err := d.Mirror.JournalID()
+		was, err := s.stores.Mirror.JournalID()
 		if err != nil {
 			return fmt.Errorf("open mirror: %w", err)
 		}
-		if was != "" && was != d.Journal.Identity() {
-			if err := d.renewMirror(); err != nil {
+		if was != "" && was != s.stores.Journal.Identity() {
+			if err := s.stores.RenewMirror(); err != nil {
 				return err
 			}
 		}
 	}
-	d.identity.Gap = offset
-	d.log.Warn("gap written into the journal", "offset", offset.String(), "from", p.Info.From, "to", p.Info.To)
+	s.identity.Gap = offset
+	s.log.Warn("gap written into the journal", "offset", offset.String(), "from", p.Info.From, "to", p.Info.To)
 	return nil
 }
 
 // recordStartOver begins a new journal with a gap if the state of an earlier daemon was removed. Consumers and relays then
 // learn that they may have missed events. The earlier daemon has read from the slot, or left generations in the sinks.
-func (d *Deployment) recordStartOver(ctx context.Context) error {
-	fresh := d.gap == nil && d.identity.Journal.ID == "" && d.Journal.Head().CommitLSN == 0
-	slotWasRead := !d.source.Created && d.identity.Slot.Decoded > 0
-	if !fresh || !slotWasRead && d.Journal.Head().Offset.Sequence() <= 1 {
+func (s *Source) recordStartOver(ctx context.Context) error {
+	fresh := s.Gap == nil && s.identity.Journal.ID == "" && s.stores.Journal.Head().CommitLSN == 0
+	slotWasRead := !s.source.Created && s.identity.Slot.Decoded > 0
+	if !fresh || !slotWasRead && s.stores.Journal.Head().Offset.Sequence() <= 1 {
 		return nil
 	}
-	to := d.source.ConfirmedFlush
+	to := s.source.ConfirmedFlush
 	info := event.GapInfo{
-		Reasons: []string{string(identity.StartedOver)}, From: pglogrepl.LSN(0).String(), To: to.String(), Epoch: d.epoch(),
+		Reasons: []string{string(identity.StartedOver)}, From: pglogrepl.LSN(0).String(), To: to.String(), Epoch: s.epoch(),
 		What:     []string{fmt.Sprintf("the journal of an earlier daemon is gone: events before %s that were not delivered are lost", to)},
 		Accepted: time.Now().UTC().Truncate(time.Second),
 	}
-	offset, err := ingest.AppendGap(ctx, d.Journal, to, info)
+	offset, err := ingest.AppendGap(ctx, s.stores.Journal, to, info)
 	if err != nil {
 		return err
 	}
-	d.identity.Gap, d.startedOver = offset, true
-	d.log.Warn("gap written into the journal", "offset", offset.String(), "what", info.What[0])
+	s.identity.Gap, s.StartedOver = offset, true
+	s.log.Warn("gap written into the journal", "offset", offset.String(), "what", info.What[0])
 	return nil
 }
 
-// settleIdentity stores the record of what is open now. This finishes an accepted gap.
-func (d *Deployment) settleIdentity(ctx context.Context) error {
-	if err := d.saveIdentity(ctx); err != nil {
+// Settle stores the record of what is open now. This finishes an accepted gap.
+func (s *Source) Settle(ctx context.Context) error {
+	if err := s.saveIdentity(ctx); err != nil {
 		return err
 	}
-	if d.gap == nil {
+	if s.Gap == nil {
 		return nil
 	}
-	if err := d.Control.Delete(ctx, keyPending); err != nil {
+	if err := s.stores.Control.Delete(ctx, keyPending); err != nil {
 		return fmt.Errorf("end accepted gap: %w", err)
 	}
 	return nil

@@ -1,4 +1,4 @@
-package engine
+package stores
 
 import (
 	"errors"
@@ -12,8 +12,8 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// explainDamage adds what the user can do to an error about stored files that are damaged, missing or too old.
-func explainDamage(cfg *config.Config, err error) error {
+// ExplainDamage adds what the user can do to an error about stored files that are damaged, missing or too old.
+func ExplainDamage(cfg *config.Config, err error) error {
 	data := func(dirs ...string) string {
 		for i := range dirs {
 			dirs[i] = cfg.Path(dirs[i])

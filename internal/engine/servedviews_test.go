@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
@@ -34,7 +33,7 @@ func TestNothingIsComposedOfHalfATable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	compose := (&Deployment{Stores: &stores.Stores{Mirror: m}}).composeFor(compiled[0])
+	compose := composeFor(m, compiled[0])
 	if err := m.StartLoad(orders, nil); err != nil {
 		t.Fatal(err)
 	}

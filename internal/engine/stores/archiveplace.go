@@ -1,4 +1,4 @@
-package engine
+package stores
 
 import (
 	"context"
@@ -22,14 +22,11 @@ func ArchiveFolders(journalID string) []string {
 	return []string{archive.Prefix + journalID + "/", "mirror/" + journalID + "/"}
 }
 
-// ArchiveAtRoot is the warning about an archive that is not below the path of its URL.
-func ArchiveAtRoot(journalID string) Problem {
+// ArchiveAtRoot returns the warning about an archive that is not below the path of its URL, and its fix.
+func ArchiveAtRoot(journalID string) (what, fix string) {
 	folders := ArchiveFolders(journalID)
-	return Problem{
-		Where: "archive", What: "the archive continues at the root of its bucket, because an earlier release ignored the path of archive.url",
-		Fix:     fmt.Sprintf("remove the path from archive.url; or stop the daemon, and move %s and %s below the path", folders[0], folders[1]),
-		Warning: true,
-	}
+	return "the archive continues at the root of its bucket, because an earlier release ignored the path of archive.url",
+		fmt.Sprintf("remove the path from archive.url; or stop the daemon, and move %s and %s below the path", folders[0], folders[1])
 }
 
 // ArchiveStore returns the blob store with the archive of a journal. It connects when it is first used.
@@ -38,8 +35,8 @@ func ArchiveStore(cfg *config.Config, journalID string, log *slog.Logger) *blobu
 	return bloburl.NewLazyFunc(func(ctx context.Context) (*blob.Bucket, error) {
 		b, atRoot, err := bloburl.Locate(ctx, address, dir, ArchiveFolders(journalID))
 		if atRoot {
-			warning := ArchiveAtRoot(journalID)
-			log.Warn(warning.What, "hint", warning.Fix)
+			what, fix := ArchiveAtRoot(journalID)
+			log.Warn(what, "hint", fix)
 		}
 		return b, err
 	})
@@ -101,17 +98,15 @@ func archivedJournals(ctx context.Context, address, dir string) ([]journal.ID, e
 // RecordedJournal returns the identity of the journal that the control store names, or "" if nothing has run yet. The
 // error is control.ErrLocked while a daemon has the store open.
 func RecordedJournal(ctx context.Context, cfg *config.Config) (id string, err error) {
-	if cfg.Journal.URL.IsZero() && !StateExists(cfg) {
+	if !Exist(cfg) {
 		return "", nil
 	}
-	store, err := OpenControl(ctx, cfg, Quiet)
-	if err != nil {
-		return "", err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	record, _, err := identity.Read(ctx, store)
-	if record == nil {
-		return "", err
-	}
-	return record.Journal.ID, err
+	err = With(ctx, cfg, ControlOnly, func(s *Stores) error {
+		record, _, err := identity.Read(ctx, s.Control)
+		if record != nil {
+			id = record.Journal.ID
+		}
+		return err
+	})
+	return id, err
 }

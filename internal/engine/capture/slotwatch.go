@@ -1,4 +1,4 @@
-package engine
+package capture
 
 import (
 	"context"
@@ -30,9 +30,6 @@ const slotLimitQuery = `SELECT greatest(max(setting::bigint), 0) * 1048576 FROM 
 type slotWatch struct {
 	latest atomic.Pointer[httpapi.SlotStatus]
 }
-
-// status returns the last answer, or nil.
-func (w *slotWatch) status() *httpapi.SlotStatus { return w.latest.Load() }
 
 // run asks the server until ctx ends. It calls guard each time with the connection; guard returns the tables that
 // applications cannot write to. A server that does not answer is handled by the reader.

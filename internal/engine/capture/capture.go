@@ -1,0 +1,175 @@
+package capture
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Capture has the parts that read a source whose journal is open.
+type Capture struct {
+	Reader *cdc.Reader
+	Pump   *ingest.Pump
+	Tables *ingest.Tables
+
+	source *Source
+	loader *ingest.Loader
+	slots  slotWatch
+}
+
+// New creates the parts and starts none of them. tables are the captured ones. deriver may be nil.
+func New(s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, error) {
+	open, snapshot := s.stores, s.cfg.Snapshot
+	reader, err := cdc.NewReader(s.Config(), open.Registry, s.log)
+	if err != nil {
+		return nil, err
+	}
+	reader.Expect(*s.source)
+	c, pinned := &Capture{Reader: reader, source: s}, s.PinnedConfig()
+	// A batch is one received piece with the rows before the changes, and never more than the log can store as one entry.
+	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
+	c.Pump = ingest.NewPump(ingest.PumpConfig{Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver},
+		reader, open.Journal, open.Mirror, open.Control, s.log)
+	c.loader = ingest.NewLoader(ingest.LoadConfig{
+		Workers: snapshot.Workers, Rate: snapshot.Rate, Session: snapshot.Session.D(), RangeRows: snapshot.RangeRows,
+	}, pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
+	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
+	return c, nil
+}
+
+// Progress shows the progress of long work.
+type Progress interface {
+	Set(done, total int64) // total is 0 when it is not known
+	Finish()
+}
+
+// Hooks connect a running Capture with the rest of the daemon.
+type Hooks struct {
+	// OnDefinition is called with each new definition of a table, before a row of it is stored.
+	OnDefinition func(*row.Schema)
+	// OnTables and OnGone are Changed and Gone of ingest.WatchConfig.
+	OnTables, OnGone func([]ingest.TableState)
+	// Jobs start and stop with the pump. Each blocks until its context ends. The error of one stops all.
+	Jobs []func(context.Context) error
+	Load Progress // shows how far tables are loaded; may be nil
+}
+
+// Run reads the source, loads missing tables and maintains journal and mirror, until the context ends or a part fails.
+func (c *Capture) Run(ctx context.Context, hooks Hooks) error {
+	if err := c.Tables.Open(ctx); err != nil {
+		return err
+	}
+	s := c.source
+	s.stores.Registry.OnNew(func(def *row.Schema) {
+		hooks.OnDefinition(def)
+		c.Tables.Look()
+	})
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return c.Pump.Run(ctx) })
+	g.Go(func() error {
+		defer c.showLoad(hooks.Load)()
+		return c.loader.Run(ctx)
+	})
+	g.Go(func() error {
+		if err := c.Tables.Start(ctx); err != nil {
+			return err
+		}
+		return c.Tables.Watch(ctx, ingest.WatchConfig{Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone})
+	})
+	g.Go(func() error { return s.maintain(ctx) })
+	g.Go(func() error {
+		return c.slots.run(ctx, s.PinnedConfig(), c.warnOfHolder, (&writeGuard{source: s, tables: c.Tables}).look)
+	})
+	g.Go(func() error { return s.stores.Mirror.Watch(ctx) })
+	for _, job := range hooks.Jobs {
+		g.Go(func() error { return job(ctx) })
+	}
+	return s.explain(g.Wait())
+}
+
+// SlotStatus returns how much log the slot retains on the server, or nil if that is not known.
+func (c *Capture) SlotStatus() *httpapi.SlotStatus { return c.slots.latest.Load() }
+
+// showLoad shows the progress of loads until the returned function is called.
+func (c *Capture) showLoad(bar Progress) (stop func()) {
+	if bar == nil {
+		return func() {}
+	}
+	done, drawn := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(drawn)
+		defer bar.Finish()
+		tick := time.NewTicker(200 * time.Millisecond)
+		defer tick.Stop()
+		loading := false
+		for {
+			select {
+			case <-tick.C:
+				switch p := c.loader.Progress(); {
+				case p.Loading:
+					bar.Set(p.Rows, p.Total)
+					loading = true
+				case loading:
+					bar.Finish()
+					loading = false
+				}
+			case <-done:
+				return
+			}
+		}
+	}()
+	return func() {
+		close(done)
+		<-drawn
+	}
+}
+
+// maintenanceEvery is how often the journal is trimmed and learns what the mirror still needs.
+const maintenanceEvery = 15 * time.Second
+
+// maintain regularly makes the mirror durable, so that the journal need not keep what it has. It also trims the journal
+// of a quiet source.
+func (s *Source) maintain(ctx context.Context) error {
+	tick := time.NewTicker(maintenanceEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-tick.C:
+		}
+		durable, err := s.stores.Mirror.Sync()
+		if err != nil {
+			return fmt.Errorf("make mirror durable: %w", err)
+		}
+		s.stores.Journal.Retain(mirrorReader, durable)
+		if err := s.stores.Journal.Trim(ctx); err != nil && ctx.Err() == nil {
+			return fmt.Errorf("trim journal: %w", err)
+		}
+		if err := s.saveIdentity(ctx); err != nil && ctx.Err() == nil {
+			return err
+		}
+	}
+}
+
+// warnOfHolder logs a transaction that makes the source retain WAL.
+func (c *Capture) warnOfHolder(h *cdc.SlotHolder, retained uint64) {
+	c.source.log.Warn("an open transaction holds the source's log", "bytes", retained, "by", h.String())
+}
+
+// LoadStatus returns the progress of loading tables.
+func (c *Capture) LoadStatus() httpapi.LoadStatus {
+	p := c.loader.Progress()
+	s := httpapi.LoadStatus{Loading: p.Loading, Rows: p.Rows, Total: p.Total}
+	for _, t := range p.Failing {
+		s.Failing = append(s.Failing, httpapi.LoadError(t))
+	}
+	return s
+}

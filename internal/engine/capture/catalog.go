@@ -1,0 +1,100 @@
+package capture
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Load reads and registers the definitions of the named tables.
+func (s *Source) Load(ctx context.Context, names []string) ([]*row.Schema, error) {
+	return ingest.LoadCatalog(ctx, s.Config(), s.stores.Registry, names)
+}
+
+// Existing returns those of the tables that the source still has.
+func (s *Source) Existing(ctx context.Context, tables []*row.Schema) (found []*row.Schema, err error) {
+	if len(tables) == 0 {
+		return nil, nil
+	}
+	conn, err := cdc.Connect(ctx, s.Config())
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close(context.WithoutCancel(ctx))
+	for _, t := range tables {
+		now, err := cdc.LoadCatalog(ctx, conn, cdc.TableNames([]*row.Schema{t}))
+		if err == nil && len(now) == 1 && now[0].OID == t.OID {
+			found = append(found, t)
+		} else if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+	}
+	return found, nil
+}
+
+// CurrentNames returns the configured tables with the names that they have now, and without captured ones that no
+// longer exist. The daemon starts nevertheless, and the views of these tables are paused.
+func (s *Source) CurrentNames(ctx context.Context) ([]string, error) {
+	since, err := ingest.CapturedSince(ctx, s.stores.Control)
+	if err != nil || len(since) == 0 {
+		return s.cfg.Source.Tables, err
+	}
+	conn, err := cdc.Connect(ctx, s.Config())
+	if err != nil {
+		return nil, fmt.Errorf("look at the source: %w", err)
+	}
+	defer conn.Close(context.WithoutCancel(ctx))
+	var names []string
+	for _, name := range s.cfg.Source.Tables {
+		now, err := cdc.CurrentName(ctx, conn, name, s.hadName(name))
+		if err != nil {
+			return nil, fmt.Errorf("look at the source: %w", err)
+		}
+		if now != name {
+			s.log.Warn("captured table has another name, or is gone", "table", name, "now", now)
+		}
+		if now != "" && !slices.Contains(names, now) {
+			names = append(names, now)
+		}
+	}
+	if len(names) == 0 {
+		return s.cfg.Source.Tables, nil
+	}
+	return names, nil
+}
+
+// hadName returns the OIDs of the tables that ever had a name while they were captured.
+func (s *Source) hadName(name string) (oids []uint32) {
+	for _, latest := range s.stores.Registry.Tables() {
+		if slices.ContainsFunc(s.stores.Registry.Versions(latest.OID), func(t *row.Schema) bool { return t.QualifiedName() == name }) {
+			oids = append(oids, latest.OID)
+		}
+	}
+	return oids
+}
+
+// dropKnownProblems removes problems of captured tables from a report. They only keep these tables from being followed,
+// so the daemon runs and logs them.
+func (s *Source) dropKnownProblems(ctx context.Context, report *cdc.Report) error {
+	since, err := ingest.CapturedSince(ctx, s.stores.Control)
+	if err != nil {
+		return err
+	}
+	for _, t := range report.Tables {
+		if _, captured := since[t.OID]; !captured {
+			return nil
+		}
+	}
+	report.Problems = slices.DeleteFunc(report.Problems, func(p cdc.Problem) bool {
+		if p.Code != "table-key" && p.Code != "replica-identity" {
+			return false
+		}
+		s.log.Warn("captured table cannot be followed", "why", p.What, "fix", p.Fix)
+		return true
+	})
+	return nil
+}

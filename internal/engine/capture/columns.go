@@ -1,0 +1,67 @@
+package capture
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+)
+
+// settleColumns checks source.exclude_columns, and from then on stores which columns are withheld. It is called when the
+// source is known to be the right one. What is stored about another database does not apply.
+func (s *Source) settleColumns(ctx context.Context, sameDatabase bool) (err error) {
+	// The stored memory is read again, because the checks of the source have added this start's entries to s.columns.
+	s.columns = &cdc.ColumnMemory{}
+	if sameDatabase {
+		if s.columns, err = ingest.ReadColumnMemory(ctx, s.stores.Control); err != nil {
+			return err
+		}
+	}
+	report, err := cdc.CheckExclusions(ctx, s.Config())
+	if err != nil {
+		return fmt.Errorf("look at the source: %w", err)
+	}
+	if !report.OK() {
+		return badinput.Mark(preflightError(report))
+	}
+	for _, p := range slices.Concat(report.Problems, report.Notes) {
+		if p.Code != "exclude-copy" { // the memory logs each copy once
+			s.log.Warn(p.What, "fix", p.Fix)
+		}
+	}
+	s.columns.LogTo(s.log)
+	return ingest.KeepColumnMemory(ctx, s.stores.Control, s.columns)
+}
+
+// StoredColumns returns what is stored about withheld columns, or nil if nothing has run. While a daemon has the
+// folders, it returns control.ErrLocked.
+func StoredColumns(ctx context.Context, cfg *config.Config) (memory *cdc.ColumnMemory, err error) {
+	if !stores.Exist(cfg) {
+		return nil, nil
+	}
+	err = stores.With(ctx, cfg, stores.ControlOnly, func(s *stores.Stores) (err error) {
+		memory, err = ingest.ReadColumnMemory(ctx, s.Control)
+		return err
+	})
+	return memory, err
+}
+
+// errExclusionsChanged refuses an apply. It could otherwise capture a new table with the columns that are to be excluded.
+var errExclusionsChanged = errors.New("source.exclude_columns has changed, and takes effect only at a start: restart the daemon, which also applies the other changes")
+
+// CheckSameExclusions returns an error if a configuration excludes other columns than the running one.
+func (s *Source) CheckSameExclusions(next *config.Config) error {
+	set := func(c *config.Config) []string {
+		return slices.Compact(slices.Sorted(slices.Values(c.Source.ExcludeColumns)))
+	}
+	if !slices.Equal(set(s.cfg), set(next)) {
+		return errExclusionsChanged
+	}
+	return nil
+}

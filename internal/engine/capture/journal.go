@@ -1,0 +1,63 @@
+package capture
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/row"
+)
+
+// mirrorReader is the mirror's name among the journal's readers.
+const mirrorReader = "mirror"
+
+// OpenJournal opens the journal with its archive, writes a gap that is due, and brings the mirror to the journal's end.
+// A new journal begins after the offset that seen returns, so that the versions in the sinks never go back. version is
+// that of the program, and tables are the captured ones.
+func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.Schema, seen func() event.Offset) error {
+	err := s.stores.OpenJournal(ctx, func() uint64 {
+		first := seen().Sequence() + 1
+		if s.Gap != nil {
+			first = max(first, s.Gap.Before)
+		}
+		return first
+	})
+	if err != nil {
+		return err
+	}
+	if err := s.stores.OpenArchiver(ctx, version); err != nil {
+		return err
+	}
+	if err := s.finishGap(ctx); err != nil {
+		return err
+	}
+	if err := s.recordStartOver(ctx); err != nil {
+		return err
+	}
+	if err := s.attachMirror(); err != nil {
+		return err
+	}
+	if err := ingest.CatchUp(ctx, s.stores.Journal, s.stores.Mirror); err != nil {
+		return err
+	}
+	return ingest.DropChangedTables(ctx, s.stores.Control, s.stores.Mirror, tables, s.log)
+}
+
+// attachMirror makes sure that the mirror belongs to the journal, and that the journal keeps what the mirror needs.
+func (s *Source) attachMirror() error {
+	j, m, dir := s.stores.Journal, s.stores.Mirror, s.cfg.Path(s.cfg.Mirror.Dir)
+	j.Retain(mirrorReader, m.DurableOffset())
+	switch id, err := m.JournalID(); {
+	case err != nil:
+		return fmt.Errorf("open mirror: %w", err)
+	case id == "":
+		if err := m.SetJournalID(j.Identity()); err != nil {
+			return fmt.Errorf("open mirror: %w", err)
+		}
+	case id != j.Identity():
+		return fmt.Errorf("mirror %s belongs to journal %s, not to %s; restore the journal, or remove the mirror's folder to load it again: rm -r %s",
+			dir, id, j.Identity(), dir)
+	}
+	return nil
+}

@@ -1,0 +1,164 @@
+package capture
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/row"
+)
+
+// SetUpOptions has what SetUp needs besides the configuration.
+type SetUpOptions struct {
+	AcceptGap  bool     // continue although changes are missing in the journal
+	UsedTables []string // that views and events need, in the form of cdc.Config.Tables
+	// CheckFirstStart is called with the tables before a first start creates the slot. Its error is bad input.
+	CheckFirstStart func(tables []*row.Schema) error
+}
+
+// SetUp checks that the database can be read, and that journal and mirror belong to it. It reports all problems at once.
+// Only then it creates the publication and the slot, begins an accepted gap, and records the source.
+func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
+	facts, err := s.readIdentity(ctx)
+	if err != nil {
+		return err
+	}
+	source := s.Config()
+	report, err := cdc.Preflight(ctx, source, o.UsedTables...)
+	if err != nil {
+		return fmt.Errorf("look at the source: %w", err)
+	}
+	s.warnOfTables(report)
+	if err := s.dropKnownProblems(ctx, report); err != nil {
+		return err
+	}
+	if report.Source.SystemID != "" {
+		if err := s.lookAtIdleSource(ctx, facts); err != nil {
+			return fmt.Errorf("look at the source: %w", err)
+		}
+	}
+	findings := identity.Compare(facts)
+	s.logHealing(findings)
+	pending, err := readPending(ctx, s.stores.Control)
+	if err != nil {
+		return err
+	}
+	switch {
+	case findings.Has(identity.SlotInUse), pending == nil && findings.Stops() && !o.AcceptGap:
+		return badinput.Mark(refused(findings, report))
+	case facts.Source == nil || problemsBesideIdentity(report) != nil:
+		if isTemporary(report) {
+			return preflightError(report)
+		}
+		return badinput.Mark(preflightError(report))
+	case pending != nil || findings.Stops() || o.AcceptGap && report.Has("slot-lost"):
+		return s.acceptGap(ctx, facts, findings, pending)
+	}
+	if !report.OK() {
+		return badinput.Mark(preflightError(report))
+	}
+	if err := s.settleColumns(ctx, true); err != nil {
+		return err
+	}
+	if facts.Record == nil && facts.Early == "" {
+		if err := o.CheckFirstStart(report.Tables); err != nil {
+			return badinput.Mark(err)
+		}
+	}
+	if s.source, err = cdc.Setup(ctx, source); err != nil {
+		return fmt.Errorf("set up the source: %w", err)
+	}
+	return s.recordSource(ctx, facts)
+}
+
+// slotRelease is how long a start waits for a slot that seems to belong to another daemon. The server needs a moment to
+// release the slot of a process that has just ended.
+const slotRelease = 2 * time.Second
+
+// lookAtIdleSource is lookAtSource, but waits for slotRelease if the slot is in use and that would stop the start.
+func (s *Source) lookAtIdleSource(ctx context.Context, facts *identity.Facts) error {
+	end, waits := time.Now().Add(slotRelease), backoff.New(backoff.Config{Min: 100 * time.Millisecond, Max: 500 * time.Millisecond})
+	for {
+		if err := lookAtSource(ctx, s.cfg, s.stores.Control, facts); err != nil {
+			return err
+		}
+		if facts.Reader() == nil || !identity.Compare(facts).Stops() || time.Now().After(end) {
+			return nil
+		}
+		if err := waits.Wait(ctx); err != nil {
+			return err
+		}
+	}
+}
+
+// warnOfTables logs the tables that are left out, and those that applications could not write to if they were
+// published.
+func (s *Source) warnOfTables(report *cdc.Report) {
+	for _, p := range report.Problems {
+		if p.Code == "tables-omitted" || p.Code == "publication-writes" {
+			s.log.Warn(p.What, "fix", p.Fix)
+		}
+	}
+}
+
+// AboutIdentity has the codes of problems that a comparison of identities explains better.
+var AboutIdentity = []string{"slot-lost", "slot-missing"}
+
+// problemsBesideIdentity returns the problems of a report that do not concern the identity, or nil.
+func problemsBesideIdentity(report *cdc.Report) error {
+	rest := report.Without(AboutIdentity...)
+	if rest.OK() {
+		return nil
+	}
+	return preflightError(rest)
+}
+
+// refused returns the error that keeps the daemon from starting.
+func refused(findings identity.Findings, report *cdc.Report) error {
+	return errors.Join(findings, problemsBesideIdentity(report))
+}
+
+// logHealing logs the findings that need no action.
+func (s *Source) logHealing(findings identity.Findings) {
+	for _, f := range findings {
+		if f.Heals {
+			s.log.Warn("identity changed", "code", string(f.Code), "what", f.What, "next", f.Next)
+		}
+	}
+	s.findings = findings
+}
+
+// preflightError returns the problems of a report as one error.
+func preflightError(report *cdc.Report) error {
+	lines := []string{"the source is not ready:"}
+	for _, p := range report.Problems {
+		if p.Severity == cdc.Warning {
+			continue
+		}
+		lines = append(lines, "  "+continued(p.What))
+		if p.Fix != "" {
+			lines = append(lines, "    fix: "+continued(p.Fix))
+		}
+	}
+	return errors.New(strings.Join(append(lines, "then see: lanternist check"), "\n"))
+}
+
+// isTemporary reports whether all blocking problems may disappear by themselves, such as a source that is starting. The
+// daemon should then be started again.
+func isTemporary(report *cdc.Report) bool {
+	for _, p := range report.Problems {
+		if p.Severity == cdc.Blocking && p.Code != "unreachable" && p.Code != "connections" {
+			return false
+		}
+	}
+	return true
+}
+
+// continued indents the lines of a text that follow the first one.
+func continued(text string) string { return strings.ReplaceAll(text, "\n", "\n        ") }

@@ -1,0 +1,112 @@
+// Package capture reads the source into the journal and the mirror. It is the only writer of the journal.
+//
+// A Source makes sure that the stores belong to the database, and has the steps of a start that write. They are called in
+// this order: SetUp, OpenJournal, Settle. A Capture then runs the reader, the pump and the loader. Which tables are
+// wanted, and what becomes of the events, is left to package engine.
+package capture
+
+import (
+	"context"
+	"log/slog"
+	"strconv"
+	"sync"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+)
+
+// Deployed is what a Source needs to know of the deployment. It must be safe for concurrent use.
+type Deployed interface {
+	// CapturedNames returns the captured tables in the form of cdc.Config.Tables.
+	CapturedNames() []string
+	// LiveGenerations returns the live generation of each projector of a view, or 0 if it is not known.
+	LiveGenerations() map[string]int
+}
+
+// Source is the database of a deployment, with the record of the identities that belong to it.
+type Source struct {
+	// Gap is the gap that this start has accepted, or nil. SetUp sets it.
+	Gap *PendingGap
+	// StartedOver means that this start has begun the journal with a gap, because all earlier state was removed.
+	// OpenJournal sets it.
+	StartedOver bool
+
+	cfg      *config.Config
+	log      *slog.Logger
+	stores   *stores.Stores
+	deployed Deployed
+
+	source     *cdc.Source
+	columns    *cdc.ColumnMemory // replaced only by SetUp
+	identity   *identity.Record
+	identityMu sync.Mutex // held while the record is changed or written
+	findings   identity.Findings
+}
+
+// OpenSource returns the source of open stores, which have the log and the mirror. It neither connects nor writes.
+func OpenSource(ctx context.Context, cfg *config.Config, open *stores.Stores, deployed Deployed, log *slog.Logger) (*Source, error) {
+	columns, err := ingest.ReadColumnMemory(ctx, open.Control)
+	if err != nil {
+		return nil, err
+	}
+	return &Source{cfg: cfg, log: log, stores: open, deployed: deployed, columns: columns}, nil
+}
+
+// SourceConfig returns how the source is read.
+func SourceConfig(c *config.Config) cdc.Config {
+	s := cdc.DefaultConfig()
+	s.URL = c.Source.URL.Reveal()
+	s.Slot = c.Source.Slot
+	s.Publication = c.Source.Publication
+	s.Tables, s.NamedTables, s.ExcludeColumns = c.Source.Tables, c.Source.Tables, c.Source.ExcludeColumns
+	s.CreateSlot, s.CreatePublication = *c.Source.Create, *c.Source.Create
+	s.BatchBytes = int(c.Source.BatchBytes)
+	return s
+}
+
+// Config returns how the source is read, with all captured tables.
+func (s *Source) Config() cdc.Config {
+	source := SourceConfig(s.cfg)
+	source.Tables, source.Columns = s.deployed.CapturedNames(), s.columns
+	return source
+}
+
+// PinnedConfig is Config for queries to the known server only. After a major upgrade another server has the same address,
+// and the queries fail. So nothing on it is treated as a change until the reader notices the upgrade.
+func (s *Source) PinnedConfig() cdc.Config {
+	source := s.Config()
+	source.SystemID = s.source.ControlID
+	return source
+}
+
+// Lineage identifies the history that events, tokens and generations belong to.
+type Lineage struct {
+	Source      event.Source             // that events name
+	Epoch       string                   // of the source; tokens and generations of another epoch are invalid
+	Epochs      map[string]pglogrepl.LSN // the earlier epochs that this one continues, and up to which position
+	Gap         event.Offset             // of the last gap in the journal
+	Deployment  string                   // the present name of the deployment
+	Deployments []string                 // the present and the earlier names
+}
+
+// Lineage returns the lineage. It is complete after OpenJournal, and then stays the same.
+func (s *Source) Lineage() Lineage {
+	s.identityMu.Lock()
+	defer s.identityMu.Unlock()
+	r := s.identity
+	return Lineage{
+		Source: event.Source{SystemID: s.source.SystemID, Database: s.source.Database}, Epoch: s.epoch(), Epochs: r.Epochs, Gap: r.Gap,
+		Deployment: identity.Deployment(&r.Source, r.Slot.Name), Deployments: r.Deployments,
+	}
+}
+
+// epoch returns the name of the source's history.
+func (s *Source) epoch() string {
+	return s.source.SystemID + "-" + strconv.Itoa(int(s.source.Timeline))
+}

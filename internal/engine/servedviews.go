@@ -1,0 +1,108 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/views"
+)
+
+// servedViews gives the API the views of the state. It is safe for concurrent use.
+type servedViews struct {
+	log    *slog.Logger
+	stores *stores.Stores
+	state  *stateStore
+	api    *httpapi.Server // set before serve is called
+
+	swapping sync.Mutex // held while the views of the API are changed
+}
+
+// serve makes the API read a view with the present definition and sinks of its projectors, or not at all if it has no
+// projector.
+func (s *servedViews) serve(name string) {
+	s.swapping.Lock() // otherwise an older definition could replace a newer one
+	defer s.swapping.Unlock()
+	v := s.view(s.state.get().view(name))
+	if v == nil {
+		s.api.DropView(name)
+	} else if err := s.api.PutView(v); err != nil {
+		s.log.Error("view not served by its new definition", "view", name, "error", err)
+	}
+}
+
+// all returns all views as the API reads them.
+func (s *servedViews) all() (list []*httpapi.View) {
+	for _, v := range s.state.get().views {
+		if served := s.view(v); served != nil {
+			list = append(list, served)
+		}
+	}
+	return list
+}
+
+// view returns a view with the sinks that readers use, or nil if it has no projector. A view that was added to a
+// sink is read from its other sinks until it has documents there.
+func (s *servedViews) view(v deployedView) (served *httpapi.View) {
+	readable := slices.ContainsFunc(v.projectors, (*runner).hasDocuments)
+	for _, p := range v.projectors {
+		if readable && p.added && !p.hasDocuments() {
+			continue
+		}
+		now := p.Definition()
+		if served == nil {
+			served = &httpapi.View{Definition: now.View, Added: p.added}
+		}
+		s.stores.Sinks.Find(p.sink).Serve(served, now, p, composeFor(s.stores.Mirror, now.View))
+	}
+	return served
+}
+
+// composeFor returns a function that composes documents from the mirror if they are missing in the cache. The function
+// returns cache.ErrUnavailable while a table of the view is being loaded.
+func composeFor(m *mirror.Mirror, v *views.View) cache.Compose {
+	loading := func() error {
+		for _, s := range v.Schemas() {
+			if !m.Loaded(s.OID) {
+				return fmt.Errorf("%w: %s is being loaded", cache.ErrUnavailable, s.QualifiedName())
+			}
+		}
+		return nil
+	}
+	return func(ctx context.Context, ids []string) (docs []views.Document, version event.Offset, err error) {
+		if err := loading(); err != nil {
+			return nil, 0, err
+		}
+		s, err := m.Snapshot(ctx)
+		if err != nil {
+			return nil, 0, fmt.Errorf("take a snapshot: %w", err)
+		}
+		defer func() {
+			if closing := s.Close(); err == nil {
+				err = closing
+			}
+		}()
+		if err := loading(); err != nil { // it may have begun before the snapshot
+			return nil, 0, err
+		}
+		composer := v.Composer()
+		composer.SetContext(ctx)
+		for _, id := range ids {
+			doc := views.Document{ID: id} // an id that is not a key of the view has no document
+			if key, err := v.Key(id); err == nil {
+				if doc, err = composer.Compose(s, key); err != nil {
+					return nil, 0, err
+				}
+			}
+			docs = append(docs, doc)
+		}
+		return docs, s.Progress().Offset, nil
+	}
+}

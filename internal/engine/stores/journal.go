@@ -1,0 +1,153 @@
+package stores
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/journal/jetstream"
+	"github.com/lanternist/lanternist/journal/segments"
+)
+
+// JournalPlace describes where the journal is.
+func JournalPlace(cfg *config.Config) string {
+	if cfg.Journal.URL.IsZero() {
+		return cfg.Path(cfg.Journal.Dir)
+	}
+	return "stream " + cfg.Journal.Stream
+}
+
+// OpenLog opens the journal's log without the control store. It creates an empty log if there is none.
+func OpenLog(ctx context.Context, cfg *config.Config) (journal.Log, error) {
+	return openLogOn(ctx, nil, cfg, quiet)
+}
+
+// ViewLog opens the journal's log for reading, also while a daemon runs. It returns nil if no journal was written yet.
+func ViewLog(ctx context.Context, cfg *config.Config) (journal.Log, error) {
+	if !cfg.Journal.URL.IsZero() {
+		return OpenLog(ctx, cfg)
+	}
+	view, err := segments.OpenView(cfg.Path(cfg.Journal.Dir))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open journal: %w", err)
+	}
+	return view, nil
+}
+
+func openLogOn(ctx context.Context, d *disk.Disk, c *config.Config, log *slog.Logger) (entries journal.Log, err error) {
+	if url := c.Journal.URL.Reveal(); url != "" {
+		entries, err = jetstream.Open(ctx, url, jetstream.Config{Stream: c.Journal.Stream, Replicas: c.Journal.Replicas}, log)
+	} else {
+		entries, err = segments.Open(c.Path(c.Journal.Dir), segments.Config{Disk: d}, log)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open journal: %w", err)
+	}
+	return entries, nil
+}
+
+func openLog(ctx context.Context, s *Stores) (err error) {
+	s.OnClose(func() error {
+		if s.Log == nil {
+			return nil // the journal closes it
+		}
+		return s.Log.Close()
+	})
+	s.Log, err = openLogOn(ctx, s.disks.journal, s.cfg, s.log)
+	return err
+}
+
+// openExistingJournal opens the journal without retention, so that it trims nothing.
+func openExistingJournal(ctx context.Context, s *Stores) error {
+	_, last, err := s.Log.Bounds(ctx)
+	if err != nil {
+		return fmt.Errorf("open journal: %w", err)
+	}
+	if last == 0 {
+		return badinput.Mark(errors.New("there is no journal yet"))
+	}
+	return openJournalWith(ctx, s, journal.Config{})
+}
+
+// OpenJournal opens the journal for its writer. If the log is empty, it creates a journal that begins with the sequence
+// that first returns.
+func (s *Stores) OpenJournal(ctx context.Context, first func() uint64) error {
+	oldest, _, err := s.Log.Bounds(ctx)
+	if err != nil {
+		return fmt.Errorf("open journal: %w", err)
+	}
+	retention := s.cfg.Journal.Retention
+	c := journal.Config{Retention: journal.Retention{Age: retention.Age.D(), Size: int64(retention.Size)}}
+	if oldest == 0 {
+		c.MinSequence = first()
+	}
+	if err := openJournalWith(ctx, s, c); err != nil {
+		return fmt.Errorf("open journal: %w", err)
+	}
+	return nil
+}
+
+func openJournalWith(ctx context.Context, s *Stores, c journal.Config) (err error) {
+	if s.Journal, err = journal.Open(ctx, s.Log, s.Sealing.Schemas, c, s.log); err != nil {
+		return err
+	}
+	s.Log = nil
+	s.OnClose(s.Journal.Close)
+	return nil
+}
+
+// ReplaceLog replaces the journal's log by an empty one. A folder is renamed and kept. A stream is deleted, and
+// only its archived entries remain.
+func (s *Stores) ReplaceLog(ctx context.Context, id string) error {
+	if err := s.Log.Close(); err != nil {
+		return fmt.Errorf("close journal: %w", err)
+	}
+	s.Log = nil
+	if url := s.cfg.Journal.URL.Reveal(); url != "" {
+		if err := jetstream.Remove(ctx, url, s.cfg.Journal.Stream, s.log); err != nil {
+			return err
+		}
+		s.log.Warn("journal removed", "stream", s.cfg.Journal.Stream, "journal", id)
+	} else {
+		dir := s.cfg.Path(s.cfg.Journal.Dir)
+		aside := dir + ".before-" + time.Now().UTC().Format("20060102T150405")
+		if err := os.Rename(dir, aside); err != nil {
+			return fmt.Errorf("lay journal aside: %w", err)
+		}
+		s.log.Warn("journal laid aside; remove it when nobody needs it", "folder", aside, "journal", id)
+	}
+	engine, err := openLogOn(ctx, s.disks.journal, s.cfg, s.log)
+	if err != nil {
+		return err
+	}
+	s.Log = engine
+	return nil
+}
+
+// JournalID returns the identity of a journal. It reports false if the journal is empty.
+func JournalID(ctx context.Context, engine journal.Log) (journal.ID, bool, error) {
+	_, last, err := engine.Bounds(ctx)
+	if err != nil || last == 0 {
+		return journal.ID{}, false, err
+	}
+	entry, err := engine.Read(ctx, last)
+	if err != nil {
+		return journal.ID{}, false, fmt.Errorf("read batch %d: %w", last, err)
+	}
+	e, err := journal.ReadEntry(entry)
+	if err != nil {
+		return journal.ID{}, false, fmt.Errorf("read batch %d: %w", last, err)
+	}
+	return e.Journal(), true, nil
+}

@@ -1,0 +1,42 @@
+package stores
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/lanternist/lanternist/mirror"
+)
+
+func openMirror(_ context.Context, s *Stores) error {
+	s.OnClose(func() error {
+		if s.Mirror == nil {
+			return nil
+		}
+		return s.Mirror.Close()
+	})
+	return openMirrorFolder(s)
+}
+
+func openMirrorFolder(s *Stores) (err error) {
+	c := s.cfg
+	erasable := c.Privacy != nil || len(c.Source.ExcludeColumns) > 0 // values may have to be removed from the files
+	s.Mirror, err = mirror.Open(mirror.Config{Dir: c.Path(c.Mirror.Dir), CacheSize: int64(c.Mirror.Cache), Disk: s.disks.mirror, Erasable: erasable}, s.Registry, s.log)
+	if err != nil {
+		return fmt.Errorf("open mirror: %w", err)
+	}
+	return nil
+}
+
+// RenewMirror replaces the mirror by an empty one.
+func (s *Stores) RenewMirror() error {
+	was := s.Mirror
+	s.Mirror = nil
+	if err := was.Close(); err != nil {
+		return err
+	}
+	if err := os.RemoveAll(s.cfg.Path(s.cfg.Mirror.Dir)); err != nil {
+		return fmt.Errorf("remove mirror: %w", err)
+	}
+	return openMirrorFolder(s)
+}

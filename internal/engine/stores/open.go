@@ -1,0 +1,160 @@
+package stores
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/schemas"
+)
+
+// Parts is a set of stores. The control store is always opened.
+type Parts uint
+
+// The parts. Each includes those that it needs.
+const (
+	registry Parts = 1 << iota
+	letters
+	sealing
+	journalLog
+	readJournal
+	readArchive
+	mirrorFolder
+	sinkClients
+
+	ControlOnly Parts = 0
+	Registry          = registry
+	Letters           = letters
+	Keys              = sealing | Registry
+	Log               = journalLog
+	Journal           = readJournal | Log | Keys // which must exist
+	Archive           = readArchive | Journal    // the journal also reads its archive, if one is configured
+	Mirror            = mirrorFolder | Registry
+	Sinks             = sinkClients
+	All               = Letters | Archive | Mirror | Sinks
+)
+
+// Options says what Open opens, and how.
+type Options struct {
+	Parts Parts
+	// Create allows a control store that does not exist yet, and creates an empty one.
+	Create bool
+	// Control is used instead of the configured control store, and is closed with the stores; may be nil.
+	Control control.Store
+	Disks   Disks        // the zero value watches none
+	Log     *slog.Logger // nil discards the log
+}
+
+// ErrNothingStored means that no daemon has run with a configuration yet.
+var ErrNothingStored = errors.New("nothing has run")
+
+// Open opens the stores of a configuration. The error wraps control.ErrLocked if another process has the folders open.
+// On error nothing stays open.
+func Open(ctx context.Context, cfg *config.Config, o Options) (*Stores, error) {
+	if !o.Create && !Exist(cfg) {
+		return nil, badinput.Mark(fmt.Errorf("%s does not exist: %w with %s yet; start with: lanternist run --config %s",
+			cfg.Path(cfg.Control.Dir), ErrNothingStored, cfg.File, cfg.File))
+	}
+	s := &Stores{Control: o.Control, cfg: cfg, log: cmp.Or(o.Log, quiet), disks: o.Disks}
+	for _, step := range []struct {
+		part Parts
+		open func(context.Context, *Stores) error
+	}{
+		{ControlOnly, openControl}, {registry, openRegistry}, {sealing, openSealing}, {letters, openLetters}, {journalLog, openLog},
+		{mirrorFolder, openMirror}, {readJournal, openExistingJournal}, {readArchive, attachArchive}, {sinkClients, openSinks},
+	} {
+		if o.Parts&step.part != step.part {
+			continue
+		}
+		if err := step.open(ctx, s); err != nil {
+			return nil, errors.Join(err, s.Close())
+		}
+	}
+	return s, nil
+}
+
+// With opens parts of the stores for a command, calls use, and closes them.
+func With(ctx context.Context, cfg *config.Config, parts Parts, use func(*Stores) error) (err error) {
+	s, err := Open(ctx, cfg, Options{Parts: parts})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	return use(s)
+}
+
+// Exist reports whether the control store may exist. One on NATS servers always may.
+func Exist(cfg *config.Config) bool {
+	return !cfg.Journal.URL.IsZero() || folderExists(cfg, cfg.Control.Dir)
+}
+
+// AnyExist reports whether a daemon may have run before. A missing control store does not prove that none has.
+func AnyExist(cfg *config.Config) bool {
+	return Exist(cfg) || folderExists(cfg, cfg.Journal.Dir) || folderExists(cfg, cfg.Mirror.Dir)
+}
+
+func folderExists(cfg *config.Config, dir string) bool {
+	_, err := os.Stat(cfg.Path(dir))
+	return err == nil
+}
+
+// Locked returns an error that wraps control.ErrLocked if a daemon has the folders of a configuration open. In every
+// other case it returns nil.
+func Locked(ctx context.Context, cfg *config.Config) error {
+	if !cfg.Journal.URL.IsZero() {
+		return nil
+	}
+	if err := With(ctx, cfg, ControlOnly, func(*Stores) error { return nil }); errors.Is(err, control.ErrLocked) {
+		return err
+	}
+	return nil
+}
+
+var quiet = slog.New(slog.DiscardHandler)
+
+func openControl(ctx context.Context, s *Stores) (err error) {
+	switch c := s.cfg.Journal; {
+	case s.Control != nil:
+	case c.URL.IsZero():
+		s.Control, err = control.OpenPebbleOn(s.disks.control, s.cfg.Path(s.cfg.Control.Dir), s.log)
+	default:
+		s.Control, err = control.OpenJetStream(ctx, c.URL.Reveal(), c.Stream, c.Replicas, s.log)
+	}
+	if err == nil {
+		s.OnClose(s.Control.Close)
+	}
+	return err
+}
+
+func openRegistry(ctx context.Context, s *Stores) (err error) {
+	s.Registry, err = schemas.Open(ctx, s.Control)
+	return err
+}
+
+func openLetters(ctx context.Context, s *Stores) error { return s.OpenLetters(ctx) }
+
+// OpenLetters opens the dead letters for reading. What Migrate would store is kept in memory.
+func (s *Stores) OpenLetters(ctx context.Context) (err error) {
+	draft := control.NewDraft(s.Control)
+	defer draft.Freeze()
+	s.Letters, err = deadletter.Open(ctx, draft)
+	return err
+}
+
+func openSinks(_ context.Context, s *Stores) error { return s.OpenSinks() }
+
+// OpenSinks opens the configured sinks, without connecting. Sinks that are added later are also closed with the stores.
+func (s *Stores) OpenSinks() error {
+	s.OnClose(s.Sinks.Close)
+	if err := s.Sinks.Open(s.cfg, s.log); err != nil {
+		return badinput.Mark(err)
+	}
+	return nil
+}
