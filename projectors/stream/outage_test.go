@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -72,6 +73,36 @@ func TestRetryAfterErasureHasNoErasedValue(t *testing.T) {
 		}
 	}
 	same(t, "the second attempt", offsets, w.offsets(everything))
+}
+
+func TestRepeatedRedriveHasNoErasedValue(t *testing.T) {
+	sealer, g := &erasable{}, newGate()
+	w := newSealedWorld(t, journal.Config{}, sealer)
+	w.append(chunk{events: 1})
+	p := w.holding(g, func(cfg *Config) { cfg.MaxAttempts = 1 })
+	p.parts.Schemas = journal.WithSealer(tables{}, sealer)
+	w.run(p)
+	<-g.offered
+	g.answers <- projectors.Permanentf("refused")
+	eventually(t, func() error {
+		if len(w.lettersOf(t)) == 0 {
+			return errors.New("there is no dead letter")
+		}
+		return nil
+	})
+	redriven, letters := make(chan error, 1), w.lettersOf(t)
+	go func() { redriven <- p.Redrive(t.Context(), letters) }()
+	if first := <-g.offered; first[0].After.HasErased() {
+		t.Fatalf("the first attempt has %v", first)
+	}
+	sealer.erased.Store(true)
+	w.journal.Forget()
+	g.answers <- errors.New("the broker is down")
+	if second := <-g.offered; !second[0].After.HasErased() {
+		t.Errorf("the second attempt still has the value %q", second[0].After.Column(0).Text)
+	}
+	g.answers <- nil
+	must(t, <-redriven)
 }
 
 func TestLagCountsFromTheOldestUnhandledEvent(t *testing.T) {

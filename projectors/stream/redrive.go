@@ -111,8 +111,16 @@ func (p *Projector) again(ctx context.Context, id string) (taken bool, err error
 	if err != nil {
 		return false, fmt.Errorf("redrive dead letter %s: %w", id, err)
 	}
-	redriving := context.WithValue(ctx, redriveKey{}, true)
-	err = p.offer(ctx, p.cfg.MaxAttempts, func() error { return p.handle(redriving, []event.Event{ev}) })
+	redriving, repeated := context.WithValue(ctx, redriveKey{}, true), false
+	err = p.offer(ctx, p.cfg.MaxAttempts, func() (err error) {
+		if repeated { // an outage can last for hours, and values may have been erased meanwhile
+			if ev, err = p.eventOf(ctx, &l); err != nil {
+				return err
+			}
+		}
+		repeated = true
+		return p.handle(redriving, []event.Event{ev})
+	})
 	switch {
 	case err == nil:
 		if err := p.repeat(ctx, func() error { return p.parts.Letters.Resolve(ctx, p.cfg.Name, l.DocumentID, l.Offset) }); err != nil {
