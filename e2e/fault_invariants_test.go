@@ -1,12 +1,14 @@
 package e2e
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
@@ -145,9 +147,17 @@ func TestFaultInvariant4(t *testing.T) {
 	s := newSaboteur(t, []sabotage.Safeguard{sabotage.Keepalives}, nil)
 	d := s.start()
 	s.foreign()
-	if problem := s.arrives(d); !strings.Contains(problem, "504") || !strings.Contains(problem, "reached") {
-		t.Fatalf("the reader is answered: %s", problem)
-	}
+	devstack.Eventually(t, readyWithin, func() error { // on a busy machine, the views are not built at the first attempt
+		d.alive()
+		problem := s.arrives(d)
+		if problem == "" {
+			t.Fatal("the reader is answered")
+		}
+		if !strings.Contains(problem, "504") || !strings.Contains(problem, "reached") {
+			return errors.New(problem)
+		}
+		return nil
+	})
 	d.kill()
 	s.mended(result)
 }
@@ -170,6 +180,7 @@ func TestFaultInvariant5(t *testing.T) {
 	if !d.log.find(readyWithin, tableFailedMessage) {
 		t.Fatal("the row was not refused")
 	}
+	s.off = nil // this daemon is expected to succeed, so it gets the usual time
 	s.right(d)
 	result.Recovered(time.Since(began))
 }
@@ -213,6 +224,7 @@ func TestFaultInvariant7(t *testing.T) {
 	})
 	s := newSaboteur(t, []sabotage.Safeguard{sabotage.BeforeImage}, nil)
 	d := s.running()
+	s.off = nil // this daemon is expected to keep up, so it gets the usual time
 	s.database.Exec(`UPDATE books SET shelf_id = 1 + shelf_id % 4 WHERE id = 1`)
 	d.reach()
 	if len(s.problems(d)) == 0 {

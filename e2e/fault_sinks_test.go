@@ -42,6 +42,10 @@ func TestFaultElasticsearch(t *testing.T) {
 	in := installShop(t, options{search: stack.Elasticsearch(), toSearch: "http://" + proxy.Address()}, small)
 	definition := strings.Replace(string(shop.Definition("order_summary")), "number_of_shards: 1}", "number_of_shards: 1}, mappings: {note: {type: keyword}}", 1)
 	in.write("views/order_summary.yaml", []byte(definition))
+	// The views are built with the default timeouts, because a new cluster is slow at first.
+	first := in.start()
+	first.ready()
+	first.stop()
 	in.edit(`prefix: "`+in.searchPrefix+`"}`, `prefix: "`+in.searchPrefix+`", bulk_timeout: 2s}`, "read_timeout: 60s", "read_timeout: 2s")
 	const search = "/v1/views/order_summary/search"
 	settings := func(x *sinkTrial, body string) {
