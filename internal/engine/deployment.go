@@ -59,9 +59,9 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 	return d, nil
 }
 
-// becomeWriter runs the steps of a start that write. Each looks at what is stored, so after a crash the next start repeats
-// them. Their order matters: the source is recorded before a journal exists, and an accepted gap stays pending until
-// everything that depends on it is stored.
+// becomeWriter runs the steps of a start that write. Each looks at what is stored, so after a crash the next start
+// repeats them. Their order matters: the source is recorded before a journal exists, and an accepted gap stays pending
+// until everything that depends on it is stored.
 func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition) error {
 	if err := d.Migrate(ctx); err != nil {
 		return err

@@ -16,8 +16,8 @@ import (
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
-// CheckFilterNames refuses names of tables and event types that are probably misspelt, and prints notes about those that may
-// be. Like the API, commands call it for a filter that found nothing.
+// CheckFilterNames refuses names of tables and event types that are probably misspelt, and prints notes about those
+// that may be. Like the API, commands call it for a filter that found nothing.
 func CheckFilterNames(ctx context.Context, s *stores.Stores, t *domain.Translator, declared *contracts.Registry, f domain.Filter, notes io.Writer) error {
 	var tables, types []string
 	for _, e := range listing.Join(listing.Declared(declared), listing.BuiltIn()) {

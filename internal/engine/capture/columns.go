@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
-// settleColumns checks source.exclude_columns, and from then on stores which columns are withheld. It is called when the
-// source is known to be the right one. What is stored about another database does not apply.
+// settleColumns checks source.exclude_columns, and from then on stores which columns are withheld. It is called when
+// the source is known to be the right one. What is stored about another database does not apply.
 func (s *Source) settleColumns(ctx context.Context, sameDatabase bool) (err error) {
 	// The stored memory is read again, because the checks of the source have added this start's entries to s.columns.
 	s.columns = &cdc.ColumnMemory{}
@@ -52,7 +52,8 @@ func StoredColumns(ctx context.Context, cfg *config.Config) (memory *cdc.ColumnM
 	return memory, err
 }
 
-// errExclusionsChanged refuses an apply. It could otherwise capture a new table with the columns that are to be excluded.
+// errExclusionsChanged refuses an apply. It could otherwise capture a new table with the columns that are to be
+// excluded.
 var errExclusionsChanged = errors.New("source.exclude_columns has changed, and takes effect only at a start: restart the daemon, which also applies the other changes")
 
 // CheckSameExclusions returns an error if a configuration excludes other columns than the running one.

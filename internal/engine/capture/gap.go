@@ -171,8 +171,9 @@ func (s *Source) finishGap(ctx context.Context) error {
 	return nil
 }
 
-// recordStartOver begins a new journal with a gap if the state of an earlier daemon was removed. Consumers and relays then
-// learn that they may have missed events. The earlier daemon has read from the slot, or left generations in the sinks.
+// recordStartOver begins a new journal with a gap if the state of an earlier daemon was removed. Consumers and relays
+// then learn that they may have missed events. The earlier daemon has read from the slot, or left generations in the
+// sinks.
 func (s *Source) recordStartOver(ctx context.Context) error {
 	fresh := s.Gap == nil && s.identity.Journal.ID == "" && s.stores.Journal.Head().CommitLSN == 0
 	slotWasRead := !s.source.Created && s.identity.Slot.Decoded > 0

@@ -22,8 +22,8 @@ type SetUpOptions struct {
 	CheckFirstStart func(tables []*row.Schema) error
 }
 
-// SetUp checks that the database can be read, and that journal and mirror belong to it. It reports all problems at once.
-// Only then it creates the publication and the slot, begins an accepted gap, and records the source.
+// SetUp checks that the database can be read, and that journal and mirror belong to it. It reports all problems at
+// once. Only then it creates the publication and the slot, begins an accepted gap, and records the source.
 func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	facts, err := s.readIdentity(ctx)
 	if err != nil {

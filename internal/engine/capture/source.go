@@ -1,7 +1,7 @@
 // Package capture reads the source into the journal and the mirror. It is the only writer of the journal.
 //
-// A Source makes sure that the stores belong to the database, and has the steps of a start that write. They are called in
-// this order: SetUp, OpenJournal, Settle. A Capture then runs the reader, the pump and the loader. Which tables are
+// A Source makes sure that the stores belong to the database, and has the steps of a start that write. They are called
+// in this order: SetUp, OpenJournal, Settle. A Capture then runs the reader, the pump and the loader. Which tables are
 // wanted, and what becomes of the events, is left to package engine.
 package capture
 
@@ -77,8 +77,8 @@ func (s *Source) Config() cdc.Config {
 	return source
 }
 
-// PinnedConfig is Config for queries to the known server only. After a major upgrade another server has the same address,
-// and the queries fail. So nothing on it is treated as a change until the reader notices the upgrade.
+// PinnedConfig is Config for queries to the known server only. After a major upgrade another server has the same
+// address, and the queries fail. So nothing on it is treated as a change until the reader notices the upgrade.
 func (s *Source) PinnedConfig() cdc.Config {
 	source := s.Config()
 	source.SystemID = s.source.ControlID

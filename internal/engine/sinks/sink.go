@@ -90,7 +90,8 @@ func (names Names) Of(v *views.View) (list []string) {
 	return list
 }
 
-// MissingSinks returns an error for each section of a view that has no sink. file is the name of the configuration file.
+// MissingSinks returns an error for each section of a view that has no sink. file is the name of the configuration
+// file.
 func (names Names) MissingSinks(v *views.View, file string) error {
 	if slices.Contains(names, Postgres) {
 		return nil

@@ -28,8 +28,8 @@ type Sealing struct {
 	recorded bool // the control store has the ID of Keys
 }
 
-// openSealing opens the keys that the configuration names. If their folder is an older copy, it destroys the keys of erased
-// subjects again, because not even a reader may use them.
+// openSealing opens the keys that the configuration names. If their folder is an older copy, it destroys the keys of
+// erased subjects again, because not even a reader may use them.
 func openSealing(ctx context.Context, s *Stores) error {
 	s.Sealing.Schemas = s.Registry
 	c := s.cfg.Privacy

@@ -1,5 +1,5 @@
-// Package stores opens what a deployment has stored: control store, registry, dead letters, keys, journal, mirror, archive
-// and sinks. The daemon and all commands open them with Open.
+// Package stores opens what a deployment has stored: control store, registry, dead letters, keys, journal, mirror,
+// archive and sinks. The daemon and all commands open them with Open.
 //
 // Open changes nothing in an existing deployment, so a process can open the stores before it becomes their writer. A
 // local folder only recovers as it does after any crash. The writer then calls Migrate and OpenJournal. Everything that
