@@ -104,6 +104,9 @@ func ListKeys(ctx context.Context, s Store, prefix string, visit func(key string
 	return s.List(ctx, prefix, func(key string, _ []byte) error { return visit(key) })
 }
 
+// deletesPerWrite is how many keys DeleteAll removes with one durable write.
+const deletesPerWrite = 1000
+
 // DeleteAll removes every value whose key begins with prefix. If it is interrupted, it may have removed some.
 func DeleteAll(ctx context.Context, s Store, prefix string) error {
 	var keys []string
@@ -114,8 +117,12 @@ func DeleteAll(ctx context.Context, s Store, prefix string) error {
 	if err != nil {
 		return err
 	}
-	for _, key := range keys {
-		if err := s.Delete(ctx, key); err != nil {
+	for some := range slices.Chunk(keys, deletesPerWrite) {
+		ops := make([]Op, len(some))
+		for i, key := range some {
+			ops[i] = Op{Key: key, Delete: true}
+		}
+		if err := Apply(ctx, s, ops...); err != nil {
 			return err
 		}
 	}

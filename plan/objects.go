@@ -110,6 +110,7 @@ func (p *Plan) objects(deployed, wanted *Deployment) {
 	for i := range wanted.Objects {
 		next := &wanted.Objects[i]
 		switch was := deployed.object(next.Name); {
+		case next.Kept: // wanted was derived from what is deployed
 		case was == nil && isRemoved(next.Succeeds):
 			successors[next.Succeeds] = next.Name
 			added = append(added, ObjectChange{Name: next.Name, Action: Add, Summary: "added; it continues the work of " + next.Succeeds})

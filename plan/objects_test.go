@@ -51,6 +51,9 @@ Warning: queue mail is not configured any more, so it is removed: its unacknowle
 	if text, err := json.Marshal([]any{deployed, p}); err != nil || strings.Contains(string(text), "digest") {
 		t.Errorf("JSON has a digest of a secret: %s, %v", text, err)
 	}
+	if p := New(deployed, deployed, Options{}); !p.Empty() {
+		t.Errorf("without a change:\n%s", p.Text())
+	}
 	if got := New(deployed, wanted, Options{KeepData: true}).Text(); strings.Contains(got, "deleted") || !strings.Contains(got, "removed; its data is kept") {
 		t.Errorf("with KeepData:\n%s", got)
 	}
