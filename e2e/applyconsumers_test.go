@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -40,7 +42,11 @@ func (f *jobFlow) note(consumer, subject string) {
 }
 
 // ServeHTTP receives the events of the consumer that the path names.
-func (f *jobFlow) ServeHTTP(_ http.ResponseWriter, r *http.Request) {
+func (f *jobFlow) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/refused" {
+		w.WriteHeader(http.StatusBadRequest)
+		return
+	}
 	var e struct{ Subject string }
 	if body, err := io.ReadAll(r.Body); err == nil && json.Unmarshal(body, &e) == nil { // otherwise it was abandoned
 		f.note(r.URL.Path[1:], e.Subject)
@@ -130,14 +136,25 @@ events:
 
 	const both = "public.jobs, public.notes"
 	notes := relay("notes", "types: [notes.*], from: existing", "")
-	configure(both, relay("hook", jobs, ", secret_headers: {token: first-secret}"), notes, `work: {`+jobs+`, queue: {key: "'all'"}}`)
+	token := filepath.Join(t.TempDir(), "token")
+	hook := func(secret string) string {
+		if err := os.WriteFile(token, []byte(secret), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return relay("hook", jobs, `, secret_headers: {token: "${file:`+token+`}"}`)
+	}
+	configure(both, hook("first-secret"), notes, `work: {`+jobs+`, queue: {key: "'all'"}}`)
 	in.want(t, 0, "+ queue.work", "check")
 	in.want(t, 0, "+ relay.hook", "apply")
 	first := f.written.Load() + 2 // the next one may be committed already
 	in.want(t, 0, "Done", "apply", "--wait")
+	if t.Failed() {
+		return
+	}
 	worked := make(chan error, 1)
 	running.Go(func() { worked <- f.work(ctx, c, "work") })
 	f.reaches("hook", first, soon())
+	f.reaches("notes", 1, 2)
 	in.database.Exec("INSERT INTO notes VALUES (3)")
 	f.reaches("notes", 1, 3)
 
@@ -146,8 +163,8 @@ events:
 		t.Errorf("apply of an invalid configuration exits with %d: %s", code, errs)
 	}
 
-	configure(both, relay("hook", jobs, ", secret_headers: {token: other-secret}"), notes, `work: {`+jobs+`, queue: {key: "'all'", lease: 2m}}`,
-		"idle: {queue: {}}")
+	configure(both, hook("other-secret"), notes, `work: {`+jobs+`, queue: {key: "'all'", lease: 2m}}`,
+		"idle: {queue: {}}", relay("refused", jobs, ""))
 	code, out, errs := in.run("apply", "--wait")
 	if code != 0 || !mentions(out, "~ relay.hook", "secret_headers.token: a hidden part has changed", "queue.lease: 2m") ||
 		mentions(out, "-secret") || mentions(out, "steady") || mentions(out, "restart") {
@@ -157,8 +174,10 @@ events:
 	f.reaches("hook", first, last)
 	f.reaches("work", first, last)
 	in.want(t, 0, "Nothing to do", "apply", "--wait")
+	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/deadletters", "relay.refused") })
 
 	configure("public.jobs")
+	in.want(t, 0, "lanternist deadletters discard --projector relay.refused", "apply", "--dry-run")
 	in.want(t, 0, "unacknowledged messages", "apply", "--dry-run")
 	in.want(t, 0, "- queue.idle", "check")
 	d.signal(syscall.SIGHUP)
@@ -166,9 +185,11 @@ events:
 		t.Errorf("the worker has ended with: %v", err)
 	}
 	in.want(t, 0, "Done", "apply", "--wait")
-	for _, gone := range []string{"relay.hook", "relay.notes", "queue.work", "lanternist_queue_"} {
-		if strings.Contains(in.metrics(), gone) || in.shows("/v1/status", gone) == nil {
-			t.Errorf("metrics or status still have %s", gone)
+	in.want(t, 0, "relay.refused", "deadletters", "list")
+	in.want(t, 0, "", "deadletters", "discard", "--projector", "relay.refused", "--yes")
+	for _, gone := range []string{"relay.refused", "relay.hook", "relay.notes", "queue.work", "lanternist_queue_"} {
+		if strings.Contains(in.metrics(), gone) {
+			t.Errorf("the metrics still have %s", gone)
 		}
 	}
 	last = soon()

@@ -90,7 +90,7 @@ type deploymentOutput struct {
 
 type applyInput struct {
 	DryRun   bool `query:"dry_run" doc:"Only return the plan, and change nothing."`
-	KeepData bool `query:"keep_data" doc:"Keep the documents of removed views in the sinks, and the positions, messages and dead letters of removed relays and queues."`
+	KeepData bool `query:"keep_data" doc:"Keep the documents of removed views in the sinks, and the positions and messages of removed relays and queues."`
 
 	AllowMissing bool `query:"allow_missing" doc:"Promote new generations even if they lack documents of the live ones because these are dead letters."`
 }

@@ -32,7 +32,7 @@ func LostBacklogs(deployed, wanted []Consumer) (warnings []string) {
 			lost = fmt.Sprintf("its unacknowledged messages (%d) are deleted, and %s", c.Messages, lost)
 		}
 		if c.Letters > 0 {
-			lost = fmt.Sprintf("its dead letters (%d) are deleted, and %s", c.Letters, lost)
+			lost = fmt.Sprintf("its dead letters (%d) can no longer be redriven, and %s", c.Letters, lost)
 		}
 		text := fmt.Sprintf("%s %s is not configured any more, so it is removed: %s", kind, name, lost)
 		for _, next := range wanted {

@@ -12,7 +12,7 @@ import (
 type Object struct {
 	Name     string    `json:"name" doc:"The kind and the name, such as relay.hook."`
 	Settings []Setting `json:"settings" doc:"What the object is built from. Secrets are masked. Null if that is not known."`
-	Backlog  Backlog   `json:"backlog,omitzero" doc:"What a removal would delete."`
+	Backlog  Backlog   `json:"backlog,omitzero" doc:"The work that a removal would end."`
 	Kept     bool      `json:"kept,omitempty" doc:"The object was removed, and its data was kept."`
 	// Secrets has digests of what Settings do not show, by the names of the settings. It is nil if they are not known.
 	Secrets map[string]string `json:"-"`
@@ -26,7 +26,7 @@ type Object struct {
 type Backlog struct {
 	Events   int64  `json:"events,omitempty" doc:"At least this many events of the journal were not read yet."`
 	Messages int    `json:"messages,omitempty" doc:"Unacknowledged messages of a queue, with its dead letters."`
-	Letters  int    `json:"letters,omitempty" doc:"Dead letters."`
+	Letters  int    `json:"letters,omitempty" doc:"Dead letters. A removal does not delete them."`
 	Note     string `json:"note,omitempty" doc:"Other work, in words."`
 }
 
@@ -143,8 +143,11 @@ func (p *Plan) objects(deployed, wanted *Deployment) {
 // removal returns the change that removes an object. successor is "" if no object continues its work.
 func (p *Plan) removal(was Object, successor string) ObjectChange {
 	c := ObjectChange{Name: was.Name, Action: Remove, Deletes: was.Backlog, Summary: "removed"}
+	c.Deletes.Letters = 0
 	if successor != "" {
-		c.Deletes.Events, c.Deletes.Messages = 0, 0
+		if c.Deletes = (Backlog{}); was.Backlog.Messages > 0 && was.Backlog.Letters > 0 {
+			c.Deletes.Note = "the messages that wait behind its dead letters"
+		}
 		c.Summary = "replaced by " + successor
 	}
 	if p.KeepData {
@@ -152,6 +155,9 @@ func (p *Plan) removal(was Object, successor string) ObjectChange {
 	}
 	if lost := c.Deletes.text(); lost != "" {
 		c.Summary += "; deleted: " + lost
+	}
+	if n := was.Backlog.Letters; n > 0 && !p.KeepData {
+		c.Summary += fmt.Sprintf("; its dead letters (%d) stay until you run: lanternist deadletters discard --projector %s", n, was.Name)
 	}
 	return c
 }
@@ -168,7 +174,6 @@ func (b Backlog) text() string {
 	}
 	count(b.Events, "at least ", "unread event")
 	count(int64(b.Messages), "", "unacknowledged message")
-	count(int64(b.Letters), "", "dead letter")
 	if b.Note != "" {
 		parts = append(parts, b.Note)
 	}

@@ -36,8 +36,8 @@ func TestPlanOfObjects(t *testing.T) {
   ~ relay.partner  changed; it continues where it is
       ~ events.consumers.partner.to.secret: a hidden part has changed
       + projectors.overrides.relay.partner.max_attempts: 5
-  - queue.mail     removed; deleted: at least 3 unread events, 12 unacknowledged messages, 1 dead letter
-  - queue.turns    replaced by relay.turns; deleted: 2 dead letters
+  - queue.mail     removed; deleted: at least 3 unread events, 12 unacknowledged messages; its dead letters (1) stay until you run: lanternist deadletters discard --projector queue.mail
+  - queue.turns    replaced by relay.turns; deleted: the messages that wait behind its dead letters; its dead letters (2) stay until you run: lanternist deadletters discard --projector queue.turns
 
 Settings that need a restart
   ! projectors.overrides.audit.max_attempts  5 (now: nothing)

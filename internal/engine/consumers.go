@@ -11,7 +11,6 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
@@ -218,11 +217,9 @@ func (c *consumerObjects) stored(ctx context.Context, prefix string) ([]string, 
 	return names, errors.Join(err, errSending)
 }
 
-// forget deletes the dead letters, the messages, the request for existing rows and the checkpoint of a relay or a queue.
+// forget deletes the messages, the request for existing rows and the checkpoint of a relay or a queue. Dead letters
+// stay until a person discards them, because they may be the only copies of their events.
 func (c *consumerObjects) forget(ctx context.Context, projector string) error {
-	if _, err := c.Letters.DiscardAll(ctx, deadletter.Filter{Projector: projector}, nil, nil); err != nil {
-		return err
-	}
 	if name, ok := strings.CutPrefix(projector, queue.Prefix); ok {
 		if err := queue.Forget(ctx, c.Control, name); err != nil {
 			return err

@@ -38,6 +38,7 @@ type consumerModel struct {
 	*model
 	hooks     *httptest.Server
 	published int
+	loaded    map[string]*config.Config // by the text of the file
 
 	receiving sync.Mutex
 	received  map[string][]int // by name of consumer, the events that its webhook or its workers have got
@@ -45,7 +46,7 @@ type consumerModel struct {
 }
 
 func newConsumerModel(m *model) *consumerModel {
-	c := &consumerModel{model: m, received: map[string][]int{}, rows: map[string]int{}}
+	c := &consumerModel{model: m, loaded: map[string]*config.Config{}, received: map[string][]int{}, rows: map[string]int{}}
 	c.hooks = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, err := io.Copy(io.Discard, r.Body)
 		switch {
@@ -103,8 +104,11 @@ func (m *consumerModel) load(t modelConsumers) *config.Config {
 	m.t.Helper()
 	text := "source: {url: 'postgres://source.invalid/shop', tables: [public.a]}\n" +
 		"projectors: {max_attempts: 1, backoff_first: 1ms}\nevents:\n  consumers:\n    reader: {}\n"
-	for name, settings := range t.consumers {
-		text += "    " + name + ": " + strings.ReplaceAll(settings, "HOOK", m.hooks.URL+"/"+name) + "\n"
+	for _, name := range slices.Sorted(maps.Keys(t.consumers)) {
+		text += "    " + name + ": " + strings.ReplaceAll(t.consumers[name], "HOOK", m.hooks.URL+"/"+name) + "\n"
+	}
+	if cfg := m.loaded[text]; cfg != nil {
+		return cfg
 	}
 	file := filepath.Join(filepath.Dir(m.cfg.File), "consumers.yaml")
 	m.check(os.WriteFile(file, []byte(text), 0o600))
@@ -112,6 +116,7 @@ func (m *consumerModel) load(t modelConsumers) *config.Config {
 	if err != nil {
 		m.t.Fatal(err)
 	}
+	m.loaded[text] = cfg
 	return cfg
 }
 
@@ -224,8 +229,8 @@ func (m *consumerModel) delivered(p *modelDaemon, consumer string, oldest, from 
 	}
 }
 
-// onlyHas waits until the state, the control store, the dead letters and the journal know of no other relays and queues
-// than those of a configuration.
+// onlyHas waits until the state, the control store and the journal know of no other relays and queues than those
+// of a configuration.
 func (m *consumerModel) onlyHas(p *modelDaemon, t modelConsumers) {
 	m.t.Helper()
 	cfg := m.load(t)
@@ -238,10 +243,6 @@ func (m *consumerModel) onlyHas(p *modelDaemon, t modelConsumers) {
 			}
 		}
 		names = slices.AppendSeq(names, maps.Keys(m.journal.Stats(p.ctx).Readers))
-		depths, err := m.letters.Depths(p.ctx)
-		for _, d := range depths {
-			names = append(names, d.Projector)
-		}
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		for key := range m.control {
@@ -258,6 +259,6 @@ func (m *consumerModel) onlyHas(p *modelDaemon, t modelConsumers) {
 				return fmt.Errorf("something of %s is left", name)
 			}
 		}
-		return err
+		return nil
 	})
 }

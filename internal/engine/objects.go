@@ -31,15 +31,28 @@ type objectIntent struct {
 	Journal string       `json:"journal,omitempty"`
 }
 
+// storedIntent is the stored form of an objectIntent.
+type storedIntent struct {
+	Format int `json:"format"`
+	objectIntent
+}
+
+// intentFormat is the present format of storedIntent.
+const intentFormat = 1
+
 // readIntents returns the stored intents by the names of their objects.
 func readIntents(ctx context.Context, store control.Store) (map[string]objectIntent, error) {
 	all := map[string]objectIntent{}
 	err := store.List(ctx, objectIntents, func(key string, value []byte) error {
-		var intent objectIntent
-		if err := json.Unmarshal(value, &intent); err != nil {
+		var stored storedIntent
+		err := json.Unmarshal(value, &stored)
+		if stored.Format > intentFormat {
+			return fmt.Errorf("%s has format %d, and this version reads %d; run the version that wrote it, or a later one", key, stored.Format, intentFormat)
+		}
+		if err != nil {
 			return fmt.Errorf("read %s: %w", key, err)
 		}
-		all[strings.TrimPrefix(key, objectIntents)] = intent
+		all[strings.TrimPrefix(key, objectIntents)] = stored.objectIntent
 		return nil
 	})
 	return all, err
@@ -225,7 +238,7 @@ const storeIntentsTimeout = time.Minute
 func (s *objectSet) storeIntents(ctx context.Context, objects ...deployedObject) error {
 	var ops []control.Op
 	for _, o := range objects {
-		value, err := json.Marshal(o.intent)
+		value, err := json.Marshal(storedIntent{intentFormat, o.intent})
 		if err != nil {
 			return err
 		}

@@ -98,14 +98,17 @@ func (m *consumerModel) crashWhileChanging(p *modelDaemon, by string, killAt int
 	}
 	p.await(func() error {
 		m.check(m.work(p.ctx, p.queueOf("rows")))
-		if m.receiving.Lock(); m.rows["rows"] < modelRows {
-			defer m.receiving.Unlock()
+		m.receiving.Lock()
+		defer m.receiving.Unlock()
+		if m.rows["rows"] < modelRows {
 			return errors.New("existing rows are missing")
 		}
-		m.receiving.Unlock()
 		return nil
 	})
 	m.onlyHas(p, secondConsumers)
+	if n, err := m.letters.DiscardAll(p.ctx, deadletter.Filter{Projector: "relay.gone"}, nil, nil); err != nil || n == 0 {
+		m.t.Errorf("the removed relay has lost its dead letters: %v", err)
+	}
 	return p, killed
 }
 

@@ -116,15 +116,31 @@ func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (op
 	return &instance{
 		projector: r, value: &openConsumer{sender: sender}, release: sender.Close,
 		tasks: []func(context.Context){func(ctx context.Context) { c.serveStream(ctx, spec.projector, r.Serve) }},
-		close: func() error {
-			r.relay.Wait()
-			return target.Close()
-		},
+		close: func() error { return closeRelay(r.relay, target) },
 		backlog: func() plan.Backlog {
 			status := r.Status()
 			return plan.Backlog{Events: status.LagEvents, Letters: status.Parked}
 		},
 	}, nil
+}
+
+// relayRequestsWait is how long canceled requests have to end before their target is closed under them.
+const relayRequestsWait = 5 * time.Second
+
+// closeRelay closes the target of a relay whose context has ended. It returns when no request is open.
+func closeRelay(r *relay.Relay, target relay.Target) error {
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		r.Wait()
+	}()
+	select {
+	case <-ended:
+	case <-time.After(relayRequestsWait):
+	}
+	err := target.Close()
+	<-ended
+	return err
 }
 
 // warningsOf returns the settings that a target accepts although they have no effect.
