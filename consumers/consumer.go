@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -48,7 +47,7 @@ type Consumer struct {
 	replace  context.CancelFunc
 }
 
-func newConsumer(name string, cfg Config, registry *contracts.Registry) (*Consumer, error) {
+func newConsumer(name string, cfg Config, registry *contracts.Registry) (*Consumer, []error) {
 	cfg.Mode = cmp.Or(cfg.Mode, State)
 	c := &Consumer{name: name, cfg: cfg, registry: registry, seen: &deliveries{types: map[string]Seen{}}}
 	c.current, c.replace = context.WithCancel(context.Background())
@@ -70,7 +69,7 @@ func newConsumer(name string, cfg Config, registry *contracts.Registry) (*Consum
 			errs = append(errs, err)
 		}
 	}
-	return c, errors.Join(errs...)
+	return c, errs
 }
 
 // Name is the consumer's name.

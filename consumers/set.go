@@ -31,8 +31,8 @@ func New(configs map[string]Config, registry *contracts.Registry) (*Set, error) 
 	s := &Set{byName: map[string]*Consumer{}}
 	var errs []error
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
-		c, err := newConsumer(name, configs[name], registry)
-		if err != nil {
+		c, problems := newConsumer(name, configs[name], registry)
+		for _, err := range problems { // each names the consumer, because they are shown one by one
 			errs = append(errs, fmt.Errorf("consumer %s: %w", name, err))
 		}
 		s.byName[name] = c
