@@ -44,7 +44,8 @@ func TestStreamProjector(t *testing.T) {
 	t.Cleanup(func() { must(t, store.Close()) })
 	p, err := stream.New(stream.Config{Name: "relay"}, r, stream.Parts{Journal: w.journal, Control: store, Letters: w.letters}, quiet)
 	must(t, err)
-	w.server.views.streams = []Replayer{p}
+	streams := []Replayer{p}
+	w.server.views.objects = func() Objects { return Objects{Streams: streams} }
 	appendOrders(t, w, 5)
 	all := allEvents(t, w, "")
 	w.get("/readyz").want(t, 200) // although it does not run
