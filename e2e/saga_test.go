@@ -83,7 +83,7 @@ func TestSagaDefinitionChanges(t *testing.T) {
 	renamed := strings.ReplaceAll(processtest.Examples(), "waiting_for_inventory", "picking")
 	moved := []byte(renamed + "moved: {waiting_for_inventory: picking}\n")
 	s.write("processes/examples.yaml", moved)
-	says(true, "process order_fulfilment", "apply")
+	says(true, "process.order_fulfilment", "apply", "--dry-run")
 	s.write("processes/examples.yaml", []byte(renamed))
 	const refusal = "would strand 2 instances (1, 2)"
 	says(false, refusal, "check")

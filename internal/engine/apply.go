@@ -51,9 +51,12 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 	return r.finishApply(ctx, progress)
 }
 
-// setTarget compiles the views of a configuration with the present tables, and makes them and the names of the tables
-// the target. The caller holds lockViews.
+// setTarget adds and changes the wanted folds. Then it compiles the views of a configuration with the present tables, and
+// makes them and the names of the tables the target. The caller holds lockViews.
 func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) error {
+	if err := putFolds(ctx, r.host, func() { r.pauses.update() }); err != nil {
+		return err
+	}
 	now := r.state.get()
 	tables := now.tables
 	compiled, err := views.Compile(t.defs, tables.of(t.names))

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
 )
 
 // The kinds of httpapi.Step.
@@ -188,13 +189,16 @@ func (a *applyProgress) addLetters(ctx context.Context) (err error) {
 	return nil
 }
 
-// filling reports whether a new table is being loaded, or a new projector has no documents yet. The error names the new
+// filling reports whether a new table or fold is being loaded, or a new projector has no documents yet. The error names the new
 // projectors that have stopped without documents.
 func (a *applyProgress) filling() (bool, error) {
 	for _, t := range a.plan.Tables {
 		if t.Action == plan.Add && !a.stores.Mirror.Loaded(t.OID) {
 			return true, nil
 		}
+	}
+	if slices.ContainsFunc(a.state.get().tables.ofFolds(), func(s *row.Schema) bool { return isFoldFilling(a.plan, s, a.stores.Mirror) }) {
+		return true, nil
 	}
 	var errs []error
 	failures := a.steps.failures()

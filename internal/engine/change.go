@@ -91,26 +91,25 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		return nil, problems
 	}
 	sinks.AddSections(&merged, cfg)
-	compiled, err := CompileViews(&merged, defs, slices.Concat(tables, n.state.get().tables.ofFolds()))
+	objects, err := n.host.objects.wanted(ctx, objectTarget{cfg: adopted, file: cfg, tables: tables, now: now})
+	add(err)
+	compiled, err := CompileViews(&merged, defs, slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects))))
 	add(err)
 	add(CheckOverrides(cfg, compiled))
 	add(n.host.past.checkNames(compiled))
-	add(n.foldsChanged(cfg, tables))
-	restart, err := n.host.changedProcesses(ctx, cfg)
-	add(err)
-	objects, err := n.host.objects.wanted(ctx, objectTarget{cfg: adopted, file: cfg, tables: tables, now: now})
-	add(err)
 	if len(problems) > 0 {
 		return nil, problems
 	}
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
+		wanted.Objects = describeDefinitions(objects)
 		wanted.Settings, err = settings(cfg)
 		add(err)
 	}
 	hidden, err := running.HiddenChanges(cfg)
 	add(err)
+	var restart []plan.SettingChange
 	for _, s := range hidden {
 		restart = append(restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}

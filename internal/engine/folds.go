@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/folds"
-	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/mirror"
@@ -91,20 +90,8 @@ func (d *Deployment) openFolds(ctx context.Context) error {
 	return nil
 }
 
-// deriver returns the ingest.Deriver that computes folds for the pump, or nil without folds.
-func (d *Deployment) deriver() ingest.Deriver {
-	if len(d.state.get().tables.ofFolds()) == 0 {
-		return nil
-	}
-	return d.folds
-}
-
 // runFolds builds the folds that are incomplete.
 func (n *Daemon) runFolds(ctx context.Context) error {
-	if len(n.state.get().tables.ofFolds()) == 0 {
-		<-ctx.Done()
-		return context.Cause(ctx)
-	}
 	return n.folds.Run(ctx, n.capture.Pump.Do, func(ctx context.Context, lsn pglogrepl.LSN) (pglogrepl.LSN, error) {
 		after, err := cdc.PositionAfter(ctx, n.source.Config(), lsn)
 		n.capture.Reader.RequestPosition(after)
@@ -135,20 +122,4 @@ func foldsOf(list []*views.View) (used []plan.Table) {
 		}
 	}
 	return used
-}
-
-// foldsChanged refuses a configuration with other folds than at the start, because views could use folds that do not
-// exist.
-func (n *Daemon) foldsChanged(next *config.Config, tables []*row.Schema) error {
-	declared, err := DeclaredFolds(next, n.contracts, tables)
-	if err != nil {
-		return err
-	}
-	if !n.folds.Are(declared) {
-		if len(next.Events.Processes)+len(n.cfg.Events.Processes) > 0 {
-			return next.Problem("events", "folds, or the names or columns of processes, were changed, which needs a restart")
-		}
-		return next.Problem("events.folds", "folds were changed, which needs a restart")
-	}
-	return nil
 }

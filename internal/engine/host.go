@@ -7,6 +7,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/tracing"
@@ -34,6 +35,7 @@ type host struct {
 	thisSource func() cdc.Config       // for queries to the known server only
 	deployed   func() *plan.Deployment // what is deployed now
 	consumers  *consumers.Set
+	folds      *folds.Set
 	rules      *eventRules
 	objects    *objectSet
 

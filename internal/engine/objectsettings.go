@@ -44,6 +44,17 @@ func describeWanted(cfg *config.Config) ([]plan.Object, error) {
 	return all, errors.Join(errs...)
 }
 
+// describeDefinitions returns wanted objects, ordered by name. Unlike describeWanted, it has the folds with the contracts
+// of the start.
+func describeDefinitions(wanted []deployedObject) []plan.Object {
+	all := []plan.Object{}
+	for _, o := range wanted {
+		all = append(all, o.wanted.Object)
+	}
+	slices.SortFunc(all, func(a, b plan.Object) int { return strings.Compare(a.Name, b.Name) })
+	return all
+}
+
 // adoptSettings returns a copy of the configuration of a state with those settings of next that belong to objects.
 func adoptSettings(now *state, next *config.Config) *config.Config {
 	merged := *now.config

@@ -2,9 +2,7 @@ package engine
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -13,75 +11,38 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
-	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// deployedProcesses returns the hashes of the processes of the last start, by name.
-func (h *host) deployedProcesses(ctx context.Context) (map[string]string, error) {
-	hashes := map[string]string{}
-	return hashes, h.Control.List(ctx, processRecords, func(key string, value []byte) error {
-		var r processRecord
-		err := json.Unmarshal(value, &r)
-		hashes[strings.TrimPrefix(key, processRecords)] = r.Definition
-		return err
-	})
-}
-
-// admitProcesses refuses processes that cannot run or would strand instances. It returns the deployed processes that
-// the executor does not have.
-func (h *host) admitProcesses(ctx context.Context, x *executor.Executor) (removed []string, err error) {
+// admitProcesses refuses processes that cannot run, and a configuration that would strand instances. deployed has the
+// names of the processes that may have instances.
+func admitProcesses(ctx context.Context, cfg *config.Config, wanted []*process.Process, deployed []string) error {
 	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
-	deployed, err := h.deployedProcesses(ctx)
+	x, err := newExecutor(cfg, executor.Config{Processes: wanted, Services: executorServices(cfg)}, Quiet)
 	if err != nil {
-		return nil, err
+		return badinput.Mark(err)
 	}
+	defer x.Pool().Close()
 	problems, err := x.Check(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for name := range deployed {
+	for _, name := range deployed {
 		if x.Process(name) != nil {
 			continue
 		}
-		active, err := x.Active(ctx, name)
+		some, err := x.CheckRemoval(ctx, name)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		if removed = append(removed, name); active.Count > 0 {
-			problems = append(problems, fmt.Errorf("the process %s is not configured any more, which would strand %v; "+
-				"keep it until they have ended, or cancel them first", name, active))
-		}
+		problems = append(problems, some...)
 	}
 	if problems != nil {
-		return nil, badinput.Mark(errors.Join(problems...))
+		return badinput.Mark(errors.Join(problems...))
 	}
-	return removed, nil
-}
-
-// changedProcesses refuses a configuration that would strand instances. It returns the changed definitions, which wait
-// for a restart as settings do.
-func (h *host) changedProcesses(ctx context.Context, next *config.Config) (changed []plan.SettingChange, err error) {
-	if _, invalid := DeclaredProcesses(next); invalid != nil || next.Events.Store.URL.IsZero() {
-		return nil, nil // DeclaredFolds reports it
-	}
-	x, err := newExecutor(next, nil, Quiet)
-	if err != nil {
-		return nil, err
-	}
-	defer x.Pool().Close()
-	if _, err := h.admitProcesses(ctx, x); err != nil {
-		return nil, err
-	}
-	deployed, err := h.deployedProcesses(ctx)
-	for _, p := range x.Processes() {
-		if deployed[p.Name] != p.Hash() {
-			changed = append(changed, plan.SettingChange{Name: "process " + p.Name, Deployed: deployed[p.Name], Configured: p.Hash()})
-		}
-	}
-	return changed, err
+	return nil
 }
 
 // checkProcessStore returns what keeps the processes from running on the event store's database.
@@ -89,7 +50,7 @@ func checkProcessStore(ctx context.Context, cfg *config.Config) error {
 	if len(cfg.Events.Processes) == 0 {
 		return nil
 	}
-	x, err := newExecutor(cfg, nil, Quiet)
+	x, err := newChecker(cfg)
 	if err != nil {
 		return err
 	}
@@ -105,7 +66,7 @@ func checkProcesses(ctx context.Context, cfg *config.Config) (problems []Problem
 	}
 	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
-	x, err := newExecutor(cfg, nil, Quiet)
+	x, err := newChecker(cfg)
 	if err != nil {
 		return nil // CheckEventStore reports it
 	}

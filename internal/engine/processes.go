@@ -21,7 +21,15 @@ import (
 // processPrefix begins the names of the projectors of processes.
 const processPrefix = "process."
 
-func processKind() kind { return kind{open: openProcesses, names: processNames, check: checkProcesses} }
+// processKind has the processes, and the services that they call.
+func processKind() kind {
+	return kind{
+		open: openProcesses, names: processNames, check: checkProcesses, describe: describeProcesses,
+		adopt: func(running, next *config.Config) {
+			running.Events.Processes, running.Processes = next.Events.Processes, next.Processes
+		},
+	}
+}
 
 // DeclaredProcesses returns the valid processes of the configuration, and the errors of all others.
 func DeclaredProcesses(cfg *config.Config) (all []*process.Process, err error) {
@@ -76,10 +84,8 @@ func processNames(cfg *config.Config) (names []string) {
 	return names
 }
 
-// newExecutor returns an executor of the valid processes, without connecting. The caller must close its pool. rows may
-// be nil if the executor makes no calls.
-func newExecutor(cfg *config.Config, rows executor.ReadRows, log *slog.Logger) (*executor.Executor, error) {
-	all, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
+// executorServices returns the services of a configuration, by name.
+func executorServices(cfg *config.Config) map[string]executor.Service {
 	services := map[string]executor.Service{}
 	for name, s := range cfg.Processes.Services {
 		headers := map[string]string{}
@@ -90,44 +96,43 @@ func newExecutor(cfg *config.Config, rows executor.ReadRows, log *slog.Logger) (
 			URL: s.URL.Reveal(), Headers: headers, Timeout: s.Timeout.D(), Concurrency: s.Concurrency, IdempotencyHeader: s.IdempotencyHeader,
 		}
 	}
+	return services
+}
+
+// newExecutor returns an executor on the event store of a configuration, without connecting. The caller must close its
+// pool.
+func newExecutor(cfg *config.Config, with executor.Config, log *slog.Logger) (*executor.Executor, error) {
 	wider := *cfg
 	wider.Events.Store.Connections += 4 // so that slow SQL steps delay neither decisions nor timers
 	pool, err := eventStorePool(&wider)
 	if err != nil {
 		return nil, err
 	}
-	return executor.New(executor.Config{Processes: all, Services: services, SQLConcurrency: cfg.Events.Store.Connections, Rows: rows}, pool, log), nil
+	with.SQLConcurrency = cfg.Events.Store.Connections
+	return executor.New(with, pool, log), nil
 }
 
-// openProcesses opens the executor and a projector for each process. Without processes, the executor serves locks.
-func openProcesses(ctx context.Context, h *host) (s service, err error) {
-	if h.cfg.Events.Store.URL.IsZero() {
+// newChecker returns an executor of the valid processes that is only used to check them. The caller must close its pool.
+func newChecker(cfg *config.Config) (*executor.Executor, error) {
+	all, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
+	return newExecutor(cfg, executor.Config{Processes: all, Services: executorServices(cfg)}, Quiet)
+}
+
+// openProcesses opens the executor, to which the objects add processes and services. Without them, it serves locks.
+func openProcesses(_ context.Context, h *host) (s service, err error) {
+	objects := &processObjects{host: h, isStoreCaptured: func() bool { return eventStoreOf(h.state.get().tables.captured()) != nil }}
+	if s.objects = objects.kinds(); h.cfg.Events.Store.URL.IsZero() {
 		return s, nil
 	}
-	x, err := newExecutor(h.cfg, newProcessRows(h).read, h.log)
+	x, err := newExecutor(h.cfg, executor.Config{Rows: newProcessRows(h).read}, h.log)
 	if err != nil {
 		return s, badinput.Mark(err)
 	}
+	objects.executor = x
 	h.OnClose(func() error {
 		x.Pool().Close()
 		return nil
 	})
-	removed, err := h.admitProcesses(ctx, x)
-	if err != nil {
-		return s, err
-	}
-	for _, name := range removed {
-		if err := h.forgetProcess(ctx, name); err != nil {
-			return s, err
-		}
-	}
-	for _, p := range x.Processes() {
-		feed, err := openProcessFeed(ctx, h, p, x.Decider(p))
-		if err != nil {
-			return s, fmt.Errorf("process %s: %w", p.Name, err)
-		}
-		s.projectors, s.tasks = append(s.projectors, feed.projector), append(s.tasks, feed.run, feed.upgrade)
-	}
 	s.tasks = append(s.tasks, func(ctx context.Context) { h.serveStream(ctx, "processes", x.Run) })
 	s.expose = func(parts *httpapi.Parts) error {
 		return errors.Join(x.Register(parts.Metrics), exposeProcesses(h, x, parts))

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/process"
@@ -34,42 +35,42 @@ type processRecord struct {
 
 // processFeed hands the events of the journal to the decider of a process.
 type processFeed struct {
-	host       *host
-	process    *process.Process
-	decider    *executor.Decider
-	translator *domain.Translator
-	projector  *stream.Projector
-	record     processRecord
-	rewound    bool // the checkpoint was lost, so the projector begins with the oldest event
+	host            *host
+	isStoreCaptured func() bool
+	process         *process.Process
+	policy          config.Policy
+	wantedSince     time.Time // when the configuration with the process was read
+	decider         *executor.Decider
+	rewound         bool // the checkpoint was lost, so the projector begins with the oldest event
 
+	// These are set by open.
+	translator    *domain.Translator
+	projector     *stream.Projector
+	record        processRecord
 	storeHasRules bool // rules derive events from rows of the event store
 }
 
-func openProcessFeed(ctx context.Context, h *host, p *process.Process, d *executor.Decider) (f *processFeed, err error) {
-	f = &processFeed{host: h, process: p, decider: d}
-	if f.translator, err = NewTranslator(h.cfg, h.contracts, h.source, h.Journal, h.tablesNow); err != nil {
-		return nil, err
+// open stores the record and creates the projector. A new process begins after an offset.
+func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) {
+	h := f.host
+	if f.translator, err = h.newTranslator(); err != nil {
+		return err
 	}
-	events, err := declared(h.cfg)
-	if err != nil {
-		return nil, err
-	}
-	f.storeHasRules = slices.ContainsFunc(events.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
-	policy := h.cfg.Projectors.Policy(f.name())
-	cfg := stream.Config{Name: f.name(), Source: h.source, Backoff: backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()}}
+	f.storeHasRules = slices.ContainsFunc(h.rules.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
+	cfg := stream.Config{Name: f.name(), Source: h.source, Backoff: backoff.Config{Min: f.policy.BackoffFirst.D(), Max: f.policy.BackoffMax.D()}}
 	cfg.BatchEvents = 4000 // about one in five is an input
-	if err := f.position(ctx); err != nil {
-		return nil, err
+	if err := f.position(ctx, after); err != nil {
+		return err
 	}
 	f.projector, err = stream.New(cfg, f, stream.Parts{Journal: h.Journal, Control: h.Control, Mirror: h.Mirror}, h.log)
-	return f, err
+	return err
 }
 
 func (f *processFeed) name() string { return processPrefix + f.process.Name }
 
-// position determines where the projector begins. A new process begins at the end of the journal before ingest runs, so
-// that it misses no event that is committed after the start.
-func (f *processFeed) position(ctx context.Context) error {
+// position determines where the projector begins. If the event store is not captured yet, the journal will lack the
+// events until it is, so they are recovered.
+func (f *processFeed) position(ctx context.Context, after event.Offset) error {
 	h := f.host
 	value, known, err := h.Control.Get(ctx, processRecords+f.process.Name)
 	if err == nil && known {
@@ -86,12 +87,13 @@ func (f *processFeed) position(ctx context.Context) error {
 		return err
 	}
 	if f.record.Start != f.process.Start {
-		f.record.Start, f.record.Since = f.process.Start, time.Now().UTC()
+		f.record.Start, f.record.Since = f.process.Start, f.wantedSince
 	}
-	f.rewound = known && !continues
-	f.record.Definition, f.record.Recover = f.process.Hash(), f.record.Recover || f.rewound
+	lost := known && !continues
+	f.rewound = f.rewound || lost
+	f.record.Definition, f.record.Recover = f.process.Hash(), f.record.Recover || lost || !f.isStoreCaptured()
 	if !known && !continues && !f.process.FromBeginning {
-		if err := f.host.putStreamCheckpoint(ctx, f.name(), h.Journal.Head().Offset); err != nil {
+		if err := f.host.putStreamCheckpoint(ctx, f.name(), after); err != nil {
 			return err
 		}
 	}
@@ -104,11 +106,6 @@ func (f *processFeed) save(ctx context.Context) error {
 		return err
 	}
 	return f.host.Control.Put(ctx, processRecords+f.process.Name, value)
-}
-
-// forgetProcess removes what is stored about a process. If it is configured again, it begins as a new one.
-func (h *host) forgetProcess(ctx context.Context, name string) error {
-	return errors.Join(stream.Forget(ctx, h.Control, processPrefix+name), h.Control.Delete(ctx, processRecords+name))
 }
 
 // failoverCheckInterval is how often the timeline of the source is compared.
@@ -133,6 +130,9 @@ func (f *processFeed) run(ctx context.Context) {
 // recoverInputs reads the inputs from the event store if the journal has lost some, or a failover may have lost
 // decisions that the checkpoint covers.
 func (f *processFeed) recoverInputs(ctx context.Context) error {
+	if f.record.Recover && !f.isStoreCaptured() {
+		return errors.New("lanternist.events is not captured yet")
+	}
 	timeline, err := f.decider.Timeline(ctx)
 	if err != nil || timeline == f.record.Timeline && !f.record.Recover {
 		return err
@@ -189,7 +189,12 @@ func (f *processFeed) decide(ctx context.Context, events []event.Envelope) error
 	if (f.rewound || stream.Replaying(ctx)) && !f.process.FromBeginning {
 		events = slices.DeleteFunc(events, func(e event.Envelope) bool { return e.Type == f.process.Start && e.Time.Before(f.record.Since) })
 	}
-	return f.decider.Handle(ctx, events)
+	err := f.decider.Handle(ctx, events)
+	if errors.Is(err, executor.ErrRetired) { // the feed is about to stop, and its successor gets these events
+		<-ctx.Done()
+		return context.Cause(ctx)
+	}
+	return err
 }
 
 // skips reports whether an event is a row of the event store that the process does not read. Most rows are, and

@@ -21,6 +21,7 @@ var rules = []func(*reconciler, *state) []step{
 	(*reconciler).removeProjectors, // when all wanted projectors exist, and those of the view have documents
 	(*reconciler).retireRemoved,    // when the projector has stopped
 	(*reconciler).releaseTables,    // when no document is made of the tables
+	removeFolds,                    // when no process has the fold, and no document is made of its table
 	(*reconciler).forgetReplaced,   // when no document is made of the table
 	changeObjects,                  // when the object differs from its definition, and that is ready
 	runObjects,                     // when the object is open

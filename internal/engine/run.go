@@ -55,7 +55,7 @@ type Daemon struct {
 // newDaemon creates the parts that run, and starts none of them. The API closes the listener; if it is nil, the API
 // opens its own.
 func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
-	c, err := capture.New(d.source, d.state.get().tables.captured(), d.deriver())
+	c, err := capture.New(d.source, d.state.get().tables.captured(), d.folds)
 	if err != nil {
 		return nil, err
 	}
@@ -65,7 +65,7 @@ func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
 	}
 	n.reconciler.tables = c.Tables
 	d.host.past.source.keepalive = c.Reader.RequestKeepalive
-	d.host.pump, d.host.thisSource, d.host.deployed = c.Pump, d.source.PinnedConfig, n.Deployed
+	d.host.pump, d.host.folds, d.host.thisSource, d.host.deployed = c.Pump, d.folds, d.source.PinnedConfig, n.Deployed
 	if n.host.consumers, err = NewConsumers(d.cfg, d.contracts); err != nil {
 		return nil, badinput.Mark(err)
 	}

@@ -63,7 +63,7 @@ func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 		}
 	}
 	derived, err := DerivedTypes(a.stores.Registry, captured)
-	if len(a.cfg.Events.Processes) > 0 {
+	if len(instancesOf[*processFeed](a.state.get())) > 0 {
 		derived = append(derived, processfile.Listing()...)
 	}
 	return listing.Join(listing.Declared(a.contracts), derived, listing.BuiltIn()), err

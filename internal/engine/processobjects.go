@@ -1,0 +1,202 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/executor"
+	"github.com/lanternist/lanternist/plan"
+)
+
+// servicePrefix begins the names of the objects of the HTTP services that processes call.
+const servicePrefix = "service."
+
+// removedWithProcess is what the plan says that the removal of a process deletes.
+const removedWithProcess = "its position in the journal, but no event of its instances"
+
+// describeProcesses returns the objects of the services and the valid processes of a configuration.
+func describeProcesses(cfg *config.Config) (all []plan.Object, err error) {
+	var errs []error
+	for name := range cfg.Processes.Services {
+		o, err := describeService(cfg, name)
+		all, errs = append(all, o), append(errs, err)
+	}
+	declared, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
+	for _, p := range declared {
+		o, err := describeProcess(cfg, p)
+		all, errs = append(all, o), append(errs, err)
+	}
+	return all, errors.Join(errs...)
+}
+
+func describeService(cfg *config.Config, name string) (plan.Object, error) {
+	o, err := describeObject(cfg, servicePrefix+name, "processes.services."+name)
+	o.OnChange = "open calls end with the old settings"
+	return o, err
+}
+
+func describeProcess(cfg *config.Config, p *process.Process) (plan.Object, error) {
+	o, err := describeObject(cfg, processPrefix+p.Name)
+	o.Settings = append(o.Settings, plan.Setting{Name: "definition", Value: p.Hash()})
+	o.OnChange = "open instances continue with it"
+	o.Backlog.Note = removedWithProcess
+	return o, err
+}
+
+// processObjects adds processes and their services to one executor, and changes and removes them.
+type processObjects struct {
+	*host
+	executor *executor.Executor // nil without an event store
+	// isStoreCaptured reports whether the journal gets the events of the event store.
+	isStoreCaptured func() bool
+}
+
+// kinds returns the kinds of services and processes. Services come first, because processes wait for them.
+func (p *processObjects) kinds() []*objectKind {
+	return []*objectKind{
+		{name: strings.TrimSuffix(servicePrefix, "."), wanted: p.wantedServices},
+		{name: strings.TrimSuffix(processPrefix, "."), wanted: p.wanted, stored: p.stored, forget: p.forget, resumes: true},
+	}
+}
+
+func (p *processObjects) wantedServices(_ context.Context, t objectTarget) (all []*definition, err error) {
+	services := executorServices(t.cfg)
+	for _, name := range slices.Sorted(maps.Keys(services)) {
+		def := &definition{open: func(context.Context, opening) (*instance, error) {
+			if p.executor == nil {
+				return &instance{}, nil
+			}
+			p.executor.PutService(name, services[name])
+			return &instance{release: func() { p.executor.RemoveService(name) }}, nil
+		}}
+		if def.Object, err = describeService(t.cfg, name); err != nil {
+			return nil, err
+		}
+		all = append(all, def)
+	}
+	return all, nil
+}
+
+// wanted returns the processes of a configuration. It refuses those that cannot run, and changes that would strand
+// instances.
+func (p *processObjects) wanted(ctx context.Context, t objectTarget) (all []*definition, err error) {
+	declared, invalid := DeclaredProcesses(t.cfg)
+	if invalid != nil {
+		return nil, nil //nolint:nilerr // the kind of folds reports it
+	}
+	if p.executor == nil {
+		if t.file != nil && len(declared) > 0 && !t.file.Events.Store.URL.IsZero() { // otherwise the configuration is invalid
+			return nil, t.file.Problem("events.store.url", "processes need it, and it takes effect only at a start; restart the daemon")
+		}
+		return nil, nil
+	}
+	deployed, err := p.recorded(ctx)
+	if err != nil {
+		return nil, err
+	}
+	errs, since := []error{admitProcesses(ctx, t.cfg, declared, deployed)}, time.Now().UTC()
+	for _, one := range declared {
+		def := &definition{value: one, ready: func(now *state) bool { return hasServices(now, one) }}
+		def.open = func(ctx context.Context, o opening) (*instance, error) {
+			return p.open(ctx, &processFeed{
+				host: p.host, isStoreCaptured: p.isStoreCaptured, process: one, policy: t.cfg.Projectors.Policy(def.Name), wantedSince: since,
+			}, o)
+		}
+		if def.Object, err = describeProcess(t.cfg, one); err != nil {
+			return nil, err
+		}
+		if t.file != nil && t.changes(&def.Object) {
+			errs = append(errs, p.checkNewRules(t.file, one))
+		}
+		all = append(all, def)
+	}
+	return all, errors.Join(errs...)
+}
+
+// hasServices reports whether the services that a process calls have their wanted settings.
+func hasServices(now *state, p *process.Process) bool {
+	return !slices.ContainsFunc(p.Uses(), func(use process.Use) bool {
+		return use.Service != "" && !now.object(servicePrefix+use.Service).isCurrent()
+	})
+}
+
+// checkNewRules refuses a process that reads events which only the changed rules of file make. It would miss them until
+// the next start.
+func (p *processObjects) checkNewRules(file *config.Config, one *process.Process) error {
+	next, _ := declared(file) // "lanternist check" and the next start report the error
+	var errs []error
+	for _, typ := range one.Types() {
+		makes := func(r *domain.Rule) bool { return r.Event == typ }
+		if slices.ContainsFunc(next.Rules, makes) && !slices.ContainsFunc(p.rules.Rules, makes) {
+			errs = append(errs, one.Problemf(0, "%s reads %s, which a new rule makes. Rules take effect only at a start; "+
+				"restart the daemon, which also applies the other changes", one.Name, typ))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// open opens the feed of a process, and makes the executor use its definition.
+func (p *processObjects) open(ctx context.Context, feed *processFeed, o opening) (*instance, error) {
+	one := feed.process
+	if feed.decider = p.executor.Decider(one); o.previous != nil {
+		feed.rewound = o.previous.value.(*processFeed).rewound
+	}
+	if err := feed.open(ctx, o.after); err != nil {
+		return nil, fmt.Errorf("process %s: %w", one.Name, err)
+	}
+	p.executor.PutProcess(one)
+	return &instance{
+		projector: feed.projector, tasks: []func(context.Context){feed.run, feed.upgrade}, value: feed,
+		// An instance may have started, or entered a state, since the configuration was checked.
+		retire: func(ctx context.Context, next *definition) error {
+			if next == nil {
+				return feed.decider.Retire(ctx, nil)
+			}
+			return feed.decider.Retire(ctx, next.value.(*process.Process))
+		},
+		release: func() { p.executor.RemoveProcess(one.Name) },
+		backlog: func() plan.Backlog {
+			return plan.Backlog{Events: feed.projector.Status().LagEvents, Note: removedWithProcess}
+		},
+	}, nil
+}
+
+// recorded returns the names of the processes that have a record.
+func (p *processObjects) recorded(ctx context.Context) (names []string, err error) {
+	err = control.ListKeys(ctx, p.Control, processRecords, func(key string) error {
+		names = append(names, strings.TrimPrefix(key, processRecords))
+		return nil
+	})
+	return names, err
+}
+
+// stored returns the objects that have a record or a checkpoint. Without an event store it returns none, because
+// whether they have instances is not known.
+func (p *processObjects) stored(ctx context.Context) ([]string, error) {
+	if p.executor == nil {
+		return nil, nil
+	}
+	names, err := p.storedStreams(ctx, processPrefix)
+	recorded, errRecords := p.recorded(ctx)
+	for _, name := range recorded {
+		names = append(names, processPrefix+name)
+	}
+	return names, errors.Join(err, errRecords)
+}
+
+// forget removes what is stored about a process. If it is configured again, it begins as a new one. The record goes
+// first, because one without a checkpoint means that inputs were lost; a checkpoint alone is continued.
+func (p *processObjects) forget(ctx context.Context, object string) error {
+	return control.Apply(ctx, p.Control,
+		control.Op{Key: processRecords + strings.TrimPrefix(object, processPrefix), Delete: true},
+		control.Op{Key: streamCheckpoints + object, Delete: true})
+}
