@@ -13,7 +13,7 @@ import (
 )
 
 // Event streams are root and join of views. The views are compared with a copy of the source while events arrive, and
-// after their fold was changed without new events.
+// after their fold was changed by a restart and by apply.
 func TestFoldsAreTablesOfViews(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -68,6 +68,16 @@ func TestFoldsAreTablesOfViews(t *testing.T) {
 		return in.shows("/v1/views/customers/1", `"status":"done"`)
 	})
 	expect("customers/1", `{"name":"Eve","orders":[{"id":"1","status":"done"},{"id":"2","status":"placed"}]}`)
+
+	in.write("folds/orders.yaml", []byte(strings.ReplaceAll(fold, "'paid'", "'settled'")))
+	if code, stdout, stderr := in.run("apply", "--wait"); code != 0 || !strings.Contains(stdout, "fold.orders") {
+		t.Fatalf("apply exited with %d: %s%s", code, stdout, stderr)
+	}
+	database.Exec(`SELECT lanternist.append('order-2', 1, '[{"type": "order.paid"}]')`)
+	devstack.Eventually(t, reachWithin, func() error {
+		d.alive()
+		return in.shows("/v1/views/customers/1", `[{"id":"1","status":"settled"},{"id":"2","status":"settled"}]`)
+	})
 }
 
 // foldWas reads the first order as it was before it was paid and its customer was renamed.
