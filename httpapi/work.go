@@ -2,12 +2,14 @@ package httpapi
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/internal/base/meter"
+	"github.com/lanternist/lanternist/internal/existing"
 )
 
 // Kinds of work that the server observes, but does not start.
@@ -88,18 +90,35 @@ func (w *watch) look(s *Server) {
 			now[w.see(kindBuild, status.Projector, "documents", b.Done, b.Total)] = true
 		}
 	}
+	var runs []existing.Status
 	for _, sender := range s.objects().ExistingRows {
-		if sender.Running() {
-			status, _ := sender.Status()
-			name := w.see(kindExisting, status.Projector, "rows", status.Rows, status.Total)
-			now[name], w.seen[name].job.Waiting = true, status.Waiting()
+		if status, requested := sender.Status(); requested {
+			runs = append(runs, status)
 		}
 	}
+	w.seeExisting(runs)
 	for name, other := range w.seen {
-		if !now[name] && other.job.State == JobRunning {
+		if name.kind != kindExisting && !now[name] && other.job.State == JobRunning {
 			other.end()
 		}
 	}
+}
+
+// seeExisting records the latest run of each relay and queue that has one. It forgets the jobs of removed ones.
+func (w *watch) seeExisting(runs []existing.Status) {
+	present := map[string]bool{}
+	for _, run := range runs {
+		present[run.Projector] = true
+		running, one := run.State == existing.Running, w.seen[jobName{kindExisting, run.Projector}]
+		if !running && (one == nil || one.job.State != JobRunning) {
+			continue
+		}
+		one = w.seen[w.see(kindExisting, run.Projector, "rows", run.Rows, run.Total)]
+		if one.job.Waiting = run.Waiting(); !running {
+			one.end()
+		}
+	}
+	maps.DeleteFunc(w.seen, func(name jobName, _ *watched) bool { return name.kind == kindExisting && !present[name.subject] })
 }
 
 // see records the progress of one piece of work.

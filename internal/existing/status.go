@@ -33,9 +33,6 @@ func (s *Status) Waiting() string {
 	return ""
 }
 
-// Running reports whether a run is in progress.
-func (s *Sender) Running() bool { return s.run.Load().running() }
-
 // Status returns the progress of the latest run, and reports whether there is one. It does no I/O.
 func (s *Sender) Status() (Status, bool) {
 	r := s.run.Load()
