@@ -178,6 +178,9 @@ func (w *letterWork) lines() []string {
 				lines = append(lines, fmt.Sprintf("  and %s more", output.Thousands(more)))
 			}
 		case w.Kind == "redrive":
+			if w.Error != "" { // Left does not count those that were not tried
+				p.Left = p.Letters - p.Done
+			}
 			lines = append(lines, fmt.Sprintf("%s: %s of %s letters are gone, %s are left", p.Projector, output.Thousands(p.Done), output.Thousands(p.Letters), output.Thousands(p.Left)))
 		}
 	}
