@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -16,7 +17,7 @@ type Object struct {
 	Kept     bool      `json:"kept,omitempty" doc:"The object was removed, and its data was kept."`
 	// Secrets has digests of what Settings do not show, by the names of the settings. It is nil if they are not known.
 	Secrets map[string]string `json:"-"`
-	// Succeeds names an object whose work this one continues if the one is removed when the other is added.
+	// Succeeds names an object whose work this one continues if the one is removed, or its data was kept.
 	Succeeds string `json:"-"`
 	// OnChange says what a change does to the object. Default: it continues where it is.
 	OnChange string `json:"-"`
@@ -60,7 +61,7 @@ func (o *Object) edits(next *Object) (all []Edit) {
 	}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
 		if was[name] != is[name] {
-			all = append(all, Edit{Path: name, Was: was[name], Now: is[name]})
+			all = append(all, Edit{Path: name, Was: editedValue(name, was[name]), Now: editedValue(name, is[name])})
 		} else if secretsKnown && o.Secrets[name] != next.Secrets[name] {
 			all = append(all, Edit{Path: name, Was: hiddenChange, Now: hiddenChange})
 		}
@@ -69,6 +70,20 @@ func (o *Object) edits(next *Object) (all []Edit) {
 	return slices.DeleteFunc(slices.Clone(all), func(e Edit) bool {
 		return e.Was == e.Now && slices.ContainsFunc(all, func(other Edit) bool { return strings.HasPrefix(other.Path, e.Path+".") })
 	})
+}
+
+// consumerType matches the settings that have the version in which a consumer reads an event type.
+var consumerType = regexp.MustCompile(`^events\.consumers\.[^.]+\.types\.`)
+
+// editedValue returns the value of a setting as an edit shows it.
+func editedValue(name, value string) string {
+	switch {
+	case value == "" || !consumerType.MatchString(name):
+		return value
+	case value == "0":
+		return "any version"
+	}
+	return "version " + value
 }
 
 func values(settings []Setting) map[string]string {
@@ -102,17 +117,20 @@ func (d *Deployment) isOfObject(setting string) bool {
 
 func (p *Plan) objects(deployed, wanted *Deployment) {
 	var added, changed, removed []ObjectChange
-	isRemoved := func(name string) bool {
-		was := deployed.object(name)
-		return was != nil && !was.Kept && wanted.object(name) == nil
-	}
 	successors := map[string]string{}
 	for i := range wanted.Objects {
 		next := &wanted.Objects[i]
+		// After a crash, the successor may be deployed while the other is not yet deleted.
+		before := deployed.object(next.Succeeds)
+		succeeds := before != nil && wanted.object(before.Name) == nil
+		if succeeds {
+			successors[before.Name] = next.Name
+		}
 		switch was := deployed.object(next.Name); {
 		case next.Kept: // wanted was derived from what is deployed
-		case was == nil && isRemoved(next.Succeeds):
-			successors[next.Succeeds] = next.Name
+		case was == nil && succeeds && before.Kept:
+			added = append(added, ObjectChange{Name: next.Name, Action: Add, Summary: "added; it continues from the kept position of " + before.Name})
+		case was == nil && succeeds:
 			added = append(added, ObjectChange{Name: next.Name, Action: Add, Summary: "added; it continues the work of " + next.Succeeds})
 		case was == nil:
 			added = append(added, ObjectChange{Name: next.Name, Action: Add, Summary: "added"})
@@ -126,7 +144,11 @@ func (p *Plan) objects(deployed, wanted *Deployment) {
 		}
 	}
 	for _, was := range deployed.Objects {
-		if isRemoved(was.Name) {
+		switch {
+		case wanted.object(was.Name) != nil:
+		case was.Kept && successors[was.Name] == "":
+			p.Kept = append(p.Kept, was.Name)
+		default:
 			removed = append(removed, p.removal(was, successors[was.Name]))
 		}
 	}
@@ -145,18 +167,21 @@ func (p *Plan) removal(was Object, successor string) ObjectChange {
 	c := ObjectChange{Name: was.Name, Action: Remove, Deletes: was.Backlog, Summary: "removed"}
 	c.Deletes.Letters = 0
 	if successor != "" {
-		if c.Deletes = (Backlog{}); was.Backlog.Messages > 0 && was.Backlog.Letters > 0 {
-			c.Deletes.Note = "the messages that wait behind its dead letters"
+		if c.Deletes = (Backlog{}); strings.HasPrefix(was.Name, "queue.") && was.Backlog.Letters > 0 {
+			c.Deletes.Note = "messages behind its dead letters, if they are older than all its other messages"
 		}
-		c.Summary = "replaced by " + successor
+		if c.Summary = "replaced by " + successor; p.KeepData || was.Kept {
+			c.Summary += ", so its data is not kept"
+		}
 	}
-	if p.KeepData {
+	keeps := p.KeepData && successor == ""
+	if keeps {
 		c.Deletes, c.Summary = Backlog{}, c.Summary+"; its data is kept"
 	}
 	if lost := c.Deletes.text(); lost != "" {
 		c.Summary += "; deleted: " + lost
 	}
-	if n := was.Backlog.Letters; n > 0 && !p.KeepData {
+	if n := was.Backlog.Letters; n > 0 && !keeps {
 		c.Summary += fmt.Sprintf("; its dead letters (%d) stay until you run: lanternist deadletters discard --projector %s", n, was.Name)
 	}
 	return c

@@ -37,10 +37,12 @@ func TestPlanOfObjects(t *testing.T) {
       ~ events.consumers.partner.to.secret: a hidden part has changed
       + projectors.overrides.relay.partner.max_attempts: 5
   - queue.mail     removed; deleted: at least 3 unread events, 12 unacknowledged messages; its dead letters (1) stay until you run: lanternist deadletters discard --projector queue.mail
-  - queue.turns    replaced by relay.turns; deleted: the messages that wait behind its dead letters; its dead letters (2) stay until you run: lanternist deadletters discard --projector queue.turns
+  - queue.turns    replaced by relay.turns; deleted: messages behind its dead letters, if they are older than all its other messages; its dead letters (2) stay until you run: lanternist deadletters discard --projector queue.turns
 
 Settings that need a restart
   ! projectors.overrides.audit.max_attempts  5 (now: nothing)
+
+Data is kept of relay.gone. To delete it, add each again, and then remove it without --keep-data.
 
 Warning: queue mail is not configured any more, so it is removed: its unacknowledged messages (12) are deleted, and the events after offset 0.0 are not delivered
 `
@@ -54,7 +56,38 @@ Warning: queue mail is not configured any more, so it is removed: its unacknowle
 	if p := New(deployed, deployed, Options{}); !p.Empty() {
 		t.Errorf("without a change:\n%s", p.Text())
 	}
-	if got := New(deployed, wanted, Options{KeepData: true}).Text(); strings.Contains(got, "deleted") || !strings.Contains(got, "removed; its data is kept") {
+	if got := New(deployed, wanted, Options{KeepData: true}).Text(); strings.Contains(got, "unacknowledged") ||
+		!strings.Contains(got, "removed; its data is kept\n") || !strings.Contains(got, "replaced by relay.turns, so its data is not kept") {
 		t.Errorf("with KeepData:\n%s", got)
+	}
+}
+
+func TestPlanOfASuccessor(t *testing.T) {
+	wanted := &Deployment{Objects: []Object{{Name: "relay.z", Succeeds: "queue.z"}}, Consumers: []Consumer{{Projector: "relay.z"}}}
+	for name, c := range map[string]struct {
+		deployed []Object
+		want     string
+	}{
+		"of kept data": {
+			[]Object{{Name: "queue.z", Kept: true}},
+			"  + relay.z  added; it continues from the kept position of queue.z\n  - queue.z  replaced by relay.z, so its data is not kept\n",
+		},
+		"after a crash": {[]Object{{Name: "queue.z", Backlog: Backlog{Messages: 7}}, {Name: "relay.z"}}, "  - queue.z  replaced by relay.z\n"},
+	} {
+		deployed := &Deployment{Objects: c.deployed, Consumers: []Consumer{{Projector: "queue.z", Messages: 7}}}
+		if got := New(deployed, wanted, Options{}).Text(); got != "Consumers and processes\n"+c.want {
+			t.Errorf("%s:\n%s", name, got)
+		}
+	}
+}
+
+func TestPlanOfChangedTypes(t *testing.T) {
+	with := func(s Setting) *Deployment {
+		return &Deployment{Objects: []Object{{Name: "queue.m", Settings: []Setting{s}}}}
+	}
+	const at = "events.consumers.m.types."
+	got := New(with(Setting{at + "order.paid", "2"}), with(Setting{at + "big.*", "0"}), Options{}).Text()
+	if !strings.Contains(got, "+ "+at+"big.*: any version\n") || !strings.Contains(got, "- "+at+"order.paid: version 2\n") {
+		t.Error(got)
 	}
 }

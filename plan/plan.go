@@ -30,6 +30,8 @@ type Plan struct {
 	Restart []SettingChange `json:"restart"`
 	// KeepData is set if the documents of removed views stay in the sinks, and removed objects keep their backlogs.
 	KeepData bool `json:"keep_data"`
+	// Kept names the objects that were removed earlier, and whose data is still kept.
+	Kept []string `json:"kept,omitempty"`
 	// Warnings are about effects that the configuration may not intend, such as an SQL view that is dropped.
 	Warnings []string `json:"warnings,omitempty"`
 }

@@ -54,6 +54,10 @@ func (p *Plan) Text() string {
 			row("!", s.Name, fmt.Sprintf("%s (now: %s)", shown(s.Configured), shown(s.Deployed)))
 		}
 	})
+	if len(p.Kept) > 0 {
+		fmt.Fprintf(&b, "\nData is kept of %s. To delete it, add each again, and then remove it without --keep-data.\n",
+			escape.Line(strings.Join(p.Kept, ", ")))
+	}
 	for _, w := range p.Warnings {
 		fmt.Fprintf(&b, "\nWarning: %s\n", strings.ReplaceAll(w, "\n", "\n  "))
 	}

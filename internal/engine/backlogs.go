@@ -22,11 +22,16 @@ func wantedConsumers(cfg *config.Config) (all []plan.Consumer) {
 	return all
 }
 
-// addBacklogs adds the backlogs of the open objects to what is deployed. It does no I/O.
+// addBacklogs adds the backlogs of the open objects, and the dead letters of kept ones, to what is deployed. It does no
+// I/O.
 func addBacklogs(deployed *plan.Deployment, now *state) {
 	for i := range deployed.Objects {
 		described := &deployed.Objects[i]
-		open := now.object(described.Name).open
+		o := now.object(described.Name)
+		if described.Kept && isConsumer(o.name) {
+			described.Backlog.Letters = o.kind.set.host.Letters.Count(o.name)
+		}
+		open := o.open
 		if described.Kept || open.backlog == nil {
 			continue
 		}
@@ -95,6 +100,9 @@ func AddStoredObjects(ctx context.Context, store control.Store, cfg *config.Conf
 		}
 		o := &deployed.Objects[i]
 		o.Backlog, o.Kept = plan.Backlog{Messages: c.Messages, Letters: c.Letters}, intents[c.Projector].Keep
+		if c.Messages > 0 && err == nil {
+			o.Backlog.Letters, err = deadletter.CountStored(ctx, store, c.Projector)
+		}
 	}
 	return err
 }

@@ -17,7 +17,9 @@ import (
 	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
+	"github.com/lanternist/lanternist/row"
 )
 
 // consumerPrefix begins the names of the consumers that read events through the API.
@@ -163,9 +165,14 @@ func (c *consumerObjects) wanted(ctx context.Context, t objectTarget, prefix str
 		if def.Object, err = describeConsumer(t.cfg, name); err != nil {
 			return nil, err
 		}
-		if t.file != nil && t.changes(&def.Object) { // at the start, opening reports the problems
-			def.warnings, err = c.validate(ctx, t, name)
-			errs = append(errs, err)
+		if t.file != nil { // at the start, opening reports the problems
+			changes := t.changes(&def.Object)
+			if changes {
+				def.warnings, err = c.validate(ctx, t, name)
+				kept, reading := c.keptWarnings(ctx, t.now, &def.Object)
+				def.warnings, errs = append(def.warnings, kept...), append(errs, err, reading)
+			}
+			def.warnings = append(def.warnings, c.removedTableWarnings(t, name, changes)...)
 		}
 		if t.file != nil && consumer.From == fromExisting {
 			def.ready = func(now *state) bool { return now.object(projector).open != nil || now.hasTables(t.tables) }
@@ -204,6 +211,24 @@ func (c *consumerObjects) validate(ctx context.Context, t objectTarget, name str
 	return warnings, errors.Join(errs...)
 }
 
+// removedTableWarnings returns a warning for each type of a consumer that only a table has which the target removes. If
+// the consumer was validated, it leaves out the types of which that has warned.
+func (c *consumerObjects) removedTableWarnings(t objectTarget, name string, validated bool) (warnings []string) {
+	for _, table := range t.now.tables.captured() {
+		if slices.ContainsFunc(t.tables, func(s *row.Schema) bool { return s.OID == table.OID }) {
+			continue
+		}
+		removed, left := typeNames{all: tableTypes([]*row.Schema{table})}, knownTypes(t.file, c.contracts, t.tables, nil)
+		for _, typ := range slices.Sorted(maps.Keys(t.file.Events.Consumers[name].Types)) {
+			if removed.has(typ) && !left.has(typ) && (!validated || left.doubt(typ) == "") {
+				what := fmt.Sprintf("%s gets no more events of %s, because %s is no longer captured", name, typ, table.QualifiedName())
+				warnings = append(warnings, t.file.Problem("events.consumers."+name+".types", what).Error())
+			}
+		}
+	}
+	return warnings
+}
+
 // stored returns the relays or queues of which the control store has something.
 func (c *consumerObjects) stored(ctx context.Context, prefix string) ([]string, error) {
 	names, err := c.storedStreams(ctx, prefix)
@@ -232,24 +257,53 @@ func (c *consumerObjects) forget(ctx context.Context, projector string) error {
 }
 
 // finished returns the offset up to which a relay has sent all events, or a queue's messages are acknowledged. Dead
-// letters do not count.
+// letters do not count. The journal may no longer have the events after it. It is 0 if it is not of this journal.
 func (c *consumerObjects) finished(ctx context.Context, projector string) (event.Offset, bool, error) {
-	cp, found, err := stream.LoadCheckpoint(ctx, c.Control, projector) // first: later messages follow it
-	if err != nil || !found {
-		return 0, false, err
+	cp, found, err := c.position(ctx, projector)
+	if cp.JournalID != c.Journal.Identity() || cp.Offset > c.Journal.Head().Offset {
+		return 0, found, err
 	}
-	if usable, err := c.canContinue(cp); err != nil || !usable {
-		return 0, false, err
+	return cp.Offset, found, err
+}
+
+// position returns the checkpoint of a relay or a queue, moved before the first unacknowledged message. A damaged one is
+// found, and belongs to no journal.
+func (c *consumerObjects) position(ctx context.Context, projector string) (stream.Checkpoint, bool, error) {
+	cp, found, err := stream.LoadCheckpoint(ctx, c.Control, projector) // first: later messages follow it
+	if projectors.Class(err) == projectors.Fatal {
+		return stream.Checkpoint{}, true, nil
 	}
 	name, isQueue := strings.CutPrefix(projector, queue.Prefix)
-	if !isQueue {
-		return cp.Offset, true, nil
+	if err != nil || !found || !isQueue {
+		return cp, found, err
 	}
 	first, found, err := queue.FirstOffset(ctx, c.Control, name)
-	if found && c.Journal.Retains(first) == nil {
+	if found {
 		cp.Offset = min(cp.Offset, first-1)
 	}
-	return cp.Offset, true, err
+	return cp, true, err
+}
+
+// keptWarnings warns if an object continues from kept data, and the journal no longer has the events that follow.
+func (c *consumerObjects) keptWarnings(ctx context.Context, now *state, o *plan.Object) (warnings []string, err error) {
+	for _, kept := range []string{o.Name, o.Succeeds} {
+		if !now.object(kept).intent.Keep {
+			continue
+		}
+		cp, found, err := c.position(ctx, kept)
+		usable := true
+		if err == nil && found {
+			usable, err = c.canContinue(cp)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("read the kept data of %s: %w", kept, err)
+		}
+		if !usable {
+			warnings = append(warnings, fmt.Sprintf("%s misses events: the kept position of %s is %s, and the journal no longer has all "+
+				"events after it. It continues with the oldest event of the journal", o.Name, kept, cp.Offset))
+		}
+	}
+	return warnings, nil
 }
 
 // openStream returns the configuration of the projector of a relay or a queue, and the sender of its existing rows. It
@@ -267,5 +321,12 @@ func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (c
 		cfg.Start = stream.Beginning()
 		return cfg, sender, err
 	}
-	return cfg, sender, c.beginAfter(ctx, spec.projector, spec.after)
+	if err := c.beginAfter(ctx, spec.projector, spec.after); err != nil {
+		return cfg, sender, err
+	}
+	// The journal may have dropped the events after the position of a predecessor.
+	if dropped, err = c.dropUnusable(ctx, spec.projector); dropped {
+		cfg.Start = stream.Beginning()
+	}
+	return cfg, sender, err
 }

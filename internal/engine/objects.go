@@ -161,9 +161,9 @@ func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, wanted []
 
 // next returns the objects of the state with a new target. The wanted ones come first.
 func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData bool) (next []deployedObject, err error) {
-	now, isWanted := s.host.state.get(), map[string]bool{}
+	now, isWanted, hasSuccessor := s.host.state.get(), map[string]bool{}, map[string]bool{}
 	for _, w := range wanted {
-		isWanted[w.name] = true
+		isWanted[w.name], hasSuccessor[w.wanted.Succeeds] = true, true
 	}
 	leaves := func(o deployedObject) bool {
 		return o.kind != nil && !isWanted[o.name] && !o.intent.Remove && !o.intent.Keep
@@ -172,7 +172,7 @@ func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData 
 		o := now.object(w.name)
 		if isNew := o.kind == nil || o.wanted == nil && (o.intent.Keep || o.intent.Remove && o.intent.Journal == ""); isNew {
 			o.intent.Keep, o.intent.After, o.intent.Journal = false, s.host.Journal.Head().Offset, s.host.Journal.Identity()
-			if before := now.object(w.wanted.Succeeds); leaves(before) && before.kind.finished != nil {
+			if before := now.object(w.wanted.Succeeds); (leaves(before) || before.intent.Keep) && before.kind.finished != nil {
 				at, found, err := before.kind.finished(ctx, before.name)
 				if err != nil {
 					return nil, err
@@ -191,8 +191,9 @@ func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData 
 		if isWanted[o.name] {
 			continue
 		}
-		if leaves(o) {
-			o.intent.Keep = keepData && o.kind.forget != nil
+		if leaves(o) || o.intent.Keep && hasSuccessor[o.name] {
+			// Data that a successor has overtaken is never kept: it would be delivered after later events.
+			o.intent.Keep = keepData && o.kind.forget != nil && !hasSuccessor[o.name]
 			o.intent.Remove = !o.intent.Keep
 		}
 		o.wanted, o.intent.After, o.intent.Journal = nil, 0, ""

@@ -1,0 +1,113 @@
+package engine
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/journal/segments"
+	"github.com/lanternist/lanternist/plan"
+)
+
+// warnings returns what the consumers of a configuration add to the plan.
+func (m *consumerModel) warnings(p *modelDaemon, t modelConsumers) string {
+	tables, err := m.source.matching(t.names())
+	m.check(err)
+	file, now := m.load(t), p.state.get()
+	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: adoptSettings(now, file), file: file, tables: tables, now: now})
+	m.check(err)
+	var all []string
+	for _, o := range wanted {
+		all = append(all, o.wanted.warnings...)
+	}
+	return strings.Join(all, "\n")
+}
+
+func TestSuccessorContinuesFromKeptData(t *testing.T) {
+	for name, c := range map[string]struct{ from, to string }{"queue to relay": {aQueue, aRelay}, "relay to queue": {"{to: 'HOOK?hang'}", aQueue}} {
+		for _, by := range []string{"apply", "restart", "one apply"} {
+			t.Run(name+" by "+by, func(t *testing.T) {
+				m, next := newConsumerModel(newModel(t)), withConsumers(map[string]string{"z": c.to})
+				p := m.start(withConsumers(map[string]string{"z": c.from}), -1)
+				if m.publish(); c.from == aQueue {
+					m.check(p.queueOf("z").Wait(p.ctx))
+				}
+				if by != "one apply" {
+					m.mustApply(p, withConsumers(nil), plan.Options{KeepData: true})
+				}
+				m.publish()
+				if got := m.warnings(p, next); got != "" {
+					t.Errorf("warnings: %s", got)
+				}
+				if by == "restart" {
+					p.stop()
+					p = m.start(next, -1)
+				} else {
+					m.mustApply(p, next, plan.Options{KeepData: true})
+				}
+				m.delivered(p, "z", 1, 1)
+				m.onlyHas(p, next)
+				p.stop()
+			})
+		}
+	}
+}
+
+func TestKeptPositionThatTheJournalHasDropped(t *testing.T) {
+	for _, again := range []string{aQueue, aRelay} {
+		m := newConsumerModel(newModel(t))
+		m.check(m.journal.Close())
+		log, err := segments.Open(t.TempDir(), segments.Config{SegmentSize: 1 << 20}, Quiet)
+		m.check(err)
+		m.journal, err = journal.Open(t.Context(), log, m.registry, journal.Config{Retention: journal.Retention{Age: time.Nanosecond}}, Quiet)
+		m.check(err)
+		p := m.start(withConsumers(map[string]string{"z": aRelay}), -1)
+		m.mustApply(p, withConsumers(nil), plan.Options{KeepData: true})
+		first := m.journal.Head().Offset + 1
+		for range 3 {
+			m.publish()
+		}
+		p.await(func() error {
+			if m.check(m.journal.Trim(p.ctx)); m.journal.Retains(first) == nil {
+				return errors.New("the journal is not trimmed")
+			}
+			return nil
+		})
+		m.journal.Retain("test", m.journal.Head().Offset)
+		retained, next := m.publish(), withConsumers(map[string]string{"z": again})
+		if got := m.warnings(p, next); !strings.Contains(got, ".z misses events: the kept position of relay.z") {
+			t.Errorf("warnings: %q", got)
+		}
+		m.mustApply(p, next, plan.Options{})
+		p.await(func() error {
+			if q := p.queueOf("z"); q != nil {
+				m.check(m.work(p.ctx, q))
+			}
+			m.receiving.Lock()
+			defer m.receiving.Unlock()
+			if !slices.Contains(m.received["z"], retained) {
+				return errors.New("an event that the journal has is not delivered")
+			}
+			return nil
+		})
+		p.stop()
+	}
+}
+
+func TestRemovedTableOfAConsumerIsAWarning(t *testing.T) {
+	m := newConsumerModel(newModel(t))
+	consumers := map[string]string{"one": "{queue: {}, types: [a.*, b.*]}", "all": aRelay}
+	both := modelConsumers{modelTarget{tables: []string{"a", "b"}}, consumers}
+	p := m.start(both, -1)
+	m.mustApply(p, both, plan.Options{})
+	if got := m.warnings(p, both); got != "" {
+		t.Errorf("without a change: %s", got)
+	}
+	if got := m.warnings(p, withConsumers(consumers)); strings.Contains(got, "\n") ||
+		!strings.Contains(got, "one gets no more events of b.*, because public.b is no longer captured") {
+		t.Errorf("got %q", got)
+	}
+}
