@@ -40,7 +40,17 @@ func (p Problems) Error() string { return diag.Lines(p) }
 // Load reads a configuration file and fills in defaults. Its error is a Problems that has every mistake. If the file is
 // valid YAML, the configuration is returned with the error, as far as it could be read. A check can then find more
 // problems.
-func Load(file string) (*Config, error) {
+func Load(file string) (*Config, error) { return newParser(file, os.LookupEnv).load() }
+
+// Reload is Load for a running daemon. Its messages take into account that the environment can no longer be changed.
+func Reload(file string) (*Config, error) {
+	p := newParser(file, os.LookupEnv)
+	p.running = true
+	return p.load()
+}
+
+func (p *parser) load() (*Config, error) {
+	file := p.file
 	data, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, noFile(file)
@@ -48,7 +58,7 @@ func Load(file string) (*Config, error) {
 	if err != nil {
 		return nil, Problems{{File: file, Text: err.Error()}}
 	}
-	return Parse(file, data, os.LookupEnv)
+	return p.parse(data)
 }
 
 func noFile(file string) Problems {
@@ -58,8 +68,11 @@ func noFile(file string) Problems {
 // Parse reads a configuration. file is its name in messages and the place where relative paths start; env looks a
 // variable up. After an error it returns the same as Load.
 func Parse(file string, data []byte, env func(string) (string, bool)) (*Config, error) {
-	p := newParser(file, env)
-	c := &Config{File: file, Dir: filepath.Dir(file), lines: p.lines}
+	return newParser(file, env).parse(data)
+}
+
+func (p *parser) parse(data []byte) (*Config, error) {
+	c := &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines}
 	root := p.document(data)
 	if root == nil {
 		return nil, p.problems
@@ -106,6 +119,7 @@ type parser struct {
 	env      func(string) (string, bool)
 	lines    map[string]int  // dotted path of a key → its line
 	refused  map[string]bool // paths of values that have a problem and are left empty
+	running  bool            // env is that of a running daemon
 	problems Problems
 }
 
@@ -250,7 +264,10 @@ func (p *parser) referenced(name string, line int, path string) string {
 		value = string(data)
 	} else if name == "" {
 		p.add(line, "%s: ${} names no variable; write ${NAME}, or ${file:/path}", path)
-	} else if value, ok = p.env(name); !ok {
+	} else if value, ok = p.env(name); !ok && p.running {
+		p.add(line, "%s: the environment has no %s; this is the daemon's environment, as of its start: "+
+			"put the value into a file and write ${file:/path}, or restart the daemon with %s set", path, name, name)
+	} else if !ok {
 		p.add(line, "%s: the environment has no %s; set it, for example: export %s=…", path, name, name)
 	}
 	return strings.TrimRight(value, "\r\n")

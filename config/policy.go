@@ -95,6 +95,8 @@ func (c *Config) UnknownProjectors(projectors []string) Problems {
 		hint := "; there are: " + strings.Join(slices.Sorted(slices.Values(projectors)), ", ")
 		if near, ok := suggest.Nearest(name, projectors); ok {
 			hint = fmt.Sprintf("; did you mean %q?", near)
+		} else if len(projectors) == 0 {
+			hint = ""
 		}
 		path := "projectors.overrides." + name
 		unknown = append(unknown, Problem{File: c.File, Line: c.lines[path], Text: fmt.Sprintf("%s: there is no projector %q%s", path, name, hint)})

@@ -34,16 +34,17 @@ func (v *Views) UnmarshalYAML(n *yaml.Node) error {
 	return &yaml.TypeError{Errors: []string{fmt.Sprintf("line %d: views must be %s", n.Line, viewsForms)}}
 }
 
-// validateViews refuses a deployment that has nothing to do. One with a sink must state that it has no views, because
-// the daemon deletes the documents of views that are not configured.
+// validateViews refuses a deployment that has nothing to do, unless it states that it has no consumers. One with a sink
+// must state that it has no views, because the daemon deletes the documents of views that are not configured.
 func (p *parser) validateViews(c *Config) {
 	const files = "the files that declare views: " + viewsForms
-	hasEvents := len(c.Events.Consumers) > 0 || len(c.Events.Processes) > 0 || c.Events.Audit != nil
+	hasEvents := c.Events.Consumers != nil || len(c.Events.Processes) > 0 || c.Events.Audit != nil
 	hasSink := c.Postgres != nil || c.Elasticsearch != nil || c.Redis != nil
 	switch {
 	case len(c.Views.Files) > 0:
 	case !hasEvents:
-		p.missing("views", files+"; a deployment without views needs events.consumers or events.processes")
+		p.missing("views", files+"; a deployment without views needs events.consumers or events.processes"+
+			"; to run with nothing deployed, write events: {consumers: {}}")
 	case hasSink && c.Views.Files == nil:
 		p.missing("views", files+"; write views: [] for none, which deletes the documents of earlier views")
 	}

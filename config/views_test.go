@@ -17,9 +17,12 @@ func TestViewsAreOptionalBesideEvents(t *testing.T) {
 		queue + "views: []":        "",
 		queue + sink + "views: []": "",
 		"events: {store: {url: '${URL}'}, processes: [p.yaml]}": "",
-		queue + sink:            "write views: [] for none, which deletes the documents",
-		queue + sink + "views:": "write views: [] for none",
-		"views: []":             "a deployment without views needs events.consumers or events.processes",
+		queue + sink:                     "write views: [] for none, which deletes the documents",
+		queue + sink + "views:":          "write views: [] for none",
+		"events: {consumers: {}}":        "",
+		"events: {consumers: }":          "to run with nothing deployed, write events: {consumers: {}}",
+		sink + "events: {consumers: {}}": "write views: [] for none",
+		"views: []":                      "a deployment without views needs events.consumers or events.processes",
 	} {
 		_, err := Parse("l.yaml", []byte(source+text), env)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

@@ -37,6 +37,7 @@ type Changes interface {
 // Change is a planned change of the deployment, ready to be carried out.
 type Change struct {
 	Plan *plan.Plan
+	File string // the absolute path of the configuration that was read; optional
 	// Begin is called before Run, and before the request is answered. It must return soon. After an error, Run is not
 	// called. Optional.
 	Begin func(ctx context.Context) error
@@ -106,6 +107,7 @@ type applyBody struct {
 	State    string     `json:"state" enum:"planned,running,done,failed"`
 	Started  time.Time  `json:"started,omitzero"`
 	Finished time.Time  `json:"finished,omitzero"`
+	File     string     `json:"file,omitempty" doc:"The configuration file that the daemon has read, on its machine."`
 	Plan     *plan.Plan `json:"plan"`
 	Steps    []Step     `json:"steps"`
 	Error    string     `json:"error,omitempty"`
@@ -135,7 +137,11 @@ func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOu
 	var refused *RefusedError
 	switch {
 	case errors.As(err, &refused):
-		p := problem(http.StatusUnprocessableEntity, "nothing was changed: the configuration has %d problems", len(refused.Problems))
+		noun := "problems"
+		if len(refused.Problems) == 1 {
+			noun = "problem"
+		}
+		p := problem(http.StatusUnprocessableEntity, "nothing was changed: the configuration has %d %s", len(refused.Problems), noun)
 		for _, text := range refused.Problems {
 			p.Errors = append(p.Errors, &huma.ErrorDetail{Location: "configuration", Message: text})
 		}
@@ -166,13 +172,22 @@ const (
 
 // Apply reads the configuration again and starts to apply what has changed. It does not wait for the end. It replaces
 // a change that is being carried out. After an error nothing was started. The error is a RefusedError if the
-// configuration has problems.
+// configuration has problems. It logs the warnings of the plan, and the settings that need a restart.
 func (s *Server) Apply(ctx context.Context, o plan.Options) error {
 	if s.changes.changes == nil {
 		return errors.New("this server does not support changes of its configuration")
 	}
-	_, err := s.changes.apply(ctx, o, false)
-	return err
+	body, err := s.changes.apply(ctx, o, false)
+	if err != nil {
+		return err
+	}
+	for _, setting := range body.Plan.Restart {
+		s.changes.log.Warn("changed setting needs a restart", "setting", setting.Name, "configured", setting.Configured, "now", setting.Deployed)
+	}
+	for _, warning := range body.Plan.Warnings {
+		s.changes.log.Warn(warning)
+	}
+	return nil
 }
 
 func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (*applyBody, error) {
@@ -191,7 +206,7 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 		return nil, err
 	}
 	if dryRun {
-		return &applyBody{State: "planned", Plan: change.Plan, Steps: []Step{}}, nil
+		return &applyBody{State: "planned", File: change.File, Plan: change.Plan, Steps: []Step{}}, nil
 	}
 	if change.Begin != nil {
 		if err := change.Begin(ctx); err != nil {
@@ -200,10 +215,10 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 	}
 	replaces := replaceApply(earlier)
 	j, started := s.jobs.start(jobPlan{
-		kind: kindApply, subject: applySubject, unit: "steps", detail: applyDetail{plan: change.Plan, steps: []Step{}, replaces: replaces},
+		kind: kindApply, subject: applySubject, unit: "steps", detail: applyDetail{change.File, change.Plan, []Step{}, replaces},
 		run: func(ctx context.Context, j *job) error {
 			return change.Run(ctx, func(steps []Step) {
-				j.change(func(any) any { return applyDetail{change.Plan, steps, replaces} })
+				j.change(func(any) any { return applyDetail{change.File, change.Plan, steps, replaces} })
 				done, retrying := int64(0), ""
 				for _, s := range steps {
 					if s.Retrying != "" {
@@ -240,6 +255,7 @@ func replaceApply(j *job) time.Time {
 
 // applyDetail is the detail of the job that applies a change. It is replaced as a whole.
 type applyDetail struct {
+	file     string
 	plan     *plan.Plan
 	steps    []Step
 	replaces time.Time
@@ -250,6 +266,6 @@ func applyState(j *job) applyBody {
 	d := detail.(applyDetail)
 	return applyBody{
 		State: string(status.State), Started: status.Started, Finished: status.Finished, Plan: d.plan, Steps: d.steps, Error: status.Error,
-		Replaces: d.replaces,
+		File: d.file, Replaces: d.replaces,
 	}
 }

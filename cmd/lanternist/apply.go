@@ -6,12 +6,16 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -30,6 +34,7 @@ type applyAnswer struct {
 	State    string         `json:"state"`
 	Started  time.Time      `json:"started,omitzero"`
 	Finished time.Time      `json:"finished,omitzero"`
+	File     string         `json:"file,omitempty"`
 	Plan     *plan.Plan     `json:"plan"`
 	Steps    []httpapi.Step `json:"steps"`
 	Error    string         `json:"error,omitempty"`
@@ -48,26 +53,12 @@ func (c *applyCmd) Run(a *app) error {
 	for _, p := range cfg.Overlooked() {
 		fmt.Fprintf(a.stderr, "warning: %v\n", p)
 	}
-	query := url.Values{}
-	if c.DryRun {
-		query.Set("dry_run", "true")
-	}
-	if c.KeepData {
-		query.Set("keep_data", "true")
-	}
-	if c.AllowMissing {
-		query.Set("allow_missing", "true")
-	}
-	var answer applyAnswer
-	err = client.Post(a.ctx, "/v1/apply?"+query.Encode(), &answer)
-	var refused *remote.AnswerError
-	switch {
-	case errors.Is(err, remote.ErrNoDaemon):
-		return fmt.Errorf("%w; lanternist run --config %s carries out what has changed when it starts; see it beforehand: lanternist check", err, c.File)
-	case errors.As(err, &refused) && refused.Status == http.StatusUnprocessableEntity:
-		return badInput(errors.New(strings.ReplaceAll(refused.Text, "; configuration: ", "\n  ")))
-	case err != nil:
+	answer, err := c.start(a.ctx, cfg, client)
+	if err != nil {
 		return err
+	}
+	if answer.File != "" && !isSameFile(answer.File, c.File) {
+		fmt.Fprintf(a.stderr, "warning: the daemon applies its own file, %s; %s only says how to reach the daemon\n", escape.Line(answer.File), c.File)
 	}
 	if !c.JSON {
 		if !answer.Replaces.IsZero() {
@@ -86,6 +77,56 @@ func (c *applyCmd) Run(a *app) error {
 		}
 	}
 	return c.printResult(a, answer)
+}
+
+// start asks the daemon to apply its own file, which may not be the given one. It refuses a plan that removes what the
+// given file has.
+func (c *applyCmd) start(ctx context.Context, cfg *config.Config, client *remote.Client) (applyAnswer, error) {
+	// The plan is needed even if the paths are equal, because the daemon may run on another machine.
+	if c.DryRun || len(cfg.Events.Consumers) > 0 || len(cfg.Events.Processes) > 0 {
+		planned, err := c.post(ctx, client, true)
+		if err != nil {
+			return planned, err
+		}
+		if lost := engine.StillConfigured(cfg, planned.Plan); len(lost) > 0 {
+			return planned, badInput(fmt.Errorf("nothing was changed: the daemon applies its own file, %s, which would remove %s; "+
+				"%[3]s still has %[2]s; make the two files agree, and apply again", escape.Line(planned.File), strings.Join(lost, ", "), c.File))
+		}
+		if c.DryRun {
+			return planned, nil
+		}
+	}
+	return c.post(ctx, client, false)
+}
+
+// post sends the request, and explains a refusal.
+func (c *applyCmd) post(ctx context.Context, client *remote.Client, dryRun bool) (answer applyAnswer, err error) {
+	query := url.Values{}
+	if dryRun {
+		query.Set("dry_run", "true")
+	}
+	if c.KeepData {
+		query.Set("keep_data", "true")
+	}
+	if c.AllowMissing {
+		query.Set("allow_missing", "true")
+	}
+	err = client.Post(ctx, "/v1/apply?"+query.Encode(), &answer)
+	var refused *remote.AnswerError
+	switch {
+	case errors.Is(err, remote.ErrNoDaemon):
+		err = fmt.Errorf("%w; lanternist run --config %s carries out what has changed when it starts; see it beforehand: lanternist check", err, c.File)
+	case errors.As(err, &refused) && refused.Status == http.StatusUnprocessableEntity:
+		err = badInput(errors.New(strings.ReplaceAll(refused.Text, "; configuration: ", "\n  ")))
+	}
+	return answer, err
+}
+
+// isSameFile reports whether two paths lead to one file on this machine.
+func isSameFile(a, b string) bool {
+	one, errOne := os.Stat(a)
+	other, errOther := os.Stat(b)
+	return errOne == nil && errOther == nil && os.SameFile(one, other)
 }
 
 // follow waits until the daemon has applied the plan, and shows progress. If a later apply replaces this one, the

@@ -33,7 +33,7 @@ type commands struct {
 	Check        checkCmd        `cmd:"" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
 	Run          runCmd          `cmd:"" help:"Run the daemon."`
 	Source       sourceCmd       `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), and accept gaps."`
-	Apply        applyCmd        `cmd:"" help:"Apply a changed configuration (tables and views) to the running daemon."`
+	Apply        applyCmd        `cmd:"" help:"Apply a changed configuration (tables, views, consumers and processes) to the running daemon."`
 	Status       statusCmd       `cmd:"" help:"Show state, position and lag of each projector."`
 	Rebuild      rebuildCmd      `cmd:"" help:"Build the documents of a view again, and switch readers to them when they are complete."`
 	Replay       replayCmd       `cmd:"" help:"Process stored events again with one projector."`

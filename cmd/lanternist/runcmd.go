@@ -22,6 +22,8 @@ type runCmd struct {
 
 // Run runs the daemon until the first signal, or until an error that needs a person.
 func (c *runCmd) Run(a *app) (err error) {
+	hangUps, stop := engine.CatchHangUps()
+	defer stop()
 	cfg, err := c.load()
 	if err != nil {
 		return err
@@ -35,7 +37,9 @@ func (c *runCmd) Run(a *app) (err error) {
 	for _, p := range cfg.Overlooked() {
 		log.Warn(p.Error())
 	}
-	err = engine.Serve(a.ctx, cfg, log, engine.Options{Version: version, Load: output.LogProgress(a.stderr, log, "load tables", "rows")})
+	err = engine.Serve(a.ctx, cfg, log, engine.Options{
+		Version: version, HangUps: hangUps, Load: output.LogProgress(a.stderr, log, "load tables", "rows"),
+	})
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w: %s", err, whoListens(a.ctx, cfg))
 	}

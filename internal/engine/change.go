@@ -3,12 +3,9 @@ package engine
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"os/signal"
+	"path/filepath"
 	"slices"
-	"syscall"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
@@ -26,7 +23,7 @@ type target struct {
 	tables  []*row.Schema // that match names; not registered
 	defs    []*views.Definition
 	wanted  *plan.Deployment
-	sinks   *config.Config       // has the sections of sinks that the daemon is to open
+	sinks   *config.Config       // all that is to be in force, with the sections of sinks that the daemon is to open
 	restart []plan.SettingChange // changes of files and secrets, which the settings do not show
 	config  *config.Config       // for state.config
 	objects []deployedObject
@@ -47,6 +44,10 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	if len(problems) > 0 {
 		return nil, &httpapi.RefusedError{Problems: problems}
 	}
+	file, err := filepath.Abs(n.cfg.File)
+	if err != nil {
+		return nil, err
+	}
 	p := plan.New(n.Deployed(), t.wanted, o)
 	p.Restart = append(p.Restart, t.restart...)
 	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
@@ -55,9 +56,13 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	}
 	begin := func(ctx context.Context) error {
 		defer n.reconciler.steps.wake()
-		return n.host.objects.setTarget(ctx, t.config, t.objects, o.KeepData)
+		if err := n.host.objects.setTarget(ctx, t.config, t.objects, o.KeepData); err != nil {
+			return err
+		}
+		n.applied.Store(t.sinks)
+		return nil
 	}
-	return &httpapi.Change{Plan: p, Begin: begin, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
+	return &httpapi.Change{Plan: p, File: file, Begin: begin, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
 		return n.reconciler.apply(ctx, t, o, newApplyProgress(n.reconciler, p, n.LoadStatus, steps))
 	}}, nil
 }
@@ -70,7 +75,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 			problems = append(problems, one.Error())
 		}
 	}
-	cfg, err := config.Load(n.cfg.File)
+	cfg, err := config.Reload(n.cfg.File)
 	add(err)
 	if cfg == nil {
 		return nil, problems
@@ -174,41 +179,6 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 	return d, err
 }
 
-// listenForHangUp applies the configuration at each SIGHUP until the returned function is called.
-func (n *Daemon) listenForHangUp(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	hangUps, ended := make(chan os.Signal, 1), make(chan struct{})
-	signal.Notify(hangUps, syscall.SIGHUP)
-	go func() {
-		defer close(ended)
-		for {
-			select {
-			case <-hangUps:
-				n.hangUp(ctx)
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
-	return func() {
-		signal.Stop(hangUps)
-		cancel()
-		<-ended
-	}
-}
-
-// hangUp applies the configuration after a SIGHUP.
-func (n *Daemon) hangUp(ctx context.Context) {
-	err := n.api.Apply(ctx, plan.Options{})
-	var refused *httpapi.RefusedError
-	switch {
-	case errors.As(err, &refused):
-		n.log.Error("configuration refused, nothing was changed", "problems", slices.Clone(refused.Problems))
-	case err != nil:
-		n.log.Warn("configuration not taken over", "error", err)
-	}
-}
-
 // undoneRollbacks returns a warning for each view that was rolled back from the definition that its file still has.
 func (n *Daemon) undoneRollbacks(wanted *plan.Deployment) (warnings []string) {
 	for _, p := range n.state.get().projectors() {
@@ -219,4 +189,16 @@ func (n *Daemon) undoneRollbacks(wanted *plan.Deployment) (warnings []string) {
 		}
 	}
 	return slices.Compact(warnings)
+}
+
+// StillConfigured returns the relays, queues and processes that a plan removes although a configuration has them. The
+// configuration may have problems.
+func StillConfigured(cfg *config.Config, p *plan.Plan) (names []string) {
+	configured := serviceProjectors(cfg)
+	for _, o := range p.Objects {
+		if o.Action == plan.Remove && slices.Contains(configured, o.Name) {
+			names = append(names, o.Name)
+		}
+	}
+	return names
 }

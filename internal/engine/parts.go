@@ -77,6 +77,9 @@ func CheckOverrides(c *config.Config, compiled []*views.View) error {
 		}
 	}
 	if unknown := c.UnknownProjectors(names); len(unknown) > 0 {
+		for i := range unknown {
+			unknown[i].Text += " (if it was removed, remove this entry too)"
+		}
 		return unknown
 	}
 	return nil

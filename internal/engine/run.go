@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lanternist/lanternist/config"
@@ -50,6 +51,8 @@ type Daemon struct {
 	host       *host
 	services   services
 	api        *httpapi.Server
+
+	applied atomic.Pointer[config.Config] // what the last apply has put in force; nil before the first
 }
 
 // newDaemon creates the parts that run, and starts none of them. The API closes the listener; if it is nil, the API
@@ -87,6 +90,10 @@ func (n *Daemon) run(ctx context.Context) error {
 	api := start(failed, n.api.Run)
 	projecting := start(failed, n.project)
 	ingesting := start(failed, n.runIngest)
+	listening, stopListening := context.WithCancel(ctx)
+	var hangUps sync.WaitGroup
+	hangUps.Go(func() { n.options.HangUps.serve(listening, n.hangUp) })
+	defer hangUps.Wait()
 
 	var cause error
 	journalLost, mirrorLost, controlLost := n.disks.Failures()
@@ -102,6 +109,7 @@ func (n *Daemon) run(ctx context.Context) error {
 	case <-mirrorLost:
 	case <-controlLost:
 	}
+	stopListening()
 	if err := n.disks.Lost(); err != nil {
 		return err // nothing can be drained; a goroutine may wait for the disk for ever
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -17,52 +18,53 @@ type Options struct {
 	Version   string           // of the program: status and the archive's files name it
 	AcceptGap bool             // continue although changes are missing in the journal
 	Load      capture.Progress // shows how far tables are loaded; may be nil
+	HangUps   HangUps          // each makes the daemon apply its configuration, as soon as it runs
 }
 
 // Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion or an upgrade of the
-// source it opens everything again.
+// source it opens everything again, with the changes that were applied meanwhile.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) error {
 	boundMemory(cfg)
 	for {
-		err := serveOnce(ctx, cfg, log, o)
+		applied, err := serveOnce(ctx, cfg, log, o)
 		if !errors.Is(err, cdc.ErrPromoted) && !errors.Is(err, capture.ErrUpgraded) || ctx.Err() != nil {
 			return err
 		}
 		// Everything that depends on the epoch is created again. This takes a moment in which readers are refused.
 		log.Warn("source promoted or upgraded, starting again", "why", err)
+		cfg = cmp.Or(applied, cfg)
 	}
 }
 
 // serveOnce is Serve for one epoch of the source. It listens on the API's port first. If that fails, nothing is created
-// in the source.
-func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) error {
+// in the source. applied is the configuration that the last apply has put in force, or nil.
+func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (applied *config.Config, err error) {
 	entrance, err := listenForStartup(ctx, cfg, log, o.Version)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	d, err := openUnlessStuck(entrance.watch(ctx), cfg, log, o)
 	if err != nil {
 		err = errors.Join(err, entrance.Close())
 		if ctx.Err() != nil && !errors.Is(err, stores.ErrWaits) && !errors.Is(err, stores.ErrDisk) {
 			log.Info("stopped while starting", "slot", cfg.Source.Slot, "note", "Postgres retains WAL for this slot if it was created already; "+removeHint(cfg))
-			return nil
+			return nil, nil
 		}
-		return stores.ExplainDamage(cfg, err)
+		return nil, stores.ExplainDamage(cfg, err)
 	}
 	listener, err := entrance.Leave()
 	if err != nil {
-		return errors.Join(err, d.Close())
+		return nil, errors.Join(err, d.Close())
 	}
 	n, err := newDaemon(d, listener)
 	if err != nil {
-		return errors.Join(err, listener.Close(), d.Close())
+		return nil, errors.Join(err, listener.Close(), d.Close())
 	}
-	defer n.listenForHangUp(ctx)()
 	err = n.run(ctx)
 	if errors.Is(err, errStuck) {
-		return errors.Join(err, n.disks.Stuck())
+		return n.applied.Load(), errors.Join(err, n.disks.Stuck())
 	}
-	return errors.Join(stores.ExplainDamage(cfg, err), d.closeUnlessStuck())
+	return n.applied.Load(), errors.Join(stores.ExplainDamage(cfg, err), d.closeUnlessStuck())
 }
 
 // While runs the daemon of an open deployment until do returns. The context of do ends if the daemon fails.
