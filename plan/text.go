@@ -14,9 +14,9 @@ func (p *Plan) Text() string {
 	switch {
 	case !p.Empty():
 	case len(p.Restart) > 0 || len(p.Warnings) > 0:
-		b.WriteString("Tables and views are as configured.\n")
+		b.WriteString("Tables, views, consumers and processes are as configured.\n")
 	default:
-		b.WriteString("Nothing to do: tables and views are as configured.\n")
+		b.WriteString("Nothing to do: tables, views, consumers and processes are as configured.\n")
 	}
 	section(&b, "Tables", len(p.Tables), func(row func(cells ...string)) {
 		for _, t := range p.Tables {

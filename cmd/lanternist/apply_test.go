@@ -10,7 +10,7 @@ import (
 
 func TestApplySaysWhenOnlyARestartHelps(t *testing.T) {
 	p := &plan.Plan{Restart: []plan.SettingChange{{Name: "telemetry.traces.url", Configured: "https://partner.example"}}}
-	const want = `Tables and views are as configured.
+	const want = `Tables, views, consumers and processes are as configured.
 
 Settings that need a restart
   ! telemetry.traces.url  https://partner.example (now: nothing)
