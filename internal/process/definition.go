@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/base/duration"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -223,11 +224,18 @@ func (s *State) Types() (all []string) {
 	return all
 }
 
-// timer returns the timer of that name, or nil.
+// timer returns the timer of that name, or else the one with the duration that the name spells, or nil.
 func (s *State) timer(name string) *StateTimer {
 	for _, t := range s.After {
 		if t.Name == name {
 			return t
+		}
+	}
+	if after, err := duration.Parse(name); err == nil {
+		for _, t := range s.After {
+			if t.Time == nil && t.After == after {
+				return t
+			}
 		}
 	}
 	return nil

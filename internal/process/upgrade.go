@@ -55,15 +55,18 @@ func (d *decider) upgrade() {
 	d.in = d.first
 }
 
-// adaptTimers drops the timers that a state no longer has, and sets its new ones that have a duration.
+// adaptTimers drops the timers that a state no longer has, and sets its new ones that have a duration. A duration that
+// has fired is not set again, however it is written now.
 func (d *decider) adaptTimers(s *State, change *Record) {
 	known := map[string]bool{}
 	for name := range d.at.Fired {
-		known[timerName(name)] = true
+		if t := s.timer(timerName(name)); t != nil {
+			known[t.Name] = true
+		}
 	}
 	for name := range d.at.Timers {
 		known[timerName(name)] = true
-		if s.timer(timerName(name)) == nil {
+		if t := s.timer(timerName(name)); t == nil || t.Name != timerName(name) {
 			delete(change.Timers, name)
 			d.drop(name)
 		}

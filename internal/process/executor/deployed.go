@@ -151,8 +151,8 @@ func (x *Executor) runCallers(ctx context.Context) {
 var ErrRetired = errors.New("the process was changed or removed")
 
 // Retire ends the work of the decider, so that the definition next can take over. A nil next removes the process. If
-// that would strand instances, Retire returns why, and the decider continues. No decision is stored between this check
-// and the end.
+// that would strand or harm instances, Retire returns why, and the decider continues. No decision is stored between
+// this check and the end.
 func (d *Decider) Retire(ctx context.Context, next *process.Process) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -163,7 +163,7 @@ func (d *Decider) Retire(ctx context.Context, next *process.Process) error {
 	if next == nil {
 		problems, err = d.x.CheckRemoval(ctx, d.process.Name)
 	} else {
-		problems, err = d.x.strandedStates(ctx, next)
+		problems, err = d.x.checkSuccessor(ctx, d.process, next)
 	}
 	if err := errors.Join(append(problems, err)...); err != nil {
 		return err
