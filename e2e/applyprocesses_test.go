@@ -198,10 +198,11 @@ events: {store: {url: "${DATABASE_URL}", connections: 2}%[3]s}
 
 	remove("processes/guest.yaml")
 	j.says(false, "apply", "guest is not configured any more, which would strand", "folds.guest")
-	j.guests.Store(false)
-	j.reported("steady")
-	j.returns(j.daemon, "0", `SELECT count(*) FROM lanternist.events WHERE type = 'guest.begun' AND 'guest-' || (data ->> 'id') NOT IN (
-		SELECT stream FROM booked EXCEPT SELECT stream FROM lanternist.instances)`)
+	j.says(false, "check", "guest is not configured any more, which would strand")
+	j.write("processes/guest.yaml", []byte(define("guest", "guest.never", "report"))) // drains it while its start events continue
+	j.says(true, "apply --wait", "process.guest")
+	j.returns(j.daemon, "0", "SELECT count(*) FROM lanternist.instances WHERE starts_with(stream, 'guest-')")
+	remove("processes/guest.yaml")
 	remove("views/guest.yaml")
 	j.says(true, "apply --wait", "process.guest", "removed")
 	for _, path := range []string{"/metrics", "/v1/status", "/v1/processes"} {
@@ -215,7 +216,9 @@ events: {store: {url: "${DATABASE_URL}", connections: 2}%[3]s}
 	stop()
 
 	const started = `SELECT p || '-' || (data ->> 'id') FROM lanternist.events
-		JOIN (VALUES ('job.begun', 'steady'), ('job.begun', 'moving'), ('guest.begun', 'guest')) s (type, p) USING (type) ORDER BY 1`
+		JOIN (VALUES ('job.begun', 'steady'), ('job.begun', 'moving'), ('guest.begun', 'guest')) s (type, p) USING (type)
+		WHERE p <> 'guest' OR (data ->> 'id')::bigint <= (SELECT max(split_part(stream, '-', 2)::bigint) FROM booked WHERE starts_with(stream, 'guest-'))
+		ORDER BY 1`
 	j.returns(j.daemon, j.Text(started), "SELECT stream FROM booked ORDER BY 1")
 	j.returns(j.daemon, "", "SELECT stream FROM lanternist.instances")
 	j.daemon.stop()

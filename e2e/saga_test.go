@@ -103,7 +103,11 @@ func TestSagaDefinitionChanges(t *testing.T) {
 	first, _, _ := strings.Cut(renamed, "---\n")
 	s.write("processes/examples.yaml", []byte(first))
 	s.write("views/weeks.yaml", []byte("view: weeks\nfrom: folds.place_order\nfields: {state: }\npostgres:\n"))
-	says(false, "order_fulfilment is not configured any more, which would strand 1 instance (1)", "run")
+	const removed = "order_fulfilment is not configured any more, which would strand 1 instance (1)"
+	says(false, removed, "check")
+	if code, stdout, stderr := s.run("run"); code != 2 || !strings.Contains(stderr, removed) || strings.Contains(stderr, "folds.order_fulfilment") {
+		t.Errorf("the start exits with %d, want a refusal before it drops the table:\n%s%s", code, stdout, stderr)
+	}
 	s.Exec("DROP FUNCTION shop.confirm")
 	says(false, "function shop.confirm(", "check")
 }

@@ -83,6 +83,9 @@ func (d *Deployment) openFolds(ctx context.Context) error {
 	if err != nil {
 		return badinput.Mark(err)
 	}
+	if err := admitAtStart(ctx, d.cfg, d.Control); err != nil {
+		return err
+	}
 	if d.folds, err = folds.Open(ctx, declared, d.Control, d.Registry, d.log); err != nil {
 		return err
 	}

@@ -8,55 +8,19 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// admitProcesses refuses processes that cannot run, and a configuration that would strand instances. deployed has the
-// names of the processes that may have instances.
-func admitProcesses(ctx context.Context, cfg *config.Config, wanted []*process.Process, deployed []string) error {
-	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
-	defer cancel()
-	x, err := newExecutor(cfg, executor.Config{Processes: wanted, Services: executorServices(cfg)}, Quiet)
-	if err != nil {
-		return badinput.Mark(err)
-	}
-	defer x.Pool().Close()
-	problems, err := x.Check(ctx)
-	if err != nil {
-		return err
-	}
-	for _, name := range deployed {
-		if x.Process(name) != nil {
-			continue
-		}
-		some, err := x.CheckRemoval(ctx, name)
-		if err != nil {
-			return err
-		}
-		problems = append(problems, some...)
-	}
-	if problems != nil {
-		return badinput.Mark(errors.Join(problems...))
-	}
-	return nil
-}
-
 // checkProcessStore returns what keeps the processes from running on the event store's database.
 func checkProcessStore(ctx context.Context, cfg *config.Config) error {
 	if len(cfg.Events.Processes) == 0 {
 		return nil
 	}
-	x, err := newChecker(cfg)
-	if err != nil {
-		return err
-	}
-	defer x.Pool().Close()
-	problems, err := x.Check(ctx)
-	return errors.Join(append(problems, err)...)
+	declared, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
+	return admitProcesses(ctx, cfg, declared, DeployedProcesses{})
 }
 
 // checkProcesses compares valid definitions with the database and the contracts. It calls no service and no function.
@@ -76,29 +40,42 @@ func checkProcesses(ctx context.Context, cfg *config.Config) (problems []Problem
 		problems = append(problems, Problem{Where: "processes", What: err.Error()})
 	}
 	for _, p := range x.Processes() {
-		for _, use := range p.Uses() {
-			if use.Function == "" || unreachable != nil {
-				continue
-			}
-			if err := x.CheckFunction(ctx, use.Function, use.Arguments); err != nil {
-				problems = append(problems, Problem{Where: "processes", What: p.Problemf(use.Line, "%v", err).Error(),
-					Fix: "create the function with arguments of these names, and let the role of events.store.url execute it"})
-			}
+		if unreachable == nil {
+			problems = append(problems, checkFunctions(ctx, x, p)...)
 		}
-		for _, warning := range p.Warnings() {
-			problems = append(problems, Problem{Where: "processes", What: warning.Error(), Warning: true})
-		}
+		problems = append(problems, definitionWarnings(p)...)
 	}
 	if slices.Contains(cfg.Source.Tables, "lanternist.*") {
 		problems = append(problems, Problem{Where: "processes", What: "lanternist.* also captures every timer and request of processes",
 			Fix: "name lanternist.events, and other tables that you need, in source.tables", Warning: true})
 	}
-	return append(problems, checkProcessTypes(cfg, x.Processes())...)
+	return append(problems, checkProcessTypes(cfg, x.Processes(), x.Processes())...)
+}
+
+// checkFunctions returns a problem for each function that a process cannot call.
+func checkFunctions(ctx context.Context, x *executor.Executor, p *process.Process) (problems []Problem) {
+	for _, use := range p.Uses() {
+		if use.Function == "" {
+			continue
+		}
+		if err := x.CheckFunction(ctx, use.Function, use.Arguments); err != nil {
+			problems = append(problems, Problem{Where: "processes", What: p.Problemf(use.Line, "%v", err).Error(),
+				Fix: "create the function with arguments of these names, and let the role of events.store.url execute it"})
+		}
+	}
+	return problems
+}
+
+func definitionWarnings(p *process.Process) (warnings []Problem) {
+	for _, warning := range p.Warnings() {
+		warnings = append(warnings, Problem{Where: "processes", What: warning.Error(), Warning: true})
+	}
+	return warnings
 }
 
 // checkProcessTypes reports emitted types that strict contracts refuse, and awaited types that nothing declares or
-// emits.
-func checkProcessTypes(cfg *config.Config, all []*process.Process) (problems []Problem) {
+// emits. It reports only those of checked, which are among all.
+func checkProcessTypes(cfg *config.Config, checked, all []*process.Process) (problems []Problem) {
 	registry, err := LoadContracts(cfg)
 	if err != nil || len(registry.Types()) == 0 {
 		return nil // CheckContracts reports the error
@@ -107,18 +84,18 @@ func checkProcessTypes(cfg *config.Config, all []*process.Process) (problems []P
 	for _, t := range registry.Types() {
 		known = append(known, t.Name)
 	}
-	for _, p := range all {
+	for _, p := range slices.Concat(checked, all) {
 		for _, use := range p.Uses() {
 			if use.Emits == "" || slices.Contains(known, use.Emits) {
 				continue
 			}
-			if known = append(known, use.Emits); cfg.Events.Contracts.Strict {
+			if known = append(known, use.Emits); cfg.Events.Contracts.Strict && slices.Contains(checked, p) {
 				problems = append(problems, Problem{Where: "processes", Fix: "declare the type in events.contracts.dir",
 					What: p.Problemf(use.Line, "%s has no contract, and events.contracts.strict is set", use.Emits).Error()})
 			}
 		}
 	}
-	for _, p := range all {
+	for _, p := range checked {
 		for _, typ := range p.Types() {
 			ofTable := slices.Contains([]string{"created", "updated", "deleted"}, typ[strings.LastIndexByte(typ, '.')+1:])
 			if !ofTable && !slices.Contains(known, typ) {
@@ -135,15 +112,20 @@ func checkProcessTypes(cfg *config.Config, all []*process.Process) (problems []P
 func CheckProcessTables(cfg *config.Config, tables []*row.Schema) (problems []Problem) {
 	all, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
 	for _, p := range all {
-		for _, problem := range p.CheckRows(tables) {
-			problems = append(problems, Problem{Where: "processes", What: problem.Error()})
-		}
-		for _, warning := range p.CheckEvents(tables) {
-			problems = append(problems, Problem{Where: "processes", What: warning.Error(), Warning: true})
-		}
-		if cfg.Privacy != nil {
-			problems = append(problems, personalColumns(p, cfg.Privacy)...)
-		}
+		problems = append(problems, checkTablesOf(cfg, p, tables)...)
+	}
+	return problems
+}
+
+func checkTablesOf(cfg *config.Config, p *process.Process, tables []*row.Schema) (problems []Problem) {
+	for _, problem := range p.CheckRows(tables) {
+		problems = append(problems, Problem{Where: "processes", What: problem.Error()})
+	}
+	for _, warning := range p.CheckEvents(tables) {
+		problems = append(problems, Problem{Where: "processes", What: warning.Error(), Warning: true})
+	}
+	if cfg.Privacy != nil {
+		problems = append(problems, personalColumns(p, cfg.Privacy)...)
 	}
 	return problems
 }

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -33,6 +34,7 @@ type processModel struct {
 	shop     *processtest.Shop
 	url      string
 	executor *executor.Executor // of the last start
+	starts   map[string]string  // the start events of processes, if they are not job.added
 }
 
 func newProcessModel(t *testing.T) *processModel {
@@ -48,7 +50,7 @@ func (m *processModel) load(all modelProcesses) *config.Config {
 	m.t.Helper()
 	var definitions []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		definitions = append(definitions, fmt.Sprintf("process: %s\nstart: job.added\nkey: event.id\n%s\n", name, all[name]))
+		definitions = append(definitions, fmt.Sprintf("process: %s\nstart: %s\nkey: event.id\n%s\n", name, cmp.Or(m.starts[name], "job.added"), all[name]))
 	}
 	dir := filepath.Dir(m.cfg.File)
 	m.check(os.WriteFile(filepath.Join(dir, "definitions.yaml"), []byte(strings.Join(definitions, "---\n")), 0o600))
@@ -211,7 +213,8 @@ func TestInstanceStartsDuringApply(t *testing.T) {
 			m.check(err)
 			m.started(p, "job", m.publish())
 			m.check(begin())
-			if _, err := p.applyTarget(tablesOfProcesses, plan.Options{}); err == nil || !strings.Contains(err.Error(), "would strand 1 instance (1)") {
+			if _, err := p.applyTarget(tablesOfProcesses, plan.Options{}); err == nil || !strings.Contains(err.Error(), "would strand 1 instance (1)") ||
+				!strings.Contains(err.Error(), "the daemon tries again every second") {
 				t.Errorf("apply: %v", err)
 			}
 			m.started(p, "job", m.publish())

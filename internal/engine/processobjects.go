@@ -71,11 +71,16 @@ func (p *processObjects) kinds() []*objectKind {
 func (p *processObjects) wantedServices(_ context.Context, t objectTarget) (all []*definition, err error) {
 	services := executorServices(t.cfg)
 	for _, name := range slices.Sorted(maps.Keys(services)) {
-		def := &definition{open: func(context.Context, opening) (*instance, error) {
+		def := &definition{open: func(ctx context.Context, o opening) (*instance, error) {
 			if p.executor == nil {
 				return &instance{}, nil
 			}
 			p.executor.PutService(name, services[name])
+			if !o.starting {
+				if err := p.executor.RepeatBlocked(ctx, name); err != nil {
+					p.log.Warn("blocked calls are repeated only after their pause", "service", name, "error", err)
+				}
+			}
 			return &instance{release: func() { p.executor.RemoveService(name) }}, nil
 		}}
 		if def.Object, err = describeService(t.cfg, name); err != nil {
@@ -99,9 +104,12 @@ func (p *processObjects) wanted(ctx context.Context, t objectTarget) (all []*def
 		}
 		return nil, nil
 	}
-	deployed, err := p.recorded(ctx)
-	if err != nil {
+	var deployed DeployedProcesses
+	if deployed.Names, err = recordedProcesses(ctx, p.Control); err != nil {
 		return nil, err
+	}
+	if t.file != nil { // a start does not refuse the removal of a service, because it cannot tell one
+		deployed.Services = ProcessesOf(t.now.describeObjects()).Services
 	}
 	errs, since := []error{admitProcesses(ctx, t.cfg, declared, deployed)}, time.Now().UTC()
 	for _, one := range declared {
@@ -115,7 +123,9 @@ func (p *processObjects) wanted(ctx context.Context, t objectTarget) (all []*def
 			return nil, err
 		}
 		if t.file != nil && t.changes(&def.Object) {
-			errs = append(errs, p.checkNewRules(t.file, one))
+			var refused error
+			def.warnings, refused = p.checkChanged(ctx, t, one, declared, !slices.Contains(deployed.Names, one.Name))
+			errs = append(errs, p.checkNewRules(t.file, one), refused)
 		}
 		all = append(all, def)
 	}
@@ -158,10 +168,15 @@ func (p *processObjects) open(ctx context.Context, feed *processFeed, o opening)
 		projector: feed.projector, tasks: []func(context.Context){feed.run, feed.upgrade}, value: feed,
 		// An instance may have started, or entered a state, since the configuration was checked.
 		retire: func(ctx context.Context, next *definition) error {
-			if next == nil {
-				return feed.decider.Retire(ctx, nil)
+			var successor *process.Process
+			if next != nil {
+				successor = next.value.(*process.Process)
 			}
-			return feed.decider.Retire(ctx, next.value.(*process.Process))
+			if err := feed.decider.Retire(ctx, successor); err != nil {
+				return fmt.Errorf("%w. The old definition keeps running, and the daemon tries again every second; "+
+					"to end that, apply the old definition", err)
+			}
+			return nil
 		},
 		release: func() { p.executor.RemoveProcess(one.Name) },
 		backlog: func() plan.Backlog {
@@ -170,9 +185,9 @@ func (p *processObjects) open(ctx context.Context, feed *processFeed, o opening)
 	}, nil
 }
 
-// recorded returns the names of the processes that have a record.
-func (p *processObjects) recorded(ctx context.Context) (names []string, err error) {
-	err = control.ListKeys(ctx, p.Control, processRecords, func(key string) error {
+// recordedProcesses returns the names of the processes that have a record.
+func recordedProcesses(ctx context.Context, store control.Store) (names []string, err error) {
+	err = control.ListKeys(ctx, store, processRecords, func(key string) error {
 		names = append(names, strings.TrimPrefix(key, processRecords))
 		return nil
 	})
@@ -186,7 +201,7 @@ func (p *processObjects) stored(ctx context.Context) ([]string, error) {
 		return nil, nil
 	}
 	names, err := p.storedStreams(ctx, processPrefix)
-	recorded, errRecords := p.recorded(ctx)
+	recorded, errRecords := recordedProcesses(ctx, p.Control)
 	for _, name := range recorded {
 		names = append(names, processPrefix+name)
 	}

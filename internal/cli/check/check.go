@@ -37,6 +37,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	add("contracts", engine.CheckContracts(cfg))
 	add("consumers", checkConsumers(cfg))
 	problems = append(problems, engine.CheckServices(ctx, cfg)...)
+	problems = append(problems, checkProcessChanges(ctx, cfg, daemon)...)
 	if !cfg.Source.URL.IsZero() {
 		s := capture.SourceConfig(cfg)
 		source = &s

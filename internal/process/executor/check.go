@@ -133,6 +133,48 @@ func (x *Executor) strandedCalls(ctx context.Context, p *process.Process) (probl
 	return problems, err
 }
 
+// CheckUndos returns a problem for each of some removed services that the stored undo of an open instance would call.
+// It reads all events of the open instances of a process.
+func (x *Executor) CheckUndos(ctx context.Context, p *process.Process, removed []string) (problems []error, err error) {
+	if len(removed) == 0 {
+		return nil, nil
+	}
+	// An undo is not needed any more when it was done, or when process.heard has replaced it.
+	services, err := x.groups(ctx, p.Name, "service", `(
+		SELECT DISTINCT stream, e.data #>> '{undo,request,http,service}' AS service FROM lanternist.instances JOIN lanternist.events e USING (stream)
+		 WHERE starts_with(e.type, 'process.') AND e.data #>> '{undo,request,http,service}' IS NOT NULL AND NOT EXISTS (
+		       SELECT FROM lanternist.events l WHERE l.stream = e.stream AND l.version > e.version AND e.data #>> '{undo,step}' =
+		              CASE l.type WHEN 'process.moved' THEN l.data ->> 'undone' WHEN 'process.heard' THEN l.data #>> '{undo,step}' END)) undos WHERE`)
+	if isMissing(err) {
+		return nil, nil // Check reports it
+	}
+	for _, g := range services {
+		if slices.Contains(removed, g.Name) {
+			problems = append(problems, p.Problemf(0, "the service %q is not configured any more, but %v of %s would call it to undo a step; "+
+				"keep it until they have ended", g.Name, g, p.Name))
+		}
+	}
+	return problems, err
+}
+
+// CheckCategory returns a problem if the name of a new process is the category of streams that no process has written.
+// It looks at the first 1,000 streams.
+func (x *Executor) CheckCategory(ctx context.Context, p *process.Process) (problems []error, err error) {
+	var foreign *string
+	err = x.pool.QueryRow(ctx, `SELECT min(stream) FILTER (WHERE NOT own) FROM (
+		SELECT stream, bool_or(starts_with(type, 'process.')) OVER () AS own FROM (
+			SELECT stream, type FROM lanternist.events WHERE version = 1 AND `+ofProcess+` ORDER BY stream LIMIT 1000) heads) marked`, p.Name).Scan(&foreign)
+	switch {
+	case isMissing(err): // Check reports it
+	case err != nil:
+		return nil, fmt.Errorf("look for streams of the category %s: %w", p.Name, err)
+	case foreign != nil:
+		problems = append(problems, p.Problemf(0, "the process %s would append to the streams %[1]s-*, which the application uses, such as %q; "+
+			"give the process another name", p.Name, *foreign))
+	}
+	return problems, nil
+}
+
 // CheckFunction returns an error if an SQL step cannot call a function with arguments of these names. It does not call
 // the function.
 func (x *Executor) CheckFunction(ctx context.Context, function string, arguments []string) error {

@@ -30,6 +30,10 @@ const (
 	KindService = "service" // "sql" stands for all SQL steps
 )
 
+// CalledService is an SQL expression for the target of a row of lanternist.pending, as an operator knows it. The column
+// has "sql" for a call to a service that was not configured when the call was decided.
+const CalledService = "coalesce(content #>> '{http,service}', target)"
+
 // exists returns an error unless a process or a service is configured.
 func (d *deployed) exists(kind, name string) error {
 	known := d.names
@@ -94,7 +98,8 @@ func (x *Executor) Pending(ctx context.Context, name, key string) ([]Pending, er
 		return nil, err
 	}
 	rows, err := x.pool.Query(ctx, `SELECT name, CASE WHEN content ->> 'service' IS NULL THEN kind ELSE 'call' END,
-		coalesce(content ->> 'service', target), coalesce(content ->> 'step', ''), due, attempt, blocked, coalesce(error, ''), coalesce(content ->> 'key', '')
+		coalesce(content ->> 'service', `+CalledService+`), coalesce(content ->> 'step', ''),
+		due, attempt, blocked, coalesce(error, ''), coalesce(content ->> 'key', '')
 		FROM lanternist.pending WHERE stream = $1 AND NOT starts_with(name, $2) ORDER BY due, name`, stream, digestPrefix)
 	if err != nil {
 		return nil, fmt.Errorf("read what %s waits for: %w", stream, err)
@@ -174,18 +179,36 @@ func (x *Executor) Continue(ctx context.Context, kind, name string) error {
 	if err := x.now().exists(kind, name); err != nil {
 		return err
 	}
-	_, err := x.pool.Exec(ctx, `WITH ended AS (DELETE FROM lanternist.pauses WHERE kind = $1 AND name = $2)
-		UPDATE lanternist.pending SET due = CASE kind WHEN 'call' THEN now() ELSE now() + '5 minutes' END WHERE ctid = ANY (ARRAY(
+	const endPause = "WITH ended AS (DELETE FROM lanternist.pauses WHERE kind = $1 AND name = $2) "
+	if err := x.repeatBlocked(ctx, endPause, kind, name); err != nil {
+		return fmt.Errorf("continue %s %s: %w", kind, name, err)
+	}
+	x.log.Info("calls continued", kind, name)
+	return nil
+}
+
+// RepeatBlocked repeats the blocked calls to a service at once, as Continue does. It ends no pause.
+func (x *Executor) RepeatBlocked(ctx context.Context, service string) error {
+	if len(x.Processes()) == 0 { // the table need not exist
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	return x.repeatBlocked(ctx, "", KindService, service)
+}
+
+// repeatBlocked makes the blocked calls of a process or a service due. with is the statement's WITH clause, or "".
+func (x *Executor) repeatBlocked(ctx context.Context, with, kind, name string) error {
+	_, err := x.pool.Exec(ctx, with+`UPDATE lanternist.pending SET due = CASE kind WHEN 'call' THEN now() ELSE now() + '5 minutes' END WHERE ctid = ANY (ARRAY(
 			SELECT ctid FROM lanternist.pending WHERE blocked AND NOT (kind = 'call' AND `+isLeased+`) AND stream IN (SELECT stream FROM lanternist.pending
-				WHERE kind = 'call' AND $2 = CASE $1 WHEN 'service' THEN target ELSE split_part(stream, '-', 1) END)
+				WHERE kind = 'call' AND CASE $1::text WHEN 'service' THEN $2::text IN (target, `+CalledService+`) ELSE $2::text = split_part(stream, '-', 1) END)
 			FOR UPDATE SKIP LOCKED))`, kind, name)
 	if err != nil {
-		return fmt.Errorf("continue %s %s: %w", kind, name, err)
+		return err
 	}
 	for _, c := range x.now().callers {
 		c.wake.raise()
 	}
-	x.log.Info("calls continued", kind, name)
 	return nil
 }
 

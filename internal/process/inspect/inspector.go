@@ -86,7 +86,7 @@ func (i *Inspector) Overview(ctx context.Context, status process.Status, limit i
 		}
 		o.Processes, o.Instances = append(o.Processes, s), append(o.Instances, found.page().Instances...)
 	}
-	rows, err := i.executor.Pool().Query(ctx, `SELECT target, count(*), coalesce(min(error), '') FROM lanternist.pending
+	rows, err := i.executor.Pool().Query(ctx, `SELECT `+executor.CalledService+`, count(*), coalesce(min(error), '') FROM lanternist.pending
 		WHERE kind = 'call' AND blocked GROUP BY 1 ORDER BY 1`)
 	if err != nil {
 		return o, fmt.Errorf("count blocked calls: %w", err)

@@ -1,0 +1,76 @@
+package engine
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/process"
+)
+
+func TestRefusedChangesOfProcesses(t *testing.T) {
+	m, old := newProcessModel(t), modelProcesses{"job": waits}
+	p := m.start(old, -1)
+	defer p.stop()
+	m.started(p, "job", m.publish())
+	m.shop.Text(`SELECT count(*) FROM lanternist.append('cart-1', NULL, '[{"type": "item.added"}]')`)
+	deployed, err := StoredProcesses(p.ctx, p.host.Control)
+	m.check(err)
+	m.check(admitAtStart(p.ctx, m.load(old), p.host.Control))
+
+	for want, next := range map[string]modelProcesses{
+		"job is not configured any more, which would strand 1 instance (1)": {"other": endsAtOnce},
+		`which the application uses, such as "cart-1"`:                      {"job": parks, "cart": endsAtOnce},
+	} {
+		_, applied := m.prepare(p, next)
+		cfg := m.load(next)
+		for by, got := range map[string]any{
+			"apply": applied, "check": CheckProcessChanges(p.ctx, cfg, deployed), "a start": admitAtStart(p.ctx, cfg, p.host.Control),
+		} {
+			if !strings.Contains(fmt.Sprint(got), want) {
+				t.Errorf("%s says %v, want %s", by, got, want)
+			}
+		}
+	}
+
+	const calls = "steps: [{one: {sql: {function: shop.missing}, undo: none}}]"
+	if _, err := m.prepare(p, modelProcesses{"job": waits, "new": calls}); err == nil || !strings.Contains(err.Error(), "shop.missing") {
+		t.Errorf("apply of a missing function: %v", err)
+	}
+
+	file, now := m.load(modelProcesses{"job": waits, "new": waits}), p.state.get()
+	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: adoptSettings(now, file), file: file, now: now})
+	m.check(err)
+	for _, o := range wanted {
+		if warns := strings.Contains(fmt.Sprint(o.wanted.warnings), "has no timer"); warns != (o.name == "process.new") {
+			t.Errorf("%s has the warnings %q", o.name, o.wanted.warnings)
+		}
+	}
+}
+
+func TestFoldsOfCategory(t *testing.T) {
+	all := []*domain.Fold{{Name: "cart", Category: "cart"}, {Name: "carts", Category: "cart"}, {Name: "orders", Category: "order"}}
+	if got := foldsOfCategory(&process.Process{Name: "cart"}, all); len(got) != 1 || !got[0].Warning || !strings.Contains(got[0].What, "fold carts") {
+		t.Errorf("got %v, want a warning of carts", got)
+	}
+}
+
+// A process whose start event nobody appends starts no instances, keeps its open ones, and can be removed without them.
+func TestDrainProcess(t *testing.T) {
+	m, all := newProcessModel(t), modelProcesses{"job": waits, "other": endsAtOnce}
+	p := m.start(all, -1)
+	defer p.stop()
+	m.started(p, "job", m.publish())
+	m.starts = map[string]string{"job": "job.never"}
+	m.check(m.begin(p, all))
+	m.settled(p, all)
+	m.started(p, "other", m.publish())
+	p.await(func() error {
+		if lag := p.state.get().object("process.job").open.projector.Status().LagEvents; lag > 0 {
+			return fmt.Errorf("job has not read %d events", lag)
+		}
+		return nil
+	})
+	m.returns(p, "job-1", "SELECT stream FROM lanternist.instances")
+}
