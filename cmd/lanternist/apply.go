@@ -164,6 +164,20 @@ func (c *applyCmd) follow(ctx context.Context, a *app, client *remote.Client, an
 	return answer, nil
 }
 
+// whatIsLeft returns who completes a failed apply. The daemon repeats the steps of objects by itself.
+func whatIsLeft(steps []httpapi.Step) string {
+	var retried []string
+	for _, s := range steps {
+		if s.Kind == "object" && s.State == httpapi.StepFailed {
+			retried = append(retried, s.Subject)
+		}
+	}
+	if retried == nil {
+		return "What is left is carried out by the next apply, or start"
+	}
+	return "The daemon keeps trying to change " + strings.Join(retried, ", ") + ". Anything else is carried out by the next apply, or start"
+}
+
 // printResult prints the result, or that the daemon continues. It returns an error if a part failed.
 func (c *applyCmd) printResult(a *app, answer applyAnswer) error {
 	var refusals []*projectors.MissingError
@@ -178,7 +192,7 @@ func (c *applyCmd) printResult(a *app, answer applyAnswer) error {
 	case answer.Error != "" && len(refusals) > 0:
 		return notPromoted(refusals, answer.Error)
 	case answer.Error != "":
-		return fmt.Errorf("not all was carried out: %s\nWhat is left is carried out by the next apply, or start", answer.Error)
+		return fmt.Errorf("not all was carried out: %s\n%s", answer.Error, whatIsLeft(answer.Steps))
 	case c.JSON || c.DryRun:
 	case c.Wait:
 		for _, s := range answer.Steps {

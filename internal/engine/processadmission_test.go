@@ -2,9 +2,11 @@ package engine
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/internal/process"
 )
@@ -73,4 +75,25 @@ func TestDrainProcess(t *testing.T) {
 		return nil
 	})
 	m.returns(p, "job-1", "SELECT stream FROM lanternist.instances")
+}
+
+func TestAppliedServiceRepeatsBlockedCalls(t *testing.T) {
+	m, all := newProcessModel(t), modelProcesses{"job": waits}
+	p := m.start(all, -1)
+	defer p.stop()
+	m.shop.Exec(`INSERT INTO lanternist.pending (stream, name, kind, target, due, blocked, content)
+		VALUES ('job-1', 'a', 'call', 'pay', now() + '1 hour', true, '{}')`)
+	name := m.load(all).File
+	text, err := os.ReadFile(name)
+	m.check(err)
+	m.check(os.WriteFile(name, append(text, "processes: {services: {pay: {url: 'http://pay.invalid'}}}\n"...), 0o600))
+	file, err := config.Load(name)
+	m.check(err)
+	now := p.state.get()
+	cfg := adoptSettings(now, file)
+	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: cfg, file: file, now: now})
+	m.check(err)
+	m.check(p.host.objects.setTarget(p.ctx, cfg, wanted, false))
+	p.steps.wake()
+	m.returns(p, "1", "SELECT count(*) FROM lanternist.pending WHERE kind = 'call' AND due <= now()")
 }
