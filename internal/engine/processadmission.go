@@ -105,19 +105,23 @@ func admitAtStart(ctx context.Context, cfg *config.Config, store control.Store) 
 	}
 	declared, _ := DeclaredProcesses(cfg) // DeclaredFolds reports the error
 	var deployed DeployedProcesses
-	differs := false
+	differs, changed := false, slices.Clone(declared)
 	err := store.List(ctx, processRecords, func(key string, value []byte) error {
 		name := strings.TrimPrefix(key, processRecords)
 		var record processRecord
 		readable := json.Unmarshal(value, &record) == nil // otherwise the feed reports it
 		same := func(p *process.Process) bool { return p.Name == name && readable && p.Hash() == record.Definition }
 		deployed.Names, differs = append(deployed.Names, name), differs || !slices.ContainsFunc(declared, same)
+		changed = slices.DeleteFunc(changed, same)
 		return nil
 	})
 	if err != nil || !differs {
 		return err
 	}
-	return admitProcesses(ctx, cfg, declared, deployed)
+	if err := admitProcesses(ctx, cfg, declared, deployed); err != nil {
+		return err
+	}
+	return admitChangesAtStart(ctx, cfg, changed)
 }
 
 // CheckProcessChanges returns the problems that only a comparison with the deployed processes shows.

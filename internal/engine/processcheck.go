@@ -41,7 +41,7 @@ func checkProcesses(ctx context.Context, cfg *config.Config) (problems []Problem
 	}
 	for _, p := range x.Processes() {
 		if unreachable == nil {
-			problems = append(problems, checkFunctions(ctx, x, p)...)
+			problems = slices.Concat(problems, checkFunctions(ctx, x, p), checkProcessChange(ctx, x, p))
 		}
 		problems = append(problems, definitionWarnings(p)...)
 	}

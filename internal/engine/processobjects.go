@@ -127,7 +127,9 @@ func (p *processObjects) wanted(ctx context.Context, t objectTarget) (all []*def
 			def.warnings, refused = p.checkChanged(ctx, t, one, declared, !slices.Contains(deployed.Names, one.Name))
 			errs = append(errs, p.checkNewRules(t.file, one), refused)
 		}
-		all = append(all, def)
+		warnings, refused := p.admitChange(ctx, t, one)
+		def.warnings = append(def.warnings, warnings...)
+		all, errs = append(all, def), append(errs, refused)
 	}
 	return all, errors.Join(errs...)
 }
