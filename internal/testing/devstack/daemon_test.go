@@ -29,9 +29,9 @@ func TestServerThatDoesNotStartSaysWhy(t *testing.T) {
 
 func TestStartWaitsForItsPort(t *testing.T) {
 	stack := PrivateStack(t, Options{Redis: &RedisOptions{}})
-	d, ok := stack.redis.(*daemon)
+	d, ok := stack.redis.(redisServer)
 	if !ok {
-		t.Skip("no redis-server")
+		Missing(t, "redis-server", fmt.Errorf("the stack has a %T", stack.redis))
 	}
 	if err := stack.KillRedis(); err != nil {
 		t.Fatal(err)
