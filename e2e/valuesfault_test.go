@@ -381,20 +381,27 @@ func TestFaultEnumLabelRenamed(t *testing.T) {
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		Heavy: true, ID: "values-enum-label-renamed", Fault: "a label of an enum is renamed: every row has another text, and Postgres sends none of them",
-		Promise: "rows written afterwards have the new label at once; the documents of the others are found by a verification against the source, and have it as soon as their rows are written again",
-		Answer:  "`lanternist verify VIEW --against source`, then `UPDATE t SET mood = mood WHERE …` in the source",
+		Promise: "the table is loaded again and its views are rebuilt, so that all documents have the new label",
+		Answer:  "nothing: the daemon notices the new label",
 	}, `CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE TABLE t (id int PRIMARY KEY, mood mood); INSERT INTO t VALUES (1, 'sad'), (2, 'ok')`,
 		"  id:\n  mood:\nsearch:", `to_jsonb(t)`)
-	v.write(`ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'`, `INSERT INTO t VALUES (3, 'blue')`)
-	v.finds("mood:blue", "3")
-	v.finds("mood:sad", "1")
-	if code, result := v.in.verify("t", "--against", "source"); code == 0 {
-		t.Errorf("the verification found nothing: %+v", result)
-	}
-	v.write(`UPDATE t SET mood = mood`)
+	before, since := v.in.status().generations(), time.Now()
+	v.in.database.Exec(`ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'`, `INSERT INTO t VALUES (3, 'blue')`)
+	devstack.Eventually(t, reachWithin, func() error {
+		now := v.in.status().generations()
+		for projector, old := range before {
+			if now[projector] <= old {
+				return fmt.Errorf("generations were %v, are %v", before, now)
+			}
+		}
+		return nil
+	})
+	v.d.reach()
+	v.Recovered(time.Since(since))
 	v.judge(nil)
+	v.finds("mood:blue", "1", "3")
 	if code, result := v.in.verify("t", "--against", "source"); code != 0 {
-		t.Errorf("after the update: exit code %d, %+v", code, result)
+		t.Errorf("verification against the source: exit code %d, %+v", code, result)
 	}
 	v.Parked(0)
 	v.d.stop()
