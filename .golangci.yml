@@ -1,6 +1,6 @@
 version: "2"
 run:
-  timeout: 20m
+  timeout: 40m  # from an empty cache, at the lowest priority
 formatters:
   enable: [gofmt]
 linters:

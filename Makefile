@@ -37,8 +37,9 @@ race: ## all tests with the race detector
 vet: ## go vet
 	$(GO) vet ./...
 
+# The linter runs without GOFLAGS. With -trimpath, the build cache can give it cgo files that name another checkout.
 lint: ## the linter, fetched at its pinned version
-	$(GO) run $(LINTER) run ./...
+	$(GO) run -exec 'env GOFLAGS=' $(LINTER) run ./...
 
 fuzz: ## fuzz every target in turn, for FUZZTIME each
 	@grep -rn --include='*_test.go' '^func Fuzz' . | sed -E 's#^(.*)/[^/]*:[0-9]+:func (Fuzz[A-Za-z0-9]*).*#\1 \2#' | sort | \
