@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 
@@ -18,12 +17,8 @@ func (p *processObjects) admitChange(ctx context.Context, t objectTarget, next *
 	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
 	defer cancel()
 	var record processRecord
-	value, known, err := p.Control.Get(ctx, processRecords+next.Name)
-	if err == nil && known {
-		err = json.Unmarshal(value, &record)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("process %s: read its record: %w", next.Name, err)
+	if _, err := record.load(ctx, p.Control, next.Name); err != nil {
+		return nil, fmt.Errorf("process %s: %w", next.Name, err)
 	}
 	if record.Definition == next.Hash() {
 		return nil, nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/process"
@@ -31,6 +32,18 @@ type processRecord struct {
 	Since time.Time `json:"since"`
 	// Recover reports that the journal has lost events that the event store must supply.
 	Recover bool `json:"recover,omitempty"`
+}
+
+// load reads the record of a process, and reports whether the control store has one.
+func (r *processRecord) load(ctx context.Context, store control.Store, name string) (found bool, err error) {
+	value, found, err := store.Get(ctx, processRecords+name)
+	if err == nil && found {
+		err = json.Unmarshal(value, r)
+	}
+	if err != nil {
+		return false, fmt.Errorf("read its record: %w", err)
+	}
+	return found, nil
 }
 
 // processFeed hands the events of the journal to the decider of a process.
@@ -72,12 +85,9 @@ func (f *processFeed) name() string { return processPrefix + f.process.Name }
 // events until it is, so they are recovered.
 func (f *processFeed) position(ctx context.Context, after event.Offset) error {
 	h := f.host
-	value, known, err := h.Control.Get(ctx, processRecords+f.process.Name)
-	if err == nil && known {
-		err = json.Unmarshal(value, &f.record)
-	}
+	known, err := f.record.load(ctx, h.Control, f.process.Name)
 	if err != nil {
-		return fmt.Errorf("read its record: %w", err)
+		return err
 	}
 	if _, err := h.dropUnusable(ctx, f.name()); err != nil {
 		return err
