@@ -96,7 +96,7 @@ type openConsumer struct {
 	queue  *queue.Queue // nil for a relay
 }
 
-// consumerSpec is what a relay or a queue is opened from.
+// consumerSpec has the settings for opening a relay or a queue.
 type consumerSpec struct {
 	config.Consumer
 	opening
@@ -104,7 +104,7 @@ type consumerSpec struct {
 	policy          config.Policy
 }
 
-// previousParts returns what the replaced instance has handed over. The parts are nil if there is none.
+// previousParts returns the sender and the queue of the replaced instance. Both are nil if no instance is replaced.
 func (s *consumerSpec) previousParts() openConsumer {
 	if s.previous == nil {
 		return openConsumer{}
@@ -211,8 +211,8 @@ func (c *consumerObjects) validate(ctx context.Context, t objectTarget, name str
 	return warnings, errors.Join(errs...)
 }
 
-// removedTableWarnings returns a warning for each type of a consumer that only a table has which the target removes. If
-// the consumer was validated, it leaves out the types of which that has warned.
+// removedTableWarnings warns of each event type that a consumer stops receiving because the target removes its table.
+// If validated is set, it skips the types that validate has already reported.
 func (c *consumerObjects) removedTableWarnings(t objectTarget, name string, validated bool) (warnings []string) {
 	for _, table := range t.now.tables.captured() {
 		if slices.ContainsFunc(t.tables, func(s *row.Schema) bool { return s.OID == table.OID }) {
@@ -229,7 +229,7 @@ func (c *consumerObjects) removedTableWarnings(t objectTarget, name string, vali
 	return warnings
 }
 
-// stored returns the relays or queues of which the control store has something.
+// stored returns the relays or queues that have a checkpoint, messages or a request for existing rows.
 func (c *consumerObjects) stored(ctx context.Context, prefix string) ([]string, error) {
 	names, err := c.storedStreams(ctx, prefix)
 	sending, errSending := existing.Stored(ctx, c.Control)

@@ -23,9 +23,9 @@ type objectKind struct {
 
 	// adopted is called when a configuration that wanted has accepted becomes the target, before any step for it.
 	adopted func(*config.Config)
-	// stored returns the names of the objects of which the control store has something. It is called at the start.
+	// stored returns the names of the objects that have data in the control store. The daemon calls it at the start.
 	stored func(context.Context) ([]string, error)
-	// forget deletes what is stored of an object that is not open. After a crash it is called again.
+	// forget deletes the stored data of an object that is not open. After a crash it is called again.
 	forget func(ctx context.Context, name string) error
 	// finished returns the offset up to which an object has no work left. Its successor begins there.
 	finished func(ctx context.Context, name string) (at event.Offset, found bool, err error)
@@ -54,7 +54,7 @@ type definition struct {
 	ready func(*state) bool
 	// warnings are added to the plan.
 	warnings []string
-	// value is what the kind itself needs of the definition.
+	// value holds the kind's own data, such as a compiled process.
 	value any
 }
 
@@ -105,8 +105,8 @@ func (s *state) findObject(name string) (int, bool) {
 	return slices.BinarySearchFunc(s.objects, name, func(o deployedObject, name string) int { return strings.Compare(o.name, name) })
 }
 
-// putObject replaces or adds an object. It drops one of which nothing is left. It may only be called on the argument of
-// a function that is passed to update.
+// putObject replaces or adds an object. It removes an object that has no definition, instance or intent. Call it only
+// inside stateStore.update.
 func (s *state) putObject(o deployedObject) {
 	i, found := s.findObject(o.name)
 	if s.objects = slices.Clone(s.objects); found {

@@ -30,17 +30,17 @@ type instance struct {
 	// close releases connections. It is called once: after tasks, replays and redrives have ended, or to end them if they
 	// do not stop in time.
 	close func() error
-	// release frees what a successor would take over. It is called after close if there is none.
+	// release frees the resources that a replacement would reuse. The engine calls it after close when it removes the object.
 	release func()
 	// backlog returns what a removal would delete. It does no I/O.
 	backlog func() plan.Backlog
-	// value is what the kind itself needs of the instance; see instancesOf.
+	// value holds the kind's own data, which instancesOf returns.
 	value any
 
 	definition *definition
 	mu         sync.Mutex
 	users      int             // tasks, replays and redrives that are running
-	life       context.Context // ends when the instance is told to stop
+	life       context.Context // canceled by cancel
 	end        context.CancelCauseFunc
 	unused     chan struct{} // closed when life has ended and there is no user
 	closing    sync.Once

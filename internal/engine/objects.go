@@ -19,10 +19,10 @@ import (
 // objectIntents begins the keys of objectIntent in the control store. The name of the object follows.
 const objectIntents = "deployment/objects/"
 
-// objectIntent is what was promised for an object and is not done yet, or that its data is kept. It is stored before
+// objectIntent records an unfinished addition or removal of an object, or that its data is kept. It is stored before
 // apply answers, so a crash does not change the result. The zero value is not stored.
 type objectIntent struct {
-	// Remove makes a step delete what is stored of the object, even if it is configured again.
+	// Remove makes a step delete the object's stored data, even if it is configured again.
 	Remove bool `json:"remove,omitempty"`
 	// Keep is set for a removed object whose stored data stays.
 	Keep bool `json:"keep,omitempty"`
@@ -96,7 +96,7 @@ func openObjects(ctx context.Context, h *host, kinds []*objectKind) (*objectSet,
 	return s, errors.Join(errs...)
 }
 
-// load adds to the state the objects of which something is stored.
+// load adds the objects that have data or an intent in the control store to the state.
 func (s *objectSet) load(ctx context.Context) error {
 	intents, err := readIntents(ctx, s.host.Control)
 	if err != nil {

@@ -58,7 +58,8 @@ func TestFoldsOfCategory(t *testing.T) {
 	}
 }
 
-// A process whose start event nobody appends starts no instances, keeps its open ones, and can be removed without them.
+// Changing start to an unused event type drains a process: no new instance starts, and the open ones continue. After
+// they have ended, apply can remove the process.
 func TestDrainProcess(t *testing.T) {
 	m, all := newProcessModel(t), modelProcesses{"job": waits, "other": endsAtOnce}
 	p := m.start(all, -1)

@@ -20,7 +20,7 @@ import (
 // servicePrefix begins the names of the objects of the HTTP services that processes call.
 const servicePrefix = "service."
 
-// removedWithProcess is what the plan says that the removal of a process deletes.
+// removedWithProcess follows "deleted:" in the plan's line for a removed process.
 const removedWithProcess = "its position in the journal, but no event of its instances"
 
 // describeProcesses returns the objects of the services and the valid processes of a configuration.

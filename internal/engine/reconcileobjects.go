@@ -142,7 +142,7 @@ func (s *objectSet) changeIntent(ctx context.Context, name string, change func(*
 	return nil
 }
 
-// remove stops an object, and deletes what is stored of it unless that is to be kept.
+// remove stops an object, and deletes its stored data unless the intent is to keep it.
 func (s *objectSet) remove(ctx context.Context, name string) error {
 	o := s.get(name)
 	if o.wanted != nil && !o.intent.Remove { // the target has changed since the step was due

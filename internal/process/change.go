@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/eventstore"
 )
 
-// Past is what an open instance has done so far. The zero value has no events yet.
+// Past collects the steps and column values of an open instance. The zero value has no events yet.
 type Past struct {
 	at      Instance
 	begun   []string // states, steps and members
@@ -108,7 +108,7 @@ func (p *Process) ChangedKeys(was *Process) []string {
 	})
 }
 
-// keyText returns the expression of the key for an event type, or "" if there is none.
+// keyText returns the source text of the key expression for an event type. It returns "" if the type has no key.
 func (p *Process) keyText(typ string) string {
 	for _, e := range []*Expression{p.Keys[typ], p.Keys[""]} {
 		if e != nil {

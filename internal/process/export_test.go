@@ -33,7 +33,7 @@ func (t *Trial) Inputs() int { return t.inputs }
 // Wait lets time pass, and answers no call.
 func (t *Trial) Wait(d time.Duration) error { return t.passUntil(t.Now.Add(d)) }
 
-// Continue replaces the instance by a stored one that has had a number of inputs.
+// Continue makes the trial resume a stored instance. inputs is the number of inputs that the instance has received.
 func (t *Trial) Continue(key string, at *Instance, inputs int) {
 	t.At, t.key, t.inputs = at, key, inputs
 	maps.Copy(t.timers, at.Timers)

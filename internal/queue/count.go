@@ -43,7 +43,7 @@ func FirstOffset(ctx context.Context, store control.Store, name string) (first e
 	return first, found, nil
 }
 
-// Stored returns the projectors of the queues of which the control store has something.
+// Stored returns the projector names of the queues that have data in the control store.
 func Stored(ctx context.Context, store control.Store) (projectors []string, err error) {
 	err = control.ListKeys(ctx, store, keyPrefix, func(key string) error {
 		escaped, _, _ := strings.Cut(key[len(keyPrefix):], "/")

@@ -21,7 +21,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
-// Deployed is what a Source needs to know of the deployment. It must be safe for concurrent use.
+// Deployed gives a Source the captured tables and the live generations. It must be safe for concurrent use.
 type Deployed interface {
 	// CapturedNames returns the captured tables in the form of cdc.Config.Tables.
 	CapturedNames() []string

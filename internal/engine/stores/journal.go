@@ -25,7 +25,7 @@ func JournalPlace(cfg *config.Config) string {
 	return "stream " + cfg.Journal.Stream
 }
 
-// OpenLog opens the journal's log without the control store. It creates an empty log if there is none.
+// OpenLog opens the journal's files or stream, and creates them if they do not exist. It opens no other store.
 func OpenLog(ctx context.Context, cfg *config.Config) (journal.Log, error) {
 	return openLogOn(ctx, nil, cfg, quiet)
 }

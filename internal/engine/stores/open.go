@@ -41,7 +41,7 @@ const (
 	All               = Letters | Archive | Mirror | Sinks
 )
 
-// Options says what Open opens, and how.
+// Options configures Open.
 type Options struct {
 	Parts Parts
 	// Create allows a control store that does not exist yet, and creates an empty one.

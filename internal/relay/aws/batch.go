@@ -65,7 +65,7 @@ func identifier(text string) string {
 	return requests.Digest(text)
 }
 
-// maxHeaders is what the relay's own four attributes leave of the ten that SQS accepts.
+// maxHeaders limits the user's headers. SQS accepts ten attributes, and the relay uses four.
 const maxHeaders = 6
 
 // attributes returns the attributes of a message in SQS and SNS, which accept no empty values.
