@@ -2,6 +2,7 @@
 package docs
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,11 +19,8 @@ var (
 
 // TestLinks finds links to files and headings that do not exist.
 func TestLinks(t *testing.T) {
-	pages, err := filepath.Glob("*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, page := range append(pages, "../README.md", "../ARCHITECTURE.md", "../DECISIONS.md") {
+	others := []string{"../README.md", "../ARCHITECTURE.md", "../DECISIONS.md", "../CHANGELOG.md", "../CONTRIBUTING.md"}
+	for _, page := range append(manualPages(t), others...) {
 		for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
 			target, anchor, _ := strings.Cut(m[1], "#")
 			if strings.Contains(target, "://") {
@@ -43,16 +41,27 @@ func TestLinks(t *testing.T) {
 
 // TestEveryPageIsListed finds pages that docs/index.md does not link to.
 func TestEveryPageIsListed(t *testing.T) {
-	pages, err := filepath.Glob("*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	index := prose(t, "index.md")
-	for _, page := range pages {
+	for _, page := range manualPages(t) {
 		if page != "index.md" && !strings.Contains(index, "]("+page+")") {
 			t.Errorf("docs/index.md does not list %s", page)
 		}
 	}
+}
+
+// manualPages returns the pages below docs, with the guides.
+func manualPages(t *testing.T) (pages []string) {
+	t.Helper()
+	err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(path) == ".md" {
+			pages = append(pages, path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return pages
 }
 
 // prose returns the text of a page without its code blocks.
