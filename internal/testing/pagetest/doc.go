@@ -1,0 +1,2 @@
+// Package pagetest runs the examples of the manual.
+package pagetest

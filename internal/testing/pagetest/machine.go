@@ -1,0 +1,123 @@
+package pagetest
+
+import (
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+// Pages show these names.
+const (
+	shownHome = "/home/me"
+	project   = "shop" // the working directory and the database
+)
+
+// machine is what the reader of a page has: a home directory, servers and free ports.
+type machine struct {
+	home    string
+	dir     string // where the shell begins
+	env     []string
+	ports   portMap // from those of the page to the real ones
+	unports portMap // from the real ones, also of the servers, to those of the page
+}
+
+// newMachine prepares a machine that ends with the test. It has its own servers, because replication slots, roles and
+// the keys of Redis belong to a whole server. So pages can use the default names and still run at the same time.
+func newMachine(t testing.TB, binary string, services []string) *machine {
+	t.Helper()
+	for _, program := range []string{"bash", "psql", "curl", "jq", "python3", "node"} {
+		if _, err := exec.LookPath(program); err != nil {
+			devstack.Missing(t, program, err)
+		}
+	}
+	home, err := filepath.EvalSymlinks(t.TempDir())
+	must(t, err)
+	ports, err := freePorts(t.Context())
+	must(t, err)
+	m := &machine{home: home, dir: filepath.Join(home, project), ports: ports, unports: ports.inverse()}
+	bin := filepath.Join(home, "bin")
+	must(t, os.Mkdir(m.dir, 0o700))
+	must(t, os.Mkdir(bin, 0o700))
+	must(t, os.Symlink(binary, filepath.Join(bin, "lanternist")))
+	// In a terminal, curl shows no progress and Python does not buffer its output.
+	must(t, os.WriteFile(filepath.Join(home, ".curlrc"), []byte("silent\nshow-error\n"), 0o600))
+	m.env = []string{
+		"PATH=" + bin + string(os.PathListSeparator) + os.Getenv("PATH"),
+		"HOME=" + home, "TZ=UTC", "LC_ALL=C.UTF-8", "PYTHONUNBUFFERED=1",
+	}
+	m.startServers(t, services)
+	return m
+}
+
+func (m *machine) startServers(t testing.TB, services []string) {
+	t.Helper()
+	opts := devstack.Options{Postgres: &devstack.PostgresOptions{Settings: map[string]string{"fsync": "off"}}}
+	if slices.Contains(services, "redis") {
+		opts.Redis = &devstack.RedisOptions{Program: "redis-server"}
+	}
+	if slices.Contains(services, "elasticsearch") {
+		opts.Elasticsearch = &devstack.ElasticsearchOptions{}
+	}
+	stack := devstack.PrivateStack(t, opts)
+	stack.Database(t, "postgres").Exec("CREATE DATABASE " + project)
+	for _, server := range []struct{ variable, url, usualPort string }{
+		{"DATABASE_URL", stack.Database(t, project).URL(), "5432"},
+		{"REDIS_URL", stack.Redis(), "6379"},
+		{"ELASTICSEARCH_URL", stack.Elasticsearch(), "9200"},
+	} {
+		if server.url == "" {
+			continue
+		}
+		parsed, err := url.Parse(server.url)
+		must(t, err)
+		m.unports[parsed.Port()] = server.usualPort
+		m.env = append(m.env, server.variable+"="+server.url)
+	}
+}
+
+// write writes or extends the file of a block. dir is the shell's directory.
+func (m *machine) write(dir string, b Block) error {
+	path, text := filepath.Join(dir, b.Title), m.ports.replace(b.Text)
+	if b.Append {
+		before, err := os.ReadFile(path)
+		if err != nil {
+			return err
+		}
+		text = addedListen.ReplaceAllString(string(before), "") + text
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(path, []byte(text), 0o600)
+}
+
+// moveDaemon makes every configuration use the replacement of its port. output is that of the last command.
+func (m *machine) moveDaemon(output string) error {
+	return editConfigurations(m.dir, func(config string) string {
+		if found := portInUse.FindStringSubmatch(output); found != nil {
+			config = strings.ReplaceAll(config, found[1], defaultListen)
+		}
+		return m.ports.replace(withListen(config))
+	})
+}
+
+// shown returns the lines of an output as the reader would see them.
+func (m *machine) shown(output string) []string {
+	output = portInUse.ReplaceAllString(output, "")
+	output = addedListen.ReplaceAllString(output, "")
+	output = strings.ReplaceAll(m.unports.replace(output), m.home, shownHome)
+	return trimLines(strings.Split(output, "\n"))
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,161 @@
+package pagetest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Options configure Run.
+type Options struct {
+	// Binary is the absolute path of the program that pages call as lanternist. Required.
+	Binary string
+	// Update writes the real output into the page where it differs. The pages that run before it are only checked.
+	Update bool
+	// Patience is how long an output is awaited in retry and background blocks. Default: 1m, with Update 15s.
+	Patience time.Duration
+}
+
+// commandTimeout is how long one command may take.
+const commandTimeout = 3 * time.Minute
+
+// run is one execution of a page.
+type run struct {
+	*machine
+	shell      *shell
+	terminals  map[string]*terminal
+	patience   time.Duration
+	lastOutput string
+
+	page    *Page // the one that is running
+	update  bool  // for this page
+	changes []change
+}
+
+// Run runs an example page and returns where it differs from what happened. It ends the test if the servers cannot
+// be started. Its servers and files are removed when the test ends.
+func Run(t testing.TB, path string, opts Options) (err error) {
+	t.Helper()
+	pages, err := withEarlier(path, nil)
+	if err != nil {
+		return err
+	}
+	var services []string
+	for _, p := range pages {
+		services = append(services, p.Services...)
+	}
+	r := &run{machine: newMachine(t, opts.Binary, services), terminals: map[string]*terminal{}}
+	if r.shell, err = startShell(r.dir, t.TempDir(), r.env); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.close()) }()
+	for i, p := range pages {
+		r.page, r.update = p, opts.Update && i == len(pages)-1
+		r.patience = cmp.Or(opts.Patience, time.Minute)
+		if r.update {
+			r.patience = cmp.Or(opts.Patience, 15*time.Second)
+		}
+		if err := r.runPage(); err != nil {
+			return fmt.Errorf("%w%s", err, r.tails())
+		}
+	}
+	return nil
+}
+
+// withEarlier returns a page after those that must run before it. later has the pages that led to it.
+func withEarlier(path string, later []string) ([]*Page, error) {
+	if slices.Contains(later, path) {
+		return nil, fmt.Errorf("%s: the page runs after itself", path)
+	}
+	p, err := Read(path)
+	switch {
+	case err != nil:
+		return nil, err
+	case !p.Example:
+		return nil, fmt.Errorf("%s:1: the page does not begin with <!-- example -->", path)
+	case p.After == "":
+		return []*Page{p}, nil
+	}
+	pages, err := withEarlier(filepath.Join(filepath.Dir(path), p.After), append(later, path))
+	return append(pages, p), err
+}
+
+// runPage runs the blocks until one fails. An update stores the outputs up to there.
+func (r *run) runPage() (err error) {
+	for _, b := range r.page.Blocks {
+		if err = r.runBlock(b); err != nil {
+			break
+		}
+	}
+	return errors.Join(err, r.page.store(r.changes))
+}
+
+func (r *run) runBlock(b Block) error {
+	if b.Title != "" {
+		dir, _, err := r.shell.run("pwd", commandTimeout)
+		if err == nil {
+			err = r.write(strings.TrimSuffix(dir, "\n"), b)
+		}
+		if err != nil {
+			return fmt.Errorf("%s:%d: write %s: %w", r.page.Path, b.Line, b.Title, err)
+		}
+	}
+	for i, s := range b.Steps {
+		exit := 0
+		if i == len(b.Steps)-1 {
+			exit = b.Exit
+		}
+		step := r.foreground
+		if b.Background != "" {
+			step = r.background
+		}
+		err := r.moveDaemon(r.lastOutput)
+		if err == nil {
+			err = step(b, s, exit)
+		}
+		if err != nil {
+			return fmt.Errorf("%s:%d: $ %s\n%w", r.page.Path, s.Line, cmp.Or(s.Command, "("+b.Background+")"), err)
+		}
+	}
+	return nil
+}
+
+// foreground runs a command in the shell. It must end with the status exit.
+func (r *run) foreground(b Block, s Step, exit int) error {
+	expected, wait := Expect(s.Output), newWait(r.patience)
+	for {
+		text, status, err := r.shell.run(r.ports.replace(s.Command), commandTimeout)
+		r.lastOutput = text
+		output := r.shown(text)
+		switch {
+		case err != nil:
+			return fmt.Errorf("%w%s", err, section("output", output, -1))
+		case status == exit && expected.Matches(output) && !(b.Retry && r.fills(s)):
+			return nil
+		case b.Retry && !(r.fills(s) && status == exit && wait.settled(output)) && wait.pause():
+			continue
+		case status != exit:
+			return fmt.Errorf("exit status %d, want %d%s", status, exit, section("output", output, -1))
+		case r.update:
+			r.changes = append(r.changes, change{b, s, output})
+			return nil
+		}
+		return mismatch(s, expected.difference(output), output)
+	}
+}
+
+// fills reports whether the step gets its first output from this run. The runner then cannot know what to wait for.
+func (r *run) fills(s Step) bool { return r.update && len(trimLines(s.Output)) == 0 }
+
+func (r *run) close() error {
+	err := r.shell.close()
+	for _, t := range r.terminals {
+		err = errors.Join(err, t.kill())
+	}
+	return err
+}
