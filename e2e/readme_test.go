@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -18,12 +17,11 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
-// fence matches a block of code in Markdown: its language and its text.
-var fence = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```")
+// shellBlock matches a block of shell commands in Markdown that TestExamples in package docs does not run.
+var shellBlock = regexp.MustCompile("(?ms)^```sh\n(.*?)^```")
 
-// TestReadme follows README.md in an empty folder: it runs each command in order, and saves the view. Commands must
-// succeed, and those that read must find something. `lanternist demo` and `lanternist run` keep running, each in its
-// own terminal. It is the one test of the binary that users get, without fault points.
+// TestReadme starts the demo as README.md does, and runs the commands that the README shows for it. They must succeed,
+// and those that read must find something. It tests the binary that users get, without fault points.
 func TestReadme(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs real services; run without -short")
@@ -40,24 +38,17 @@ func TestReadme(t *testing.T) {
 	}
 	r := newReadmeRun(t, path)
 	var commands []string
-	for _, block := range fence.FindAllStringSubmatch(string(text), -1) {
-		switch block[1] {
-		case "yaml":
-			r.save("views/order_overview.yaml", block[2])
-		case "sh":
-			for line := range strings.Lines(block[2]) {
-				r.do(strings.TrimSpace(line))
-				commands = append(commands, line)
-			}
+	for _, block := range shellBlock.FindAllStringSubmatch(string(text), -1) {
+		for line := range strings.Lines(block[1]) {
+			r.do(strings.TrimSpace(line))
+			commands = append(commands, line)
 		}
 	}
-	for _, must := range []string{"lanternist demo", "lanternist init", "lanternist check", "lanternist run", "order_summary/43", "search?q=", "after=$token"} {
+	for _, must := range []string{"lanternist demo", "order_summary/43", "search?q="} {
 		if !slices.ContainsFunc(commands, func(line string) bool { return strings.Contains(line, must) }) {
-			t.Errorf("README.md has no command with %q", must)
+			t.Fatalf("README.md has no command with %q", must)
 		}
 	}
-	r.terminals["run"].end()
-	r.do("lanternist remove --yes")
 	r.terminals["demo"].end()
 }
 
@@ -66,21 +57,18 @@ type readmeRun struct {
 	t           *testing.T
 	dir         string
 	environment []string
-	addresses   *strings.Replacer // replaces the ports of the README by free ones
-	demo, own   string            // addresses of the APIs
-	database    string            // URL that the demo prints
+	demo        string // address of the API
 	terminals   map[string]*terminal
 }
 
 func newReadmeRun(t *testing.T, path string) *readmeRun {
 	t.Helper()
-	for _, tool := range []string{"sh", "curl", "psql"} {
+	for _, tool := range []string{"sh", "curl"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			devstack.Missing(t, tool, err)
 		}
 	}
-	r := &readmeRun{t: t, dir: t.TempDir(), demo: freeAddress(t), own: freeAddress(t), terminals: map[string]*terminal{}}
-	r.addresses = strings.NewReplacer("localhost:8090", r.demo, "localhost:8080", r.own)
+	r := &readmeRun{t: t, dir: t.TempDir(), demo: freeAddress(t), terminals: map[string]*terminal{}}
 	cluster := devstack.Elasticsearch(t).URL()
 	t.Cleanup(func() { deleteDemoIndices(t, cluster) })
 	home := t.TempDir() // curl reads its options there; with them, an error answer is a failure
@@ -88,7 +76,7 @@ func newReadmeRun(t *testing.T, path string) *readmeRun {
 		t.Fatal(err)
 	}
 	r.environment = []string{
-		"PATH=" + filepath.Dir(path) + ":" + os.Getenv("PATH"), "HOME=" + home, "TMPDIR=" + os.TempDir(), "STATE=" + filepath.Join(home, "state"),
+		"PATH=" + filepath.Dir(path) + ":" + os.Getenv("PATH"), "HOME=" + home, "TMPDIR=" + os.TempDir(),
 		"LANTERNIST_ELASTICSEARCH_URL=" + cluster, // starting another one would take longer than the rest of the test
 	}
 	return r
@@ -121,43 +109,16 @@ func deleteDemoIndices(t *testing.T, cluster string) {
 	}
 }
 
-func (r *readmeRun) save(name, text string) {
-	r.t.Helper()
-	if err := os.WriteFile(filepath.Join(r.dir, name), []byte(text), 0o600); err != nil {
-		r.t.Fatal(err)
-	}
-}
-
 // do runs a line of the README.
 func (r *readmeRun) do(line string) {
 	r.t.Helper()
-	line = strings.Replace(r.addresses.Replace(line), "go run ./cmd/lanternist ", "lanternist ", 1)
+	line = strings.ReplaceAll(line, "localhost:8090", r.demo)
 	switch {
-	case strings.HasPrefix(line, "go install "), strings.HasPrefix(line, "go test "), strings.HasPrefix(line, "make test"):
+	case strings.HasPrefix(line, "go install "), strings.HasPrefix(line, "make test"):
 		// The binary exists, and the tests are running.
 	case strings.HasPrefix(line, "lanternist demo"):
 		demo := r.open("demo", "lanternist demo --customers 200 --products 100 --orders 1000 --rate 5 --listen "+r.demo)
 		demo.await("Traffic is on")
-		r.database = regexp.MustCompile(`'postgres://[^']+'`).FindString(demo.log.text())
-	case strings.HasPrefix(line, "export DATABASE_URL="):
-		r.run("export DATABASE_URL=" + r.database)
-	case strings.HasPrefix(line, "lanternist init"):
-		r.run(line)
-		r.configure()
-	case strings.HasPrefix(line, "lanternist run"):
-		r.open("run", "lanternist run")
-		devstack.Eventually(r.t, readyWithin, func() error {
-			r.terminals["run"].alive()
-			res, err := client.Get("http://" + r.own + "/readyz")
-			if err != nil {
-				return err
-			}
-			defer res.Body.Close()
-			if res.StatusCode != http.StatusOK {
-				return fmt.Errorf("readyz: %s", res.Status)
-			}
-			return nil
-		})
 	case strings.HasPrefix(line, "curl -N "): // it never ends
 		stream := r.open("stream", line)
 		stream.await("data:")
@@ -171,23 +132,9 @@ func (r *readmeRun) do(line string) {
 	}
 }
 
-// configure changes the port in the configuration from init, because other tests may use it.
-func (r *readmeRun) configure() {
-	r.t.Helper()
-	text, err := os.ReadFile(filepath.Join(r.dir, "lanternist.yaml"))
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	changed := regexp.MustCompile(`listen: "[^"]*"`).ReplaceAllString(string(text), fmt.Sprintf("listen: %q", r.own))
-	if !strings.Contains(changed, r.own) {
-		r.t.Fatalf("init wrote a configuration of another form:\n%s", text)
-	}
-	r.save("lanternist.yaml", changed)
-}
-
-// shell returns a command that runs in the folder, with the variables that earlier commands have set.
+// shell returns a command that runs in the folder.
 func (r *readmeRun) shell(ctx context.Context, line string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "sh", "-c", `set -ea; [ ! -f "$STATE" ] || . "$STATE"; eval "$1"; export -p >"$STATE"`, "sh", line)
+	cmd := exec.CommandContext(ctx, "sh", "-c", line)
 	cmd.Dir, cmd.Env, cmd.SysProcAttr = r.dir, r.environment, child()
 	return cmd
 }
@@ -243,15 +190,6 @@ func (w *terminal) await(text string) {
 	w.t.Helper()
 	if !w.log.find(readyWithin, text) {
 		w.t.Fatalf("%s does not print %q:\n%s", w.line, text, tail(w.log.text(), 30))
-	}
-}
-
-func (w *terminal) alive() {
-	w.t.Helper()
-	select {
-	case <-w.ended:
-		w.t.Fatalf("%s has ended: %s\n%s", w.line, w.cmd.ProcessState, tail(w.log.text(), 30))
-	default:
 	}
 }
 
