@@ -9,7 +9,7 @@ ENGINES    := $(abspath build/engines)
 CASES      := $(abspath build/cases)
 TESTRUN     = LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) run ./internal/tools/testrun
 
-.PHONY: help build test programs e2e-binary short race vet lint fuzz engines engines-table relays bench demo verify release clean
+.PHONY: help build test programs e2e-binary examples short race vet lint fuzz engines engines-table relays bench demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -27,6 +27,10 @@ programs: ## install the programs that the tests need, or print the commands tha
 
 e2e-binary: ## build the daemon with fault points, for the end-to-end tests
 	$(GO) build -buildvcs=false -tags=faultpoint,sabotage -o $(E2E_BINARY) ./cmd/lanternist
+
+examples: e2e-binary ## run the examples of the manual; PAGE names pages, UPDATE=1 writes the real outputs into them
+	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_PAGES='$(PAGE)' \
+		$(GO) test ./docs -count=1 -timeout=20m -run '^Test(YAML)?Examples$$' $(if $(UPDATE),-update)
 
 short: ## the tests that need no service
 	$(GO) test -short ./...

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the order of imports from ARCHITECTURE.md to .golangci.yml")
+var update = flag.Bool("update", false, "write real outputs into example pages, and the order of imports into .golangci.yml")
 
 const (
 	module     = "github.com/lanternist/lanternist/"

@@ -167,3 +167,28 @@ func parseContract(e yamlExample) error {
 	}
 	return err
 }
+
+func TestYAMLMistakesAreFound(t *testing.T) {
+	for block, want := range map[string]string{
+		"\na: 1":                                    "unknown kind",
+		"as=veiw invalid\na: 1":                     "unknown kind",
+		"as=config\nhttp: {max_wiat: 1s}":           "max_wiat",
+		"title=\"lanternist.yaml\"\nlog: {}":        "source.url is missing",
+		"as=config invalid\nlog: {}":                "the parser accepts it",
+		"title=\"views/a.yaml\"\nveiw: a":           "veiw",
+		"as=fields\nname: {sa: text}":               `"sa"`,
+		"title=\"processes/a.yaml\"\nproces: a":     "proces",
+		"title=\"processes/tests/a.yaml\"\ntset: a": "tset",
+		"as=rules\n- evnt: a":                       "evnt",
+		"as=folds\nflod: a":                         "flod",
+		"title=\"events/a.b/type.yaml\"\ncast: []":  "cast",
+	} {
+		page, err := pagetest.Parse("a.md", "```yaml "+block+"\n```")
+		if err == nil {
+			err = errors.Join(yamlProblems(page)...)
+		}
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %q", block, err, want)
+		}
+	}
+}

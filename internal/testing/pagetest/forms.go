@@ -62,7 +62,7 @@ var forms = []form{
 	// Positions and offsets.
 	word(lsn),
 	between(`^|[^\d.]\b`, `\d{5,}(?:-end)?`, `\b`).only(isOffset),
-	between(member(`offset|journal|from|to|at`)+`|\b(?:offset|up to|at|from|mirror|journal) +`, dotted, `\b`),
+	between(`\b(?:offset|journal|from|to|at)=|\b(?:offset|up to|at|from|mirror|journal) +`, dotted, `\b`),
 	between(`\b`+dotted+` to `, dotted, `\b`),
 	between(`  `, dotted, `  +(?:`+lsn+`|`+recentDay+`)`),
 

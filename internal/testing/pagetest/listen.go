@@ -19,14 +19,16 @@ var (
 	flowHTTP      = regexp.MustCompile(`(?m)^http: *\{`)
 	blockHTTP     = regexp.MustCompile(`(?m)^http:.*\n(?: *(?:#.*)?\n)*( +).*\n(?: .*\n)*`)
 	addedListen   = regexp.MustCompile(`(?m)^.* # added by pagetest\n|listen: !!str "[^"]*", `)
-	// init prints this if another program of the machine has the default port.
-	portInUse = regexp.MustCompile(`\n127\.0\.0\.1:8080 is in use: the API will listen on (\S+) \(http\.listen\)\.\n`)
+	// If another program of the machine has the default port, init chooses a high one and prints a note.
+	highPort  = regexp.MustCompile(`(?m)^(http: \{listen: ")127\.0\.0\.1:[3-6]\d{4}"`)
+	portInUse = regexp.MustCompile(`\n127\.0\.0\.1:8080 is in use: the API will listen on \S+ \(http\.listen\)\.\n`)
 )
 
 // withListen returns a configuration that sets http.listen, to the default if it had none.
 func withListen(config string) string {
 	const setting, mark = `listen: !!str "` + defaultListen + `"`, " # added by pagetest\n"
 	config = addedListen.ReplaceAllString(config, "")
+	config = highPort.ReplaceAllString(config, `${1}`+defaultListen+`"`)
 	if listenKey.MatchString(config) {
 		return config
 	}

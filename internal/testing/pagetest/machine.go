@@ -18,6 +18,9 @@ const (
 	project   = "shop" // the working directory and the database
 )
 
+// postgresVersion is fixed, because the notes of lanternist check depend on it.
+const postgresVersion = "15"
+
 // machine is what the reader of a page has: a home directory, servers and free ports.
 type machine struct {
 	home    string
@@ -57,11 +60,16 @@ func newMachine(t testing.TB, binary string, services []string) *machine {
 
 func (m *machine) startServers(t testing.TB, services []string) {
 	t.Helper()
-	opts := devstack.Options{Postgres: &devstack.PostgresOptions{Settings: map[string]string{"fsync": "off"}}}
+	opts := devstack.Options{
+		Postgres: &devstack.PostgresOptions{Version: postgresVersion, Settings: map[string]string{"fsync": "off"}},
+	}
 	if slices.Contains(services, "redis") {
 		opts.Redis = &devstack.RedisOptions{Program: "redis-server"}
 	}
 	if slices.Contains(services, "elasticsearch") {
+		if os.Getenv("LANTERNIST_ELASTICSEARCH_URL") != "" {
+			t.Skip("the page would leave indices in the cluster of LANTERNIST_ELASTICSEARCH_URL")
+		}
 		opts.Elasticsearch = &devstack.ElasticsearchOptions{}
 	}
 	stack := devstack.PrivateStack(t, opts)
@@ -97,14 +105,9 @@ func (m *machine) write(dir string, b Block) error {
 	return os.WriteFile(path, []byte(text), 0o600)
 }
 
-// moveDaemon makes every configuration use the replacement of its port. output is that of the last command.
-func (m *machine) moveDaemon(output string) error {
-	return editConfigurations(m.dir, func(config string) string {
-		if found := portInUse.FindStringSubmatch(output); found != nil {
-			config = strings.ReplaceAll(config, found[1], defaultListen)
-		}
-		return m.ports.replace(withListen(config))
-	})
+// moveDaemon makes every configuration use the replacement of its port.
+func (m *machine) moveDaemon() error {
+	return editConfigurations(m.dir, func(config string) string { return m.ports.replace(withListen(config)) })
 }
 
 // shown returns the lines of an output as the reader would see them.

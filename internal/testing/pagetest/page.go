@@ -66,6 +66,9 @@ func Parse(path, text string) (*Page, error) {
 	}
 	report(1, p.parseMarker())
 	for i := 0; i < len(p.lines); i++ {
+		if strings.HasPrefix(p.lines[i], "<!-- example") && (i > 0 || !p.Example) {
+			report(i+1, errors.New("the marker must be the first line, and have the form <!-- example OPTIONS -->"))
+		}
 		open := fence.FindStringSubmatch(p.lines[i])
 		if open == nil {
 			continue

@@ -27,10 +27,9 @@ const commandTimeout = 3 * time.Minute
 // run is one execution of a page.
 type run struct {
 	*machine
-	shell      *shell
-	terminals  map[string]*terminal
-	patience   time.Duration
-	lastOutput string
+	shell     *shell
+	terminals map[string]*terminal
+	patience  time.Duration
 
 	page    *Page // the one that is running
 	update  bool  // for this page
@@ -114,7 +113,7 @@ func (r *run) runBlock(b Block) error {
 		if b.Background != "" {
 			step = r.background
 		}
-		err := r.moveDaemon(r.lastOutput)
+		err := r.moveDaemon()
 		if err == nil {
 			err = step(b, s, exit)
 		}
@@ -130,12 +129,11 @@ func (r *run) foreground(b Block, s Step, exit int) error {
 	expected, wait := Expect(s.Output), newWait(r.patience)
 	for {
 		text, status, err := r.shell.run(r.ports.replace(s.Command), commandTimeout)
-		r.lastOutput = text
 		output := r.shown(text)
 		switch {
 		case err != nil:
 			return fmt.Errorf("%w%s", err, section("output", output, -1))
-		case status == exit && expected.Matches(output) && !(b.Retry && r.fills(s)):
+		case status == exit && (expected.Matches(output) || sameForJQ(s, output)) && !(b.Retry && r.fills(s)):
 			return nil
 		case b.Retry && !(r.fills(s) && status == exit && wait.settled(output)) && wait.pause():
 			continue

@@ -40,7 +40,8 @@ func (c change) lines() []string {
 	var lines []string
 	for _, line := range c.output {
 		if i := slices.IndexFunc(old, func(o string) bool { return linePattern(o, false).MatchString(line) }); i >= 0 {
-			line, old = old[i], slices.Delete(old, i, i+1)
+			line = old[i]
+			old = slices.Delete(old, i, i+1)
 		}
 		if line != "" {
 			line = c.block.indent + line

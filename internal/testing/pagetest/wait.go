@@ -1,8 +1,6 @@
 package pagetest
 
-import (
-	"time"
-)
+import "time"
 
 // An output is taken as complete when it has not changed for this long. Only updates depend on it.
 const (
