@@ -1,7 +1,6 @@
 package docs
 
 import (
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -41,7 +40,10 @@ func eachPage(t *testing.T, test func(*testing.T, *pagetest.Page)) {
 	t.Helper()
 	names := strings.Fields(os.Getenv("LANTERNIST_PAGES"))
 	if len(names) == 0 {
-		names = manualPages(t)
+		names = []string{"README.md"}
+		for _, page := range manualPages(t) {
+			names = append(names, "docs/"+page)
+		}
 	}
 	for _, name := range names {
 		t.Run(strings.TrimPrefix(name, "docs/"), func(t *testing.T) {
@@ -60,22 +62,6 @@ func eachPage(t *testing.T, test func(*testing.T, *pagetest.Page)) {
 			test(t, page)
 		})
 	}
-}
-
-// manualPages returns README.md and the pages below docs/, relative to the repository.
-func manualPages(t *testing.T) []string {
-	t.Helper()
-	names := []string{"README.md"}
-	err := fs.WalkDir(os.DirFS(".."), "docs", func(name string, _ fs.DirEntry, err error) error {
-		if strings.HasSuffix(name, ".md") {
-			names = append(names, name)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return names
 }
 
 // binary returns the path of the program. It builds the program, unless LANTERNIST_E2E_BINARY names it.
