@@ -77,11 +77,14 @@ func testEdits(t *testing.T, line string) {
 			continue
 		}
 		edited := line[:start] + "edited" + line[end:]
-		if digit := line[end-1]; digit >= '0' && digit <= '9' {
-			edited = line[:end-1] + string('0'+(digit-'0'+1)%10) + line[end:]
+		last := line[end-1]
+		isNumber := last >= '0' && last <= '9'
+		if isNumber {
+			edited = line[:end-1] + string('0'+(last-'0'+1)%10) + line[end:]
 		}
-		if pagetest.Expect([]string{edited}).Matches([]string{line}) {
-			t.Errorf("a page with the first line accepts the second:\n%s\n%s", edited, line)
+		// Expect is slow. It is called again only for numbers, which an edit could turn into a value that varies.
+		if original.Matches([]string{edited}) || isNumber && pagetest.Expect([]string{edited}).Matches([]string{line}) {
+			t.Errorf("these lines match:\n%s\n%s", edited, line)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -29,6 +30,9 @@ func TestYAMLExamples(t *testing.T) {
 	})
 }
 
+// untitled is the name of a block without a title.
+const untitled = "block"
+
 // yamlExample is a YAML block with the files that its page has written up to there.
 type yamlExample struct {
 	name  string
@@ -43,7 +47,7 @@ var yamlKinds = map[string]func(yamlExample) error{
 	"view":         parserOf(views.Parse),
 	"fields":       parseFields,
 	"process":      parserOf(processfile.Parse),
-	"process-test": parserOf(processfile.ParseTests),
+	"process-test": parseProcessTests,
 	"rules":        parserOf(domain.ParseRules),
 	"folds":        parserOf(domain.ParseFolds),
 	"contract":     parseContract,
@@ -64,7 +68,7 @@ var yamlTitles = []struct{ pattern, kind string }{
 func yamlProblems(page *pagetest.Page) (problems []error) {
 	files := map[string]string{}
 	for _, b := range page.Blocks {
-		e := yamlExample{name: cmp.Or(b.Title, "block"), text: b.Text, whole: b.Title != "" && !b.Append, files: files}
+		e := yamlExample{name: cmp.Or(b.Title, untitled), text: b.Text, whole: b.Title != "" && !b.Append, files: files}
 		if b.Append {
 			e.text = files[b.Title] + b.Text
 		}
@@ -113,6 +117,28 @@ func parseFields(e yamlExample) error {
 	return parserOf(views.Parse)(e)
 }
 
+// parseProcessTests writes the files of the page, because the parser reads the definition that the tests name. A block
+// without a title is taken to be in the directory processes.
+func parseProcessTests(e yamlExample) error {
+	dir, err := os.MkdirTemp("", "page")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	files := fstest.MapFS{}
+	for name, text := range e.files {
+		files[name] = &fstest.MapFile{Data: []byte(text)}
+	}
+	if err := os.CopyFS(dir, files); err != nil {
+		return err
+	}
+	if e.name == untitled {
+		dir = path.Join(dir, "processes")
+	}
+	_, err = processfile.ParseTests(path.Join(dir, e.name), []byte(e.text))
+	return err
+}
+
 var (
 	fileReference = regexp.MustCompile(`\$\{file:([^}]*)\}`)
 	// otherSection matches the problems of a part of a configuration that the rest of the file would solve.
@@ -154,10 +180,10 @@ func exampleValue(name string) string {
 // parseContract loads a type.yaml with the schemas of its directory that the page has written before it.
 func parseContract(e yamlExample) error {
 	dir := path.Dir(e.name)
-	files := fstest.MapFS{"example.type/type.yaml": {Data: []byte(e.text)}}
+	files := fstest.MapFS{"order.placed/type.yaml": {Data: []byte(e.text)}}
 	for name, text := range e.files {
-		if path.Dir(name) == dir && path.Ext(name) == ".json" {
-			files["example.type/"+path.Base(name)] = &fstest.MapFile{Data: []byte(text)}
+		if dir != "." && path.Dir(name) == dir && path.Ext(name) == ".json" {
+			files["order.placed/"+path.Base(name)] = &fstest.MapFile{Data: []byte(text)}
 		}
 	}
 	_, err := contracts.Load(contracts.Config{Files: files})

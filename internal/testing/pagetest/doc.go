@@ -48,6 +48,7 @@
 //     measured durations and sizes. forms.go lists them. Dates before February 2026 are data and must be equal.
 //   - A line "..." stands for any lines, and "…" for any text within a line.
 //   - The number of spaces between columns does not matter.
+//   - In the output of jq, zeros at the end of a decimal number do not matter. Its versions differ in them.
 //
 // The ports 8080 to 8099 after "localhost:", "127.0.0.1:" or `127.0.0.1", ` are replaced by free ones in commands and
 // files, and so is the daemon's default port. Outputs show the ports of the page, the usual ports of the servers, and

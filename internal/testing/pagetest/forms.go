@@ -52,6 +52,7 @@ var forms = []form{
 	word(`[7-9]\d{18}`),                                 // a Postgres system
 	between(member(`xid|txid|table`)+`|\btransaction |\bOID |\bxid:`, `\d{3,}`, `\b`),
 	between(member(`cursor|next_cursor|next|receipt`), `[\w-]*[A-Z][\w-]{15,}`, ``),
+	between(`\bv1,`, `[A-Za-z0-9+/]{43}=`, ``), // the signature of a webhook
 
 	// Times.
 	between(`\b`, recentDay+`(?:[T ]`+clock+`)?`, ``),

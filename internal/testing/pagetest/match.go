@@ -79,13 +79,15 @@ func (e Expected) findIn(output []string) (used, missing int) {
 }
 
 // trailingZeros finds the zeros at the end of a decimal number that stands alone or in JSON.
-var trailingZeros = regexp.MustCompile(`(?m)(^ *|": ?|[\[,\t])(-?\d+)(?:\.0+|(\.\d*[1-9])0+)\b`)
+var trailingZeros = regexp.MustCompile(`(?m)(^|":|[ \[,\t])(-?\d+)(?:\.0+|(\.\d*[1-9])0+)\b`)
 
 // sameForJQ reports whether the output of a step with jq matches without trailing zeros. jq 1.6 prints 88.80 as 88.8,
 // and later versions print it unchanged.
 func sameForJQ(s Step, output []string) bool {
-	short := trailingZeros.ReplaceAllString(strings.Join(output, "\n"), "$1$2$3")
-	return strings.Contains(s.Command, "| jq") && Expect(s.Output).Matches(strings.Split(short, "\n"))
+	short := func(lines []string) []string {
+		return strings.Split(trailingZeros.ReplaceAllString(strings.Join(lines, "\n"), "$1$2$3"), "\n")
+	}
+	return strings.Contains(s.Command, "jq ") && Expect(short(s.Output)).Matches(short(output))
 }
 
 var (
