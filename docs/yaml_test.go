@@ -113,7 +113,7 @@ func parserOf[T any](parse func(file string, data []byte) (T, error)) func(yamlE
 }
 
 func parseFields(e yamlExample) error {
-	e.text = "view: example\nfrom: public.example\nfields:\n  " + strings.ReplaceAll(e.text, "\n", "\n  ")
+	e.text = "view: example\nfrom: public.example\ncache: {}\nfields:\n  " + strings.ReplaceAll(e.text, "\n", "\n  ")
 	return parserOf(views.Parse)(e)
 }
 
