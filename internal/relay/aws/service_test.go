@@ -94,7 +94,7 @@ func TestSQS(t *testing.T) {
 				p := proxyFor(t, server)
 				q := newQueue(t, p.URL, suffix)
 				return relaytest.Service{
-					Kind: "sqs", Name: "ElasticMQ " + devstack.ElasticMQVersion + " (fake)", Target: q.target, Received: q.received, Interrupt: p.interrupt, TooLarge: 1 << 20, Reason: "takes at most 1048576",
+					Kind: "sqs", Name: "ElasticMQ " + devstack.ElasticMQVersion + " (emulator)", Target: q.target, Received: q.received, Interrupt: p.interrupt, TooLarge: 1 << 20, Reason: "takes at most 1048576",
 				}
 			})
 		})
@@ -197,7 +197,7 @@ func testSNS(t *testing.T, server string) {
 				p := proxyFor(t, server)
 				topic, q := newTopic(t, p.URL, suffix)
 				return relaytest.Service{
-					Kind: "sns", Name: "moto " + devstack.MotoVersion + " (fake)", Target: topic, Received: q.received, Interrupt: p.interrupt, TooLarge: 256 << 10, Reason: "InvalidParameter",
+					Kind: "sns", Name: "moto " + devstack.MotoVersion + " (emulator)", Target: topic, Received: q.received, Interrupt: p.interrupt, TooLarge: 256 << 10, Reason: "InvalidParameter",
 				}
 			})
 		})
@@ -221,7 +221,7 @@ func testKinesis(t *testing.T, server string) {
 		p := proxyFor(t, server)
 		s := newStream(t, p.URL)
 		return relaytest.Service{
-			Kind: "kinesis", Name: "moto " + devstack.MotoVersion + " (fake)", Target: s, Interrupt: p.interrupt, TooLarge: 10 << 20, Reason: "takes at most 10485760",
+			Kind: "kinesis", Name: "moto " + devstack.MotoVersion + " (emulator)", Target: s, Interrupt: p.interrupt, TooLarge: 10 << 20, Reason: "takes at most 10485760",
 			Received: func(ctx context.Context) ([]relay.Message, error) { return records(ctx, s) },
 		}
 	})
@@ -276,7 +276,7 @@ func testEventBridge(t *testing.T, server string) {
 		p := proxyFor(t, server)
 		bus, q := newBus(t, p.URL)
 		return relaytest.Service{
-			Kind: "eventbridge", Name: "moto " + devstack.MotoVersion + " (fake)", Target: bus, Interrupt: p.interrupt, TooLarge: 1 << 20, Reason: "takes at most 1048575",
+			Kind: "eventbridge", Name: "moto " + devstack.MotoVersion + " (emulator)", Target: bus, Interrupt: p.interrupt, TooLarge: 1 << 20, Reason: "takes at most 1048575",
 			Received: func(ctx context.Context) ([]relay.Message, error) {
 				all, err := q.received(ctx)
 				return details(t, all), err

@@ -27,7 +27,7 @@ func TestSuite(t *testing.T) {
 	relaytest.Run(t, func(t *testing.T) relaytest.Service {
 		f := newStrictFake(t)
 		return relaytest.Service{
-			Kind: "pubsub", Name: "a fake", Target: openAt(t, relay.Address{URL: example}, f.Server), Received: f.received, Interrupt: f.interrupt,
+			Kind: "pubsub", Name: "our own emulator", Target: openAt(t, relay.Address{URL: example}, f.Server), Received: f.received, Interrupt: f.interrupt,
 			TooLarge: messageBytes, Reason: "takes at most 10000000",
 		}
 	})

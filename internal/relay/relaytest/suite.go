@@ -20,7 +20,7 @@ import (
 type Service struct {
 	// Kind is the name of the target in the settings. It is "" for a run that the table in the docs does not have.
 	Kind   string
-	Name   string // of the server, with its version, for the table. It says of a fake that it is one
+	Name   string // of the server, with its version, for the table. It says if the server is an emulator
 	Target relay.Target
 	// Received returns all messages that consumers have got so far, those with the same key in the order in which they
 	// got them. ID, Key, Headers, ContentType and Body are set, as far as the service has them.

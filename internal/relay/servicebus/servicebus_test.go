@@ -28,7 +28,7 @@ func TestSuite(t *testing.T) {
 	relaytest.Run(t, func(t *testing.T) relaytest.Service {
 		f := newStrictFake(t)
 		return relaytest.Service{
-			Kind: "servicebus", Name: "a fake", Target: openAt(t, example, f.Server), Received: f.received, Interrupt: f.interrupt,
+			Kind: "servicebus", Name: "our own emulator", Target: openAt(t, example, f.Server), Received: f.received, Interrupt: f.interrupt,
 			TooLarge: standardBytes, Reason: "takes at most 261120",
 		}
 	})

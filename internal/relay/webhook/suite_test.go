@@ -13,7 +13,7 @@ func TestSuite(t *testing.T) {
 	relaytest.Run(t, func(t *testing.T) relaytest.Service {
 		r := newReceiver(t)
 		return relaytest.Service{
-			Kind: "webhook", Name: "Standard Webhooks 1.3.0", Target: r.open(), TooLarge: r.sizeMax, Reason: "bytes are too many",
+			Kind: "webhook", Name: "the library Standard Webhooks 1.3.0", Target: r.open(), TooLarge: r.sizeMax, Reason: "bytes are too many",
 			Accept: func(*testing.T) {
 				r.mu.Lock()
 				r.sizeMax *= 2

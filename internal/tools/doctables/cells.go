@@ -11,22 +11,22 @@ import (
 )
 
 // titles are those of the columns that targetTable writes.
-var titles = []string{"Order of a key", "Drops duplicates", "Largest message", "Tested on: tests passed"}
+var titles = []string{"Order of a key", "Drops duplicates", "Largest message", "Tested against"}
 
 // details explain what a target declares, where it depends on the server. Their keys are the target, the column and the
 // plain text, so that none stays when the target declares something else.
 var details = map[[3]string]string{
-	{"sqs", titles[0], "no, yes"}: "if `.fifo`", {"sqs", titles[1], "no, yes"}: "if `.fifo`, 5 minutes",
-	{"sns", titles[0], "no, yes"}: "if `.fifo`", {"sns", titles[1], "no, yes"}: "if `.fifo`, 5 minutes",
+	{"sqs", titles[0], "no, yes"}: "if `.fifo`", {"sqs", titles[1], "no, yes"}: "if `.fifo`, within 5 minutes",
+	{"sns", titles[0], "no, yes"}: "if `.fifo`", {"sns", titles[1], "no, yes"}: "if `.fifo`, within 5 minutes",
 	{"pubsub", titles[0], "yes"}:                "with message ordering",
 	{"servicebus", titles[0], "yes"}:            "with sessions",
-	{"servicebus", titles[1], "no"}:             "if the queue does",
-	{"nats", titles[1], "yes"}:                  "2 minutes",
-	{"redis", titles[1], "no"}:                  "after broken connections, from 8.6 without `replicas`",
+	{"servicebus", titles[1], "no"}:             "with duplicate detection",
+	{"nats", titles[1], "yes"}:                  "within 2 minutes",
+	{"redis", titles[1], "no"}:                  "[in some cases](#redis)",
 	{"kafka", titles[2], unlimited}:             "1 MB",
 	{"rabbitmq", titles[2], unlimited}:          "16 MiB",
 	{"nats", titles[2], unlimited}:              "1 MiB",
-	{"webhook", titles[2], unlimited}:           "of the receiver",
+	{"webhook", titles[2], unlimited}:           "the receiver's limit",
 	{"kinesis", titles[2], "10 MiB"}:            "1 MiB",
 	{"servicebus", titles[2], "255 KiB"}:        "256 KB",
 	{"sns", titles[2], "1 MiB"}:                 "256 KiB",
@@ -100,9 +100,9 @@ func results(target string, reports []relaytest.Report) []string {
 			failed = append(failed, name)
 		}
 	}
-	summary := fmt.Sprintf("%s: %d/%d", strings.Join(servers, ", "), len(tests)-len(failed), len(tests))
+	summary := strings.Join(servers, ", ")
 	if len(failed) > 0 {
-		summary += ", not: " + strings.Join(failed, ", ")
+		summary += "; fails these tests: " + strings.Join(failed, ", ")
 	}
 	return append(declared(target, capabilities), summary)
 }

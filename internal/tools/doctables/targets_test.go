@@ -91,8 +91,8 @@ func TestUpdate(t *testing.T) {
 	before := "text\n" + begin("relays") + "| Target | Address |\n|---|---|\n| `sqs` | URL |\n"
 	file := filepath.Join(dir, "page.md")
 	for _, test := range []struct{ before, want, problem string }{
-		{before + end + "more\n", "text\n" + begin("relays") + "| Target | Address | Order of a key | Drops duplicates | Largest message | Tested on: tests passed |\n|---|---|---|---|---|---|\n" +
-			"| `sqs` | URL | if `.fifo` | if `.fifo`, 5 minutes | any | A 1, A 2: 1/2, not: order |\n" + end + "more\n", ""},
+		{before + end + "more\n", "text\n" + begin("relays") + "| Target | Address | Order of a key | Drops duplicates | Largest message | Tested against |\n|---|---|---|---|---|---|\n" +
+			"| `sqs` | URL | if `.fifo` | if `.fifo`, within 5 minutes | any | A 1, A 2; fails these tests: order |\n" + end + "more\n", ""},
 		{before, before, "no place for the table"},
 		{before + "| `nats` | URL |\n" + end, before + "| `nats` | URL |\n" + end, "no report of nats"},
 	} {
