@@ -10,15 +10,24 @@ import (
 
 const shopProcesses = "../../examples/shop/processes/"
 
+// TestProcessGraphsInDocs requires that a page shows each process of the shop, together with its graph.
 func TestProcessGraphsInDocs(t *testing.T) {
-	page, err := os.ReadFile("../../docs/processes.md")
-	if err != nil {
-		t.Fatal(err)
-	}
+	pages := map[string]string{"place_order": "process-definitions.md", "order_fulfilment": "process-states.md"}
 	for _, name := range shop.Processes() {
+		page, err := os.ReadFile("../../docs/" + pages[name])
+		if err != nil {
+			t.Fatalf("the page of %s: %v", name, err)
+		}
+		definition, err := os.ReadFile(shopProcesses + name + ".yaml")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(string(page), string(definition)) {
+			t.Errorf("docs/%s lacks the current definition of %s", pages[name], name)
+		}
 		code, graph, problems := lanternist("processes", "graph", shopProcesses+name+".yaml")
 		if code != exitOK || !strings.Contains(string(page), "```mermaid\n"+graph+"```") {
-			t.Errorf("docs/processes.md lacks the current graph of %s:\n%s%s", name, graph, problems)
+			t.Errorf("docs/%s lacks the current graph of %s:\n%s%s", pages[name], name, graph, problems)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -42,14 +43,21 @@ func ExampleProcess() {
 		},
 	}
 
-	var pool *pgxpool.Pool    // of the source
-	var daemon *client.Client // see client.New
 	ctx := context.Background()
+	pool, err := pgxpool.New(ctx, os.Getenv("DATABASE_URL"))
+	if err != nil {
+		panic(err)
+	}
+	defer pool.Close()
+	daemon, err := client.New(client.Config{URL: "http://localhost:8080"})
+	if err != nil {
+		panic(err)
+	}
 	runner, err := fulfilment.Open(ctx, decider.RunnerConfig{
 		Pool: pool, Daemon: daemon, Services: map[string]decider.Service{"carrier": {URL: "https://carrier.example.com"}},
 	})
-	if err == nil {
-		err = runner.Run(ctx)
+	if err != nil {
+		panic(err)
 	}
-	fmt.Println(err)
+	fmt.Println(runner.Run(ctx))
 }

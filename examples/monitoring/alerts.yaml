@@ -128,7 +128,7 @@ groups:
             1. Run `lanternist processes stuck`. It lists their keys and reasons.
             2. Remove the cause, then run `lanternist processes resume {{ $labels.process }} KEY --why TEXT`.
             3. To end an instance, use `undo` instead of `resume`. `cancel` ends it without undoing its steps.
-          manual: docs/processes.md
+          manual: docs/process-operations.md
 
       - alert: LanternistProcessOverdue
         expr: lanternist_process_overdue_instances > 0
@@ -141,4 +141,4 @@ groups:
             1. Run `lanternist processes stuck` for their keys.
             2. `lanternist processes show {{ $labels.process }} KEY` shows the awaited event or call. Repair its service.
             3. If the event will never come, run `lanternist processes undo {{ $labels.process }} KEY --why TEXT`.
-          manual: docs/processes.md
+          manual: docs/process-operations.md
