@@ -1,0 +1,183 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/cli/command"
+)
+
+const (
+	commandsPage = "../../docs/commands.md"
+	// commandsMarker precedes the generated part of the page, which reaches to its end.
+	commandsMarker = "<!-- The rest is written by: go test ./cmd/lanternist -run TestCommandsPage -update -->\n"
+)
+
+// commandTasks groups the commands on the page. A name stands for a command, or for all commands of a group.
+var commandTasks = []struct {
+	title, pages string
+	commands     []string
+}{
+	{"Set up", "[tutorial](tutorial.md), [init](init.md), [configuration](configuration.md)",
+		[]string{"demo", "init", "check", "config", "migrations", "version"}},
+	{"Run", "[running](running.md), [monitoring](monitoring.md)", []string{"run", "status", "apply", "remove"}},
+	{"Rebuild and repair views", "[changing views](changing-views.md), [verify and replay](verify-and-replay.md), [dead letters](dead-letters.md)",
+		[]string{"rebuild", "verify", "replay", "deadletters"}},
+	{"Follow changes of tables and event types", "[table changes](table-changes.md), [contracts](contracts.md)", []string{"schemas"}},
+	{"Read and send events", "[events](events.md), [relays](relays.md), [existing rows](existing-rows.md)", []string{"events", "existing-rows"}},
+	{"Operate processes", "[operating processes](process-operations.md), [testing processes](process-tests.md)", []string{"processes"}},
+	{"Look into the past, and erase it", "[archive](archive.md), [personal data](privacy.md)", []string{"history", "diff", "erase"}},
+	{"Back up and recover", "[archive](archive.md), [recovery](recovery.md)", []string{"journal", "mirror", "source"}},
+}
+
+// TestCommandsPage compares docs/commands.md with the commands of the program. With -update it writes the page.
+func TestCommandsPage(t *testing.T) {
+	page, err := os.ReadFile(commandsPage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	head, _, found := strings.Cut(string(page), commandsMarker)
+	if !found {
+		t.Fatalf("docs/commands.md lacks the line %s", commandsMarker)
+	}
+	want := head + commandsMarker + commandReference(t)
+	if *update {
+		if err := os.WriteFile(commandsPage, []byte(want), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	} else if string(page) != want {
+		t.Error("docs/commands.md differs from the program; run: go test ./cmd/lanternist -run TestCommandsPage -update")
+	}
+}
+
+// commandReference returns an overview of all commands, and then a section for each.
+func commandReference(t *testing.T) string {
+	left := map[string]*command.Command{}
+	for _, c := range newProgram().Commands {
+		left[c.Name] = c
+	}
+	var overview, sections strings.Builder
+	overview.WriteString("\n## Commands by task\n\n| Task | Commands |\n|---|---|\n")
+	for _, task := range commandTasks {
+		fmt.Fprintf(&sections, "\n## %s\n\nExamples and explanations: %s.\n", task.title, task.pages)
+		var links []string
+		for _, name := range task.commands {
+			if left[name] == nil {
+				t.Fatalf("commandTasks names %q twice, or the program lacks it", name)
+			}
+			for _, c := range runnableCommands(left[name]) {
+				title := strings.TrimPrefix(c.Path(), "lanternist ")
+				links = append(links, fmt.Sprintf("[`%s`](#lanternist-%s)", title, strings.ReplaceAll(title, " ", "-")))
+				sections.WriteString(commandSection(t, c))
+			}
+			delete(left, name)
+		}
+		fmt.Fprintf(&overview, "| %s | %s |\n", task.title, strings.Join(links, ", "))
+	}
+	for name := range left {
+		t.Errorf("add the command %q to commandTasks", name)
+	}
+	return overview.String() + sections.String()
+}
+
+// runnableCommands returns the commands of a group, or the command itself.
+func runnableCommands(c *command.Command) (all []*command.Command) {
+	if len(c.Commands) == 0 {
+		return []*command.Command{c}
+	}
+	for _, child := range c.Commands {
+		all = append(all, runnableCommands(child)...)
+	}
+	return all
+}
+
+var markdownEscapes = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "$", `\$`)
+
+// commandSection describes a command. The page explains --config once, so the section only mentions it.
+func commandSection(t *testing.T, c *command.Command) string {
+	var help, rows strings.Builder
+	if err := c.PrintHelp(&help); err != nil {
+		t.Fatal(err)
+	}
+	usage, _, _ := strings.Cut(help.String(), "\n")
+	usage = strings.TrimSuffix(usage, " [flags]")
+	for _, f := range c.Arguments {
+		fmt.Fprintf(&rows, "| `%s` | %s |\n", f.Usage(), markdownEscapes.Replace(f.Help))
+	}
+	fields, hasFlags := flagFields(reflect.TypeOf(c.Value()).Elem()), false
+	for i, f := range c.Flags {
+		if f.Name == "config" && fields[i].Tag.Get("env") == "LANTERNIST_CONFIG" {
+			usage += " [-c FILE]"
+			continue
+		}
+		hasFlags = true
+		fmt.Fprintf(&rows, "| %s | %s |\n", flagLabel(f, fields[i]), flagMeaning(c, fields, i))
+	}
+	if hasFlags {
+		usage += " [flags]"
+	}
+	section := fmt.Sprintf("\n### %s\n\n%s\n\n```text\n%s\n```\n", c.Path(), markdownEscapes.Replace(c.Help), usage)
+	if rows.Len() > 0 {
+		section += "\n| Argument or flag | Meaning |\n|---|---|\n" + rows.String()
+	}
+	return section
+}
+
+// flagFields returns the struct field of each flag, in the order of the command's flags. Its tags have what the help
+// omits.
+func flagFields(of reflect.Type) (fields []reflect.StructField) {
+	for f := range of.Fields() {
+		if _, isArgument := f.Tag.Lookup("arg"); f.Anonymous {
+			fields = append(fields, flagFields(f.Type)...)
+		} else if f.IsExported() && !isArgument {
+			fields = append(fields, f)
+		}
+	}
+	return fields
+}
+
+var valueNames = map[reflect.Type]string{
+	reflect.TypeFor[int](): "N", reflect.TypeFor[uint64](): "N", reflect.TypeFor[time.Duration](): "DURATION", reflect.TypeFor[time.Time](): "TIME",
+}
+
+func flagLabel(f *command.Field, field reflect.StructField) string {
+	label := "--" + f.Name
+	if !f.IsBool() {
+		label += " " + strings.ReplaceAll(cmp.Or(field.Tag.Get("placeholder"), valueNames[field.Type], "TEXT"), "|", `\|`)
+	}
+	if f.Short != "" {
+		return "`-" + f.Short + "`, `" + label + "`"
+	}
+	return "`" + label + "`"
+}
+
+// flagMeaning returns the help of the flag with the index i, and a sentence for each of its tags.
+func flagMeaning(c *command.Command, fields []reflect.StructField, i int) string {
+	tag, text := fields[i].Tag, markdownEscapes.Replace(c.Flags[i].Help)
+	if _, required := tag.Lookup("required"); required {
+		text += " Required."
+	}
+	if fields[i].Type.Kind() == reflect.Slice {
+		text += " Separate several by commas."
+	}
+	for _, s := range [][2]string{{"enum", "Values"}, {"default", "Default"}, {"env", "Variable"}} {
+		if value := tag.Get(s[0]); value != "" {
+			text += " " + s[1] + ": `" + strings.ReplaceAll(value, ",", "`, `") + "`."
+		}
+	}
+	var excluded []string
+	for j, other := range fields {
+		if j != i && tag.Get("xor") != "" && other.Tag.Get("xor") == tag.Get("xor") {
+			excluded = append(excluded, "`--"+c.Flags[j].Name+"`")
+		}
+	}
+	if excluded != nil {
+		text += " Not with " + strings.Join(excluded, ", ") + "."
+	}
+	return text
+}
