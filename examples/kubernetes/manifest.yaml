@@ -1,0 +1,132 @@
+# Lanternist on Kubernetes: one replica with a volume. docs/guides/kubernetes.md explains it.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: lanternist
+stringData:
+  # Fill in both. The daemon does not start while one is empty.
+  database-url: ""   # postgres://USER:PASSWORD@HOST/DATABASE, not through a pooler
+  api-token: ""      # openssl rand -hex 32
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: lanternist
+data:
+  lanternist.yaml: |
+    source:
+      url: ${DATABASE_URL}
+      tables: [public.orders, public.customers]
+    postgres:
+      url: ${DATABASE_URL}
+    journal:
+      dir: /var/lib/lanternist/journal
+      retention: {size: 10GiB}   # half of the volume; the mirror needs the rest
+    mirror:
+      dir: /var/lib/lanternist/mirror
+    control:
+      dir: /var/lib/lanternist/control
+    http:
+      listen: 0.0.0.0:8080
+      token: ${LANTERNIST_TOKEN}
+    log:
+      format: json
+    views: ["*.view.yaml"]   # a key of a ConfigMap cannot contain a slash
+  orders.view.yaml: |
+    view: orders
+    from: public.orders
+    fields:
+      id:
+      status: {as: keyword}
+      total:
+      customer: {one: public.customers, on: {id: customer_id}, fields: {name: }}
+    search: {}
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: lanternist
+spec:
+  selector:
+    app.kubernetes.io/name: lanternist
+  ports:
+    - {name: http, port: 8080, targetPort: http}
+  # There is no other pod. While this one is not ready, it still serves status, metrics and the reason for a 503.
+  publishNotReadyAddresses: true
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: lanternist
+spec:
+  replicas: 1   # never more: one daemon reads the replication slot
+  serviceName: lanternist
+  podManagementPolicy: Parallel   # an update does not wait for a broken pod to become ready
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: lanternist
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: lanternist
+    spec:
+      terminationGracePeriodSeconds: 60   # a stop takes up to 45 seconds
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 65532
+        runAsGroup: 65532
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: lanternist
+          image: lanternist:local   # built from the Dockerfile of the repository
+          args: [run]
+          env:
+            - name: LANTERNIST_CONFIG
+              value: /etc/lanternist/lanternist.yaml
+            - name: DATABASE_URL
+              valueFrom:
+                secretKeyRef: {name: lanternist, key: database-url}
+            - name: LANTERNIST_TOKEN
+              valueFrom:
+                secretKeyRef: {name: lanternist, key: api-token}
+          ports:
+            - {name: http, containerPort: 8080}
+          # /healthz answers during the first load and without Postgres, so neither restarts the pod.
+          startupProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: "/readyz?for=reads", port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 500m, memory: 1Gi}
+            limits: {memory: 1Gi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: config, mountPath: /etc/lanternist, readOnly: true}
+            - {name: state, mountPath: /var/lib/lanternist}
+      volumes:
+        - name: config
+          configMap: {name: lanternist}
+  volumeClaimTemplates:
+    - metadata:
+        name: state
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources:
+          requests: {storage: 20Gi}
