@@ -1,0 +1,40 @@
+// Package tablename finds the table that a person most likely meant by a name that matches none.
+package tablename
+
+import (
+	"strings"
+
+	"github.com/lanternist/lanternist/suggest"
+)
+
+// Nearest returns the table that is most similar to name, and whether one is similar enough to be offered. The name and
+// the tables are written schema.table. A table of the same name in another schema comes first, then a similar name in
+// the same schema, then a similar name in another schema. The schema does not count towards the similarity, because all
+// names that begin with "public." would be similar.
+func Nearest(name string, tables []string) (string, bool) {
+	schema, table, _ := strings.Cut(name, ".")
+	var namesakes, neighbours, others []string
+	owners := map[string]string{} // a name in others → the first table that has it
+	for _, t := range tables {
+		switch s, n, _ := strings.Cut(t, "."); {
+		case t == name:
+		case n == table:
+			namesakes = append(namesakes, s)
+		case s == schema:
+			neighbours = append(neighbours, n)
+		case owners[n] == "":
+			others, owners[n] = append(others, n), t
+		}
+	}
+	if near, ok := suggest.Nearest(schema, namesakes); ok {
+		return near + "." + table, true
+	}
+	if len(namesakes) > 0 {
+		return namesakes[0] + "." + table, true
+	}
+	if near, ok := suggest.Nearest(table, neighbours); ok {
+		return schema + "." + near, true
+	}
+	near, ok := suggest.Nearest(table, others)
+	return owners[near], ok
+}
