@@ -47,10 +47,11 @@ var forms = []form{
 	// Identifiers.
 	word(`[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}`), // a UUID
 	word(`[0-9a-f]{16}-[0-9a-f]{16}`),                   // an event, before its number in the transaction
+	between(`\.`, `[0-9a-f]{16}`, `\b`),                 // the offset and the digest in the id of a dead letter
 	word(`[0-9a-f]{32}`),                                // a trace, or a derived id
 	word(`[A-Z2-7]{26}`),                                // a random text, such as the identity of a mirror
 	word(`[7-9]\d{18}`),                                 // a Postgres system
-	between(member(`xid|txid|table`)+`|\btransaction |\bOID |\bxid:`, `\d{3,}`, `\b`),
+	between(member(`xid|txid|transactionxid|table`)+`|\btransaction |\bOID |\bxid:`, `\d{3,}`, `\b`),
 	between(member(`cursor|next_cursor|next|receipt`), `[\w-]*[A-Z][\w-]{15,}`, ``),
 	between(`\bv1,`, `[A-Za-z0-9+/]{43}=`, ``), // the signature of a webhook
 
@@ -65,7 +66,7 @@ var forms = []form{
 	between(`^|[^\d.]\b`, `\d{5,}(?:-end)?`, `\b`).only(isOffset),
 	between(`\b(?:offset|journal|from|to|at)=|\b(?:offset|up to|at|from|mirror|journal) +`, dotted, `\b`),
 	between(`\b`+dotted+` to `, dotted, `\b`),
-	between(`  `, dotted, `  +(?:`+lsn+`|`+recentDay+`)`),
+	between(`  `, dotted, `  +(?:`+lsn+`|`+recentDay+`|permanent|transient|fatal)`), // a column of status or of dead letters
 
 	// Measurements. A duration or a size that a configuration sets has no such form: "timeout: 30s", "50GiB".
 	between(`^|[^:] |[=(]`, duration, `\b`),

@@ -21,6 +21,7 @@ func TestMatches(t *testing.T) {
 		{"time=2026-12-26T18:01:16.149Z took=7ms offset=1.0", "time=2031-01-02T03:04:05Z took=1m2.5s offset=3.1"},
 		{"Date: Sat, 26 Dec 2026 18:01:19 GMT", "Date: Sun, 03 Jan 2027 08:00:00 GMT"},
 		{`"event_id":"6b3000e8eabb0263-00000000019aceb8-0"`, `"event_id":"0b3000e8eabb0263-00000000019acfff-0"`},
+		{"a.0000000000040000.0.6b30026d18a1d6b5  4.0  permanent", "a.0000000000050001.0.0000026d18a1d6b5  5.1  permanent"},
 		{`"xid": 770`, `"xid": 1204`},
 		{"id=a753fc87-6048-4e81-a5fb-7f4c206c5fec", "id=00000000-6048-4e81-a5fb-7f4c206c5fed"},
 		{"    lsn\n-----------\n 0/19ACE50", "     lsn\n------------\n 0/119ACE50"},
