@@ -54,7 +54,8 @@ type Config struct {
 	// File is the path the configuration was read from, for messages.
 	File string `yaml:"-"`
 
-	lines map[string]int // of the file: dotted path of a key → its line
+	lines    map[string]int // of the file: dotted path of a key → its line
+	shadowed Problems       // referenced files that are not read, because the working directory has others of their names
 }
 
 // Source is the Postgres database that is read.
@@ -63,7 +64,8 @@ type Source struct {
 	URL Secret `yaml:"url"`
 	// Tables that are captured: "public.orders", or all of a schema: "public.*". Required.
 	Tables []string `yaml:"tables"`
-	// ExcludeColumns lists columns whose values never leave Postgres: "public.users.password". Default none.
+	// ExcludeColumns lists columns whose values the daemon drops on receipt, before it stores anything:
+	// "public.users.password". Default none.
 	ExcludeColumns []string `yaml:"exclude_columns"`
 	// Slot is the replication slot's name. Default "lanternist".
 	Slot string `yaml:"slot"`

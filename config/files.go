@@ -52,9 +52,9 @@ func (c *Config) files(setting string, patterns []string) ([]string, error) {
 
 // Overlooked returns a problem for each file that no pattern matches only because it ends in .yml and not in .yaml, or
 // the other way round. What such a file declares does not exist for the daemon, which would delete the documents of its
-// views.
+// views. It also returns one for each file of a ${file:PATH} reference that a file in the working directory hides.
 func (c *Config) Overlooked() Problems {
-	var problems Problems
+	problems := slices.Clone(c.shadowed)
 	for _, s := range []struct {
 		setting  string
 		patterns []string

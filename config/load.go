@@ -81,6 +81,7 @@ func (p *parser) parse(data []byte) (*Config, error) {
 	if err := root.Decode(c); err != nil {
 		p.yaml(err)
 	}
+	c.shadowed = p.shadowed
 	c.SetDefaults()
 	p.validate(c)
 	if len(p.problems) > 0 {
@@ -121,6 +122,7 @@ type parser struct {
 	refused  map[string]bool // paths of values that have a problem and are left empty
 	running  bool            // env is that of a running daemon
 	problems Problems
+	shadowed Problems // see Config.shadowed
 }
 
 func newParser(file string, env func(string) (string, bool)) *parser {
@@ -257,7 +259,7 @@ func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 func (p *parser) referenced(name string, line int, path string) string {
 	var value string
 	if file, ok := strings.CutPrefix(name, "file:"); ok {
-		data, err := os.ReadFile(file)
+		data, err := p.readReferenced(file, line, path)
 		if err != nil {
 			p.add(line, "%s: %v", path, err)
 		}
@@ -271,6 +273,26 @@ func (p *parser) referenced(name string, line int, path string) string {
 		p.add(line, "%s: the environment has no %s; set it, for example: export %s=…", path, name, name)
 	}
 	return strings.TrimRight(value, "\r\n")
+}
+
+// readReferenced reads the file of a reference. A relative path starts at the configuration's directory. However, a
+// file at that path in the working directory wins: earlier releases looked only there, and an upgrade must not change
+// a secret.
+func (p *parser) readReferenced(file string, line int, path string) ([]byte, error) {
+	if file == "" || filepath.IsAbs(file) {
+		return os.ReadFile(file)
+	}
+	beside := filepath.Join(filepath.Dir(p.file), file)
+	data, err := os.ReadFile(beside)
+	other, otherErr := os.ReadFile(file)
+	if otherErr != nil {
+		return data, err
+	}
+	if err == nil && !bytes.Equal(data, other) {
+		p.shadowed = append(p.shadowed, Problem{File: p.file, Line: line, Text: fmt.Sprintf(
+			"%s: %s is not read, because the working directory has another %s; write an absolute path, or remove one of the files", path, beside, file)})
+	}
+	return other, nil
 }
 
 // retype allows a value that is quoted or contains a reference to be a number, or true or false. In YAML it is text.

@@ -1,0 +1,52 @@
+package config
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestRelativeFileReference(t *testing.T) {
+	for _, c := range []struct {
+		name, beside, working, want string
+		warns                       bool
+	}{
+		{"beside the configuration", "a", "", "a", false},
+		{"in the working directory", "", "b", "b", false},
+		{"in both", "a", "b", "b", true},
+		{"the same in both", "a", "a", "a", false},
+		{"in neither", "", "", "", false},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			dir := t.TempDir()
+			t.Chdir(t.TempDir())
+			t.Setenv("DATABASE_URL", "postgres://h/db")
+			file, beside := filepath.Join(dir, "lanternist.yaml"), filepath.Join(dir, "api-token")
+			for name, text := range map[string]string{file: minimal + "http: {token: '${file:api-token}'}\n", beside: c.beside, "api-token": c.working} {
+				if text == "" {
+					continue
+				}
+				if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if cfg, _ := LoadClient(file); cfg.HTTP.Token.Reveal() != c.want {
+				t.Errorf("a client has the token %q, want %q", cfg.HTTP.Token.Reveal(), c.want)
+			}
+			cfg, err := Load(file)
+			if c.want == "" {
+				if err == nil || !strings.Contains(err.Error(), "http.token: open "+beside) {
+					t.Errorf("got %v, want an error that names %s", err, beside)
+				}
+				return
+			}
+			if err != nil || cfg.HTTP.Token.Reveal() != c.want {
+				t.Fatalf("token %q, %v; want %q", cfg.HTTP.Token.Reveal(), err, c.want)
+			}
+			if got := cfg.Overlooked(); strings.Contains(got.Error(), beside+" is not read") != c.warns {
+				t.Errorf("warnings: %v", got)
+			}
+		})
+	}
+}
