@@ -44,6 +44,14 @@ func Thousands[T int | int64 | uint64](n T) string {
 	return s
 }
 
+// Count prints a number with the words that agree with it: "1 row", "1,234 rows".
+func Count[T int | int64 | uint64](n T, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return Thousands(n) + " " + many
+}
+
 // Duration prints a duration, rounded for people.
 func Duration(d time.Duration) string {
 	switch {
