@@ -43,7 +43,7 @@ func (p *Process) AsTest(r *Recording) (string, error) {
 			emitted = append(emitted, e.Type)
 		}
 	}
-	expect := map[string]any{"state": at.State, "status": at.Status, "emitted": emitted}
+	expect := map[string]any{"state": p.currentName(at.State), "status": at.Status, "emitted": emitted}
 	if w.elsewhere != nil {
 		expect["emitted_to"] = typesByStream(w.elsewhere)
 	}
@@ -86,6 +86,7 @@ func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
 	if err := json.Unmarshal(in.Data, &data); err != nil {
 		return fmt.Errorf("input %s: %w", in.ID, err)
 	}
+	data.Step = w.process.currentName(data.Step)
 	due, set := was.Timers[data.Timer]
 	call, open := was.Calls[data.Call]
 	if open && call.Withdrawn && !w.pending[data.Call] { // a trial has ended it by itself
@@ -120,7 +121,7 @@ func (w *testWriter) prepare(was *Instance, in *Input) {
 	var steps []string
 	for id, c := range was.Calls {
 		if !w.pending[id] && !c.Withdrawn && (passes || id != in.done()) {
-			steps, w.pending[id] = append(steps, c.Step), true
+			steps, w.pending[id] = append(steps, w.process.currentName(c.Step)), true
 		}
 	}
 	if slices.Sort(steps); steps != nil {

@@ -97,7 +97,8 @@ type Retrial struct {
 }
 
 // Retrial makes each decision again, from the state that the instance really had, and compares the effects. Requests
-// of calls and the data of events for other streams are not recorded, so they are not compared.
+// of calls and the data of events for other streams are not recorded, so they are not compared. A new name that
+// "moved" declares is no difference, unless it appears in the data of an emitted event.
 func (p *Process) Retrial(r *Recording) (result Retrial, err error) {
 	_, err = r.walk(func(at *Instance, in *Input, d *pastDecision) error {
 		if in == nil || p.lacksAnswer(at, in) {
@@ -107,10 +108,10 @@ func (p *Process) Retrial(r *Recording) (result Retrial, err error) {
 		result.Compared++
 		var was, now []string
 		for _, e := range d.events {
-			was = append(was, effectsOf(e.Event)...)
+			was = append(was, p.effectsOf(e.Event)...)
 		}
-		for _, e := range p.Decide(r.Key, at, *in).Events {
-			now = append(now, effectsOf(e)...)
+		for _, e := range p.Decide(r.Key, at, p.withCurrentStep(*in)).Events {
+			now = append(now, p.effectsOf(e)...)
 		}
 		if !slices.Equal(was, now) {
 			was, now = trimCommon(was, now)
@@ -142,8 +143,9 @@ func trimCommon(a, b []string) (_, _ []string) {
 	return a, b
 }
 
-// effectsOf describes an event of a decision, without IDs, versions and times.
-func effectsOf(e eventstore.Event) []string {
+// effectsOf describes an event of a decision, without IDs, versions and times. States and steps have the names that
+// this definition gives them.
+func (p *Process) effectsOf(e eventstore.Event) []string {
 	var r Record
 	if !IsDecision(e.Type) || json.Unmarshal(e.Data, &r) != nil {
 		return []string{"emitted " + e.Type + " " + SortedJSON(e.Data)}
@@ -151,6 +153,7 @@ func effectsOf(e eventstore.Event) []string {
 	if r.Upgraded { // a changed definition would add this to every decision
 		return nil
 	}
+	p.useCurrentNames(&r)
 	effects := append([]string{r.change(e.Type)}, r.emissions()...)
 	if !r.Retimed {
 		effects = append(effects, r.timers()...)
@@ -159,6 +162,41 @@ func effectsOf(e eventstore.Event) []string {
 		effects = append(effects, "to undo: "+SortedJSON(r.Undo.Request))
 	}
 	return effects
+}
+
+// useCurrentNames replaces the old names of states and steps in the parts of a record that effectsOf describes.
+func (p *Process) useCurrentNames(r *Record) {
+	names := []*string{&r.State, &r.Undone, &r.Begun, &r.Finished}
+	for i := range r.Omitted {
+		names = append(names, &r.Omitted[i])
+	}
+	if r.Call != nil {
+		names = append(names, &r.Call.Step)
+	}
+	if r.Undo != nil {
+		names = append(names, &r.Undo.Step)
+	}
+	if r.Failure != nil {
+		names = append(names, &r.Failure.Step)
+	}
+	for _, name := range names {
+		*name = p.currentName(*name)
+	}
+	// A reason names a step in the path of an expression, or as what cannot be undone or used.
+	for old, name := range p.Renamed {
+		r.Reason = strings.NewReplacer("."+old+".", "."+name+".", " "+old+" cannot be ", " "+name+" cannot be ").Replace(r.Reason)
+	}
+}
+
+// withCurrentStep returns an operator's request with the name that its step has in this definition. It returns other
+// inputs unchanged, because Decide accepts old names in them.
+func (p *Process) withCurrentStep(in Input) Input {
+	var a Asked
+	if in.Type == asked && json.Unmarshal(in.Data, &a) == nil && p.Renamed[a.Step] != "" {
+		a.Step = p.Renamed[a.Step]
+		in.Data = json.RawMessage(SortedJSON(a))
+	}
+	return in
 }
 
 // SortedJSON returns compact JSON with sorted keys, because Postgres does not keep their order.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/process"
 )
 
@@ -43,8 +44,8 @@ func (c *Comparison) Add(d *InstanceDetail) error {
 
 // Finish prints the totals. It returns an error if a decision differs.
 func (c *Comparison) Finish() error {
-	fmt.Fprintf(c.Out, "%s: %d instances, %d decisions compared, %d different, %d skipped because their input was not found\n",
-		c.Process.Name, c.instances, c.compared, c.different, c.skipped)
+	fmt.Fprintf(c.Out, "%s: %s, %s compared, %d different, %d skipped because their input was not found\n",
+		c.Process.Name, output.Count(c.instances, "instance", "instances"), output.Count(c.compared, "decision", "decisions"), c.different, c.skipped)
 	if c.different > 0 {
 		return fmt.Errorf("%s would decide differently", c.Process.Name)
 	}
