@@ -3,10 +3,12 @@ package views
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -161,7 +163,11 @@ func (c *compiler) table(w word) *row.Schema {
 		}
 		names = append(names, s.QualifiedName())
 	}
-	c.failf(w.line, "table %q is not among the captured tables%s", w.text, suggestion(name, names))
+	hint := ""
+	if near, ok := tablename.Nearest(name, names); ok {
+		hint = fmt.Sprintf("; did you mean %q?", near)
+	}
+	c.failf(w.line, "table %q is not among the captured tables%s", w.text, hint)
 	return nil
 }
 
@@ -196,7 +202,7 @@ func unsent(s *row.Schema, name string) string {
 			return "is excluded like " + u.CopyOf + " of source.exclude_columns, because its table has all columns of that one: " +
 				"take it out of the view, or name its table in source.tables and restart the daemon"
 		case u.Excluded:
-			return "is in source.exclude_columns, so it never leaves Postgres: take it out of the view, or out of that list"
+			return "is in source.exclude_columns, so the daemon drops its values: take it out of the view, or out of that list"
 		case u.Generated:
 			return "is generated, and Postgres does not send it: write it as a cel field, or, from Postgres 18 on and when it is stored, " +
 				"publish it (ALTER PUBLICATION … SET (publish_generated_columns = stored))"

@@ -21,8 +21,10 @@ type ForeignKey struct {
 
 // StarterView is a guessed view: a definition with comments, for a person to edit.
 type StarterView struct {
-	Name string
-	Text []byte // YAML that Parse and Compile accept
+	Name  string
+	Text  []byte   // YAML that Parse and Compile accept
+	Table string   // the qualified name of the table that has a row for each document
+	Lists []string // the qualified names of the tables whose rows the documents list
 }
 
 // starterColumns is how many columns of a joined table a guessed view takes.
@@ -60,7 +62,8 @@ func StarterWith(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) (li
 		for i := 2; slices.ContainsFunc(list, func(v StarterView) bool { return v.Name == name }); i++ {
 			name = fmt.Sprintf("%.60s_%d", viewNameFor(s), i)
 		}
-		list = append(list, StarterView{Name: name, Text: g.view(name, s)})
+		text := g.view(name, s)
+		list = append(list, StarterView{Name: name, Text: text, Table: s.QualifiedName(), Lists: g.lists})
 	}
 	slices.SortFunc(list, func(a, b StarterView) int { return strings.Compare(a.Name, b.Name) })
 	return list, slices.DeleteFunc(slices.Clone(schemas), func(s *row.Schema) bool { return !g.used[s] })
@@ -75,6 +78,7 @@ type guesser struct {
 	incoming map[string][]ForeignKey
 	used     map[*row.Schema]bool
 	out      strings.Builder
+	lists    []string // the tables that the view in out lists
 }
 
 func newGuesser(schemas []*row.Schema, keys []ForeignKey, o StarterOptions) *guesser {
@@ -105,7 +109,7 @@ func (g *guesser) isDetail(s *row.Schema) bool {
 // view writes one view.
 func (g *guesser) view(name string, s *row.Schema) []byte {
 	g.out.Reset()
-	g.used[s] = true
+	g.used[s], g.lists = true, nil
 	g.line(0, "# %s, one document for each row of %s. Guessed from the tables: take out what you do not need.", name, s.QualifiedName())
 	if g.lean {
 		g.line(0, "# To use a join that is a comment, remove the # and make sure that source.tables has its table.")
@@ -265,7 +269,7 @@ func (g *guesser) many(s *row.Schema, fk ForeignKey, best []*row.Schema, taken m
 			starterRows, briefFields(child, child.Columns, fk.Columns), why)
 		return
 	}
-	g.used[child] = true
+	g.used[child], g.lists = true, append(g.lists, fk.Table)
 	g.line(1, "%s:", yamlWord(name))
 	g.line(2, "many: %s", yamlWord(fk.Table))
 	g.line(2, "on: {%s}", pairs)
