@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -44,7 +45,11 @@ func (t *Type) check(l *diag.List) (readings []*Reading) {
 	for _, v := range t.Versions {
 		for i, example := range v.schema.Examples {
 			if err := v.accepts(example); err != nil {
-				l.Addf(v.file, lineOf(v.lines, fmt.Sprintf("/examples/%d", i)), "the example does not match its schema: %v", err)
+				why := err.Error()
+				if b, ok := errors.AsType[*breach](err); ok {
+					why = b.brief
+				}
+				l.Addf(v.file, lineOf(v.lines, fmt.Sprintf("/examples/%d", i)), "the example does not match its schema: %s", why)
 			}
 		}
 	}

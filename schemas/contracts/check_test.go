@@ -172,3 +172,13 @@ func TestCastThatContainsItself(t *testing.T) {
 		t.Errorf("%v, want %s", err, want)
 	}
 }
+
+func TestCheckNamesNoPlaceForTheRoot(t *testing.T) {
+	r, _ := typeOf(t, map[string]string{"v1.json": withQty, "v2.json": `{"type": "object", "required": ["sku"], "examples": [{}]}`})
+	_, err := r.Check()
+	for _, want := range []string{"its schema: missing property 'sku'", "}: missing property 'sku'"} {
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}

@@ -80,7 +80,7 @@ func (t *Type) Read(writer, reader int) *Reading {
 			}
 			var b *breach
 			if errors.As(err, &b) {
-				r.at, r.Why = b.at, b.text
+				r.at, r.Why = b.at, b.brief
 			}
 			return r
 		}

@@ -29,8 +29,9 @@ func (v *Version) Validate(data json.RawMessage) error {
 
 // breach is where and how a value breaks a schema.
 type breach struct {
-	at   string // JSON pointer to the first place
-	text string
+	at    string // JSON pointer to the first place
+	text  string // as the API has it in invalid events
+	brief string // for the reports of Check: see describe
 }
 
 func (b *breach) Error() string { return b.text }
@@ -42,16 +43,21 @@ func (v *Version) accepts(value any) error {
 	if !errors.As(err, &several) {
 		return err
 	}
-	var texts []string
+	var texts, briefs []string
 	list := leaves(several, nil)
 	for i, leaf := range list {
 		if i == maxShown {
-			texts = append(texts, "and more")
+			texts, briefs = append(texts, "and more"), append(briefs, "and more")
 			break
 		}
-		texts = append(texts, leaf.Error())
+		texts, briefs = append(texts, leaf.Error()), append(briefs, describe(leaf))
 	}
-	return &breach{pointerOf(list[0].InstanceLocation), strings.Join(texts, "; ")}
+	return &breach{pointerOf(list[0].InstanceLocation), strings.Join(texts, "; "), strings.Join(briefs, "; ")}
+}
+
+// describe returns the text of a mistake. It names no place if the mistake concerns the value as a whole.
+func describe(leaf *jsonschema.ValidationError) string {
+	return strings.TrimPrefix(leaf.Error(), "at '': ")
 }
 
 // maxExponent bounds the exponents of numbers: comparing 1e1000000000 exactly takes a gigabyte.

@@ -74,7 +74,7 @@ func (l *loader) schemaProblems(v *Version, refs []placedText, err error) {
 	var several *jsonschema.ValidationError
 	if errors.As(err, &invalid) && errors.As(invalid.Err, &several) {
 		for _, leaf := range leaves(several, nil) {
-			l.Addf(v.file, lineOf(v.lines, pointerOf(leaf.InstanceLocation)), "invalid JSON Schema: %v", leaf)
+			l.Addf(v.file, lineOf(v.lines, pointerOf(leaf.InstanceLocation)), "invalid JSON Schema: %s", describe(leaf))
 		}
 		return
 	}
