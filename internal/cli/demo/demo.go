@@ -285,7 +285,7 @@ func (s *Summary) Print(w io.Writer) {
 	fmt.Fprintf(w, "transactions  %s committed, %s rolled back\n", output.Thousands(s.Transactions), output.Thousands(s.RolledBack))
 	fmt.Fprintf(w, "events        %s in the journal\n", output.Thousands(s.Events))
 	fmt.Fprintf(w, "written       %s documents\n", output.Thousands(s.Written))
-	fmt.Fprintf(w, "compared      %s documents of %d views in %d sinks\n", output.Thousands(s.Documents), s.Views, s.Sinks)
+	fmt.Fprintf(w, "compared      %s documents of %d views in %s\n", output.Thousands(s.Documents), s.Views, output.Count(s.Sinks, "sink", "sinks"))
 	fmt.Fprintf(w, "different %d, missing %d, extra %d, dead letters %d\n",
 		s.Comparison.Different, s.Comparison.Missing, s.Comparison.Extra, s.Parked)
 	for _, d := range s.Comparison.Differences {

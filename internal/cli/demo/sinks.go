@@ -79,27 +79,41 @@ func (s *services) join(ctx context.Context, n *engine.Daemon, service demoSink)
 	s.mu.Lock()
 	defer s.mu.Unlock() // one change of the configuration at a time
 	s.stacks = append(s.stacks, stack)
-	if err := addDemoSection(s.file, service.section, service.url(stack)); err != nil {
-		return err
-	}
-	change, err := n.Prepare(ctx, plan.Options{})
-	if err != nil {
-		return err
-	}
-	return change.Run(ctx, func([]httpapi.Step) {})
+	return addSection(s.file, service.section, service.url(stack), func() error {
+		change, err := n.Prepare(ctx, plan.Options{})
+		if err != nil {
+			return err
+		}
+		return change.Run(ctx, func([]httpapi.Step) {})
+	})
 }
 
-// addDemoSection adds a section with a URL to the configuration. The URL is in its own file, as a secret would be.
-func addDemoSection(file, section, url string) error {
+// addSection adds a section with a URL to the configuration, and calls apply. If that fails, it removes the section
+// again, because it would make every later change fail too. The URL is in its own file, as a secret would be.
+func addSection(file, section, url string, apply func() error) error {
 	if err := os.WriteFile(file+"."+section, []byte(url), 0o600); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(file, os.O_APPEND|os.O_WRONLY, 0)
+	line := fmt.Sprintf("%s: {url: \"${file:%s.%[1]s}\"}\n", section, file)
+	if err := editFile(file, func(text string) string { return text + line }); err != nil {
+		return err
+	}
+	if err := apply(); err != nil {
+		return errors.Join(err, editFile(file, func(text string) string { return strings.Replace(text, line, "", 1) }))
+	}
+	return nil
+}
+
+// editFile replaces the text of a file in one step, because commands may read it meanwhile.
+func editFile(file string, edit func(string) string) error {
+	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(f, "%s: {url: \"${file:%s.%[1]s}\"}\n", section, file)
-	return errors.Join(err, f.Close())
+	if err := os.WriteFile(file+".new", []byte(edit(string(text))), 0o600); err != nil {
+		return err
+	}
+	return os.Rename(file+".new", file)
 }
 
 // wait blocks until each service has joined or is known to be missing.
