@@ -22,5 +22,5 @@
 // once.
 //
 // Except for the inbox of Once, the package stores nothing. Only Wait, Await and Follow repeat requests. docs/api.md
-// describes the API and its answers.
+// describes the API and its answers, and docs/search.md describes searches.
 package client

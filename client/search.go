@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Query is a search. docs/api.md describes the syntax of its fields.
+// Query is a search. docs/search.md describes the syntax of its fields.
 type Query struct {
 	Text   string   // words; "" is everything
 	Filter string   // conditions: "status:paid total>=100"

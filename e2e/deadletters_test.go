@@ -126,7 +126,7 @@ func TestFaultDocumentRefusedByElasticsearch(t *testing.T) {
 	}
 	hook.want(t, "raised notes.search", "cleared notes.search")
 	in.want(t, 0, "would be removed", "deadletters", "discard", letters[0].ID, "--dry-run")
-	in.want(t, 0, "1 dead letters discarded", "deadletters", "discard", letters[0].ID)
+	in.want(t, 0, "1 dead letter discarded", "deadletters", "discard", letters[0].ID)
 	list(0)
 	if found := in.searchDocuments("notes"); len(found) != 51 || found["short"] == nil {
 		t.Errorf("%d documents in Elasticsearch", len(found))

@@ -36,7 +36,7 @@ func TestEmptyTextKey(t *testing.T) {
 	in.want(t, 0, `""`, "deadletters", "list")
 	in.want(t, 0, `"v": 1`, "deadletters", "show", id)
 	in.want(t, 1, "refused again", "deadletters", "redrive", id)
-	in.want(t, 0, "1 dead letters discarded", "deadletters", "discard", id)
+	in.want(t, 0, "1 dead letter discarded", "deadletters", "discard", id)
 	letters(0)
 	if n, m := len(in.searchDocuments("notes")), len(in.cacheDocuments("notes")); n != 1 || m != 2 {
 		t.Errorf("%d documents in Elasticsearch, want 1; %d in Redis, want 2", n, m)

@@ -37,7 +37,7 @@ func TestRollbackUnderTraffic(t *testing.T) {
 	d.reach()
 	d.rollBack(first, 1)
 
-	if code, stdout, stderr := in.run("rebuild", "--retire", "order_summary"); code != 0 || strings.Count(stdout, "1 older generations removed") != 2 {
+	if code, stdout, stderr := in.run("rebuild", "--retire", "order_summary"); code != 0 || strings.Count(stdout, "1 older generation removed") != 2 {
 		t.Errorf("retire exited with %d:\n%s%s", code, stdout, stderr)
 	}
 	if _, stdout, _ := in.run("rebuild", "--list", "order_summary"); strings.Contains(stdout, "kept") || strings.Count(stdout, "live") != 2 {

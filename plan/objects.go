@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/output"
 )
 
 // Object is something deployed that is neither a table nor a view: a consumer, a relay, a queue or a process.
@@ -190,11 +192,8 @@ func (p *Plan) removal(was Object, successor string) ObjectChange {
 func (b Backlog) text() string {
 	var parts []string
 	count := func(n int64, prefix, thing string) {
-		if n > 1 {
-			thing += "s"
-		}
 		if n > 0 {
-			parts = append(parts, fmt.Sprintf("%s%d %s", prefix, n, thing))
+			parts = append(parts, prefix+output.Count(n, thing, thing+"s"))
 		}
 	}
 	count(b.Events, "at least ", "unread event")

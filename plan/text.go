@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
 )
 
 // Text returns the plan as text for people: + is added, ~ changed, - removed, ! waits for a restart.
@@ -25,7 +26,7 @@ func (p *Plan) Text() string {
 	})
 	section(&b, "Indexes of the mirror", len(p.Indexes), func(row func(cells ...string)) {
 		for _, ix := range p.Indexes {
-			what := "built from " + about(ix.Rows, "rows")
+			what := "built from " + about(ix.Rows, "row", "rows")
 			if ix.Action == Remove {
 				what = "dropped"
 			}
@@ -111,7 +112,7 @@ func (a Action) mark() string {
 
 func (t *TableChange) text() string {
 	if t.Action == Add {
-		text := "captured; " + about(t.Rows, "rows") + " are loaded"
+		text := "captured; " + about(t.Rows, "row is", "rows are") + " loaded"
 		if len(t.Views) > 0 {
 			text += ", for " + strings.Join(t.Views, ", ")
 		}
@@ -145,9 +146,9 @@ func (c *ViewChange) rows(row func(cells ...string)) {
 		what := reason
 		switch action {
 		case Add:
-			what += ": built from " + about(c.Rows, "rows")
+			what += ": built from " + about(c.Rows, "row", "rows")
 		case Rebuild:
-			what += ": rebuilt from " + about(c.Rows, "rows") + " while readers see the current documents"
+			what += ": rebuilt from " + about(c.Rows, "row", "rows") + " while readers see the current documents"
 		case Remove:
 			what += ": no longer served"
 			if len(deleted) > 0 {
@@ -183,15 +184,11 @@ func shown(value string) string {
 }
 
 // about returns the text of an estimated number.
-func about(n int64, things string) string {
+func about(n int64, one, many string) string {
 	if n < 0 {
-		return "an unknown number of " + things
+		return "an unknown number of " + many
 	}
-	text := strconv.FormatInt(n, 10)
-	for i := len(text) - 3; i > 0; i -= 3 {
-		text = text[:i] + "," + text[i:]
-	}
-	return "about " + text + " " + things
+	return "about " + output.Count(n, one, many)
 }
 
 // numbers returns the text of generations: "g1, g2".

@@ -49,14 +49,14 @@ func (c *rebuildCmd) makeAsOf(a *app, cfg *config.Config, client *remote.Client)
 	case c.JSON:
 		return output.JSON(a.stdout, made)
 	}
-	fmt.Fprintf(a.stdout, "%s: %s documents of %s as of %s, in %s; they reflect what committed before %s", made.Name, output.Thousands(made.Documents), made.View, made.At,
+	fmt.Fprintf(a.stdout, "%s: %s of %s as of %s, in %s; they reflect what committed before %s", made.Name, output.Count(made.Documents, "document", "documents"), made.View, made.At,
 		output.Duration(time.Since(began)), made.LSN)
 	if !made.Committed.IsZero() {
 		fmt.Fprintf(a.stdout, ", the last of it at %s", made.Committed.Format(time.RFC3339Nano))
 	}
 	fmt.Fprintf(a.stdout, "\nread them as view %s, and remove them with: lanternist rebuild --drop %s\n", made.Name, made.Name)
 	if made.Parked > 0 {
-		fmt.Fprintf(a.stdout, "%s documents were refused by a sink; see: lanternist deadletters list --view %s\n", output.Thousands(made.Parked), made.Name)
+		fmt.Fprintf(a.stdout, "%s refused by a sink; see: lanternist deadletters list --view %s\n", output.Count(made.Parked, "document was", "documents were"), made.Name)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func (c *checkCmd) Run(a *app) error {
 // printReport prints the plan, which may be long, before the problems. The last line is the verdict.
 func printReport(out io.Writer, r *check.Report) {
 	if r.Plan != nil {
-		fmt.Fprintf(out, "Compared with %s:\n\n%s\n", r.Against, r.Plan.Text())
+		fmt.Fprintf(out, "%s\n\n%s\n", r.Heading(), r.Plan.Text())
 	}
 	for _, n := range r.Notes {
 		fmt.Fprintf(out, "Note: %s\n   %s\n\n", indent(n.What), indent(n.Fix))
@@ -74,21 +74,13 @@ func verdict(r *check.Report) string {
 	next := r.NextStep()
 	switch {
 	case problems > 0 && warnings > 0:
-		return fmt.Sprintf("Found %s and %s. Next: correct the above, and check again", counted(problems, "problem"), counted(warnings, "warning"))
+		return fmt.Sprintf("Found %s and %s. Next: correct the above, and check again", output.Count(problems, "problem", "problems"), output.Count(warnings, "warning", "warnings"))
 	case problems > 0:
-		return fmt.Sprintf("Found %s. Next: correct the above, and check again", counted(problems, "problem"))
+		return fmt.Sprintf("Found %s. Next: correct the above, and check again", output.Count(problems, "problem", "problems"))
 	case warnings > 0:
-		return fmt.Sprintf("Found no problem, but %s. Next: %s", counted(warnings, "warning"), next)
+		return fmt.Sprintf("Found no problem, but %s. Next: %s", output.Count(warnings, "warning", "warnings"), next)
 	}
 	return "Nothing is wrong. Next: " + next
-}
-
-// counted returns a number with its noun: "1 view", "2 views".
-func counted(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return output.Thousands(n) + " " + noun
 }
 
 func printProblems(out io.Writer, problems []engine.Problem) {

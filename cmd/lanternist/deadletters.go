@@ -7,11 +7,13 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -122,8 +124,34 @@ func (c *deadlettersListCmd) Run(a *app) error {
 	if err := output.Table(a.stdout, []string{"ID", "PROJECTOR", "DOCUMENT", "OFFSET", "CLASS", "ATTEMPTS", "PARKED", "REASON"}, rows); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.stdout, "\nOne of them with its payload: lanternist deadletters show %s\nTry them again: lanternist deadletters redrive --all\n", letters[0].ID)
+	fmt.Fprintf(a.stdout, "\nOne of them with its payload: lanternist deadletters show %s\n", letters[0].ID)
+	for _, line := range nextSteps(letters) {
+		fmt.Fprintln(a.stdout, escape.Line(line))
+	}
 	return nil
+}
+
+// nextSteps returns the commands that handle letters. Only letters of live generations can be redriven.
+func nextSteps(letters []letter) []string {
+	var redrive, discard []string
+	seen := map[string]bool{}
+	for _, l := range letters {
+		if seen[l.Projector] {
+			continue
+		}
+		seen[l.Projector] = true
+		// The letters of a generation that is not live are stored under the name of that generation.
+		if l.Generation != 0 && strings.HasSuffix(l.Projector, "-g"+strconv.Itoa(l.Generation)) {
+			discard = append(discard, fmt.Sprintf("%s is not live, so its letters affect no reader. Discard them: lanternist deadletters discard --projector %s",
+				l.Projector, commandArgument(l.Projector)))
+		} else {
+			redrive = append(redrive, fmt.Sprintf("Try those of %s again: lanternist deadletters redrive --projector %s", l.Projector, commandArgument(l.Projector)))
+		}
+	}
+	if len(discard) == 0 {
+		return []string{"Try them again: lanternist deadletters redrive --all"}
+	}
+	return append(redrive, discard...)
 }
 
 func (c *deadlettersListCmd) letters(ctx context.Context, cfg *config.Config, client *remote.Client) ([]letter, error) {

@@ -151,11 +151,11 @@ func (c *letterChoice) print(a *app, w letterWork) error {
 	case w.State == "planned":
 		return nil
 	case w.Error != "" && w.Kind == "redrive":
-		return fmt.Errorf("%d of %d dead letters are gone, the others are where they were: %s", w.Done, w.Letters, w.Error)
+		return fmt.Errorf("%s, the others are where they were: %s", goneOf(w.Done, w.Letters, "dead letter"), w.Error)
 	case w.Error != "":
-		return fmt.Errorf("%d of %d dead letters are gone, the others are where they were: %s; see: lanternist deadletters list", w.Done, w.Letters, w.Error)
+		return fmt.Errorf("%s, the others are where they were: %s; see: lanternist deadletters list", goneOf(w.Done, w.Letters, "dead letter"), w.Error)
 	case w.Left > 0 && w.Kind == "redrive":
-		return fmt.Errorf("%d dead letters were refused again; see why: lanternist deadletters list", w.Left)
+		return fmt.Errorf("%s refused again; see why: lanternist deadletters list", output.Count(w.Left, "dead letter was", "dead letters were"))
 	}
 	return nil
 }
@@ -168,9 +168,9 @@ func (w *letterWork) lines() []string {
 	for _, p := range w.Projectors {
 		switch {
 		case p.Refusal != "":
-			lines = append(lines, fmt.Sprintf("%s: %s letters, not tried: %s", p.Projector, output.Thousands(p.Letters), p.Refusal))
+			lines = append(lines, fmt.Sprintf("%s: %s, not tried: %s", p.Projector, output.Count(p.Letters, "letter", "letters"), p.Refusal))
 		case w.State == "planned":
-			lines = append(lines, fmt.Sprintf("%s: %s letters would be %s, in this order:", p.Projector, output.Thousands(p.Letters), p.Action))
+			lines = append(lines, fmt.Sprintf("%s: %s would be %s, in this order:", p.Projector, output.Count(p.Letters, "letter", "letters"), p.Action))
 			for i, id := range p.IDs {
 				lines = append(lines, fmt.Sprintf("  %s  %s", p.Offsets[i], id))
 			}
@@ -181,16 +181,25 @@ func (w *letterWork) lines() []string {
 			if w.Error != "" { // Left does not count those that were not tried
 				p.Left = p.Letters - p.Done
 			}
-			lines = append(lines, fmt.Sprintf("%s: %s of %s letters are gone, %s are left", p.Projector, output.Thousands(p.Done), output.Thousands(p.Letters), output.Thousands(p.Left)))
+			lines = append(lines, fmt.Sprintf("%s: %s, %s left", p.Projector, goneOf(p.Done, p.Letters, "letter"), output.Count(p.Left, "is", "are")))
 		}
 	}
 	if w.Kind == "discard" && w.State != "planned" {
-		lines = append(lines, fmt.Sprintf("%s dead letters discarded.", output.Thousands(w.Done)))
+		lines = append(lines, output.Count(w.Done, "dead letter", "dead letters")+" discarded.")
 	}
 	if w.State == "planned" {
 		lines = append(lines, "Nothing was changed.")
 	}
 	return lines
+}
+
+// goneOf returns a text such as "2 of 9 letters are gone".
+func goneOf(done, total int, noun string) string {
+	verb := "are"
+	if done == 1 || total == 1 {
+		verb = "is"
+	}
+	return fmt.Sprintf("%s of %s %s gone", output.Thousands(done), output.Count(total, noun, noun+"s"), verb)
 }
 
 type deadlettersDiscardCmd struct {

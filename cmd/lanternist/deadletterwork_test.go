@@ -14,3 +14,37 @@ func TestInterruptedRedriveCountsUntriedLettersAsLeft(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestOneLetterIsSingular(t *testing.T) {
+	for want, w := range map[string]letterWork{
+		"relay.a: 1 of 1 letter is gone, 0 are left": {Kind: "redrive", Letters: 1, Projectors: []letterWorkProjectors{{Projector: "relay.a", Letters: 1, Done: 1}}},
+		"relay.a: 0 of 1 letter is gone, 1 is left":  {Kind: "redrive", Letters: 1, Projectors: []letterWorkProjectors{{Projector: "relay.a", Letters: 1, Left: 1}}},
+		"1 dead letter discarded.":                   {Kind: "discard", Letters: 1, Done: 1},
+	} {
+		if got := w.lines(); !slices.Equal(got, []string{want}) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	for plural, want := range map[string]string{"events": "event", "batches": "batch", "sealed copies": "sealed copy"} {
+		if got := singular(plural); got != want {
+			t.Errorf("the singular of %q is %q, want %q", plural, got, want)
+		}
+	}
+}
+
+func TestListSuggestsRedriveOnlyForLiveGenerations(t *testing.T) {
+	live, old, relay := letter{Projector: "line.postgres", Generation: 2}, letter{Projector: "line.postgres-g1", Generation: 1}, letter{Projector: "relay.a-g0"}
+	const discard = "line.postgres-g1 is not live, so its letters affect no reader. Discard them: lanternist deadletters discard --projector line.postgres-g1"
+	for _, c := range []struct {
+		letters []letter
+		want    []string
+	}{
+		{[]letter{live, relay}, []string{"Try them again: lanternist deadletters redrive --all"}},
+		{[]letter{old, old}, []string{discard}},
+		{[]letter{old, live}, []string{"Try those of line.postgres again: lanternist deadletters redrive --projector line.postgres", discard}},
+	} {
+		if got := nextSteps(c.letters); !slices.Equal(got, c.want) {
+			t.Errorf("got %q, want %q", got, c.want)
+		}
+	}
+}

@@ -52,7 +52,8 @@ func (c *demoCmd) Run(a *app) error {
 		s.Print(a.stdout)
 	}
 	if err == nil && !s.Equal() {
-		return &exitError{exitDifferent, fmt.Errorf("%d documents are not as the source says, %d are parked", s.Comparison.Different+s.Comparison.Missing+s.Comparison.Extra, s.Parked)}
+		return &exitError{exitDifferent, fmt.Errorf("%s not as the source says, %s parked",
+			output.Count(s.Comparison.Different+s.Comparison.Missing+s.Comparison.Extra, "document is", "documents are"), output.Count(s.Parked, "is", "are"))}
 	}
 	return err
 }

@@ -90,7 +90,7 @@ func (c *eraseCmd) print(a *app, e *httpapi.Erasure) error {
 			if n.Count == 0 {
 				continue
 			}
-			counts = append(counts, output.Thousands(n.Count)+" "+n.What)
+			counts = append(counts, output.Count(n.Count, singular(n.What), n.What))
 		}
 		if len(counts) > 0 {
 			rows = append(rows, []string{s.Store, strings.Join(counts, ", ")})
@@ -115,4 +115,14 @@ func (c *eraseCmd) print(a *app, e *httpapi.Erasure) error {
 		fmt.Fprintln(a.stdout, "\nNothing was erased. Next: "+again)
 	}
 	return nil
+}
+
+// singular returns the singular of what a store counts, such as "batches" or "sealed copies".
+func singular(plural string) string {
+	for _, ending := range [][2]string{{"ies", "y"}, {"ches", "ch"}, {"s", ""}} {
+		if stem, ok := strings.CutSuffix(plural, ending[0]); ok {
+			return stem + ending[1]
+		}
+	}
+	return plural
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/demo"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -83,10 +84,11 @@ func (c *initCmd) guess(found *starterSource) []views.StarterView {
 
 // report lists what was written, and what was left out and why.
 func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.StarterView) {
-	fmt.Fprintf(out, "%s, %s:\n", counted(len(found.captured), "table"), counted(len(starters), "view"))
+	fmt.Fprintf(out, "%s, %s:\n", output.Count(len(found.captured), "table", "tables"), output.Count(len(starters), "view", "views"))
 	for _, s := range starters {
 		fmt.Fprintf(out, "  %s\n", filepath.Join(c.Dir, "views", s.Name+".yaml"))
 	}
+	c.reportDetails(out, found, starters)
 	if len(found.leftOut) > 0 {
 		printList(out, "Tables that are left out. To capture one all the same, name it: --tables public.*,SCHEMA.TABLE", found.leftOut)
 	}
@@ -97,7 +99,7 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.S
 		}
 	}
 	if len(secrets) > 0 {
-		printList(out, "Columns that never leave Postgres, because their names indicate secrets. Check the list, and add what is missing.\n"+
+		printList(out, "Columns that the daemon drops and never stores, because their names indicate secrets. Check the list, and add what is missing.\n"+
 			"To use such a column, delete it from source.exclude_columns and remove the # before it in its view:", secrets)
 	}
 	if len(found.others) > 0 {
@@ -105,17 +107,58 @@ func (c *initCmd) report(out io.Writer, found *starterSource, starters []views.S
 	}
 }
 
-// reportOthers prints some tables that got no view, and the commands that write views for them.
-func (c *initCmd) reportOthers(out io.Writer, found *starterSource) {
-	const shown = 8
-	printList(out, fmt.Sprintf("Of %d tables, only the central ones have a view, and only what these views read is captured. Other candidates:", len(found.tables)),
-		tableNames(found.others[:min(len(found.others), shown)]))
+// reportDetails prints the tables that --tables names and that got no view, and the command that writes views for them.
+func (c *initCmd) reportDetails(out io.Writer, found *starterSource, starters []views.StarterView) {
+	if len(c.Views) > 0 {
+		return
+	}
+	var lines []string
+	var roots []*row.Schema
+	for _, s := range found.tables {
+		if slices.ContainsFunc(starters, func(v views.StarterView) bool { return v.Table == s.QualifiedName() }) {
+			roots = append(roots, s)
+		} else if found.named(s) {
+			roots, lines = append(roots, s), append(lines, s.QualifiedName()+": "+placeOfDetail(s.QualifiedName(), found.keys, starters))
+		}
+	}
+	if len(lines) == 0 {
+		return
+	}
+	printList(out, "Tables without a view of their own, because they reference another table and no captured table references them:", lines)
+	fmt.Fprintf(out, "To give each a view: %s\n", escape.Line(fmt.Sprintf("%s --tables %s --views %s", c.commandAgain(),
+		commandArgument(strings.Join(c.Tables, ",")), commandArgument(strings.Join(tableNames(roots), ",")))))
+}
+
+// placeOfDetail describes in which views the rows of a table are a list.
+func placeOfDetail(table string, keys []views.ForeignKey, starters []views.StarterView) string {
+	var places []string
+	for _, v := range starters {
+		if slices.Contains(v.Lists, table) {
+			places = append(places, "a list in the view "+v.Name)
+		} else if slices.ContainsFunc(keys, func(k views.ForeignKey) bool { return k.Table == table && k.RefTable == v.Table }) {
+			places = append(places, "a commented-out list in the view "+v.Name)
+		}
+	}
+	return strings.Join(places, ", ")
+}
+
+// commandAgain returns the command that overwrites the files, without the flags that choose tables.
+func (c *initCmd) commandAgain() string {
 	again := "lanternist init --force"
 	for _, flag := range [][2]string{{"--dir", c.Dir}, {"--elasticsearch", c.Elasticsearch}, {"--redis", c.Redis}} {
 		if flag[1] != "" && flag[1] != "." {
 			again += " " + flag[0] + " " + commandArgument(flag[1])
 		}
 	}
+	return again
+}
+
+// reportOthers prints some tables that got no view, and the commands that write views for them.
+func (c *initCmd) reportOthers(out io.Writer, found *starterSource) {
+	const shown = 8
+	printList(out, fmt.Sprintf("Of %d tables, only the central ones have a view, and only what these views read is captured. Other candidates:", len(found.tables)),
+		tableNames(found.others[:min(len(found.others), shown)]))
+	again := c.commandAgain()
 	chosen := tableNames(append(slices.Clone(found.roots), found.others[0]))
 	printList(out, "To choose the views yourself, or to get all, write the files again:",
 		[]string{again + " --views " + commandArgument(strings.Join(chosen, ",")), again + " --tables 'public.*'"})

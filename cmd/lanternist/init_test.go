@@ -105,3 +105,26 @@ func TestInitRefusesAPooler(t *testing.T) {
 		t.Errorf("the application's connection has %d settings and prepared statements: %v", left, err)
 	}
 }
+
+func TestInitExplainsANamedTableWithoutAView(t *testing.T) {
+	db := devstack.Postgres(t)
+	t.Setenv("DATABASE_URL", db.URL())
+	db.Exec(`CREATE TABLE customers (id int PRIMARY KEY, name text);
+		CREATE TABLE orders (id int PRIMARY KEY, customer_id int REFERENCES customers);
+		CREATE TABLE addresses (id int PRIMARY KEY, customer_id int REFERENCES customers, street text, email text)`)
+	dir := t.TempDir()
+	got := runInit(t, dir, "--tables", "orders,customers,addresses")
+	for _, want := range []string{"public.orders: a list in the view customers\n", "public.addresses: a commented-out list in the view customers\n"} {
+		if !strings.Contains(got.stdout, want) || len(got.views) != 1 {
+			t.Errorf("%d views; want one, and %q:\n%s", len(got.views), want, got.stdout)
+		}
+	}
+	_, flags, _ := strings.Cut(got.stdout, "To give each a view: lanternist init --force --dir "+commandArgument(dir))
+	flags, _, _ = strings.Cut(flags, "\n")
+	if got = runInit(t, dir, strings.Fields("--force"+flags)...); len(got.views) != 3 || strings.Contains(got.stdout, "without a view") {
+		t.Errorf("with%s:\n%s", flags, got.stdout)
+	}
+	if got = runInit(t, t.TempDir()); strings.Contains(got.stdout, "without a view") {
+		t.Errorf("without --tables:\n%s", got.stdout)
+	}
+}

@@ -55,9 +55,9 @@ func excludedColumns(tables []*row.Schema) string {
 		}
 	}
 	if len(lines) == 0 {
-		return "  # exclude_columns: [public.users.password]      # these never leave Postgres\n"
+		return "  # exclude_columns: [public.users.password]      # the daemon drops their values\n"
 	}
-	return "  exclude_columns:      # these never leave Postgres; their names indicate secrets\n" + strings.Join(lines, "")
+	return "  exclude_columns:      # the daemon drops their values, because their names indicate secrets\n" + strings.Join(lines, "")
 }
 
 // sinkSections returns the sections of the services that hold views. Views whose service is not configured are held by

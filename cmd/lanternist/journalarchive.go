@@ -45,7 +45,7 @@ func (c *journalArchiveCmd) Run(a *app) error {
 	if c.JSON {
 		return output.JSON(a.stdout, status)
 	}
-	_, err = fmt.Fprintf(a.stdout, "archived up to batch %s: %s files, %s\n", output.Thousands(status.LastBatch), output.Thousands(status.Files), output.Bytes(status.Bytes))
+	_, err = fmt.Fprintf(a.stdout, "archived up to batch %s: %s, %s\n", output.Thousands(status.LastBatch), output.Count(status.Files, "file", "files"), output.Bytes(status.Bytes))
 	return err
 }
 

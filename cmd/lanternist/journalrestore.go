@@ -47,8 +47,8 @@ func (c *journalRestoreCmd) Run(a *app) error {
 	if c.JSON {
 		return output.JSON(a.stdout, outcome)
 	}
-	_, err = fmt.Fprintf(a.stdout, "journal %s restored: batches %s to %s (%s); %s table definitions were missing\n",
-		outcome.Journal, output.Thousands(outcome.First), output.Thousands(outcome.Last), output.Bytes(int64(outcome.Bytes)), output.Thousands(outcome.Schemas))
+	_, err = fmt.Fprintf(a.stdout, "journal %s restored: batches %s to %s (%s); %s missing\n",
+		outcome.Journal, output.Thousands(outcome.First), output.Thousands(outcome.Last), output.Bytes(int64(outcome.Bytes)), output.Count(outcome.Schemas, "table definition was", "table definitions were"))
 	return err
 }
 

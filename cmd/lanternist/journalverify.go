@@ -17,7 +17,7 @@ import (
 
 type journalVerifyCmd struct {
 	configFlag
-	Journal string `help:"Identity of the journal. Default: the one in the journal's folder or stream, else the only one that the archive has." placeholder:"ID"`
+	Journal string `help:"Identity of the journal. Default: the one in the journal's directory or stream, else the only one that the archive has." placeholder:"ID"`
 	JSON    bool   `help:"Print the outcome as JSON."`
 }
 
@@ -129,7 +129,8 @@ func (c *journalVerifyCmd) print(w io.Writer, id journal.ID, v *archive.Verified
 	if len(v.Damage) > 0 {
 		word = "DAMAGED, see above; the rest is as it was appended"
 	}
-	_, err := fmt.Fprintf(w, "journal %s, batches %s to %s: %s batches with %s events (%s) in %s archive files and the journal: %s\n",
-		id, output.Thousands(v.First), output.Thousands(v.Last), output.Thousands(v.Batches), output.Thousands(v.Events), output.Bytes(int64(v.Bytes)), output.Thousands(v.Files), word)
+	_, err := fmt.Fprintf(w, "journal %s, batches %s to %s: %s with %s (%s) in %s and the journal: %s\n",
+		id, output.Thousands(v.First), output.Thousands(v.Last), output.Count(v.Batches, "batch", "batches"),
+		output.Count(v.Events, "event", "events"), output.Bytes(int64(v.Bytes)), output.Count(v.Files, "archive file", "archive files"), word)
 	return err
 }

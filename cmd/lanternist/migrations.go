@@ -72,7 +72,7 @@ func (c *migrationsApplyCmd) Run(a *app) error {
 		case changed && len(types) == 0:
 			fmt.Fprintln(a.stdout, "events of every type may be written")
 		case changed:
-			fmt.Fprintf(a.stdout, "events of %d types may be written, others are refused\n", len(types))
+			fmt.Fprintf(a.stdout, "events of %s may be written, others are refused\n", output.Count(len(types), "type", "types"))
 		case err == nil && len(applied) == 0:
 			fmt.Fprintln(a.stdout, "Everything is applied.")
 		}

@@ -50,7 +50,8 @@ func (c *mirrorCheckpointCmd) Run(a *app) error {
 	case c.JSON:
 		return output.JSON(a.stdout, made)
 	}
-	fmt.Fprintf(a.stdout, "%s: %s tables, %s rows, %s, up to %s\n", made.Name, output.Thousands(made.Tables), output.Thousands(made.Rows), output.Bytes(made.Bytes), made.LSN)
+	fmt.Fprintf(a.stdout, "%s: %s, %s, %s, up to %s\n", made.Name,
+		output.Count(made.Tables, "table", "tables"), output.Count(made.Rows, "row", "rows"), output.Bytes(made.Bytes), made.LSN)
 	return nil
 }
 

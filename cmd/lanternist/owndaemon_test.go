@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
 
 // Commands report the daemon of another deployment, and do not use it.
@@ -86,5 +88,17 @@ func TestClientNeedsOnlyHTTP(t *testing.T) {
 	code, _, stderr := lanternist("deadletters", "list", "--config", file)
 	if code != exitBadInput || !strings.Contains(stderr, "no daemon is running") || !strings.Contains(stderr, "NOT_SET_HERE") {
 		t.Errorf("without a daemon: exit code %d: %s", code, stderr)
+	}
+}
+
+func TestReplacedCertificateNeedsARestart(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	cert, key := tlsproxy.NewAuthority(t).Issue("renewed")
+	file := filepath.Join(t.TempDir(), "lanternist.yaml")
+	write(t, file, fmt.Sprintf("http: {listen: '%s', tls_cert: %q, tls_key: %q}\n", server.Listener.Addr(), cert, key))
+	code, _, stderr := lanternist("status", "--config", file)
+	if code != exitFailed || !strings.Contains(stderr, "x509: ") || !strings.Contains(stderr, "if "+cert+" was replaced since, restart the daemon") {
+		t.Errorf("exit code %d\n%s", code, stderr)
 	}
 }

@@ -80,7 +80,7 @@ func (c *processesTestCmd) Run(a *app) error {
 		}
 	}
 	if failed > 0 {
-		return fmt.Errorf("%d of %d tests failed", failed, len(tests))
+		return fmt.Errorf("%d of %s failed", failed, output.Count(len(tests), "test", "tests"))
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func refusalText(r *projectors.MissingError) string {
 
 // lettersText describes the dead letters of a projector. reason is that of the first one, and may be empty.
 func lettersText(projector string, letters int64, reason string) string {
-	text := fmt.Sprintf("%s: %s dead letters; see: lanternist deadletters list --projector %s\n", projector, output.Thousands(letters), projector)
+	text := fmt.Sprintf("%s: %s; see: lanternist deadletters list --projector %s\n", projector, output.Count(letters, "dead letter", "dead letters"), projector)
 	if reason != "" {
 		text += "  the first: " + escape.Line(reason) + "\n"
 	}

@@ -100,9 +100,10 @@ func (c *rebuildCmd) print(a *app, outcomes []engine.RebuildOutcome) error {
 			if o.Error == "" {
 				took := output.Duration(time.Duration(o.Seconds * float64(time.Second)))
 				if c.Rollback {
-					fmt.Fprintf(a.stdout, "%s: caught up with %s journal batches in %s, the generation before is live now\n", o.Sink, output.Thousands(o.Batches), took)
+					fmt.Fprintf(a.stdout, "%s: caught up with %s in %s, the generation before is live now\n", o.Sink,
+						output.Count(o.Batches, "journal batch", "journal batches"), took)
 				} else {
-					fmt.Fprintf(a.stdout, "%s: %s documents in %s, live now\n", o.Sink, output.Thousands(o.Documents), took)
+					fmt.Fprintf(a.stdout, "%s: %s in %s, live now\n", o.Sink, output.Count(o.Documents, "document", "documents"), took)
 				}
 				if o.DeadLetters > 0 {
 					fmt.Fprint(a.stdout, lettersText(c.View+"."+o.Sink, o.DeadLetters, ""))

@@ -99,12 +99,12 @@ func (c *replayCmd) print(a *app, o replayOutcome) error {
 		fmt.Fprintln(a.stdout, o.summary())
 	}
 	if o.Error != "" && o.consumer() != "" {
-		return fmt.Errorf("replay through %s did not come to its end: %s; it had replayed %s events, which a new replay sends again",
-			c.Projector, o.Error, output.Thousands(o.Touching))
+		return fmt.Errorf("replay through %s did not come to its end: %s; it had replayed %s, which a new replay sends again",
+			c.Projector, o.Error, output.Count(o.Touching, "event", "events"))
 	}
 	if o.Error != "" {
-		return fmt.Errorf("replay through %s did not come to its end: %s; it had read %s events and written %s documents; beginning again is harmless",
-			c.Projector, o.Error, output.Thousands(o.Events), output.Thousands(o.Documents+o.Deleted))
+		return fmt.Errorf("replay through %s did not come to its end: %s; it had read %s and written %s; beginning again is harmless",
+			c.Projector, o.Error, output.Count(o.Events, "event", "events"), output.Count(o.Documents+o.Deleted, "document", "documents"))
 	}
 	return nil
 }
@@ -123,20 +123,20 @@ func (o replayOutcome) consumerSummary() string {
 	if !o.DryRun {
 		done = fmt.Sprintf("replayed, %s parked, in %s", output.Thousands(o.Parked), output.Duration(o.Finished.Sub(o.Started)))
 	}
-	return fmt.Sprintf("%s: %s events read, %s %s\n"+
+	return fmt.Sprintf("%s: %s read, %s %s\n"+
 		"A replay sends old events beside new ones, so a receiver's copy can get old values back. To repair a copy: lanternist existing-rows send %s",
-		o.Projector, output.Thousands(o.Events), output.Thousands(o.Touching), done, o.consumer())
+		o.Projector, output.Count(o.Events, "event", "events"), output.Thousands(o.Touching), done, o.consumer())
 }
 
 func (o replayOutcome) summary() string {
 	if o.consumer() != "" {
 		return o.consumerSummary()
 	}
-	read := fmt.Sprintf("%s: %s events read, %s of them affect documents", o.Projector, output.Thousands(o.Events), output.Thousands(o.Touching))
+	read := fmt.Sprintf("%s: %s read, %s documents", o.Projector, output.Count(o.Events, "event", "events"), output.Count(o.Touching, "of them affects", "of them affect"))
 	if o.DryRun {
-		return fmt.Sprintf("%s; %s documents would be written", read, output.Thousands(o.Documents))
+		return fmt.Sprintf("%s; %s would be written", read, output.Count(o.Documents, "document", "documents"))
 	}
-	done := fmt.Sprintf("%s; %s documents written, %s deleted, %s parked, in %s", read, output.Thousands(o.Documents), output.Thousands(o.Deleted),
+	done := fmt.Sprintf("%s; %s written, %s deleted, %s parked, in %s", read, output.Count(o.Documents, "document", "documents"), output.Thousands(o.Deleted),
 		output.Thousands(o.Parked), output.Duration(o.Finished.Sub(o.Started)))
 	if o.Reconciled {
 		done += "; a TRUNCATE was met, so all documents were"

@@ -25,7 +25,7 @@ func (c *rebuildCmd) retire(a *app, client *remote.Client) error {
 		if o.Error != "" {
 			failed = append(failed, fmt.Sprintf("in %s: %s", o.Sink, o.Error))
 		} else if !c.JSON {
-			fmt.Fprintf(a.stdout, "%s: %s older generations removed\n", o.Sink, output.Thousands(o.Generations))
+			fmt.Fprintf(a.stdout, "%s: %s removed\n", o.Sink, output.Count(o.Generations, "older generation", "older generations"))
 		}
 	}
 	if c.JSON {

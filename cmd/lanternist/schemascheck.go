@@ -17,8 +17,8 @@ import (
 
 type schemasCheckCmd struct {
 	configFlag
-	Dir     string `help:"Folder of the contracts. Default: events.contracts.dir." type:"path" placeholder:"DIR"`
-	Against string `help:"The released contracts, which must not change: a git revision such as origin/main, or a folder." placeholder:"REV|DIR"`
+	Dir     string `help:"Directory of the contracts. Default: events.contracts.dir." type:"path" placeholder:"DIR"`
+	Against string `help:"The released contracts, which must not change: a git revision such as origin/main, or a directory." placeholder:"REV|DIR"`
 	JSON    bool   `help:"Print as JSON."`
 }
 
@@ -93,7 +93,7 @@ func (r *contractsReport) print(a *app, registry *contracts.Registry) {
 			fmt.Fprintf(a.stdout, "Tried: %s\n", reading)
 		}
 	}
-	fmt.Fprintf(a.stdout, "Nothing is wrong: %d event types, %d versions.\n", len(registry.Types()), versions)
+	fmt.Fprintf(a.stdout, "Nothing is wrong: %s, %s.\n", output.Count(len(registry.Types()), "event type", "event types"), output.Count(versions, "version", "versions"))
 }
 
 // contracts returns where the contracts are. Other problems of the configuration are ignored, because a check before a
@@ -158,7 +158,7 @@ func filesAt(ctx context.Context, dir, revision string) (*zip.Reader, error) {
 	}
 	commit, err := git("rev-parse", "--verify", "--quiet", "--end-of-options", revision+"^{commit}")
 	if err != nil {
-		return nil, fmt.Errorf("--against %q is neither a folder nor a revision of the git repository of %s (%w); a shallow clone lacks most: git fetch origin main", revision, dir, err)
+		return nil, fmt.Errorf("--against %q is neither a directory nor a revision of the git repository of %s (%w); a shallow clone lacks most: git fetch origin main", revision, dir, err)
 	}
 	listed, err := git("ls-tree", "--name-only", strings.TrimSpace(string(commit)))
 	if err != nil {

@@ -66,7 +66,7 @@ func TestSchemasCheck(t *testing.T) {
 		t.Fatal(err)
 	}
 	check(exitOK, "Nothing is wrong", "--against", "HEAD")
-	check(exitBadInput, "neither a folder nor a revision", "--against", "v9.9")
+	check(exitBadInput, "neither a directory nor a revision", "--against", "v9.9")
 
 	write(t, filepath.Join(shipped, "v1.json"), `{"type": "object", "properties": {"order_id": {"type": "string"}}}`)
 	for _, against := range []string{"HEAD", released} {

@@ -125,7 +125,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	rows := make([][]string, 0, len(s.Projectors))
 	notes := ""
 	for _, t := range s.Load.Failing {
-		notes += escape.Sprintf("\n%s cannot be loaded, and is tried again (%d attempts so far): %s\n", t.Table, t.Attempts, t.Error)
+		notes += escape.Sprintf("\n%s cannot be loaded, and is tried again (%s so far): %s\n", t.Table, output.Count(t.Attempts, "attempt", "attempts"), t.Error)
 	}
 	for _, p := range s.Projectors {
 		rows = append(rows, []string{p.Projector, fmt.Sprintf("g%d", p.Generation), string(p.State), p.Offset.String(), p.LSN,
@@ -158,14 +158,15 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 		}
 	}
 	for _, d := range s.DeadLetters {
-		notes += fmt.Sprintf("\n%s: %s dead letters (%s), the oldest since %s; see: lanternist deadletters list --projector %s\n",
-			d.Projector, output.Thousands(d.Letters), d.Class, d.Oldest.Local().Format(time.DateTime), d.Projector)
+		notes += fmt.Sprintf("\n%s: %s (%s), the oldest since %s; see: lanternist deadletters list --projector %s\n",
+			d.Projector, output.Count(d.Letters, "dead letter", "dead letters"), d.Class, d.Oldest.Local().Format(time.DateTime), d.Projector)
 	}
 	for _, d := range s.InactiveDeadLetters {
-		notes += fmt.Sprintf("\n%s is not live, so its %s dead letters (%s) affect no reader\n", d.Projector, output.Thousands(d.Letters), d.Class)
+		letters := output.Count(d.Letters, "dead letter ("+d.Class+") affects", "dead letters ("+d.Class+") affect")
+		notes += fmt.Sprintf("\n%s is not live, so its %s no reader\n", d.Projector, letters)
 	}
 	if s.Alert != nil && s.Alert.Error != "" {
-		notes += escape.Sprintf("\nthe alert of dead letters has %d notices that nobody takes: %s\n", s.Alert.Pending, s.Alert.Error)
+		notes += escape.Sprintf("\nthe alert of dead letters has %s that nobody takes: %s\n", output.Count(s.Alert.Pending, "notice", "notices"), s.Alert.Error)
 	}
 	err := output.Table(a.stdout, []string{"PROJECTOR", "GEN", "STATE", "OFFSET", "LSN", "EVENTS", "BYTES", "BEHIND", "WRITES", "PARKED"}, rows)
 	err = errors.Join(err, frozenTable(a, s.Frozen))
@@ -216,7 +217,7 @@ func printSinks(w io.Writer, sinks []projectors.SinkStatus) {
 		if c.Reads != projectors.CircuitClosed {
 			fmt.Fprintf(w, ", reads are refused")
 		}
-		fmt.Fprintf(w, ", probed %s times: %s\n", output.Thousands(c.Probes), escape.Line(c.Error))
+		fmt.Fprintf(w, ", probed %s: %s\n", output.Count(c.Probes, "time", "times"), escape.Line(c.Error))
 	}
 }
 
@@ -225,9 +226,9 @@ func printArchive(w io.Writer, s *httpapi.ArchiveStatus) {
 	if s == nil {
 		return
 	}
-	fmt.Fprintf(w, "archive  %s, up to batch %s, %s files, %s, behind %s", s.State, output.Thousands(s.LastBatch), output.Thousands(s.Files), output.Bytes(s.Bytes), output.Bytes(int64(s.Behind)))
+	fmt.Fprintf(w, "archive  %s, up to batch %s, %s, %s, behind %s", s.State, output.Thousands(s.LastBatch), output.Count(s.Files, "file", "files"), output.Bytes(s.Bytes), output.Bytes(int64(s.Behind)))
 	if s.Missing > 0 {
-		fmt.Fprintf(w, ", %s FILES MISSING; see: lanternist journal verify", output.Thousands(s.Missing))
+		fmt.Fprintf(w, ", %s MISSING; see: lanternist journal verify", output.Count(s.Missing, "FILE", "FILES"))
 	}
 	if s.Error != "" {
 		fmt.Fprintf(w, "\n         %s", escape.Line(s.Error))

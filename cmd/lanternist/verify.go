@@ -121,7 +121,7 @@ func (c *verifyCmd) print(a *app, answer *verifyAnswer) error {
 func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 	took := output.Duration(answer.Finished.Sub(answer.Started))
 	for _, s := range answer.Result.Sinks {
-		fmt.Fprintf(w, "%s: %s documents compared with the %s in %s: ", s.Sink, output.Thousands(s.Compared), answer.Result.Against, took)
+		fmt.Fprintf(w, "%s: %s compared with the %s in %s: ", s.Sink, output.Count(s.Compared, "document", "documents"), answer.Result.Against, took)
 		switch wrong := s.Missing + s.Extra + s.Different; {
 		case wrong == 0 && s.Uncomposable == 0:
 			fmt.Fprint(w, "all are right")

@@ -103,7 +103,8 @@ func (g *Graph) add(line []byte) error {
 // Mermaid returns the graph as a flowchart. Each edge has the number of effects and their mean delay.
 func (g *Graph) Mermaid() string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "flowchart LR\n    %%%% %d events; %d have a cause that is not among them\n", g.events, g.unknown)
+	fmt.Fprintf(&text, "flowchart LR\n    %%%% %s; %s a cause that is not among them\n",
+		output.Count(g.events, "event", "events"), output.Count(g.unknown, "has", "have"))
 	ids := map[string]int{}
 	node := func(typ string) string {
 		if ids[typ] == 0 {

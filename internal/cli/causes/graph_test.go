@@ -20,7 +20,7 @@ func TestGraph(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := `flowchart LR
-    %% 6 events; 1 have a cause that is not among them
+    %% 6 events; 1 has a cause that is not among them
     t1["paid"] -->|"1, after 7s"| t2["#60;#34;odd#34;#62;"]
     t3["placed"] -->|"2, after 3s"| t1["paid"]
 `

@@ -158,6 +158,10 @@ func (c *Client) exchange(ctx context.Context, method, path string, body io.Read
 	if errors.Is(err, syscall.ECONNREFUSED) {
 		return c.absent(fmt.Errorf("%w at %s", ErrNoDaemon, c.Base))
 	}
+	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return fmt.Errorf("the certificate of the daemon at %s is not accepted: %w; the daemon serves the certificate that it read at its start: "+
+			"if %s was replaced since, restart the daemon", c.Base, refused.Err, c.cfg.Path(c.cfg.HTTP.TLSCert))
+	}
 	if err != nil {
 		return err
 	}

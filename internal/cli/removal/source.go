@@ -146,7 +146,7 @@ func (r *Remover) lookSchema(ctx context.Context, conn *pgx.Conn) error {
 	}
 	what := fmt.Sprintf("schema lanternist (rows in the outbox: %s; events in the event store: %s)", output.Thousands(stored.Outbox), output.Thousands(stored.Events))
 	if stored.Instances > 0 {
-		what += fmt.Sprintf(", with %s instances of processes that have not ended", output.Thousands(stored.Instances))
+		what += fmt.Sprintf(", with %s not ended", output.Count(stored.Instances, "instance of a process that has", "instances of processes that have"))
 	}
 	others, err := r.otherSlots(ctx, conn, "")
 	switch {

@@ -78,7 +78,7 @@ func (r *Remover) lookArchive(ctx context.Context) {
 		return
 	}
 	if len(files) > 0 {
-		r.remove("Archive", fmt.Sprintf("%s files of journal %s in %s", output.Thousands(len(files)), r.journalID, where), func(ctx context.Context) error {
+		r.remove("Archive", fmt.Sprintf("%s of journal %s in %s", output.Count(len(files), "file", "files"), r.journalID, where), func(ctx context.Context) error {
 			return r.deleteArchived(ctx, folders)
 		})
 	}
@@ -179,7 +179,7 @@ func (r *Remover) lookControl(ctx context.Context) error {
 	for _, d := range depths {
 		count += int64(d.Letters)
 	}
-	what := fmt.Sprintf("with %s dead letters, table definitions and positions", output.Thousands(count))
+	what := fmt.Sprintf("with %s, table definitions and positions", output.Count(count, "dead letter", "dead letters"))
 	last := func(remove func(context.Context) error) func(context.Context) error {
 		return func(ctx context.Context) error {
 			if len(r.Left) > 0 {
