@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -141,6 +142,9 @@ const schemasShown = 10
 
 // missing returns the error for a name that no relation has, with the name that may have been meant.
 func (all catalogRelations) missing(name tableName) error {
+	if name.isEventStore() {
+		return errors.New("table lanternist.events does not exist: the event store is not installed in this database")
+	}
 	if name.isPattern() {
 		return all.missingSchema(name.Namespace)
 	}
@@ -148,7 +152,10 @@ func (all catalogRelations) missing(name tableName) error {
 	for _, r := range all {
 		names = append(names, r.name.String())
 	}
-	return fmt.Errorf("table %s does not exist%s", name, suggest.Hint(name.String(), names))
+	if near, ok := tablename.Nearest(name.String(), names); ok {
+		return fmt.Errorf(`table %s does not exist (did you mean "%s"?)`, name, near)
+	}
+	return fmt.Errorf("table %s does not exist", name)
 }
 
 // missingSchema returns the error for a schema without tables that can be captured, with the schemas that have some.

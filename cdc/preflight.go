@@ -35,6 +35,8 @@ type Report struct {
 	Notes    []Problem     // of severity Note
 	Source   Source        // without ConfirmedFlush when there is no slot yet
 	Tables   []*row.Schema // definitions of the tables that exist
+
+	publishing publishing
 }
 
 // OK reports whether no problem is blocking.
@@ -125,6 +127,11 @@ func unjoin(err error) []error {
 	return []error{err}
 }
 
+// capacity is how many replication slots, or WAL senders, the server has and how many of them are in use.
+type capacity struct{ limit, used int }
+
+func (c capacity) free() int { return max(0, c.limit-c.used) }
+
 // preflight is one check of a source, after connecting. Its methods are the parts of the check, in order. Each adds its
 // problems to the report, and stores what the later ones need.
 type preflight struct {
@@ -132,14 +139,14 @@ type preflight struct {
 	cfg  Config
 	conn *pgx.Conn
 
-	version     int
-	provider    provider
-	user        string
-	superuser   bool
-	mayRepl     bool
-	mayCreate   bool // publications, in this database
-	spareSlots  int
-	spareSender int
+	version   int
+	provider  provider
+	user      string
+	superuser bool
+	mayRepl   bool
+	mayCreate bool // publications, in this database
+	slots     capacity
+	senders   capacity
 
 	used    []tableName      // tables that must not be left out
 	found   catalogRelations // the tables of the configuration that exist, without omitted

@@ -15,7 +15,8 @@ func (p *preflight) publication(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if sql := publicationSQL(p.cfg.Publication, found, p.found); sql != "" && len(p.found) > 0 {
+	p.publishing.existing = found
+	if sql := publicationSQL(p.cfg.Publication, found, p.publishing.tables); sql != "" && len(p.found) > 0 {
 		p.publicationTables(found, sql+";")
 	}
 	if found == nil {
@@ -72,16 +73,20 @@ func (p *preflight) publicationTables(found *publication, sql string) {
 		code = "publication-tables"
 		mayChange = found.ownedByUs
 	}
+	var leftOut string
+	for _, comment := range p.publishing.comments() {
+		leftOut += "\n" + comment
+	}
 	if !p.cfg.CreatePublication {
-		p.block(code, what+", and source.create is false", sql)
+		p.block(code, what+", and source.create is false", sql+leftOut)
 		return
 	}
-	for _, r := range p.found {
+	for _, r := range p.publishing.tables {
 		mayChange = mayChange && (p.superuser || p.owned[r.oid])
 	}
 	if !mayChange {
 		p.block(code, what+fmt.Sprintf(", and role %q may not change that: only a role that owns all the tables and has the right CREATE on the database can", p.user),
-			sql+" -- as a superuser")
+			sql+" -- as a superuser"+leftOut)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/jackc/pglogrepl"
@@ -164,16 +165,14 @@ func (p *preflight) server(ctx context.Context) (err error) {
 	}
 	var level string
 	var standby bool
-	var slots, slotsUsed, senders, sendersUsed int
 	err = p.conn.QueryRow(ctx, `
 		SELECT current_database(), current_setting('wal_level'), pg_is_in_recovery(),
 		       current_setting('max_replication_slots')::int, (SELECT count(*) FROM pg_replication_slots)::int,
 		       current_setting('max_wal_senders')::int, (SELECT count(*) FROM pg_stat_replication)::int`).Scan(
-		&p.Source.Database, &level, &standby, &slots, &slotsUsed, &senders, &sendersUsed)
+		&p.Source.Database, &level, &standby, &p.slots.limit, &p.slots.used, &p.senders.limit, &p.senders.used)
 	if err != nil {
 		return fmt.Errorf("read settings: %w", err)
 	}
-	p.spareSlots, p.spareSender = slots-slotsUsed, senders-sendersUsed
 	if level != "logical" {
 		p.block("wal-level", fmt.Sprintf("wal_level is %s, it must be logical", level),
 			p.provider.logical())
@@ -245,14 +244,22 @@ func (p *preflight) slot(ctx context.Context) error {
 	default:
 		p.Source.ConfirmedFlush = slot.ConfirmedFlush
 		p.existingSlot(slot)
+		if err := p.slotOrder(ctx, slot); err != nil {
+			return err
+		}
 	}
-	if p.spareSlots < needed {
-		p.block("slots", fmt.Sprintf("%d replication slots are free, %d are needed (one for the stream, one temporarily during the first load)", p.spareSlots, needed),
-			p.provider.set("max_replication_slots", "…", true)+"; or drop an unused slot: SELECT pg_drop_replication_slot('…');")
+	if p.slots.free() < needed {
+		p.block("slots", fmt.Sprintf("%d replication slots are free, %d are needed (one for the stream, one temporarily during the first load); max_replication_slots is %d", p.slots.free(), needed, p.slots.limit),
+			p.provider.set("max_replication_slots", strconv.Itoa(p.slots.used+needed+headroom), true)+
+				"\n-- or list the slots that are not being read: SELECT slot_name, database, restart_lsn FROM pg_replication_slots WHERE NOT active;"+
+				"\n-- and drop one that no program needs any more: SELECT pg_drop_replication_slot('NAME');")
 	}
-	if p.spareSender < needed {
-		p.block("wal-senders", fmt.Sprintf("%d WAL senders are free, %d are needed", p.spareSender, needed),
-			p.provider.set("max_wal_senders", "…", true))
+	if p.senders.free() < needed {
+		p.block("wal-senders", fmt.Sprintf("%d WAL senders are free, %d are needed", p.senders.free(), needed),
+			p.provider.set("max_wal_senders", strconv.Itoa(p.senders.used+needed+headroom), true))
 	}
 	return nil
 }
+
+// headroom is how many more slots or WAL senders a fix suggests than are needed, because each change needs a restart.
+const headroom = 4

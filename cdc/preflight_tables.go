@@ -22,7 +22,7 @@ func (p *preflight) tables(ctx context.Context) error {
 	for _, name := range names {
 		these, err := relations.find([]tableName{name})
 		if err != nil {
-			p.block("table-missing", err.Error(), "-- correct source.tables in the configuration")
+			p.block("table-missing", err.Error(), p.missingTableFix(name))
 		}
 		for _, r := range these {
 			if !slices.Contains(p.found, r) && p.kind(r) {
@@ -44,11 +44,29 @@ func (p *preflight) tables(ctx context.Context) error {
 		return err
 	}
 	for _, r := range p.found {
-		if problem := identities[r.oid]; problem != nil {
+		problem := identities[r.oid]
+		if problem != nil {
 			p.block(problem.code, problem.what, problem.fix)
 		}
+		p.publishing.add(r, problem != nil && problem.refused)
 	}
 	return p.rights(ctx)
+}
+
+// missingTableFix returns the fix for a name of source.tables that matches no table.
+func (p *preflight) missingTableFix(name tableName) string {
+	if !name.isEventStore() {
+		return "-- correct source.tables in the configuration"
+	}
+	return "-- run: lanternist migrations apply\n-- or let an administrator run the output of: lanternist migrations print --role " + shellWord(p.user)
+}
+
+// shellWord returns text as one word of a shell command.
+func shellWord(text string) string {
+	if strings.Trim(strings.ToLower(text), "abcdefghijklmnopqrstuvwxyz0123456789_.-") == "" {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // omittedShown is how many omitted tables a report describes. It counts the others.

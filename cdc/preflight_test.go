@@ -91,7 +91,7 @@ func TestPreflightNamesEveryProblemAtOnce(t *testing.T) {
 		`table-key ALTER TABLE "public"."nokey" ADD PRIMARY KEY`,
 		`replica-identity ALTER TABLE "public"."nothing" REPLICA IDENTITY DEFAULT;`,
 		`replica-identity ALTER TABLE "public"."other_key" REPLICA IDENTITY DEFAULT;`,
-		`publication-tables ALTER PUBLICATION "lanternist" ADD TABLE ONLY "public"."nokey"`,
+		`publication-tables ALTER PUBLICATION "lanternist" ADD TABLE ONLY "public"."other_key", "public"."parts";`,
 		`publication-operations does not publish updates, deletes, truncates`,
 		`publication-partitions publish_via_partition_root = true`,
 		`publication-extra public.extra`,
@@ -146,8 +146,14 @@ func TestPreflightOfAServersSettings(t *testing.T) {
 	db := server.Database()
 	s := newSource(t, db, plainTable)
 	s.Exec(`SELECT pg_create_physical_replication_slot('occupied')`)
-	expectProblems(t, preflight(t, s.cfg),
+	report := preflight(t, s.cfg)
+	expectProblems(t, report,
 		`wal-level ALTER SYSTEM SET wal_level = 'logical';`, `slots 0 replication slots are free, 2 are needed`, `wal-senders 1 WAL senders are free, 2 are needed`)
+	fix := problemOf(t, report, "slots").Fix
+	if !strings.HasPrefix(fix, "ALTER SYSTEM SET max_replication_slots = 7;") || !strings.Contains(fix, "FROM pg_replication_slots WHERE NOT active") {
+		t.Errorf("fix: %s", fix)
+	}
+	s.Exec(fix)
 }
 
 // A role that has only what LeastPrivilegeSQL grants can do everything. Without these grants, every missing right is

@@ -111,7 +111,7 @@ func planPublication(ctx context.Context, conn *pgx.Conn, cfg Config, add, remov
 		return plan, nil
 	}
 	plan.adding = oidsOf(missing)
-	if plan.Refused, err = refusal(ctx, conn, cfg, p, plan.adding); err != nil || plan.Refused != "" {
+	if plan.Refused, err = refusal(ctx, conn, cfg, p, plan.adding); err != nil {
 		return plan, err
 	}
 	return plan, plan.keepWritable(ctx, conn)
@@ -124,6 +124,9 @@ func (plan *PublicationPlan) keepWritable(ctx context.Context, conn *pgx.Conn) e
 		return err
 	}
 	var reasons, fixes []string
+	if plan.Refused != "" {
+		reasons = append(reasons, plan.Refused)
+	}
 	for _, oid := range plan.adding {
 		if p := problems[oid]; p != nil && p.refused {
 			reasons, fixes = append(reasons, p.what), append(fixes, strings.TrimSuffix(p.fix, ";"))

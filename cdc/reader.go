@@ -132,6 +132,9 @@ func (r *Reader) Run(ctx context.Context, from Start, deliver func(context.Conte
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
+		if lacksPublication(err, r.cfg) {
+			return fmt.Errorf("%s: %w\nfix: %s", slotOrderProblem(r.cfg), err, slotOrderFix(r.cfg))
+		}
 		if !retryable(err) {
 			return fmt.Errorf("follow slot %s: %w", r.cfg.Slot, err)
 		}

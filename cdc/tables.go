@@ -14,6 +14,11 @@ func (t tableName) String() string { return t.Namespace + "." + t.Name }
 
 func (t tableName) isPattern() bool { return t.Name == "*" }
 
+// isEventStore reports whether the name includes the table of events that the migrations create.
+func (t tableName) isEventStore() bool {
+	return t.Namespace == "lanternist" && (t.Name == "events" || t.isPattern())
+}
+
 // sql returns the name for use in a statement.
 func (t tableName) sql() string { return quoteIdentifier(t.Namespace) + "." + quoteIdentifier(t.Name) }
 
