@@ -42,7 +42,9 @@ func (r *Runner) watchStalls(ctx context.Context) {
 // lag fills in how far the runner is behind the journal's end.
 func (r *Runner) lag(s *Status) {
 	head, at := r.journal.Head(), event.Offset(r.status.position.Load())
-	s.LagBytes = max(0, int64(head.EndLSN)-int64(s.LSN))
+	if s.LSN != 0 { // else the view has no position yet
+		s.LagBytes = max(0, int64(head.EndLSN)-int64(s.LSN))
+	}
 	if at >= head.Offset {
 		return
 	}

@@ -64,7 +64,8 @@ type Projector struct {
 	cause    error // why it stopped
 	at       event.Offset
 	lsn      pglogrepl.LSN
-	oldest   time.Time // when the batch that is being handed on was appended; zero if there is none
+	origin   pglogrepl.LSN // where the first transaction that was read committed; 0 before that
+	oldest   time.Time     // when the batch that is being handed on was appended; zero if there is none
 	events   uint64
 	batches  uint64
 	rate     meter.Meter
@@ -197,6 +198,7 @@ func (p *Projector) followOnce(ctx context.Context, r *Reader, b *backlog, rows 
 		if err != nil {
 			return err
 		}
+		p.beginsAt(r.first)
 		if start.since = r.since; len(b.events) > 0 {
 			events = slices.Concat(b.events, events)
 		} else if len(events) > 0 {

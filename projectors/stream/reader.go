@@ -33,6 +33,7 @@ type Reader struct {
 
 	at    event.Offset  // everything up to it has been read
 	lsn   pglogrepl.LSN // everything that committed before it has been read
+	first pglogrepl.LSN // where the first transaction that was read committed; 0 before that
 	batch *journal.Batch
 	part  int // next in the batch
 	next  int // next event of the part
@@ -121,6 +122,9 @@ func (r *Reader) take(bounds Bounds, bytes *int) (full bool) {
 			if ev.Offset > r.span.Last {
 				r.at, r.batch = max(r.at, r.span.Last), nil
 				return false
+			}
+			if r.first == 0 {
+				r.first = p.CommitLSN
 			}
 			if within && r.wanted.wants(ev) {
 				size := journal.EncodedEventSize(ev)

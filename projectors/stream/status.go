@@ -38,7 +38,12 @@ func (p *Projector) Status() projectors.Status {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s.State, s.Events, s.Batches, s.Retries, s.Rate = p.state, p.events, p.batches, p.retries, p.rate.Read().Rate
-	s.LagBytes = max(0, int64(head.EndLSN)-int64(s.LSN))
+	if s.LSN == 0 { // no transaction is finished yet
+		s.LSN = p.origin
+	}
+	if s.LSN != 0 {
+		s.LagBytes = max(0, int64(head.EndLSN)-int64(s.LSN))
+	}
 	if head.Offset > p.at {
 		s.LagEvents = lagEvents(p.at, head.Offset)
 		since := p.oldest
@@ -77,6 +82,13 @@ func (p *Projector) reached(at event.Offset, lsn pglogrepl.LSN) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.at, p.lsn = at, max(p.lsn, lsn)
+}
+
+// beginsAt notes where the first transaction that the projector has read committed.
+func (p *Projector) beginsAt(lsn pglogrepl.LSN) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.origin = max(p.origin, lsn)
 }
 
 func (p *Projector) handled(events int) {
