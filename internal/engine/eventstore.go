@@ -97,7 +97,7 @@ func CheckEventStore(ctx context.Context, cfg *config.Config) []Problem {
 		return wrong(err, "see that events.store.url is right and that the database runs")
 	}
 	if err := eventstore.New(pool).Check(ctx); err != nil {
-		return wrong(err, "lanternist migrations apply, and then what it shows of rights: lanternist migrations print")
+		return wrong(err, "run: lanternist migrations apply; or let an administrator run the output of: lanternist migrations print --role ROLE")
 	}
 	if source, err := cdc.Connect(ctx, capture.SourceConfig(cfg)); err == nil { // else the check of the source reports it
 		defer source.Close(context.WithoutCancel(ctx))
@@ -105,10 +105,15 @@ func CheckEventStore(ctx context.Context, cfg *config.Config) []Problem {
 			return wrong(errors.Join(errOtherDatabase, err), "name the same database, with a role that may append")
 		}
 	}
-	if !slices.Contains(cfg.Source.Tables, "lanternist.events") && !slices.Contains(cfg.Source.Tables, "lanternist.*") {
+	if !listsEventStore(cfg) {
 		return []Problem{{Where: "event store", What: "events that are appended are not captured", Fix: "add lanternist.events to source.tables", Warning: true}}
 	}
 	return types
+}
+
+// listsEventStore reports whether source.tables includes the table of the event store.
+func listsEventStore(cfg *config.Config) bool {
+	return slices.Contains(cfg.Source.Tables, "lanternist.events") || slices.Contains(cfg.Source.Tables, "lanternist.*")
 }
 
 var errOtherDatabase = errors.New("events.store.url names another database than source.url: tokens of what is appended there mean nothing here")

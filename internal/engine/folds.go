@@ -58,7 +58,11 @@ func DeclaredFolds(cfg *config.Config, types *contracts.Registry, tables []*row.
 		errs = append(errs, err)
 	}
 	if len(compiled) > 0 && tables != nil && eventStoreOf(tables) == nil {
-		errs = append(errs, cfg.Problem("events."+setting, setting+" are made of the event store, which is not captured; add lanternist.events to source.tables"))
+		why := "which is not captured; add lanternist.events to source.tables"
+		if listsEventStore(cfg) {
+			why = "which was not found in the source; run: lanternist migrations apply (or: lanternist migrations print --role ROLE)"
+		}
+		errs = append(errs, cfg.Problem("events."+setting, setting+" are made of the event store, "+why))
 	}
 	for _, f := range compiled {
 		name := f.Schema().QualifiedName()

@@ -16,19 +16,27 @@ const hintPublications = "use another database of the server in the url of the p
 // Check returns an error if the client may not create its tables, if the database cannot store all characters, or if a
 // publication would include the tables. It creates nothing.
 func (c *Client) Check(ctx context.Context) error {
+	var role string
 	var mayCreate bool
-	err := c.pool.QueryRow(ctx, `SELECT CASE WHEN to_regnamespace($1) IS NULL THEN has_database_privilege(current_database(), 'CREATE')
-		ELSE has_schema_privilege(to_regnamespace($1)::oid, 'CREATE') END`, quote(c.cfg.Schema)).Scan(&mayCreate)
+	err := c.pool.QueryRow(ctx, `SELECT current_user::text, CASE WHEN to_regnamespace($1) IS NULL THEN has_database_privilege(current_database(), 'CREATE')
+		ELSE has_schema_privilege(to_regnamespace($1)::oid, 'CREATE') AND has_schema_privilege(to_regnamespace($1)::oid, 'USAGE') END`,
+		quote(c.cfg.Schema)).Scan(&role, &mayCreate)
 	if err != nil {
 		return classify(err)
 	}
 	if !mayCreate {
-		return projectors.Fatalf(hintRights, "the user may not create tables in schema %s", c.cfg.Schema)
+		hint := SchemaSQL(c.cfg.Schema, role) + " -- as a superuser, in the database of postgres.url"
+		return projectors.Fatalf(hint, "the user may not create tables in schema %s", c.cfg.Schema)
 	}
 	if err := c.checkEncoding(ctx, c.pool); err != nil {
 		return classify(err)
 	}
 	return classify(c.unpublished(ctx, c.pool))
+}
+
+// SchemaSQL returns the statements that let a role keep views in a schema. They can be run again.
+func SchemaSQL(schema, role string) string {
+	return fmt.Sprintf("CREATE SCHEMA IF NOT EXISTS %[1]s AUTHORIZATION %[2]s;\nGRANT USAGE, CREATE ON SCHEMA %[1]s TO %[2]s;", quote(schema), quote(role))
 }
 
 // unpublished returns an error if a publication would include every new table: its subscribers, which do not have the

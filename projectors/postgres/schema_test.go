@@ -35,15 +35,23 @@ func TestNothingIsCreatedUnderAPublicationOfAllTables(t *testing.T) {
 func TestCheckOfRights(t *testing.T) {
 	db := devstack.Postgres(t)
 	db.Exec("CREATE ROLE "+db.Name()+"_views LOGIN PASSWORD 'p'", "REVOKE CREATE ON DATABASE "+db.Name()+" FROM PUBLIC")
-	t.Cleanup(func() { db.Exec("DROP ROLE " + db.Name() + "_views") })
+	t.Cleanup(func() { db.Exec("DROP OWNED BY "+db.Name()+"_views", "DROP ROLE "+db.Name()+"_views") })
 	settings, err := pgx.ParseConfig(db.URL())
 	if err != nil {
 		t.Fatal(err)
 	}
 	url := strings.Replace(db.URL(), settings.User+":"+settings.Password+"@", db.Name()+"_views:p@", 1)
 	c := testClient(t, func(cfg *Config) { cfg.URL = url })
-	if err := c.Check(t.Context()); projectors.Class(err) != projectors.Fatal || projectors.Hint(err) != hintRights {
-		t.Errorf("without rights: %v", err)
+	for _, state := range []string{"SELECT 'no schema'", "DROP SCHEMA lanternist_views; CREATE SCHEMA lanternist_views"} {
+		db.Exec(state)
+		err := c.Check(t.Context())
+		if projectors.Class(err) != projectors.Fatal {
+			t.Fatalf("after %s: %v", state, err)
+		}
+		db.Exec(projectors.Hint(err), projectors.Hint(err))
+		if err := c.Check(t.Context()); err != nil {
+			t.Errorf("after %s and the fix: %v", state, err)
+		}
 	}
 }
 

@@ -10,15 +10,14 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
 
 // check examines configuration, views, source and sinks. It returns the tables that it found and, if the configuration
-// could be read, how to reach the source.
-func check(ctx context.Context, file string, daemon *daemonQuery) (problems, notes []engine.Problem, catalog []*row.Schema, source *cdc.Config) {
+// names a source, what it found there.
+func check(ctx context.Context, file string, daemon *daemonQuery) (problems, notes []engine.Problem, catalog []*row.Schema, source *examinedSource) {
 	add := func(where string, err error) {
 		for _, one := range engine.Flatten(err) {
 			problems = append(problems, engine.Problem{Where: where, What: one.Error()})
@@ -39,10 +38,10 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	problems = append(problems, engine.CheckServices(ctx, cfg)...)
 	problems = append(problems, checkProcessChanges(ctx, cfg, daemon)...)
 	if !cfg.Source.URL.IsZero() {
-		s := capture.SourceConfig(cfg)
-		source = &s
+		source = &examinedSource{cfg: cfg}
 		var some []engine.Problem
-		some, notes, catalog = checkSource(ctx, cfg, daemon, engine.UsedTables(cfg, defs))
+		some, notes, source.report = checkSource(ctx, cfg, daemon, engine.UsedTables(cfg, defs))
+		catalog = source.report.Tables
 		problems = append(problems, some...)
 		problems = checkIdentity(ctx, cfg, problems)
 		if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p engine.Problem) bool { return p.Where == "identity" }) {
@@ -80,12 +79,12 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	return append(problems, checkSinks(ctx, cfg)...), notes, catalog, source
 }
 
-func lookAtSource(ctx context.Context, source cdc.Config, used []string) (problems, notes []engine.Problem, tables []*row.Schema) {
+func lookAtSource(ctx context.Context, source cdc.Config, used []string) (problems, notes []engine.Problem, report *cdc.Report) {
 	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
 	defer cancel()
 	report, err := cdc.Preflight(ctx, source, used...)
 	if err != nil {
-		return []engine.Problem{{Where: "source", What: err.Error()}}, nil, nil
+		return []engine.Problem{{Where: "source", What: err.Error()}}, nil, &cdc.Report{}
 	}
 	for _, p := range report.Problems {
 		problems = append(problems, engine.Problem{Where: "source", What: p.What, Fix: p.Fix, Warning: p.Severity == cdc.Warning, Code: p.Code})
@@ -93,7 +92,7 @@ func lookAtSource(ctx context.Context, source cdc.Config, used []string) (proble
 	for _, n := range report.Notes {
 		notes = append(notes, engine.Problem{Where: "source", What: n.What, Fix: n.Fix, Code: n.Code})
 	}
-	return problems, notes, report.Tables
+	return problems, notes, report
 }
 
 func checkSinks(ctx context.Context, cfg *config.Config) []engine.Problem {

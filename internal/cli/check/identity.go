@@ -36,6 +36,9 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []engine.Pr
 		if strings.HasPrefix(string(f.Code), "slot-") {
 			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return slices.Contains(capture.AboutIdentity, p.Code) })
 		}
+		if strings.HasPrefix(string(f.Code), "publication-") && !f.Heals {
+			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == "slot-before-publication" })
+		}
 		if f.Code == identity.SlotInUse {
 			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == "slot-active" })
 		}

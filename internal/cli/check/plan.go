@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/cli/remote"
@@ -37,7 +36,7 @@ const (
 func Run(ctx context.Context, file string, withSQL bool) *Report {
 	r := &Report{}
 	var tables []*row.Schema
-	var source *cdc.Config
+	var source *examinedSource
 	daemon := &daemonQuery{}
 	r.Problems, r.Notes, tables, source = check(ctx, file, daemon)
 	if ctx.Err() != nil {
@@ -47,7 +46,7 @@ func Run(ctx context.Context, file string, withSQL bool) *Report {
 	r.Plan, r.Against, problems = planFor(ctx, file, daemon, r.Problems, tables)
 	r.Problems = append(r.Problems, problems...)
 	if withSQL && source != nil {
-		r.SQL = cdc.LeastPrivilegeSQL(*source, tables)
+		r.SQL = source.sql(ctx)
 	}
 	return r
 }

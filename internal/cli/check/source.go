@@ -10,11 +10,10 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
-	"github.com/lanternist/lanternist/row"
 )
 
 // checkSource is lookAtSource with the withheld columns that a daemon remembers. It also checks source.exclude_columns.
-func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, used []string) (problems, notes []engine.Problem, tables []*row.Schema) {
+func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, used []string) (problems, notes []engine.Problem, report *cdc.Report) {
 	source := capture.SourceConfig(cfg)
 	limited, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
 	defer cancel()
@@ -24,8 +23,8 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 	// This comes first, because lookAtSource adds to the memory what the entries match.
 	excluded, excludedNotes, err := checkExclusions(limited, cfg, daemon, source, running)
 
-	problems, notes, tables = lookAtSource(ctx, source, used)
-	if err != nil && len(tables) > 0 { // else the problems explain it
+	problems, notes, report = lookAtSource(ctx, source, used)
+	if err != nil && len(report.Tables) > 0 { // else the problems explain it
 		excluded = append(excluded, engine.Problem{Where: "source", What: err.Error()})
 	}
 	for i := range problems {
@@ -33,7 +32,7 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 			problems[i].Fix += "\n-- if a table had a column list, take the statement from `lanternist status`, which has the list"
 		}
 	}
-	return append(problems, excluded...), append(notes, excludedNotes...), tables
+	return append(problems, excluded...), append(notes, excludedNotes...), report
 }
 
 // checkExclusions checks the entries of source.exclude_columns. The memory of a running daemon cannot be read. Its
