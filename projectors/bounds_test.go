@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"pgregory.net/rapid"
@@ -141,7 +142,37 @@ func TestManyRunnersShareMemory(t *testing.T) {
 		s.reach(r, end)
 		wantDocuments(t, sinks[i], s.documents(view))
 	}
+	if budget.writes.Load() < int64(len(runners)) {
+		t.Errorf("%d writes were counted for %d runners", budget.writes.Load(), len(runners))
+	}
 	eventually(t, "all of it back", func() bool { st := budget.Status(); return st.Documents+st.Batches+st.Waiting == 0 })
+}
+
+// A worker keeps its place in the queue for memory while the sink takes the documents of others.
+func TestBusySinkHasNotStalled(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const limit = 30 * time.Second
+		budget := NewMemory(1 << 20)
+		all, err := budget.documents.reserve(t.Context(), 1<<20)
+		check(t, err)
+		defer all.release()
+		result := make(chan error, 1)
+		go func() {
+			_, err := budget.reserveUnlessStalled(t.Context(), 1, limit)
+			result <- err
+		}()
+		for range 20 {
+			select {
+			case err := <-result:
+				t.Fatalf("the wait ended while the sink took documents: %v", err)
+			case <-time.After(limit * 2 / 3):
+				budget.writes.Add(1)
+			}
+		}
+		if err := <-result; !errors.Is(err, errStalled) {
+			t.Fatalf("after the last write, the wait ended with %v, want %v", err, errStalled)
+		}
+	})
 }
 
 // A runner that holds memory for documents never waits for memory for batches. A runner that holds that may be waiting

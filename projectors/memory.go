@@ -3,7 +3,9 @@ package projectors
 import (
 	"context"
 	"math"
+	"sync"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/semaphore"
 )
@@ -18,6 +20,7 @@ import (
 // Config.RoundKeys keys for each runner. It is safe for concurrent use.
 type Memory struct {
 	documents, batches, keys account
+	writes                   atomic.Int64 // calls in which the sink took documents
 }
 
 // memoryWeight is the memory needed to write a document, as a multiple of its size. It exists composed and in a
@@ -52,6 +55,34 @@ func (m *Memory) Status() MemoryStatus {
 		Documents: m.documents.held.Load(), Batches: m.batches.held.Load(), Keys: m.keys.held.Load(),
 		Waiting: m.documents.waiting.Load() + m.batches.waiting.Load(),
 	}
+}
+
+// reserveUnlessStalled waits for memory for documents. It returns errStalled if the sink takes no document from any
+// runner for the given time. The wait for a sink that is only busy has no limit: the caller would lose its place in
+// the queue and the work of its round, and many runners would never finish one.
+func (m *Memory) reserveUnlessStalled(ctx context.Context, bytes int64, limit time.Duration) (reservation, error) {
+	if r := (reservation{account: m.documents}); r.more(min(bytes, m.documents.size)) {
+		return r, nil
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+	watching.Go(func() {
+		for before := m.writes.Load(); ; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(limit):
+			}
+			now := m.writes.Load()
+			if now == before {
+				cancel(errStalled)
+			}
+			before = now
+		}
+	})
+	return m.documents.reserve(ctx, bytes)
 }
 
 // account is a limited number of bytes. Waiting requests are served in the order in which they came.

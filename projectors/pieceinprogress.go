@@ -104,9 +104,7 @@ func (p *pool) landed() {
 
 // takeRows prepares the worker's piece for rows.
 func (w *worker) takeRows(ctx context.Context) error {
-	ctx, cancel := w.patience(ctx)
-	defer cancel()
-	memory, err := w.projector.cfg.Memory.documents.reserve(ctx, reserveLeast)
+	memory, err := w.waitForMemory(ctx, reserveLeast)
 	if err != nil {
 		return err
 	}

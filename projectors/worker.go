@@ -92,10 +92,17 @@ const reserveLeast = 64 << 10
 func (w *worker) reserve(ctx context.Context) (err error) {
 	known := &w.projector.documentSizes
 	expected := min(memoryWeight*known.expect(len(w.piece.ends)), max(w.pieceMemory(), memoryWeight*known.largest.Load()))
-	ctx, cancel := w.patience(ctx)
-	defer cancel()
-	w.memory, err = w.projector.cfg.Memory.documents.reserve(ctx, max(reserveLeast, expected))
+	w.memory, err = w.waitForMemory(ctx, max(reserveLeast, expected))
 	return err
+}
+
+// waitForMemory reserves memory for documents. A live round gives up if the sink has stalled.
+func (w *worker) waitForMemory(ctx context.Context, bytes int64) (reservation, error) {
+	cfg := &w.projector.cfg
+	if !w.follower.live {
+		return cfg.Memory.documents.reserve(ctx, bytes)
+	}
+	return cfg.Memory.reserveUnlessStalled(ctx, bytes, cfg.StallMax)
 }
 
 // documentLists has empty lists with room for a piece, so that workers need not allocate them.
@@ -107,15 +114,6 @@ func (w *worker) release() {
 	w.follower.def.giveBack(w.composer, w.largestBytes)
 	w.composer, w.largestBytes = nil, 0
 	w.memory.release()
-}
-
-// patience limits the wait for the sink, or for others that wait for it. A live round waits for at most
-// Config.StallMax.
-func (w *worker) patience(ctx context.Context) (context.Context, context.CancelFunc) {
-	if !w.follower.live {
-		return ctx, func() {}
-	}
-	return context.WithTimeoutCause(ctx, w.projector.cfg.StallMax, errStalled)
 }
 
 // compose adds the document of the i-th key to those to write. It parks the document if it cannot be composed, because
@@ -214,10 +212,13 @@ func (w *worker) write(ctx context.Context, version event.Offset, documents []vi
 	return nil
 }
 
-// enter waits until the sink's circuit allows a call. A round waits for at most Config.StallMax.
+// enter waits until the sink's circuit allows a call. A live round waits for at most Config.StallMax.
 func (w *worker) enter(ctx context.Context) (probe bool, err error) {
-	ctx, cancel := w.patience(ctx)
-	defer cancel()
+	if w.follower.live {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, w.projector.cfg.StallMax, errStalled)
+		defer cancel()
+	}
 	return w.projector.cfg.Circuit.enter(ctx, w.projector.cfg.Name, w.repetition.stuck)
 }
 
@@ -248,6 +249,9 @@ func (w *worker) offer(ctx context.Context, version event.Offset, documents []vi
 			return w.divide(ctx, version, documents, err)
 		}
 		return documents, err
+	}
+	if len(failures) < len(documents) {
+		w.projector.cfg.Memory.writes.Add(1)
 	}
 	took := time.Since(began)
 	if w.follower.live {
