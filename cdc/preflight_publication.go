@@ -47,7 +47,8 @@ func (p *preflight) publicationSettings(found *publication) {
 	name := quoteIdentifier(p.cfg.Publication)
 	if missing := found.missingOperations(); len(missing) > 0 {
 		p.block("publication-operations", fmt.Sprintf("publication %s does not publish %s", p.cfg.Publication, strings.Join(missing, ", ")),
-			fmt.Sprintf("ALTER PUBLICATION %s SET (publish = 'insert, update, delete, truncate');", name))
+			fmt.Sprintf("ALTER PUBLICATION %s SET (publish = 'insert, update, delete, truncate');", name)+
+				" -- first take out tables without a replica identity, or their UPDATE and DELETE will fail")
 	}
 	partitioned := slices.IndexFunc(p.found, func(r catalogRelation) bool { return r.kind == "p" })
 	if partitioned >= 0 && !found.viaRoot {
