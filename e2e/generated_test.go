@@ -27,7 +27,7 @@ var (
 // listedDifferences has the text by which docs/engines.md lists each field of engineModel.
 var listedDifferences = map[string]string{
 	"keywordWords": "`q=nl` finds the keyword `NL`",
-	"fewPositions": "| Phrases and words of [very long documents](limits.md) | can be missed",
+	"fewPositions": "| Phrases and words of [very long documents](limits.md#views-in-postgres) | can be missed",
 	"exactNumbers": "| Numbers with a fraction | exact",
 	"microseconds": "| Times | microseconds | milliseconds",
 	"longValues":   "on long texts and keywords | any length",
