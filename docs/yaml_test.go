@@ -203,7 +203,7 @@ func TestYAMLMistakesAreFound(t *testing.T) {
 		"as=config invalid\nlog: {}":                "the parser accepts it",
 		"title=\"views/a.yaml\"\nveiw: a":           "veiw",
 		"as=fields\nname: {sa: text}":               `"sa"`,
-		"title=\"processes/a.yaml\"\nproces: a":     "proces",
+		"title=\"processes/a.yaml\"\nworkflow: a":   "workflow",
 		"title=\"processes/tests/a.yaml\"\ntset: a": "tset",
 		"as=rules\n- evnt: a":                       "evnt",
 		"as=folds\nflod: a":                         "flod",
