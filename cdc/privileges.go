@@ -71,7 +71,7 @@ func grantSQL(cfg Config, catalog []*row.Schema) string {
 
 // publishing has the tables that a publication is to have, and those that it must not have.
 type publishing struct {
-	existing *publication // nil if there is none
+	existing *publication // nil if the source does not have the publication yet
 	tables   catalogRelations
 	leftOut  []tableName // the server would refuse their updates and deletes
 }

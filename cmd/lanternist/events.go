@@ -27,7 +27,7 @@ type eventsCmd struct {
 	Export eventsExportCmd `cmd:"" help:"Print stored events as JSON lines in order, from journal and archive. The daemon may run."`
 	Tail   eventsTailCmd   `cmd:"" help:"Print events as they happen, until it is interrupted."`
 	Chain  eventsChainCmd  `cmd:"" help:"Print the events that caused an event, and those that it caused."`
-	Graph  eventsGraphCmd  `cmd:"" help:"Print a Mermaid graph of which event types cause which, how often and how fast."`
+	Graph  eventsGraphCmd  `cmd:"" help:"Print a Mermaid graph of event types. Each arrow leads from a cause to its effect, with count and delay."`
 	Match  eventsMatchCmd  `cmd:"" help:"Print which events are sent to the target of a consumer."`
 }
 

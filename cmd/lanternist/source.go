@@ -89,6 +89,6 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 	if gap.Anew {
 		fmt.Fprint(a.stdout, ", which begins anew")
 	}
-	fmt.Fprintln(a.stdout, ".\nAll tables are loaded at the next start, and the views are built from them; until then readers see what there is.\nNext: lanternist run")
+	fmt.Fprintln(a.stdout, ".\nAll tables are loaded at the next start, and the views are built from them; until then readers see the old documents.\nNext: lanternist run")
 	return nil
 }
