@@ -7,8 +7,11 @@ import (
 )
 
 // An index refuses an entry of more than about 2,700 bytes, but a column holds a value of any size. So the writer sets
-// _long in a row that would not fit, and indexes on texts and numerics leave such rows out. Searches and the SQL view
-// read the table in two parts: the usual rows by any index, and the few long ones by an index on _long.
+// _long in a row that would not fit, and the indexes of fields leave such rows out. Searches and the SQL view read the
+// table in two parts: the usual rows by any index, and the few long ones by an index of their own.
+//
+// For an ordered page, Postgres reads each part by an index that has the order, whatever that costs. So no index may
+// offer an order of the long rows among all others: it would be read to its end in search of them.
 
 const (
 	// indexEntryBytesMax is the size of the values in one entry of an index, with indexValueOverhead for each.
@@ -23,7 +26,7 @@ type fieldIndex struct {
 	columns []int // in layout.Columns
 	list    bool  // a GIN index on the elements of an array, and not a B-tree
 	withID  bool  // the last column is _id, so that the index has the order of a page
-	partial bool  // it leaves out long rows
+	limited bool  // it has texts or numerics, which may not fit
 }
 
 // fieldIndexes returns the indexes on the first dates and times, the one for facets, and those that the view names.
@@ -52,7 +55,7 @@ func (l *layout) fieldIndexes() []fieldIndex {
 		list = append(list, x)
 	}
 	for i := range list {
-		list[i].partial = slices.ContainsFunc(list[i].columns, func(c int) bool {
+		list[i].limited = slices.ContainsFunc(list[i].columns, func(c int) bool {
 			return l.Columns[c].Type == sqlText || l.Columns[c].Type == sqlNumeric
 		})
 	}
@@ -68,7 +71,7 @@ func (x fieldIndex) fits(id string, values []columnValue) bool {
 	for _, c := range x.columns {
 		size += values[c].longest + indexValueOverhead
 	}
-	return !x.partial || size <= indexEntryBytesMax
+	return !x.limited || size <= indexEntryBytesMax
 }
 
 // indexes returns the definitions of a table's indexes, after the primary key. _deleted is the version of a deletion,
@@ -86,7 +89,7 @@ func (l *layout) indexes() []string {
 		list = append(list, l.defineIndex(x))
 	}
 	if l.HasLong {
-		list = append(list, "(_long) WHERE _long")
+		list = append(list, "(_id) WHERE _long") // is preferred to the primary key
 	}
 	if slices.ContainsFunc(l.Columns, func(c column) bool { return c.As == asFlattened && c.Indexed }) {
 		list = append(list, "USING gin (_packed pg_catalog.jsonb_path_ops)") // has hashes, so every value fits
@@ -108,7 +111,7 @@ func (l *layout) defineIndex(x fieldIndex) string {
 	if x.list {
 		definition = "USING gin " + definition
 	}
-	if x.partial {
+	if l.HasLong {
 		definition += " AND NOT _long"
 	}
 	return definition

@@ -60,7 +60,7 @@ func layoutOf(view View) layout {
 	l.placeColumns()
 	l.addIndexes(indexes)
 	l.HasPacked = slices.ContainsFunc(l.Columns, func(c column) bool { return c.Packed || c.Nest != "" })
-	l.HasLong = slices.ContainsFunc(l.fieldIndexes(), func(x fieldIndex) bool { return x.partial })
+	l.HasLong = slices.ContainsFunc(l.fieldIndexes(), func(x fieldIndex) bool { return x.limited })
 	return l
 }
 

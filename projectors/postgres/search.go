@@ -46,7 +46,7 @@ func (q *request) sql(c *Client, r *record) (string, []any, error) {
 		return "", nil, err
 	}
 	base := c.documents(r)
-	if q.text != nil && !slices.ContainsFunc(q.conditions, func(c condition) bool { return c.column.Indexed }) {
+	if q.text != nil && !slices.ContainsFunc(q.conditions, func(c condition) bool { return c.column.Indexed || isTimeType(c.column.Type) }) {
 		base = c.undivided(r) // the index of words has all rows
 	}
 	base.where = strings.Join(append([]string{base.where}, where...), " AND ")

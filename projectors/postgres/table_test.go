@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -279,6 +280,24 @@ func TestIndexesServeSearches(t *testing.T) {
 	}
 	if plan := ask(t, l.client.pool, "EXPLAIN SELECT * FROM lanternist_views.t WHERE sku = 'S77'"); strings.Contains(plan, "Seq Scan") {
 		t.Errorf("the SQL view does not use the index:\n%s", plan)
+	}
+}
+
+// The part of the long rows is nearly empty. It must not be searched for in an index of all rows.
+func TestPageReadsFewRows(t *testing.T) {
+	bodies := make([]string, 5000)
+	for i := range bodies {
+		bodies[i] = fmt.Sprintf(`{"customer":%d,"status":"s%d","day":"%d-01-01"}`, i, i%3, 2000+i)
+	}
+	bodies[0] = `{"status":"` + incompressible(3000) + `"}`
+	l := liveWith(t, tableView(t, "id integer, customer integer, status text, day date",
+		"fields: {customer: , status: {as: keyword}, day: }\npostgres: {indexes: [customer]}"), bodies...)
+	manyRejected := regexp.MustCompile(`Rows Removed by Filter: \d{4}`)
+	for _, order := range []string{"_id", "day DESC", "customer"} {
+		plan := ask(t, l.client.pool, "EXPLAIN (ANALYZE, COSTS off) SELECT document FROM lanternist_views.t WHERE status <> 's0' ORDER BY "+order+" LIMIT 20")
+		if manyRejected.MatchString(plan) || strings.Contains(plan, "Seq Scan") {
+			t.Errorf("a page by %s reads the table:\n%s", order, plan)
+		}
 	}
 }
 
