@@ -21,6 +21,35 @@ type Definition struct {
 	cache        *cacheDef
 
 	postgres *postgresDef
+
+	group   *groupDef   // nil unless the view has group_by
+	union   []branchDef // if there are branches, from, fields and where are empty
+	schemas *schemasDef // nil unless the view has schemas
+}
+
+// groupDef is the group_by and rows of a view. Such a view has one document for each group of rows.
+type groupDef struct {
+	keys  []groupKeyDef
+	where *exprDef // rows.where: selects the rows that are grouped; may be nil
+}
+
+// groupKeyDef is one key of group_by. term is a column or a key form; it equals name if the key has no value.
+type groupKeyDef struct {
+	name word
+	term word
+}
+
+// branchDef is one branch of a union. def has the view's name and file, the branch's line, from, fields and where,
+// and no sink.
+type branchDef struct {
+	name word
+	def  *Definition
+}
+
+// schemasDef repeats a view for each schema whose name matches a pattern.
+type schemasDef struct {
+	like  word // a pattern in which * stands for any text
+	field word // the field that shows the schema's name, or ""
 }
 
 // Source returns the definition as a text of its own, which Parse reads as the same definition. The text has no
@@ -54,13 +83,17 @@ type fieldDef struct {
 	name word
 	kind fieldKind
 	as   string
+	// hidden leaves the field out of the document; expressions and aggregates can still use it. For a join it equals
+	// join.hidden.
+	hidden bool
 
-	column word     // columnField
-	join   *joinDef // joinField
-	op     word     // aggregateField: count, sum, min or max
-	of     word     // aggregateField: "items" or "items.price"
-	expr   *exprDef // exprField
-	merge  *mergeDef
+	column   word     // columnField
+	join     *joinDef // joinField
+	op       word     // aggregateField: count, sum, avg, min or max
+	of       word     // aggregateField: "items", "items.price" or "orders.items.qty"
+	distinct bool     // aggregateField: count each value once
+	expr     *exprDef // exprField
+	merge    *mergeDef
 }
 
 // mergeDef is the definition of a field that merges the rows of a join, by a policy or by an expression.
@@ -76,9 +109,9 @@ type mergeDef struct {
 	value   word // with expr over whole rows: the column that the field shows
 }
 
-// joinDef is a one or many join.
+// joinDef is a one, many or ancestors join.
 type joinDef struct {
-	many    bool
+	many    bool // also set for ancestors
 	table   word
 	through word // link table, or ""
 	on      []pairDef
@@ -89,9 +122,15 @@ type joinDef struct {
 	limit   int // 0 is none
 	where   *exprDef
 	hidden  bool
+
+	when         *exprDef // over the parent's row; if it is false, the join is empty
+	throughWhere *exprDef // over the row of the link table
+	ancestors    bool
+	parent       []word // ancestors: the columns that refer to the primary key of the parent row, in the key's order
 }
 
 // pairDef is one line of on or to: a column of the table being joined equals one of the table joined from.
+// Each side is a column or a key form. The compiler decides which, because a column of exactly that name wins.
 type pairDef struct {
 	joined word
 	from   word
