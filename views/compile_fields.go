@@ -1,6 +1,10 @@
 package views
 
 import (
+	"strings"
+
+	"cel.dev/cel-go/common/types"
+
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -14,32 +18,37 @@ func (c *compiler) fields(o *object, defs []*fieldDef) {
 			compiled[i] = c.columnField(o, def)
 		case joinField:
 			compiled[i] = c.joinField(o, def)
+		default:
+			c.env.declare(o, def.name.text, nil)
+			continue
 		}
-		c.env.declare(o, def.name.text, compiled[i])
+		c.declareField(o, def, compiled[i])
 	}
 	for i, def := range defs {
 		switch def.kind {
 		case aggregateField:
-			compiled[i] = c.aggregateField(o, def, defs)
+			if !c.sqlAggregate(o, def, defs) {
+				compiled[i] = c.aggregateField(o, def, defs)
+			}
 		case mergeField:
 			compiled[i] = c.mergeField(o, def, defs)
 		default:
 			continue
 		}
-		c.env.declare(o, def.name.text, compiled[i])
+		c.declareField(o, def, compiled[i])
 	}
 	for i, def := range defs {
 		if def.kind == exprField {
 			compiled[i] = c.exprField(o, def)
-			c.env.declare(o, def.name.text, compiled[i])
+			c.declareField(o, def, compiled[i])
 		}
 	}
 	shown := 0
-	for _, f := range compiled {
+	for i, f := range compiled {
 		if f == nil {
 			continue
 		}
-		if f.kind != joinField || !f.join.hidden {
+		if !defs[i].hidden && (f.kind != joinField || !f.join.hidden) {
 			f.prefix = fieldPrefix(f.name, shown == 0)
 			shown++
 		}
@@ -48,6 +57,48 @@ func (c *compiler) fields(o *object, defs []*fieldDef) {
 	if shown == 0 && len(defs) > 0 && len(o.fields) == len(defs) && !c.isHidden(o) {
 		c.failf(defs[0].name.line, "every field here is hidden: the object would be empty")
 	}
+}
+
+// declareField makes a field known to expressions. If it has a problem, they see a value of unknown type, so that its
+// uses are not reported as well.
+func (c *compiler) declareField(o *object, def *fieldDef, f *field) {
+	if f == nil {
+		f = &field{name: def.name.text, kind: exprField, program: &program{celType: types.DynType}}
+	}
+	c.env.declare(o, def.name.text, f)
+}
+
+// sqlAggregate reports an aggregate whose argument is written as in SQL, and returns whether it has done so.
+func (c *compiler) sqlAggregate(o *object, def *fieldDef, siblings []*fieldDef) bool {
+	op, of := def.op.text, def.of.text
+	name, _, _ := strings.Cut(of, ".")
+	if _, declared := findJoin(o, siblings, name); declared {
+		return false
+	}
+	join := "JOIN"
+	if names := joinNames(siblings); len(names) > 0 {
+		join = names[0]
+	}
+	grouped := c.def.group != nil && o.parent == nil
+	if grouped {
+		join = "rows"
+	}
+	switch {
+	case of == "*" || of == "1":
+		c.failf(def.of.line, "%s of %q: name the join whose rows are counted, as in {count: %s}", op, of, join)
+	case strings.HasPrefix(strings.ToLower(of), "distinct "):
+		c.failf(def.of.line, "%s of %q: %s", op, of, distinctForms)
+	case strings.ContainsAny(name, "*+/("):
+		c.failf(def.of.line, "%s of %q: %s", op, of, computedAggregate)
+	case grouped && name == of:
+		c.failf(def.of.line, "%s of %q: the rows of a group are called rows; write {count: rows} or {%s: rows.%s}", op, of, op, of)
+	case o.column(of) >= 0:
+		c.failf(def.of.line, "%s of %q: an aggregate reads a join, as in {%s: %s.COLUMN}; to aggregate the rows of %s, add group_by and write {%s: rows.%s}",
+			op, of, op, join, o.schema.QualifiedName(), op, of)
+	default:
+		return false
+	}
+	return true
 }
 
 // isHidden reports whether an object never is part of a document.

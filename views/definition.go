@@ -29,8 +29,10 @@ type Definition struct {
 
 // groupDef is the group_by and rows of a view. Such a view has one document for each group of rows.
 type groupDef struct {
-	keys  []groupKeyDef
-	where *exprDef // rows.where: selects the rows that are grouped; may be nil
+	line   int
+	keys   []groupKeyDef
+	fields []*fieldDef // rows.fields: computed fields and joins of each row, for aggregates
+	where  *exprDef    // rows.where: selects the rows that are grouped; may be nil
 }
 
 // groupKeyDef is one key of group_by. term is a column or a key form; it equals name if the key has no value.
@@ -86,6 +88,8 @@ type fieldDef struct {
 	// hidden leaves the field out of the document; expressions and aggregates can still use it. For a join it equals
 	// join.hidden.
 	hidden bool
+	// broken marks a field whose mistake was reported. It is an expression of unknown type, so that its uses compile.
+	broken bool
 
 	column   word     // columnField
 	join     *joinDef // joinField

@@ -36,6 +36,7 @@ func hashOf(v *View, def *Definition) string {
 	}
 	h.fields(def.fields)
 	h.expr("where", def.where)
+	h.shape(v, def)
 	if v.version != "" {
 		h.add("version", v.version)
 	}
@@ -96,6 +97,23 @@ func (h hasher) expr(name string, def *exprDef) {
 	}
 }
 
+// shape adds the groups or branches of a view. It adds nothing for a view with one document for each row of a table.
+func (h hasher) shape(v *View, def *Definition) {
+	if g := def.group; g != nil {
+		for _, key := range g.keys {
+			h.add("group", key.name.text, key.term.text)
+		}
+		h.expr("rows", g.where)
+		h.fields(g.fields)
+	}
+	if s := def.schemas; s != nil {
+		h.add("schemas", s.like.text, s.field.text)
+	}
+	for _, b := range v.branches {
+		h.add("branch", b.name, b.view.hash)
+	}
+}
+
 func (h hasher) fields(defs []*fieldDef) {
 	h.add("fields", len(defs))
 	for _, f := range defs {
@@ -111,6 +129,12 @@ func (h hasher) fields(defs []*fieldDef) {
 			h.join(f.join)
 		case mergeField:
 			h.merge(f.merge)
+		}
+		if f.distinct {
+			h.add("distinct")
+		}
+		if f.hidden && f.kind != joinField { // a join has it among its options
+			h.add("hidden")
 		}
 	}
 }
@@ -138,5 +162,10 @@ func (h hasher) join(j *joinDef) {
 		h.add("order", by.column.text, by.descending)
 	}
 	h.expr("where", j.where)
+	h.expr("when", j.when)
+	h.expr("through_where", j.throughWhere)
+	for _, column := range j.parent { // only ancestors have one
+		h.add("parent", column.text)
+	}
 	h.fields(j.fields)
 }

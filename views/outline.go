@@ -25,9 +25,16 @@ func (v *View) Outline() []Line { return v.outline }
 // outlineOf returns the outline of a compiled view.
 func outlineOf(v *View, def *Definition) []Line {
 	o := outliner{}
-	o.add("from", v.root.schema.QualifiedName())
-	o.fields("fields.", v.root, def.fields)
-	o.expr("where", def.where)
+	switch {
+	case def.schemas != nil:
+		o.tenants(v, def)
+	case len(def.union) > 0:
+		for i, b := range v.branches {
+			o.root("union."+b.name+".", b.view.root, def.union[i].def)
+		}
+	default:
+		o.root("", v.root, def)
+	}
 	if v.version != "" {
 		o.add("version", v.version)
 	}
@@ -46,10 +53,41 @@ func outlineOf(v *View, def *Definition) []Line {
 			o.add("postgres.indexes."+strings.Join(index, "+"), "yes")
 		}
 	}
-	for _, object := range v.objects {
-		o.table(object)
+	if len(v.branches) == 0 {
+		o.tables(v.objects, "")
+	}
+	for _, b := range v.branches {
+		o.tables(b.view.objects, b.name)
 	}
 	return o.lines
+}
+
+// root adds the table, the groups, the fields and the filter of a view or of a branch.
+func (o *outliner) root(prefix string, root *object, def *Definition) {
+	o.add(prefix+"from", root.schema.QualifiedName())
+	if g := def.group; g != nil {
+		for _, key := range g.keys {
+			o.add("group_by."+key.name.text, key.term.text)
+		}
+		o.expr("rows.where", g.where)
+		o.fields("rows.fields.", joinedBy(root, "rows"), g.fields)
+	}
+	o.fields(prefix+"fields.", root, def.fields)
+	o.expr(prefix+"where", def.where)
+}
+
+// tenants adds the definition that all schemas share, and one line for each schema.
+func (o *outliner) tenants(v *View, def *Definition) {
+	o.add("schemas.like", def.schemas.like.text)
+	if field := def.schemas.field.text; field != "" {
+		o.add("schemas.field", field)
+	}
+	for _, b := range v.branches {
+		o.add("schema "+b.name, "yes")
+	}
+	o.add("from", def.from.text)
+	o.fields("fields.", nil, def.fields)
+	o.expr("where", def.where)
 }
 
 type outliner struct{ lines []Line }
@@ -72,15 +110,15 @@ func (o *outliner) fields(prefix string, of *object, defs []*fieldDef) {
 		path := prefix + def.name.text
 		switch def.kind {
 		case columnField:
-			o.add(path, o.column(of, def))
+			o.add(path, o.column(of, def)+optionsText(def))
 		case aggregateField:
-			o.add(path, def.op.text+" "+def.of.text+asText(def.as))
+			o.add(path, def.op.text+" "+def.of.text+optionsText(def))
 		case exprField:
-			o.add(path, "cel "+oneLine(def.expr.text)+asText(def.as))
+			o.add(path, "cel "+oneLine(def.expr.text)+optionsText(def))
 		case mergeField:
-			o.add(path, mergeText(def.merge)+asText(def.as))
+			o.add(path, mergeText(def.merge)+optionsText(def))
 		case joinField:
-			o.add(path, joinText(def.join)+asText(def.as))
+			o.add(path, joinText(def.join))
 			o.fields(path+".", joinedBy(of, def.name.text), def.join.fields)
 		}
 	}
@@ -106,14 +144,21 @@ func (o *outliner) column(of *object, def *fieldDef) string {
 			text += ", " + typeName(&of.schema.Columns[i].Type)
 		}
 	}
-	return text + asText(def.as)
+	return text
 }
 
-func asText(as string) string {
-	if as == "" {
-		return ""
+// optionsText returns the options of a field that is not a join.
+func optionsText(def *fieldDef) (text string) {
+	if def.distinct {
+		text += ", distinct"
 	}
-	return ", as " + as
+	if def.as != "" {
+		text += ", as " + def.as
+	}
+	if def.hidden {
+		text += ", hidden"
+	}
+	return text
 }
 
 // mergeText returns a merge as one line.
@@ -146,10 +191,13 @@ func mergeText(m *mergeDef) string {
 // joinText returns a join as one line.
 func joinText(j *joinDef) string {
 	var b strings.Builder
-	b.WriteString("one ")
-	if j.many {
-		b.Reset()
+	switch {
+	case j.ancestors:
+		b.WriteString("ancestors ")
+	case j.many:
 		b.WriteString("many ")
+	default:
+		b.WriteString("one ")
 	}
 	b.WriteString(j.table.text)
 	if j.through.text != "" {
@@ -158,6 +206,15 @@ func joinText(j *joinDef) string {
 	b.WriteString(" on " + pairsText(j.on))
 	if len(j.to) > 0 {
 		b.WriteString(" to " + pairsText(j.to))
+	}
+	for _, column := range j.parent {
+		b.WriteString(", parent " + column.text)
+	}
+	if j.when != nil {
+		b.WriteString(", when " + oneLine(j.when.text))
+	}
+	if j.throughWhere != nil {
+		b.WriteString(", through where " + oneLine(j.throughWhere.text))
 	}
 	if j.where != nil {
 		b.WriteString(", where " + oneLine(j.where.text))
@@ -227,11 +284,18 @@ func (o *outliner) cache(options *CacheOptions) {
 	}
 }
 
+// tables adds the tables of a view, or of one of its branches.
+func (o *outliner) tables(objects []*object, branch string) {
+	for _, of := range objects {
+		o.table(of, branch)
+	}
+}
+
 // table adds what documents depend on besides the declaration: the key, and the types of the columns in use.
-func (o *outliner) table(of *object) {
+func (o *outliner) table(of *object, branch string) {
 	at := of.schema.QualifiedName()
-	if of.path != "" {
-		at += " (" + of.path + ")"
+	if path := strings.TrimSuffix(joinPath(branch, of.path), "."); path != "" {
+		at += " (" + path + ")"
 	}
 	var key []string
 	for _, i := range of.schema.Key {

@@ -44,11 +44,16 @@ func (p *parser) fail(n *yaml.Node, format string, args ...any) {
 	p.Addf(n.Line, format, args...)
 }
 
+var viewKeys = []string{
+	"view", "from", "fields", "where", "version", "group_by", "rows", "union", "schemas", "search", "cache", "postgres",
+}
+
 // view reads one view.
 func (p *parser) view(n *yaml.Node) *Definition {
 	def := &Definition{File: p.File, Line: n.Line, node: n}
-	sinks := 0
-	seen := p.Pairs(n, "a view", []string{"view", "from", "fields", "where", "version", "search", "cache", "postgres"}, func(key, value *yaml.Node) {
+	keys := map[string]*yaml.Node{}
+	p.Pairs(n, "a view", viewKeys, func(key, value *yaml.Node) {
+		keys[key.Value] = key
 		switch key.Value {
 		case "view":
 			def.Line = key.Line
@@ -56,34 +61,64 @@ func (p *parser) view(n *yaml.Node) *Definition {
 			if def.Name != "" && !ident.Valid(def.Name) {
 				p.fail(value, "view name %q is not a name: %s", def.Name, ident.Rule)
 			}
-		case "from":
-			def.from = p.text(value, "from")
-		case "fields":
-			def.fields = p.fieldList(value, 1)
-		case "where":
-			def.where = p.expr(value, "where")
+		case "from", "fields", "where":
+			p.rootKey(def, key, value)
 		case "version":
 			def.versionField = p.text(value, "version")
+		case "union":
+			def.union = p.union(value)
+		case "schemas":
+			def.schemas = p.schemas(value)
 		case "search":
 			def.search = p.search(value)
-			sinks++
 		case "cache":
 			def.cache = p.cache(value)
-			sinks++
 		case "postgres":
 			def.postgres = p.postgres(value)
-			sinks++
 		}
 	})
-	for _, needed := range [][2]string{{"view", "name (view: NAME)"}, {"from", "root table (from: TABLE)"}, {"fields", "fields"}} {
-		if n.Kind == yaml.MappingNode && !seen[needed[0]] {
-			p.fail(n, "view %s has no %s", quoteName(def.Name), needed[1])
+	if n.Kind != yaml.MappingNode {
+		return def
+	}
+	for _, b := range def.union {
+		b.def.Name = def.Name
+	}
+	usable := p.grouping(def, keys)
+	if usable = p.checkShape(def, keys) && usable; !usable {
+		def.from, def.group, def.union, def.schemas = word{}, nil, nil, nil // the compiler would misread the fields
+	}
+	p.checkView(def, keys)
+	def.excuseUsesOfBroken()
+	return def
+}
+
+// rootKey reads from, fields or where of a view or of a branch.
+func (p *parser) rootKey(def *Definition, key, value *yaml.Node) {
+	switch key.Value {
+	case "from":
+		def.from = p.table(value, "from")
+	case "fields":
+		def.fields = p.fieldList(value, 1)
+	case "where":
+		def.where = p.expr(value, "where")
+	}
+}
+
+// checkView reports the keys that a view lacks.
+func (p *parser) checkView(def *Definition, keys map[string]*yaml.Node) {
+	lacks := func(key string) bool { return keys[key] == nil && !intended(def.node, key, viewKeys) }
+	needed := [][2]string{{"view", "name (view: NAME)"}, {"from", "root table (from: TABLE)"}, {"fields", "fields"}}
+	if !lacks("union") {
+		needed = needed[:1]
+	}
+	for _, key := range needed {
+		if lacks(key[0]) {
+			p.fail(def.node, "view %s has no %s", quoteName(def.Name), key[1])
 		}
 	}
-	if n.Kind == yaml.MappingNode && sinks == 0 {
-		p.fail(n, "view %s has no sink: add search:, cache: or postgres:", quoteName(def.Name))
+	if lacks("search") && lacks("cache") && lacks("postgres") {
+		p.fail(def.node, "view %s has no sink: add search:, cache: or postgres:", quoteName(def.Name))
 	}
-	return def
 }
 
 func quoteName(name string) string {
@@ -100,6 +135,19 @@ func (p *parser) text(n *yaml.Node, what string) word {
 		return word{line: n.Line}
 	}
 	return word{n.Value, n.Line}
+}
+
+// table reads the name of a table.
+func (p *parser) table(n *yaml.Node, what string) word {
+	switch {
+	case n.Kind == yaml.SequenceNode && what == "from":
+		p.fail(n, "from must be one table; join others in fields, or list them in union: {NAME: {from: TABLE, fields: […]}}")
+	case yamlfile.IsText(n) && sqlQuery.MatchString(n.Value):
+		p.fail(n, "%s must be one table, and not SQL; a join is a field, such as customer: {one: customers, on: {id: customer_id}, fields: [name]}", what)
+	default:
+		return p.text(n, what)
+	}
+	return word{line: n.Line}
 }
 
 // expr reads a CEL expression.
@@ -141,6 +189,9 @@ func (p *parser) words(n *yaml.Node, what string) []word {
 
 // unknownKey does not list the known keys, because a field has too many.
 func unknownKey(what, key string, known []string) string {
+	if foreign, ok := foreignKey(key, known); ok {
+		return fmt.Sprintf("%s has no key %q; %s", what, key, foreign.answer)
+	}
 	return fmt.Sprintf("%s has no key %q%s", what, key, suggestion(key, known))
 }
 

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,38 +12,42 @@ import (
 )
 
 var (
-	scalarKeys    = []string{"column", "as"}
-	exprKeys      = []string{"cel", "as"}
-	joinKeys      = []string{"one", "many", "on", "through", "to", "fields", "value", "order_by", "limit", "where", "hidden"}
-	aggregateKeys = []string{"count", "sum", "min", "max", "as"}
-	fieldKeys     = slices.Concat(scalarKeys, []string{"cel", "count", "sum", "min", "max"}, joinKeys, mergeKeys)
+	scalarKeys = []string{"column", "as", "hidden"}
+	exprKeys   = []string{"cel", "as", "hidden"}
+	joinKinds  = []string{"one", "many", "ancestors"}
+	joinKeys   = slices.Concat(joinKinds, []string{
+		"on", "through", "to", "parent", "fields", "value", "order_by", "limit", "where", "when", "through_where", "hidden",
+	})
+	aggregateOps  = []string{"count", "sum", "avg", "min", "max"}
+	aggregateKeys = slices.Concat(aggregateOps, []string{"distinct", "as", "hidden"})
+	fieldKeys     = slices.Concat(scalarKeys, exprKeys, aggregateKeys, joinKeys, mergeKeys)
 )
 
-// fieldList reads a fields mapping.
+// fieldList reads fields: a mapping, or its short form.
 func (p *parser) fieldList(n *yaml.Node, depth int) []*fieldDef {
-	if n.Kind != yaml.MappingNode {
-		p.fail(n, "fields must be a mapping of names to fields")
+	switch {
+	case n.Kind == yaml.ScalarNode && n.Value == "*":
+		p.fail(n, "%s", noStar)
 		return nil
-	}
-	if depth > yamlfile.MaxDepth {
+	case n.Kind == yaml.ScalarNode:
+		p.fail(n, "fields must be a list of columns, such as [id, name], or a mapping of names to fields")
+		return nil
+	case depth > yamlfile.MaxDepth:
 		p.fail(n, "joins nest deeper than %d", yamlfile.MaxDepth)
 		return nil
-	}
-	if len(n.Content) == 0 {
+	case len(n.Content) == 0:
 		p.fail(n, "fields is empty")
 	}
 	var list []*fieldDef
-	p.Pairs(n, "fields", nil, func(key, value *yaml.Node) {
+	p.Pairs(p.asMapping(n, "fields"), "fields", nil, func(key, value *yaml.Node) {
 		switch p.fields++; {
 		case p.fields == yamlfile.MaxMembers+1:
 			p.fail(key, "more than %d fields", yamlfile.MaxMembers)
 		case p.fields > yamlfile.MaxMembers:
 		case key.Value == "" || strings.ContainsAny(key.Value, ".\x00"):
-			p.fail(key, "%q cannot be the name of a field: it is empty or has a dot in it", key.Value)
+			p.fail(key, "%q cannot be the name of a field: it is empty or has a dot in it%s", key.Value, dottedHint(key.Value, value))
 		default:
-			if f := p.field(word{key.Value, key.Line}, value, depth); f != nil {
-				list = append(list, f)
-			}
+			list = append(list, p.field(word{key.Value, key.Line}, value, depth))
 		}
 	})
 	if p.fields > yamlfile.MaxMembers {
@@ -51,168 +56,150 @@ func (p *parser) fieldList(n *yaml.Node, depth int) []*fieldDef {
 	return list
 }
 
-// field reads one member of a fields mapping. The keys show its kind.
+// dottedHint returns the right form for "customer.name" in the place of a column, or "".
+func dottedHint(name string, value *yaml.Node) string {
+	if join, column, _ := strings.Cut(name, "."); join != "" && column != "" && yamlfile.IsNull(value) {
+		return "; a column of another table belongs in the fields of a join"
+	}
+	return ""
+}
+
+// asMapping returns the mapping that a short form stands for. In a list, a word is a key without a value, and a
+// mapping adds its own keys.
+func (p *parser) asMapping(n *yaml.Node, what string) *yaml.Node {
+	if n.Kind == yaml.MappingNode {
+		return n
+	}
+	mapping := &yaml.Node{Kind: yaml.MappingNode, Style: n.Style, Line: n.Line}
+	for _, item := range yamlfile.Items(n) {
+		switch {
+		case yamlfile.IsText(item):
+			mapping.Content = append(mapping.Content, item, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null", Line: item.Line})
+		case item.Kind == yaml.MappingNode && len(item.Content) > 0:
+			mapping.Content = append(mapping.Content, item.Content...)
+		default:
+			p.fail(item, "an item of %s must be a column, or a name with its definition, such as {placed: {column: created_at}}", what)
+		}
+	}
+	return mapping
+}
+
+// field reads one member of fields. The keys show its kind. If it cannot be compiled, the result is a broken field.
 func (p *parser) field(name word, n *yaml.Node, depth int) *fieldDef {
 	f := &fieldDef{name: name, column: name}
 	if yamlfile.IsNull(n) {
 		return f
 	}
 	if n.Kind != yaml.MappingNode {
-		p.fail(n, "field %q must be empty (the column of that name) or a mapping, such as {column: %s}", name.text, n.Value)
-		return nil
+		p.notAMapping(name, n)
+		return brokenField(name)
 	}
 	has := func(key string) bool { return yamlfile.Find(n, key) != nil }
 	what := "field " + strconv.Quote(name.text)
+	var ok bool
 	switch {
 	case has("merge"):
-		f.kind = mergeField
-		if f.merge = p.merge(what, n, f); f.merge == nil {
-			return nil
-		}
-	case has("one") || has("many"):
-		f.kind = joinField
-		f.join = p.join(what, n, depth)
+		f.kind, f.merge = mergeField, p.merge(what, n, f)
+		ok = f.merge != nil
+	case slices.ContainsFunc(joinKinds, has):
+		f.kind, f.join = joinField, p.join(what, n, depth)
+		f.hidden, ok = f.join.hidden, f.join.table.text != ""
 	case has("cel"):
-		f.kind = exprField
-		p.Pairs(n, what, exprKeys, func(key, value *yaml.Node) {
-			if key.Value == "as" {
-				f.as = p.text(value, "as").text
-				return
-			}
-			f.expr = p.expr(value, "cel")
-		})
-		if f.expr == nil {
-			return nil
-		}
-	case has("count") || has("sum") || has("min") || has("max"):
-		f.kind = aggregateField
-		p.Pairs(n, what, aggregateKeys, func(key, value *yaml.Node) {
-			if key.Value == "as" {
-				f.as = p.text(value, "as").text
-				return
-			}
-			if f.op.text != "" {
-				p.fail(key, "%s is both %s and %s", what, f.op.text, key.Value)
-			}
-			f.op = word{key.Value, key.Line}
-			f.of = p.text(value, key.Value)
-		})
-		if f.of.text == "" {
-			return nil
-		}
+		ok = p.exprField(what, n, f)
+	case slices.ContainsFunc(aggregateOps, has):
+		ok = p.aggregateField(what, n, f)
 	default:
-		known := scalarKeys
-		for i := 0; i < len(n.Content); i += 2 {
-			if !slices.Contains(known, n.Content[i].Value) {
-				known = fieldKeys // the kind is not clear: suggest from all
-			}
-		}
-		p.Pairs(n, what, known, func(key, value *yaml.Node) {
-			switch key.Value {
-			case "column":
-				f.column = p.text(value, "column")
-			case "as":
-				f.as = p.text(value, "as").text
-			default:
-				p.strayKey(what, key)
-			}
-		})
+		ok = p.columnField(what, n, f)
+	}
+	if !ok {
+		return brokenField(name)
 	}
 	return f
 }
 
-// strayKey reports a key of a join or a merge in a field that is neither.
-func (p *parser) strayKey(what string, key *yaml.Node) {
-	if slices.Contains(mergeKeys, key.Value) && !slices.Contains(joinKeys, key.Value) {
-		p.fail(key, "%s has %s, but no merge", what, key.Value)
+// notAMapping reports a field whose value is a word or a list.
+func (p *parser) notAMapping(name word, n *yaml.Node) {
+	if hint := sqlHint(n.Value); hint != "" {
+		p.fail(n, "field %q cannot be SQL: %s", name.text, hint)
 		return
 	}
-	p.fail(key, "%s has %s, but neither one nor many", what, key.Value)
+	p.fail(n, "field %q must be empty (the column of that name) or a mapping, such as {column: %s}", name.text, cmp.Or(n.Value, name.text))
 }
 
-// join reads a one or many join.
-func (p *parser) join(what string, n *yaml.Node, depth int) *joinDef {
-	j := &joinDef{}
-	seen := p.Pairs(n, what, joinKeys, func(key, value *yaml.Node) {
-		switch key.Value {
-		case "one", "many":
-			if j.table.text != "" {
-				p.fail(key, "%s is both one and many", what)
-			}
-			j.many = key.Value == "many"
-			j.table = p.text(value, key.Value)
-		case "on":
-			j.on = p.columnPairs(value, "on")
-		case "through":
-			j.through = p.text(value, "through")
-		case "to":
-			j.to = p.columnPairs(value, "to")
-		case "fields":
-			j.fields = p.fieldList(value, depth+1)
-		case "value":
-			j.value = p.text(value, "value")
-		case "order_by":
-			j.orderBy = p.orderBy(value)
-		case "limit":
-			j.limit = p.limit(value)
-		case "where":
-			j.where = p.expr(value, "where")
-		case "hidden":
-			j.hidden = p.boolean(value, "hidden")
+// commonKey reads as or hidden, and reports whether the key is one of them.
+func (p *parser) commonKey(f *fieldDef, key, value *yaml.Node) bool {
+	switch key.Value {
+	case "as":
+		f.as = p.text(value, "as").text
+	case "hidden":
+		f.hidden = p.boolean(value, "hidden")
+	default:
+		return false
+	}
+	return true
+}
+
+// exprField reads a computed field, and reports whether it can be compiled.
+func (p *parser) exprField(what string, n *yaml.Node, f *fieldDef) bool {
+	f.kind = exprField
+	p.Pairs(n, what, exprKeys, func(key, value *yaml.Node) {
+		if !p.commonKey(f, key, value) {
+			f.expr = p.expr(value, "cel")
 		}
 	})
-	p.checkJoin(what, n, j, seen)
-	return j
+	return f.expr != nil
 }
 
-// checkJoin reports keys of a join that are missing or do not go together.
-func (p *parser) checkJoin(what string, n *yaml.Node, j *joinDef, seen map[string]bool) {
-	if !seen["on"] {
-		p.fail(n, "%s has no on: the columns of %s, each with the column that it equals in the table it is joined to", what, j.table.text)
-	}
-	if seen["through"] != seen["to"] {
-		p.fail(n, "%s needs both through (the link table) and to (columns of %s and of the link table), or neither", what, j.table.text)
-	}
-	if seen["fields"] && seen["value"] {
-		p.fail(n, "%s has both fields and value", what)
-	}
-	if !seen["fields"] && !seen["value"] && !j.hidden {
-		p.fail(n, "%s has neither fields nor value; a join only for aggregates and merges is hidden: true", what)
-	}
-	if seen["limit"] && !j.many {
-		p.fail(n, "%s has a limit, but is a one join", what)
-	}
-}
-
-// columnPairs reads the mapping of on or to.
-func (p *parser) columnPairs(n *yaml.Node, what string) []pairDef {
-	if n.Kind != yaml.MappingNode || len(n.Content) == 0 {
-		p.fail(n, "%s must be a mapping of columns, such as {order_id: id}", what)
-		return nil
-	}
-	var list []pairDef
-	p.Pairs(n, what, nil, func(key, value *yaml.Node) {
-		list = append(list, pairDef{joined: word{key.Value, key.Line}, from: p.text(value, what)})
+// aggregateField reads an aggregate, and reports whether it can be compiled.
+func (p *parser) aggregateField(what string, n *yaml.Node, f *fieldDef) bool {
+	f.kind = aggregateField
+	ok := true
+	p.Pairs(n, what, aggregateKeys, func(key, value *yaml.Node) {
+		switch {
+		case p.commonKey(f, key, value):
+		case key.Value == "distinct":
+			f.distinct = p.boolean(value, "distinct")
+		case f.op.text != "":
+			p.fail(key, "%s is both %s and %s", what, f.op.text, key.Value)
+			ok = false
+		default:
+			f.op, f.of = word{key.Value, key.Line}, p.text(value, key.Value)
+		}
 	})
-	return list
+	if f.distinct && f.op.text != "count" {
+		p.Addf(f.op.line, "%s: %s of distinct values is not supported; only count takes distinct: true", what, f.op.text)
+		return false
+	}
+	return ok && f.of.text != ""
 }
 
-// orderBy reads one column or a list of columns, each with "-" before it for descending order.
-func (p *parser) orderBy(n *yaml.Node) []orderDef {
-	var list []orderDef
-	for _, w := range p.words(n, "order_by") {
-		name, descending := strings.CutPrefix(w.text, "-")
-		list = append(list, orderDef{word{name, w.line}, descending})
+// columnField reads a field that has no key of another kind. It reports whether the field is clearly a column.
+func (p *parser) columnField(what string, n *yaml.Node, f *fieldDef) bool {
+	unknown := len(unknownKeys(n, fieldKeys)) > 0
+	var stray *yaml.Node
+	p.Pairs(n, what, fieldKeys, func(key, value *yaml.Node) {
+		switch {
+		case p.commonKey(f, key, value):
+		case key.Value == "column":
+			f.column = p.text(value, "column")
+		case stray == nil:
+			stray = key
+		}
+	})
+	if stray != nil && !unknown { // an unknown key probably names the kind
+		p.strayKey(what, stray)
 	}
-	return list
+	return stray == nil && !unknown && f.column.text != ""
 }
 
-// limit reads a positive number.
-func (p *parser) limit(n *yaml.Node) int {
-	limit, err := strconv.Atoi(n.Value)
-	if n.Kind != yaml.ScalarNode || err != nil || limit < 1 {
-		p.fail(n, "limit must be a number of at least 1")
-		return 0
+// strayKey reports a key of a join, a merge or an aggregate in a field that is none of them.
+func (p *parser) strayKey(what string, key *yaml.Node) {
+	switch {
+	case key.Value == "distinct":
+		p.fail(key, "%s has distinct, but no count; %s", what, distinctForms)
+	case slices.Contains(joinKeys, key.Value):
+		p.fail(key, "%s has %s, but neither one nor many", what, key.Value)
+	default:
+		p.fail(key, "%s has %s, but no merge", what, key.Value)
 	}
-	return limit
 }

@@ -7,7 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-var mergeKeys = []string{"merge", "by", "at", "source", "prefer", "removed", "tag", "cel", "value", "as"}
+var mergeKeys = []string{"merge", "by", "at", "source", "prefer", "removed", "tag", "cel", "value", "as", "hidden"}
 
 // policy is a built-in way to merge, with the keys that it needs, what each of them is, and the optional keys.
 type policy struct {
@@ -56,8 +56,8 @@ func (p *parser) merge(what string, n *yaml.Node, f *fieldDef) *mergeDef {
 			m.expr = p.expr(value, "cel")
 		case "value":
 			m.value = p.text(value, "value")
-		case "as":
-			f.as = p.text(value, "as").text
+		default:
+			p.commonKey(f, key, value)
 		}
 	})
 	if !p.checkMerge(what, n, m, seen, keys) || m.of.text == "" {
@@ -69,7 +69,7 @@ func (p *parser) merge(what string, n *yaml.Node, f *fieldDef) *mergeDef {
 // checkMerge reports keys of a merge that are missing or do not go together.
 func (p *parser) checkMerge(what string, n *yaml.Node, m *mergeDef, seen map[string]bool, keys map[string]*yaml.Node) bool {
 	found := len(p.Problems)
-	allowed := []string{"merge", "as"}
+	allowed := []string{"merge", "as", "hidden"}
 	how := "cel"
 	switch {
 	case seen["by"] == seen["cel"]:

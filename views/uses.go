@@ -1,16 +1,26 @@
 package views
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
-// Uses returns the names of the tables that the view reads, as the definition has them, each once.
+// Uses returns the names of the tables that the view reads, as the definition has them, each once. In a view with
+// schemas, a table without a schema has the pattern in its place, as in "tenant_*.orders".
 func (d *Definition) Uses() []string {
 	var names []string
 	add := func(w word) {
-		if w.text != "" && !slices.Contains(names, w.text) {
-			names = append(names, w.text)
+		name := w.text
+		if name == "" {
+			return
+		}
+		if d.schemas != nil && !strings.Contains(name, ".") {
+			name = d.schemas.like.text + "." + name
+		}
+		if !slices.Contains(names, name) {
+			names = append(names, name)
 		}
 	}
-	add(d.from)
 	var walk func([]*fieldDef)
 	walk = func(fields []*fieldDef) {
 		for _, f := range fields {
@@ -21,6 +31,14 @@ func (d *Definition) Uses() []string {
 			}
 		}
 	}
+	add(d.from)
+	if d.group != nil {
+		walk(d.group.fields)
+	}
 	walk(d.fields)
+	for _, b := range d.union {
+		add(b.def.from)
+		walk(b.def.fields)
+	}
 	return names
 }
