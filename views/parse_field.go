@@ -64,22 +64,14 @@ func dottedHint(name string, value *yaml.Node) string {
 	return ""
 }
 
-// asMapping returns the mapping that a short form stands for. In a list, a word is a key without a value, and a
-// mapping adds its own keys.
+// asMapping returns a mapping, or the one that a list is short for.
 func (p *parser) asMapping(n *yaml.Node, what string) *yaml.Node {
 	if n.Kind == yaml.MappingNode {
 		return n
 	}
-	mapping := &yaml.Node{Kind: yaml.MappingNode, Style: n.Style, Line: n.Line}
-	for _, item := range yamlfile.Items(n) {
-		switch {
-		case yamlfile.IsText(item):
-			mapping.Content = append(mapping.Content, item, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null", Line: item.Line})
-		case item.Kind == yaml.MappingNode && len(item.Content) > 0:
-			mapping.Content = append(mapping.Content, item.Content...)
-		default:
-			p.fail(item, "an item of %s must be a column, or a name with its definition, such as {placed: {column: created_at}}", what)
-		}
+	mapping, others := yamlfile.Expand(n)
+	for _, item := range others {
+		p.fail(item, "an item of %s must be a column, or a name with its definition, such as {placed: {column: created_at}}", what)
 	}
 	return mapping
 }

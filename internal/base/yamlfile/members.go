@@ -14,7 +14,7 @@ type Member struct {
 	Key     string   `json:"key"`
 	Text    string   `json:"text" doc:"The key and its value, as lines of YAML without indentation."`
 	Value   string   `json:"value,omitempty" doc:"The value, if it is a scalar and not null."`
-	Members []Member `json:"members,omitempty" doc:"The members of the value, if it is a mapping."`
+	Members []Member `json:"members,omitempty" doc:"The members of the value, if it is a mapping, or a list of names and mappings."`
 }
 
 // membersMax bounds the bytes of all texts of Members. Each level of a mapping repeats the text of those below it.
@@ -31,6 +31,11 @@ func Members(text string) ([]Member, error) {
 }
 
 func membersOf(n *yaml.Node, left *int) (members []Member, err error) {
+	if n.Kind == yaml.SequenceNode {
+		if mapping, others := Expand(n); len(others) == 0 {
+			n = mapping
+		}
+	}
 	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
 		m, value := Member{Key: n.Content[i].Value}, n.Content[i+1]
 		if m.Text, err = readable(&yaml.Node{Kind: yaml.MappingNode, Content: n.Content[i : i+2]}); err != nil {
@@ -48,6 +53,23 @@ func membersOf(n *yaml.Node, left *int) (members []Member, err error) {
 		members = append(members, m)
 	}
 	return members, nil
+}
+
+// Expand returns the mapping that a list is short for: a word is a key without a value, and a mapping adds its own
+// keys. others are the items that are neither. A node that is not a list is the only item.
+func Expand(n *yaml.Node) (mapping *yaml.Node, others []*yaml.Node) {
+	mapping = &yaml.Node{Kind: yaml.MappingNode, Line: n.Line}
+	for _, item := range Items(n) {
+		switch {
+		case IsText(item):
+			mapping.Content = append(mapping.Content, item, &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!null", Value: "null", Line: item.Line})
+		case item.Kind == yaml.MappingNode && len(item.Content) > 0:
+			mapping.Content = append(mapping.Content, item.Content...)
+		default:
+			others = append(others, item)
+		}
+	}
+	return mapping, others
 }
 
 // Readable returns a text as people write it, with "id:" for "id: null". It returns a text that is not YAML unchanged.

@@ -30,3 +30,20 @@ func TestMembers(t *testing.T) {
 		t.Error("the texts of the members have no limit")
 	}
 }
+
+func TestMembersOfAList(t *testing.T) {
+	short, err := Members("fields: [id, {n: {column: v}}]\nlookups: [a, [b, c]]\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	long, err := Members("fields: {id: null, n: {column: v}}\n")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !reflect.DeepEqual(short[0].Members, long[0].Members) || short[0].Text != "fields: [id, {n: {column: v}}]\n" {
+		t.Errorf("%+v, want the members of %+v", short[0], long[0])
+	}
+	if short[1].Members != nil {
+		t.Errorf("a list of lists has the members %+v", short[1].Members)
+	}
+}
