@@ -23,7 +23,8 @@ func TestConsole(t *testing.T) {
 		{"checks", findDefects}, {"token", requireToken}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
 		{"search", searchOrders}, {"events", followEvents}, {"schemas", compareSchemas}, {"relays", sendAgain},
 		{"processes", resumeInstance}, {"designer", designView}, {"designer API", refuseDefinitions},
-		{"designer YAML", mixYAMLAndPickers}, {"pipeline", findOutage}, {"paused view", resumeView},
+		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups},
+		{"pipeline", findOutage}, {"paused view", resumeView},
 	} {
 		t.Run(screen.name, func(t *testing.T) {
 			u := &user{t, d, browser}

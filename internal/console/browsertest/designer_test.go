@@ -93,6 +93,24 @@ func mixYAMLAndPickers(u *user) {
 	u.confirm("Add partial?", "Cancel")
 }
 
+// keepShortFieldsAndGroups checks that the checkboxes keep a short list and its options, and leave groups alone.
+func keepShortFieldsAndGroups(u *user) {
+	const buyer = `{buyer: {one: customers, on: {id: customer_id}, when: "row.id > 0", fields: [name]}}`
+	u.open("designer", "Designer")
+	u.fill("YAML", "view: short\nfrom: orders\nfields: [id, {total: {hidden: true}}, "+buyer+"]\nsearch: {}\n")
+	u.see(".picker", "Only in the YAML: total")
+	u.tick("status")
+	u.await(yamlHas("  id:\n  status:\n  total: {hidden: true}\n"))
+	u.await(yamlHas(`when: "row.id > 0", fields: [name]}`))
+	u.see(".preview", "status", "buyer")
+
+	u.open("views/daily_sales", "Views")
+	u.open("designer/daily_sales", "Designer")
+	u.see("fieldset", "This view has group_by")
+	u.await(`!document.querySelector("fieldset input")`)
+	u.see(".preview", "revenue")
+}
+
 // TestDesignerWithManyTables opens the designer on a schema of 90 tables. Most of them join the same table.
 func TestDesignerWithManyTables(t *testing.T) {
 	if testing.Short() {

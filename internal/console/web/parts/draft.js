@@ -44,6 +44,9 @@ export const withName = (draft, name) => withMember(draft, leaf("view", name));
 export const tableOf = (part) =>
   qualified(["from", "one", "many"].map((key) => memberOf(part, key)).find(Boolean)?.value);
 
+/** Returns the key that makes a view other than one document for each row of one table; undefined if it has none. */
+export const shapeOf = (draft) => ["group_by", "union", "schemas"].find((key) => memberOf(draft, key));
+
 /** Returns the fields of a draft or of a join; undefined for a join that shows none. */
 export const fieldsOf = (part) => memberOf(part, "fields") && (memberOf(part, "fields").members ?? []);
 

@@ -5,7 +5,7 @@ import { useAction, useResource } from "../hooks.js";
 import { link } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
-import { draftOf, mostJoined, nameOf, suggestedName, tableOf, withName, yamlOf } from "../parts/draft.js";
+import { draftOf, mostJoined, nameOf, shapeOf, suggestedName, tableOf, withName, yamlOf } from "../parts/draft.js";
 import { Card, Field, Loaded, Notes, Outcome, Page, Select } from "../parts/layout.js";
 import { Picker } from "../parts/picker.js";
 import { Jobs } from "../parts/progress.js";
@@ -36,6 +36,7 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
   const action = useAction();
   const preview = usePreview(yaml, id);
   const table = tableOf(draft);
+  const shape = shapeOf(draft); // the checkboxes offer the columns of one table, which such a view does not have
   useEffect(() => {
     const members = preview.data?.members;
     if (!typed || !members || preview.yaml !== yaml) return;
@@ -45,7 +46,7 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
   const change = (next) => setState(written(next));
   const rename = (text) => {
     setName(text);
-    change(withName(draft, text || suggestedName(table ?? "")));
+    change(withName(draft, text || (table ? suggestedName(table) : nameOf(draft))));
   };
   const chooseTable = (chosen) => {
     others.current.set(table, draft);
@@ -64,8 +65,11 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
   return html`
     <${Notes} notes=${notes} />
     <div class="row form">
-      <${Select} label="One document for each row of" value=${table} choose=${chooseTable} disabled=${typed}
-        options=${tables.map((one) => [one.table, tableName(one.table)])} />
+      ${
+        !shape &&
+        html`<${Select} label="One document for each row of" value=${table} choose=${chooseTable} disabled=${typed}
+          options=${tables.map((one) => [one.table, tableName(one.table)])} />`
+      }
       <${Field} label="Name of the view" initial=${name} placeholder=${nameOf(draft)} disabled=${typed}
         onInput=${(event) => rename(event.target.value)} />
       ${editable && html`<button class="primary" onClick=${() => action.run(() => save(yaml, views))}>Save and apply</button>`}
@@ -76,7 +80,8 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
       <div class="stack">
         <${Card} title="Columns and joins" aside=${hint}>
           <fieldset disabled=${typed} aria-label="Columns and joins">
-            ${draft.members && html`<${Picker} key=${table} part=${draft} tables=${tables} change=${change} />`}
+            ${shape && html`<p class="muted">This view has <code>${shape}</code>. Edit its fields in the YAML.</p>`}
+            ${!shape && draft.members && html`<${Picker} key=${table} part=${draft} tables=${tables} change=${change} />`}
           </fieldset>
         <//>
         <${Card} title="YAML" aside=${download}>
@@ -84,7 +89,7 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
             onInput=${(event) => setState({ draft, yaml: event.target.value, typed: true })} />
         <//>
       </div>
-      <${Preview} result=${preview} choose=${setID} />
+      <${Preview} result=${preview} shape=${shape} choose=${setID} />
     </div>
     <${Commands} of=${[`jq -Rs '{yaml: .}' view.yaml | ${curl("/v1/preview", "--json", "@-")}`, cli("apply", "--wait")]} />`;
 }
@@ -121,7 +126,7 @@ function Checked({ rows, failed, failures: [first] }) {
     </p>`;
 }
 
-function Preview({ result, choose }) {
+function Preview({ result, shape, choose }) {
   const [turn, setTurn] = useState(0);
   const shown = result.data?.documents[turn % result.data.documents.length];
   const content = ({ problems, notes, personal, check }) => {
@@ -136,7 +141,7 @@ function Preview({ result, choose }) {
       }`;
   };
   return html`
-    <${Card} title="Preview" aside=${result.data?.view && `${count(result.data.rows, "row")} in the table`}>
+    <${Card} title="Preview" aside=${!shape && result.data?.view && `${count(result.data.rows, "row")} in the table`}>
       <div class="row form">
         <${Field} label="Document" placeholder=${shown?.id} onInput=${(event) => choose(event.target.value)} />
         <button onClick=${() => setTurn(turn + 1)}>Next</button>

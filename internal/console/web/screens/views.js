@@ -78,7 +78,7 @@ function View({ view, view: { name }, status }) {
         <${Card} title="Documents" aside=${view.searchable && html`<a href=${link(["search", name])}>Browse all</a>`}>
           <${Counts} view=${view} projectors=${projectors} />
           <form class="row form" onSubmit=${submit(({ id }) => go(["views", name, id]))}>
-            <${Field} label="Key of a row of ${view.root}" name="id" required />
+            <${Field} label="Id of a document" name="id" required />
             <button class="primary">Open</button>
           </form>
         <//>
