@@ -1,4 +1,4 @@
-// Package shop is the example that the demo and the end-to-end tests run: the database of an online shop and five views
+// Package shop is the example that the demo and the end-to-end tests run: the database of an online shop and six views
 // of it. Its traffic changes the database in every way that Postgres allows. For each view, a plain SQL query defines
 // the correct documents. These queries are called the truth, and were written independently of the views.
 package shop
