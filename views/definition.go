@@ -25,6 +25,8 @@ type Definition struct {
 	group   *groupDef   // nil unless the view has group_by
 	union   []branchDef // if there are branches, from, fields and where are empty
 	schemas *schemasDef // nil unless the view has schemas
+
+	expanded []string // the schemas that a stored definition was built for, in place of the pattern; else nil
 }
 
 // groupDef is the group_by and rows of a view. Such a view has one document for each group of rows.

@@ -9,7 +9,12 @@ import (
 // FieldsOf returns the paths of the fields that may show the value of certain columns. columns returns their names for
 // a table. A computed field counts if it can read such a column, unless it is a boolean or a number.
 func (v *View) FieldsOf(columns func(*row.Schema) []string) (paths []string) {
-	is := func(o *object, slot int) bool { return slices.Contains(columns(o.schema), o.slots[slot].name) }
+	is := func(o *object, slot int) bool {
+		if g := o.group; g != nil {
+			return slices.Contains(columns(g.table), g.column(slot))
+		}
+		return slices.Contains(columns(o.schema), o.slots[slot].name)
+	}
 	reaches := map[*object]bool{}
 	for _, o := range v.objects {
 		for slot := range o.slots {
@@ -33,8 +38,8 @@ func (v *View) FieldsOf(columns func(*row.Schema) []string) (paths []string) {
 			case exprField:
 				shows = reaches[o] && !isQuantity(f.typ.Class)
 			}
-			if shows && f.prefix != nil {
-				paths = append(paths, joinPath(o.path, f.name))
+			if path := joinPath(o.path, f.name); shows && f.prefix != nil && !slices.Contains(paths, path) { // branches share paths
+				paths = append(paths, path)
 			}
 		}
 	}

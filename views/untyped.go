@@ -1,6 +1,10 @@
 package views
 
-import "cel.dev/cel-go/common/types"
+import (
+	"slices"
+
+	"cel.dev/cel-go/common/types"
+)
 
 // UntypedFields returns the paths of the computed fields whose type follows neither from their expression nor from as:
 // or a mapping. Sinks store such a field as json, and do not index it.
@@ -18,7 +22,7 @@ func (v *View) UntypedFields() (paths []string) {
 			for t.Kind() == types.ListKind {
 				t = t.Parameters()[0]
 			}
-			if t.Kind() == types.DynKind {
+			if t.Kind() == types.DynKind && !slices.Contains(paths, path) { // branches share paths
 				paths = append(paths, path)
 			}
 		}
