@@ -9,12 +9,7 @@ import (
 // FieldsOf returns the paths of the fields that may show the value of certain columns. columns returns their names for
 // a table. A computed field counts if it can read such a column, unless it is a boolean or a number.
 func (v *View) FieldsOf(columns func(*row.Schema) []string) (paths []string) {
-	is := func(o *object, slot int) bool {
-		if g := o.group; g != nil {
-			return slices.Contains(columns(g.table), g.column(slot))
-		}
-		return slices.Contains(columns(o.schema), o.slots[slot].name)
-	}
+	is := func(o *object, slot int) bool { return slices.Contains(columns(o.schema), o.slots[slot].name) }
 	reaches := map[*object]bool{}
 	for _, o := range v.objects {
 		for slot := range o.slots {
