@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,11 +21,17 @@ import (
 // far below it, and one that multiplies such lists with each other does not.
 const costLimit = 100_000_000
 
+// cheapCostLimit bounds the work of an evaluation that delays the mirror's writer.
+const cheapCostLimit = 1000
+
 // program is a compiled expression. It is safe for concurrent use.
 type program struct {
 	what    string // "field big", "where of items": for messages
 	place   string // file:line
+	def     *exprDef
 	program *expr.Program
+	cheap   *expr.Program // the same with cheapCostLimit; only for the expressions of a reduction that use row alone
+	usesDoc bool
 	celType *cel.Type
 	typ     row.Type // of the result, or of the elements when it is a list
 	many    bool
@@ -33,11 +40,7 @@ type program struct {
 // program compiles an expression over the row of an object and, if withDoc, over the object's fields. It returns nil
 // after a problem.
 func (c *compiler) program(o *object, def *exprDef, withDoc bool) *program {
-	variables := map[string]*cel.Type{"row": types.NewObjectType(o.rowType)}
-	if withDoc {
-		variables["doc"] = types.NewObjectType(o.typ)
-	}
-	p := c.expression(def, expr.Config{Variables: variables}, func(message string) string { return c.meantInExpr(o, message, "row", withDoc) })
+	p := c.expression(def, expr.Config{Variables: o.variables(withDoc)}, func(message string) string { return c.meantInExpr(o, message, "row", withDoc) })
 	if p == nil {
 		return nil
 	}
@@ -45,16 +48,43 @@ func (c *compiler) program(o *object, def *exprDef, withDoc bool) *program {
 		c.failf(def.line, "CEL: %s is used as a whole; name one of its fields, as in %s.id", name, name)
 		return nil
 	}
+	ast.PreOrderVisit(p.program.Tree(), ast.NewExprVisitor(func(e ast.Expr) { p.usesDoc = p.usesDoc || e.AsIdent() == "doc" }))
 	return p
+}
+
+// variables returns the variables of the object's expressions.
+func (o *object) variables(withDoc bool) map[string]*cel.Type {
+	variables := map[string]*cel.Type{"row": types.NewObjectType(o.rowType)}
+	if withDoc {
+		variables["doc"] = types.NewObjectType(o.typ)
+	}
+	return variables
+}
+
+// compileCheap compiles an expression of o again with cheapCostLimit, if it uses the row alone. p may be nil.
+func (c *compiler) compileCheap(o *object, p *program) {
+	if p == nil || p.usesDoc || p.cheap != nil {
+		return
+	}
+	var problems []expr.Problem
+	p.cheap, problems = c.exprEnv(p.def, expr.Config{Variables: o.variables(false), CostLimit: cheapCostLimit}).Compile(p.def.text)
+	for _, problem := range problems {
+		c.failf(p.def.line+problem.Line, "%s", problem)
+	}
+}
+
+// exprEnv returns the environment for one expression.
+func (c *compiler) exprEnv(def *exprDef, cfg expr.Config) *expr.Env {
+	c.env.line = def.line
+	cfg.Types, cfg.CostLimit = c.env, cmp.Or(cfg.CostLimit, costLimit)
+	cfg.RefuseFraction = true // sinks index the field as an integer
+	return expr.NewEnv(cfg)
 }
 
 // expression compiles an expression over the variables of cfg. After a problem it returns nil, and adds the suggestion
 // that meant returns to the message.
 func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message string) string) *program {
-	c.env.line = def.line
-	cfg.Types, cfg.CostLimit = c.env, costLimit
-	cfg.RefuseFraction = true // sinks index the field as an integer
-	compiled, problems := expr.NewEnv(cfg).Compile(def.text)
+	compiled, problems := c.exprEnv(def, cfg).Compile(def.text)
 	for _, problem := range problems {
 		c.failf(def.line+problem.Line, "%s%s%s", problem, nullHint(problem.Message), meant(problem.Message))
 	}
@@ -64,24 +94,43 @@ func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message 
 	for _, warning := range compiled.Warnings(nil) {
 		c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: def.line + warning.Line, Text: warning.String()})
 	}
-	p := &program{program: compiled, celType: compiled.Type(), place: fmt.Sprintf("%s:%d", c.def.File, def.line)}
+	p := &program{def: def, program: compiled, celType: compiled.Type(), place: fmt.Sprintf("%s:%d", c.def.File, def.line)}
 	p.typ, p.many = resultType(p.celType)
 	return p
 }
 
 // filter compiles an expression that must be true or false.
 func (c *compiler) filter(o *object, def *exprDef, withDoc bool) *program {
+	return c.condition(o, def, withDoc, "where", o.path)
+}
+
+// joinFilters compiles the filters of a join, after its fields.
+func (c *compiler) joinFilters(j *join, d *joinDef) {
+	path := j.target.path
+	if d.where != nil {
+		j.where = c.filter(j.target, d.where, true)
+	}
+	if d.when != nil {
+		j.when = c.condition(j.target.owner(), d.when, false, "when", path)
+	}
+	if d.throughWhere != nil && j.link != nil {
+		j.throughWhere = c.condition(j.link, d.throughWhere, false, "through_where", path)
+	}
+}
+
+// condition compiles the filter that has the given key in the join at path, or in the view if path is "".
+func (c *compiler) condition(o *object, def *exprDef, withDoc bool, key, path string) *program {
 	p := c.program(o, def, withDoc)
 	if p == nil {
 		return nil
 	}
 	if kind := p.celType.Kind(); kind != types.BoolKind && kind != types.DynKind {
-		c.failf(def.line, "where must be true or false, and is %s", expr.TypeName(p.celType))
+		c.failf(def.line, "%s must be true or false, and is %s", key, expr.TypeName(p.celType))
 		return nil
 	}
-	p.what = "where"
-	if o.path != "" {
-		p.what = "where of " + o.path
+	p.what = key
+	if path != "" {
+		p.what = key + " of " + path
 	}
 	return p
 }
@@ -103,7 +152,10 @@ func nullHint(message string) string {
 // that has the columns.
 func (c *compiler) meantInExpr(o *object, message, rowName string, withDoc bool) string {
 	if m := undeclaredName.FindStringSubmatch(message); m != nil {
-		if withDoc && (c.env.members[o][m[1]] != nil) {
+		if m[1] == "doc" && rowName == "row" {
+			return "; only row can be used here"
+		}
+		if withDoc && c.env.members[o][m[1]] != nil && (o.parent == nil || o.column(m[1]) < 0) {
 			return fmt.Sprintf("; did you mean %q?", "doc."+m[1])
 		}
 		if o.column(m[1]) >= 0 {
@@ -147,7 +199,11 @@ func bareVariable(root ast.Expr) string {
 // eval evaluates the expression for an instance. It is null if it reads a member that JSON does not have. If the
 // expression failed, the error wraps ErrEvaluate. If rows could not be read, it is the error of the mirror.
 func (p *program) eval(in *instance) (ref.Val, error) {
-	result, err := p.program.EvalContext(in.composer.ctx, (*activation)(in))
+	compiled := p.program
+	if in.composer.cheap && p.cheap != nil {
+		compiled = p.cheap
+	}
+	result, err := compiled.EvalContext(in.composer.ctx, (*activation)(in))
 	switch {
 	case in.composer.failure != nil:
 		return nil, in.composer.failure

@@ -82,6 +82,9 @@ func (t *celTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 		if f == nil {
 			return nil, false
 		}
+		if f.kind == joinField {
+			f.join.inExpr = true
+		}
 		return documentField(f), true
 	}
 	if o := t.rows[name]; o != nil {
@@ -160,7 +163,7 @@ func resultType(t *cel.Type) (row.Type, bool) {
 	case types.IntKind, types.UintKind:
 		return bigintType, false
 	case types.DoubleKind:
-		return row.Type{OID: 701, Mod: -1, Name: "double precision", Class: row.Float}, false
+		return doubleType, false
 	case types.BoolKind:
 		return row.Type{OID: 16, Mod: -1, Name: "boolean", Class: row.Bool}, false
 	case types.StringKind, types.DurationKind:

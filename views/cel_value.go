@@ -121,11 +121,10 @@ func (in *instance) fieldValue(f *field) (ref.Val, error) {
 	case joinField:
 		return in.joinValue(f.join)
 	case aggregateField:
-		joined, err := in.rows(f.aggregate.join)
+		text, ok, err := in.aggregateText(nil, f.aggregate)
 		if err != nil {
 			return nil, err
 		}
-		text, ok := f.aggregate.appendText(nil, joined.all)
 		if !ok {
 			return types.NullValue, nil
 		}

@@ -1,11 +1,9 @@
 package views
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -23,15 +21,23 @@ const keepMemory = 8 << 20
 // table is being loaded, when no view may be composed from it.
 var ErrIncomplete = errors.New("value is not known in the mirror yet")
 
-// Composer composes documents of one view. It reuses its memory and is not safe for concurrent use.
-type Composer struct {
+// settings is the part of a Composer that its inner composer shares.
+type settings struct {
 	ctx      context.Context
 	view     *View
 	max      int
 	snapshot *mirror.Snapshot
-	failure  error    // of the mirror, met inside an expression
 	reads    *Reads   // where to note what is read; or nil
 	preview  *Preview // reads the rows of joins in place of the mirror's indexes; or nil
+	scans    bool     // summaries are neither used nor requested
+	cheap    bool     // expressions fail beyond cheapCostLimit
+}
+
+// Composer composes documents of one view. It reuses its memory and is not safe for concurrent use.
+type Composer struct {
+	settings
+	failure error     // of the mirror, met inside an expression
+	inner   *Composer // see scratch
 
 	bodies  []byte // of the documents since Reset, one after the other
 	lookups []string
@@ -46,8 +52,8 @@ type Composer struct {
 	seek      []byte
 
 	// State of the read in progress, for onRow. A composer has at most one.
+	current  gathering
 	reading  *object
-	filter   *program
 	linkDown *access // set while a link table is read: onLink collects the values for it
 	visit    func(key []byte, rec mirror.Record) error
 	start    int // of the document under way, in bodies
@@ -55,7 +61,7 @@ type Composer struct {
 
 // Composer returns a new composer for the view, with DefaultMaxDocument as its limit.
 func (v *View) Composer() *Composer {
-	c := &Composer{ctx: context.Background(), view: v, max: DefaultMaxDocument}
+	c := &Composer{settings: settings{ctx: context.Background(), view: v, max: DefaultMaxDocument}}
 	c.visit = c.onRow
 	return c
 }
@@ -83,10 +89,9 @@ func (c *Composer) Reset() {
 // and is permanent until its rows change. The Document then still has its Key and ID. Any other error is from the
 // mirror or the context.
 func (c *Composer) Compose(s *mirror.Snapshot, rootKey []byte) (Document, error) {
-	root := c.view.root
-	rec, found, err := s.Get(root.schema.OID, rootKey)
+	rec, found, err := c.view.roots.get(s, rootKey)
 	if err != nil {
-		return c.newDocument(rootKey), fmt.Errorf("read %s %s: %w", root.schema.QualifiedName(), c.view.ID(rootKey), err)
+		return c.newDocument(rootKey), err
 	}
 	if !found {
 		rec.Row = nil
@@ -120,6 +125,11 @@ func (c *Composer) compose(doc Document, rec mirror.Record) (Document, error) {
 
 // document writes body and lookups. It returns false if the view's filter excludes the document.
 func (c *Composer) document(in *instance, doc *Document) (bool, error) {
+	if g := c.view.group; g != nil {
+		if ok, err := g.hasRows(in); err != nil || !ok {
+			return false, err
+		}
+	}
 	if c.view.where != nil {
 		ok, err := c.view.where.holds(in)
 		if err != nil || !ok {
@@ -154,14 +164,29 @@ func (c *Composer) begin(s *mirror.Snapshot) {
 func (c *Composer) ready() {
 	c.failure = nil
 	if cap(c.arena) > keepMemory || cap(c.instances)*instanceBytes > keepMemory {
-		*c = Composer{ctx: c.ctx, view: c.view, max: c.max, snapshot: c.snapshot, reads: c.reads, preview: c.preview, bodies: c.bodies, lookups: c.lookups}
+		*c = Composer{settings: c.settings, bodies: c.bodies, lookups: c.lookups}
 		c.visit = c.onRow
 	}
 	c.arena, c.values, c.wanted = c.arena[:0], c.values[:0], c.wanted[:0]
 	c.instances, c.joins = c.instances[:0], c.joins[:0]
 }
 
-func (c *Composer) end() { c.snapshot = nil }
+func (c *Composer) end() {
+	for ; c != nil; c = c.inner {
+		c.snapshot = nil
+	}
+}
+
+// scratch returns an empty composer for one row, which is valid until the next call. The joins of that row can be read
+// while c has a read in progress, and they take none of the memory of c.
+func (c *Composer) scratch() *Composer {
+	if c.inner == nil {
+		c.inner = c.view.Composer()
+	}
+	c.inner.settings = c.settings
+	c.inner.ready()
+	return c.inner
+}
 
 // keep copies a key into the memory of the documents.
 func (c *Composer) keep(b []byte) []byte {
@@ -217,11 +242,22 @@ func (c *Composer) newInstance(o *object, rec mirror.Record, stays bool) (*insta
 			values[i].Text = c.arena[at:len(c.arena):len(c.arena)]
 		}
 	}
-	if bound := 2*c.max + minRows; len(c.arena)+len(c.values)*valueBytes+len(c.instances)*instanceBytes > bound {
-		return nil, fmt.Errorf("%w: its rows have more than %d bytes", ErrTooLarge, bound)
+	if c.rowBytes() > c.maxRowBytes() {
+		return nil, c.tooManyRows()
 	}
 	c.instances = append(c.instances, instance{object: o, values: values, composer: c})
 	return &c.instances[len(c.instances)-1], nil
+}
+
+// rowBytes returns the approximate size of the rows that the composer holds.
+func (c *Composer) rowBytes() int {
+	return len(c.arena) + len(c.values)*valueBytes + len(c.instances)*instanceBytes
+}
+
+func (c *Composer) maxRowBytes() int { return 2*c.max + minRows }
+
+func (c *Composer) tooManyRows() error {
+	return fmt.Errorf("%w: its rows have more than %d bytes", ErrTooLarge, c.maxRowBytes())
 }
 
 // minRows is how many bytes of rows a document may be made of, whatever its limit.
@@ -233,136 +269,3 @@ const (
 	instanceBytes = 96
 	valueBytes    = 32
 )
-
-// gather reads the rows of a join for an instance, filtered and in order.
-func (c *Composer) gather(in *instance, j *join) ([]instance, error) {
-	from := len(c.instances)
-	c.filter = j.where
-	var err error
-	if j.link == nil {
-		err = c.read(j.target, in.values)
-	} else {
-		err = c.readThrough(j, in.values)
-	}
-	c.filter = nil
-	if err != nil {
-		return nil, err
-	}
-	rows := c.instances[from:len(c.instances):len(c.instances)]
-	if len(rows) > 1 {
-		slices.SortFunc(rows, func(a, b instance) int { return compareRows(a.values, b.values, j.order) })
-	}
-	return rows, nil
-}
-
-// readThrough reads the rows of a join through a link table. A row that several links lead to is there once.
-func (c *Composer) readThrough(j *join, values []row.Value) error {
-	from := len(c.wanted)
-	filter := c.filter
-	c.linkDown, c.filter = &j.target.down, nil
-	err := c.read(j.link, values)
-	c.linkDown, c.filter = nil, filter
-	if err != nil {
-		return err
-	}
-	wanted := c.wanted[from:]
-	slices.SortFunc(wanted, bytes.Compare)
-	for i, key := range wanted {
-		if i > 0 && bytes.Equal(key, wanted[i-1]) {
-			continue
-		}
-		if err := c.fetch(j.target, key); err != nil {
-			return err
-		}
-	}
-	c.wanted = c.wanted[:from]
-	return nil
-}
-
-// read reads the rows of o that belong to a parent row.
-func (c *Composer) read(o *object, parent []row.Value) error {
-	var ok bool
-	if c.seek, ok = o.down.appendValues(c.seek[:0], parent); !ok {
-		return nil
-	}
-	return c.fetch(o, c.seek)
-}
-
-// fetch reads the rows of o by encoded values; each goes to onRow.
-func (c *Composer) fetch(o *object, values []byte) error {
-	if err := c.ctx.Err(); err != nil {
-		return err
-	}
-	c.reading = o
-	if c.reads != nil {
-		c.reads.add(o, values)
-	}
-	var err error
-	if c.preview != nil {
-		err = c.preview.read(o, values, c.visit)
-	} else {
-		err = readAccess(c.snapshot, &o.down, values, c.visit)
-	}
-	if err != nil && !errors.Is(err, ErrEvaluate) && !errors.Is(err, ErrTooLarge) {
-		return fmt.Errorf("read %s: %w", o.schema.QualifiedName(), err)
-	}
-	return err
-}
-
-// readAccess visits the records that an access finds.
-func readAccess(s *mirror.Snapshot, a *access, values []byte, visit func([]byte, mirror.Record) error) error {
-	switch a.kind {
-	case byKey:
-		return s.VisitShared(a.index.OID, values, visit)
-	case byPrefix:
-		return s.Scan(a.index.OID, values, visit)
-	}
-	return s.Lookup(a.index, values, visit)
-}
-
-// onRow takes one record of the object being read.
-func (c *Composer) onRow(_ []byte, rec mirror.Record) error {
-	o := c.reading
-	if c.linkDown != nil {
-		return c.onLink(rec)
-	}
-	instances, values, arena := len(c.instances), len(c.values), len(c.arena)
-	in, err := c.newInstance(o, rec, false)
-	if err != nil || c.filter == nil {
-		return err
-	}
-	ok, err := c.filter.holds(in)
-	if err != nil {
-		return err
-	}
-	if !ok {
-		c.instances, c.values, c.arena = c.instances[:instances], c.values[:values], c.arena[:arena]
-	}
-	return nil
-}
-
-// onLink notes which target rows a row of a link table leads to.
-func (c *Composer) onLink(rec mirror.Record) error {
-	if err := c.reading.checkColumns(rec.Schema); err != nil {
-		return err
-	}
-	values := len(c.values)
-	c.values = c.reading.appendSlots(c.values, rec.Row, rec.Schema)
-	at := len(c.arena)
-	arena, ok := c.linkDown.appendValues(c.arena, c.values[values:])
-	c.values = c.values[:values]
-	if ok {
-		c.arena = arena
-		c.wanted = append(c.wanted, arena[at:len(arena):len(arena)])
-	}
-	return nil
-}
-
-// appendAggregate appends the JSON value of an aggregate.
-func (c *Composer) appendAggregate(dst []byte, f *field, rows []instance) []byte {
-	var ok bool
-	if c.text, ok = f.aggregate.appendText(c.text[:0], rows); !ok {
-		return append(dst, "null"...)
-	}
-	return row.AppendJSON(dst, &f.typ, c.text)
-}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -49,10 +50,10 @@ func FuzzValues(f *testing.F) {
 			}
 		}
 		_ = lookupText(typ, []byte(a))
-		var sum decimalSum
-		sum.add([]byte(a))
-		sum.add([]byte(b))
-		if text := sum.append(nil); len(text) == 0 {
+		var sum total.Decimal
+		sum.Add([]byte(a))
+		sum.Add([]byte(b))
+		if text := sum.Append(nil); len(text) == 0 {
 			t.Fatalf("the sum of %q and %q is nothing", a, b)
 		}
 	})
@@ -81,12 +82,12 @@ func FuzzNumeric(f *testing.F) {
 		if got, want := compareNumeric([]byte(a), []byte(b)), x.Cmp(y); got != want {
 			t.Fatalf("%s to %s is %d, want %d", a, b, got, want)
 		}
-		var sum decimalSum
-		sum.add([]byte(a))
-		sum.add([]byte(b))
-		got, ok := new(big.Rat).SetString(string(sum.append(nil)))
+		var sum total.Decimal
+		sum.Add([]byte(a))
+		sum.Add([]byte(b))
+		got, ok := new(big.Rat).SetString(string(sum.Append(nil)))
 		if want := new(big.Rat).Add(x, y); !ok || got.Cmp(want) != 0 {
-			t.Fatalf("%s + %s is %s", a, b, sum.append(nil))
+			t.Fatalf("%s + %s is %s", a, b, sum.Append(nil))
 		}
 	})
 }

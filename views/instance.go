@@ -17,9 +17,13 @@ type instance struct {
 
 // joined is the rows of one join of one instance.
 type joined struct {
-	all  []instance // that the join's where lets through, in order
-	done bool
+	all     []instance // that the join's where lets through, in order; only the first ones if reduced is set
+	reduced *reduced
+	done    bool
 }
+
+// isEmpty reports whether no row matches the join.
+func (r *joined) isEmpty() bool { return len(r.all) == 0 && (r.reduced == nil || r.reduced.rows == 0) }
 
 // shown returns the rows that are part of the document.
 func (r *joined) shown(j *join) []instance {
@@ -41,15 +45,20 @@ func (in *instance) rows(j *join) (*joined, error) {
 	if r.done {
 		return r, nil
 	}
-	all, err := in.composer.gather(in, j)
+	found, err := in.composer.gather(in, j)
 	if err != nil {
-		if in.composer.failure == nil {
-			in.composer.failure = err // an expression that needs these rows would hide the cause
-		}
-		return nil, err
+		return nil, in.composer.fail(err)
 	}
-	r.all, r.done = all, true
+	r.all, r.reduced, r.done = found.all, found.reduced, true
 	return r, nil
+}
+
+// fail notes the first error of reading rows, because an expression that needs them would hide the cause. It returns err.
+func (c *Composer) fail(err error) error {
+	if c.failure == nil {
+		c.failure = err
+	}
+	return err
 }
 
 // appendObject appends the instance as a JSON object.
@@ -80,11 +89,7 @@ func (in *instance) appendField(dst []byte, f *field) ([]byte, error) {
 	case joinField:
 		return in.appendJoin(dst, f.join)
 	case aggregateField:
-		r, err := in.rows(f.aggregate.join)
-		if err != nil {
-			return dst, err
-		}
-		return in.composer.appendAggregate(dst, f, r.all), nil
+		return in.appendAggregate(dst, f)
 	case mergeField:
 		return in.appendMerge(dst, f)
 	}
@@ -93,6 +98,16 @@ func (in *instance) appendField(dst []byte, f *field) ([]byte, error) {
 		return dst, err
 	}
 	return appendCEL(dst, v)
+}
+
+// appendAggregate appends the JSON value of an aggregate.
+func (in *instance) appendAggregate(dst []byte, f *field) ([]byte, error) {
+	text, ok, err := in.aggregateText(in.composer.text[:0], f.aggregate)
+	if err != nil || !ok {
+		return append(dst, "null"...), err
+	}
+	in.composer.text = text
+	return row.AppendJSON(dst, &f.typ, text), nil
 }
 
 // appendColumn appends the JSON value of a column.

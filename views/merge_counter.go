@@ -3,6 +3,7 @@ package views
 import (
 	"bytes"
 
+	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -17,16 +18,16 @@ type counter struct {
 
 // total returns the count, 0 without rows.
 func (c *counter) total(rows []instance) row.Value {
-	var sum decimalSum
+	var sum total.Decimal
 	for _, count := range c.highest(rows, c.added) {
-		sum.add(count)
+		sum.Add(count)
 	}
 	if c.removed >= 0 {
 		for _, count := range c.highest(rows, c.removed) {
-			sum.add(negated(count))
+			sum.Add(negated(count))
 		}
 	}
-	return row.Value{Kind: row.Text, Text: sum.append(nil)}
+	return row.Value{Kind: row.Text, Text: sum.Append(nil)}
 }
 
 // highest returns the highest value in a slot for each source. Of equal values with different scales, it returns the

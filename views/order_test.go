@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -56,16 +57,16 @@ func TestDecimalSumIsExact(t *testing.T) {
 	small := rapid.StringMatching(`-?[0-9]{1,5}(\.[0-9]{1,3})?`)
 	rapid.Check(t, func(t *rapid.T) {
 		texts := rapid.SliceOfN(rapid.OneOf(small, decimalText()), 1, 8).Draw(t, "addends")
-		var sum decimalSum
+		var sum total.Decimal
 		want, scale := new(big.Rat), 0
 		for _, text := range texts {
-			sum.add([]byte(text))
+			sum.Add([]byte(text))
 			v, _ := new(big.Rat).SetString(text)
 			want.Add(want, v)
 			_, fraction := splitDecimal([]byte(text))
 			scale = max(scale, len(fraction))
 		}
-		if got := string(sum.append(nil)); got != want.FloatString(scale) {
+		if got := string(sum.Append(nil)); got != want.FloatString(scale) {
 			t.Fatalf("sum of %v is %s, want %s", texts, got, want.FloatString(scale))
 		}
 	})
@@ -88,11 +89,11 @@ func TestDecimalSumSpecial(t *testing.T) {
 		{[]string{"0.05", "-0.05"}, "0.00"},
 		{[]string{"0", "0"}, "0"},
 	} {
-		var sum decimalSum
+		var sum total.Decimal
 		for _, text := range c.addends {
-			sum.add([]byte(text))
+			sum.Add([]byte(text))
 		}
-		if got := string(sum.append(nil)); got != c.want {
+		if got := string(sum.Append(nil)); got != c.want {
 			t.Errorf("sum of %v is %s, want %s", c.addends, got, c.want)
 		}
 	}

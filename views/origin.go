@@ -2,6 +2,7 @@ package views
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -26,12 +27,16 @@ type Origin struct {
 func (c *Composer) Origins(s *mirror.Snapshot, rootKey []byte, limit int) (Document, []Origin, error) {
 	c.begin(s)
 	defer c.end()
-	doc, root := c.newDocument(rootKey), c.view.root
-	rec, found, err := s.Get(root.schema.OID, rootKey)
+	defer func(scans bool) { c.scans = scans }(c.scans)
+	c.scans = true
+	doc := c.newDocument(rootKey)
+	rec, found, err := c.view.roots.get(s, rootKey)
 	if err != nil || !found {
 		return doc, nil, err
 	}
-	in, err := c.newInstance(root, rec, true)
+	defer c.leave(c.view)
+	c.enter(rootKey)
+	in, err := c.newInstance(c.view.root, rec, true)
 	if err != nil {
 		return doc, nil, err
 	}
@@ -40,7 +45,7 @@ func (c *Composer) Origins(s *mirror.Snapshot, rootKey []byte, limit int) (Docum
 		doc.Body = nil
 	}
 	w := &originWalk{snapshot: s, limit: limit}
-	if err := w.visit(in, "", kept, nil); err != nil {
+	if err := w.visit(in, "", kept, nil); err != nil && !errors.Is(err, errEnoughOrigins) {
 		return doc, nil, err
 	}
 	return doc, w.found, composing
@@ -53,60 +58,168 @@ type originWalk struct {
 	found    []Origin
 }
 
-// visit adds a row and those joined to it. shown reports whether the row is an object of the document, at path. feeds
-// has the fields of its ancestors that are computed from it.
-func (w *originWalk) visit(in *instance, path string, shown bool, feeds []string) error {
+// errEnoughOrigins ends a walk that has reached its limit.
+var errEnoughOrigins = errors.New("enough origins")
+
+// feed is a place in the document that is computed from a joined row.
+type feed struct {
+	place     string
+	aggregate *aggregate // or nil
+	path      []*join    // from the row to the rows that have the aggregate's input
+}
+
+func (w *originWalk) add(origin Origin) error {
 	if len(w.found) >= w.limit {
-		return nil
-	}
-	o := in.object
-	origin := Origin{Table: o.schema, Values: o.valuesJSON(in.values), Fields: slices.Clone(feeds)}
-	for _, column := range o.schema.Key { // rows are found or ordered by their key, so it has slots
-		origin.Key = append(origin.Key, string(in.values[o.slotNames[o.schema.Columns[column].Name]].Text))
-	}
-	for _, f := range o.fields {
-		if shown && f.prefix != nil && (f.kind == columnField || f.kind == exprField) {
-			origin.Fields = append(origin.Fields, joinPath(path, f.name))
-		}
+		return errEnoughOrigins
 	}
 	w.found = append(w.found, origin)
+	return nil
+}
+
+// visit adds a row and those joined to it. shown reports whether the row is an object of the document, at path. feeds
+// has the fields of its ancestors that are computed from it.
+func (w *originWalk) visit(in *instance, path string, shown bool, feeds []feed) error {
+	if in.object.group == nil { // the root of a group is not a row
+		if err := w.add(in.origin(path, shown, feeds)); err != nil {
+			return err
+		}
+	}
 	for i := range in.joined {
-		if err := w.join(in, o.joins[i], path, shown); err != nil {
+		if !in.joined[i].done {
+			continue
+		}
+		j := in.object.joins[i]
+		if err := w.join(in, j, joinPath(path, j.name), shown && !j.hidden, in.feedsOf(j, path, shown, feeds)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// join adds the rows of one join of an instance, if the composer has read them.
-func (w *originWalk) join(in *instance, j *join, path string, shown bool) error {
-	rows := &in.joined[j.index]
-	if !rows.done {
-		return nil
+// origin describes the row of an instance.
+func (in *instance) origin(path string, shown bool, feeds []feed) Origin {
+	o := in.object
+	origin := Origin{Table: o.schema, Values: o.valuesJSON(in.values)}
+	for _, column := range o.schema.Key { // rows are found or ordered by their key, so it has slots
+		origin.Key = append(origin.Key, string(in.values[o.slotNames[o.schema.Columns[column].Name]].Text))
 	}
-	var computed []string
-	for _, f := range in.object.fields {
-		if shown && f.prefix != nil && (f.kind == aggregateField && f.aggregate.join == j || f.kind == mergeField && f.merge.join == j) {
-			computed = append(computed, joinPath(path, f.name))
+	for _, f := range feeds {
+		if f.place != "" {
+			origin.Fields = append(origin.Fields, f.place)
 		}
+	}
+	for _, f := range o.fields {
+		if shown && f.prefix != nil && (f.kind == columnField || f.kind == exprField) {
+			origin.Fields = append(origin.Fields, joinPath(path, f.name))
+		}
+	}
+	return origin
+}
+
+// feedsOf returns what is computed from the rows of a join of the instance. above is what is computed from the instance.
+// Aggregates that the document does not show have no place.
+func (in *instance) feedsOf(j *join, path string, shown bool, above []feed) (feeds []feed) {
+	for _, f := range above {
+		switch {
+		case len(f.path) > 0 && f.path[0] == j:
+			feeds = append(feeds, feed{f.place, f.aggregate, f.path[1:]})
+		case len(f.path) == 0 && f.aggregate != nil && f.aggregate.computed != nil && f.aggregate.computed.source() == j:
+			feeds = append(feeds, f.aggregate.computed.feed(f.place))
+		}
+	}
+	for _, f := range in.object.fields {
+		if f.source() != j {
+			continue
+		}
+		place := ""
+		if shown && f.prefix != nil {
+			place = joinPath(path, f.name)
+		}
+		feeds = append(feeds, f.feed(place))
+	}
+	return feeds
+}
+
+// source returns the join that an aggregate or a merge is of, and nil for any other field.
+func (f *field) source() *join {
+	switch f.kind {
+	case aggregateField:
+		return f.aggregate.join
+	case mergeField:
+		return f.merge.join
+	}
+	return nil
+}
+
+// feed returns the feed of an aggregate or a merge.
+func (f *field) feed(place string) feed {
+	if f.kind == aggregateField {
+		return feed{place, f.aggregate, f.aggregate.path}
+	}
+	return feed{place: place}
+}
+
+// join adds the rows of one join of an instance, which the composer has read. The join is at path in the document, if
+// it is shown. The rows that a reduction has not kept are read again.
+func (w *originWalk) join(in *instance, j *join, path string, shown bool, feeds []feed) error {
+	if ok, err := j.applies(in); !ok {
+		return unlessOfDocument(err)
 	}
 	if err := w.links(in, j); err != nil {
 		return err
 	}
+	rows := &in.joined[j.index]
 	for i := range rows.all {
-		at, feeds := joinPath(path, j.name), computed
+		at, feeds := path, feeds
 		if j.many {
 			at = fmt.Sprintf("%s[%d]", at, i)
 		}
-		visible := shown && !j.hidden && i < len(rows.shown(j))
+		visible := shown && i < len(rows.shown(j))
 		if visible && j.value >= 0 {
-			feeds = append(slices.Clone(computed), at)
+			feeds = append(slices.Clone(feeds), feed{place: at})
 		}
-		if err := w.visit(&rows.all[i], at, visible && j.value < 0, feeds); err != nil {
+		if err := w.joinedRow(&rows.all[i], j, at, visible && j.value < 0, feeds); err != nil {
 			return err
 		}
 	}
-	return nil
+	if rows.reduced == nil {
+		return nil
+	}
+	return in.composer.each(in, j, func(other *instance) error {
+		if n := len(rows.all); n > 0 && compareRows(other.values, rows.all[n-1].values, j.order) <= 0 {
+			return nil
+		}
+		return w.joinedRow(other, j, path, false, feeds)
+	})
+}
+
+// joinedRow adds a row of a join. It first reads the joins of the row that the composer has read without keeping them.
+func (w *originWalk) joinedRow(in *instance, j *join, path string, shown bool, feeds []feed) error {
+	if j.where != nil && j.where.usesDoc {
+		if _, err := j.where.holds(in); unlessOfDocument(err) != nil {
+			return err
+		}
+	}
+	for _, f := range feeds {
+		var err error
+		if len(f.path) > 0 {
+			_, err = in.rows(f.path[0])
+		} else if f.aggregate != nil {
+			_, err = f.aggregate.input(in)
+		}
+		if unlessOfDocument(err) != nil {
+			return err
+		}
+	}
+	return w.visit(in, path, shown, feeds)
+}
+
+// unlessOfDocument returns nil for an error that concerns only the document. Origins returns the rows in spite of it.
+func unlessOfDocument(err error) error {
+	if errors.Is(err, ErrEvaluate) || errors.Is(err, ErrTooLarge) {
+		return nil
+	}
+	return err
 }
 
 // links adds the rows of a join's link table. It reads them again, because the composer does not keep them.
@@ -119,15 +232,16 @@ func (w *originWalk) links(in *instance, j *join) error {
 		return nil
 	}
 	return readAccess(w.snapshot, &j.link.down, sought, func(key []byte, rec mirror.Record) error {
-		if len(w.found) >= w.limit {
-			return nil
+		if j.throughWhere != nil {
+			if link, err := in.composer.probe(j.link, rec, j.throughWhere); link == nil {
+				return unlessOfDocument(err)
+			}
 		}
 		origin := Origin{Table: j.link.schema, Values: j.link.valuesJSON(j.link.appendSlots(nil, rec.Row, rec.Schema))}
 		for _, part := range row.SplitKey(key) {
 			origin.Key = append(origin.Key, string(part))
 		}
-		w.found = append(w.found, origin)
-		return nil
+		return w.add(origin)
 	})
 }
 

@@ -1,15 +1,16 @@
-package views
+package total
 
 import (
+	"bytes"
 	"math"
 	"math/big"
 	"strconv"
 	"strings"
 )
 
-// decimalSum adds decimal texts exactly. The result has the scale of the addend with the largest one. It stays
-// in an int64 while that is enough.
-type decimalSum struct {
+// Decimal adds decimal texts exactly. The result has the scale of the addend with the largest one. It does not allocate
+// while an int64 is enough. The zero value is the sum 0.
+type Decimal struct {
 	small   int64    // the sum times 10^scale, while big is nil
 	big     *big.Int // the same, once small was too small
 	scale   int
@@ -26,23 +27,47 @@ const (
 	notANumber
 )
 
-// add adds one value.
-func (s *decimalSum) add(text []byte) {
-	if rank := numericRank(text); rank != 0 {
-		s.addSpecial(rank)
-		return
+// specialOf classifies a text by its beginning. An empty text is not a number.
+func specialOf(text []byte) specialSum {
+	switch {
+	case len(text) == 0 || text[0] == 'N':
+		return notANumber
+	case text[0] == 'I':
+		return plusInfinity
+	case text[0] == '-' && len(text) > 1 && text[1] == 'I':
+		return minusInfinity
 	}
-	scale := 0
-	if _, fraction := splitDecimal(text); len(fraction) > 0 {
-		scale = len(fraction)
+	return finite
+}
+
+// plus returns the sum of two classes of values.
+func (s specialSum) plus(v specialSum) specialSum {
+	if s != finite && s != v {
+		return notANumber
 	}
+	return v
+}
+
+// Add adds one value, written as Postgres writes an integer or a numeric. Any other text makes the sum NaN.
+func (s *Decimal) Add(text []byte) {
+	if v := specialOf(text); v != finite {
+		s.special = s.special.plus(v)
+	} else if !s.add(text, 1) {
+		s.special = notANumber
+	}
+}
+
+// add adds a finite value times sign, which is 1 or -1. It returns false if the text is not a number.
+func (s *Decimal) add(text []byte, sign int64) bool {
+	scale := scaleOf(text)
 	s.rescale(scale)
 	if s.big == nil {
 		if v, ok := parseScaled(text, s.scale-scale); ok {
+			v *= sign
 			sum := s.small + v
 			if (sum > s.small) == (v > 0) {
 				s.small = sum
-				return
+				return true
 			}
 		}
 		s.big = big.NewInt(s.small)
@@ -50,29 +75,41 @@ func (s *decimalSum) add(text []byte) {
 	digits := strings.Replace(string(text), ".", "", 1)
 	v, ok := new(big.Int).SetString(digits, 10)
 	if !ok {
-		s.special = notANumber
-		return
+		return false
+	}
+	if sign < 0 {
+		v.Neg(v)
 	}
 	s.big.Add(s.big, v.Mul(v, powerOfTen(s.scale-scale)))
+	return true
 }
 
-// addSpecial adds an infinity or NaN.
-func (s *decimalSum) addSpecial(rank int) {
-	v := notANumber
-	switch rank {
-	case 1:
-		v = plusInfinity
-	case -1:
-		v = minusInfinity
+// scaleOf returns the number of digits after the point.
+func scaleOf(text []byte) int {
+	if i := bytes.IndexByte(text, '.'); i >= 0 {
+		return len(text) - i - 1
 	}
-	if s.special != finite && s.special != v {
-		v = notANumber
+	return 0
+}
+
+// unscaled returns the sum times 10^scale. The caller must not change it.
+func (s *Decimal) unscaled() *big.Int {
+	if s.big != nil {
+		return s.big
 	}
-	s.special = v
+	return big.NewInt(s.small)
+}
+
+// decimalOf returns the number unscaled / 10^scale.
+func decimalOf(unscaled *big.Int, scale int) Decimal {
+	if unscaled.IsInt64() {
+		return Decimal{small: unscaled.Int64(), scale: scale}
+	}
+	return Decimal{big: unscaled, scale: scale}
 }
 
 // rescale makes the scale at least the given one.
-func (s *decimalSum) rescale(scale int) {
+func (s *Decimal) rescale(scale int) {
 	if scale <= s.scale {
 		return
 	}
@@ -88,8 +125,8 @@ func (s *decimalSum) rescale(scale int) {
 	s.big.Mul(s.big, powerOfTen(by))
 }
 
-// append appends the sum's text.
-func (s *decimalSum) append(dst []byte) []byte {
+// Append appends the text of the sum.
+func (s *Decimal) Append(dst []byte) []byte {
 	switch s.special {
 	case plusInfinity:
 		return append(dst, "Infinity"...)

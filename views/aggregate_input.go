@@ -1,0 +1,104 @@
+package views
+
+import (
+	"bytes"
+	"encoding/hex"
+	"math"
+	"strconv"
+
+	"cel.dev/cel-go/common/types"
+	"cel.dev/cel-go/common/types/ref"
+
+	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/row"
+)
+
+// input returns the value that a row at the end of the aggregate's path contributes, as a text of the type a.of. For a
+// count of rows the text is empty.
+func (a *aggregate) input(in *instance) (row.Value, error) {
+	f := a.computed
+	switch {
+	case a.slot >= 0:
+		return in.values[a.slot], nil
+	case f == nil:
+		return row.Value{Kind: row.Text}, nil
+	case f.isEvaluated():
+		v, err := in.exprValue(f)
+		if err != nil || v == types.NullValue {
+			return row.Value{Kind: row.Null}, err
+		}
+		text, err := inputText(v)
+		return valueOf(text, err == nil), err
+	case f.kind == aggregateField:
+		text, ok, err := in.aggregateText(nil, f.aggregate)
+		return valueOf(text, ok), err
+	}
+	r, err := in.rows(f.merge.join)
+	if err != nil {
+		return row.Value{Kind: row.Null}, err
+	}
+	return f.merge.value(r.all)
+}
+
+// isEvaluated reports whether the value of the field is a value of CEL.
+func (f *field) isEvaluated() bool {
+	return f.kind == exprField || f.kind == mergeField && f.merge.result == evaluated
+}
+
+// inputText returns a value of CEL as Postgres writes it. A double is written as a numeric.
+func inputText(v ref.Val) ([]byte, error) {
+	switch v := v.(type) {
+	case types.Int:
+		return strconv.AppendInt(nil, int64(v), 10), nil
+	case types.Uint:
+		return strconv.AppendUint(nil, uint64(v), 10), nil
+	case *expr.Decimal:
+		return appendNumericIdentity(nil, []byte(v.String())), nil
+	case types.Double:
+		if f := float64(v); math.IsNaN(f) || math.IsInf(f, 0) {
+			return row.AppendFloat(nil, f, false), nil
+		}
+		return appendNumericIdentity(nil, strconv.AppendFloat(nil, float64(v), 'f', -1, 64)), nil
+	case types.Bool:
+		return []byte(strconv.FormatBool(bool(v))[:1]), nil
+	case types.String:
+		return []byte(v), nil
+	case types.Bytes:
+		return hex.AppendEncode([]byte(`\x`), v), nil
+	case types.Timestamp:
+		return append(v.UTC().AppendFormat(nil, "2006-01-02 15:04:05.999999"), "+00"...), nil
+	}
+	text, err := appendCEL(nil, v)
+	return []byte(trimQuotes(string(text))), err
+}
+
+// hasIdentity reports whether appendIdentity supports a type.
+func hasIdentity(t *row.Type) bool {
+	return t.Class == row.Numeric || t.Class == row.Float || t.Class == row.String || notJoinable(t, t) == ""
+}
+
+// appendIdentity appends bytes that are the same for two inputs if and only if the inputs are equal in Postgres.
+func (a *aggregate) appendIdentity(dst, text []byte) []byte {
+	switch t := &a.of; {
+	case t.Class == row.Numeric:
+		return appendNumericIdentity(dst, text)
+	case t.Class == row.Float && string(text) == "-0":
+		text = text[1:]
+	case isCaseless(t):
+		text = bytes.ToLower(text)
+	case isPadded(t):
+		text = bytes.TrimRight(text, " ")
+	}
+	return append(dst, text...)
+}
+
+// appendNumericIdentity appends a numeric without zeros at the end of its fraction, and 0 without a sign.
+func appendNumericIdentity(dst, text []byte) []byte {
+	if bytes.IndexByte(text, '.') >= 0 {
+		text = bytes.TrimSuffix(bytes.TrimRight(text, "0"), []byte("."))
+	}
+	if string(text) == "-0" {
+		text = text[1:]
+	}
+	return append(dst, text...)
+}

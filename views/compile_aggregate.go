@@ -1,0 +1,195 @@
+package views
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+var (
+	bigintType  = row.Type{OID: 20, Mod: -1, Name: "bigint", Class: row.Int}
+	numericType = row.Type{OID: 1700, Mod: -1, Name: "numeric", Class: row.Numeric}
+	doubleType  = row.Type{OID: 701, Mod: -1, Name: "double precision", Class: row.Float}
+)
+
+// aggregateField compiles an aggregate over a join declared beside it.
+func (c *compiler) aggregateField(o *object, def *fieldDef, siblings []*fieldDef) *field {
+	name, of, hasColumn := strings.Cut(def.of.text, ".")
+	j, declared := findJoin(o, siblings, name)
+	if !declared {
+		c.failf(def.of.line, "%s of %q: no join %q is declared in the same fields%s", def.op.text, def.of.text, name, suggestion(name, joinNames(siblings)))
+		return nil
+	}
+	if j == nil {
+		return nil // the join has a problem of its own
+	}
+	a := &aggregate{op: def.op.text, distinct: def.distinct, join: j, slot: -1}
+	if !c.aggregateInput(a, def, of, hasColumn) || !c.aggregateType(a, def) {
+		return nil
+	}
+	return &field{name: def.name.text, kind: aggregateField, as: def.as, aggregate: a, typ: a.typ}
+}
+
+// aggregateInput finds what an aggregate is of. If named is true, name is the text after the name of its join: a column,
+// a computed field, or a nested join and perhaps a name in that.
+func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, named bool) bool {
+	j := a.join
+	for named {
+		o, w := j.target, word{name, def.of.line}
+		f, declared := c.env.members[o][name]
+		if o.column(name) >= 0 || f != nil && f.kind == columnField {
+			a.slot = c.memberSlot(o, w)
+			a.of = o.slots[a.slot].typ
+			return true
+		}
+		if f != nil && f.kind != joinField {
+			return c.computedInput(a, def, f)
+		}
+		head := name
+		if named = false; !declared {
+			head, name, named = strings.Cut(name, ".")
+			f, declared = c.env.members[o][head]
+		}
+		switch {
+		case declared && f == nil:
+			return false // the field has a problem of its own
+		case f == nil || f.kind != joinField:
+			c.noInput(def, o, w, head)
+			return false
+		}
+		j = f.join
+		a.path = append(a.path, j)
+	}
+	if a.slot = j.value; a.slot >= 0 {
+		a.of = j.target.slots[a.slot].typ
+	} else if a.op != "count" || a.distinct {
+		what := a.op
+		if a.distinct {
+			what = "a distinct " + what
+		}
+		c.failf(def.of.line, "%s needs a column, such as {%s: %s.%s}", what, a.op, def.of.text, j.target.schema.Columns[0].Name)
+		return false
+	}
+	return true
+}
+
+// noInput reports that w, which begins with head, is nothing of o that can be aggregated.
+func (c *compiler) noInput(def *fieldDef, o *object, w word, head string) {
+	names, columns := c.env.names(o), columnNames(o.schema)
+	switch {
+	case head != w.text && (slices.Contains(names, head) || o.column(head) >= 0):
+		c.failf(w.line, "%s of %q: %s is not a join; compute the value in a field of %s, and name that field", def.op.text, def.of.text, head, o.path)
+	case head != w.text:
+		c.failf(w.line, "%s of %q: no join %q is declared in the fields of %s%s", def.op.text, def.of.text, head, o.path, suggestion(head, names))
+	case unsent(o.schema, head) == "" && suggestion(head, columns) == "" && suggestion(head, names) != "":
+		c.failf(w.line, "%s of %q: %s has no column or field %q%s", def.op.text, def.of.text, o.path, head, suggestion(head, names))
+	case head == "":
+		c.failf(w.line, "%s of %q: the name of a column must follow the point", def.op.text, def.of.text)
+	default:
+		c.noColumn(o, w)
+	}
+}
+
+// computedInput makes an expression, an aggregate or a merge of the joined rows the input of an aggregate.
+func (c *compiler) computedInput(a *aggregate, def *fieldDef, f *field) bool {
+	a.computed, a.of = f, f.typ
+	if f.kind == exprField && f.program.many || f.kind == mergeField && (f.merge.many() || f.merge.result == wholeRow) {
+		c.failf(def.of.line, "%s of %q: %s is not one value", a.op, def.of.text, f.name)
+		return false
+	}
+	if !f.isEvaluated() {
+		return true
+	}
+	if a.of.Class == row.Float {
+		a.of = numericType // expressions calculate with exact decimals
+	}
+	if a.of.Class == row.JSON && (a.op != "count" || a.distinct) {
+		c.failf(def.of.line, "%s of %q: the type of %s is not known; write int(…), double(…) or string(…) around its expression", a.op, def.of.text, f.name)
+		return false
+	}
+	return true
+}
+
+// findJoin returns the compiled join of that name, and reports whether one is declared at all.
+func findJoin(o *object, siblings []*fieldDef, name string) (*join, bool) {
+	for _, j := range o.joins {
+		if j.name == name {
+			return j, true
+		}
+	}
+	for _, f := range siblings {
+		if f.kind == joinField && f.name.text == name {
+			return nil, true
+		}
+	}
+	return nil, false
+}
+
+func joinNames(defs []*fieldDef) []string {
+	var names []string
+	for _, f := range defs {
+		if f.kind == joinField {
+			names = append(names, f.name.text)
+		}
+	}
+	return names
+}
+
+// memberSlot returns the slot of the column that a name means in a joined object: the field of that name if it is a
+// column, else the column of the table.
+func (c *compiler) memberSlot(o *object, w word) int {
+	for _, f := range o.fields {
+		if f.name == w.text && f.kind == columnField {
+			return f.slot
+		}
+	}
+	i := c.column(o, w)
+	if i < 0 {
+		return -1
+	}
+	return o.slot(i)
+}
+
+// aggregateType sets the type of the result, as Postgres has it, or reports that there is none.
+func (c *compiler) aggregateType(a *aggregate, def *fieldDef) bool {
+	t := &a.of
+	switch a.op {
+	case "count":
+		a.typ = bigintType
+		if a.distinct && !hasIdentity(t) {
+			c.failf(def.of.line, "distinct count of %q: values of type %s can be equal and look different", def.of.text, t.Name)
+			return false
+		}
+		return true
+	case "min", "max":
+		a.typ = *t
+		if !isOrdered(t) {
+			c.failf(def.of.line, "%s of %q: type %s is not supported", a.op, def.of.text, t.Name)
+			return false
+		}
+		return true
+	}
+	var isNumber bool
+	if a.typ, isNumber = sumType(t); !isNumber {
+		c.failf(def.of.line, "%s of %q: %s is not a number", a.op, def.of.text, t.Name)
+	}
+	if a.op == "avg" {
+		a.typ = numericType
+		if t.Class == row.Float {
+			a.typ = doubleType
+		}
+	}
+	return isNumber
+}
+
+// sumType returns the type of a sum of values of type t, as Postgres has it; false if they are not numbers.
+func sumType(t *row.Type) (row.Type, bool) {
+	switch {
+	case t.Class == row.Int && t.Name != "bigint":
+		return bigintType, true
+	case t.Class == row.Int || t.Class == row.Numeric:
+		return numericType, true
+	}
+	return *t, t.Class == row.Float
+}
