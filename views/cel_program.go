@@ -85,6 +85,12 @@ func (c *compiler) exprEnv(def *exprDef, cfg expr.Config) *expr.Env {
 // that meant returns to the message.
 func (c *compiler) expression(def *exprDef, cfg expr.Config, meant func(message string) string) *program {
 	compiled, problems := c.exprEnv(def, cfg).Compile(def.text)
+	if compiled == nil {
+		if hint := celHint(def.text); hint != "" {
+			c.failf(def.line, "CEL is not SQL: %s", hint)
+			return nil
+		}
+	}
 	for _, problem := range problems {
 		c.failf(def.line+problem.Line, "%s%s%s", problem, nullHint(problem.Message), meant(problem.Message))
 	}
@@ -171,7 +177,7 @@ func (c *compiler) meantInExpr(o *object, message, rowName string, withDoc bool)
 		return fmt.Sprintf("; column %q of %s %s", m[1], o.schema.QualifiedName(), why)
 	}
 	if f, declared := c.env.members[o][m[1]]; declared && f == nil {
-		return "; it is computed further down, or has a problem of its own"
+		return "; it is computed further down"
 	}
 	names := columnNames(o.schema)
 	for _, other := range c.made.objects {

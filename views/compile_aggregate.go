@@ -43,7 +43,7 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 			a.of = o.slots[a.slot].typ
 			return true
 		}
-		if f != nil && f.kind != joinField {
+		if f != nil && f.kind != joinField && !f.isBroken() {
 			return c.computedInput(a, def, f)
 		}
 		head := name
@@ -52,8 +52,8 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 			f, declared = c.env.members[o][head]
 		}
 		switch {
-		case declared && f == nil:
-			return false // the field has a problem of its own
+		case declared && f.isBroken():
+			return false
 		case f == nil || f.kind != joinField:
 			c.noInput(def, o, w, head)
 			return false
@@ -73,6 +73,9 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 	}
 	return true
 }
+
+// isBroken reports whether a declared field has a problem of its own. See declareField.
+func (f *field) isBroken() bool { return f == nil || f.kind == exprField && f.program.program == nil }
 
 // noInput reports that w, which begins with head, is nothing of o that can be aggregated.
 func (c *compiler) noInput(def *fieldDef, o *object, w word, head string) {

@@ -31,6 +31,8 @@ type settings struct {
 	preview  *Preview // reads the rows of joins in place of the mirror's indexes; or nil
 	scans    bool     // summaries are neither used nor requested
 	cheap    bool     // expressions fail beyond cheapCostLimit
+
+	onRead func() error // if set, is called for each row of a join that is read; its error ends the read
 }
 
 // Composer composes documents of one view. It reuses its memory and is not safe for concurrent use.

@@ -32,7 +32,17 @@ type join struct {
 	limit  int
 	order  []orderColumn // what order_by says, then the primary key
 	unique bool          // at most one row matches: nothing to order
-	where  *program
+
+	// ownOrder is set if the rows stay in the order in which they are read. Such a join is not reduced.
+	ownOrder bool
+
+	where        *program // of a joined row
+	when         *program // of the parent row
+	throughWhere *program // of a row of the link table
+
+	inExpr    bool         // an expression reads the rows
+	reduction *reduction   // nil if documents need all rows
+	summary   *joinSummary // nil if the join is always scanned
 }
 
 // describe returns the fields for View.Fields.

@@ -155,6 +155,11 @@ func readAccess(s *mirror.Snapshot, a *access, values []byte, visit func([]byte,
 
 // onRow takes one record of the object being read.
 func (c *Composer) onRow(_ []byte, rec mirror.Record) error {
+	if c.onRead != nil {
+		if err := c.onRead(); err != nil {
+			return err
+		}
+	}
 	if c.linkDown != nil {
 		return c.onLink(rec)
 	}
