@@ -173,6 +173,9 @@ func (c *compiler) meantInExpr(o *object, message, rowName string, withDoc bool)
 	if m == nil {
 		return ""
 	}
+	if o.group != nil && o.group.table.Column(m[1]) >= 0 && o.column(m[1]) < 0 {
+		return "; column " + o.group.notAKey(m[1])
+	}
 	if why := unsent(o.schema, m[1]); why != "" {
 		return fmt.Sprintf("; column %q of %s %s", m[1], o.schema.QualifiedName(), why)
 	}

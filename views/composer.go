@@ -52,6 +52,7 @@ type Composer struct {
 	wanted    [][]byte // encoded values of a link table's rows
 	text      []byte
 	seek      []byte
+	linkSeek  []byte
 
 	// State of the read in progress, for onRow. A composer has at most one.
 	current  gathering

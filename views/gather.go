@@ -2,8 +2,6 @@ package views
 
 import (
 	"bytes"
-	"errors"
-	"fmt"
 	"math"
 	"slices"
 
@@ -83,6 +81,9 @@ func (c *Composer) each(in *instance, j *join, take func(*instance) error) error
 
 // readJoin passes the rows that a join has for an instance to onRow, each once.
 func (c *Composer) readJoin(in *instance, j *join) error {
+	if j.target.tree != nil {
+		return c.readAncestors(j, in.values)
+	}
 	if j.link != nil {
 		return c.readThrough(j, in.values)
 	}
@@ -100,6 +101,10 @@ func (c *Composer) readThrough(j *join, values []row.Value) error {
 	}
 	wanted := c.wanted[from:]
 	slices.SortFunc(wanted, bytes.Compare)
+	if j.target.up.several {
+		c.wanted = c.wanted[:from]
+		return c.fetchDistinct(j.target, wanted)
+	}
 	for i, key := range wanted {
 		if i > 0 && bytes.Equal(key, wanted[i-1]) {
 			continue
@@ -114,6 +119,9 @@ func (c *Composer) readThrough(j *join, values []row.Value) error {
 
 // read reads the rows of o that belong to a parent row.
 func (c *Composer) read(o *object, parent []row.Value) error {
+	if o.down.several {
+		return c.readSeveral(c.current.join, o, parent)
+	}
 	var ok bool
 	if c.seek, ok = o.down.appendValues(c.seek[:0], parent); !ok {
 		return nil
@@ -123,23 +131,8 @@ func (c *Composer) read(o *object, parent []row.Value) error {
 
 // fetch reads the rows of o by encoded values; each goes to onRow.
 func (c *Composer) fetch(o *object, values []byte) error {
-	if err := c.ctx.Err(); err != nil {
-		return err
-	}
 	c.reading = o
-	if c.reads != nil {
-		c.reads.add(o, values)
-	}
-	var err error
-	if c.preview != nil {
-		err = c.preview.read(o, values, c.visit)
-	} else {
-		err = readAccess(c.snapshot, &o.down, values, c.visit)
-	}
-	if err != nil && !errors.Is(err, ErrEvaluate) && !errors.Is(err, ErrTooLarge) {
-		return fmt.Errorf("read %s: %w", o.schema.QualifiedName(), err)
-	}
-	return err
+	return c.seekRows(o, values, c.visit)
 }
 
 // readAccess visits the records that an access finds.
@@ -227,16 +220,24 @@ func (c *Composer) onLink(rec mirror.Record) error {
 	if err := c.reading.checkColumns(rec.Schema); err != nil {
 		return err
 	}
-	if filter := c.current.join.throughWhere; filter != nil {
-		if link, err := c.probe(c.reading, rec, filter); link == nil {
+	j := c.current.join
+	if j.throughWhere != nil {
+		if link, err := c.probe(c.reading, rec, j.throughWhere); link == nil {
 			return err
 		}
 	}
 	values := len(c.values)
 	c.values = c.reading.appendSlots(c.values, rec.Row, rec.Schema)
-	at := len(c.arena)
-	arena, ok := c.linkDown.appendValues(c.arena, c.values[values:])
+	link := c.values[values:]
 	c.values = c.values[:values]
+	if c.linkDown.several {
+		return c.wantSeveral(j.target, link)
+	}
+	if len(c.wanted) >= maxHeldRows && j.hasUniqueLinks() {
+		return c.follow(j, link)
+	}
+	at := len(c.arena)
+	arena, ok := c.linkDown.appendValues(c.arena, link)
 	if ok {
 		c.arena = arena
 		c.wanted = append(c.wanted, arena[at:len(arena):len(arena)])
@@ -245,4 +246,31 @@ func (c *Composer) onLink(rec mirror.Record) error {
 		return c.tooManyRows()
 	}
 	return nil
+}
+
+// hasUniqueLinks reports whether the primary key of the link table rules out two links between the same rows.
+func (j *join) hasUniqueLinks() bool {
+	link, down := j.link, &j.target.down
+	if link.down.converts || down.converts {
+		return false
+	}
+	for _, column := range link.schema.Key {
+		slot, used := link.slotNames[link.schema.Columns[column].Name]
+		if !used || !slices.Contains(link.own, slot) && !slices.Contains(down.source, slot) {
+			return false
+		}
+	}
+	return true
+}
+
+// follow reads the rows that a link leads to at once, so that a join with many unique links needs no memory for them.
+func (c *Composer) follow(j *join, link []row.Value) error {
+	var ok bool
+	if c.linkSeek, ok = j.target.down.appendValues(c.linkSeek[:0], link); !ok {
+		return nil
+	}
+	c.linkDown = nil
+	err := c.fetch(j.target, c.linkSeek)
+	c.reading, c.linkDown = j.link, &j.target.down
+	return err
 }

@@ -227,11 +227,7 @@ func (w *originWalk) links(in *instance, j *join) error {
 	if j.link == nil {
 		return nil
 	}
-	sought, ok := j.link.down.appendValues(nil, in.values)
-	if !ok {
-		return nil
-	}
-	return readAccess(w.snapshot, &j.link.down, sought, func(key []byte, rec mirror.Record) error {
+	visit := func(key []byte, rec mirror.Record) error {
 		if j.throughWhere != nil {
 			if link, err := in.composer.probe(j.link, rec, j.throughWhere); link == nil {
 				return unlessOfDocument(err)
@@ -242,7 +238,15 @@ func (w *originWalk) links(in *instance, j *join) error {
 			origin.Key = append(origin.Key, string(part))
 		}
 		return w.add(origin)
-	})
+	}
+	read := func(sought []byte) error { return readAccess(w.snapshot, &j.link.down, sought, visit) }
+	if j.link.down.several {
+		return eachSought(j.link, in.values, read)
+	}
+	if sought, ok := j.link.down.appendValues(nil, in.values); ok {
+		return read(sought)
+	}
+	return nil
 }
 
 // valuesJSON returns the values of the object's slots as a JSON object.

@@ -259,6 +259,36 @@ func TestLargeParentComposesInBoundedMemory(t *testing.T) {
 	t.Logf("%d rows in %d bytes", n, most)
 }
 
+func TestManyLinks(t *testing.T) {
+	const n = 5000
+	unique := table(21, 121, "links", "*order_id int", "*product_id int")
+	for link, want := range map[*row.Schema]string{unique: `{"id":1,"j":[4999,4998],"n":5000}`, orderItems: `{"id":1,"j":[2499,2498],"n":2500}`} {
+		defs, err := Parse("v.yaml", []byte(orderView("j: {many: products, through: "+link.Name+
+			", on: {order_id: id}, to: {id: product_id}, order_by: -id, limit: 2, value: id}, n: {count: j}")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		list, err := Compile(defs, []*row.Schema{orders, products, link})
+		if err != nil {
+			t.Fatal(err)
+		}
+		w := newWorld(t, list[0])
+		w.schemas[link.ID] = link
+		w.commit(w.insert("orders", record{"id": "1"}))
+		w.fill(products, n, func(i int) record { return record{"id": strconv.Itoa(i)} })
+		w.fill(link, n, func(i int) record {
+			if link == unique {
+				return record{"order_id": "1", "product_id": strconv.Itoa(i)}
+			}
+			return record{"order_id": "1", "line_no": strconv.Itoa(i), "product_id": strconv.Itoa(i / 2)}
+		})
+		c := scanning(list[0])
+		if got, err := w.scanned(c, "1"); err != nil || got != want || link == unique && cap(c.wanted) > 2*maxHeldRows {
+			t.Errorf("through %s: %s, %v, memory for %d links; want %s", link.Name, got, err, cap(c.wanted), want)
+		}
+	}
+}
+
 func TestLongScanEnds(t *testing.T) {
 	w := newWorld(t)
 	w.commit(w.insert("orders", record{"id": "1"}))
