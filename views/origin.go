@@ -239,14 +239,7 @@ func (w *originWalk) links(in *instance, j *join) error {
 		}
 		return w.add(origin)
 	}
-	read := func(sought []byte) error { return readAccess(w.snapshot, &j.link.down, sought, visit) }
-	if j.link.down.several {
-		return eachSought(j.link, in.values, read)
-	}
-	if sought, ok := j.link.down.appendValues(nil, in.values); ok {
-		return read(sought)
-	}
-	return nil
+	return eachSought(j.link, in.values, func(sought []byte) error { return readAccess(w.snapshot, &j.link.down, sought, visit) })
 }
 
 // valuesJSON returns the values of the object's slots as a JSON object.
