@@ -65,7 +65,7 @@ func (m *Mirror) redeclare(wanted []Index) (missing []*index, err error) {
 	kv := m.db.NewBatch()
 	defer kv.Close()
 	for _, ix := range have.Indexes {
-		if ix.Ready && slices.ContainsFunc(wanted, ix.equal) && ix.means(m.identify(ix.Index)) {
+		if ix.Ready && slices.ContainsFunc(wanted, ix.Equal) && ix.means(m.identify(ix.Index)) {
 			next.Indexes = append(next.Indexes, ix)
 			continue
 		}
@@ -75,13 +75,13 @@ func (m *Mirror) redeclare(wanted []Index) (missing []*index, err error) {
 		}
 	}
 	for _, ix := range wanted {
-		if len(ix.Columns) == 0 {
-			return nil, fmt.Errorf("index of table %d has no columns", ix.OID)
+		if err := ix.check(); err != nil {
+			return nil, err
 		}
-		if slices.ContainsFunc(next.Indexes, func(have *index) bool { return have.equal(ix) }) {
+		if slices.ContainsFunc(next.Indexes, func(have *index) bool { return have.Equal(ix) }) {
 			continue
 		}
-		fresh := &index{Index: ix, ID: next.Next, Identities: m.identify(ix), filling: true}
+		fresh := &index{Index: ix, ID: next.Next, Identities: m.identify(ix), Rules: ix.rules(), filling: true}
 		next.Next++
 		next.Indexes = append(next.Indexes, fresh)
 		missing = append(missing, fresh)
@@ -102,6 +102,9 @@ func (m *Mirror) declare(kv *pebble.Batch, d *declarations) error {
 		defer t.mu.Unlock()
 	}
 	if err := setJSON(kv, metaKey(metaIndexes), d); err != nil {
+		return err
+	}
+	if err := kv.Set(metaKey(metaFormat), []byte{d.format()}, nil); err != nil {
 		return err
 	}
 	if err := m.applyDeclared(kv, d); err != nil {
@@ -201,6 +204,12 @@ func (f *filling) add(kv *pebble.Batch, key, value []byte) error {
 	}
 	var entry []byte
 	for i, ix := range f.indexes {
+		if ix.Computed() {
+			if err := stageEntries(kv, ix, indexedRow{}, indexedRow{at[i], rec.row, key}); err != nil {
+				return err
+			}
+			continue
+		}
 		var has bool
 		if entry, has = appendEntry(entry[:0], ix, at[i], rec.row, key); !has {
 			continue
@@ -227,7 +236,7 @@ func (f *filling) finish() error {
 	next := &declarations{Next: have.Next}
 	for _, ix := range have.Indexes {
 		if slices.Contains(f.indexes, ix) {
-			ix = &index{Index: ix.Index, ID: ix.ID, Identities: ix.Identities, Ready: true}
+			ix = &index{Index: ix.Index, ID: ix.ID, Identities: ix.Identities, Rules: ix.Rules, Ready: true}
 		}
 		next.Indexes = append(next.Indexes, ix)
 	}

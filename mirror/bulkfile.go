@@ -79,8 +79,15 @@ func (b *Bulk) collect(ix *index, columns []origin) {
 		if b.known[i] {
 			continue
 		}
+		r, key := b.rows.value(it)[recordHeader:], b.rows.key(it)[prefixLen:]
+		if ix.Computed() {
+			for entry := range changedEntries(ix, indexedRow{}, indexedRow{columns, r, key}) {
+				b.entries.add(entry, 0, nil)
+			}
+			continue
+		}
 		var has bool
-		if b.key, has = appendEntry(b.key[:0], ix, columns, b.rows.value(it)[recordHeader:], b.rows.key(it)[prefixLen:]); has {
+		if b.key, has = appendEntry(b.key[:0], ix, columns, r, key); has {
 			b.entries.add(b.key, 0, nil)
 		}
 	}

@@ -2,25 +2,83 @@ package mirror
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/row"
 )
 
 // Index is a set of columns of a table that rows can be looked up by. A row that has null in one of them is not in
-// the index.
+// the index, unless Nulls is set.
 type Index struct {
 	OID     uint32   `json:"oid"`
 	Columns []string `json:"columns"` // in the order of the values that are looked up
+	// Forms has a function for each column, whose values the index has in place of the column's. It is nil if there are
+	// none. At most one may give several values; the row is then found by each of them.
+	Forms []keyform.Form `json:"forms,omitempty"`
+	// Nulls makes null a value, which is looked up as keyform.Null. No form may then give several values.
+	Nulls bool `json:"nulls,omitempty"`
 }
 
-func (ix Index) equal(other Index) bool {
-	return ix.OID == other.OID && slices.Equal(ix.Columns, other.Columns)
+// Form returns the form of column i.
+func (ix Index) Form(i int) keyform.Form {
+	if i < len(ix.Forms) {
+		return ix.Forms[i]
+	}
+	return keyform.Form{}
 }
 
-func (ix Index) String() string { return fmt.Sprintf("%d%v", ix.OID, ix.Columns) }
+// Computed reports whether the entries are something else than the texts of the columns.
+func (ix Index) Computed() bool {
+	return ix.Nulls || slices.ContainsFunc(ix.Forms, func(f keyform.Form) bool { return !f.Plain() })
+}
+
+// Several reports whether a row can have more than one entry.
+func (ix Index) Several() bool { return slices.ContainsFunc(ix.Forms, keyform.Form.Several) }
+
+// Compare orders indexes. It returns 0 if both have the same entries.
+func (ix Index) Compare(other Index) int {
+	c := cmp.Or(cmp.Compare(ix.OID, other.OID), slices.Compare(ix.Columns, other.Columns))
+	for i := 0; c == 0 && i < max(len(ix.Forms), len(other.Forms)); i++ {
+		c = ix.Form(i).Compare(other.Form(i))
+	}
+	switch {
+	case c != 0 || ix.Nulls == other.Nulls:
+		return c
+	case ix.Nulls:
+		return 1
+	}
+	return -1
+}
+
+// Equal reports whether both indexes have the same entries.
+func (ix Index) Equal(other Index) bool {
+	if ix.OID != other.OID || ix.Nulls != other.Nulls || !slices.Equal(ix.Columns, other.Columns) {
+		return false
+	}
+	for i := range max(len(ix.Forms), len(other.Forms)) {
+		if ix.Form(i).Untyped() != other.Form(i).Untyped() {
+			return false
+		}
+	}
+	return true
+}
+
+// Terms describes each column with its form: "id", "lower(email)", "day(created_at) or null".
+func (ix Index) Terms() []string {
+	terms := make([]string, len(ix.Columns))
+	for i, name := range ix.Columns {
+		if terms[i] = ix.Form(i).Untyped().Format(name); ix.Nulls {
+			terms[i] += " or null"
+		}
+	}
+	return terms
+}
+
+func (ix Index) String() string { return fmt.Sprintf("%d%v", ix.OID, ix.Terms()) }
 
 // index is a declared index. Its number names its keyspace and is never used again. It is immutable.
 type index struct {
@@ -30,6 +88,8 @@ type index struct {
 	// Identities are the columns that the names meant when the index was declared, so that a renamed column is still
 	// found. It is nil if one of them was not known; then the names decide.
 	Identities []row.Column `json:"identities,omitempty"`
+	// Rules are those of the forms when the index was declared (keyform.Form.Rules).
+	Rules string `json:"rules,omitempty"`
 
 	filling bool // by this process: batches and loads maintain it, lookups do not use it
 }
@@ -88,7 +148,7 @@ type declarations struct {
 // find returns the filled index with these columns, or nil.
 func (d *declarations) find(ix Index) *index {
 	for _, have := range d.Indexes {
-		if have.Ready && have.equal(ix) {
+		if have.Ready && have.Equal(ix) {
 			return have
 		}
 	}
@@ -121,6 +181,9 @@ func (m *Mirror) restoreIndexes() error {
 			return fmt.Errorf("%w: index declarations: %w", ErrCorrupt, err)
 		}
 	}
+	if err := m.retireOutdated(d); err != nil {
+		return err
+	}
 	m.declared.Store(d)
 	for _, t := range m.tables {
 		t.redeclare(d)
@@ -135,7 +198,8 @@ func (t *table) redeclare(d *declarations) {
 	clear(t.plans)
 }
 
-// appendEntry appends the key of the index entry of row r with key k. It reports false when r has none.
+// appendEntry appends the key of the entry of row r with key k, in an index that is not computed. It reports false when
+// r has none.
 func appendEntry(dst []byte, ix *index, columns []origin, r row.Row, k []byte) ([]byte, bool) {
 	dst = appendPrefix(dst, spaceIndex, ix.ID)
 	for _, o := range columns {
@@ -162,6 +226,16 @@ func (s *stage) reindex(p *plan, k []byte, old stored, found bool, rec stored) e
 		was = s.t.planOf(schema)
 	}
 	for i, ix := range s.t.indexes {
+		if ix.Computed() {
+			from := indexedRow{}
+			if found {
+				from = indexedRow{was.columns[i], old.row, k}
+			}
+			if err := stageEntries(s.kv, ix, from, indexedRow{p.columns[i], rec.row, k}); err != nil {
+				return err
+			}
+			continue
+		}
 		var had, has bool
 		if s.oldEntry = s.oldEntry[:0]; found {
 			s.oldEntry, had = appendEntry(s.oldEntry, ix, was.columns[i], old.row, k)
@@ -195,6 +269,12 @@ func (s *stage) unindex(k []byte, old stored) error {
 	}
 	was := s.t.planOf(schema)
 	for i, ix := range s.t.indexes {
+		if ix.Computed() {
+			if err := stageEntries(s.kv, ix, indexedRow{was.columns[i], old.row, k}, indexedRow{}); err != nil {
+				return err
+			}
+			continue
+		}
 		var had bool
 		if s.oldEntry, had = appendEntry(s.oldEntry[:0], ix, was.columns[i], old.row, k); !had {
 			continue

@@ -27,7 +27,10 @@ const (
 	metaIndexes  = "indexes"
 	metaPosition = "position"
 
-	formatVersion = 2
+	// A mirror has formatComputed while it has a computed index, which versions that read only formatVersion would fill
+	// with wrong entries. Nothing else differs.
+	formatVersion  = 2
+	formatComputed = 3
 )
 
 // position is how far the mirror has applied the journal and the stream.
@@ -108,9 +111,9 @@ func (m *Mirror) checkFormat() error {
 		}
 		return nil
 	}
-	if len(v) != 1 || v[0] != formatVersion {
-		return fmt.Errorf("%w %d in %s: this version reads %d; remove the folder to load the tables again",
-			ErrFormat, v, m.cfg.Dir, formatVersion)
+	if len(v) != 1 || v[0] != formatVersion && v[0] != formatComputed {
+		return fmt.Errorf("%w %d in %s: this version reads %d and %d; remove the folder to load the tables again",
+			ErrFormat, v, m.cfg.Dir, formatVersion, formatComputed)
 	}
 	return nil
 }

@@ -826,7 +826,7 @@ func (md *model) goOn(left *vfs.MemFS) {
 	}
 	md.sessions = nil
 	md.resumed = true
-	if md.fillings = nil; !slices.EqualFunc(md.ready(), md.indexes, Index.equal) {
+	if md.fillings = nil; !slices.EqualFunc(md.ready(), md.indexes, Index.Equal) {
 		md.t.Fatalf("indexes %v are ready after a crash, were %v", md.ready(), md.indexes)
 	}
 	if !md.captured {

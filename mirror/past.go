@@ -200,6 +200,10 @@ func (t *undoneTable) originsOf(s *row.Schema) [][]origin {
 
 // reindex puts the index entry of the old row in the place of that of the new one.
 func (p *Past) reindex(ix *index, columns []origin, ev *event.Event, oldKey, newKey []byte) {
+	if ix.Computed() {
+		p.reindexComputed(ix, columns, ev, oldKey, newKey)
+		return
+	}
 	var had, has bool
 	p.entry = p.entry[:0]
 	if newKey != nil {
@@ -217,6 +221,17 @@ func (p *Past) reindex(ix *index, columns []origin, ev *event.Event, oldKey, new
 	}
 	if had {
 		p.set(old, []byte{})
+	}
+}
+
+// reindexComputed puts the entries of the old row in the place of those of the new one.
+func (p *Past) reindexComputed(ix *index, columns []origin, ev *event.Event, oldKey, newKey []byte) {
+	for entry, added := range changedEntries(ix, indexedRow{columns, ev.After, newKey}, indexedRow{columns, ev.Before, oldKey}) {
+		var value []byte
+		if added {
+			value = []byte{}
+		}
+		p.set(bytes.Clone(entry), value)
 	}
 }
 

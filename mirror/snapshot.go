@@ -194,9 +194,17 @@ func (s *Snapshot) LookupKeys(ix Index, values []byte, visit func(key []byte) er
 	if rest := skipParts(values, len(ix.Columns)); rest == nil || len(rest) > 0 {
 		return fmt.Errorf("look up %v: want the values of %d columns, got %q", ix, len(ix.Columns), values)
 	}
+	if have.Several() {
+		return s.lookupSeveral(have, values, visit)
+	}
+	return s.visitEntries(have, values, visit)
+}
+
+// visitEntries visits the keys of the rows that have an entry with these values.
+func (s *Snapshot) visitEntries(ix *index, values []byte, visit func(key []byte) error) error {
 	buf := s.keys.Get().(*[]byte)
 	defer s.keys.Put(buf)
-	*buf = append(appendPrefix((*buf)[:0], spaceIndex, have.ID), values...)
+	*buf = append(appendPrefix((*buf)[:0], spaceIndex, ix.ID), values...)
 	n := len(*buf)
 	*buf = appendAfter(*buf, *buf)
 	return s.visit(ix.OID, (*buf)[:n:n], (*buf)[n:], func(key, _ []byte) error { return visit(key[n:]) })
