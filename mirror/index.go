@@ -19,7 +19,7 @@ type Index struct {
 	// Forms has a function for each column, whose values the index has in place of the column's. It is nil if there are
 	// none. At most one may give several values; the row is then found by each of them.
 	Forms []keyform.Form `json:"forms,omitempty"`
-	// Nulls makes null a value, which is looked up as keyform.Null. No form may then give several values.
+	// Nulls makes null a value, which is looked up by row.AppendNullPart. No form may then give several values.
 	Nulls bool `json:"nulls,omitempty"`
 }
 

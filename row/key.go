@@ -57,6 +57,13 @@ func AppendPart[T string | []byte](dst []byte, text T) []byte {
 	return append(append(dst, text...), 0)
 }
 
+// AppendNullPart appends a part that stands for null, in keys that allow it. It is an escape without a text, which
+// AppendPart never writes. CutPart reads it as an empty text.
+func AppendNullPart(dst []byte) []byte { return append(dst, escape, 0) }
+
+// IsNullPart reports whether the first part of an encoded key stands for null.
+func IsNullPart(key []byte) bool { return len(key) >= 2 && key[0] == escape && key[1] == 0 }
+
 func allDigits[T string | []byte](text T) bool {
 	for i := range len(text) {
 		if text[i] < '0' || text[i] > '9' {

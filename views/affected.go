@@ -15,7 +15,8 @@ import (
 // Keys are emitted while the mirror is read, so a row that ten thousand documents use needs no memory for them.
 //
 // all reports that every document may be affected. Then emit was not called for each of them, and the view must be
-// reconciled. This happens after a TRUNCATE, and for a changed row whose old values are unknown.
+// reconciled. This happens after a TRUNCATE, for a changed row whose old values are unknown or erased, and for a row
+// with more values than a key form may give.
 //
 // Many changes of one row that is often joined lead to the same documents. Before Affected reads the rows that join a
 // value, it calls first, which reports whether this is the first time for this snapshot. If it is not, the documents
@@ -73,7 +74,7 @@ func (w *climber) change(o *object, ev *event.Event) (known bool, err error) {
 			return true, err
 		}
 	}
-	return w.isKnown(o, ev, complete), nil
+	return w.isKnown(o, ev, complete) && !w.gaveUp, nil
 }
 
 // isKnown reports whether the values that the object is joined by are known on both sides. For a row that is not in the
@@ -84,7 +85,7 @@ func (w *climber) isKnown(o *object, ev *event.Event, complete bool) bool {
 		return false
 	}
 	for _, i := range o.source() {
-		if w.after != nil && w.new[i].Kind == row.Unchanged {
+		if w.after != nil && isUnknown(w.new[i]) || w.before != nil && w.old[i].Kind == row.Erased {
 			return false
 		}
 		if complete && (w.before == nil || w.old[i].Kind != row.Unchanged) {
@@ -117,12 +118,15 @@ func (o *object) source() []int {
 // sameValues reports whether all used columns are known and equal.
 func sameValues(a, b []row.Value) bool {
 	for i := range a {
-		if a[i].Kind == row.Unchanged || b[i].Kind == row.Unchanged || !sameValue(a[i], b[i]) {
+		if isUnknown(a[i]) || !sameValue(a[i], b[i]) {
 			return false
 		}
 	}
 	return len(a) == len(b)
 }
+
+// isUnknown reports whether the value may have been anything.
+func isUnknown(v row.Value) bool { return v.Kind == row.Unchanged || v.Kind == row.Erased }
 
 func sameSource(a, b []row.Value, source []int) bool {
 	for _, i := range source {

@@ -27,12 +27,15 @@ func (c *compiler) joinField(o *object, def *fieldDef) *field {
 		return nil
 	}
 	target := c.object(schema, from, path)
-	if link != nil || d.through.text == "" {
-		c.connect(target, from, pairs)
+	connected := (link != nil || d.through.text == "") && c.connect(target, from, pairs)
+	if d.ancestors && connected {
+		c.ancestors(target, d)
 	}
 	j := &join{
 		name: def.name.text, many: d.many, hidden: d.hidden, link: link, target: target,
-		value: -1, limit: d.limit, unique: link == nil && target.down.kind == byKey, index: len(o.joins),
+		value: -1, limit: d.limit, index: len(o.joins),
+		unique:   link == nil && target.down.kind == byKey && !target.down.several && !d.ancestors,
+		ownOrder: link == nil && target.down.several && len(d.orderBy) == 0 || d.ancestors,
 	}
 	o.joins = append(o.joins, j)
 	c.joinContent(j, d)
@@ -40,7 +43,7 @@ func (c *compiler) joinField(o *object, def *fieldDef) *field {
 	return &field{name: def.name.text, kind: joinField, join: j}
 }
 
-// joinContent compiles what a join gives: an object of fields, or one value; and its filter.
+// joinContent compiles what a join gives: an object of fields, or one value; and its filters.
 func (c *compiler) joinContent(j *join, d *joinDef) {
 	c.fields(j.target, d.fields)
 	if d.value.text != "" {
@@ -48,9 +51,7 @@ func (c *compiler) joinContent(j *join, d *joinDef) {
 			j.value = j.target.slot(i)
 		}
 	}
-	if d.where != nil {
-		j.where = c.filter(j.target, d.where, false)
-	}
+	c.joinFilters(j, d)
 }
 
 // joinOrder compiles order_by. Rows that it leaves equal are in the order of the primary key.
@@ -77,41 +78,65 @@ func (c *compiler) joinOrder(j *join, d *joinDef) {
 	}
 }
 
-// connect joins child to parent on the given columns.
-func (c *compiler) connect(child, parent *object, pairs []pairDef) {
-	var childColumns, parentColumns []int
+// connect joins child to parent on the given columns or forms. It reports whether all pairs are right.
+func (c *compiler) connect(child, parent *object, pairs []pairDef) bool {
+	var childTerms, parentTerms []term
+	several := parent.isLink && parent.hasSeveral()
 	for _, pair := range pairs {
-		if swapped(child, parent, pair) {
-			c.failf(pair.joined.line, "column %q is not in %s: a pair is a column of the joined table, then one of %s; did you mean {%s: %s}?",
-				pair.joined.text, child.schema.QualifiedName(), parent.schema.QualifiedName(), pair.from.text, pair.joined.text)
+		a, b, ok := c.pair(child, parent, pair)
+		if !ok {
 			continue
 		}
-		a, b := c.column(child, pair.joined), c.column(parent, pair.from)
-		if a < 0 || b < 0 {
-			continue
+		if a.form.Several() || b.form.Several() {
+			if several || a.form.Several() && b.form.Several() {
+				c.failf(pair.joined.line, "a join can have only one form with several values, which each() and prefixes() are")
+				continue
+			}
+			several = true
 		}
-		left, right := &child.schema.Columns[a], &parent.schema.Columns[b]
-		if why := notJoinable(&left.Type, &right.Type); why != "" {
-			c.failf(pair.joined.line, "%s.%s (%s) cannot be joined to %s.%s (%s): %s",
-				child.schema.QualifiedName(), left.Name, typeName(&left.Type), parent.schema.QualifiedName(), right.Name, typeName(&right.Type), why)
-			continue
-		}
-		childColumns, parentColumns = append(childColumns, a), append(parentColumns, b)
+		child.slot(a.column)
+		parent.slot(b.column)
+		childTerms, parentTerms = append(childTerms, a), append(parentTerms, b)
 	}
-	childSlots, parentSlots := make([]int, len(childColumns)), make([]int, len(parentColumns))
-	for i := range childColumns {
-		childSlots[i], parentSlots[i] = child.slot(childColumns[i]), parent.slot(parentColumns[i])
-	}
-	child.down = newAccess(child, childColumns, parentSlots)
-	child.up = newAccess(parent, parentColumns, childSlots)
+	child.down = newAccess(child, childTerms, parent, parentTerms)
+	child.up = newAccess(parent, parentTerms, child, childTerms)
 	for _, name := range child.down.index.Columns {
 		child.own = append(child.own, child.slotNames[name])
 	}
+	return len(childTerms) == len(pairs)
+}
+
+// pair compiles both sides of a pair.
+func (c *compiler) pair(child, parent *object, pair pairDef) (a, b term, ok bool) {
+	if swapped(child, parent, pair) {
+		c.failf(pair.joined.line, "column %q is not in %s: a pair is a column of the joined table, then one of %s; did you mean {%s: %s}?",
+			columnIn(child, pair.joined.text), child.schema.QualifiedName(), parent.schema.QualifiedName(),
+			flowText(pair.from.text), flowText(pair.joined.text))
+		return a, b, false
+	}
+	a, aOK := c.term(child, pair.joined)
+	b, bOK := c.term(parent, pair.from)
+	return a, b, aOK && bOK && c.equate(pair.joined.line, child, &a, parent, &b)
+}
+
+// equate reports whether two terms can be joined. If both are citext, it changes them to their lower case.
+func (c *compiler) equate(line int, child *object, a *term, parent *object, b *term) bool {
+	if isCaseless(&a.typ) && isCaseless(&b.typ) {
+		a.form.Lower, b.form.Lower = true, true
+		return true
+	}
+	why := notJoinable(&a.typ, &b.typ)
+	if why != "" {
+		c.failf(line, "%s (%s) cannot be joined to %s (%s): %s%s",
+			a.qualified(child), typeName(&a.typ), b.qualified(parent), typeName(&b.typ), why, joinHint(child, a, parent, b))
+	}
+	return why == ""
 }
 
 // swapped reports whether a pair is wrong as it stands, and would be right the other way round.
 func swapped(child, parent *object, pair pairDef) bool {
-	return child.column(pair.joined.text) < 0 && child.column(pair.from.text) >= 0 && parent.column(pair.joined.text) >= 0
+	has := func(o *object, w word) bool { return o.column(columnIn(o, w.text)) >= 0 }
+	return !has(child, pair.joined) && has(child, pair.from) && has(parent, pair.joined)
 }
 
 // typeName returns the name of a type, with its modifier if that matters for a message.

@@ -30,7 +30,7 @@ func (c Conflicts) All() Problems { return slices.Concat(c.Open, c.Replaced) }
 func (v *View) Conflicts(latest map[uint32]*row.Schema) Conflicts {
 	c := conflicts{view: v, latest: latest}
 	for _, o := range v.objects {
-		if now, known := latest[o.schema.OID]; known && now != o.schema {
+		if now, known := latest[o.schema.OID]; known && now != o.schema && o.group == nil {
 			c.table(o, now)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -34,6 +33,9 @@ type object struct {
 	down access // finds this object's rows for a row of parent; the values come from parent
 	up   access // finds parent's rows for a row of this object; the values come from this object
 	own  []int  // slots of the columns that rows of this object are found by: those of down, or the root's key
+
+	tree  *tree  // set if the rows are ancestors
+	group *group // set for the virtual root of a view with group_by
 
 	layouts atomic.Pointer[[]layout]
 }
@@ -167,70 +169,4 @@ func (o *object) appendSlots(dst []row.Value, r row.Row, s *row.Schema) []row.Va
 	dst = append(dst, l.missing...)
 	r.Pick(dst[from:], l.slots)
 	return dst
-}
-
-// accessKind is the way in which rows are found in the mirror.
-type accessKind uint8
-
-const (
-	byKey    accessKind = iota // the columns are the primary key
-	byPrefix                   // the columns are the first ones of the primary key
-	byIndex                    // through a mirror index
-)
-
-// access finds rows of one object by the values of some of its columns.
-type access struct {
-	kind   accessKind
-	index  mirror.Index
-	source []int // slots of the object on the other side, in the order of the columns sought
-}
-
-// appendValues appends the encoded values to dst. It returns false if one is null, because such a row joins nothing.
-func (a *access) appendValues(dst []byte, values []row.Value) ([]byte, bool) {
-	return appendSought(dst, values, a.source)
-}
-
-// appendSought appends the values of some slots in the encoding of the mirror's keys. It returns false if one is null
-// or unknown.
-func appendSought(dst []byte, values []row.Value, slots []int) ([]byte, bool) {
-	from := len(dst)
-	for _, i := range slots {
-		if values[i].Kind != row.Text {
-			return dst[:from], false
-		}
-		dst = row.AppendPart(dst, values[i].Text)
-	}
-	return dst, true
-}
-
-// newAccess returns the access to rows of o whose columns equal the given slots of another object.
-// Columns are put into the order of the primary key when they are its first ones, else into table order, so that
-// views share indexes.
-func newAccess(o *object, columns, source []int) access {
-	type pair struct{ column, source int }
-	pairs := make([]pair, len(columns))
-	for i := range columns {
-		pairs[i] = pair{columns[i], source[i]}
-	}
-	key := o.schema.Key
-	kind := byIndex
-	rank := func(column int) int { return column }
-	if n := len(columns); n <= len(key) {
-		head := key[:n]
-		inHead := func(column int) bool { return slices.Contains(head, column) }
-		if !slices.ContainsFunc(columns, func(c int) bool { return !inHead(c) }) {
-			kind = byPrefix
-			if n == len(key) {
-				kind = byKey
-			}
-			rank = func(column int) int { return slices.Index(key, column) }
-		}
-	}
-	slices.SortFunc(pairs, func(a, b pair) int { return rank(a.column) - rank(b.column) })
-	a := access{kind: kind, index: mirror.Index{OID: o.schema.OID}}
-	for _, p := range pairs {
-		a.index.Columns = append(a.index.Columns, o.schema.Columns[p.column].Name)
-		a.source = append(a.source, p.source)
-	}
-	return a
 }

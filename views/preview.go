@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -46,7 +47,7 @@ func (p *Preview) Check(rootKey []byte) error {
 	return err
 }
 
-// Partial returns the tables that had too many rows to be indexed. Documents may lack rows of them.
+// Partial returns the tables that had too many rows or values to be indexed. Documents may lack rows of them.
 func (p *Preview) Partial() []string { return slices.Compact(slices.Sorted(slices.Values(p.partial))) }
 
 // read visits the rows of o that have the encoded values.
@@ -67,17 +68,27 @@ func (p *Preview) read(o *object, values []byte, visit func([]byte, mirror.Recor
 	return nil
 }
 
-// index scans the table of o.
+// index scans the table of o. Each further value of a row counts as another row.
 func (p *Preview) index(o *object) error {
-	keys := map[string][]string{}
+	keys, ix := map[string][]string{}, &o.down.index
 	p.indexes[o] = keys
+	var several keyform.Keys
 	return p.snapshot.Scan(o.schema.OID, nil, func(key []byte, rec mirror.Record) error {
-		if p.rowsLeft--; p.rowsLeft < 0 {
+		values := o.appendSlots(nil, rec.Row, rec.Schema)
+		if ix.Several() && !setKeys(&several, values, o.own, ix.Forms) {
+			p.partial = append(p.partial, o.schema.QualifiedName())
+		}
+		if p.rowsLeft -= max(1, several.Len()); p.rowsLeft < 0 {
 			p.partial = append(p.partial, o.schema.QualifiedName())
 			return mirror.ErrStop
 		}
-		if values, ok := appendSought(nil, o.appendSlots(nil, rec.Row, rec.Schema), o.own); ok {
-			keys[string(values)] = append(keys[string(values)], string(key))
+		add := func(sought []byte) { keys[string(sought)] = append(keys[string(sought)], string(key)) }
+		if ix.Several() {
+			for i := range several.Len() {
+				add(several.At(i))
+			}
+		} else if sought, ok := appendForms(nil, values, o.own, ix.Forms, ix.Nulls); ok {
+			add(sought)
 		}
 		return p.stopped()
 	})

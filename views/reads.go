@@ -2,6 +2,7 @@ package views
 
 import (
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -13,6 +14,7 @@ type Reads struct {
 
 	old, new []row.Value
 	seek     []byte
+	keys     keyform.Keys
 }
 
 // Reads returns an empty record for the reads of a Composer of the view.
@@ -53,7 +55,7 @@ func (r *Reads) touched(o *object, ev *event.Event) bool {
 		return true // the effect is unknown
 	}
 	r.old, r.new = o.appendSlots(r.old[:0], ev.Before, ev.Schema), o.appendSlots(r.new[:0], ev.After, ev.Schema)
-	if ev.Op == event.Update && sameValues(r.old, r.new) && !ev.After.HasErased() { // an erased value may have changed
+	if ev.Op == event.Update && sameValues(r.old, r.new) {
 		return false
 	}
 	return r.isSought(o, r.old) || r.isSought(o, r.new)
@@ -64,16 +66,28 @@ func (r *Reads) isSought(o *object, values []row.Value) bool {
 	if len(values) == 0 {
 		return false
 	}
-	r.seek = r.seek[:0]
+	ix := &o.down.index
 	for _, i := range o.own {
-		switch values[i].Kind {
-		case row.Null:
+		switch {
+		case values[i].Kind == row.Null && !ix.Nulls:
 			return false // nothing is joined to it
-		case row.Unchanged, row.Erased:
+		case isUnknown(values[i]):
 			return true
 		}
-		r.seek = row.AppendPart(r.seek, values[i].Text)
 	}
-	_, sought := r.sought[o][string(r.seek)]
-	return sought
+	if !ix.Several() {
+		var ok bool
+		r.seek, ok = appendForms(r.seek[:0], values, o.own, ix.Forms, ix.Nulls)
+		_, sought := r.sought[o][string(r.seek)]
+		return ok && sought
+	}
+	if !setKeys(&r.keys, values, o.own, ix.Forms) {
+		return true
+	}
+	for i := range r.keys.Len() {
+		if _, sought := r.sought[o][string(r.keys.At(i))]; sought {
+			return true
+		}
+	}
+	return false
 }

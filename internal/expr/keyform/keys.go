@@ -8,10 +8,6 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Null is the part of an encoded key that stands for null. row.AppendPart makes it of no text, and row.CutPart reads it
-// as an empty one.
-const Null = "\x1f\x00"
-
 // Limits of the keys of one row: their number and their total size. Repeated values count each time.
 const (
 	MaxKeys  = 1 << 16
@@ -34,14 +30,14 @@ func (f Form) AppendPart(dst []byte, v row.Value) ([]byte, bool) {
 	return append(dst[:from], dst[end:]...), true
 }
 
-// AppendNullable is like AppendPart, but appends Null for a null or an erased value. It returns false only for a value
-// that is unchanged.
+// AppendNullable is like AppendPart, but appends row.AppendNullPart for a null or an erased value. It returns false
+// only for a value that is unchanged.
 func (f Form) AppendNullable(dst []byte, v row.Value) ([]byte, bool) {
 	dst, ok := f.AppendPart(dst, v)
 	if ok || v.Kind == row.Unchanged {
 		return dst, ok
 	}
-	return append(dst, Null...), true
+	return row.AppendNullPart(dst), true
 }
 
 // Keys is the set of the encoded keys that forms make of the values of one row. It reuses its memory. The zero Keys is

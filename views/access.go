@@ -1,0 +1,151 @@
+package views
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/expr/keyform"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
+)
+
+// accessKind is the way in which rows are found in the mirror.
+type accessKind uint8
+
+const (
+	byKey    accessKind = iota // the columns are the primary key
+	byPrefix                   // the columns are the first ones of the primary key
+	byIndex                    // through a mirror index
+)
+
+// access finds rows of one object by the values of some of its columns, or of forms of them.
+type access struct {
+	kind    accessKind
+	index   mirror.Index   // the columns sought, and their forms; with Nulls, a null finds the rows that have null
+	source  []int          // slots of the object on the other side, in the order of the columns sought
+	forms   []keyform.Form // of source; nil if none changes a text
+	several bool           // one of forms gives several values, so setKeys takes the place of appendValues
+	// converts is set if one side has a form. The values may then be no valid texts of the columns sought.
+	converts bool
+}
+
+// appendValues appends the encoded values to dst. It returns false if one is null, because such a row joins nothing.
+func (a *access) appendValues(dst []byte, values []row.Value) ([]byte, bool) {
+	return appendForms(dst, values, a.source, a.forms, a.index.Nulls)
+}
+
+// setKeys sets k to the encoded values of an access that has several. It returns false if there are too many.
+func (a *access) setKeys(k *keyform.Keys, values []row.Value) bool {
+	return setKeys(k, values, a.source, a.forms)
+}
+
+// hasSeveral reports whether one side of the join from the object's parent gives several values.
+func (o *object) hasSeveral() bool { return o.down.several || o.up.several }
+
+// appendSought appends the values of some slots in the encoding of the mirror's keys. It returns false if one is null
+// or unknown.
+func appendSought(dst []byte, values []row.Value, slots []int) ([]byte, bool) {
+	from := len(dst)
+	for _, i := range slots {
+		if values[i].Kind != row.Text {
+			return dst[:from], false
+		}
+		dst = row.AppendPart(dst, values[i].Text)
+	}
+	return dst, true
+}
+
+// appendForms is like appendSought, but applies a form with one value to each slot, unless forms is nil. If nulls is
+// set, it encodes nulls, too.
+func appendForms(dst []byte, values []row.Value, slots []int, forms []keyform.Form, nulls bool) ([]byte, bool) {
+	if forms == nil && !nulls {
+		return appendSought(dst, values, slots)
+	}
+	from := len(dst)
+	for n, i := range slots {
+		var f keyform.Form
+		if forms != nil {
+			f = forms[n]
+		}
+		var ok bool
+		if nulls {
+			dst, ok = f.AppendNullable(dst, values[i])
+		} else {
+			dst, ok = f.AppendPart(dst, values[i])
+		}
+		if !ok {
+			return dst[:from], false
+		}
+	}
+	return dst, true
+}
+
+// setKeys sets k to the encoded values that forms make of some slots. It returns false if there are too many.
+func setKeys(k *keyform.Keys, values []row.Value, slots []int, forms []keyform.Form) bool {
+	picked := make([]row.Value, 0, 4)
+	for _, i := range slots {
+		picked = append(picked, values[i])
+	}
+	return k.Set(forms, picked)
+}
+
+// newAccess returns the access to the rows of o whose terms equal those of a row of another object. Terms are put into
+// the order of the primary key when they are its first columns, else into table order, so that views share indexes.
+func newAccess(o *object, sought []term, from *object, source []term) access {
+	a := access{kind: kindOf(o.schema, sought), index: mirror.Index{OID: o.schema.OID}}
+	rank := func(i int) int {
+		if a.kind == byIndex {
+			return sought[i].column
+		}
+		return slices.Index(o.schema.Key, sought[i].column)
+	}
+	order := make([]int, len(sought))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(i, k int) int {
+		return cmp.Or(rank(i)-rank(k), sought[i].form.Compare(sought[k].form))
+	})
+	for _, i := range order {
+		a.index.Columns = append(a.index.Columns, o.schema.Columns[sought[i].column].Name)
+		a.index.Forms = append(a.index.Forms, sought[i].form.Untyped())
+		a.source = append(a.source, from.slot(source[i].column))
+		a.forms = append(a.forms, source[i].form.Untyped())
+		a.several = a.several || source[i].form.Several()
+		a.converts = a.converts || sought[i].form != (keyform.Form{}) || source[i].form != (keyform.Form{})
+	}
+	a.index.Forms, a.forms = unlessPlain(a.index.Forms), unlessPlain(a.forms)
+	return a
+}
+
+// kindOf returns the way in which rows of a table are found by some terms.
+func kindOf(s *row.Schema, sought []term) accessKind {
+	if len(sought) > len(s.Key) {
+		return byIndex
+	}
+	for _, column := range s.Key[:len(sought)] {
+		if !slices.ContainsFunc(sought, func(t term) bool { return t.column == column && t.form.Plain() }) {
+			return byIndex
+		}
+	}
+	if len(sought) < len(s.Key) {
+		return byPrefix
+	}
+	return byKey
+}
+
+// unlessPlain returns forms, or nil if none of them changes a text.
+func unlessPlain(forms []keyform.Form) []keyform.Form {
+	if slices.ContainsFunc(forms, func(f keyform.Form) bool { return !f.Plain() }) {
+		return forms
+	}
+	return nil
+}
+
+// accesses returns the ways in which the view reads rows for the object.
+func (o *object) accesses() []*access {
+	if o.tree != nil {
+		return []*access{&o.down, &o.up, &o.tree.children}
+	}
+	return []*access{&o.down, &o.up}
+}
