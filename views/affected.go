@@ -25,6 +25,9 @@ import (
 //
 // Affected is safe for concurrent use.
 func (v *View) Affected(s *mirror.Snapshot, ev *event.Event, first func(join []byte) bool, emit func(rootKey []byte) error) (all bool, err error) {
+	if v.union != nil {
+		return v.union.affected(s, ev, first, emit)
+	}
 	if ev.Schema == nil {
 		return false, nil
 	}
