@@ -21,6 +21,9 @@ const (
 	bulkBytesMin = 256 << 10
 	// loadBytes is about how many bytes are loaded row by row each time the table is locked.
 	loadBytes = 512 << 10
+	// severalFactor is how many times fewer rows are collected if a row can have many entries in one index. These take
+	// many times the memory of their row.
+	severalFactor = 16
 )
 
 // Bulk loads many rows with the same result as Load, but faster. It sorts the rows and writes them as files, which the
@@ -84,6 +87,10 @@ func (b *Bulk) Spent() BulkSpent { return b.spent }
 // Add adds rows. The caller may reuse them after it has returned. Some or all of the rows may then be in the mirror;
 // after Flush all are.
 func (b *Bulk) Add(ctx context.Context, rows []row.Row) error {
+	most := b.m.cfg.bulkBytes
+	if slices.ContainsFunc(b.m.declared.Load().Indexes, func(ix *index) bool { return ix.OID == b.t.oid && ix.Several() }) {
+		most = max(most/severalFactor, min(most, b.m.cfg.bulkBytesMin))
+	}
 	for _, r := range rows {
 		if r.HasUnchanged() {
 			return b.wrap(fmt.Errorf("%w: rows of a snapshot must have all values", ErrUnknownValue))
@@ -93,7 +100,7 @@ func (b *Bulk) Add(ctx context.Context, rows []row.Row) error {
 			return b.wrap(fmt.Errorf("%w: a row's key is null", ErrNoKey))
 		}
 		stored{lsn: loadedLSN(b.schema, b.point), schema: b.schema.ID}.put(b.rows.add(key, recordHeader, r))
-		if b.rows.bytes >= b.m.cfg.bulkBytes {
+		if b.rows.bytes >= most {
 			if err := b.Flush(ctx); err != nil {
 				return err
 			}

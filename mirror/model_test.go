@@ -16,6 +16,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -760,6 +761,14 @@ func (md *model) declare(t *rapid.T) {
 			md.indexes = append(md.indexes, Index{OID: modelTable, Columns: columns})
 		}
 	}
+	for _, ix := range []Index{
+		{OID: modelTable, Columns: []string{"big1", "fk"}, Forms: []keyform.Form{{Step: 2}, {Lower: true}}},
+		{OID: modelTable, Columns: []string{"extra1", "fk"}, Nulls: true},
+	} {
+		if rapid.Bool().Draw(t, ix.String()) {
+			md.indexes = append(md.indexes, ix)
+		}
+	}
 	missing, err := md.m.redeclare(md.indexes)
 	md.must(err)
 	md.fillings = md.m.fillings(missing)
@@ -865,8 +874,9 @@ func (md *model) drain() {
 		}
 	}
 	md.fillings = nil
-	md.must(md.m.EnsureIndexes(md.t.Context(), []Index{{OID: modelTable, Columns: []string{"fk"}}, {OID: modelTable, Columns: []string{"big1"}}}))
-	md.indexes = []Index{{OID: modelTable, Columns: []string{"fk"}}, {OID: modelTable, Columns: []string{"big1"}}}
+	md.indexes = slices.DeleteFunc(md.indexes, func(ix Index) bool { return !ix.Computed() })
+	md.indexes = append(md.indexes, Index{OID: modelTable, Columns: []string{"fk"}}, Index{OID: modelTable, Columns: []string{"big1"}})
+	md.must(md.m.EnsureIndexes(md.t.Context(), md.indexes))
 	md.check()
 }
 
@@ -898,7 +908,11 @@ func (md *model) check() {
 			for _, ix := range md.m.declared.Load().of(modelTable) {
 				at, err := md.m.columnsOf(rec.schema, []*index{ix})
 				md.must(err)
-				if entry, ok := appendEntry(nil, ix, at[0], rec.row, it.Key()[prefixLen:]); ok {
+				if ix.Computed() {
+					for entry := range changedEntries(ix, indexedRow{}, indexedRow{at[0], rec.row, it.Key()[prefixLen:]}) {
+						entries[string(entry)] = true
+					}
+				} else if entry, ok := appendEntry(nil, ix, at[0], rec.row, it.Key()[prefixLen:]); ok {
 					entries[string(entry)] = true
 				}
 			}

@@ -18,11 +18,18 @@ var keySets = sync.Pool{New: func() any { return new(keyform.Keys) }}
 // eachSought calls visit with the encoded values by which o is sought for a parent row, in the order of the row and
 // each once. They are valid only during the call.
 func eachSought(o *object, parent []row.Value, visit func(values []byte) error) error {
+	if !o.down.several {
+		if values, ok := o.down.appendValues(nil, parent); ok {
+			return visit(values)
+		}
+		return nil
+	}
 	keys := keySets.Get().(*keyform.Keys)
 	defer keySets.Put(keys)
 	if !o.down.setKeys(keys, parent) {
-		return fmt.Errorf("%w: a row of %s has more than %d values, or more than %d bytes of them, for %s",
-			ErrTooLarge, o.parent.schema.QualifiedName(), keyform.MaxKeys, keyform.MaxBytes, o.path)
+		form := o.down.forms[slices.IndexFunc(o.down.forms, keyform.Form.Several)]
+		return fmt.Errorf("%w: a row of %s has more than %d values, or more than %d bytes of them, for the join %s",
+			ErrTooLarge, o.parent.schema.QualifiedName(), form.MaxValues(), keyform.MaxBytes, o.path)
 	}
 	keys.SortByPosition()
 	for i := range keys.Len() {

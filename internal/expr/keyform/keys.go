@@ -8,11 +8,23 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Limits of the keys of one row: their number and their total size. Repeated values count each time.
+// Limits of the keys of one row. Repeated values count each time.
 const (
-	MaxKeys  = 1 << 16
-	MaxBytes = 16 << 20
+	MaxKeys     = 1 << 16
+	MaxPrefixes = 256 // lower, because their size grows with the square of their number
+	MaxBytes    = 4 << 20
 )
+
+// MaxValues returns how many values of a form one row may have.
+func (f Form) MaxValues() int {
+	switch {
+	case f.Step > 0:
+		return MaxPrefixes
+	case f.Elements:
+		return MaxKeys
+	}
+	return 1
+}
 
 // AppendPart appends the value of a form that is not Several, in the encoding of row.AppendPart. It returns dst
 // unchanged and false if the value is null or not known.
@@ -51,8 +63,8 @@ type Keys struct {
 type span struct{ from, to int }
 
 // Set replaces the keys by those of a row, in ascending order. forms[i] applies to values[i], and at most one form may
-// be Several. A row with a null has no keys. Set returns false, and leaves the set empty, if the row exceeds MaxKeys or
-// MaxBytes.
+// be Several. A row with a null has no keys. Set returns false, and leaves the set empty, if the row exceeds MaxValues
+// or MaxBytes.
 func (k *Keys) Set(forms []Form, values []row.Value) (fits bool) {
 	k.Reset()
 	several, cut := -1, 0
@@ -77,7 +89,7 @@ func (k *Keys) Set(forms []Form, values []row.Value) (fits bool) {
 		from := len(k.buf)
 		k.buf = append(row.AppendPart(append(k.buf, before...), value), after...)
 		k.spans = append(k.spans, span{from, len(k.buf)})
-		fits = len(k.spans) <= MaxKeys && len(k.buf)-k.spans[0].from <= MaxBytes
+		fits = len(k.spans) <= forms[several].MaxValues() && len(k.buf)-k.spans[0].from <= MaxBytes
 		return fits
 	})
 	if !fits {
