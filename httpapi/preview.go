@@ -152,7 +152,7 @@ func (b *previewBody) addMembers(text string) {
 
 // compose adds the documents that a request asks for.
 func (b *previewBody) compose(ctx context.Context, snapshot *mirror.Snapshot, v *views.View, in *previewRequest) (err error) {
-	if b.Rows, err = snapshot.Count(v.Root().OID); err != nil {
+	if b.Rows, err = v.Estimate(snapshot); err != nil {
 		return err
 	}
 	ids, limit := in.IDs, len(in.IDs)
@@ -196,7 +196,7 @@ func (b *previewBody) compose(ctx context.Context, snapshot *mirror.Snapshot, v 
 // document that is too large, because a deployed view allows larger ones than a preview.
 func checkRows(snapshot *mirror.Snapshot, v *views.View, preview *views.Preview) (*previewCheck, error) {
 	check, began := &previewCheck{Failures: []previewDocument{}}, time.Now()
-	return check, snapshot.Scan(v.Root().OID, nil, func(key []byte, _ mirror.Record) error {
+	return check, v.Keys(snapshot, func(key []byte, _ mirror.Record) error {
 		switch err := preview.Check(key); {
 		case errors.Is(err, views.ErrTooLarge):
 		case isDocumentError(err):
@@ -215,7 +215,7 @@ func checkRows(snapshot *mirror.Snapshot, v *views.View, preview *views.Preview)
 
 // firstIDs returns the ids of the first rows of the view's root table.
 func firstIDs(snapshot *mirror.Snapshot, v *views.View) (ids []string, err error) {
-	err = snapshot.Scan(v.Root().OID, nil, func(key []byte, _ mirror.Record) error {
+	err = v.Keys(snapshot, func(key []byte, _ mirror.Record) error {
 		if ids = append(ids, v.ID(key)); len(ids) == previewRootRows {
 			return mirror.ErrStop
 		}

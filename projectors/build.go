@@ -141,10 +141,9 @@ func (f *follower) fill(ctx context.Context, progress Progress) error {
 	if err := r.stillLoaded(f.def); err != nil {
 		return err
 	}
-	root := f.def.View.Root()
-	total, err := snapshot.Count(root.OID)
+	total, err := f.def.View.Estimate(snapshot)
 	if err != nil {
-		return fmt.Errorf("count %s: %w", root.QualifiedName(), err)
+		return err
 	}
 	report := func(done int64) {
 		r.status.change.count(done, max(done, total))

@@ -90,7 +90,7 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 
 // writeAll writes the documents of all root rows.
 func (f *follower) writeAll(ctx context.Context, snapshot *mirror.Snapshot, progress Progress) (filled Filled, err error) {
-	total, err := snapshot.Count(f.def.View.Root().OID)
+	total, err := f.def.View.Estimate(snapshot)
 	if err != nil {
 		return filled, err
 	}

@@ -40,9 +40,9 @@ func (r *round) removeOrphans(ctx context.Context) error {
 
 // scan adds every root row of a snapshot to the pool and returns their number. It reports the progress regularly.
 func (f *follower) scan(snapshot *mirror.Snapshot, scanned func(rows int64)) (int64, error) {
-	root := f.def.View.Root()
+	view := f.def.View
 	rows := int64(0)
-	err := snapshot.Scan(root.OID, nil, func(key []byte, rec mirror.Record) error {
+	err := view.Keys(snapshot, func(key []byte, rec mirror.Record) error {
 		if err := f.pool.addRoot(key, rec); err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (f *follower) scan(snapshot *mirror.Snapshot, scanned func(rows int64)) (in
 		return nil
 	})
 	if err != nil {
-		return rows, fmt.Errorf("scan %s: %w", root.QualifiedName(), err)
+		return rows, fmt.Errorf("scan view %s: %w", view.Name(), err)
 	}
 	return rows, nil
 }
@@ -65,7 +65,7 @@ func (r *round) removeOrphan(id string) error {
 	if err != nil {
 		return r.f.pool.remove(id)
 	}
-	_, found, err := r.snapshot.Get(view.Root().OID, key)
+	found, err := view.Exists(r.snapshot, key)
 	if err != nil {
 		return Fatalf("", "look up root row of %s: %w", id, err)
 	}

@@ -27,15 +27,15 @@ func (p *replay) reconcile(ctx context.Context) error {
 }
 
 func (p *replay) scan(ctx context.Context) error {
-	root := p.def.View.Root()
+	view := p.def.View
 	if p.dry { // replaces the count so far, because each document counts once
-		rows, err := p.snapshot.Count(root.OID)
+		rows, err := view.Estimate(p.snapshot)
 		p.result.Documents = rows
 		return err
 	}
-	err := p.snapshot.Scan(root.OID, nil, func(key []byte, _ mirror.Record) error { return p.add(ctx, key) })
+	err := view.Keys(p.snapshot, func(key []byte, _ mirror.Record) error { return p.add(ctx, key) })
 	if err != nil {
-		return fmt.Errorf("scan %s: %w", root.QualifiedName(), err)
+		return fmt.Errorf("scan view %s: %w", view.Name(), err)
 	}
 	return nil
 }
@@ -73,7 +73,7 @@ func (p *replay) orphan(ctx context.Context, id string) error {
 		}
 		return nil
 	}
-	_, found, err := p.snapshot.Get(view.Root().OID, key)
+	found, err := view.Exists(p.snapshot, key)
 	if err != nil {
 		return fmt.Errorf("look up root row of %s: %w", id, err)
 	}

@@ -251,7 +251,7 @@ func (r *round) began(batch *journal.Batch) {
 
 // event hands the documents that one event affects to the pool.
 func (r *round) event(ctx context.Context, ev *event.Event) error {
-	root := ev.Schema.OID == r.f.def.View.Root().OID
+	root := r.f.def.View.IsRoot(ev.Schema.OID)
 	if r.composed && !root {
 		return nil
 	}

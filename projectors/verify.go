@@ -117,15 +117,15 @@ func (v *verification) compareCount(count int64) {
 
 // sample compares documents at equal distances in the order of keys, beginning at a random one.
 func (v *verification) sample(ctx context.Context) error {
-	root := v.f.def.View.Root()
-	about, err := v.snapshot.Count(root.OID)
+	view := v.f.def.View
+	about, err := view.Estimate(v.snapshot)
 	if err != nil {
-		return fmt.Errorf("count %s: %w", root.QualifiedName(), err)
+		return err
 	}
 	stride := max(1, about/int64(v.f.set.cfg.VerifySample))
 	next := rand.Int64N(stride)
 	var keys [][]byte
-	err = v.snapshot.Scan(root.OID, nil, func(key []byte, _ mirror.Record) error {
+	err = view.Keys(v.snapshot, func(key []byte, _ mirror.Record) error {
 		if v.rows++; v.rows-1 != next {
 			return nil
 		}
@@ -141,7 +141,7 @@ func (v *verification) sample(ctx context.Context) error {
 		err = v.compare(ctx, keys)
 	}
 	if err != nil {
-		return fmt.Errorf("compare documents of %s: %w", root.QualifiedName(), err)
+		return fmt.Errorf("compare documents of view %s: %w", view.Name(), err)
 	}
 	return nil
 }

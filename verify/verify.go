@@ -157,7 +157,7 @@ func waits(status projectors.Status) error {
 
 // compare compares the documents of every row of the root table, or of a sample, and records those that are wrong.
 func (r *run) compare(ctx context.Context, p *Point) error {
-	total, err := p.Snapshot.Count(r.view.Root().OID)
+	total, err := r.view.Estimate(p.Snapshot)
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (r *run) compare(ctx context.Context, p *Point) error {
 
 // scan hands over every row of the root table.
 func (r *run) scan(p *Point, hand func(task) error) error {
-	return p.Snapshot.Scan(r.view.Root().OID, nil, func(key []byte, _ mirror.Record) error {
+	return r.view.Keys(p.Snapshot, func(key []byte, _ mirror.Record) error {
 		return hand(task{id: r.view.ID(key), key: append([]byte(nil), key...), sink: -1})
 	})
 }
@@ -196,7 +196,7 @@ func (r *run) sample(p *Point) ([][]byte, error) {
 	random := rand.New(rand.NewPCG(r.result.Seed, 0))
 	var keys [][]byte
 	rows := 0
-	err := p.Snapshot.Scan(r.view.Root().OID, nil, func(key []byte, _ mirror.Record) error {
+	err := r.view.Keys(p.Snapshot, func(key []byte, _ mirror.Record) error {
 		rows++
 		if len(keys) < r.options.Sample {
 			keys = append(keys, append([]byte(nil), key...))
@@ -219,7 +219,7 @@ func (r *run) list(ctx context.Context, p *Point) error {
 				r.done(visited)
 				t := r.task(id, i)
 				if t.key != nil {
-					_, found, err := p.Snapshot.Get(r.view.Root().OID, t.key)
+					found, err := r.view.Exists(p.Snapshot, t.key)
 					if err != nil || found {
 						return err
 					}

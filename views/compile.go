@@ -78,6 +78,7 @@ func (c *compiler) view() *View {
 	if schema == nil {
 		return v
 	}
+	v.setRoots(&tableRoots{view: v.name, schema: schema})
 	v.root = c.object(schema, nil, "")
 	v.root.useKey()
 	v.root.own = v.root.keySlots

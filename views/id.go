@@ -7,10 +7,8 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// ID returns the document id for an encoded root key: the text of the key column, or, when there are several, their
-// texts joined with ":", in which ":" and "%" are percent-escaped.
-func (v *View) ID(rootKey []byte) string {
-	if len(v.root.schema.Key) == 1 {
+func (t *tableRoots) id(rootKey []byte) string {
+	if len(t.schema.Key) == 1 {
 		text, _, _ := row.CutPart(rootKey)
 		return string(text)
 	}
@@ -22,14 +20,13 @@ func (v *View) ID(rootKey []byte) string {
 	return joinParts(texts)
 }
 
-// Key returns the encoded root key of a document id; the inverse of ID.
-func (v *View) Key(id string) ([]byte, error) {
-	want := len(v.root.schema.Key)
+func (t *tableRoots) key(id string) ([]byte, error) {
+	want := len(t.schema.Key)
 	parts := []string{id}
 	if want > 1 {
 		parts = strings.Split(id, ":")
 		if len(parts) != want {
-			return nil, fmt.Errorf("id %q has %d parts, view %s has a key of %d columns", id, len(parts), v.name, want)
+			return nil, fmt.Errorf("id %q has %d parts, view %s has a key of %d columns", id, len(parts), t.view, want)
 		}
 		for i, p := range parts {
 			text, err := unescapePart(p)

@@ -16,6 +16,8 @@ type View struct {
 	hash     string
 	binding  string
 	source   string
+	roots    roots
+	rootOIDs map[uint32]bool
 	root     *object
 	objects  []*object // the root and every joined table, link tables included, parents first
 	byTable  map[uint32][]*object
@@ -45,9 +47,6 @@ func (v *View) Hash() string { return v.hash }
 
 // Source returns the text of the definition that the view was compiled from. See Definition.Source.
 func (v *View) Source() string { return v.source }
-
-// Root returns the definition of the root table that the view was compiled against.
-func (v *View) Root() *row.Schema { return v.root.schema }
 
 // Filtered reports whether the definition has a where, so that not every row of the root table has a document.
 func (v *View) Filtered() bool { return v.where != nil }
