@@ -130,7 +130,7 @@ func (all catalogRelations) lookup(name tableName) (catalogRelation, bool) {
 // matches returns the relations that a pattern includes.
 func (all catalogRelations) matches(pattern tableName) (found catalogRelations) {
 	for _, r := range all {
-		if r.name.Namespace == pattern.Namespace && r.capturable() {
+		if pattern.includes(r.name.Namespace, r.name.Name) && r.capturable() {
 			found = append(found, r)
 		}
 	}
@@ -144,6 +144,9 @@ const schemasShown = 10
 func (all catalogRelations) missing(name tableName) error {
 	if name.isEventStore() {
 		return errors.New("table lanternist.events does not exist: the event store is not installed in this database")
+	}
+	if name.isPattern() && name.Name != "*" {
+		return fmt.Errorf("no schema like %s has a table %s that can be captured", name.Namespace, name.Name)
 	}
 	if name.isPattern() {
 		return all.missingSchema(name.Namespace)

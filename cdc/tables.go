@@ -4,15 +4,21 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/row"
 )
 
-// tableName names one table, or all tables of a schema when Name is "*".
+// tableName names one table, or all tables of a schema when Name is "*". A * in Namespace stands for any text.
 type tableName struct{ Namespace, Name string }
 
 func (t tableName) String() string { return t.Namespace + "." + t.Name }
 
-func (t tableName) isPattern() bool { return t.Name == "*" }
+func (t tableName) isPattern() bool { return t.Name == "*" || tablename.IsSchemaPattern(t.Namespace) }
+
+// includes reports whether the name or pattern includes a table.
+func (t tableName) includes(namespace, name string) bool {
+	return (t.Name == name || t.Name == "*") && tablename.MatchSchema(t.Namespace, namespace)
+}
 
 // isEventStore reports whether the name includes the table of events that the migrations create.
 func (t tableName) isEventStore() bool {
@@ -31,8 +37,8 @@ func TableNames(tables []*row.Schema) []string {
 	return names
 }
 
-// Captures returns a function that reports whether the names of Config.Tables include a table. A pattern includes every
-// table of its schema, also one that is created later.
+// Captures returns a function that reports whether the names of Config.Tables include a table. A pattern also includes
+// tables and schemas that are created later.
 func Captures(tables []string) (func(*row.Schema) bool, error) {
 	names, err := parseTables(tables)
 	if err != nil {
@@ -40,7 +46,7 @@ func Captures(tables []string) (func(*row.Schema) bool, error) {
 	}
 	return func(s *row.Schema) bool {
 		for _, name := range names {
-			if name.Namespace == s.Namespace && (name.Name == s.Name || name.isPattern()) {
+			if name.includes(s.Namespace, s.Name) {
 				return true
 			}
 		}

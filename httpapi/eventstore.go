@@ -174,6 +174,9 @@ func (s *eventStoreRoutes) checkProject(in *appendInput) error {
 	if in.ID != "" {
 		return nil
 	}
+	if !v.Definition.ByKey() {
+		return badQuery("id", in.ID, "the ids of view %s do not follow from the name of a stream; set id=", v.name())
+	}
 	if in.ID = in.Stream; folds.Owns(v.Definition.Root().OID) {
 		return nil
 	}

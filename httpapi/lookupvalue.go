@@ -26,8 +26,8 @@ const (
 	oidInet   = 869
 )
 
-// lookupType returns the type of a field that a lookup names: a field of the document, or else a column of the root
-// table.
+// lookupType returns the type of a field that a lookup names: a field of the document, or else a hidden field or a
+// column of the root table.
 func lookupType(v *views.View, path string) *row.Type {
 	fields := v.Fields()
 	for rest := path; ; {
@@ -41,10 +41,7 @@ func lookupType(v *views.View, path string) *row.Type {
 		}
 		fields, rest = fields[found].Children, tail
 	}
-	if column := v.Root().Column(path); column >= 0 {
-		return &v.Root().Columns[column].Type
-	}
-	return nil
+	return v.LookupType(path)
 }
 
 // lookupValue converts a value to the form that documents have in a lookup. 1.5 becomes 1.50 for a numeric(12,2), and

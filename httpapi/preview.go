@@ -155,14 +155,14 @@ func (b *previewBody) compose(ctx context.Context, snapshot *mirror.Snapshot, v 
 	if b.Rows, err = v.Estimate(snapshot); err != nil {
 		return err
 	}
+	preview := v.Preview(ctx, snapshot, previewIndexRows, previewBytes)
 	ids, limit := in.IDs, len(in.IDs)
 	if limit == 0 {
 		limit = cmp.Or(in.Limit, previewDocuments)
-		if ids, err = firstIDs(snapshot, v); err != nil {
+		if ids, err = firstIDs(v, preview); err != nil {
 			return err
 		}
 	}
-	preview := v.Preview(ctx, snapshot, previewIndexRows, previewBytes)
 	for i := 0; i < len(ids) && len(b.Documents) < limit; i++ {
 		key, err := v.Key(ids[i])
 		if err != nil {
@@ -182,7 +182,7 @@ func (b *previewBody) compose(ctx context.Context, snapshot *mirror.Snapshot, v 
 		b.Notes = append(b.Notes, fmt.Sprintf("only the first %d rows were tried; name the ids of others", previewRootRows))
 	}
 	if in.Check {
-		if b.Check, err = checkRows(snapshot, v, preview); err != nil {
+		if b.Check, err = checkRows(v, preview); err != nil {
 			return err
 		}
 	}
@@ -192,11 +192,11 @@ func (b *previewBody) compose(ctx context.Context, snapshot *mirror.Snapshot, v 
 	return nil
 }
 
-// checkRows composes the first rows of the view's root table, and counts those whose expressions fail. It ignores a
+// checkRows composes the view's first documents, and counts those whose expressions fail. It ignores a
 // document that is too large, because a deployed view allows larger ones than a preview.
-func checkRows(snapshot *mirror.Snapshot, v *views.View, preview *views.Preview) (*previewCheck, error) {
+func checkRows(v *views.View, preview *views.Preview) (*previewCheck, error) {
 	check, began := &previewCheck{Failures: []previewDocument{}}, time.Now()
-	return check, v.Keys(snapshot, func(key []byte, _ mirror.Record) error {
+	return check, preview.Keys(func(key []byte, _ mirror.Record) error {
 		switch err := preview.Check(key); {
 		case errors.Is(err, views.ErrTooLarge):
 		case isDocumentError(err):
@@ -213,9 +213,9 @@ func checkRows(snapshot *mirror.Snapshot, v *views.View, preview *views.Preview)
 	})
 }
 
-// firstIDs returns the ids of the first rows of the view's root table.
-func firstIDs(snapshot *mirror.Snapshot, v *views.View) (ids []string, err error) {
-	err = v.Keys(snapshot, func(key []byte, _ mirror.Record) error {
+// firstIDs returns the ids of the view's first documents.
+func firstIDs(v *views.View, preview *views.Preview) (ids []string, err error) {
+	err = preview.Keys(func(key []byte, _ mirror.Record) error {
 		if ids = append(ids, v.ID(key)); len(ids) == previewRootRows {
 			return mirror.ErrStop
 		}

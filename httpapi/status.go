@@ -103,7 +103,8 @@ type viewsBody struct {
 type viewEntry struct {
 	Name       string        `json:"name"`
 	Hash       string        `json:"hash" doc:"Changes with the definition."`
-	Root       string        `json:"root" doc:"The table that has a row for each document."`
+	Root       string        `json:"root" doc:"The table that the view names with from. For a union, that of its first branch."`
+	Branches   []string      `json:"branches,omitempty" doc:"The branches of a union, or the schemas of the tenants. Each id begins with one of them."`
 	Sinks      []string      `json:"sinks"`
 	Lookups    [][]string    `json:"lookups,omitempty" doc:"The fields of each lookup."`
 	Fields     []fieldEntry  `json:"fields"`
@@ -142,6 +143,7 @@ func (s *Server) registerViews(api huma.API) {
 func entryOf(v *View) viewEntry {
 	e := viewEntry{Name: v.name(), Hash: v.Definition.Hash(), Root: v.Definition.Root().QualifiedName(), Fields: []fieldEntry{}}
 	e.Definition, e.Searchable = v.Definition.Source(), v.Search != nil
+	e.Branches = v.Definition.Branches()
 	e.YAML = yamlfile.Readable(e.Definition)
 	e.Sinks = slices.Sorted(maps.Keys(v.projectors()))
 	if v.Cache != nil {

@@ -39,6 +39,8 @@ type Projector struct {
 	Binding string   `json:"binding,omitempty"`
 	Root    uint32   `json:"root" doc:"The table that has a row for each document."`
 	Tables  []uint32 `json:"tables" doc:"The tables from which the documents are composed, including the root."`
+	// roots has the root table of each branch of a union. It is not recorded, and nil for any other view.
+	roots []uint32
 	// Indexes are those of the mirror that the view needs.
 	Indexes []Index `json:"indexes,omitempty"`
 	// Outline is the definition, line by line.
@@ -69,6 +71,11 @@ func Describe(v *views.View, sink string) Projector {
 		Name: v.Name() + "." + sink, View: v.Name(), Sink: sink, Hash: v.Hash(), Binding: v.Binding(), Root: v.Root().OID,
 		Tables: v.Tables(), Outline: v.Outline(),
 	}
+	if roots := v.Roots(); len(roots) > 1 {
+		for _, root := range roots {
+			p.roots = append(p.roots, root.OID)
+		}
+	}
 	for _, ix := range v.Indexes() {
 		p.Indexes = append(p.Indexes, Index{OID: ix.OID, Columns: ix.Columns})
 	}
@@ -91,6 +98,22 @@ func (d *Deployment) named(oid uint32) Table {
 	}
 	t, _ := d.table(oid)
 	return t
+}
+
+// rootRows returns about how many rows the root tables of a projector have; -1 when that is not known.
+func (d *Deployment) rootRows(p Projector) int64 {
+	if p.roots == nil {
+		return d.named(p.Root).Rows
+	}
+	total := int64(0)
+	for _, oid := range p.roots {
+		rows := d.named(oid).Rows
+		if rows < 0 {
+			return -1
+		}
+		total += rows
+	}
+	return total
 }
 
 // projector finds a projector by name.

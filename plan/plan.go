@@ -177,7 +177,7 @@ func (p *Plan) view(name string, deployed, wanted *Deployment) ViewChange {
 	c := ViewChange{View: name, Rows: -1}
 	was, is := ofView(deployed, name), ofView(wanted, name)
 	if len(is) > 0 {
-		c.Rows = wanted.named(is[0].Root).Rows
+		c.Rows = wanted.rootRows(is[0])
 	}
 	for _, next := range is {
 		now, held := deployed.projector(next.Name)

@@ -97,7 +97,7 @@ func (gs *generationSet) create(ctx context.Context, def *definition) (*follower
 	if err != nil {
 		return nil, err
 	}
-	info := Info{Number: 1, Hash: def.hash, Definition: def.View.Source(), Binding: def.binding, Epoch: gs.cfg.Epoch, Deployment: gs.deployment(), Created: time.Now().UTC()}
+	info := Info{Number: 1, Hash: def.hash, Definition: def.View.Stored(), Binding: def.binding, Epoch: gs.cfg.Epoch, Deployment: gs.deployment(), Created: time.Now().UTC()}
 	for _, other := range infos {
 		info.Number = max(info.Number, other.Number+1)
 		if !other.Live && gs.owned(other) == nil {

@@ -53,7 +53,7 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 	if len(infos) > 0 {
 		return filled, Fatalf("choose another name", "the sink holds a view of this name")
 	}
-	info := Info{Number: 1, Hash: def.hash, Definition: def.View.Source(), Binding: def.binding, Epoch: gs.cfg.Epoch, Deployment: gs.deployment(), Created: time.Now().UTC()}
+	info := Info{Number: 1, Hash: def.hash, Definition: def.View.Stored(), Binding: def.binding, Epoch: gs.cfg.Epoch, Deployment: gs.deployment(), Created: time.Now().UTC()}
 	f := &follower{set: gs, def: def, info: info, letters: gs.letterbox(info.Number, false)}
 	err = gs.ask(ctx, "create generation", func() (err error) {
 		if err := replaced(gs.journal.Alone(ctx)); err != nil {

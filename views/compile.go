@@ -25,9 +25,13 @@ func Compile(defs []*Definition, catalog []*row.Schema) ([]*View, error) {
 func CompileContext(ctx context.Context, defs []*Definition, catalog []*row.Schema) ([]*View, error) {
 	var problems diag.List
 	checkNames(defs, &problems)
+	tables := make(map[string]*row.Schema, len(catalog))
+	for _, s := range slices.Backward(catalog) { // the first of a name counts
+		tables[s.QualifiedName()] = s
+	}
 	var list []*View
 	for _, def := range defs {
-		c := &compiler{ctx: ctx, def: def, catalog: catalog, problems: &problems}
+		c := &compiler{ctx: ctx, def: def, catalog: catalog, tables: tables, problems: &problems}
 		list = append(list, c.view())
 	}
 	if err := ctx.Err(); err != nil {
@@ -57,6 +61,8 @@ type compiler struct {
 	ctx      context.Context
 	def      *Definition
 	catalog  []*row.Schema
+	tables   map[string]*row.Schema // the catalog by qualified name
+	scope    *branchScope           // nil unless def is a branch of a union
 	made     *View
 	env      *celTypes
 
@@ -71,6 +77,10 @@ func (c *compiler) failf(line int, format string, args ...any) {
 func (c *compiler) view() *View {
 	v := &View{name: c.def.Name, file: c.def.File, byTable: map[uint32][]*object{}}
 	c.made, c.env = v, newCELTypes(c.def.Name)
+	if v.tenants = c.def.schemas != nil; v.tenants || len(c.def.union) > 0 {
+		c.unionView(v)
+		return v
+	}
 	if c.def.from.text == "" {
 		return v
 	}
@@ -78,11 +88,14 @@ func (c *compiler) view() *View {
 	if schema == nil {
 		return v
 	}
-	v.setRoots(&tableRoots{view: v.name, schema: schema})
-	v.root = c.object(schema, nil, "")
-	v.root.useKey()
-	v.root.own = v.root.keySlots
-	c.fields(v.root, c.def.fields)
+	if c.def.group != nil {
+		c.groupRoot(v, schema)
+	} else {
+		c.tableRoot(v, schema)
+	}
+	if v.root == nil {
+		return v
+	}
 	if c.def.where != nil {
 		v.where = c.filter(v.root, c.def.where, true)
 	}
@@ -108,10 +121,28 @@ func (c *compiler) view() *View {
 	if len(*c.problems) > 0 {
 		return v
 	}
-	v.tables, v.indexes = tablesOf(v.objects), indexesOf(v.objects)
-	v.hash, v.binding, v.source = hashOf(v, c.def), bindingOf(v.objects), c.def.Source()
-	v.outline = outlineOf(v, c.def)
+	c.reduce(v)
+	v.byRow, v.filtered = len(v.objects) == 1, v.where != nil || c.def.group != nil && c.def.group.where != nil
+	c.finish(v)
 	return v
+}
+
+// tableRoot compiles the fields of a view that has one document for each row of a table.
+func (c *compiler) tableRoot(v *View, schema *row.Schema) {
+	v.setRoots(&tableRoots{view: v.name, schema: schema})
+	v.root = c.object(schema, nil, "")
+	v.root.useKey()
+	v.root.own = v.root.keySlots
+	c.fields(v.root, c.def.fields)
+}
+
+// finish sets what follows from the objects of a view that has no problems.
+func (c *compiler) finish(v *View) {
+	v.tables, v.schemas, v.indexes = tablesOf(v.objects), schemasOf(v.objects), indexesOf(v.objects)
+	v.hash, v.binding, v.outline = hashOf(v, c.def), bindingOf(v.objects), outlineOf(v, c.def)
+	if c.scope == nil {
+		v.source = c.def.Source()
+	}
 }
 
 // version finds the field that counts the versions of the root row.
@@ -125,6 +156,9 @@ func (c *compiler) version(root *object, w word) string {
 			names = append(names, f.name)
 			continue
 		}
+		if f.prefix == nil {
+			c.failf(w.line, "version %q is hidden, but readers must find it in the document", w.text)
+		}
 		if f.typ.Class != row.Int {
 			c.failf(w.line, "version %q: %s is not an integer", w.text, f.typ.Name)
 		}
@@ -137,32 +171,49 @@ func (c *compiler) version(root *object, w word) string {
 // object adds an object for a table to the view.
 func (c *compiler) object(schema *row.Schema, parent *object, path string) *object {
 	o := &object{number: uint32(len(c.made.objects)), schema: schema, parent: parent, path: path, slotNames: map[string]int{}, lines: map[string]int{}, line: c.tableLines[schema.OID]}
+	if c.scope != nil {
+		o.number += uint32(c.scope.firstObject)
+	}
 	c.env.add(o)
 	c.made.objects = append(c.made.objects, o)
 	c.made.byTable[schema.OID] = append(c.made.byTable[schema.OID], o)
 	return o
 }
 
-// table finds a table of the catalog by its name. A name without a schema is in "public".
-func (c *compiler) table(w word) *row.Schema {
-	name := w.text
-	if !strings.Contains(name, ".") {
-		name = "public." + name
+// qualified returns the name of a table with its schema. A name without one is in "public", or in the tenant's schema.
+func (c *compiler) qualified(name string) string {
+	switch {
+	case strings.Contains(name, "."):
+		return name
+	case c.scope != nil:
+		return c.scope.schema + "." + name
 	}
-	names := make([]string, 0, len(c.catalog))
-	for _, s := range c.catalog {
-		if s.QualifiedName() == name {
-			if len(s.Key) == 0 {
-				c.failf(w.line, "table %s has no primary key, and no replica identity index in its place", name)
-				return nil
-			}
-			if c.tableLines == nil {
-				c.tableLines = map[uint32]int{}
-			}
-			c.tableLines[s.OID] = w.line
-			return s
+	return "public." + name
+}
+
+// table finds a table of the catalog by its name.
+func (c *compiler) table(w word) *row.Schema {
+	name := c.qualified(w.text)
+	if s := c.tables[name]; s != nil {
+		if len(s.Key) == 0 {
+			c.failf(w.line, "table %s has no primary key, and no replica identity index in its place", name)
+			return nil
 		}
-		names = append(names, s.QualifiedName())
+		if c.tableLines == nil {
+			c.tableLines = map[uint32]int{}
+		}
+		c.tableLines[s.OID] = w.line
+		return s
+	}
+	isTenant := c.scope != nil && c.scope.schema != "public"
+	if isTenant {
+		w.text = name
+	}
+	var names []string
+	for _, s := range c.catalog {
+		if !isTenant || s.Namespace == c.scope.schema || s.Namespace == "public" { // not the tables of other tenants
+			names = append(names, s.QualifiedName())
+		}
 	}
 	hint := ""
 	if near, ok := tablename.Nearest(name, names); ok {
@@ -189,6 +240,10 @@ func (c *compiler) column(o *object, w word) int {
 func (c *compiler) noColumn(o *object, w word) {
 	if why := unsent(o.schema, w.text); why != "" {
 		c.failf(w.line, "column %q of %s %s", w.text, o.schema.QualifiedName(), why)
+		return
+	}
+	if hint := sqlHint(w.text); hint != "" {
+		c.failf(w.line, "%q is not a column of %s: %s", w.text, o.schema.QualifiedName(), hint)
 		return
 	}
 	c.failf(w.line, "column %q is not in %s%s", w.text, o.schema.QualifiedName(), suggestion(w.text, columnNames(o.schema)))

@@ -38,7 +38,7 @@ func (c *compiler) searchFields() {
 		names[f.name.text] = true
 	}
 	for _, f := range c.def.fields {
-		if f.kind == joinField && f.join.hidden {
+		if f.hidden {
 			continue
 		}
 		example := searchNameFor(f.name.text, names)

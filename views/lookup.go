@@ -81,7 +81,17 @@ type lookupPath struct {
 // lookupPart is a chain of one joins, and the field at its end: a field of the document, or a column.
 type lookupPart struct {
 	joins []*join
-	field *field
+	field *field // nil if only other branches of the union have it
+}
+
+// LookupType returns the type of a field or a column that a lookup names; nil if none does.
+func (v *View) LookupType(path string) *row.Type {
+	for i := range v.lookups {
+		if k := slices.Index(v.lookups[i].lookup.Fields, path); k >= 0 {
+			return &v.lookups[i].parts[k].field.typ
+		}
+	}
+	return nil
 }
 
 // lookups compiles the declared lookups.
@@ -95,7 +105,9 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 				continue
 			}
 			lookup.Fields = append(lookup.Fields, w.text)
-			if part, ok := c.lookupPart(root, w); ok {
+			if c.scope != nil && c.scope.lacks(w.text) {
+				path.parts = append(path.parts, lookupPart{})
+			} else if part, ok := c.lookupPart(root, w); ok {
 				path.parts = append(path.parts, part)
 				lookup.types = append(lookup.types, &part.field.typ)
 			}
@@ -210,6 +222,9 @@ func (l *lookupPath) value(root *instance) (string, error) {
 
 // value returns the text of the field, as in the document but without the quotes of JSON.
 func (p *lookupPart) value(in *instance) (string, error) {
+	if p.field == nil {
+		return "", nil
+	}
 	for _, j := range p.joins {
 		r, err := in.rows(j)
 		if err != nil || len(r.all) == 0 {
@@ -219,11 +234,10 @@ func (p *lookupPart) value(in *instance) (string, error) {
 	}
 	switch p.field.kind {
 	case aggregateField:
-		r, err := in.rows(p.field.aggregate.join)
+		text, _, err := in.aggregateText(nil, p.field.aggregate)
 		if err != nil {
 			return "", err
 		}
-		text, _ := p.field.aggregate.appendText(nil, r.all)
 		return lookupText(&p.field.typ, text), nil
 	case mergeField:
 		return in.mergeLookup(p.field)

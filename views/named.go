@@ -12,11 +12,14 @@ import (
 func IsName(name string) bool { return ident.Valid(name) }
 
 // Schemas returns the definitions of the tables that the view was compiled against, each once.
-func (v *View) Schemas() []*row.Schema {
-	var schemas []*row.Schema
-	for _, o := range v.objects {
-		if !slices.Contains(schemas, o.schema) {
-			schemas = append(schemas, o.schema)
+func (v *View) Schemas() []*row.Schema { return slices.Clone(v.schemas) }
+
+// schemasOf returns the definitions of the objects' tables, each once.
+func schemasOf(objects []*object) (schemas []*row.Schema) {
+	seen := map[*row.Schema]bool{}
+	for _, o := range objects {
+		if !seen[o.schema] && o.group == nil { // the root of groups is no table
+			seen[o.schema], schemas = true, append(schemas, o.schema)
 		}
 	}
 	return schemas

@@ -13,8 +13,10 @@ import (
 type roots interface {
 	// scan visits every root once, as mirror.Snapshot.Scan does. It returns nil if visit returns mirror.ErrStop.
 	scan(s *mirror.Snapshot, visit func(key []byte, rec mirror.Record) error) error
-	// get returns the record of a root, and reports whether the root exists.
+	// get returns the record to compose a document from. It reports false if it knows that the root does not exist.
 	get(s *mirror.Snapshot, key []byte) (mirror.Record, bool, error)
+	// exists reports whether scan would visit the key.
+	exists(s *mirror.Snapshot, key []byte) (bool, error)
 	// estimate returns about how many roots there are.
 	estimate(s *mirror.Snapshot) (int64, error)
 	// id returns the document id of a key.
@@ -32,11 +34,17 @@ func (v *View) Keys(s *mirror.Snapshot, visit func(key []byte, rec mirror.Record
 	return v.roots.scan(s, visit)
 }
 
-// Exists reports whether Keys would visit the key. The view's where may still exclude its document.
-func (v *View) Exists(s *mirror.Snapshot, key []byte) (bool, error) {
-	_, found, err := v.roots.get(s, key)
-	return found, err
+// Keys is View.Keys for the snapshot of the preview, which may lack the index of groups.
+func (p *Preview) Keys(visit func(key []byte, rec mirror.Record) error) error {
+	v := p.composer.view
+	if v.group != nil {
+		return v.group.previewKeys(p, visit)
+	}
+	return v.Keys(p.snapshot, visit)
 }
+
+// Exists reports whether Keys would visit the key. The view's where may still exclude its document.
+func (v *View) Exists(s *mirror.Snapshot, key []byte) (bool, error) { return v.roots.exists(s, key) }
 
 // Estimate returns about how many keys Keys would visit.
 func (v *View) Estimate(s *mirror.Snapshot) (int64, error) { return v.roots.estimate(s) }
@@ -50,6 +58,12 @@ func (v *View) IsRoot(oid uint32) bool { return v.rootOIDs[oid] }
 // Root returns the definition of the root table that the view was compiled against. For a view of groups it returns the
 // grouped table, and for a union the table of the first branch. Use Keys, Exists and Estimate to find documents.
 func (v *View) Root() *row.Schema { return v.roots.tables()[0] }
+
+// ByKey reports whether the id of a document is the primary key of a row of Root. It is not in unions and groups.
+func (v *View) ByKey() bool {
+	_, ok := v.roots.(*tableRoots)
+	return ok
+}
 
 // ID returns the document id for an encoded root key: the text of the key column, or, when there are several, their
 // texts joined with ":", in which ":" and "%" are percent-escaped. In a union, the name of the branch and ":" come first.
@@ -82,6 +96,11 @@ func (t *tableRoots) get(s *mirror.Snapshot, key []byte) (mirror.Record, bool, e
 		return rec, false, fmt.Errorf("read %s %s: %w", t.schema.QualifiedName(), t.id(key), err)
 	}
 	return rec, found, nil
+}
+
+func (t *tableRoots) exists(s *mirror.Snapshot, key []byte) (bool, error) {
+	_, found, err := t.get(s, key)
+	return found, err
 }
 
 func (t *tableRoots) estimate(s *mirror.Snapshot) (int64, error) {

@@ -9,8 +9,9 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// ByRow reports whether each document is made of one row of the root table alone, because the view has no joins.
-func (v *View) ByRow() bool { return len(v.objects) == 1 }
+// ByRow reports whether each document is made of one row of a root table alone, because the view has no joins. It is
+// false for a union in which two branches have the same table.
+func (v *View) ByRow() bool { return v.byRow }
 
 // Rows calls emit for every document of a view ByRow that ev may change. It passes the encoded key, and the row that
 // the document is made of after ev; nil if there is no such row any more. Both are valid only during the call. Rows
@@ -20,6 +21,9 @@ func (v *View) ByRow() bool { return len(v.objects) == 1 }
 // happens after a TRUNCATE, if a value that the view uses is unknown or erased, and if no document can be made of the
 // row's version of the table. Rows is safe for concurrent use.
 func (v *View) Rows(ev *event.Event, emit func(rootKey []byte, after row.Row) error) (told bool, err error) {
+	if v.union != nil {
+		return v.union.rows(ev, emit)
+	}
 	o := v.root
 	if ev.Schema == nil || ev.Schema.OID != o.schema.OID {
 		return true, nil
@@ -77,6 +81,11 @@ func (c *Composer) ComposeRow(s *mirror.Snapshot, rootKey []byte, rec mirror.Rec
 		defer c.end()
 	}
 	doc := c.newDocument(rootKey)
+	defer c.leave(c.view)
+	rootKey, ok := c.enter(rootKey)
+	if !ok {
+		return doc, nil
+	}
 	if c.reads != nil {
 		c.reads.add(c.view.root, rootKey)
 	}

@@ -18,7 +18,8 @@ type View struct {
 	source   string
 	roots    roots
 	rootOIDs map[uint32]bool
-	root     *object
+	root     *object   // nil in a union
+	group    *group    // nil unless the view has group_by
 	objects  []*object // the root and every joined table, link tables included, parents first
 	byTable  map[uint32][]*object
 	tables   []uint32
@@ -33,6 +34,14 @@ type View struct {
 	outline  []Line
 	def      *Definition
 	warnings Problems
+	schemas  []*row.Schema
+	byRow    bool
+	filtered bool
+
+	// A union composes nothing itself. Its objects are those of all branches, and its lookups only have their types.
+	union    *union // nil for any other view
+	branches []*branch
+	tenants  bool // the branches are the schemas that a pattern has matched
 }
 
 // Warnings returns the expressions that compile, but may not do what was meant.
@@ -49,7 +58,7 @@ func (v *View) Hash() string { return v.hash }
 func (v *View) Source() string { return v.source }
 
 // Filtered reports whether the definition has a where, so that not every row of the root table has a document.
-func (v *View) Filtered() bool { return v.where != nil }
+func (v *View) Filtered() bool { return v.filtered }
 
 // Tables lists the OIDs of the tables that the view depends on, each once, in ascending order.
 func (v *View) Tables() []uint32 { return v.tables }
@@ -98,7 +107,7 @@ type CacheOptions struct {
 // LookupsByText returns the same view with lookups that compare the texts of all values. Older versions, which have
 // only this form, have built generations with it. It returns nil if the view has no other form.
 func (v *View) LookupsByText() *View {
-	if v.cache == nil || !slices.ContainsFunc(v.cache.Lookups, Lookup.hasForms) {
+	if v.cache == nil || !v.ByKey() || !slices.ContainsFunc(v.cache.Lookups, Lookup.hasForms) {
 		return nil
 	}
 	cache, other := *v.cache, *v
@@ -112,7 +121,7 @@ func (v *View) LookupsByText() *View {
 
 // Document is one composed document. Its memory belongs to the Composer until Reset.
 type Document struct {
-	Key  []byte // encoding of the root's primary key (row.Schema.AppendKey)
+	Key  []byte // see View.Keys; for a table, its primary key (row.Schema.AppendKey)
 	ID   string // see View.ID
 	Body []byte // JSON, one line; nil when the document does not exist: its root row is gone or where excludes it
 	// Lookups has the value of each declared lookup; "" when it is null, or when Body is nil.

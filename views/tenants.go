@@ -1,0 +1,145 @@
+package views
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/tablename"
+)
+
+// tenants compiles one branch for each schema of a view with schemas.
+func (c *compiler) tenants(v *View) {
+	reported := map[Problem]bool{}
+	// A mistake in the definition would be reported for each schema.
+	isNew := func(p Problem, schema string) bool {
+		p.Text = strings.ReplaceAll(p.Text, schema+".", "")
+		known := reported[p]
+		reported[p] = true
+		return !known
+	}
+	for _, schema := range c.tenantSchemas(v) {
+		def := *c.def
+		def.schemas, def.postgres = nil, nil
+		if name := c.def.schemas.field; name.text != "" {
+			constant := &fieldDef{name: name, kind: exprField, as: "keyword", expr: &exprDef{strconv.Quote(schema), name.line}}
+			def.fields = append([]*fieldDef{constant}, def.fields...)
+		}
+		problems, warnings := c.branch(v, &def, branchScope{name: schema, schema: schema, lacks: func(string) bool { return false }})
+		for _, p := range problems {
+			if isNew(p, schema) {
+				*c.problems = append(*c.problems, p)
+			}
+		}
+		for _, p := range warnings {
+			if isNew(p, schema) {
+				v.warnings = append(v.warnings, p)
+			}
+		}
+		if c.ctx.Err() != nil {
+			return
+		}
+	}
+}
+
+// tenantSchemas returns the schemas that match the pattern and have the root table, sorted. For a stored definition it
+// returns the stored ones.
+func (c *compiler) tenantSchemas(v *View) []string {
+	like, from := c.def.schemas.like, c.def.from
+	if like.text == "" || from.text == "" {
+		return nil
+	}
+	if strings.Contains(from.text, ".") {
+		c.failf(from.line, "from %q names a schema, so all tenants would have the same rows; write the table's name alone", from.text)
+		return nil
+	}
+	if c.def.expanded != nil {
+		return c.def.expanded
+	}
+	hasRoot := map[string]bool{}
+	for _, s := range c.catalog {
+		if tablename.MatchSchema(like.text, s.Namespace) {
+			hasRoot[s.Namespace] = hasRoot[s.Namespace] || s.Name == from.text
+		}
+	}
+	var found, others []string
+	for _, schema := range slices.Sorted(maps.Keys(hasRoot)) {
+		if hasRoot[schema] {
+			found = append(found, schema)
+		} else {
+			others = append(others, schema)
+		}
+	}
+	switch {
+	case len(hasRoot) == 0:
+		c.failf(like.line, "no captured table is in a schema like %q; add %q to source.tables%s", like.text, like.text+".*", likeHint(like.text))
+	case len(found) == 0:
+		c.table(word{others[0] + "." + from.text, from.line}) // reports it, with the name that may have been meant
+	case len(found) > branchesMax:
+		c.failf(like.line, "%d schemas are like %q, and a view may have up to %d; divide them among several views", len(found), like.text, branchesMax)
+		return nil
+	case len(others) > 0:
+		text := fmt.Sprintf("the view leaves out schemas like %q that have no captured table %s: %s", like.text, from.text, someOf(others))
+		v.warnings = append(v.warnings, Problem{File: c.def.File, Line: like.line, Text: text})
+	}
+	return found
+}
+
+// likeHint returns a hint for a pattern that is written as in SQL, or "".
+func likeHint(pattern string) string {
+	if strings.Contains(pattern, "%") {
+		return "; in a pattern, * stands for any text, and % only for itself"
+	}
+	return ""
+}
+
+// someOf lists the first few names, and counts the others.
+func someOf(names []string) string {
+	const shown = 5
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+}
+
+// expandedComment begins the last line of the stored text of a view with schemas. Their quoted names follow.
+const expandedComment = "\n# schemas: "
+
+// Stored returns the text that a generation stores, and that ParseStored reads. It is Source, followed for a view with
+// schemas by a comment that lists them. So the generation keeps its tenants when the pattern matches others.
+func (v *View) Stored() string {
+	if v.source == "" || !v.tenants {
+		return v.source
+	}
+	quoted := make([]string, len(v.branches))
+	for i, b := range v.branches {
+		quoted[i] = strconv.QuoteToASCII(b.name)
+	}
+	return strings.TrimSuffix(v.source, "\n") + expandedComment + strings.Join(quoted, " ") + "\n"
+}
+
+// ParseStored is like Parse, for a text that View.Stored has returned in this or an earlier release.
+func ParseStored(file, stored string) ([]*Definition, error) {
+	source, list, expanded := strings.Cut(stored, expandedComment)
+	if !expanded {
+		return Parse(file, []byte(RepairSource(stored)))
+	}
+	defs, err := Parse(file, []byte(source+"\n"))
+	if err != nil {
+		return defs, err
+	}
+	if len(defs) != 1 || defs[0].schemas == nil {
+		return nil, fmt.Errorf("%s: it lists schemas, but is not one view with schemas", file)
+	}
+	for list = strings.TrimSpace(list); list != ""; {
+		quoted, err := strconv.QuotedPrefix(list)
+		if err != nil {
+			return nil, fmt.Errorf("%s: list of schemas: %w", file, err)
+		}
+		name, _ := strconv.Unquote(quoted) // QuotedPrefix has checked it
+		defs[0].expanded, list = append(defs[0].expanded, name), strings.TrimSpace(list[len(quoted):])
+	}
+	return defs, nil
+}
