@@ -54,7 +54,7 @@ func (d *definitions) placements(v *views.View) (all []placement) {
 // compileStored compiles the definition that a generation has stored, with the present tables. The lookups are those of
 // the generation.
 func (d *definitions) compileStored(built projectors.Info) (*views.View, error) {
-	defs, err := views.Parse(storedFile, []byte(views.RepairSource(built.Definition)))
+	defs, err := views.ParseStored(storedFile, built.Definition)
 	if err != nil {
 		return nil, err
 	}
