@@ -77,7 +77,7 @@ func Describe(v *views.View, sink string) Projector {
 		}
 	}
 	for _, ix := range v.Indexes() {
-		p.Indexes = append(p.Indexes, Index{OID: ix.OID, Columns: ix.Columns})
+		p.Indexes = append(p.Indexes, Index{OID: ix.OID, Columns: ix.Terms()})
 	}
 	return p
 }

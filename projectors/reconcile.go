@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
 )
 
 // composeAll writes the document of every root row of the snapshot, once in a round. A TRUNCATE needs this, because no
@@ -19,8 +20,32 @@ func (r *round) composeAll() error {
 	return err
 }
 
-// removeOrphans deletes all documents without a root row in the snapshot. No ids are kept in memory.
+// reconcileBranches reconciles those branches of a union that use a table, once in a round. The other branches still
+// need the remaining events.
+func (r *round) reconcileBranches(ctx context.Context, table *row.Schema) error {
+	view := r.f.def.View
+	if !r.composed && !r.composedUsing[table.OID] {
+		if r.composedUsing == nil {
+			r.composedUsing = map[uint32]bool{}
+		}
+		r.composedUsing[table.OID] = true
+		r.f.set.log.Info("reconciling the branches of a table", "table", table.QualifiedName(), "generation", r.f.info.Number, "offset", r.end.Offset)
+		if err := view.KeysUsing(r.snapshot, table.OID, r.f.pool.addRoot); err != nil {
+			return fmt.Errorf("scan view %s: %w", view.Name(), err)
+		}
+	}
+	if !view.IsRoot(table.OID) {
+		return nil
+	}
+	return r.removeOrphans(ctx)
+}
+
+// removeOrphans deletes all documents without a root row in the snapshot, once in a round. No ids are kept in memory.
 func (r *round) removeOrphans(ctx context.Context) error {
+	if r.listed {
+		return nil
+	}
+	r.listed = true
 	var own error // error that is not from the sink, and must not be repeated here
 	err := r.f.set.repeat(ctx, "visit document ids", func() error {
 		err := r.f.generation.IDs(ctx, func(id string) error {

@@ -32,6 +32,8 @@ type round struct {
 	seen           keySet           // keys of the documents that were handed to the pool
 	joins          keySet           // joins that were followed to their documents
 	composed       bool             // the documents of all root rows were handed to the pool
+	composedUsing  map[uint32]bool  // by table: those of the branches of a union that use it were
+	listed         bool             // the documents without a root row were handed to the pool
 	reconciled     bool             // all documents were reconciled with the snapshot; the remaining events are skipped
 	since          int              // events since the last checkpoint within the round
 	oldest         time.Time        // append time of the first batch that is not applied; zero if the generation is not live
@@ -266,6 +268,9 @@ func (r *round) event(ctx context.Context, ev *event.Event) error {
 	all, err := r.f.def.View.Affected(r.snapshot, ev, r.joins.add, r.emit)
 	if err != nil || !all {
 		return err
+	}
+	if !r.f.def.View.UsedByAll(ev.Schema.OID) {
+		return r.reconcileBranches(ctx, ev.Schema)
 	}
 	// Only a change of the root table leaves documents without a root row. Listing a sink's ids to find them is slow.
 	if err := r.composeAll(); err != nil || !root {

@@ -263,7 +263,7 @@ func (s *source) documents(v *views.View) map[string]string {
 	check(s.t, err)
 	defer snapshot.Close()
 	composer, found := v.Composer(), map[string]string{}
-	err = snapshot.Scan(v.Root().OID, nil, func(key []byte, _ mirror.Record) error {
+	err = v.Keys(snapshot, func(key []byte, _ mirror.Record) error {
 		d, err := composer.Compose(snapshot, key)
 		if err != nil {
 			return err

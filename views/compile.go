@@ -1,7 +1,6 @@
 package views
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -294,16 +293,12 @@ func indexesOf(objects []*object) []mirror.Index {
 		if o.parent == nil {
 			continue
 		}
-		for _, a := range []*access{&o.down, &o.up} {
+		for _, a := range o.accesses() {
 			if a.kind == byIndex {
 				list = append(list, a.index)
 			}
 		}
 	}
-	slices.SortFunc(list, func(a, b mirror.Index) int {
-		return cmp.Or(cmp.Compare(a.OID, b.OID), slices.Compare(a.Columns, b.Columns))
-	})
-	return slices.CompactFunc(list, func(a, b mirror.Index) bool {
-		return a.OID == b.OID && slices.Equal(a.Columns, b.Columns)
-	})
+	slices.SortFunc(list, mirror.Index.Compare)
+	return slices.CompactFunc(list, mirror.Index.Equal)
 }

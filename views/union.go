@@ -53,8 +53,13 @@ func (u *union) split(key []byte) (*branch, []byte) {
 }
 
 func (u *union) scan(s *mirror.Snapshot, visit func([]byte, mirror.Record) error) error {
+	return scanBranches(u.branches, s, visit)
+}
+
+// scanBranches visits the roots of some branches, with the keys that they have in the union.
+func scanBranches(branches []*branch, s *mirror.Snapshot, visit func([]byte, mirror.Record) error) error {
 	var key []byte
-	for _, b := range u.branches {
+	for _, b := range branches {
 		stopped := false
 		err := b.view.roots.scan(s, func(own []byte, rec mirror.Record) error {
 			key = append(append(key[:0], b.prefix...), own...)
@@ -131,6 +136,20 @@ func branchNames(branches []*branch) []string {
 // Branches returns the names of the branches of a union, or the schemas that a view with schemas was compiled for. It
 // returns nil for any other view.
 func (v *View) Branches() []string { return branchNames(v.branches) }
+
+// UsedByAll reports whether any document may be made of rows of one of the view's tables. It is false if only some
+// branches of a union use the table.
+func (v *View) UsedByAll(oid uint32) bool {
+	return v.union == nil || len(v.union.byTable[oid]) == len(v.branches)
+}
+
+// KeysUsing is like Keys, but leaves out the branches of a union that do not use a table.
+func (v *View) KeysUsing(s *mirror.Snapshot, oid uint32, visit func(key []byte, rec mirror.Record) error) error {
+	if v.union == nil {
+		return v.Keys(s, visit)
+	}
+	return scanBranches(v.union.byTable[oid], s, visit)
+}
 
 // affected is View.Affected for a union.
 func (u *union) affected(s *mirror.Snapshot, ev *event.Event, first func([]byte) bool, emit func([]byte) error) (all bool, err error) {

@@ -227,8 +227,7 @@ func (x *indexes) add(list ...*views.View) {
 	defer x.mu.Unlock()
 	for _, v := range list {
 		for _, ix := range v.Indexes() {
-			same := func(other mirror.Index) bool { return other.OID == ix.OID && slices.Equal(other.Columns, ix.Columns) }
-			if !slices.ContainsFunc(x.wanted, same) {
+			if !slices.ContainsFunc(x.wanted, ix.Equal) {
 				x.wanted, x.missing = append(x.wanted, ix), true
 			}
 		}
