@@ -237,6 +237,10 @@ func (c *compiler) column(o *object, w word) int {
 }
 
 func (c *compiler) noColumn(o *object, w word) {
+	if o.group != nil {
+		c.failf(w.line, "column %s", o.group.notAKey(w.text))
+		return
+	}
 	if why := unsent(o.schema, w.text); why != "" {
 		c.failf(w.line, "column %q of %s %s", w.text, o.schema.QualifiedName(), why)
 		return
