@@ -50,6 +50,7 @@ func (f *follower) verify(ctx context.Context) error {
 	began := time.Now()
 	v := &verification{f: f, generation: generation, snapshot: snapshot, composer: f.def.View.Composer()}
 	v.composer.SetContext(ctx)
+	v.composer.IgnoreSummaries() // so they are verified, too
 	if err := v.run(ctx); err != nil {
 		return err
 	}
