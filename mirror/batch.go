@@ -137,7 +137,7 @@ func (b *Batch) insert(s *stage, p *plan, ev *event.Event) error {
 		return fmt.Errorf("%w: the new row's key is null", ErrNoKey)
 	}
 	rec := stored{lsn: ev.Transaction.CommitLSN, schema: p.schema.ID, row: ev.After}
-	if s.load == nil && len(s.t.indexes) == 0 && !tracksKeys(ev.Schema) {
+	if s.load == nil && len(s.t.indexes) == 0 && !tracksKeys(ev.Schema) && !s.t.isSummarized(key) {
 		return s.put(p, key, stored{}, false, rec) // nothing to clean up, should there be a row
 	}
 	old, found, err := s.get(key)

@@ -32,6 +32,11 @@ type Config struct {
 	// Erasable makes Pebble remove files as soon as they are not needed, so that Purge knows when something is gone
 	// from the disk. Logs are then not reused, so a new one is created now and then. Default false.
 	Erasable bool
+	// SummaryFrom is the number of rows from which the scan of a group requests a summary. If it is negative, no scan
+	// does. Default 1,001.
+	SummaryFrom int
+	// SummaryChunk is the number of rows that are added to a new summary while batches of its table wait. Default 1,024.
+	SummaryChunk int
 
 	fs vfs.FS // the disk, unless a test brings its own
 
@@ -47,6 +52,12 @@ func (c Config) withDefaults() Config {
 	}
 	if c.MemTableSize == 0 {
 		c.MemTableSize = min(max(c.CacheSize/6, 4<<20), 32<<20)
+	}
+	if c.SummaryFrom == 0 {
+		c.SummaryFrom = summaryFrom
+	}
+	if c.SummaryChunk <= 0 {
+		c.SummaryChunk = summaryChunk
 	}
 	if c.fs == nil {
 		c.fs = vfs.Default

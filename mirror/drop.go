@@ -36,10 +36,10 @@ func (m *Mirror) Tables() []TableInfo {
 	return infos
 }
 
-// DropTable deletes a table at once and durably: its rows, index entries, tombstones and the state of its load. The
-// mirror then knows nothing of the table, and a later change or StartLoad begins it again. Everything that was
-// committed before is durable then, too. So a journal that is read again after a crash is read from behind it, and no
-// earlier change comes back.
+// DropTable deletes a table at once and durably: its rows, index entries, summaries, tombstones and the state of its
+// load. The mirror then knows nothing of the table, and a later change or StartLoad begins it again. Everything that
+// was committed before is durable then, too. So a journal that is read again after a crash is read from behind it, and
+// no earlier change comes back.
 //
 // DropTable waits for the current batch. The caller must make sure that no load of the table is running. Snapshots
 // taken before keep their rows, and declared indexes of the table stay declared.
@@ -66,6 +66,9 @@ func (m *Mirror) dropTable(t *table) error {
 		id    uint32
 	}
 	spaces := []keyspace{{spaceRow, t.oid}, {spaceTombstone, t.oid}, {spaceUnfilled, t.oid}}
+	if len(t.summaries) > 0 {
+		spaces = append(spaces, keyspace{spaceSummary, t.oid})
+	}
 	for _, ix := range m.declared.Load().Indexes { // also those that a crash left half filled
 		if ix.OID == t.oid {
 			spaces = append(spaces, keyspace{spaceIndex, ix.ID})
@@ -97,6 +100,7 @@ func (m *Mirror) dropTable(t *table) error {
 // forget resets what is kept in memory of the table, as if nothing were known of it. The caller holds writer and mu.
 func (t *table) forget() {
 	t.shown.Store(nil)
+	t.setSummaries(nil)
 	t.state, t.rows, t.load, t.current = tableState{}, 0, newLoading(), nil
 	clear(t.plans)
 	clear(t.mappings)

@@ -12,6 +12,7 @@ import (
 //
 //	r ┆ table ┆ key                 → LSN ┆ schema ┆ row       a row (record.go)
 //	i ┆ index ┆ values ┆ key        → nothing                  an index entry (index.go)
+//	s ┆ table ┆ spec ┆ group ┆ …    → see summaryhead.go       a summary, until the next Open
 //	d ┆ table ┆ key                 → LSN                      a tombstone, while the table is loading
 //	u ┆ table ┆ key                 → lineage                  a row with unchanged values, while loading (lineage.go)
 //	c ┆ table                       → int64                    the number of rows
@@ -24,6 +25,7 @@ type space byte
 const (
 	spaceRow       space = 'r'
 	spaceIndex     space = 'i'
+	spaceSummary   space = 's'
 	spaceTombstone space = 'd'
 	spaceUnfilled  space = 'u'
 	spaceCount     space = 'c'

@@ -44,6 +44,8 @@ type Mirror struct {
 	pos     position      // read with either held
 	changed chan struct{} // closed when the progress changes; guarded as pos is
 
+	summaries summaries
+
 	damage *damage
 
 	forsook atomic.Uint64 // tables
@@ -68,6 +70,7 @@ func Open(cfg Config, schemas Schemas, log *slog.Logger) (*Mirror, error) {
 		cfg: cfg, schemas: schemas, log: log, db: db, lock: lock, damage: damage,
 		tables: map[uint32]*table{}, changed: make(chan struct{}), ensuring: make(chan struct{}, 1),
 	}
+	m.summaries.queue.added = make(chan struct{}, 1)
 	if err := m.restore(); err != nil {
 		return nil, errors.Join(fmt.Errorf("open mirror %s: %w", cfg.Dir, damagedAtOpen(err)), db.Close(), lock.Close())
 	}
@@ -96,6 +99,9 @@ func (m *Mirror) restore() error {
 		return err
 	}
 	if err := m.restoreIndexes(); err != nil {
+		return err
+	}
+	if err := m.dropStoredSummaries(); err != nil {
 		return err
 	}
 	m.durable.Store(uint64(m.pos.offset)) // Pebble has written what it replayed to tables, synced

@@ -12,14 +12,15 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // Purge removes deleted rows, and the old versions of overwritten ones, from the disk. It covers everything in these
 // tables that was committed before the call, and all tables and indexes that were dropped. It rewrites their files while
 // batches and readers continue, and waits for snapshots that were taken before. The mirror must be Erasable.
 //
-// Pebble's manifest keeps the first and the last key of each deleted file, and so a few values of indexed columns, until
-// the mirror is opened again.
+// Pebble's manifest keeps the first and the last key of each deleted file, and so a few values of indexed or summarized
+// columns, until the mirror is opened again.
 func (m *Mirror) Purge(ctx context.Context, oids ...uint32) error {
 	var otherTables, otherIndexes []uint32
 	for _, t := range m.Tables() {
@@ -33,6 +34,9 @@ func (m *Mirror) Purge(ctx context.Context, oids ...uint32) error {
 		}
 	}
 	ranges := slices.Concat(rangesExcept(spaceRow, otherTables), rangesExcept(spaceUnfilled, otherTables), rangesExcept(spaceIndex, otherIndexes))
+	if !sabotage.Off(sabotage.SummaryPurge) {
+		ranges = append(ranges, rangesExcept(spaceSummary, otherTables)...)
+	}
 	if err := disk.Purge(ctx, m.db, m.cfg.fs, m.cfg.Dir, ranges...); err != nil {
 		return fmt.Errorf("mirror: %w", err)
 	}

@@ -23,8 +23,8 @@ const (
 
 // Rewrite replaces the rows of a table by others with the same keys. change gets some rows at a time, and replaces them
 // in the slice. Use Rewrite only on a copy that nothing else uses, to store its rows in another form. It drops the
-// table's indexes, because their entries are those of the old rows; EnsureIndexes builds them again. Purge removes the
-// old rows from the disk.
+// table's indexes and summaries, because they are those of the old rows; EnsureIndexes builds the indexes again. Purge
+// removes the old rows from the disk.
 func (m *Mirror) Rewrite(ctx context.Context, oid uint32, change func([]Entry) error) (err error) {
 	defer func() {
 		if err != nil {
@@ -42,6 +42,9 @@ func (m *Mirror) Rewrite(ctx context.Context, oid uint32, change func([]Entry) e
 	}
 	m.writer.Lock()
 	defer m.writer.Unlock()
+	if err := m.dropSummaries(oid); err != nil {
+		return err
+	}
 	lower, upper := bounds(spaceRow, oid)
 	it, err := m.db.NewIterWithContext(ctx, &pebble.IterOptions{LowerBound: lower, UpperBound: upper})
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -29,6 +30,7 @@ type stage struct {
 	it    *pebble.Iterator // for more than a few of them
 
 	displaced map[string][]displaced // by key
+	summaries stagedSummaries
 
 	cleared bool // rows in the database are hidden: the table was truncated
 	total   int64
@@ -52,8 +54,11 @@ func (s *stage) begin(kv *pebble.Batch, a *arena) {
 	}
 }
 
-// seal writes the row count and the state of the table into the batch, if they have changed.
+// seal writes the summaries, the row count and the state of the table into the batch, if they have changed.
 func (s *stage) seal() error {
+	if err := s.sealSummaries(); err != nil {
+		return fmt.Errorf("summaries of %s: %w", s.t.state.Name, err)
+	}
 	if s.total != s.t.rows {
 		v := binary.BigEndian.AppendUint64(nil, uint64(s.total))
 		if err := s.kv.Set(spaceKey(spaceCount, s.t.oid, nil), v, nil); err != nil {
@@ -76,6 +81,7 @@ func (s *stage) end(committed bool) {
 	if committed {
 		s.t.rows = s.total
 	}
+	s.endSummaries(committed)
 	switch {
 	case s.state == nil:
 	case committed:
@@ -200,6 +206,10 @@ func (s *stage) put(p *plan, k []byte, old stored, found bool, rec stored) error
 	}
 	if !found {
 		s.total++
+		old = stored{}
+	}
+	if err := s.summarize(k, old, rec); err != nil {
+		return err
 	}
 	return s.reindex(p, k, old, found, rec)
 }
@@ -213,6 +223,9 @@ func (s *stage) remove(k []byte, old stored) error {
 	}
 	s.remember(k, stagedRow{})
 	s.total--
+	if err := s.summarize(k, old, stored{}); err != nil {
+		return err
+	}
 	return s.unindex(k, old)
 }
 
@@ -225,7 +238,7 @@ func (s *stage) remember(k []byte, r stagedRow) {
 	s.rows = append(s.rows, r)
 }
 
-// clear stages the removal of all rows and index entries.
+// clear stages the removal of all rows, index entries and summaries.
 func (s *stage) clear() error {
 	lower, upper := bounds(spaceRow, s.t.oid)
 	if err := s.kv.DeleteRange(lower, upper, nil); err != nil {
@@ -240,7 +253,10 @@ func (s *stage) clear() error {
 	s.at, s.rows, s.displaced = map[string]int32{}, nil, nil
 	s.cleared = true
 	s.total = 0
-	return nil
+	if sabotage.Off(sabotage.SummaryClear) {
+		return nil
+	}
+	return s.dropSummaries()
 }
 
 // newer reports whether the stored row is newer than a change committed at lsn. That is only possible while the table

@@ -21,15 +21,16 @@ type table struct {
 	complete atomic.Bool // loaded; written under the mirror's writer lock and mu
 	shown    atomic.Pointer[LoadState]
 
-	mu       sync.Mutex // guards all that follows, and the table's rows; a batch holds it from its first change on
-	state    tableState
-	rows     int64
-	indexes  []*index
-	current  *plan // the plan asked for last
-	plans    map[uint32]*plan
-	mappings map[[2]uint32]mapping
-	stage    stage
-	load     *loading // nil when the table is complete
+	mu        sync.Mutex // guards all that follows, and the table's rows; a batch holds it from its first change on
+	state     tableState
+	rows      int64
+	indexes   []*index
+	summaries []*summarySet // only while the table is complete or forsaken
+	current   *plan         // the plan asked for last
+	plans     map[uint32]*plan
+	mappings  map[[2]uint32]mapping
+	stage     stage
+	load      *loading // nil when the table is complete
 }
 
 // tableState is what is stored of a table besides its rows.

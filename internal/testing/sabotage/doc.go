@@ -33,8 +33,23 @@ const (
 	Lease           Safeguard = "process-lease"            // a call that was taken and has no result is made again
 	DecideFirst     Safeguard = "decide-before-checkpoint" // the checkpoint of a process covers only stored decisions
 	PendingTogether Safeguard = "pending-with-events"      // timers and calls are stored in the transaction of their events
+
+	SummarySubtract Safeguard = "summary-subtract" // the old version of a row is subtracted from its summary
+	SummaryCovered  Safeguard = "summary-covered"  // batches leave the rows that a filling has not reached to it
+	SummaryFilled   Safeguard = "summary-filled"   // a summary is read only in snapshots in which it is filled
+	SummaryFailed   Safeguard = "summary-failed"   // a group with failed rows is scanned
+	SummaryStaged   Safeguard = "summary-staged"   // the first rows of a summary include those of the same batch
+	SummaryClear    Safeguard = "summary-clear"    // TRUNCATE and a new load delete a table's summaries
+	SummaryOpen     Safeguard = "summary-open"     // the summaries of an earlier process are deleted
+	SummaryPast     Safeguard = "summary-past"     // earlier states are not read from summaries
+	SummaryPurge    Safeguard = "summary-purge"    // an erasure rewrites the files of summaries
 )
 
+// OfSummaries has the safeguards of the mirror's summaries. Tests of package mirror turn them off; those of the whole
+// program turn off the others.
+var OfSummaries = []Safeguard{SummarySubtract, SummaryCovered, SummaryFilled, SummaryFailed, SummaryStaged, SummaryClear,
+	SummaryOpen, SummaryPast, SummaryPurge}
+
 // All has all safeguards.
-var All = []Safeguard{AppendFirst, SlotAhead, Resume, CommitOrder, IdleDurable, Keepalives, Fill, UnknownValue, BeforeImage,
-	LoadOrder, WriteFirst, Versions, Park, Heard, Lease, DecideFirst, PendingTogether}
+var All = append([]Safeguard{AppendFirst, SlotAhead, Resume, CommitOrder, IdleDurable, Keepalives, Fill, UnknownValue, BeforeImage,
+	LoadOrder, WriteFirst, Versions, Park, Heard, Lease, DecideFirst, PendingTogether}, OfSummaries...)
