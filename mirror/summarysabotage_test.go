@@ -1,0 +1,40 @@
+package mirror
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+)
+
+// TestSafeguardsOfSummaries checks for each safeguard that a test fails without it.
+func TestSafeguardsOfSummaries(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compiles the tests again")
+	}
+	tests := map[sabotage.Safeguard]string{
+		sabotage.SummarySubtract: "TestSummariesFollowRandomChanges",
+		sabotage.SummaryCovered:  "TestSummariesFollowRandomChanges",
+		sabotage.SummaryFilled:   "TestSummariesFollowRandomChanges",
+		sabotage.SummaryStaged:   "TestSummariesFollowRandomChanges",
+		sabotage.SummaryFailed:   "TestSummaryWithFailedRowsIsNotRead",
+		sabotage.SummaryClear:    "TestSummariesAreDeleted",
+		sabotage.SummaryOpen:     "TestSummariesAreDeleted",
+		sabotage.SummaryPast:     "TestSummaryIsNotReadInThePast",
+		sabotage.SummaryPurge:    "TestSummariesLeaveNothingInASealedCopy",
+	}
+	binary := filepath.Join(t.TempDir(), "mirror.test")
+	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "sabotage", "-o", binary).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for _, off := range sabotage.OfSummaries {
+		cmd := exec.CommandContext(t.Context(), binary, "-test.failfast", "-test.run", "^"+tests[off]+"$")
+		cmd.Env = append(os.Environ(), sabotage.Variable+"="+string(off))
+		if out, err := cmd.CombinedOutput(); err == nil || !bytes.Contains(out, []byte("--- FAIL: "+tests[off])) {
+			t.Errorf("without %s, test %q does not fail: %v\n%s", off, tests[off], err, out)
+		}
+	}
+}
