@@ -29,6 +29,10 @@ const (
 	Versions     Safeguard = "versions"                  // a sink refuses versions that are older than the stored one
 	Park         Safeguard = "park"                      // permanently refused documents become dead letters
 
+	ReadLive     Safeguard = "read-live-definition" // a read composes only with the definition of the live generation
+	ReadUnpaused Safeguard = "read-unpaused"        // a read does not compose a paused view
+	ReadLoaded   Safeguard = "read-loaded"          // a read does not compose from a table that is or was loaded again
+
 	Heard           Safeguard = "process-heard"            // an instance also records the inputs that change nothing
 	Lease           Safeguard = "process-lease"            // a call that was taken and has no result is made again
 	DecideFirst     Safeguard = "decide-before-checkpoint" // the checkpoint of a process covers only stored decisions
@@ -52,4 +56,5 @@ var OfSummaries = []Safeguard{SummarySubtract, SummaryCovered, SummaryFilled, Su
 
 // All has all safeguards.
 var All = append([]Safeguard{AppendFirst, SlotAhead, Resume, CommitOrder, IdleDurable, Keepalives, Fill, UnknownValue, BeforeImage,
-	LoadOrder, WriteFirst, Versions, Park, Heard, Lease, DecideFirst, PendingTogether}, OfSummaries...)
+	LoadOrder, WriteFirst, Versions, Park, ReadLive, ReadUnpaused, ReadLoaded, Heard, Lease, DecideFirst, PendingTogether},
+	OfSummaries...)
