@@ -81,12 +81,14 @@ func (m *Mirror) startLoad(t *table, schema *row.Schema, ranges []LoadRange) err
 	if err := s.seal(); err != nil {
 		return err
 	}
+	// A reader that does not find the rows must also find that the table is not loaded.
+	complete := t.complete.Swap(false)
 	if err := m.db.Apply(kv, pebble.Sync); err != nil {
+		t.complete.Store(complete)
 		return err
 	}
 	committed = true
 	t.load = load
-	t.complete.Store(false)
 	t.current = nil
 	return nil
 }
