@@ -28,7 +28,7 @@ type kind struct {
 // kinds returns all kinds, in the order in which they are opened.
 func kinds() []kind {
 	return []kind{
-		alertKind(), archiveKind(), pastKind(), auditKind(), erasureKind(),
+		alertKind(), archiveKind(), pastKind(), auditKind(), erasureKind(), summaryKind(),
 		consumerKind(), foldKind(), processKind(), consoleKind(), telemetryKind(),
 	}
 }

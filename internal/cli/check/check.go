@@ -70,6 +70,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 			add("projectors", engine.CheckOverrides(cfg, compiled))
 			problems = append(problems, checkIndexed(cfg, compiled)...)
 			problems = append(problems, viewWarnings(compiled)...)
+			notes = append(notes, scanNotes(compiled)...)
 			problems = append(problems, checkSearch(ctx, cfg, compiled)...)
 			problems = append(problems, checkOwners(ctx, cfg, compiled)...)
 		}
