@@ -177,6 +177,9 @@ func (s *Snapshot) Summary(spec *SummarySpec, group []byte) (*Summary, error) {
 	if !h.filled && !sabotage.Off(sabotage.SummaryFilled) || h.failed > 0 && !sabotage.Off(sabotage.SummaryFailed) {
 		return nil, nil
 	}
+	if overflows, err := s.overflows(set); overflows || err != nil {
+		return nil, err
+	}
 	s.m.summaries.reads.Add(1)
 	sum := &Summary{Accepted: h.accepted, Totals: h.totals, Distinct: h.distinct, First: make([][][]byte, len(h.orders)), prefix: prefix, head: h}
 	for i, o := range h.orders {
@@ -185,6 +188,20 @@ func (s *Snapshot) Summary(spec *SummarySpec, group []byte) (*Summary, error) {
 		}
 	}
 	return sum, nil
+}
+
+// overflows reports whether the index of a set has a row with too many values. No summary covers such a row, and it may
+// belong to any group.
+func (s *Snapshot) overflows(set *summarySet) (found bool, err error) {
+	if !set.spec.Group.Several() {
+		return false, nil
+	}
+	lower := spaceKey(spaceIndex, set.index, []byte(overflow))
+	err = s.visit(set.spec.Group.OID, lower, appendAfter(nil, lower), func(_, _ []byte) error {
+		found = true
+		return ErrStop
+	})
+	return found, err
 }
 
 // SummaryKeys returns the keys of all rows in one order of a summary of this snapshot. Use it only if they are few.

@@ -15,6 +15,7 @@ type stagedSummaries struct {
 	dropped bool // all summaries of the table are deleted
 
 	was, is []*summarizedGroup // scratch
+	entries entrySet           // scratch
 }
 
 // stagedHead is a head that a stage changes. seal writes it.
@@ -110,8 +111,18 @@ func (s *stage) appendGroups(dst []*summarizedGroup, set *summarySet, k []byte, 
 		p = s.t.planOf(schema)
 	}
 	i := s.t.indexAt(set.index)
+	ix := s.t.indexes[i]
+	if ix.Computed() {
+		entries := &s.summaries.entries
+		entries.read(indexedRow{p.columns[i], rec.row, k})
+		entries.compute(ix)
+		for n := 0; entries.at(n) != nil; n++ {
+			dst = set.appendCovering(dst, entries.at(n), k)
+		}
+		return dst, nil
+	}
 	var has bool
-	if s.entry, has = appendEntry(s.entry[:0], s.t.indexes[i], p.columns[i], rec.row, nil); has {
+	if s.entry, has = appendEntry(s.entry[:0], ix, p.columns[i], rec.row, nil); has {
 		dst = set.appendCovering(dst, s.entry[prefixLen:], k)
 	}
 	return dst, nil
