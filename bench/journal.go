@@ -109,6 +109,13 @@ func openPath(ctx context.Context, t task) (p *path, err error) {
 		return p, err
 	}
 	p.closers = append(p.closers, p.mirror.Close)
+	filling, stop := context.WithCancel(ctx)
+	stopped := make(chan error, 1)
+	go func() { stopped <- p.mirror.RunSummaries(filling) }()
+	p.closers = append(p.closers, func() error {
+		stop()
+		return <-stopped
+	})
 	if p.reader, err = cdc.NewReader(source, registry, log); err != nil {
 		return p, err
 	}
