@@ -199,7 +199,7 @@ func (c *compiler) compileViews(defs []*views.Definition, catalog []*row.Schema)
 	if len(names) == 0 { // they are opened later
 		names = sinks.Configured(c.cfg)
 	}
-	return compileFor(names, c.cfg.File, defs, catalog)
+	return compileFor(c.cfg, names, c.stores.Registry, defs, catalog)
 }
 
 // compileNow compiles a view with the given tables. It uses the text of the running view and not the file, which may

@@ -9,6 +9,8 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -49,18 +51,24 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 }
 
 // CompileViews compiles the definitions with the tables, and checks that the configuration has the sinks of each view.
+// It also refuses groups whose keys are personal.
 func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
-	return compileFor(sinks.Configured(c), c.File, defs, catalog)
+	return compileFor(c, sinks.Configured(c), nil, defs, catalog)
 }
 
-func compileFor(names sinks.Names, file string, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
+// compileFor is CompileViews with the given sinks. versions finds personal columns that were renamed, and may be nil.
+func compileFor(c *config.Config, names sinks.Names, versions privacy.Versions, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
 	compiled, err := views.Compile(defs, catalog)
 	if err != nil {
 		return nil, err
 	}
 	var problems []error
 	for _, v := range compiled {
-		problems = append(problems, names.MissingSinks(v, file))
+		problems = append(problems, names.MissingSinks(v, c.File))
+		if c.Privacy != nil {
+			rules := stores.PrivacyRules(c.Privacy)
+			problems = append(problems, v.CheckPersonal(func(s *row.Schema) []string { return rules.Columns(s, versions) }))
+		}
 	}
 	if err := errors.Join(problems...); err != nil {
 		return nil, err
