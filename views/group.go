@@ -97,7 +97,7 @@ func (g *group) hasRows(in *instance) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return r.count() > 0, nil
+	return !r.isEmpty(), nil
 }
 
 // climb emits the keys of the groups that join rows of o by these encoded values. It reads no rows.
