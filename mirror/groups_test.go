@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -19,7 +18,7 @@ func groupsOf(t *testing.T, s *Snapshot, ix Index, prefix []byte) (groups []stri
 		var texts []string
 		for len(values) > 0 {
 			text, rest, _ := row.CutPart(values)
-			if strings.HasPrefix(string(values), keyform.Null) {
+			if row.IsNullPart(values) {
 				text = []byte("NULL")
 			}
 			texts, values = append(texts, string(text)), rest

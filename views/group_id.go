@@ -1,11 +1,9 @@
 package views
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -49,7 +47,7 @@ func (g *group) key(id string) ([]byte, error) {
 	for _, part := range parts {
 		switch {
 		case part == nullPart:
-			key = append(key, keyform.Null...)
+			key = row.AppendNullPart(key)
 		case part == emptyPart && len(parts) == 1:
 			key = row.AppendPart(key, "")
 		default:
@@ -70,7 +68,7 @@ func appendGroupValues(dst []row.Value, key []byte) []row.Value {
 		if !found {
 			return dst
 		}
-		if bytes.HasPrefix(key, []byte(keyform.Null)) {
+		if row.IsNullPart(key) {
 			dst = append(dst, row.Value{Kind: row.Null})
 		} else {
 			dst = append(dst, row.Value{Kind: row.Text, Text: text})
