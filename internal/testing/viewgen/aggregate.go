@@ -1,37 +1,74 @@
 package viewgen
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
-// aggregate is a count, sum, min or max over the rows of a join.
+// aggregate is a count, sum, avg, min or max over the rows of a join.
 type aggregate struct {
-	op    string
-	join  *join
-	name  string // of the input, after the join's name; "" for none
-	input value  // nil for a count of rows
+	op       string
+	distinct bool
+	path     []*join // the join, and nested ones that lead to the input
+	name     string  // of the input, after the names of the joins; "" for none
+	input    value   // nil for a count of rows
 }
 
 func (g *generator) aggregate(j *join) *aggregate {
-	a := &aggregate{op: pick(g, []string{"count", "count", "sum", "sum", "min", "max"}), join: j}
-	g.count("aggregate: " + a.op)
-	t := j.target.table
-	var c *column
-	switch a.op {
-	case "count":
-		if g.chance(50) {
-			if j.value != nil { // without a name, the value is counted
-				a.input = columnValue{j.target, j.value}
-			}
-			return a
-		}
-		c = g.column(t, anyKind)
-	case "sum":
-		c = g.column(t, isNumber)
-	default:
-		c = g.orderColumn(t)
+	a := &aggregate{op: pick(g, []string{"count", "count", "sum", "sum", "min", "max"}), path: []*join{j}}
+	if g.has(Aggregates) && g.chance(20) {
+		a.op = "avg"
 	}
-	a.input = columnValue{j.target, c}
-	a.name = memberName(j.target, c)
+	g.count("aggregate: " + a.op)
+	for nested := j.target.joins(); len(nested) > 0 && g.with(Aggregates, 60, "aggregate: of a nested join"); nested = j.target.joins() {
+		j = pick(g, nested)
+		a.path = append(a.path, j)
+	}
+	accept := sorts
+	switch {
+	case a.op == "sum" || a.op == "avg":
+		accept = isNumber
+	case a.op != "count":
+	case g.with(Aggregates, 40, "aggregate: distinct"):
+		a.distinct = true
+	case g.chance(50):
+		if j.value != nil { // without a name, the value is counted
+			a.input = columnValue{j.target, j.value}
+		}
+		return a
+	default:
+		accept = anyKind
+	}
+	g.aggregateInput(a, j, accept)
 	return a
+}
+
+// aggregateInput draws a column or a new computed field of a join.
+func (g *generator) aggregateInput(a *aggregate, j *join, accept func(*kind) bool) {
+	if j.value == nil && g.has(Aggregates) && g.chance(35) {
+		if e := g.expression(scope{j.target, g.chance(25)}); accept(e.result) {
+			g.count("aggregate: of a computed field")
+			a.input, a.name = e, g.add(j.target, e).name
+			return
+		}
+	}
+	t := j.target.table
+	c := g.column(t, accept)
+	if a.op == "min" || a.op == "max" {
+		t.ordered = append(t.ordered, c)
+	}
+	a.input, a.name = columnValue{j.target, c}, memberName(j.target, c)
+}
+
+// joins returns the joins among the fields.
+func (o *object) joins() (joins []*join) {
+	for _, f := range o.fields {
+		if j, ok := f.value.(*join); ok {
+			joins = append(joins, j)
+		}
+	}
+	return joins
 }
 
 // memberName returns the name of a field that shows a column, or else that of the column.
@@ -45,9 +82,12 @@ func memberName(o *object, c *column) string {
 }
 
 func (a *aggregate) options(string) []option {
-	of := a.join.name
+	of := strings.Join(texts(a.path, func(j *join) string { return j.name }), ".")
 	if a.name != "" {
 		of += "." + a.name
+	}
+	if a.distinct {
+		return []option{{key: a.op, text: of}, {key: "distinct", text: "true"}}
 	}
 	return []option{{key: a.op, text: of}}
 }
@@ -64,14 +104,22 @@ func (a *aggregate) kind() *kind {
 		return countKind
 	case a.op == "min" || a.op == "max":
 		return a.input.kind()
-	case a.input.kind() == intKind || a.input.kind() == smallKind:
+	case a.op == "sum" && slices.Contains([]*kind{intKind, smallKind}, a.input.kind()):
 		return countKind
 	}
 	return resultKind
 }
 
 func (a *aggregate) sql() string {
-	rows, order := a.join.rows(), a.join.target.alias+".nth"
+	rows := a.path[0].rows()
+	for _, j := range a.path[1:] {
+		if j.many {
+			rows += ", LATERAL " + j.rows()
+		} else {
+			rows += ", LATERAL (" + j.shown("*") + ") " + j.target.alias
+		}
+	}
+	order := strings.Join(texts(a.path, func(j *join) string { return j.target.alias + ".nth" }), ", ")
 	if a.input == nil {
 		return "(SELECT count(*) FROM " + rows + ")"
 	}
@@ -79,6 +127,9 @@ func (a *aggregate) sql() string {
 	if a.op == "min" || a.op == "max" { // of equal values, such as 1.0 and 1.00, the first row's is the result
 		direction := map[string]string{"min": "ASC", "max": "DESC"}[a.op]
 		return fmt.Sprintf("(SELECT input FROM %s ORDER BY %s %s NULLS LAST, nth LIMIT 1)", inputs, a.input.kind().sortable("input"), direction)
+	}
+	if a.distinct {
+		return fmt.Sprintf("(SELECT count(DISTINCT %s) FROM %s)", a.input.kind().comparable("input"), inputs)
 	}
 	return fmt.Sprintf("(SELECT %s(input) FROM %s)", a.op, inputs)
 }

@@ -3,6 +3,7 @@ package viewgen
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 )
 
@@ -14,6 +15,8 @@ type Case struct {
 	// LoadFirst reports that the tables are loaded before Alter runs and the views are compiled. Otherwise they are
 	// loaded afterwards, into a mirror that has the indexes of the views.
 	LoadFirst bool
+	// SummaryFrom is the number of rows from which a group gets a summary; 0 for never.
+	SummaryFrom int
 	// Constructs counts what Generate has drawn, by name.
 	Constructs map[string]int
 
@@ -22,12 +25,21 @@ type Case struct {
 }
 
 // Generate returns the case of a seed.
-func Generate(seed uint64) *Case {
+func Generate(seed uint64, features ...Feature) *Case {
 	c := &Case{Constructs: map[string]int{}}
-	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), made: c}
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 0)), made: c, features: features}
 	c.LoadFirst = g.sometimes(50, "step: indexes built after the load")
 	for i := range g.between(2, 6) {
 		c.tables = append(c.tables, g.table(fmt.Sprintf("t%d", i+1), i == 1 && g.sometimes(30, "table: large")))
+	}
+	if g.has(Summaries) {
+		c.SummaryFrom = pick(g, []int{0, 1, 1, 4, 4})
+		g.count("summaries: " + map[int]string{0: "never", 1: "of all groups", 4: "of more than 3 rows"}[c.SummaryFrom])
+	}
+	if g.with(Tenants, 20, "table: in the schemas of tenants") {
+		for i, t := range c.tables {
+			t.tenant = i == 0 || g.chance(50)
+		}
 	}
 	for i := range 2 {
 		c.Views = append(c.Views, g.view(fmt.Sprintf("v%d", i+1)))
@@ -50,7 +62,13 @@ func (c *Case) Tables() (names []string) {
 }
 
 // Create returns the SQL that creates the tables and their first rows. It needs Types.
-func (c *Case) Create() string { return c.forTables((*table).create) + script(c.rows) }
+func (c *Case) Create() string {
+	sql := c.forTables((*table).create) + script(c.rows)
+	if slices.ContainsFunc(c.tables, func(t *table) bool { return t.tenant }) {
+		return "CREATE SCHEMA IF NOT EXISTS " + strings.Join(tenants, ";\nCREATE SCHEMA IF NOT EXISTS ") + ";\n" + sql
+	}
+	return sql
+}
 
 // Alter returns the SQL that adds the remaining columns. It may be empty.
 func (c *Case) Alter() string { return c.forTables((*table).addLate) }
@@ -80,12 +98,18 @@ func (c *Case) String() string {
 	} else {
 		b.WriteString(c.Alter() + "-- compile the views, and load the tables\n")
 	}
+	if c.SummaryFrom > 0 {
+		fmt.Fprintf(&b, "-- groups of %d rows or more get summaries\n", c.SummaryFrom)
+	}
 	for i, s := range c.Steps {
 		if s.Restart {
 			b.WriteString("-- restart\n")
 		}
 		if s.Reload != "" {
 			b.WriteString("-- load " + s.Reload + " again\n")
+		}
+		if s.Chunks > 0 && c.SummaryFrom > 0 {
+			fmt.Fprintf(&b, "-- fill up to %d chunks of summaries\n", s.Chunks)
 		}
 		fmt.Fprintf(&b, "BEGIN; -- transaction %d\n%sCOMMIT;\n", i+1, s.SQL())
 		if s.Together {

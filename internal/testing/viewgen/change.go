@@ -12,6 +12,8 @@ type Step struct {
 	Reload  string // the qualified name of a table that is loaded again, or ""
 	// Together reports that readers of the changes get this transaction only together with the next one.
 	Together bool
+	// Chunks is how many chunks of the requested summaries are filled, at most.
+	Chunks int
 
 	statements []statement
 }
@@ -113,6 +115,11 @@ func (g *generator) steps() (steps []*Step) {
 			}
 		}
 		steps = append(steps, s)
+	}
+	if g.made.SummaryFrom > 0 {
+		for _, s := range steps {
+			s.Chunks = pick(g, []int{0, 1, 3, 10, 1000, 1000, 1000})
+		}
 	}
 	return steps
 }

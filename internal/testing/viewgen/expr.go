@@ -45,6 +45,14 @@ func (e *expr) holds() string {
 	return e.sql()
 }
 
+// and returns the SQL that adds a condition, which may be nil, to another.
+func (e *expr) and() string {
+	if e == nil {
+		return ""
+	}
+	return " AND " + e.sql()
+}
+
 // combine returns an expression of two formats, which have a %s for each operand.
 func combine(result *kind, cel, sql string, operands ...*expr) *expr {
 	format := func(format string, text func(*expr) string) string {
@@ -104,6 +112,14 @@ func members(o *object) (all []*expr) {
 
 func ofType(cel string) func(*kind) bool { return func(k *kind) bool { return k.cel == cel } }
 
+// integer draws an integer operand. It is a constant if the keys of a group have none.
+func (g *generator) integer(s scope) *expr {
+	if e := g.operand(s, ofType(celInt)); e != nil {
+		return e
+	}
+	return constant("1", "1")
+}
+
 // expression draws the expression of a field.
 func (g *generator) expression(s scope) *expr {
 	switch g.IntN(5) {
@@ -115,10 +131,10 @@ func (g *generator) expression(s scope) *expr {
 		}
 	case 2, 3:
 		if e := g.operand(s, ofType(celDecimal)); e != nil { // a result has no zeros at its end
-			return combine(decimalResult, "%s * %s", "trim_scale(%s * %s)", e, g.operand(s, ofType(celInt)))
+			return combine(decimalResult, "%s * %s", "trim_scale(%s * %s)", e, g.integer(s))
 		}
 	}
-	a, b := g.operand(s, ofType(celInt)), g.operand(s, ofType(celInt))
+	a, b := g.integer(s), g.integer(s)
 	switch g.IntN(4) {
 	case 0:
 		return combine(intResult, "%s * 3 - %s", "%s::bigint * 3 - %s", a, b)
@@ -159,10 +175,7 @@ func (g *generator) condition(s scope, depth int) *expr {
 			return combine(boolKind, "%s > 0.5", "%s > 0.5", e)
 		}
 	}
-	e := g.operand(s, ofType(celInt))
-	if e == nil {
-		return combine(boolKind, "true", "true")
-	}
+	e := g.integer(s)
 	test := pick(g, [][2]string{{"> 0", "> 0"}, {"< 3", "< 3"}, {">= 2", ">= 2"}, {"!= 2", "IS DISTINCT FROM 2"}, {"== 1", "IS NOT DISTINCT FROM 1"}})
 	return combine(boolKind, "%s "+test[0], "%s "+test[1], e)
 }

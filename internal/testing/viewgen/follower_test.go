@@ -2,6 +2,7 @@ package viewgen_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -26,15 +27,6 @@ type follower struct {
 	byRow   documents               // updated through Rows
 }
 
-// keys returns the keys of everything that may have a document.
-func (f *follower) keys(s *mirror.Snapshot) (keys [][]byte, err error) {
-	err = s.Scan(f.view.Root().OID, nil, func(key []byte, _ mirror.Record) error {
-		keys = append(keys, bytes.Clone(key))
-		return nil
-	})
-	return keys, err
-}
-
 // composeInto composes documents, and stores or deletes them.
 func (f *follower) composeInto(d documents, s *mirror.Snapshot, keys [][]byte) error {
 	defer f.composer.Reset()
@@ -50,13 +42,24 @@ func (f *follower) composeInto(d documents, s *mirror.Snapshot, keys [][]byte) e
 	return nil
 }
 
+// composeAll composes all documents while it visits their keys, as the first fill of a sink does.
 func (f *follower) composeAll(s *mirror.Snapshot) (documents, error) {
-	keys, err := f.keys(s)
-	if err != nil {
-		return nil, fmt.Errorf("list the keys: %w", err)
-	}
+	defer f.composer.Reset()
 	all := documents{}
-	return all, f.composeInto(all, s, keys)
+	err := f.view.Keys(s, func(key []byte, rec mirror.Record) error {
+		if exists, err := f.view.Exists(s, key); err != nil || !exists {
+			return cmp.Or(err, fmt.Errorf("a visited key does not exist\n%q", key))
+		}
+		doc, err := f.composer.ComposeRow(s, key, rec)
+		if err != nil {
+			return fmt.Errorf("compose: %w", err)
+		}
+		if _, repeated := all[doc.ID]; repeated {
+			return fmt.Errorf("a key is visited twice\n%q", key)
+		}
+		return all.put(doc.ID, doc.Body)
+	})
+	return all, err
 }
 
 // composeIDs composes the documents with the ids of others.
@@ -105,6 +108,7 @@ func (f *follower) compare(s *mirror.Snapshot, events []*event.Event, want docum
 func (f *follower) noteReads(s *mirror.Snapshot, want documents) error {
 	f.reads = map[string]*views.Reads{}
 	c := f.view.Composer()
+	c.IgnoreSummaries()
 	got, err := f.composeIDs(want, func(key []byte) (views.Document, error) {
 		reads := f.view.Reads()
 		f.reads[f.view.ID(key)] = reads

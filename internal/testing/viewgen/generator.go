@@ -9,9 +9,11 @@ import (
 // generator has the state with which one case is drawn.
 type generator struct {
 	*rand.Rand
-	made   *Case
-	serial int // of aliases and field names
-	joins  int // how many more the view may have
+	made     *Case
+	features []Feature
+	inUnion  bool
+	serial   int // of aliases and field names
+	joins    int // how many more the view may have
 }
 
 // chance returns true in so many of a hundred calls.

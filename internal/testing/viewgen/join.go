@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// join is a one or many join.
+// join is a one, many or ancestors join, or the rows of a group.
 type join struct {
 	name   string
 	many   bool
@@ -18,15 +18,10 @@ type join struct {
 	order  []order
 	limit  int
 	value  *column // instead of the target's fields
-}
 
-// pair is a condition of a join.
-type pair struct{ child, parent term }
-
-// term is one side of a pair.
-type term struct {
-	text string // in YAML
-	sql  string
+	when, linkWhere *expr
+	above           []*column // of ancestors: they refer to the row above
+	group           *group    // whose rows these are
 }
 
 type order struct {
@@ -34,28 +29,41 @@ type order struct {
 	descending bool
 }
 
-// joinFields adds a join to an object, and aggregates and merges over it.
+// joinFields adds a join to an object, and aggregates and merges over it. It adds nothing if no columns match.
 func (g *generator) joinFields(o *object) {
 	j := &join{many: g.chance(65), target: g.object(g.joinedTable(o), o)}
+	if !g.connect(j, o) {
+		return
+	}
 	g.count("join: " + j.keyword())
 	if j.target.table == o.table {
 		g.count("join: of a table to itself")
 	}
-	g.connect(j, o)
-	g.joinOrder(j)
+	if j.above == nil {
+		g.joinOrder(j)
+	}
 	f := g.add(o, j)
 	j.name, f.hidden = f.name, g.sometimes(25, "join: hidden")
 	g.joinContent(j, f.hidden)
-	if g.sometimes(30, "join: where") {
-		j.where = g.condition(scope{j.target, false}, 1)
-	}
+	g.joinFilters(j, o)
 	for n := 0; n < 4 && (n == 0 && f.hidden || g.chance(55)); n++ {
 		g.add(o, g.aggregate(j))
 	}
-	if j.many && g.chance(15) {
-		if m := g.merge(j); m != nil {
-			g.add(o, m)
-		}
+	g.mergeField(o, j)
+}
+
+func (g *generator) joinFilters(j *join, parent *object) {
+	switch {
+	case len(j.target.fields) > 0 && g.with(Filters, 25, "filter: where that may read doc"):
+		j.where = g.condition(scope{j.target, true}, 1)
+	case g.sometimes(30, "join: where"):
+		j.where = g.condition(scope{j.target, false}, 1)
+	}
+	if g.with(Filters, 20, "filter: when") {
+		j.when = g.condition(scope{parent, false}, 1)
+	}
+	if j.link != nil && g.with(Filters, 50, "filter: through_where") {
+		j.linkWhere = g.condition(scope{j.link, false}, 1)
 	}
 }
 
@@ -68,49 +76,31 @@ func (g *generator) joinedTable(parent *object) *table {
 	return pick(g, filter(g.made.tables, func(t *table) bool { return !t.large }))
 }
 
-func (g *generator) connect(j *join, parent *object) {
-	if !g.sometimes(20, "join: through") {
-		j.on = g.pairs(j.target, parent)
-		return
-	}
-	j.link = g.object(g.joinedTable(j.target), parent)
-	j.on, j.to = g.pairs(j.link, parent), g.pairs(j.target, j.link)
-}
-
-// pairs draws the conditions of a join. Often they have the key of one side, or its first column.
-func (g *generator) pairs(child, parent *object) (pairs []pair) {
-	add := func(c, p *column) {
-		if c != nil && p != nil && !slices.ContainsFunc(pairs, func(have pair) bool { return have.child.text == c.name }) {
-			pairs = append(pairs, pair{plain(child, g.use(child.table, c)), plain(parent, g.use(parent.table, p))})
-		}
-	}
-	partner := func(o *object, of *column) *column {
-		return pick(g, filter(o.table.columns, func(c *column) bool { return c.kind.domain == of.kind.domain }))
-	}
+// connect draws how the rows of a join are found. It reports false if no columns match.
+func (g *generator) connect(j *join, parent *object) bool {
 	switch {
-	case !child.table.large && g.chance(30):
-		for _, c := range child.table.key[:g.between(1, len(child.table.key))] {
-			add(c, partner(parent, c))
-		}
-	case g.chance(50):
-		for _, p := range parent.table.key[:g.between(1, len(parent.table.key))] {
-			add(partner(child, p), p)
-		}
+	case g.has(Ancestors) && !j.target.table.large && g.chance(20) && g.connectAncestors(j, parent):
+	case g.sometimes(20, "join: through"):
+		j.link = g.object(g.joinedTable(j.target), parent)
+		j.on = g.pairs(j.link, parent, true)
+		j.to = g.pairs(j.target, j.link, !slices.ContainsFunc(j.on, pair.several))
+	default:
+		j.on = g.pairs(j.target, parent, true)
 	}
-	for len(pairs) == 0 || g.chance(10) {
-		c := pick(g, filter(child.table.columns, func(c *column) bool { return joinable(c.kind) }))
-		add(c, partner(parent, c))
-	}
-	if len(pairs) > 1 {
-		g.count("join: several pairs")
-	}
-	return pairs
+	return len(j.on) > 0 && (j.link == nil || len(j.to) > 0)
 }
 
-func plain(o *object, c *column) term { return term{text: c.name, sql: o.alias + "." + c.name} }
+// leastOrder returns how many columns order_by must have. The order of several values is defined only without a link
+// table.
+func (j *join) leastOrder() int {
+	if j.link != nil && slices.ContainsFunc(slices.Concat(j.on, j.to), func(p pair) bool { return p.parent.several }) {
+		return 1
+	}
+	return 0
+}
 
 func (g *generator) joinOrder(j *join) {
-	for len(j.order) < 3 && g.sometimes(50, "join: order_by") {
+	for len(j.order) < j.leastOrder() || len(j.order) < 3 && g.sometimes(50, "join: order_by") {
 		j.order = append(j.order, order{g.orderColumn(j.target.table), g.chance(40)})
 	}
 	if j.many && g.sometimes(55, "join: limit") {
@@ -138,7 +128,10 @@ func (g *generator) joinContent(j *join, hidden bool) {
 }
 
 func (j *join) keyword() string {
-	if j.many {
+	switch {
+	case j.above != nil:
+		return "ancestors"
+	case j.many:
 		return "many"
 	}
 	return "one"
@@ -152,11 +145,14 @@ func (j *join) kind() *kind {
 }
 
 func (j *join) options(string) []option {
-	options := []option{{key: j.keyword(), text: j.target.table.inYAML()}, pairsOption("on", j.on)}
+	options := []option{{key: j.keyword(), text: j.target.table.reference()}, pairsOption("on", j.on)}
 	if j.link != nil {
-		options = append(options, option{key: "through", text: j.link.table.inYAML()}, pairsOption("to", j.to))
+		options = append(options, option{key: "through", text: j.link.table.reference()}, pairsOption("to", j.to))
 	}
-	options = append(options, j.where.option("where")...)
+	if j.above != nil {
+		options = append(options, option{key: "parent", text: "[" + names(j.above) + "]"})
+	}
+	options = slices.Concat(options, j.when.option("when"), j.linkWhere.option("through_where"), j.where.option("where"))
 	if len(j.order) > 0 {
 		options = append(options, option{key: "order_by", text: list(texts(j.order, order.yaml))})
 	}
@@ -170,11 +166,6 @@ func (j *join) options(string) []option {
 		options = append(options, j.target.fieldsOption())
 	}
 	return options
-}
-
-func pairsOption(key string, pairs []pair) option {
-	items := texts(pairs, func(p pair) string { return strconv.Quote(p.child.text) + ": " + strconv.Quote(p.parent.text) })
-	return option{key: key, text: "{" + strings.Join(items, ", ") + "}"}
 }
 
 func (o order) yaml() string {
@@ -212,30 +203,35 @@ func (j *join) shown(expression string) string {
 
 // rows returns an item of a FROM clause with all accepted rows. Its column nth has their order.
 func (j *join) rows() string {
-	condition := matches(j.on)
-	if j.link != nil {
-		condition = fmt.Sprintf("EXISTS (SELECT FROM %s %s WHERE %s AND %s)", j.link.table.inSQL(), j.link.alias, condition, matches(j.to))
-	}
-	if j.where != nil {
-		condition += " AND " + j.where.holds()
+	from, condition := j.target.table.reference(), matches(j.on)
+	switch {
+	case j.group != nil:
+		condition = j.group.contains()
+	case j.above != nil:
+		from, condition = j.ancestors(), "true"
+	case j.link != nil:
+		condition = fmt.Sprintf("EXISTS (SELECT FROM %s %s WHERE %s AND %s%s)", j.link.table.reference(), j.link.alias, condition, matches(j.to), j.linkWhere.and())
 	}
 	return fmt.Sprintf("(SELECT *, row_number() OVER (ORDER BY %s) AS nth FROM %s %s WHERE %s) %[3]s",
-		j.orderBy(), j.target.table.inSQL(), j.target.alias, condition)
+		j.orderBy(), from, j.target.alias, condition+j.when.and()+j.where.and())
 }
 
 func (j *join) orderBy() string {
+	if j.above != nil {
+		return "level DESC"
+	}
+	position := ""
+	if i := slices.IndexFunc(j.on, func(p pair) bool { return p.parent.several }); i >= 0 && len(j.order) == 0 {
+		position = "array_position(" + j.on[i].parent.sql + ", " + j.on[i].child.sql + "), "
+	}
 	orders := slices.Clone(j.order)
 	for _, c := range j.target.table.key {
 		orders = append(orders, order{column: c})
 	}
-	return strings.Join(texts(orders, func(o order) string {
+	return position + strings.Join(texts(orders, func(o order) string {
 		if o.descending {
 			return o.column.kind.sortable(j.of(o.column)) + " DESC NULLS LAST"
 		}
 		return o.column.kind.sortable(j.of(o.column))
 	}), ", ")
-}
-
-func matches(pairs []pair) string {
-	return strings.Join(texts(pairs, func(p pair) string { return p.child.sql + " = " + p.parent.sql }), " AND ")
 }

@@ -14,10 +14,19 @@ type merge struct {
 	before, after string
 }
 
+// mergeField sometimes adds a merge over a join to an object.
+func (g *generator) mergeField(o *object, j *join) {
+	if j.many && g.chance(15) {
+		if m := g.merge(j); m != nil {
+			g.add(o, m)
+		}
+	}
+}
+
 // merge draws a merge. It returns nil if the table lacks a column that the drawn rule needs.
 func (g *generator) merge(j *join) *merge {
 	t := j.target.table
-	m := &merge{join: j, column: g.column(t, joinable)}
+	m := &merge{join: j, column: g.column(t, plainlyEqual)}
 	by := pick(g, []string{"last_writer", "preference", "counter", "set", "cel"})
 	m.rule = []option{{key: "by", text: by}}
 	at, source := g.column(t, oneOf(intKind, timeKind)), g.column(t, oneOf(wordKind))

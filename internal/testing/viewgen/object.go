@@ -11,6 +11,7 @@ type object struct {
 	alias  string // in SQL
 	parent *object
 	fields []*field
+	short  bool // its fields are written as a list
 }
 
 // field is a member of an object.
@@ -56,6 +57,12 @@ func (g *generator) fields(o *object) {
 		g.count("field: cel")
 		g.add(o, g.expression(scope{o, g.chance(60)}))
 	}
+	o.short = g.with(Short, 40, "field: short list")
+	for _, f := range o.fields[1:] {
+		if _, isJoin := f.value.(*join); !isJoin && g.with(Short, 15, "field: hidden") {
+			f.hidden = true
+		}
+	}
 }
 
 func (g *generator) add(o *object, v value) *field {
@@ -67,7 +74,8 @@ func (g *generator) add(o *object, v value) *field {
 func (g *generator) columnField(o *object, c *column) {
 	taken := slices.ContainsFunc(o.fields, func(f *field) bool { return f.name == c.name })
 	f := g.add(o, columnValue{o, c})
-	if !taken && g.chance(70) {
+	// Only a name with "_" includes the kind. Other columns of the same name can differ between branches.
+	if !taken && g.chance(70) && (!g.inUnion || strings.Contains(c.name, "_")) {
 		f.name = c.name
 	}
 	g.count("field: column")
@@ -100,7 +108,9 @@ func (f *field) option() option {
 func (o *object) fieldsOption() option {
 	fields := option{key: "fields"}
 	for _, f := range o.fields {
-		fields.nested = append(fields.nested, f.option())
+		member := f.option()
+		member.item = o.short
+		fields.nested = append(fields.nested, member)
 	}
 	return fields
 }

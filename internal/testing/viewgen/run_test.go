@@ -1,6 +1,7 @@
 package viewgen_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,7 +46,7 @@ func (r *run) check(ctx context.Context) (err error) {
 			err, r.mirror = fmt.Errorf("panic: %v\n%s", p, debug.Stack()), nil
 		}
 		if r.mirror != nil {
-			err = errors.Join(err, r.mirror.Close())
+			err = errors.Join(err, r.close())
 		}
 		_, _, dropped := r.source.commit(ctx, r.c.Drop())
 		err = errors.Join(err, dropped, os.RemoveAll(r.dir))
@@ -65,8 +66,26 @@ func (r *run) check(ctx context.Context) (err error) {
 }
 
 func (r *run) open() (err error) {
-	r.mirror, err = mirror.Open(mirror.Config{Dir: r.dir, CacheSize: 3 << 20, MemTableSize: 1 << 20}, r.source.registry, discard)
+	cfg := mirror.Config{Dir: r.dir, CacheSize: 3 << 20, MemTableSize: 1 << 20, SummaryFrom: cmp.Or(r.c.SummaryFrom, -1), SummaryChunk: 2}
+	r.mirror, err = mirror.Open(cfg, r.source.registry, discard)
 	return err
+}
+
+func (r *run) close() error {
+	m := r.mirror
+	r.mirror = nil
+	r.counts["checked: reads of summaries"] += int(m.SummaryStats().Reads)
+	return m.Close()
+}
+
+// fill fills some chunks of the summaries that the composers have requested.
+func (r *run) fill(chunks int) error {
+	for range chunks {
+		if more, err := r.mirror.FillSummary(); err != nil || !more {
+			return err
+		}
+	}
+	return nil
 }
 
 // start creates and loads the tables, and compiles the views.
@@ -198,9 +217,7 @@ func (r *run) apply(ctx context.Context, sql string) ([]*event.Event, error) {
 
 func (r *run) step(ctx context.Context, step *viewgen.Step, follow bool) error {
 	if step.Restart {
-		closing := r.mirror
-		r.mirror = nil
-		if err := closing.Close(); err != nil {
+		if err := r.close(); err != nil {
 			return err
 		}
 		if err := r.open(); err != nil {
@@ -214,6 +231,9 @@ func (r *run) step(ctx context.Context, step *viewgen.Step, follow bool) error {
 		if err := r.load(ctx, step.Reload); err != nil {
 			return err
 		}
+	}
+	if err := r.fill(step.Chunks); err != nil {
+		return fmt.Errorf("fill summaries: %w", err)
 	}
 	events, err := r.apply(ctx, step.SQL())
 	if err != nil {
@@ -268,7 +288,7 @@ func (r *run) comparePreview(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		got, err := f.composeIDs(want, f.view.Preview(ctx, s, 1<<20, views.DefaultMaxDocument).Compose)
+		got, err := previewAll(f.view.Preview(ctx, s, 1<<20, views.DefaultMaxDocument))
 		if err != nil {
 			return fmt.Errorf("preview: %w", err)
 		}
@@ -278,6 +298,27 @@ func (r *run) comparePreview(ctx context.Context) error {
 		r.counts["checked: documents of previews"] += len(want)
 	}
 	return nil
+}
+
+func previewAll(p *views.Preview) (documents, error) {
+	var keys [][]byte
+	if err := p.Keys(func(key []byte, _ mirror.Record) error {
+		keys = append(keys, slices.Clone(key))
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	all := documents{}
+	for _, key := range keys {
+		doc, err := p.Compose(key)
+		if err != nil {
+			return nil, err
+		}
+		if err := all.put(doc.ID, doc.Body); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
 }
 
 // comparePast undoes the transactions, the last first, and compares the documents with the earlier results of the

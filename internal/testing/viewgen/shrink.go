@@ -11,6 +11,7 @@ func (c *Case) Shrink(fails func(*Case) bool) {
 	for s.progress = true; s.progress; {
 		s.progress = false
 		shorten(s, &c.Views, 1)
+		reset(s, &c.SummaryFrom)
 		shorten(s, &c.Steps, 0)
 		for _, v := range c.Views {
 			s.view(v)
@@ -21,6 +22,7 @@ func (c *Case) Shrink(fails func(*Case) bool) {
 			reset(s, &step.Restart)
 			reset(s, &step.Reload)
 			reset(s, &step.Together)
+			reset(s, &step.Chunks)
 		}
 		shorten(s, &c.rows, 0)
 		reset(s, &c.LoadFirst)
@@ -87,23 +89,32 @@ func (s *shrinker) tables(c *Case) {
 }
 
 func (s *shrinker) view(v *View) {
-	reset(s, &v.root.where)
-	s.object(v.root.object)
+	shorten(s, &v.roots, 1)
+	reset(s, &v.field)
+	for _, r := range v.roots {
+		reset(s, &r.where)
+		s.object(r.object)
+		if r.group != nil {
+			s.join(r.group.rows)
+			shorten(s, &r.group.rows.target.fields, 0)
+		}
+	}
 }
 
 func (s *shrinker) object(o *object) {
 	shorten(s, &o.fields, 1)
-	for _, f := range o.fields {
-		if j, ok := f.value.(*join); ok {
-			s.join(j)
-		}
+	reset(s, &o.short)
+	for _, j := range o.joins() {
+		s.join(j)
 	}
 }
 
 func (s *shrinker) join(j *join) {
 	reset(s, &j.where)
+	reset(s, &j.when)
+	reset(s, &j.linkWhere)
 	reset(s, &j.limit)
-	shorten(s, &j.order, 0)
+	shorten(s, &j.order, j.leastOrder())
 	shorten(s, &j.on, 1)
 	shorten(s, &j.to, 1)
 	s.object(j.target)

@@ -34,17 +34,18 @@ func setting[T any](t *testing.T, name string, fallback T, parse func(string) (T
 func TestViewsEqualSQL(t *testing.T) {
 	cases, first := setting(t, "CASES", 50, strconv.Atoi), setting(t, "SEED", 1, strconv.Atoi)
 	failures, shrinkTime := setting(t, "FAILURES", 1, strconv.Atoi), setting(t, "SHRINK", 30*time.Second, time.ParseDuration)
+	features := setting(t, "FEATURES", viewgen.All, viewgen.ParseFeatures)
 	s := newSource(t)
 	counts, ran := map[string]int{}, 0
 	for seed := first; ran < cases && failures > 0; seed++ {
-		c := viewgen.Generate(uint64(seed))
+		c := viewgen.Generate(uint64(seed), features...)
 		for name, n := range c.Constructs {
 			counts[name] += n
 		}
 		ran++
 		if err := (&run{source: s, c: c, counts: counts}).check(t.Context()); err != nil {
 			err = shrink(t, &run{source: s, c: c}, err, shrinkTime)
-			t.Errorf("LANTERNIST_VIEWGEN_SEED=%d: %v\n\n%s", seed, err, c)
+			t.Errorf("LANTERNIST_VIEWGEN_SEED=%d, features %v: %v\n\n%s", seed, features, err, c)
 			failures--
 		}
 	}
@@ -105,7 +106,7 @@ func TestLostBeforeImageIsFound(t *testing.T) {
 
 func TestSeedDecidesTheCase(t *testing.T) {
 	for seed := range uint64(500) {
-		if a, b := viewgen.Generate(seed).String(), viewgen.Generate(seed).String(); a != b {
+		if a, b := viewgen.Generate(seed, viewgen.All...).String(), viewgen.Generate(seed, viewgen.All...).String(); a != b {
 			t.Fatalf("seed %d gives\n%s\nand\n%s", seed, a, b)
 		}
 	}

@@ -13,15 +13,17 @@ type table struct {
 	key     []*column
 	full    bool // it has REPLICA IDENTITY FULL
 	large   bool // it has over a hundred rows
+	tenant  bool // each of the schemas in tenants has such a table
 
 	used    []*column // by views, once for each use. Changes prefer them
 	ordered []*column // by which views sort
 }
 
 type column struct {
-	name string
-	kind *kind
-	late bool // it is added, with a default, to a table that has rows
+	name   string
+	kind   *kind
+	late   bool // it is added, with a default, to a table that has rows
+	formed bool // it is a key of a group, and the result of a form
 }
 
 var keyShapes = [][]*kind{{intKind}, {intKind}, {intKind}, {bigKind}, {intKind, intKind}, {intKind, wordKind}, {wordKind}, {uuidKind}}
@@ -30,6 +32,9 @@ var keyShapes = [][]*kind{{intKind}, {intKind}, {intKind}, {bigKind}, {intKind, 
 func (g *generator) table(name string, large bool) *table {
 	t := &table{name: name, large: large, full: g.sometimes(15, "table: replica identity full")}
 	shape := pick(g, keyShapes)
+	if g.has(Forms) && g.chance(15) {
+		shape = []*kind{pick(g, []*kind{codeKind, caselessKind})}
+	}
 	if large {
 		shape = []*kind{intKind}
 	}
@@ -42,6 +47,9 @@ func (g *generator) table(name string, large bool) *table {
 	kinds := []*kind{intKind, pick(g, []*kind{intKind, bigKind}), pick(g, shape)}
 	for range g.between(3, 7) {
 		kinds = append(kinds, pick(g, columnKinds))
+	}
+	if g.has(Forms) {
+		kinds = append(kinds, pick(g, formKinds), pick(g, formKinds), pick(g, formKinds))
 	}
 	t.columns = slices.Clone(t.key)
 	for i, k := range kinds {
@@ -71,7 +79,9 @@ func (g *generator) use(t *table, c *column) *column {
 func anyKind(*kind) bool    { return true }
 func sorts(k *kind) bool    { return k.sorts }
 func isNumber(k *kind) bool { return k.number }
-func joinable(k *kind) bool { return k.domain != "" }
+
+// plainlyEqual reports whether equal values of the kind have equal texts.
+func plainlyEqual(k *kind) bool { return k.domain != "" && k != caselessKind }
 
 func oneOf(kinds ...*kind) func(*kind) bool {
 	return func(k *kind) bool { return slices.Contains(kinds, k) }
@@ -112,4 +122,23 @@ func (t *table) addLate(name string) string {
 }
 
 // instances returns the qualified names under which the table exists.
-func (t *table) instances() []string { return []string{"public." + t.name} }
+func (t *table) instances() []string {
+	if t.tenant {
+		return texts(tenants, func(schema string) string { return schema + "." + t.name })
+	}
+	return []string{"public." + t.name}
+}
+
+// tenants are the schemas of tenants.
+var tenants = []string{"tenant_a", "tenant_b"}
+
+// anyTenant stands for the schema in the name of a tenant's table, until a view replaces it.
+const anyTenant = "@."
+
+// reference returns the name of the table in a view.
+func (t *table) reference() string {
+	if t.tenant {
+		return anyTenant + t.name
+	}
+	return "public." + t.name
+}
