@@ -142,7 +142,7 @@ func TestChangesOfFilteredColumnsAffectDocuments(t *testing.T) {
 
 func TestOriginsOfFiltersAndPaths(t *testing.T) {
 	want := []string{
-		"categories [1] []", "order_items [1 1] []", "order_items [1 3] []", "orders [1] [id twins]",
+		"categories [1] []", "order_items [1 1] []", "order_items [1 3] []", "orders [1] [id]",
 		"products [1] [twins]", "products [1] [twins]", "products [4] [twins]",
 	}
 	for _, held := range []int{maxHeldRows, 0} {

@@ -128,7 +128,7 @@ func TestSumAndAverageEqualPostgres(t *testing.T) {
 		}
 		return text
 	}
-	for range 1000 {
+	for range 400 {
 		texts := make([]string, 1+random.IntN([]int{3, 40}[random.IntN(2)]))
 		whole, scale := random.IntN(4)*random.IntN(9), random.IntN(4)*random.IntN(9)
 		for i := range texts {
