@@ -71,9 +71,13 @@ func (c *compiler) declareField(o *object, def *fieldDef, f *field) {
 // sqlAggregate reports an aggregate whose argument is written as in SQL, and returns whether it has done so.
 func (c *compiler) sqlAggregate(o *object, def *fieldDef, siblings []*fieldDef) bool {
 	op, of := def.op.text, def.of.text
-	name, _, _ := strings.Cut(of, ".")
-	if _, declared := findJoin(o, siblings, name); declared {
-		return false
+	name, rest, _ := strings.Cut(of, ".")
+	if j, declared := findJoin(o, siblings, name); declared {
+		if j == nil || j.target.column(rest) >= 0 || !strings.ContainsAny(rest, "*+/") || !strings.Contains(rest, name+".") {
+			return false
+		}
+		c.failf(def.of.line, "%s of %q: %s", op, of, computedAggregate)
+		return true
 	}
 	join := "JOIN"
 	if names := joinNames(siblings); len(names) > 0 {

@@ -60,7 +60,8 @@ func TestOptionsAreInHashAndOutline(t *testing.T) {
 	for _, line := range []string{
 		"fields: [id, total]", "fields: [id, {total: {hidden: true}}]",
 		link + "}}", link + `, when: "true"}}`, link + `, where: "true"}}`, link + `, through_where: "true"}}`,
-		tree + "many: categories}}", tree + "ancestors: categories, parent: parent_id}}", tree + "ancestors: categories, parent: id}}",
+		tree + "many: categories}}", tree + "ancestors: categories, parent: parent_id}}",
+		tree + "ancestors: products, parent: category_id}}",
 		sum + "{sum: i.qty}}", sum + "{avg: i.qty}}", sum + "{count: i.qty}}", sum + "{count: i.qty, distinct: true}}",
 		"fields: [k]\ngroup_by: {k: 'day(created_at)'}", "fields: [k]\ngroup_by: {k: 'month(created_at)'}",
 		"fields: [k]\ngroup_by: {k: 'day(created_at)'}\nrows: {where: 'true'}",
