@@ -17,7 +17,7 @@ func groupedOrders(lines string) string { return "view: v\nfrom: orders\n" + lin
 
 // sale returns an order of 1.50 on 29 March 2026.
 func sale(id int, customer, status string) record {
-	return record{"id": strconv.Itoa(id), "customer_id": customer, "status": status, "total": "1.50", "created_at": "2026-03-29 12:00:00+00"}
+	return record{"id": strconv.Itoa(id), "customer_id": customer, "status": status, "total": "1.50", "created_at": "2026-03-29 21:59:59+00"}
 }
 
 func TestGroupProblems(t *testing.T) {
