@@ -181,9 +181,9 @@ func (w *summarized) shopOf(shop string, rows int) {
 }
 
 func TestSummariesFollowRandomChanges(t *testing.T) {
-	for seed := range uint64(6) {
+	for seed := range uint64(3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			w := openSummarized(t, Config{SummaryChunk: 2 + 10*int(seed)})
+			w := openSummarized(t, Config{SummaryChunk: 2 + 20*int(seed)})
 			w.index()
 			r := rand.New(rand.NewPCG(seed, 1))
 			for range 250 {
@@ -227,6 +227,8 @@ func (w *summarized) step(r *rand.Rand) {
 		must(w.t, w.EnsureIndexes(w.t.Context(), nil))
 		w.apply(w.randomChanges(r)...)
 		w.index()
+	case n < 50:
+		must(w.t, w.db.Compact(w.t.Context(), []byte{0}, []byte{0xff}, false))
 	default:
 		w.apply(w.randomChanges(r)...)
 	}
