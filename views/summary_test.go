@@ -79,7 +79,7 @@ func TestSummariesGiveTheDocumentsOfScans(t *testing.T) {
 		"by key": {`
 from: orders
 fields:
-  items: {many: order_items, on: {order_id: id}, where: "row.qty != 2", order_by: [discount desc, price], limit: 2,
+  items: {many: order_items, on: {order_id: id}, where: "row.qty != 2", order_by: [-discount, price], limit: 2,
     fields: {line_no: , amount: {cel: "row.qty * row.price"}}}
   n: {count: items}
   priced: {count: items.price}
@@ -98,7 +98,7 @@ fields:
 		"by index": {`
 from: customers
 fields:
-  latest: {one: orders, on: {customer_id: id}, order_by: created_at desc, fields: {id: , status: }}`, []string{"1", "2"}},
+  latest: {one: orders, on: {customer_id: id}, order_by: -created_at, fields: {id: , status: }}`, []string{"1", "2"}},
 		"floats": {`
 from: categories
 fields:
@@ -178,7 +178,7 @@ from: customers
 search:
 fields:
   name:
-  latest: {many: orders, on: {customer_id: id}, order_by: id desc, limit: 5, fields: {id: , total: }}
+  latest: {many: orders, on: {customer_id: id}, order_by: -id, limit: 5, fields: {id: , total: }}
   orders: {count: latest}
   revenue: {sum: latest.total}
   cheapest: {min: latest.total}
@@ -253,7 +253,12 @@ fields:
 func TestSummariesOfRowsFromBeforeAColumn(t *testing.T) {
 	wider := table(20, orders.OID, "orders", "*id int", "customer_id int", "points int")
 	five := "5"
-	wider.Version, wider.Columns[2].Missing = 2, &five
+	wider.Version, wider.Width, wider.Columns[2].Missing = 2, 3, &five
+	for i := range wider.Columns {
+		wider.Columns[i].Number = int16(i + 1)
+	}
+	narrow := *wider
+	narrow.ID, narrow.Version, narrow.Width, narrow.Columns = orders.ID, 1, 2, wider.Columns[:2]
 	defs, err := Parse("v.yaml", []byte(`
 view: v
 from: customers
@@ -269,6 +274,7 @@ fields:
 		t.Fatal(err)
 	}
 	w := newSummarizedWorld(t, mirror.Config{SummaryFrom: 1}, list...)
+	w.schemas[narrow.ID] = &narrow
 	w.commit(w.insert("customers", record{"id": "1"}),
 		w.insert("orders", record{"id": "1", "customer_id": "1"}), w.insert("orders", record{"id": "2", "customer_id": "1"}))
 	w.compose(list[0], "1")
@@ -289,7 +295,7 @@ func TestSignaturesOfSummaries(t *testing.T) {
 		t.Error("equal joins of two views do not share summaries")
 	}
 	for _, change := range [][2]string{
-		{"limit: 5", "limit: 6"}, {"id desc", "id"}, {"id desc", "total desc"}, {"min:", "max:"}, {"sum: latest.total", "sum: latest.id"},
+		{"limit: 5", "limit: 6"}, {"-id", "id"}, {"-id", "-total"}, {"min:", "max:"}, {"sum: latest.total", "sum: latest.id"},
 		{"count: latest", "count: latest.total"}, {"count: latest", "count: latest.total, distinct: true"},
 		{"limit:", `where: "row.id > 1", limit:`}, {"limit:", `where: "row.id > 2", limit:`}, {"customer_id: id", "status: name"},
 	} {
