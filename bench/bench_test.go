@@ -109,6 +109,8 @@ var wantLines = []string{
 	"orders bulk in traffic, of new, of replace", "rebuild, of new, of replace", "rebuild item update, of no rebuild",
 	"rows 100", "rows 1,000", "rows 10,000", "size 100", "size 1,000", "size 10,000", "size 100,000",
 	"fan-out 1", "fan-out 10", "fan-out 100", "fan-out 1,000",
+	"one more order 10", "one more order 100, of small shop", "one more order 1,000, of small shop", "one more order 10,000, of small shop",
+	"token read", "renaming 200, sink, of idle", "renaming 200, mirror, of idle", "renaming 2,000, sink, of idle", "renaming 2,000, mirror, of idle",
 	"raw append", "raw append latency", "emit steps, of append", "emit step latency, of append", "sql steps, of append",
 	"sql step latency, of append", "http steps, of append", "http step latency, of append", "timer steps, of append",
 }

@@ -56,6 +56,8 @@ var workloads = []workload{
 	{name: "joined", needs: []string{sinkElasticsearch}, fill: fillOrders, measure: measureJoined},
 	{name: "rebuild", needs: []string{sinkElasticsearch}, fill: fillOrders, measure: measureRebuild},
 	{name: "growth", measure: measureGrowth},
+	{name: lineLargeParent, needs: []string{sinkRedis}, measure: measureLargeParent},
+	{name: lineRenaming, needs: []string{sinkRedis}, measure: measureRenaming},
 	{name: "processes", measure: measureProcesses},
 	{name: lineRelays, needs: []string{sinkRedis, serviceKafka, serviceRabbitMQ}, fill: fillRelays, measure: measureRelays},
 }
