@@ -48,7 +48,8 @@ func (c *Client) Append(ctx context.Context, stream string, expected int64, even
 // Projected is the place of appended events in their stream, with the document that a view makes of them.
 type Projected struct {
 	Appended
-	Document *Document `json:"document"` // nil when it could not be read
+	Document   *Document `json:"document"` // nil when it could not be read
+	FromMirror bool      `json:"-"`        // see Read
 }
 
 // AppendAndRead appends events like Append, and reads the document that they are about when the view has applied them.
@@ -77,7 +78,7 @@ func (c *Client) append(ctx context.Context, stream string, expected int64, even
 	if err != nil {
 		return nil, err
 	}
-	answer.Position = header.Get("Lanternist-Position")
+	answer.Position, answer.FromMirror = header.Get("Lanternist-Position"), fromMirror(header)
 	if answer.Problem != nil {
 		return &answer.Projected, fmt.Errorf("%s: events were appended, but the document was not read: %w", path, problemOf(answer.Problem))
 	}

@@ -31,6 +31,14 @@ func Within(d time.Duration) Option { return set("wait", d.String()) }
 // its version.
 func RowVersion(n int64) Option { return set("min_row_version", strconv.FormatInt(n, 10)) }
 
+// WaitForMirror lets Get, Sync and AppendAndRead answer from the daemon's mirror if the sink is behind or unavailable.
+// The answer then does not prove that the sink has the write. It overrides the daemon's setting http.wait_for.
+func WaitForMirror() Option { return set("wait_for", "mirror") }
+
+// WaitForSink makes Get, Sync and AppendAndRead wait until the sink has the write. It overrides the daemon's setting
+// http.wait_for.
+func WaitForSink() Option { return set("wait_for", "sink") }
+
 func set(name, value string) Option {
 	return func(query url.Values) {
 		if value != "" {
@@ -51,7 +59,12 @@ func queryOf(options []Option) url.Values {
 type Read struct {
 	Document
 	Position string // a token for the next request: of this view or another
+	// FromMirror is true if the daemon has composed the document. The sink may then not have it yet.
+	FromMirror bool
 }
+
+// fromMirror reports whether the documents of an answer were composed from the mirror.
+func fromMirror(header http.Header) bool { return header.Get("Lanternist-Read-From") == "mirror" }
 
 // Get reads a document by id. It returns ErrNotFound if the view has no document with this id.
 func (c *Client) Get(ctx context.Context, view, id string, options ...Option) (*Read, error) {
@@ -60,7 +73,7 @@ func (c *Client) Get(ctx context.Context, view, id string, options ...Option) (*
 	if err != nil {
 		return nil, err
 	}
-	r.Position = header.Get("Lanternist-Position")
+	r.Position, r.FromMirror = header.Get("Lanternist-Position"), fromMirror(header)
 	r.Version, err = strconv.ParseUint(header.Get("Lanternist-Version"), 10, 64)
 	return r, err
 }

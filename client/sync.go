@@ -12,25 +12,28 @@ import (
 
 // Synced is what a view holds once it reflects a token.
 type Synced struct {
-	Documents []Document `json:"documents"` // in the order of the ids
-	Missing   []string   `json:"missing"`   // ids without a document
-	Position  string     `json:"position"`  // see Read
+	Documents  []Document `json:"documents"` // in the order of the ids
+	Missing    []string   `json:"missing"`   // ids without a document
+	Position   string     `json:"position"`  // see Read
+	FromMirror bool       `json:"-"`         // see Read
 }
 
 type syncRequest struct {
-	Token string   `json:"token"`
-	IDs   []string `json:"ids,omitempty"`
-	Wait  string   `json:"wait,omitempty"`
+	Token   string   `json:"token"`
+	IDs     []string `json:"ids,omitempty"`
+	Wait    string   `json:"wait,omitempty"`
+	WaitFor string   `json:"wait_for,omitempty"`
 }
 
-// Sync reads documents as soon as the view reflects a token: at most 100, in one request. Of the options only Within
-// has an effect.
+// Sync reads documents as soon as the view reflects a token: at most 100, in one request. Of the options only Within,
+// WaitForMirror and WaitForSink have an effect. Without ids it always waits for the sink.
 func (c *Client) Sync(ctx context.Context, view, token string, ids []string, options ...Option) (*Synced, error) {
-	s := &Synced{}
-	_, err := c.call(ctx, http.MethodPost, "/v1/views/"+url.PathEscape(view)+"/sync", nil, syncRequest{token, ids, queryOf(options).Get("wait")}, s)
+	s, query := &Synced{}, queryOf(options)
+	header, err := c.call(ctx, http.MethodPost, "/v1/views/"+url.PathEscape(view)+"/sync", nil, syncRequest{token, ids, query.Get("wait"), query.Get("wait_for")}, s)
 	if err != nil {
 		return nil, err
 	}
+	s.FromMirror = fromMirror(header)
 	return s, nil
 }
 

@@ -207,6 +207,12 @@ type HTTP struct {
 	MaxWait Duration `yaml:"max_wait"`
 	// MaxWaiters bounds the requests that wait for a token at once. Default 10000.
 	MaxWaiters int `yaml:"max_waiters"`
+	// WaitFor is what a read by id with a token waits for: sink, or mirror, which composes the document if the sink is
+	// behind or unavailable. Default sink.
+	WaitFor string `yaml:"wait_for"`
+	// MaxComposing bounds the requests that compose documents from the mirror at once. Default 0: half of the
+	// processors, and at least 1.
+	MaxComposing int `yaml:"max_composing"`
 	// ReadTimeout limits how long a sink may take for one answer, after the wait. Default 10s.
 	ReadTimeout Duration `yaml:"read_timeout"`
 }
@@ -333,6 +339,7 @@ func (c *Config) SetDefaults() {
 	orString(&c.HTTP.Listen, "127.0.0.1:8080")
 	or(&c.HTTP.MaxWait, Duration(30*time.Second))
 	or(&c.HTTP.MaxWaiters, 10000)
+	orString(&c.HTTP.WaitFor, "sink")
 	or(&c.HTTP.ReadTimeout, Duration(10*time.Second))
 	or(&c.Projectors.MaxAttempts, 3)
 	or(&c.Projectors.BackoffFirst, Duration(50*time.Millisecond))

@@ -388,6 +388,8 @@ func (p *parser) validate(c *Config) {
 	p.atLeast("snapshot.rate", c.Snapshot.Rate, 0)
 	p.atLeast("snapshot.range_rows", c.Snapshot.RangeRows, 1)
 	p.atLeast("http.max_waiters", c.HTTP.MaxWaiters, 1)
+	p.oneOf("http.wait_for", c.HTTP.WaitFor, "sink", "mirror")
+	p.atLeast("http.max_composing", c.HTTP.MaxComposing, 0)
 	p.atLeast("journal.replicas", c.Journal.Replicas, 1)
 }
 

@@ -89,16 +89,21 @@ func (g *gate) release() {
 	}
 }
 
-func (g *gate) close() {
-	g.release()
-	if err := g.listener.Close(); err != nil {
+// cut ends all connections and refuses new ones, as a server that has gone away does.
+func (g *gate) cut() {
+	if err := g.listener.Close(); err != nil && !errors.Is(err, net.ErrClosed) {
 		g.t.Error(err)
 	}
 	g.mu.Lock()
+	defer g.mu.Unlock()
 	for c := range g.conns {
 		c.Close()
 	}
-	g.mu.Unlock()
+}
+
+func (g *gate) close() {
+	g.release()
+	g.cut()
 	g.running.Wait()
 }
 

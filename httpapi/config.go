@@ -6,6 +6,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"runtime"
 	"slices"
 	"time"
 
@@ -50,6 +51,12 @@ type Config struct {
 	MaxWait time.Duration
 	// MaxWaiters bounds the requests that wait for a token at once; more are answered 503. Default 10,000.
 	MaxWaiters int
+	// WaitFor is what a read by id with a token waits for if it has no wait_for=. "sink" waits until the sink has the
+	// write. "mirror" composes the document if the sink is behind or unavailable. Default "sink".
+	WaitFor string
+	// MaxComposing bounds the requests that compose documents from the mirror at once; more wait for a free slot or for
+	// the sink. Default: half of the processors, and at least 1.
+	MaxComposing int
 	// MaxStreams bounds the streams of events that are open at once; more are answered 503. Default 256.
 	MaxStreams int
 	// StreamHeartbeat is the interval between heartbeats of a stream without events. Default 15s.
@@ -92,6 +99,8 @@ func (c Config) withDefaults() Config {
 	def(&c.Wait, 2*time.Second)
 	def(&c.MaxWait, 30*time.Second)
 	def(&c.MaxWaiters, 10_000)
+	def(&c.WaitFor, fromSink)
+	def(&c.MaxComposing, max(1, runtime.GOMAXPROCS(0)/2))
 	def(&c.MaxStreams, 256)
 	def(&c.StreamHeartbeat, 15*time.Second)
 	def(&c.StreamStall, 30*time.Second)
@@ -139,11 +148,14 @@ func (c Config) Validate() error {
 	if c.Token != "" && slices.Contains(c.CORS, anyOrigin) {
 		errs = append(errs, errors.New(`http.cors: "*" and http.token exclude each other: name the origins`))
 	}
+	if c.WaitFor != fromSink && c.WaitFor != fromMirror {
+		errs = append(errs, fmt.Errorf("http.wait_for is %q: want sink or mirror", c.WaitFor))
+	}
 	for name, value := range map[string]int64{
 		"wait": int64(c.Wait), "max_wait": int64(c.MaxWait), "max_waiters": int64(c.MaxWaiters), "max_requests": int64(c.MaxRequests),
 		"read_timeout": int64(c.ReadTimeout), "search_age": int64(c.SearchAge), "page_size": int64(c.PageSize),
 		"max_page_size": int64(c.MaxPageSize), "stop_timeout": int64(c.StopTimeout), "max_streams": int64(c.MaxStreams),
-		"stream_heartbeat": int64(c.StreamHeartbeat), "stream_stall": int64(c.StreamStall),
+		"stream_heartbeat": int64(c.StreamHeartbeat), "stream_stall": int64(c.StreamStall), "max_composing": int64(c.MaxComposing),
 	} {
 		if value < 0 {
 			errs = append(errs, fmt.Errorf("http.%s is negative", name))

@@ -38,7 +38,7 @@ func TestPagesOfListedOrigins(t *testing.T) {
 	}
 	w.do(http.MethodPost, rebuild, asks(listed, token...)...).want(t, 202).header(t, "Access-Control-Allow-Origin", listed)
 	r = w.get("/v1/views/orders/1", asks(listed, token...)...).want(t, 200).header(t, "Access-Control-Allow-Origin", listed)
-	if exposed := strings.Split(r.Header.Get("Access-Control-Expose-Headers"), ", "); !slices.Contains(exposed, "ETag") || !slices.Contains(exposed, "Lanternist-Position") {
+	if exposed := strings.Split(r.Header.Get("Access-Control-Expose-Headers"), ", "); !slices.Contains(exposed, "ETag") || !slices.Contains(exposed, "Lanternist-Position") || !slices.Contains(exposed, readFrom) {
 		t.Errorf("may read %q", exposed)
 	}
 	w.get("/v1/views/orders/1", asks(listed)...).want(t, 401).header(t, "Access-Control-Allow-Origin", listed) // so that the page can tell why

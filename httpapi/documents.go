@@ -33,6 +33,7 @@ type documentRoutes struct {
 	history *history.Service
 	letters *deadletter.Store
 	log     *slog.Logger
+	mirror  *mirrorReader
 	views   *servedViews
 	wait    *waiter
 }
@@ -43,6 +44,7 @@ type getInput struct {
 	MinVersion  string `query:"min_version" format:"offset" minLength:"1" maxLength:"32" doc:"The answer reflects at least this journal offset: that of an event, or the Lanternist-Version of an earlier answer." example:"53215233"`
 	MinRow      int64  `query:"min_row_version" minLength:"1" minimum:"0" doc:"The document shows at least this version of its root row, in the field that the view declares as its version."`
 	AsOf        string `query:"as_of" format:"moment" minLength:"1" maxLength:"96" doc:"Return the document as of a time with its zone, by the source's clock, or as of a position. It is composed for this answer." example:"2026-01-31T12:00:00Z"`
+	WaitFor     string `query:"wait_for" enum:"sink,mirror" doc:"With after, min_version or min_row_version: whether the document must come from the sink, or may be composed from the mirror if the sink is behind or unavailable. Default: the setting http.wait_for."`
 	IfNoneMatch string `header:"If-None-Match" doc:"An ETag: when the document has not changed since, the answer is 304."`
 	Freshness
 }
@@ -51,7 +53,8 @@ type getOutput struct {
 	Status      int
 	ContentType string `header:"Content-Type"`
 	ETag        string `header:"ETag" doc:"Changes with the document."`
-	Version     string `header:"Lanternist-Version" doc:"The journal offset that the document was written with."`
+	Version     string `header:"Lanternist-Version" doc:"The journal offset that the document was written with, or composed at."`
+	ReadFrom    string `header:"Lanternist-Read-From" doc:"Where the document came from: sink or mirror. Absent with as_of."`
 	PositionHeaders
 	Body []byte
 }
@@ -116,32 +119,62 @@ func (s *documentRoutes) getDocument(ctx context.Context, in *getInput) (*getOut
 	if in.AsOf != "" {
 		return s.getPastDocument(ctx, in)
 	}
-	least, err := in.least()
+	got, err := s.findDocument(ctx, v, in)
 	if err != nil {
 		return nil, err
 	}
-	projector, _ := v.reader()
-	pos, err := s.wait.reach(ctx, projector, in.Freshness, least)
-	if err != nil {
-		return nil, err
-	}
-	var doc document
-	if in.MinRow > 0 {
-		doc, pos, err = s.readRowVersion(ctx, v, in)
-	} else {
-		doc, err = s.readDocument(ctx, v, in.ID, pos, in.After != "" || least != 0)
-	}
-	if err != nil {
-		return nil, err
+	doc := got.docs[0]
+	if doc.Body == nil {
+		missing := problem(http.StatusNotFound, "view %s has no document %q", v.name(), in.ID).at(got.pos)
+		missing.headers.Set("Lanternist-Read-From", got.from)
+		return nil, missing
 	}
 	out := &getOutput{
-		Status: http.StatusOK, ContentType: "application/json", ETag: etag(v, doc),
-		Version: strconv.FormatUint(uint64(doc.Version), 10), PositionHeaders: pos.headers(), Body: doc.Body,
+		Status: http.StatusOK, ContentType: "application/json", ETag: etag(v, doc), ReadFrom: got.from,
+		Version: strconv.FormatUint(uint64(doc.Version), 10), PositionHeaders: got.pos.headers(), Body: doc.Body,
 	}
 	if matches(in.IfNoneMatch, out.ETag) {
 		out.Status, out.Body = http.StatusNotModified, nil
 	}
 	return out, nil
+}
+
+// findDocument returns the document as new as the request asks for. Its error is a Problem.
+func (s *documentRoutes) findDocument(ctx context.Context, v *View, in *getInput) (readResult, error) {
+	least, err := in.least()
+	if err != nil {
+		return readResult{}, err
+	}
+	if in.MinRow > 0 {
+		return s.findRowVersion(ctx, v, in, least)
+	}
+	return s.findDocuments(ctx, v, []string{in.ID}, in.Freshness, least, in.WaitFor)
+}
+
+// findDocuments returns documents that reflect a token and an offset, if the request has them. Its error is a Problem.
+func (s *documentRoutes) findDocuments(ctx context.Context, v *View, ids []string, f Freshness, least event.Offset, waitFor string) (readResult, error) {
+	exact := f.After != "" || least != 0
+	readSink := func(ctx context.Context, pos position) (docs []document, err error) {
+		docs = make([]document, len(ids))
+		for i, id := range ids {
+			if docs[i], err = s.readDocument(ctx, v, id, pos, exact); err != nil {
+				return nil, err
+			}
+		}
+		return docs, nil
+	}
+	projector, _ := v.reader()
+	if exact {
+		if read := s.mirror.begin(projector, waitFor, ids, readSink); read != nil {
+			return read.run(ctx, f, least, nil)
+		}
+	}
+	pos, err := s.wait.reach(ctx, projector, f, least)
+	if err != nil {
+		return readResult{}, err
+	}
+	docs, err := readSink(ctx, pos)
+	return readResult{docs: docs, pos: pos, from: fromSink}, err
 }
 
 // least returns the offset that the answer must reflect at least; 0 if the request names none. Its error is a Problem.
@@ -157,7 +190,7 @@ func (in *getInput) least() (event.Offset, error) {
 }
 
 // readDocument reads a document of a view that has reached pos. With exact it refuses an older version of the document,
-// which the sink has if the newest one is parked. Its error is a Problem.
+// which the sink has if the newest one is parked. A missing document has no Body. Its error is a Problem.
 func (s *documentRoutes) readDocument(ctx context.Context, v *View, id string, pos position, exact bool) (document, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
@@ -169,7 +202,7 @@ func (s *documentRoutes) readDocument(ctx context.Context, v *View, id string, p
 		}
 	}
 	if errors.Is(err, cache.ErrNotFound) {
-		return doc, problem(http.StatusNotFound, "view %s has no document %q", v.name(), id).at(pos)
+		return document{ID: id, Version: doc.Version}, nil
 	}
 	if err != nil {
 		return doc, sinkProblem(ctx, s.log, v, projector, err)

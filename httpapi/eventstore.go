@@ -74,12 +74,14 @@ type appendInput struct {
 	Project string `query:"project" format:"name" minLength:"1" doc:"Name of a view. The answer has the view's document after the view has applied the events."`
 	ID      string `query:"id" doc:"The document's id. Default: the stream's name if the view's root table is a fold, or else the part of the name after the first '-'."`
 	Wait    string `query:"wait" format:"wait" maxLength:"16" doc:"How long to wait for the view: 500ms, 2s." example:"2s"`
+	WaitFor string `query:"wait_for" enum:"sink,mirror" doc:"Whether the document must come from the sink, or may be composed from the mirror. Default: the setting http.wait_for."`
 	Body    StreamAppend
 }
 
 type appendOutput struct {
 	Status   int
 	Position string `header:"Lanternist-Position" doc:"A token for after= in requests to views. A document that reflects it reflects the events." example:"0/16B3748@7301234567890123456-1"`
+	ReadFrom string `header:"Lanternist-Read-From" doc:"Where the document came from: sink or mirror. Absent without a document."`
 	Body     struct {
 		AppendedEvents
 		Document *DocumentEntry `json:"document,omitempty" doc:"The document of the view that project= names."`
@@ -144,7 +146,7 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 	if in.Project == "" {
 		return out, nil
 	}
-	document, err := s.documents.getDocument(ctx, &getInput{View: in.Project, ID: in.ID, Freshness: Freshness{After: out.Position, Wait: in.Wait}})
+	document, err := s.documents.getDocument(ctx, &getInput{View: in.Project, ID: in.ID, WaitFor: in.WaitFor, Freshness: Freshness{After: out.Position, Wait: in.Wait}})
 	if err != nil {
 		why, ok := errors.AsType[*Problem](err)
 		if !ok {
@@ -158,6 +160,7 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 	if err != nil {
 		return nil, err
 	}
+	out.ReadFrom = document.ReadFrom
 	out.Body.Document = &DocumentEntry{ID: in.ID, Version: event.Offset(version), Document: document.Body}
 	return out, nil
 }

@@ -30,15 +30,21 @@ func (w *world) post(path, body string) reply {
 	return reply{resp, answer.Bytes()}
 }
 
-// newStoreWorld is a server with an event store in a database of its own.
+// newStoreWorld is a server with an event store.
 func newStoreWorld(t *testing.T) *world {
+	store := newEventStore(t)
+	return newWorld(t, func(_ *Config, parts *Parts) { parts.EventStore = store })
+}
+
+// newEventStore returns an event store in a database of its own.
+func newEventStore(t *testing.T) *eventstore.Store {
 	db := devstack.Postgres(t)
 	_, err := migrations.Apply(t.Context(), db.Conn(t.Context()))
 	must(t, err)
 	pool, err := pgxpool.New(t.Context(), db.URL())
 	must(t, err)
 	t.Cleanup(pool.Close)
-	return newWorld(t, func(_ *Config, parts *Parts) { parts.EventStore = eventstore.New(pool) })
+	return eventstore.New(pool)
 }
 
 func TestStreams(t *testing.T) {

@@ -12,6 +12,7 @@ type metrics struct {
 	requests  *prometheus.CounterVec
 	durations *prometheus.HistogramVec
 	waits     prometheus.Histogram
+	composed  *prometheus.CounterVec
 }
 
 // secondsBuckets cover the range from a cached read to a long wait.
@@ -19,7 +20,14 @@ var secondsBuckets = []float64{.0005, .001, .0025, .005, .01, .025, .05, .1, .25
 
 // newRequestMetrics creates the metrics of requests.
 func newRequestMetrics() *metrics {
+	composed := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "lanternist_http_mirror_reads_total", Help: "Attempts to answer a read by id from the mirror.",
+	}, []string{"outcome"})
+	for _, outcome := range []string{outcomeComposed, outcomeFailed, outcomeTooLarge, outcomeUnavailable} {
+		composed.WithLabelValues(outcome)
+	}
 	return &metrics{
+		composed: composed,
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "lanternist_http_requests_total", Help: "Requests answered.",
 		}, []string{"route", "status"}),
@@ -33,7 +41,8 @@ func newRequestMetrics() *metrics {
 }
 
 func (s *Server) registerMetrics(registry prometheus.Registerer) error {
-	all := append(s.resourceMetrics(), s.metrics.requests, s.metrics.durations, s.metrics.waits, jobMetrics{s},
+	all := append(s.resourceMetrics(), s.metrics.requests, s.metrics.durations, s.metrics.waits, s.metrics.composed, jobMetrics{s},
+		newGauge("lanternist_http_composing", "Requests that compose documents from the mirror now.", func() float64 { return float64(len(s.mirrorReads.slots)) }),
 		newGauge("lanternist_http_waiting", "Requests that wait for a token now.", func() float64 { return float64(len(s.wait.places)) }),
 		newGauge("lanternist_http_event_streams", "Streams of events that are open.", func() float64 { return float64(len(s.eventStreams)) }),
 		newGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.notReady(s.views.statuses())) == 0) }),

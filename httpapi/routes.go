@@ -22,7 +22,7 @@ func (s *Server) routes(parts *Parts) http.Handler {
 	mux := http.NewServeMux()
 	api := humago.New(mux, s.apiConfig())
 	api.UseMiddleware(discardUnusedBody, readQuery(api.OpenAPI().Components.Schemas), requireJSON)
-	documents := &documentRoutes{cfg: s.cfg, ending: s.ending, history: parts.History, letters: s.letters, log: s.log, views: s.views, wait: s.wait}
+	documents := &documentRoutes{cfg: s.cfg, ending: s.ending, history: parts.History, letters: s.letters, log: s.log, mirror: s.mirrorReads, views: s.views, wait: s.wait}
 	searches := &searchRoutes{cfg: s.cfg, journal: s.journal, log: s.log, views: s.views, wait: s.wait}
 	changed := &viewRoutes{jobs: s.jobs, verify: parts.Verify, views: s.views}
 	events := &eventRoutes{

@@ -9,16 +9,59 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/event"
 )
 
-// readRowVersion reads a document until it shows at least the version of its root row that the request names. Such a
+// findRowVersion returns a document that shows at least the version of its root row that the request names. Such a
 // request needs no token, and does not wait if the document is new enough already. Its error is a Problem.
-func (s *documentRoutes) readRowVersion(ctx context.Context, v *View, in *getInput) (document, position, error) {
+func (s *documentRoutes) findRowVersion(ctx context.Context, v *View, in *getInput, least event.Offset) (readResult, error) {
 	field := v.Definition.Version()
 	if field == "" {
-		return document{}, position{}, badQuery("min_row_version", in.MinRow, "view %s does not declare which field has the version of a row; add version: FIELD to the view", v.name())
+		return readResult{}, badQuery("min_row_version", in.MinRow, "view %s does not declare which field has the version of a row; add version: FIELD to the view", v.name())
 	}
+	projector, _ := v.reader()
+	read := s.mirror.begin(projector, in.WaitFor, []string{in.ID}, func(ctx context.Context, pos position) ([]document, error) {
+		doc, err := s.readVersioned(ctx, v, in, pos)
+		return []document{doc}, err
+	})
+	if read == nil {
+		if _, err := s.wait.reach(ctx, projector, in.Freshness, least); err != nil {
+			return readResult{}, err
+		}
+		doc, pos, err := s.readRowVersion(ctx, v, in)
+		return readResult{docs: []document{doc}, pos: pos, from: fromSink}, err
+	}
+	var shown int64
+	got, err := read.run(ctx, in.Freshness, least, func(got readResult) bool {
+		shown = rowVersion(got.docs[0].Body, field)
+		return shown >= in.MinRow
+	})
+	if errors.Is(err, errNotAccepted) {
+		return got, s.rowProblem(ctx, v, in, shown, got.pos, context.DeadlineExceeded)
+	}
+	return got, err
+}
+
+// readVersioned reads a document from the sink. It refuses one with too old a version of its row if a newer document is
+// parked. Its error is a Problem.
+func (s *documentRoutes) readVersioned(ctx context.Context, v *View, in *getInput, pos position) (document, error) {
+	doc, err := s.readDocument(ctx, v, in.ID, pos, false)
+	if err != nil || rowVersion(doc.Body, v.Definition.Version()) >= in.MinRow {
+		return doc, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
+	defer cancel()
+	projector, _ := v.reader()
+	return doc, s.refuseParked(ctx, v, projector, in.ID, doc, pos)
+}
+
+// rowVersionPauses returns the pauses between the reads of a request that waits for a version of a row.
+func rowVersionPauses() backoff.Backoff {
+	return backoff.New(backoff.Config{Min: time.Millisecond, Max: 20 * time.Millisecond})
+}
+
+// readRowVersion reads the sink until the document shows the requested version of its row. Its error is a Problem.
+func (s *documentRoutes) readRowVersion(ctx context.Context, v *View, in *getInput) (document, position, error) {
 	wait, err := s.cfg.waitTime(in.Wait)
 	if err != nil {
 		return document{}, position{}, err
@@ -27,23 +70,13 @@ func (s *documentRoutes) readRowVersion(ctx context.Context, v *View, in *getInp
 	defer drained()
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	projector, read := v.reader()
-	pauses := backoff.New(backoff.Config{Min: time.Millisecond, Max: 20 * time.Millisecond})
+	projector, _ := v.reader()
+	pauses := rowVersionPauses()
 	for {
 		progress, _ := projector.Watermark()
 		pos := s.wait.position(projector, progress)
-		reading, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
-		doc, err := read(reading, in.ID)
-		if err != nil && !errors.Is(err, cache.ErrNotFound) {
-			err = sinkProblem(reading, s.log, v, projector, err)
-			cancel()
-			return doc, pos, err
-		}
-		shown := rowVersion(doc.Body, field)
-		if shown < in.MinRow {
-			err = s.refuseParked(reading, v, projector, in.ID, doc, pos)
-		}
-		cancel()
+		doc, err := s.readVersioned(ctx, v, in, pos)
+		shown := rowVersion(doc.Body, v.Definition.Version())
 		if shown >= in.MinRow || err != nil {
 			return doc, pos, err
 		}

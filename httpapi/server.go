@@ -119,6 +119,7 @@ type Server struct {
 
 	follower     *transactions
 	wait         *waiter
+	mirrorReads  *mirrorReader
 	ending       context.Context // ends when the server begins to stop: what is waited for will not come
 	end          context.CancelFunc
 	metrics      *metrics
@@ -165,6 +166,10 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	s.wait = &waiter{
 		cfg: &cfg, log: log, source: parts.Source, transactions: s.follower, places: make(chan struct{}, cfg.MaxWaiters),
 		waited: s.metrics.waits, ending: s.ending, started: s.started,
+	}
+	s.mirrorReads = &mirrorReader{
+		cfg: &cfg, log: log, mirror: parts.Mirror, wait: s.wait, sinkReads: newSinkReads(log),
+		slots: make(chan struct{}, cfg.MaxComposing), attempts: s.metrics.composed,
 	}
 	for _, v := range parts.Views {
 		if err := s.PutView(v); err != nil {
@@ -229,6 +234,7 @@ func (s *Server) Run(ctx context.Context) error {
 	defer running.Wait()
 	defer s.jobs.stop()
 	defer stop()
+	defer s.mirrorReads.sinkReads.stop()
 	defer handlers.stop()
 
 	failed := make(chan error, 1)

@@ -14,12 +14,14 @@ type syncInput struct {
 }
 
 type syncRequest struct {
-	Token string   `json:"token" minLength:"1" maxLength:"96" doc:"The token that the answer must reflect, as in after=." example:"xid:7341"`
-	IDs   []string `json:"ids,omitempty" maxItems:"100" doc:"Ids of the documents to return. Without ids, the request only waits until the view reflects the token."`
-	Wait  string   `json:"wait,omitempty" maxLength:"16" doc:"How long to wait for it: 500ms, 2s. When it takes longer the answer is 504." example:"2s"`
+	Token   string   `json:"token" minLength:"1" maxLength:"96" doc:"The token that the answer must reflect, as in after=." example:"xid:7341"`
+	IDs     []string `json:"ids,omitempty" maxItems:"100" doc:"Ids of the documents to return. Without ids, the request only waits until the view reflects the token."`
+	Wait    string   `json:"wait,omitempty" maxLength:"16" doc:"How long to wait for it: 500ms, 2s. When it takes longer the answer is 504." example:"2s"`
+	WaitFor string   `json:"wait_for,omitempty" enum:"sink,mirror" doc:"Whether the documents must come from the sink, or may be composed from the mirror. A request without ids always waits for the sink. Default: the setting http.wait_for."`
 }
 
 type syncOutput struct {
+	ReadFrom string `header:"Lanternist-Read-From" doc:"Where the documents came from: sink or mirror."`
 	PositionHeaders
 	Body syncAnswer
 }
@@ -54,23 +56,18 @@ func (s *documentRoutes) syncDocuments(ctx context.Context, in *syncInput) (*syn
 	if err != nil {
 		return nil, err
 	}
-	projector, _ := v.reader()
-	pos, err := s.wait.reach(ctx, projector, Freshness{After: in.Body.Token, Wait: in.Body.Wait}, 0)
+	got, err := s.findDocuments(ctx, v, in.Body.IDs, Freshness{After: in.Body.Token, Wait: in.Body.Wait}, 0, in.Body.WaitFor)
 	if err != nil {
 		return nil, inBody(err)
 	}
-	out := &syncOutput{PositionHeaders: pos.headers()}
+	out := &syncOutput{ReadFrom: got.from, PositionHeaders: got.pos.headers()}
 	out.Body = syncAnswer{Documents: []DocumentEntry{}, Missing: []string{}, Position: out.Position}
-	for _, id := range in.Body.IDs {
-		doc, err := s.readDocument(ctx, v, id, pos, true)
-		if p, ok := errors.AsType[*Problem](err); ok && p.Status == http.StatusNotFound {
+	for i, id := range in.Body.IDs {
+		if doc := got.docs[i]; doc.Body == nil {
 			out.Body.Missing = append(out.Body.Missing, id)
-			continue
+		} else {
+			out.Body.Documents = append(out.Body.Documents, DocumentEntry{ID: id, Version: doc.Version, Document: doc.Body})
 		}
-		if err != nil {
-			return nil, err
-		}
-		out.Body.Documents = append(out.Body.Documents, DocumentEntry{ID: id, Version: doc.Version, Document: doc.Body})
 	}
 	return out, nil
 }

@@ -70,15 +70,9 @@ func (w *waiter) reach(ctx context.Context, p Projector, f Freshness, minVersion
 	defer drained()
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	want := goal{offset: minVersion}
-	if f.After != "" {
-		token, err := w.cfg.token(f.After)
-		if err != nil {
-			return position{}, err
-		}
-		if want.lsn, err = w.resolve(ctx, p, token); err != nil {
-			return position{}, err
-		}
+	want, err := w.goalOf(ctx, p, f.After, minVersion)
+	if err != nil {
+		return position{}, err
 	}
 	progress, err := w.await(ctx, p, want)
 	pos := w.position(p, progress)
@@ -86,6 +80,19 @@ func (w *waiter) reach(ctx context.Context, p Projector, f Freshness, minVersion
 		return pos, nil
 	}
 	return pos, w.problem(ctx, p, want, pos, err)
+}
+
+// goalOf returns the goal of a token, which may be "", and an offset. Its error is a Problem.
+func (w *waiter) goalOf(ctx context.Context, p Projector, after string, minVersion event.Offset) (goal, error) {
+	if after == "" {
+		return goal{offset: minVersion}, nil
+	}
+	token, err := w.cfg.token(after)
+	if err != nil {
+		return goal{}, err
+	}
+	lsn, err := w.resolve(ctx, p, token)
+	return goal{lsn: lsn, offset: minVersion}, err
 }
 
 // reachFrozen reports at once whether a view as of a moment reflects what a request asks for, because the view does not
@@ -128,6 +135,18 @@ type marked interface {
 // errBusy means that too many requests wait.
 var errBusy = errors.New("too many requests are waiting")
 
+// enter counts a request as waiting until leave is called. It returns errBusy if too many wait.
+func (w *waiter) enter() (leave func(), err error) {
+	if !tryToSend(w.places) {
+		return nil, errBusy
+	}
+	began := time.Now()
+	return func() {
+		w.waited.Observe(time.Since(began).Seconds())
+		<-w.places
+	}, nil
+}
+
 // await waits until the watermark has reached the goal. Meanwhile it asks the source for keepalives: on a quiet source
 // nothing else moves the watermark.
 func (w *waiter) await(ctx context.Context, p marked, want goal) (mirror.Progress, error) {
@@ -135,14 +154,11 @@ func (w *waiter) await(ctx context.Context, p marked, want goal) (mirror.Progres
 	if want.reached(progress) {
 		return progress, nil
 	}
-	select {
-	case w.places <- struct{}{}:
-		defer func() { <-w.places }()
-	default:
-		return progress, errBusy
+	leave, err := w.enter()
+	if err != nil {
+		return progress, err
 	}
-	began := time.Now()
-	defer func() { w.waited.Observe(time.Since(began).Seconds()) }()
+	defer leave()
 	interval := nudgeIntervalMin
 	timer := time.NewTimer(interval)
 	defer timer.Stop()
@@ -171,22 +187,28 @@ func (w *waiter) position(p Projector, progress mirror.Progress) position {
 	if f, ok := p.(*Frozen); ok {
 		return f.position()
 	}
-	pos := position{lsn: progress.LSN, epoch: w.cfg.Epoch, offset: progress.Offset}
-	keepalive := w.source.Stats().Keepalive
-	if time.Since(keepalive.Time) > nudgeAge {
-		w.source.RequestKeepalive()
-	}
-	pos.at = keepalive.Time
-	if pos.at.IsZero() {
-		pos.at = w.started
-	}
-	if progress.LSN < keepalive.WALEnd {
+	heard, end := w.lastHeard()
+	pos := position{lsn: progress.LSN, epoch: w.cfg.Epoch, offset: progress.Offset, at: heard}
+	if progress.LSN < end {
 		lag := time.Now().Add(-time.Duration(p.Status().LagSeconds * float64(time.Second)))
 		if lag.Before(pos.at) {
 			pos.at = lag
 		}
 	}
 	return pos
+}
+
+// lastHeard returns the time of the last keepalive, or of the start if there was none, and the end of the log that it
+// named. It asks for another keepalive if this one is old.
+func (w *waiter) lastHeard() (time.Time, pglogrepl.LSN) {
+	keepalive := w.source.Stats().Keepalive
+	if time.Since(keepalive.Time) > nudgeAge {
+		w.source.RequestKeepalive()
+	}
+	if keepalive.Time.IsZero() {
+		return w.started, keepalive.WALEnd
+	}
+	return keepalive.Time, keepalive.WALEnd
 }
 
 // problem returns why a request waited in vain.

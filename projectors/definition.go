@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -84,6 +85,9 @@ type definitions struct {
 	wanted   atomic.Pointer[definition] // of the next generation
 	served   atomic.Pointer[definition] // of the documents that readers see
 	compiled compiled
+	// firstHead is the journal's head when the sink first confirmed a generation; nil before. No document that an
+	// earlier process has written is newer.
+	firstHead atomic.Pointer[event.Offset]
 }
 
 type compilation struct {
@@ -175,6 +179,7 @@ func (d *definitions) knownDefinition(info Info) compilation {
 // serve stores the definition of the documents that readers see from now on. It calls Config.Serving if that has
 // changed.
 func (d *definitions) serve(def *definition) {
+	d.firstHead.CompareAndSwap(nil, new(d.journal.Head().Offset))
 	was := d.served.Swap(def)
 	if was.hash == def.hash && !was.is(def) {
 		d.compiled.put(Info{Hash: was.hash, Binding: was.binding}, compilation{refusal: errReplacedTable.Error()})

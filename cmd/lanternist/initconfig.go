@@ -38,7 +38,8 @@ journal: {dir: data/journal, retention: {age: 7d, size: 50GiB}}
 
 %s
 # Another address than loopback needs a token: token: ${LANTERNIST_TOKEN}
-http: {listen: %q}
+# With wait_for: mirror, a read by id with a token does not wait for a view that is behind.
+http: {listen: %q, wait_for: mirror}
 
 views: [views/*.yaml]
 `, c.sinkSections(name), listen)

@@ -76,6 +76,7 @@ func apiConfig(c *config.Config, version string) httpapi.Config {
 		Listen: c.HTTP.Listen, Token: c.HTTP.Token.Reveal(), TLSCert: c.Path(c.HTTP.TLSCert), TLSKey: c.Path(c.HTTP.TLSKey),
 		Prefix: c.HTTP.Prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), Version: version,
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: maxConnections(openFiles()),
+		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing,
 	}
 }
 

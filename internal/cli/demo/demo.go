@@ -159,7 +159,7 @@ func (c *demonstration) configure(ctx context.Context, dir, database string) (*c
 	}
 	text := fmt.Sprintf(`source: {url: "${file:%[1]s.postgres}", tables: [%[2]s, lanternist.events]}
 postgres: {url: "${file:%[1]s.postgres}"}
-http: {listen: %[3]q}
+http: {listen: %[3]q, wait_for: mirror}
 views: {files: [views/*.yaml], editable: true}
 events:
   contracts: {dir: events}

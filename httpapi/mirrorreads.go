@@ -1,0 +1,283 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
+)
+
+// The places that a document is read from: the values of wait_for, and of the header Lanternist-Read-From.
+const (
+	fromSink   = "sink"
+	fromMirror = "mirror"
+)
+
+// sinkHeadStart is how long a read waits for the sink before it may compose. A sink that keeps up answers within it,
+// and reading it costs less.
+const sinkHeadStart = 10 * time.Millisecond
+
+// The outcomes of an attempt to compose, as labels of a metric.
+const (
+	outcomeComposed    = "composed"
+	outcomeFailed      = "failed"
+	outcomeTooLarge    = "too_large"
+	outcomeUnavailable = "unavailable"
+)
+
+// composingProjector is a Projector that can compose documents for a reader. A *projectors.Runner is one; a view as of
+// a moment has none.
+type composingProjector interface {
+	Projector
+	Compose(ctx context.Context, ids []string) (projectors.Composed, error)
+}
+
+var _ composingProjector = (*projectors.Runner)(nil)
+
+// mirrorReader answers reads by id from the sink or the mirror, whichever has the requested position first.
+type mirrorReader struct {
+	cfg       *Config
+	log       *slog.Logger
+	mirror    *mirror.Mirror
+	wait      *waiter
+	sinkReads *sinkReads
+	slots     chan struct{}          // has an element for each request that composes
+	attempts  *prometheus.CounterVec // by outcome
+}
+
+// readResult has the documents that a read has found.
+type readResult struct {
+	docs []document // in the order of the ids; one that does not exist has no Body
+	pos  position
+	from string // fromSink or fromMirror
+}
+
+// mirrorRead is one request to a mirrorReader.
+type mirrorRead struct {
+	*mirrorReader
+	projector composingProjector
+	ids       []string
+	readSink  sinkRead
+
+	want    goal
+	refused bool // the mirror cannot answer this request
+}
+
+// begin returns a read of documents, or nil if the request must wait for the sink. waitFor is its parameter.
+func (m *mirrorReader) begin(p Projector, waitFor string, ids []string, readSink sinkRead) *mirrorRead {
+	composing, ok := p.(composingProjector)
+	if !ok || len(ids) == 0 || cmp.Or(waitFor, m.cfg.WaitFor) != fromMirror {
+		return nil
+	}
+	return &mirrorRead{mirrorReader: m, projector: composing, ids: ids, readSink: readSink}
+}
+
+// run returns documents that reflect a token and an offset. If accept is not nil, it reads newer documents until accept
+// returns true. Its error is a Problem, except that it is errNotAccepted if the time ends during these further reads.
+func (r *mirrorRead) run(ctx context.Context, f Freshness, least event.Offset, accept func(readResult) bool) (readResult, error) {
+	wait, err := r.cfg.waitTime(f.Wait)
+	if err != nil {
+		return readResult{}, err
+	}
+	waiting, drained := untilDrained(ctx, r.wait.ending)
+	defer drained()
+	waiting, cancel := context.WithTimeout(waiting, wait)
+	defer cancel()
+	if r.want, err = r.wait.goalOf(waiting, r.projector, f.After, least); err != nil {
+		return readResult{}, err
+	}
+	got, err := r.read(ctx, waiting)
+	pauses := rowVersionPauses()
+	for err == nil && accept != nil && !accept(got) {
+		last := got
+		r.want.offset = got.pos.offset + 1
+		if err = pauses.Wait(waiting); err == nil {
+			got, err = r.read(ctx, waiting)
+		}
+		if errors.Is(err, context.DeadlineExceeded) {
+			return last, errNotAccepted
+		}
+	}
+	if _, isProblem := errors.AsType[*Problem](err); err == nil || isProblem {
+		return got, err
+	}
+	return got, r.wait.problem(waiting, r.projector, r.want, got.pos, err)
+}
+
+// errNotAccepted means that no document was accepted in time.
+var errNotAccepted = errors.New("no document was accepted in time")
+
+// read returns documents that reflect r.want. waiting bounds the wait, and ctx the work after it. The error is a
+// Problem, or says why the wait has ended.
+func (r *mirrorRead) read(ctx, waiting context.Context) (readResult, error) {
+	got, err := r.await(ctx, waiting, true, nil)
+	if err != nil || got.from == fromMirror {
+		return got, err
+	}
+	pending := r.sinkReads.start(r.readSink, got.pos)
+	if pending == nil { // so many reads hang that the mirror is tried first
+		if composed, err := r.await(ctx, waiting, false, nil); err == nil {
+			return composed, nil
+		}
+		got.docs, err = r.readSink(ctx, got.pos)
+		return got, err
+	}
+	if !pending.isUsable() { // the sink is slow or unavailable, or has refused a document
+		if composed, err := r.await(ctx, waiting, false, pending.usable); err == nil {
+			return composed, nil
+		}
+	}
+	select {
+	case <-pending.done:
+		got.docs = pending.docs
+		return got, pending.err
+	case <-ctx.Done():
+		return got, problem(statusClientGone, "the client has gone")
+	}
+}
+
+// errLeftToSink means that a request gets the answer of the sink, whatever it is.
+var errLeftToSink = errors.New("the documents were not composed")
+
+// await waits until it has composed the documents, or until answered is closed, which may be nil. With orSink it also
+// ends when the watermark has reached r.want; the result then has only the position.
+func (r *mirrorRead) await(ctx, waiting context.Context, orSink bool, answered <-chan struct{}) (readResult, error) {
+	progress, _ := r.projector.Watermark()
+	sink := func() readResult { return readResult{pos: r.wait.position(r.projector, progress), from: fromSink} }
+	if orSink && r.want.reached(progress) {
+		return sink(), nil
+	}
+	leave, err := r.wait.enter()
+	if err != nil {
+		return sink(), err
+	}
+	defer leave()
+	var hold <-chan time.Time // the sink's head start; nil when it is over
+	if orSink && r.sinkMayArrive(waiting) {
+		hold = time.After(sinkHeadStart)
+	}
+	var retry, moved <-chan struct{} // retry is not nil while the mirror must move before the next attempt
+	for interval := nudgeIntervalMin; ; {
+		switch progress, moved = r.projector.Watermark(); {
+		case orSink && r.want.reached(progress):
+			return sink(), nil
+		case !orSink && r.refused:
+			return sink(), errLeftToSink
+		}
+		next := r.nextStep(hold == nil && retry == nil, interval)
+		if !tryToSend(next.slots) { // a free slot is taken even if no time is left, as with wait=0s
+			select {
+			case next.slots <- struct{}{}:
+			case <-moved:
+				continue
+			case <-next.applied:
+				continue
+			case <-retry:
+				retry = nil
+				continue
+			case <-hold:
+				hold = nil
+				continue
+			case <-next.nudge:
+				interval = min(2*interval, nudgeIntervalMax)
+				continue
+			case <-answered:
+				return sink(), errLeftToSink
+			case <-waiting.Done():
+				return sink(), context.Cause(waiting)
+			}
+		}
+		_, retry = r.mirror.Progress()
+		if got, err := r.compose(ctx); err != nil || got.from != "" {
+			return got, err
+		}
+	}
+}
+
+// awaited has what a read waits for next. The other channels are nil.
+type awaited struct {
+	slots   chan<- struct{}  // if the mirror has reached the goal
+	applied <-chan struct{}  // if only the mirror's progress is missing
+	nudge   <-chan time.Time // when to ask for a keepalive again
+}
+
+// nextStep returns what a read waits for next. Unless that is a slot, it asks for a keepalive, because nothing else
+// moves the mirror and the watermark on a quiet source.
+func (r *mirrorRead) nextStep(mayCompose bool, interval time.Duration) (next awaited) {
+	if mayCompose && !r.refused {
+		at, changed := r.mirror.Progress()
+		if r.want.reached(at) {
+			return awaited{slots: r.slots}
+		}
+		next.applied = changed
+	}
+	r.wait.source.RequestKeepalive()
+	next.nudge = time.After(interval)
+	return next
+}
+
+// tryToSend sends a value if that does not block, and reports whether it did.
+func tryToSend(c chan<- struct{}) bool {
+	select {
+	case c <- struct{}{}:
+		return true
+	default:
+		return false
+	}
+}
+
+// sinkMayArrive reports whether the sink gets its head start. It gets none if it lags by more already, or if too little
+// time would be left for the mirror.
+func (r *mirrorRead) sinkMayArrive(waiting context.Context) bool {
+	if end, _ := waiting.Deadline(); time.Until(end) < 2*sinkHeadStart {
+		return false
+	}
+	return r.projector.Status().LagSeconds <= sinkHeadStart.Seconds()
+}
+
+// compose composes the documents, and frees the slot that the caller has taken. If the mirror cannot answer now, the
+// result is empty. Its error is a Problem.
+func (r *mirrorRead) compose(ctx context.Context) (readResult, error) {
+	defer func() { <-r.slots }()
+	ctx, cancel := context.WithTimeout(ctx, r.cfg.ReadTimeout)
+	defer cancel()
+	asOf, _ := r.wait.lastHeard() // before the snapshot, which is therefore not older
+	composed, err := r.projector.Compose(ctx, r.ids)
+	if err != nil {
+		return readResult{}, r.notComposed(err)
+	}
+	r.attempts.WithLabelValues(outcomeComposed).Inc()
+	at := composed.Progress
+	got := readResult{docs: make([]document, len(r.ids)), pos: position{lsn: at.LSN, epoch: r.cfg.Epoch, offset: at.Offset, at: asOf}, from: fromMirror}
+	for i, d := range composed.Documents {
+		got.docs[i] = document{ID: r.ids[i], Body: d.Body, Version: at.Offset, Definition: composed.Hash}
+	}
+	return got, nil
+}
+
+// notComposed records why documents were not composed. It returns a Problem if the sink cannot get them either.
+func (r *mirrorRead) notComposed(err error) error {
+	view := r.projector.Status().View
+	r.log.Debug("documents not composed for a reader", "view", view, "error", err)
+	outcome := outcomeUnavailable
+	switch {
+	case errors.Is(err, views.ErrTooLarge):
+		outcome = outcomeTooLarge
+	case errors.Is(err, views.ErrEvaluate):
+		r.attempts.WithLabelValues(outcomeFailed).Inc()
+		return problem(http.StatusServiceUnavailable, "a requested document of view %s cannot be composed, and becomes a dead letter; "+
+			"see: lanternist deadletters list --view %s", view, view)
+	}
+	r.attempts.WithLabelValues(outcome).Inc()
+	r.refused = !errors.Is(err, projectors.ErrMirrorNotReady)
+	return nil
+}

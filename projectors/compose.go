@@ -1,0 +1,103 @@
+package projectors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
+)
+
+// Limits of one call of Runner.Compose.
+const (
+	composeRowsMax  = 20_000
+	composeBytesMax = 4 << 20
+)
+
+// ErrMirrorNotReady is wrapped by the error of Runner.Compose if the call may succeed after the mirror's next progress.
+var ErrMirrorNotReady = errors.New("the mirror is not ready")
+
+// Composed has documents that were composed from one snapshot of the mirror.
+type Composed struct {
+	Documents []views.Document // in the order of the ids; one that does not exist has no Body
+	Progress  mirror.Progress  // of the snapshot
+	Hash      string           // of the definition
+}
+
+// Compose returns the documents of ids as the live generation will have them when it reaches the mirror's progress. It
+// does not use the sink, and does not wait.
+//
+// It fails unless the runner follows the live generation, and can continue to do so. The error wraps views.ErrTooLarge
+// if the documents together have more than 20,000 rows or 4 MiB, and views.ErrEvaluate if one cannot be composed.
+func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err error) {
+	// All three are read before the snapshot and checked after it, so the checks hold for the snapshot.
+	live, def := r.following.Load(), r.generations.served.Load()
+	mark, _ := r.watermark.Progress()
+	snapshot, err := r.snapshotNow(ctx)
+	if err != nil {
+		return Composed{}, err
+	}
+	defer func() { err = errors.Join(err, snapshot.Close()) }()
+	if sabotage.Off(sabotage.ReadLive) {
+		def = r.generations.wanted.Load()
+	} else if err := r.checkLive(live, def); err != nil {
+		return Composed{}, err
+	}
+	if len(r.paused()) > 0 && !sabotage.Off(sabotage.ReadUnpaused) {
+		return Composed{}, errPaused
+	}
+	if err := r.checkLoads(def, mark); err != nil && !sabotage.Off(sabotage.ReadLoaded) {
+		return Composed{}, err
+	}
+	// After a crash, the sink can have documents from a later state than the mirror's.
+	if at, head := snapshot.Progress().Offset, r.generations.firstHead.Load(); head != nil && at < *head {
+		return Composed{}, fmt.Errorf("%w: it is at %s, and the journal was at %s at the start", ErrMirrorNotReady, at, *head)
+	}
+	composer := def.View.Composer() // not one of the pool, because the caller keeps its memory
+	composer.SetContext(ctx)
+	docs, err := composer.ComposeWithin(snapshot, ids, composeRowsMax, composeBytesMax)
+	if err != nil {
+		return Composed{}, err
+	}
+	return Composed{Documents: docs, Progress: snapshot.Progress(), Hash: def.hash}, nil
+}
+
+// snapshotNow takes a snapshot unless the mirror is within a large transaction.
+func (r *Runner) snapshotNow(ctx context.Context) (*mirror.Snapshot, error) {
+	ended, cancel := context.WithCancelCause(ctx)
+	cancel(ErrMirrorNotReady) // Snapshot looks at the context only if it has to wait
+	return r.mirror.Snapshot(ended)
+}
+
+// checkLive returns an error unless the runner still follows the live generation with this definition. A runner
+// follows a generation only after the sink has confirmed it. During a promotion, readers of the sink may already see
+// another definition.
+func (r *Runner) checkLive(live *liveContext, def *definition) error {
+	if _, step := r.status.change.at(); step == StepPromoting {
+		return errors.New("a generation is being promoted")
+	}
+	if live.ctx == nil || live != r.following.Load() || def != r.generations.served.Load() {
+		return ErrNotRunning
+	}
+	return nil
+}
+
+// checkLoads returns an error if a table is being loaded, or was loaded after the watermark. The follower notices that
+// only between rounds. No offset counts what a load changes, so one version would stand for two documents.
+func (r *Runner) checkLoads(def *definition, mark mirror.Progress) error {
+	if err := r.stillLoaded(def); err != nil {
+		return err
+	}
+	for oid := range def.tables {
+		state, _, err := r.mirror.LoadState(oid)
+		if err != nil {
+			return err
+		}
+		if !state.Complete || state.LoadedAt > mark.LSN {
+			return fmt.Errorf("a table was loaded again after %s: %w", mark.LSN, errReloaded)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,49 @@
+package views
+
+import (
+	"fmt"
+
+	"github.com/lanternist/lanternist/mirror"
+)
+
+// ComposeWithin composes the documents of ids from one snapshot, in their order. Together they may be made of so many
+// rows, and have so many bytes. Beyond that, the error wraps ErrTooLarge. An id without a document gets no Body. The
+// other errors are those of Compose.
+func (c *Composer) ComposeWithin(s *mirror.Snapshot, ids []string, rows, bytes int) ([]Document, error) {
+	defer func(limit int) { c.max, c.visit = limit, c.onRow }(c.max)
+	c.max = bytes
+	rowsLeft := rows
+	take := func() error {
+		if rowsLeft--; rowsLeft < 0 {
+			return fmt.Errorf("%w: more than %d rows are read", ErrTooLarge, rows)
+		}
+		return nil
+	}
+	visit := func(key []byte, rec mirror.Record) error {
+		if err := take(); err != nil {
+			return err
+		}
+		return c.onRow(key, rec)
+	}
+	docs := make([]Document, len(ids))
+	for i, id := range ids {
+		docs[i].ID = id
+		key, err := c.view.Key(id)
+		if err != nil || c.view.ID(key) != id { // the view gives no document this id
+			continue
+		}
+		if err := take(); err != nil {
+			return nil, err
+		}
+		c.ready() // may replace c.visit, which Compose then does not do again
+		c.visit = visit
+		if docs[i], err = c.Compose(s, key); err != nil {
+			if rowsLeft < 0 { // an expression may have read the rows, and reported its own failure
+				return nil, take()
+			}
+			return nil, err
+		}
+		c.max -= len(docs[i].Body)
+	}
+	return docs, nil
+}
