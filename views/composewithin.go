@@ -10,7 +10,7 @@ import (
 // rows, and have so many bytes. Beyond that, the error wraps ErrTooLarge. An id without a document gets no Body. The
 // other errors are those of Compose.
 func (c *Composer) ComposeWithin(s *mirror.Snapshot, ids []string, rows, bytes int) ([]Document, error) {
-	defer func(limit int) { c.max, c.visit = limit, c.onRow }(c.max)
+	defer func(limit int) { c.max, c.onRead = limit, nil }(c.max)
 	c.max = bytes
 	rowsLeft := rows
 	take := func() error {
@@ -19,12 +19,7 @@ func (c *Composer) ComposeWithin(s *mirror.Snapshot, ids []string, rows, bytes i
 		}
 		return nil
 	}
-	visit := func(key []byte, rec mirror.Record) error {
-		if err := take(); err != nil {
-			return err
-		}
-		return c.onRow(key, rec)
-	}
+	c.onRead = take
 	docs := make([]Document, len(ids))
 	for i, id := range ids {
 		docs[i].ID = id
@@ -35,8 +30,6 @@ func (c *Composer) ComposeWithin(s *mirror.Snapshot, ids []string, rows, bytes i
 		if err := take(); err != nil {
 			return nil, err
 		}
-		c.ready() // may replace c.visit, which Compose then does not do again
-		c.visit = visit
 		if docs[i], err = c.Compose(s, key); err != nil {
 			if rowsLeft < 0 { // an expression may have read the rows, and reported its own failure
 				return nil, take()
