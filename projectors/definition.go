@@ -142,7 +142,8 @@ func (d *definitions) definitionOf(ctx context.Context, info Info) (*definition,
 	return def, nil
 }
 
-var errReplacedTable = errors.New("a table or a column that it was built from has been replaced by another one of the same name")
+var errReplacedTable = errors.New("a table or a column that it was built from has been replaced by another one of the same name, " +
+	"or the rules of Unicode or of a time zone that it uses have changed")
 
 func (d *definitions) compile(ctx context.Context, info Info) (*definition, error) {
 	switch {
