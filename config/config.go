@@ -62,7 +62,8 @@ type Config struct {
 type Source struct {
 	// URL of the database, as libpq takes it; TLS through sslmode, sslrootcert, sslcert and sslkey. Required.
 	URL Secret `yaml:"url"`
-	// Tables that are captured: "public.orders", or all of a schema: "public.*". Required.
+	// Tables that are captured: "public.orders", or all of a schema: "public.*". A * in the schema stands for any text:
+	// "tenant_*.*", "tenant_*.orders". Required.
 	Tables []string `yaml:"tables"`
 	// ExcludeColumns lists columns whose values the daemon drops on receipt, before it stores anything:
 	// "public.users.password". Default none.
