@@ -55,6 +55,7 @@ var workloads = []workload{
 	{name: "compose", fill: fillOrders, measure: measureCompose},
 	{name: "joined", needs: []string{sinkElasticsearch}, fill: fillOrders, measure: measureJoined},
 	{name: "rebuild", needs: []string{sinkElasticsearch}, fill: fillOrders, measure: measureRebuild},
+	{name: "groups", fill: fillSales, measure: measureGroups},
 	{name: "growth", measure: measureGrowth},
 	{name: lineLargeParent, needs: []string{sinkRedis}, measure: measureLargeParent},
 	{name: lineRenaming, needs: []string{sinkRedis}, measure: measureRenaming},
