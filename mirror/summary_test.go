@@ -3,6 +3,7 @@ package mirror
 import (
 	"context"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -430,7 +431,7 @@ func TestSummariesCostOtherGroupsNoAllocation(t *testing.T) {
 	}
 }
 
-// spread gives summaries files of their own, which no compaction of rows touches.
+// spread writes the rows, and then the summary of shop a, to files.
 func (w *summarized) spread() {
 	must(w.t, w.db.Compact(w.t.Context(), []byte{0}, []byte{0xff}, false))
 	w.fill(w.byShop, "a")
@@ -457,6 +458,33 @@ func TestSummariesKeepNoErasedValue(t *testing.T) {
 	if !w.has(w.byShop, "a") {
 		t.Error("the summary is gone")
 	}
+}
+
+// In a large mirror, summaries are in other files than rows. Compacting the rows then leaves those files as they are.
+func TestPurgeCoversSummariesInAFileWithoutRows(t *testing.T) {
+	w := openSummarized(t, Config{Erasable: true})
+	large := w.registry.define(2, "large", "id", "v")
+	loadAll(t, w.Mirror, large)
+	value := secret()
+	events := []*event.Event{w.put("a", 1, "a", value)}
+	noise := make([]byte, 32<<10)
+	random := rand.NewChaCha8([32]byte{})
+	for i := range 200 { // these rows fill several files between the row and its summary
+		_, err := random.Read(noise)
+		must(t, err)
+		events = append(events, insert(large, 0, strconv.Itoa(i), hex.EncodeToString(noise)))
+	}
+	w.apply(events...)
+	must(t, w.db.Compact(t.Context(), []byte{0}, []byte{0xff}, false))
+	w.fill(w.byShop, "a")
+	before := w.db.NewSnapshot() // keeps the summary in the file that also has its deletion
+	must(t, errors.Join(w.KeepSummaries(nil), w.db.Flush(), before.Close()))
+	must(t, w.Rewrite(t.Context(), 1, func(rows []Entry) error {
+		rows[0].Row = rowOf("a", "1", "a", "hidden")
+		return nil
+	}))
+	must(t, w.Purge(t.Context(), 1))
+	w.wantNowhere(w.cfg.Dir, value)
 }
 
 func TestSummariesLeaveNothingInASealedCopy(t *testing.T) {

@@ -24,7 +24,7 @@ func TestSafeguardsOfSummaries(t *testing.T) {
 		sabotage.SummaryClear:    "TestSummariesAreDeleted",
 		sabotage.SummaryOpen:     "TestSummariesAreDeleted",
 		sabotage.SummaryPast:     "TestSummaryIsNotReadInThePast",
-		sabotage.SummaryPurge:    "TestSummariesLeaveNothingInASealedCopy",
+		sabotage.SummaryPurge:    "TestPurgeCoversSummariesInAFileWithoutRows",
 	}
 	binary := filepath.Join(t.TempDir(), "mirror.test")
 	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "sabotage", "-o", binary).CombinedOutput(); err != nil {
