@@ -6,7 +6,7 @@
 // Invariants:
 //   - A seed and the features decide the whole case.
 //   - Every statement is valid whichever rows the tables have. So Shrink can leave out any of them.
-//   - Floats are small multiples of a quarter, so their sums are exact in any order. All values compare exactly.
+//   - Floats are small multiples of a quarter, so their sums are exact in any order. No comparison needs a tolerance.
 //
 // TestViewsEqualSQL sends the changes through replication into a mirror. These variables control it:
 //

@@ -14,6 +14,10 @@ import (
 // documents has JSON without white space, by id. Order of members and digits of numbers are as they were written.
 type documents map[string]string
 
+// negativeZero matches a member that is -0. An expression gives it for -0.25 * 0, as for floats, but numeric has no such
+// value.
+var negativeZero = regexp.MustCompile(`:-0([,}])`)
+
 // put stores a document, or deletes it if body is nil.
 func (d documents) put(id string, body []byte) error {
 	if body == nil {
@@ -24,7 +28,7 @@ func (d documents) put(id string, body []byte) error {
 	if err := json.Compact(&compact, body); err != nil {
 		return fmt.Errorf("a document is not JSON\n%q: %s: %w", id, body, err)
 	}
-	d[id] = compact.String()
+	d[id] = negativeZero.ReplaceAllString(compact.String(), ":0$1")
 	return nil
 }
 
@@ -55,6 +59,9 @@ func TestComparisonIsExact(t *testing.T) {
 	}
 	want := of(`{"a": 1.0, "b": "x y"}`)
 	if err := of(`{"a":1.0,"b":"x y"}`).compare("it", want); err != nil {
+		t.Error(err)
+	}
+	if err := of(`{"a":-0,"b":-0.5}`).compare("it", documents{"1": `{"a":0,"b":-0.5}`}); err != nil {
 		t.Error(err)
 	}
 	for _, other := range []string{`{"a":1.00,"b":"x y"}`, `{"b":"x y","a":1.0}`, `{"a":1.0,"b":"xy"}`, ""} {

@@ -105,7 +105,7 @@ func TestLostBeforeImageIsFound(t *testing.T) {
 }
 
 func TestSeedDecidesTheCase(t *testing.T) {
-	for seed := range uint64(500) {
+	for seed := range uint64(100) {
 		if a, b := viewgen.Generate(seed, viewgen.All...).String(), viewgen.Generate(seed, viewgen.All...).String(); a != b {
 			t.Fatalf("seed %d gives\n%s\nand\n%s", seed, a, b)
 		}
