@@ -158,12 +158,40 @@ func (f *follower) followAffected(s *mirror.Snapshot, events []*event.Event) err
 			return fmt.Errorf("find the affected documents: %w", err)
 		case all && ev.Op != event.Truncate:
 			return fmt.Errorf("a change of one row affects all documents\n%c of %s", ev.Op, ev.Schema.QualifiedName())
+		case all && !f.view.UsedByAll(ev.Schema.OID):
+			f.counts["checked: truncations of some branches"]++
+			if keys, err = f.appendBranches(keys, s, ev.Schema.OID); err != nil {
+				return err
+			}
 		case all:
 			f.copy, err = f.composeAll(s)
 			return err
 		}
 	}
 	return f.composeInto(f.copy, s, keys)
+}
+
+// appendBranches appends the keys of the branches that use a truncated table, and those of the copy's documents whose
+// root is gone. The other branches of the union keep their documents.
+func (f *follower) appendBranches(keys [][]byte, s *mirror.Snapshot, oid uint32) ([][]byte, error) {
+	for id := range f.copy {
+		key, err := f.view.Key(id)
+		if err != nil {
+			return nil, err
+		}
+		exists, err := f.view.Exists(s, key)
+		if err != nil {
+			return nil, err
+		}
+		if !exists && f.view.IsRoot(oid) {
+			keys = append(keys, key)
+		}
+	}
+	err := f.view.KeysUsing(s, oid, func(key []byte, _ mirror.Record) error {
+		keys = append(keys, bytes.Clone(key))
+		return nil
+	})
+	return keys, err
 }
 
 func (f *follower) followRows(events []*event.Event, want documents) error {
