@@ -135,6 +135,7 @@ func (g *generator) forms(o *object, c *column) []term {
 
 // terms returns the columns of an object that can be joined, and some forms.
 func (g *generator) terms(o *object, several bool) (terms []term) {
+	several = several && o.table.name != "" // the keys of a group, whose table has no name, take no such form
 	for _, c := range o.table.columns {
 		if c.kind.domain != "" {
 			terms = append(terms, plain(o, c))
