@@ -70,6 +70,7 @@ func TestComposeWhileTheSinkIsBlocked(t *testing.T) {
 func TestComposeNeedsAConfirmedGeneration(t *testing.T) {
 	view := compile(t, orderView)
 	s, sink := newSource(t, view), newMemory()
+	s.commit(insert(customers, "1", "Ada")) // brings the mirror to the journal's head, as the daemon does at its start
 	r := s.runner(view, sink)
 	asking := hold(sink, "generations")
 	stop := s.run(r)
