@@ -127,4 +127,16 @@ func TestFaultMemory(t *testing.T) {
 			d.stop()
 		})
 	}
+	t.Run("memory-large-parent", func(t *testing.T) {
+		result := faults.Cause(t, faults.Fault{
+			ID: "memory-large-parent", Area: "Resources", Heavy: true, Answer: answer,
+			Fault:   "A document has the totals and the latest of a million orders, which change before and after a restart",
+			Promise: "The daemon's memory stays within what follows from the configuration, however many rows a document sums up",
+		})
+		peak := installLargeParent(t, 1_000_000).followLargeParent()
+		result.Notef("%d MiB at most, %d follow from the configuration", peak/mib, memoryBound/mib)
+		if peak > memoryBound {
+			t.Errorf("the daemon took %d MiB, want at most %d", peak/mib, memoryBound/mib)
+		}
+	})
 }
