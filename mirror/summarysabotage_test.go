@@ -7,13 +7,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
-// TestSafeguardsOfSummaries checks for each safeguard that a test fails without it.
-func TestSafeguardsOfSummaries(t *testing.T) {
-	if testing.Short() {
-		t.Skip("compiles the tests again")
+// TestSabotageOfSummaries checks for each safeguard that a test fails without it. It compiles the tests again.
+func TestSabotageOfSummaries(t *testing.T) {
+	if !faults.Heavy() {
+		t.Skipf("heavy: set %s=all", faults.VariableSize)
 	}
 	tests := map[sabotage.Safeguard]string{
 		sabotage.SummarySubtract: "TestSummariesFollowRandomChanges",
