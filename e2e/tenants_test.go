@@ -10,11 +10,10 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faults"
 )
 
-const (
-	tenantCount = 200
-	tenantView  = `view: all_orders
+const tenantView = `view: all_orders
 schemas: {like: "tenant_*", field: tenant}
 from: orders
 fields: {id: , total: , country: {one: public.countries, on: {id: country_id}, value: name}}
@@ -22,7 +21,6 @@ search:
 cache: {lookups: [tenant]}
 postgres:
 `
-)
 
 func createTenant(n int) string {
 	return fmt.Sprintf(`CREATE SCHEMA tenant_%[1]d; CREATE TABLE tenant_%[1]d.orders (id int PRIMARY KEY, total int, country_id int);
@@ -45,7 +43,7 @@ func (d *daemon) compareTenants(first, last int) {
 }
 
 // changeAndReadTenants changes an order of one tenant after another, and reads it with its token, until ctx ends.
-func (in *installation) changeAndReadTenants(ctx context.Context) error {
+func (in *installation) changeAndReadTenants(ctx context.Context, tenantCount int) error {
 	conn := in.database.Conn(in.t.Context())
 	defer conn.Close(in.t.Context())
 	for n := 0; ctx.Err() == nil || n == 0; n++ {
@@ -65,9 +63,21 @@ func (in *installation) changeAndReadTenants(ctx context.Context) error {
 }
 
 // TestTenants adds a tenant under traffic, truncates the table of one, and drops one.
-func TestTenants(t *testing.T) {
+func TestTenants(t *testing.T) { testTenants(t, 4) }
+
+// TestFaultManyTenants is TestTenants with 200 tenants.
+func TestFaultManyTenants(t *testing.T) {
+	if !faults.Heavy() {
+		t.Skip("heavy: set LANTERNIST_FAULTS=all")
+	}
+	testTenants(t, 200)
+}
+
+func testTenants(t *testing.T, tenantCount int) {
 	long(t)
 	database := devstack.Postgres(t)
+	// Compiling the query of compareTenants takes many seconds, and DROP DATABASE in other tests waits for it.
+	database.Exec("ALTER DATABASE " + database.Name() + " SET jit = off")
 	setup := []string{"CREATE TABLE countries (id int PRIMARY KEY, name text); INSERT INTO countries VALUES (1, 'Peru')"}
 	for n := 1; n <= tenantCount; n++ {
 		setup = append(setup, createTenant(n))
@@ -84,9 +94,9 @@ func TestTenants(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
 	reading := make(chan error, 1)
-	go func() { reading <- in.changeAndReadTenants(ctx) }()
+	go func() { reading <- in.changeAndReadTenants(ctx, tenantCount) }()
 	database.Exec(createTenant(tenantCount + 1))
-	in.want(t, 0, "tenant_201", "apply", "--wait")
+	in.want(t, 0, fmt.Sprint("schema tenant_", tenantCount+1), "apply", "--wait")
 	stop()
 	if err := <-reading; err != nil {
 		t.Error(err)
