@@ -20,7 +20,7 @@ func summaryKind() kind { return kind{open: openSummaries} }
 func openSummaries(_ context.Context, h *host) (service, error) {
 	return service{
 		jobs:   []func(context.Context) error{h.Mirror.RunSummaries, h.sweepSummaries},
-		expose: func(parts *httpapi.Parts) error { return registerSummaries(parts.Metrics, h.Mirror) },
+		expose: func(parts *httpapi.Parts) error { return RegisterSummaries(parts.Metrics, h.Mirror) },
 	}, nil
 }
 
@@ -52,7 +52,8 @@ func (s *state) summaries() (specs []*mirror.SummarySpec) {
 	return specs
 }
 
-func registerSummaries(metrics prometheus.Registerer, m *mirror.Mirror) error {
+// RegisterSummaries registers the metrics of the summaries of a mirror.
+func RegisterSummaries(metrics prometheus.Registerer, m *mirror.Mirror) error {
 	return errors.Join(
 		metrics.Register(prometheus.NewCounterFunc(
 			prometheus.CounterOpts{Name: "lanternist_mirror_long_scans_total", Help: "Reads of more than 1,000 rows of one join for one row."},
