@@ -118,6 +118,11 @@ func testTenants(t *testing.T, tenantCount int) {
 	in.awaitState("all_orders", "paused", "tenant_1.orders no longer exists")
 	in.want(t, 0, "", "apply", "--wait")
 	d.compareTenants(2, tenantCount+2)
+
+	// The daemon has not yet noticed this drop.
+	database.Exec("DROP SCHEMA tenant_2 CASCADE")
+	in.want(t, 0, "", "apply", "--wait")
+	d.compareTenants(3, tenantCount+2)
 	in.want(t, 0, "", "verify", "all_orders")
 	d.nothingParked()
 	d.stop()

@@ -59,7 +59,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 	}
 	now := r.state.get()
 	tables := now.tables
-	compiled, err := views.Compile(t.defs, tables.of(t.names))
+	compiled, err := views.Compile(t.defs, t.existing(tables.of(t.names)))
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -27,6 +28,16 @@ type target struct {
 	restart []plan.SettingChange // changes of files and secrets, which the settings do not show
 	config  *config.Config       // for state.config
 	objects []deployedObject
+}
+
+// existing removes the tables that the source did not have when the target was read. The state may still have one that
+// was dropped a moment ago.
+func (t *target) existing(tables []*row.Schema) []*row.Schema {
+	found := map[uint32]bool{}
+	for _, s := range t.tables {
+		found[s.OID] = true
+	}
+	return slices.DeleteFunc(tables, func(s *row.Schema) bool { return !found[s.OID] && !folds.Owns(s.OID) })
 }
 
 // Deployed implements httpapi.Changes.
