@@ -70,7 +70,11 @@ func (f Form) Format(column string) string {
 	call := func(name string, arguments ...string) {
 		text = name + "(" + text
 		for _, a := range arguments {
-			text += ", " + quote(a)
+			if name == "json" && isPath(a) {
+				text += ", " + alwaysQuote(a)
+			} else {
+				text += ", " + quote(a)
+			}
 		}
 		text += ")"
 	}

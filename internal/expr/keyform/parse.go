@@ -33,7 +33,14 @@ var functions = map[string]function{
 	year:       {5, 0, 1, "year(column) or year(column, zone)"},
 }
 
-var errUnclosed = errors.New(`")" is missing; in YAML, put a form with commas in quotes`)
+var (
+	errUnclosed = errors.New(`")" is missing; in YAML, put a form with commas in quotes`)
+	errPath     = errors.New("json() takes one member after the other, as in json(meta, items, 0); " +
+		"put a member that has a dot, a bracket or a brace into single quotes")
+)
+
+// isPath reports whether a member looks like a whole path: $.a, a.b, a[0] or {a,b}. Such a member must be quoted.
+func isPath(member string) bool { return strings.ContainsAny(member, ".[{") }
 
 // Parse reads a form such as "lower(json(meta, email))", and returns its column. A text without parentheses is a
 // column with the zero Form. Inside a form, a name can be in single or double quotes, which are doubled within it.
@@ -84,9 +91,13 @@ func (p *parser) term() error {
 	}
 	var arguments []string
 	for p.take(",") {
+		before := p.rest
 		argument, err := p.name()
 		if err != nil {
 			return err
+		}
+		if name == "json" && isPath(argument) && strings.HasPrefix(strings.TrimSpace(before), argument) {
+			return errPath
 		}
 		arguments = append(arguments, argument)
 	}
@@ -148,8 +159,10 @@ func quote(name string) string {
 	if name != "" && name == strings.TrimSpace(name) && !strings.ContainsAny(name, `,()"'`) {
 		return name
 	}
-	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
+	return alwaysQuote(name)
 }
+
+func alwaysQuote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
 
 // apply adds the step of a function.
 func (f *Form) apply(name string, arguments []string) error {
