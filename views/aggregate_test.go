@@ -167,3 +167,22 @@ func TestOriginsOfFiltersAndPaths(t *testing.T) {
 		}
 	}
 }
+
+func TestExtremesInTextOrderGetAWarning(t *testing.T) {
+	severity := row.Column{Name: "severity", Number: 3, Type: row.Type{OID: 9001, Mod: -1, Name: "public.severity", Class: row.Enum}}
+	alerts := table(301, 301, "alerts", "*id int", "owner citext")
+	alerts.Columns = append(alerts.Columns, severity)
+	for aggregate, want := range map[string]string{"max: rows.severity": "by its labels", "min: rows.owner": "by its bytes", "max: rows.id": ""} {
+		defs, err := Parse("v.yaml", []byte("view: v\nfrom: alerts\ngroup_by: [id]\nfields: {x: {"+aggregate+"}}\nsearch: {}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		list, err := Compile(defs, []*row.Schema{alerts})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := list[0].Warnings(); (len(got) > 0) != (want != "") || want != "" && !strings.Contains(got[0].Text, want) {
+			t.Errorf("%s: warnings %v, want %q", aggregate, got, want)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -171,6 +172,7 @@ func (c *compiler) aggregateType(a *aggregate, def *fieldDef) bool {
 			c.failf(def.of.line, "%s of %q: type %s is not supported", a.op, def.of.text, t.Name)
 			return false
 		}
+		c.warnOfTextOrder(a, def)
 		return true
 	}
 	var isNumber bool
@@ -184,6 +186,20 @@ func (c *compiler) aggregateType(a *aggregate, def *fieldDef) bool {
 		}
 	}
 	return isNumber
+}
+
+// warnOfTextOrder warns of a minimum or maximum that is not the one that SQL gives.
+func (c *compiler) warnOfTextOrder(a *aggregate, def *fieldDef) {
+	var why string
+	switch {
+	case a.of.Class == row.Enum:
+		why = "an enum is compared by its labels, not in its declared order; aggregate a computed rank, such as {'low': 0, 'high': 1}[row.COLUMN]"
+	case isCaseless(&a.of):
+		why = "citext is compared by its bytes, so upper case comes first; aggregate a computed field in lower case"
+	default:
+		return
+	}
+	c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: def.of.line, Text: fmt.Sprintf("%s of %q: %s", a.op, def.of.text, why)})
 }
 
 // sumType returns the type of a sum of values of type t, as Postgres has it; false if they are not numbers.

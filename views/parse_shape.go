@@ -11,9 +11,6 @@ import (
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 )
 
-// unionBranchesMax bounds the branches that a union declares.
-const unionBranchesMax = 1000
-
 var (
 	rowsKeys    = []string{"where", "fields"}
 	branchKeys  = []string{"from", "fields", "where"}
@@ -91,8 +88,8 @@ func (p *parser) union(n *yaml.Node) []branchDef {
 	case n.Kind != yaml.MappingNode || len(n.Content) == 0:
 		p.fail(n, "union must be a mapping of names to branches, such as {post: {from: posts, fields: [title]}}")
 		return nil
-	case len(n.Content)/2 > unionBranchesMax:
-		p.fail(n, "a union may have up to %d branches, and has %d", unionBranchesMax, len(n.Content)/2)
+	case len(n.Content)/2 > branchesMax:
+		p.fail(n, "a union may have up to %d branches, and has %d", branchesMax, len(n.Content)/2)
 		return nil
 	}
 	var branches []branchDef

@@ -16,7 +16,7 @@ const (
 	noSubquery    = "subqueries are not supported; declare a join with hidden: true, and use it in an aggregate or as doc.NAME in an expression"
 
 	distinctForms     = "count different values with {count: items.product_id, distinct: true}; for one document for each value, use group_by"
-	computedAggregate = `compute the value in the fields of the join, as in amount: {cel: "row.qty * row.price"}, and then write {sum: items.amount}`
+	computedAggregate = `compute the value in the fields of the join, as in amount: {cel: "row.qty * row.price"}, and then write {sum: items.amount}; a group has rows: {fields: …} for this`
 	joinForm          = "a join is a field, such as customer: {one: customers, on: {id: customer_id}, fields: [name]}"
 	aggregateForm     = "an aggregate is a field of its own, such as total: {sum: items.price}"
 )
