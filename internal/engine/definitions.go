@@ -209,7 +209,7 @@ func (d *definitions) liveGeneration(ctx context.Context, v *views.View, sink st
 }
 
 // anyCacheView is a view that may have no cache section. Its store in Redis can only list generations.
-type anyCacheView struct{ *views.View }
+type anyCacheView struct{ cache.View }
 
 // Cache implements cache.View.
 func (anyCacheView) Cache() *views.CacheOptions { return &views.CacheOptions{} }
