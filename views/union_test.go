@@ -248,9 +248,9 @@ func TestUnionProblems(t *testing.T) {
 		{"{x: {column: id}}", "{x: {column: name}}", "search:", `test.yaml:4: field "x" is integer in branch a and text in branch b`},
 		{"{name: {as: keyword}}", "{name: {as: text}}", "search:", `test.yaml:4: field "name" has as: keyword in branch a and as: text in branch b`},
 		{"{name: }", "{name: {one: categories, on: {id: category_id}, fields: {id: }}}", "search:", `is text in branch a and an object in branch b`},
-		{"{name: }", "{nmae: }", "search:", `test.yaml:4: column "nmae" is not in public.products`},
+		{"{name: }", "{nam: }", "search:", `test.yaml:4: column "nam" is not in public.products`},
 		{"{name: }", "{_id: {column: id}}", "search:", `test.yaml:4: field "_id": Elasticsearch reserves`},
-		{"{name: }", "{name: }", "cache: {lookups: [nmae]}", `test.yaml:5: lookup "nmae": neither a field`},
+		{"{name: }", "{name: }", "cache: {lookups: [nam]}", `test.yaml:5: lookup "nam": neither a field`},
 		{"{name: }", "{name: }", "cache: {lookups: [[country, sku]]}", `test.yaml:5: lookup [country, sku]: no branch has all`},
 		{"{name: }", "{name: }", "postgres: {indexes: [sku]}", `test.yaml:5: index "sku"`},
 	} {
