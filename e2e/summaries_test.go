@@ -26,7 +26,7 @@ cache:
 		FROM customers c JOIN orders o ON o.customer_id = c.id GROUP BY c.id`
 )
 
-// installLargeParent creates an installation with a customer who has so many orders, and one who has three.
+// installLargeParent creates an installation with two customers. One has the given number of orders, the other three.
 func installLargeParent(t *testing.T, orders int) *installation {
 	t.Helper()
 	in := install(t, options{

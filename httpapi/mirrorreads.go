@@ -124,7 +124,7 @@ func (r *mirrorRead) read(ctx, waiting context.Context) (readResult, error) {
 		return got, err
 	}
 	pending := r.sinkReads.start(r.readSink, got.pos)
-	if pending == nil { // so many reads hang that the mirror is tried first
+	if pending == nil { // too many reads of the sink are running, so try the mirror first
 		if composed, err := r.await(ctx, waiting, false, nil); err == nil {
 			return composed, nil
 		}

@@ -45,7 +45,7 @@ type Totals interface {
 	Append(dst []byte) []byte
 }
 
-// Verdict says whether a row is part of a summary.
+// Verdict is the result of evaluating a row for a summary: accepted, rejected or failed.
 type Verdict uint8
 
 // The verdicts.
@@ -69,7 +69,7 @@ type Share struct {
 type Summary struct {
 	Accepted int64      // rows
 	Totals   []byte     // see SummarySpec.DecodeTotals
-	First    [][][]byte // for each order, the keys of the first rows: as many as the spec asks for, if there are so many
+	First    [][][]byte // for each order, the keys of the first rows, up to the number in SummarySpec.Orders
 	Distinct []int64    // for each field
 
 	prefix []byte // of the group's keys
@@ -221,7 +221,7 @@ func (s *Snapshot) SummaryKeys(sum *Summary, order int) ([][]byte, error) {
 	return entries, nil
 }
 
-// NoteScan notes that the caller has read so many rows of a group. After a long scan, it requests a summary (see
+// NoteScan records the number of rows that the caller has read of a group. After a long scan, it requests a summary (see
 // RunSummaries). spec is nil if the caller cannot use one. NoteScan does not block.
 func (s *Snapshot) NoteScan(spec *SummarySpec, group []byte, rows int) {
 	if !s.IsLongScan(rows) {
@@ -234,7 +234,7 @@ func (s *Snapshot) NoteScan(spec *SummarySpec, group []byte, rows int) {
 	}
 }
 
-// IsLongScan reports whether NoteScan does anything for so many rows.
+// IsLongScan reports whether NoteScan treats a scan of this number of rows as long.
 func (s *Snapshot) IsLongScan(rows int) bool {
 	from := s.m.cfg.SummaryFrom
 	if from < 0 {

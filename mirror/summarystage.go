@@ -365,7 +365,7 @@ func (s *stage) sealDistinct(h *stagedHead) error {
 		if err != nil {
 			return err
 		}
-		had, _ := binary.Varint(v) // 0 if there is none
+		had, _ := binary.Varint(v) // Varint returns 0 if the key is not stored
 		if had == 0 {
 			h.distinct[value.field]++
 		}

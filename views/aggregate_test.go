@@ -98,7 +98,7 @@ fields:
   twins: {count: products.twins}
 search: {}`
 
-// openFiltered has an order with three products, of which each filter but when rejects one.
+// openFiltered returns a world with one order of three products. The filters where and through_where each reject one.
 func openFiltered(t *testing.T, v *View) *world {
 	w := newWorld(t, v)
 	events := []*event.Event{

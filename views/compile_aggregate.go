@@ -155,7 +155,7 @@ func (c *compiler) memberSlot(o *object, w word) int {
 	return o.slot(i)
 }
 
-// aggregateType sets the type of the result, as Postgres has it, or reports that there is none.
+// aggregateType sets the result type that Postgres would use. If the input type is not supported, it reports a problem.
 func (c *compiler) aggregateType(a *aggregate, def *fieldDef) bool {
 	t := &a.of
 	switch a.op {

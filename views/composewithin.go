@@ -6,8 +6,8 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// ComposeWithin composes the documents of ids from one snapshot, in their order. Together they may be made of so many
-// rows, and have so many bytes. Beyond that, the error wraps ErrTooLarge. An id without a document gets no Body. The
+// ComposeWithin composes the documents of ids from one snapshot, in their order. rows and bytes limit their total size.
+// If they exceed a limit, the error wraps ErrTooLarge. An id without a document gets no Body. The
 // other errors are those of Compose.
 func (c *Composer) ComposeWithin(s *mirror.Snapshot, ids []string, rows, bytes int) ([]Document, error) {
 	defer func(limit int) { c.max, c.onRead = limit, nil }(c.max)

@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// groupedOrders returns a view of orders with these lines, of which the first is line 3.
+// groupedOrders returns a view of orders that contains the given lines. They begin at line 3 of the view.
 func groupedOrders(lines string) string { return "view: v\nfrom: orders\n" + lines + "\ncache: {}\n" }
 
 // sale returns an order of 1.50 on 29 March 2026.

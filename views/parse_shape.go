@@ -122,7 +122,7 @@ func (p *parser) branch(name, n *yaml.Node) *Definition {
 	return def
 }
 
-// schemas reads the pattern of the tenants' schemas. It returns nil if there is none.
+// schemas reads the pattern of the tenants' schemas. It returns nil if the pattern is missing or invalid.
 func (p *parser) schemas(n *yaml.Node) *schemasDef {
 	if n.Kind != yaml.MappingNode {
 		p.fail(n, `schemas must be a mapping, such as {like: "tenant_*", field: tenant}`)

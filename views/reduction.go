@@ -10,7 +10,7 @@ import (
 // reads, if that is possible. Floats are added in the order of the rows up to this number, and exactly above it.
 const maxHeldRows = 1000
 
-// reduction describes a join of which documents use only aggregates and the first rows.
+// reduction lists the aggregates and the number of first rows of a join. Documents need nothing else from that join.
 type reduction struct {
 	first      int          // how many rows are needed, in the order of the join; can be 0
 	aggregates []*aggregate // by aggregate.index

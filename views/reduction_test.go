@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// reducingAfter returns a view that reduces its joins beyond so many rows. With a negative number it holds all rows.
+// reducingAfter returns a view that reduces a join above the given number of rows. A negative number turns this off.
 func reducingAfter(v *View, held int) *View {
 	for _, o := range v.objects {
 		for _, j := range o.joins {

@@ -42,7 +42,7 @@ func (w *world) succeeds(err error) {
 	}
 }
 
-// fillSummaries fills up to so many chunks, or all for a negative number.
+// fillSummaries fills at most the given number of chunks. A negative number fills all chunks.
 func (w *world) fillSummaries(chunks int) {
 	for more := true; more && chunks != 0; chunks-- {
 		var err error
@@ -190,7 +190,7 @@ func orderOf(id int) *event.Event {
 	return &event.Event{Op: event.Insert, Schema: orders, After: encode(orders, record{"id": text, "customer_id": "1", "total": text + ".00"})}
 }
 
-// newLargeCustomer returns a world in which customer 1 has so many orders, and their summary.
+// newLargeCustomer returns a world in which customer 1 has the given number of orders, and their summary.
 func newLargeCustomer(t testing.TB, v *View, n int) *world {
 	w := newSummarizedWorld(t, mirror.Config{}, v)
 	events := []*event.Event{w.insert("customers", record{"id": "1"})}

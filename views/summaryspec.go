@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// maxSummaryLimit is the largest limit of a join that has summaries. Each change writes the keys of so many rows.
+// maxSummaryLimit is the largest limit of a join that has summaries. Each change writes that number of keys.
 const maxSummaryLimit = 100
 
 // joinSummary describes the summaries that the mirror keeps for the large groups of a reducible join.

@@ -75,7 +75,7 @@ func flowText(text string) string {
 	return text
 }
 
-// joinHint suggests the forms with which two terms can be joined. It returns "" if there are none.
+// joinHint suggests the forms with which two terms can be joined. It returns "" if no form makes their types match.
 func joinHint(child *object, a *term, parent *object, b *term) string {
 	for _, x := range a.variants(child) {
 		for _, y := range b.variants(parent) {

@@ -37,7 +37,7 @@ func (c *compiler) unionFields(branches []*branch) (fields []Field) {
 	return fields
 }
 
-// lineOf returns the line that declares the field with a path, or the nearest object above it; 0 if there is none.
+// lineOf returns the line that declares the field at path, or else its nearest parent. It returns 0 if it finds neither.
 func lineOf(defs []*fieldDef, path string) int {
 	name, tail, _ := cutPath(path)
 	for _, f := range defs {

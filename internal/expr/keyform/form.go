@@ -50,7 +50,7 @@ func (f Form) Compare(other Form) int {
 }
 
 // Rules identifies the tables outside of this package that the values depend on: the version of Unicode, or the rules
-// of the time zone. It is "" if there are none. Values that were computed under other rules must be computed again.
+// of the time zone. It returns "" if the form uses neither. A change of the rules invalidates computed values.
 func (f Form) Rules() string {
 	switch {
 	case f.Lower:

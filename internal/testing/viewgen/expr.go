@@ -19,7 +19,7 @@ var (
 	intResult     = &kind{name: "integer", sorts: true, number: true, cel: celInt}
 )
 
-// scope says what an expression can read: the row of an object, and perhaps the fields that it has so far.
+// scope holds the inputs of an expression: the row of an object and, optionally, the object's earlier fields.
 type scope struct {
 	object *object
 	doc    bool
@@ -67,7 +67,7 @@ func combine(result *kind, cel, sql string, operands ...*expr) *expr {
 
 func constant(cel, sql string) *expr { return &expr{cel: cel, print: func() string { return sql }} }
 
-// operand draws a column or a field whose kind is accepted. It returns nil if there is none.
+// operand picks a random column or field for which accept returns true. It returns nil if accept rejects them all.
 func (g *generator) operand(s scope, accept func(*kind) bool) *expr {
 	if s.doc && g.chance(70) {
 		if e := pick(g, filter(members(s.object), func(e *expr) bool { return accept(e.result) })); e != nil {

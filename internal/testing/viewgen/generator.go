@@ -16,7 +16,7 @@ type generator struct {
 	joins    int // how many more the view may have
 }
 
-// chance returns true in so many of a hundred calls.
+// chance returns true with the given probability, in percent.
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
 // between returns a number from low to high, both included.

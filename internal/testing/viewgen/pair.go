@@ -11,7 +11,7 @@ type pair struct{ child, parent term }
 
 func (p pair) several() bool { return p.child.several || p.parent.several }
 
-// partner draws a column of o that can be joined to another. It returns nil if there is none.
+// partner picks a random column of o that a join can compare with the given column. It returns nil if no column fits.
 func (g *generator) partner(o *object, of *column) *column {
 	return pick(g, filter(o.table.columns, func(c *column) bool { return c.kind.domain == of.kind.domain }))
 }

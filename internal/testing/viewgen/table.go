@@ -111,7 +111,7 @@ func (t *table) create(name string) string {
 	return sql
 }
 
-// addLate returns the statement that adds the late column, or "" if there is none.
+// addLate returns the statement that adds the late column. It returns "" if the table has no late column.
 func (t *table) addLate(name string) string {
 	for _, c := range t.columns {
 		if c.late {
