@@ -186,9 +186,8 @@ func (s *stage) share(evaluate func(Record) Share, k []byte, rec stored) (Share,
 }
 
 func (a *Share) equal(b *Share) bool {
-	same := func(a, b row.Value) bool { return a.Kind == b.Kind && bytes.Equal(a.Text, b.Text) }
-	return a.Verdict == b.Verdict && slices.EqualFunc(a.Addends, b.Addends, same) &&
-		slices.EqualFunc(a.SortKeys, b.SortKeys, bytes.Equal) && slices.EqualFunc(a.Distinct, b.Distinct, same)
+	return a.Verdict == b.Verdict && slices.EqualFunc(a.Addends, b.Addends, sameValue) &&
+		slices.EqualFunc(a.SortKeys, b.SortKeys, bytes.Equal) && slices.EqualFunc(a.Distinct, b.Distinct, sameValue)
 }
 
 // head returns the staged head of a group, which the first call reads.
