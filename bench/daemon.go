@@ -373,3 +373,14 @@ func tail(text string, lines int) string {
 	all := strings.Split(strings.TrimRight(text, "\n"), "\n")
 	return strings.Join(all[max(0, len(all)-lines):], "\n")
 }
+
+// startReady starts the daemon and waits until it is ready. If the wait fails, it stops the daemon.
+func (d *daemon) startReady(ctx context.Context) error {
+	if err := d.start(ctx); err != nil {
+		return err
+	}
+	if err := d.ready(ctx); err != nil {
+		return errors.Join(err, d.stop())
+	}
+	return nil
+}

@@ -100,13 +100,10 @@ func measureGroups(ctx context.Context, r *round) (_ []sample, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := d.start(ctx); err != nil {
+	if err := d.startReady(ctx); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	if err := d.ready(ctx); err != nil {
-		return nil, err
-	}
 	if err := s.inView(ctx, d); err != nil {
 		return nil, err
 	}

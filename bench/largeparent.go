@@ -120,11 +120,8 @@ func (r *round) startOwn(ctx context.Context, name string, what subject, fill []
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := d.start(ctx); err != nil {
-		return nil, nil, errors.Join(err, d.stop())
-	}
-	if err := d.ready(ctx); err != nil {
-		return nil, nil, errors.Join(err, d.stop())
+	if err := d.startReady(ctx); err != nil {
+		return nil, nil, err
 	}
 	conn, err := pgx.Connect(ctx, r.database.url)
 	if err != nil {

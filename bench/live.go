@@ -124,13 +124,10 @@ func (r *round) liveDaemon(ctx context.Context, sink string) (samples []sample, 
 	if err != nil {
 		return nil, err
 	}
-	if err := d.start(ctx); err != nil {
+	if err := d.startReady(ctx); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	if err := d.ready(ctx); err != nil {
-		return nil, err
-	}
 	for _, rate := range liveRates {
 		s, err := d.live(ctx, r.itemChanges(r.place(sink, live), rate), "live")
 		if err != nil {

@@ -56,13 +56,10 @@ func measureProcesses(ctx context.Context, r *round) (samples []sample, err erro
 	if d.daemon, err = r.installProcesses(ctx, service.URL); err != nil {
 		return nil, err
 	}
-	if err := d.start(ctx); err != nil {
+	if err := d.startReady(ctx); err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, d.stop()) }()
-	if err := d.ready(ctx); err != nil {
-		return nil, err
-	}
 	for _, kind := range stepKinds {
 		some, err := d.measure(ctx, kind.name)
 		if err != nil {
