@@ -16,6 +16,8 @@ type Config struct {
 	Source Source `yaml:"source"`
 	// Journal is the durable stream of events.
 	Journal Journal `yaml:"journal"`
+	// Cluster makes the daemon one of several nodes. Default: it is the only one.
+	Cluster *Cluster `yaml:"cluster,omitempty"`
 	// Archive is where the journal's past is kept. Default: nowhere.
 	Archive *Archive `yaml:"archive"`
 	// Mirror is the local copy of the captured tables.
