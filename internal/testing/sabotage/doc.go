@@ -7,6 +7,8 @@
 // Without the tag, Off is the constant false and costs nothing. The callers implement the safeguards.
 package sabotage
 
+import "slices"
+
 // Variable is the environment variable that names the safeguards that are off.
 const Variable = "LANTERNIST_SABOTAGE"
 
@@ -47,7 +49,20 @@ const (
 	SummaryOpen     Safeguard = "summary-open"     // the summaries of an earlier process are deleted
 	SummaryPast     Safeguard = "summary-past"     // earlier states are not read from summaries
 	SummaryPurge    Safeguard = "summary-purge"    // an erasure rewrites the files of summaries
+
+	FenceState    Safeguard = "fence-state"    // the journal and the control store refuse writes of an older term
+	FenceLock     Safeguard = "fence-lock"     // a take-over waits for the writes that have checked the older term
+	FencePostgres Safeguard = "fence-postgres" // the Postgres sink refuses writes of an older term
+	FenceRedis    Safeguard = "fence-redis"    // Redis refuses writes of an older term
+	FenceSearch   Safeguard = "fence-search"   // Elasticsearch refuses writes of an older term
+	FenceFirst    Safeguard = "fence-first"    // a new holder fences a sink before it reads the checkpoint
+	LeaseCheck    Safeguard = "lease-check"    // a holder pauses when its last acknowledged heartbeat is too old
+	DigestCheck   Safeguard = "digest-check"   // a node with other settings takes no duty
+	LoadNumber    Safeguard = "load-number"    // a follower loads a table again after the leader has
 )
+
+// OfCluster has the safeguards of a cluster.
+var OfCluster = []Safeguard{FenceState, FenceLock, FencePostgres, FenceRedis, FenceSearch, FenceFirst, LeaseCheck, DigestCheck, LoadNumber}
 
 // OfSummaries has the safeguards of the mirror's summaries. Tests of package mirror turn them off; those of the whole
 // program turn off the others.
@@ -57,4 +72,4 @@ var OfSummaries = []Safeguard{SummarySubtract, SummaryCovered, SummaryFilled, Su
 // All has all safeguards.
 var All = append([]Safeguard{AppendFirst, SlotAhead, Resume, CommitOrder, IdleDurable, Keepalives, Fill, UnknownValue, BeforeImage,
 	LoadOrder, WriteFirst, Versions, Park, ReadLive, ReadUnpaused, ReadLoaded, Heard, Lease, DecideFirst, PendingTogether},
-	OfSummaries...)
+	slices.Concat(OfSummaries, OfCluster)...)
