@@ -1,0 +1,135 @@
+package shared
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/schemas/contracts"
+)
+
+// Digest has a hash of each section of the settings that must be equal on all nodes, by the section's name.
+type Digest map[string]string
+
+// sectionPattern matches the settings that must be equal. The match is the name of their section. These settings decide
+// which data exists, where it is, or when it is deleted.
+var sectionPattern = regexp.MustCompile(`^(` + strings.Join([]string{
+	`source\.(slot|publication|exclude_columns|schema_change_except|schema_change)`,
+	`journal\.retention`, `archive\.(url|checkpoints\.keep)`, `cluster\.timeout`,
+	`elasticsearch\.(url|prefix)`, `redis\.(url|prefix)`, `postgres\.(url|schema)`,
+	`projectors\.keep_generations`, `views\.auto_rebuild`, `privacy\.(subjects|keys\.key)`,
+	`events\.(store\.url|contracts\.(compatibility|strict)|outbox|audit|consumers\.[^.]+)`, `processes\.services\.[^.]+`,
+}, "|") + `)\b`)
+
+// addressPattern matches the addresses in these sections that are not secrets.
+var addressPattern = regexp.MustCompile(`^events\.consumers\..+\.to\.endpoint$`)
+
+// DigestOf returns the digest of a configuration and of its files of rules, contracts, folds and processes. Of a secret
+// or an address, it includes only that it is set. It does not depend on the names of folders.
+func DigestOf(cfg *config.Config) (Digest, error) {
+	settings, err := cfg.Settings()
+	if err != nil {
+		return nil, err
+	}
+	lines, secrets := map[string][]string{}, cfg.SecretDigests()
+	for _, s := range settings {
+		section := sectionPattern.FindString(s.Name)
+		if section == "" {
+			continue
+		}
+		if _, secret := secrets[s.Name]; secret || addressPattern.MatchString(s.Name) {
+			s.Value = "set"
+		}
+		line := s.Name + "=" + s.Value
+		if isZero(s.Value) {
+			line = section // so a release can add a setting without changing the digest
+		}
+		lines[section] = append(lines[section], line)
+	}
+	var errs [4]error
+	lines["events.rules"], errs[0] = hashFiles(cfg.RuleFiles())
+	lines["events.folds"], errs[1] = hashFiles(cfg.FoldFiles())
+	lines["events.processes"], errs[2] = hashFiles(cfg.ProcessFiles())
+	lines["events.contracts.dir"], errs[3] = hashContracts(cfg)
+	if err := errors.Join(errs[:]...); err != nil {
+		return nil, err
+	}
+	d := Digest{}
+	for section, list := range lines {
+		if len(list) > 0 {
+			d[section] = hashLines(append(list, section))
+		}
+	}
+	return d, nil
+}
+
+// Sum returns one hash of all sections, or "" for a nil digest.
+func (d Digest) Sum() string {
+	if d == nil {
+		return ""
+	}
+	var lines []string
+	for section, hash := range d {
+		lines = append(lines, section+"="+hash)
+	}
+	return hashLines(lines)
+}
+
+// Differences returns the names of the sections that differ, in order.
+func (d Digest) Differences(other Digest) []string { return differingKeys(d, other) }
+
+func isZero(value string) bool { return value == "" || value == "0" || value == "0s" || value == "false" }
+
+// hashLines returns a hash of a set of lines. It reorders them.
+func hashLines(lines []string) string {
+	slices.Sort(lines)
+	return hash(fmt.Appendf(nil, "%q", slices.Compact(lines)))
+}
+
+func hash(text []byte) string {
+	sum := sha256.Sum256(text)
+	return fmt.Sprintf("%x", sum[:12])
+}
+
+// hashFiles returns a hash of the content of each file. It passes on the error of listing them.
+func hashFiles(paths []string, listing error) (hashes []string, err error) {
+	for _, path := range paths {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, err
+		}
+		hashes = append(hashes, hash(text))
+	}
+	return hashes, listing
+}
+
+// hashContracts returns the path and a hash of each file in the folders of the declared event types, except hidden ones.
+func hashContracts(cfg *config.Config) (lines []string, err error) {
+	c := cfg.Events.Contracts
+	types, err := contracts.Load(contracts.Config{Dir: cfg.Path(c.Dir), Compatibility: contracts.Mode(c.Compatibility)})
+	if err != nil {
+		return nil, err
+	}
+	dir := os.DirFS(cfg.Path(c.Dir))
+	for _, t := range types.Types() {
+		err := fs.WalkDir(dir, filepath.ToSlash(t.Name), func(path string, entry fs.DirEntry, err error) error {
+			if err != nil || entry.IsDir() || strings.HasPrefix(entry.Name(), ".") {
+				return err
+			}
+			text, err := fs.ReadFile(dir, path)
+			lines = append(lines, path+" "+hash(text))
+			return err
+		})
+		if err != nil {
+			return nil, fmt.Errorf("read contracts: %w", err)
+		}
+	}
+	return lines, nil
+}
