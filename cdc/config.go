@@ -2,6 +2,7 @@ package cdc
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"regexp"
@@ -34,6 +35,13 @@ type Config struct {
 	// SystemID is the State.ControlID that the server must have. Connections for queries to another server fail with
 	// ErrSourceChanged. Default: any server.
 	SystemID string `yaml:"-"`
+	// ApplicationName is the application_name of all connections. One in URL is appended to it. Default: that of URL, or
+	// lanternist.
+	ApplicationName string `yaml:"-"`
+	// TakeSlot lets a Reader terminate the connection that holds its slot. It is called after that connection was found,
+	// and returns nil only if this process is still the one that may read the slot. Default none: the Reader waits for
+	// SlotTimeout.
+	TakeSlot func(context.Context) error `yaml:"-"`
 
 	// CreateSlot lets Setup create the slot when it does not exist. Default in DefaultConfig: true.
 	CreateSlot bool `yaml:"create_slot"`

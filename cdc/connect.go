@@ -54,6 +54,7 @@ func prepare(cfg Config, pc *pgconn.Config) error {
 	if err := takeParameters(pc.RuntimeParams); err != nil {
 		return err
 	}
+	pc.RuntimeParams["application_name"] = strings.TrimSpace(cfg.ApplicationName + " " + pc.RuntimeParams["application_name"])
 	if pc.RuntimeParams["application_name"] == "" {
 		pc.RuntimeParams["application_name"] = "lanternist"
 	}

@@ -145,6 +145,9 @@ func (r *Reader) Run(ctx context.Context, from Start, deliver func(context.Conte
 				return fmt.Errorf("slot %s: %w for longer than %s; another daemon is reading this slot: %w", r.cfg.Slot, ErrSlotBusy, r.cfg.SlotTimeout, err)
 			}
 			r.log.Warn("slot in use, waiting", "slot", r.cfg.Slot, "error", err)
+			if err := r.takeSlot(ctx); err != nil {
+				return err
+			}
 			if err := busy.Wait(ctx); err != nil {
 				return err
 			}

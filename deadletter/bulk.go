@@ -3,6 +3,9 @@ package deadletter
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 )
 
 // Limits of the letters that are changed at once.
@@ -13,21 +16,44 @@ const (
 
 // DiscardAll removes the letters that the filter matches and for which which returns true. It returns how many it has
 // removed. which may be nil. each may be nil, and is called with the number so far. After an error, the letters that
-// are left can be discarded again.
+// are left can be discarded again. If another node writes some of the letters, it removes the others and returns
+// ErrElsewhere.
 func (s *Store) DiscardAll(ctx context.Context, f Filter, which func(*Letter) bool, each func(n int)) (int, error) {
-	return s.bulk(ctx, f, which, each, func(ids []string) (int, error) {
-		gone, err := s.heads(ctx, ids)
-		if err != nil {
-			return 0, err
+	elsewhere := map[string]bool{} // by view
+	own := func(l *Letter) bool {
+		if which != nil && !which(l) {
+			return false
 		}
+		if s.writerOf(l) == nil {
+			elsewhere[viewOf(l.Projector)] = true
+			return false
+		}
+		return true
+	}
+	n, err := s.bulk(ctx, f, own, each, func(ids []string) (int, error) { return s.discard(ctx, ids) })
+	if err == nil && len(elsewhere) > 0 {
+		views := strings.Join(slices.Sorted(maps.Keys(elsewhere)), ", ")
+		err = fmt.Errorf("discard the dead letters of %s: %w; name one view at a time", views, ErrElsewhere)
+	}
+	return n, err
+}
+
+// discard removes the letters with these ids, and returns how many it has removed.
+func (s *Store) discard(ctx context.Context, ids []string) (n int, err error) {
+	all, err := s.heads(ctx, ids)
+	if err != nil {
+		return 0, err
+	}
+	for _, gone := range s.byWriter(all) {
 		if err := s.write(ctx, gone, nil); err != nil {
-			return 0, fmt.Errorf("discard %d dead letters: %w", len(gone), err)
+			return n, fmt.Errorf("discard %d dead letters: %w", len(gone), err)
 		}
 		for i := range gone {
 			s.changes.add(Discarded, &gone[i])
 		}
-		return len(gone), nil
-	})
+		n += len(gone)
+	}
+	return n, nil
 }
 
 // Move changes the projector of the letters that the filter matches and for which which returns true. It returns how

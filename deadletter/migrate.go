@@ -34,6 +34,9 @@ func (s *Store) migrate(ctx context.Context) error {
 	var ops, deletes []control.Op
 	bytes := 0
 	flush := func() error {
+		if len(deletes) == 0 { // the store may be read-only
+			return nil
+		}
 		err := control.Apply(ctx, s.control, append(ops, deletes...)...)
 		ops, deletes, bytes = ops[:0], deletes[:0], 0
 		return err

@@ -19,7 +19,8 @@ type Store struct {
 	sketch  sketch
 	tallies tallies
 	changes changes
-	mark    atomic.Value // string
+	mark    atomic.Value                    // string
+	writer  func(view string) control.Store // see Share; may be nil
 
 	// writing is held for reading while letters of one document are written, with that document's lock. It is held for
 	// writing while letters of many documents are written.
@@ -28,7 +29,7 @@ type Store struct {
 }
 
 // Open counts the letters and returns the store. It reads keys, but no letters. The caller must still close the control
-// store. No other Store may write to it.
+// store. No other Store may write to it, unless all are shared; see Share.
 func Open(ctx context.Context, store control.Store) (*Store, error) {
 	s := &Store{control: store, sketch: newSketch(), tallies: newTallies(), changes: newChanges()}
 	if err := s.migrate(ctx); err != nil {
@@ -263,13 +264,13 @@ func (s *Store) Count(projector string) int { return s.tallies.count(escape(proj
 // may reports whether the document may have a letter.
 func (s *Store) may(projector, documentID string) bool {
 	name := escape(projector)
-	return s.tallies.any(name) && s.sketch.has(name, digest(documentID))
+	return !s.current(projector) || s.tallies.any(name) && s.sketch.has(name, digest(documentID))
 }
 
 // lettersOf visits the letters of a document that are chosen, oldest version first.
 func (s *Store) lettersOf(ctx context.Context, projector, documentID string, choose func(entry) bool, visit func(Letter) error) error {
 	name, sum := escape(projector), digest(documentID)
-	if !s.sketch.has(name, sum) {
+	if s.current(projector) && !s.sketch.has(name, sum) {
 		return nil
 	}
 	return control.ListKeys(ctx, s.control, documentKeys(name, sum), func(key string) error {

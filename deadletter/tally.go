@@ -42,7 +42,7 @@ func (s *Store) Depths(ctx context.Context) ([]Depth, error) {
 func (s *Store) recount(ctx context.Context, projector string) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	if s.tallies.doubtful(projector) {
+	if s.tallies.doubtful(projector) && !s.shared() { // the stores of a cluster make all changes or none
 		if err := s.repairProjector(ctx, projector); err != nil {
 			return err
 		}
@@ -149,6 +149,19 @@ func (t *tallies) stale() []string {
 	var all []string
 	for projector := range t.again {
 		all = append(all, projector)
+	}
+	return all
+}
+
+// named returns the projectors with letters whose names begin with prefix.
+func (t *tallies) named(prefix string) []string {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	var all []string
+	for projector := range t.of {
+		if strings.HasPrefix(projector, prefix) {
+			all = append(all, projector)
+		}
 	}
 	return all
 }

@@ -8,14 +8,12 @@ import (
 	"github.com/lanternist/lanternist/control"
 )
 
-// write replaces the letters in gone by those in put. Of a letter that is in both, it writes only what has changed.
+// writeThrough replaces the letters in gone by those in put. Of a letter that is in both, it writes only what has
+// changed.
 //
 // Some stores may have only a part of the changes after a crash. repair can then restore a consistent state: there is
 // an entry whenever there is any part of a letter, and the letter itself only when all its parts are there.
-func (s *Store) write(ctx context.Context, gone, put []Letter) error {
-	if len(gone) == 0 && len(put) == 0 {
-		return nil
-	}
+func (s *Store) writeThrough(ctx context.Context, store control.Store, gone, put []Letter) error {
 	was := map[string]Pieces{}
 	for i := range gone {
 		was[gone[i].ID] = gone[i].Pieces
@@ -44,7 +42,7 @@ func (s *Store) write(ctx context.Context, gone, put []Letter) error {
 			return err
 		}
 	}
-	if err := control.Apply(ctx, s.control, ops...); err != nil {
+	if err := control.Apply(ctx, store, ops...); err != nil {
 		for _, l := range append(gone, put...) {
 			s.tallies.doubt(escape(l.Projector)) // the changes may have been made all the same
 		}
@@ -52,7 +50,9 @@ func (s *Store) write(ctx context.Context, gone, put []Letter) error {
 	}
 	for i := range gone {
 		e := entryOf(&gone[i])
-		s.sketch.add(e.projector, e.digest, -1)
+		if !s.shared() { // another process may have added the letter, and its counters may be those of other letters
+			s.sketch.add(e.projector, e.digest, -1)
+		}
 		s.tallies.remove(e)
 	}
 	for i := range put {

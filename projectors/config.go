@@ -33,6 +33,10 @@ type Config struct {
 	// a live generation of another deployment only if a Rebuild requests that. Default none: every generation counts as
 	// this deployment's.
 	Deployments []string
+	// Lease is the right to write the view in a cluster. Each Run fences the sink with its term before it reads a
+	// checkpoint. When the lease is lost, Run and Serve return an error that wraps journal.ErrFenced. Default none: the
+	// writer of the journal is the only writer of the sink.
+	Lease Lease
 
 	// Compile compiles the definition that a generation stores (Info.Definition) with the tables as they are now. It
 	// makes the mirror keep the indexes that the definition needs. If the text can be compiled in several ways, it

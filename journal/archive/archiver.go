@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
@@ -30,6 +31,9 @@ type Config struct {
 	BlockSize int
 	// Backoff spaces attempts after a failure. Default from 50ms to 15s.
 	Backoff backoff.Config
+	// Control stores the range of each file before its upload, so that the next leader of a cluster writes the same
+	// file. It must refuse the writes of a replaced leader. Default none: one process writes the archive.
+	Control control.Store
 }
 
 func (c Config) withDefaults() Config {

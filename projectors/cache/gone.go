@@ -21,3 +21,12 @@ func (c *Client) Generations(ctx context.Context, view string) ([]projectors.Inf
 
 // Drop removes everything in Redis that belongs to a view which is no longer defined. See Store.Drop.
 func (c *Client) Drop(ctx context.Context, view string) error { return c.Store(named(view)).Drop(ctx) }
+
+// DropUnder is Drop for the holder of the view's lease. It fences the view first.
+func (c *Client) DropUnder(ctx context.Context, view string, lease projectors.Lease) error {
+	s := c.Store(named(view))
+	if err := projectors.Fence(ctx, s, lease); err != nil {
+		return err
+	}
+	return s.Drop(ctx)
+}

@@ -136,6 +136,15 @@ func (c *Client) Drop(ctx context.Context, view string) error {
 	return c.Store(named(view)).Drop(ctx)
 }
 
+// DropUnder is Drop for the holder of the view's lease. It fences the view first.
+func (c *Client) DropUnder(ctx context.Context, view string, lease projectors.Lease) error {
+	s := c.Store(named(view))
+	if err := projectors.Fence(ctx, s, lease); err != nil {
+		return err
+	}
+	return s.Drop(ctx)
+}
+
 // View is what a Store needs of a view.
 type View interface {
 	Name() string

@@ -26,6 +26,9 @@ type Config struct {
 	Select func() func(*event.Event) bool
 	// Existing supplies rows of tables that are handed on between the events of the journal. Default: none.
 	Existing ExistingRows
+	// Confirm is called before each call of the handler. In a cluster, it blocks while another process may have replaced
+	// this one, and returns an error that wraps journal.ErrFenced if one has. Run then returns that error. Default: none.
+	Confirm func(context.Context) error
 
 	// BatchEvents is how many events a slice has at most. Default 1,000.
 	BatchEvents int

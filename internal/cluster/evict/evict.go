@@ -1,0 +1,50 @@
+// Package evict terminates the Postgres sessions of a node that has stopped sending heartbeats. A stopped or cut-off
+// process keeps its locks until the server notices, which can take minutes.
+//
+// Eviction only shortens a take-over. The terms of duties keep the node from writing.
+package evict
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgxpool"
+)
+
+// timeout limits one call of Node.
+const timeout = 5 * time.Second
+
+// Node terminates the sessions whose application_name is applicationName, or begins with it and a space. It covers the
+// user of url in all databases of the server. It does not wait for the sessions to end.
+func Node(ctx context.Context, url, applicationName string) error {
+	if applicationName == "" {
+		return errors.New("evict: no application name")
+	}
+	if err := terminate(ctx, url, applicationName); err != nil {
+		return fmt.Errorf("terminate the sessions of %q: %w", applicationName, err)
+	}
+	return nil
+}
+
+func terminate(ctx context.Context, url, applicationName string) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	parsed, err := pgxpool.ParseConfig(url) // also accepts the parameters of a pool
+	if err != nil {
+		return errors.New("not a URL or connection string of Postgres") // pgx quotes parts of the password
+	}
+	cfg := parsed.ConnConfig
+	cfg.DefaultQueryExecMode = pgx.QueryExecModeExec // a pooler may not support prepared statements
+	conn, err := pgx.ConnectConfig(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
+	_, err = conn.Exec(ctx, `SELECT pg_catalog.pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity
+		WHERE usename = session_user AND pid <> pg_catalog.pg_backend_pid()
+		  AND pg_catalog.starts_with(application_name || ' ', $1::text || ' ')`, applicationName)
+	return err
+}
