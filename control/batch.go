@@ -16,16 +16,20 @@ type Op struct {
 	Delete bool
 }
 
-// batcher is a Store that makes several changes at once.
-type batcher interface {
-	apply(ctx context.Context, ops []Op) error
+// Check returns an error if no store accepts the change: its key is empty, or its key or value is too large.
+func (op Op) Check() error { return checkEntry(op.Key, op.Value) }
+
+// Batcher is a Store that makes several changes at once. Callers use the function Apply.
+type Batcher interface {
+	// Apply makes all changes or none. Of several changes of a key, the last one counts.
+	Apply(ctx context.Context, ops []Op) error
 }
 
-// Apply makes changes. They are durable when it returns without an error. A store on one machine makes all of them or
-// none. Beyond one machine they are made in their order, and an error or a crash may leave the first ones.
+// Apply makes changes. They are durable when it returns without an error. A Batcher makes all of them or none. Any
+// other store makes them in their order, and an error or a crash may leave the first ones.
 func Apply(ctx context.Context, s Store, ops ...Op) error {
-	if b, ok := s.(batcher); ok {
-		return b.apply(ctx, ops)
+	if b, ok := s.(Batcher); ok {
+		return b.Apply(ctx, ops)
 	}
 	for _, op := range ops {
 		var err error
@@ -43,12 +47,12 @@ func Apply(ctx context.Context, s Store, ops ...Op) error {
 
 // AllOrNone reports whether Apply makes all of its changes or none.
 func AllOrNone(s Store) bool {
-	_, ok := s.(batcher)
+	_, ok := s.(Batcher)
 	return ok
 }
 
-// apply implements batcher.
-func (s *pebbleStore) apply(ctx context.Context, ops []Op) (err error) {
+// Apply implements Batcher.
+func (s *pebbleStore) Apply(ctx context.Context, ops []Op) (err error) {
 	for _, op := range ops {
 		if err := checkEntry(op.Key, op.Value); err != nil {
 			return err
@@ -77,16 +81,17 @@ func (s *pebbleStore) apply(ctx context.Context, ops []Op) (err error) {
 	return nil
 }
 
-// lister is a Store that can list keys without their values, and the keys after a given one.
-type lister interface {
-	listAfter(ctx context.Context, prefix, after string, visit func(key string, value []byte) error) error
-	listKeys(ctx context.Context, prefix string, visit func(key string) error) error
+// Lister is a Store that can list keys without their values, and the keys after a given one. Callers use the
+// functions ListAfter and ListKeys.
+type Lister interface {
+	ListAfter(ctx context.Context, prefix, after string, visit func(key string, value []byte) error) error
+	ListKeys(ctx context.Context, prefix string, visit func(key string) error) error
 }
 
 // ListAfter is Store.List without the keys up to and with after, which it does not read.
 func ListAfter(ctx context.Context, s Store, prefix, after string, visit func(key string, value []byte) error) error {
-	if l, ok := s.(lister); ok {
-		return l.listAfter(ctx, prefix, after, visit)
+	if l, ok := s.(Lister); ok {
+		return l.ListAfter(ctx, prefix, after, visit)
 	}
 	return s.List(ctx, prefix, func(key string, value []byte) error {
 		if key <= after {
@@ -98,8 +103,8 @@ func ListAfter(ctx context.Context, s Store, prefix, after string, visit func(ke
 
 // ListKeys is Store.List without the values.
 func ListKeys(ctx context.Context, s Store, prefix string, visit func(key string) error) error {
-	if l, ok := s.(lister); ok {
-		return l.listKeys(ctx, prefix, visit)
+	if l, ok := s.(Lister); ok {
+		return l.ListKeys(ctx, prefix, visit)
 	}
 	return s.List(ctx, prefix, func(key string, _ []byte) error { return visit(key) })
 }
@@ -129,8 +134,8 @@ func DeleteAll(ctx context.Context, s Store, prefix string) error {
 	return nil
 }
 
-// listAfter implements lister.
-func (s *jetStreamStore) listAfter(ctx context.Context, prefix, after string, visit func(key string, value []byte) error) error {
+// ListAfter implements Lister.
+func (s *jetStreamStore) ListAfter(ctx context.Context, prefix, after string, visit func(key string, value []byte) error) error {
 	keys, err := s.keys(ctx, prefix)
 	if err != nil {
 		return fmt.Errorf("list control %q: %w", prefix, closedError(err))
@@ -154,8 +159,8 @@ func (s *jetStreamStore) listAfter(ctx context.Context, prefix, after string, vi
 	return nil
 }
 
-// listKeys implements lister.
-func (s *jetStreamStore) listKeys(ctx context.Context, prefix string, visit func(key string) error) error {
+// ListKeys implements Lister.
+func (s *jetStreamStore) ListKeys(ctx context.Context, prefix string, visit func(key string) error) error {
 	keys, err := s.keys(ctx, prefix)
 	if err != nil {
 		return fmt.Errorf("list control %q: %w", prefix, closedError(err))

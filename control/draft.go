@@ -72,13 +72,13 @@ func (d *Draft) List(ctx context.Context, prefix string, visit func(key string, 
 	return d.merge(prefix, "", visit, func(stored func(string, []byte) error) error { return d.base.List(ctx, prefix, stored) })
 }
 
-// listAfter implements lister.
-func (d *Draft) listAfter(ctx context.Context, prefix, after string, visit func(key string, value []byte) error) error {
+// ListAfter implements Lister.
+func (d *Draft) ListAfter(ctx context.Context, prefix, after string, visit func(key string, value []byte) error) error {
 	return d.merge(prefix, after, visit, func(stored func(string, []byte) error) error { return ListAfter(ctx, d.base, prefix, after, stored) })
 }
 
-// listKeys implements lister.
-func (d *Draft) listKeys(ctx context.Context, prefix string, visit func(key string) error) error {
+// ListKeys implements Lister.
+func (d *Draft) ListKeys(ctx context.Context, prefix string, visit func(key string) error) error {
 	return d.merge(prefix, "", func(key string, _ []byte) error { return visit(key) }, func(stored func(string, []byte) error) error {
 		return ListKeys(ctx, d.base, prefix, func(key string) error { return stored(key, nil) })
 	})

@@ -138,7 +138,7 @@ func (s *jetStreamStore) Delete(ctx context.Context, key string) error {
 
 // List implements Store. It holds the keys in memory, not the values.
 func (s *jetStreamStore) List(ctx context.Context, prefix string, visit func(key string, value []byte) error) error {
-	return s.listAfter(ctx, prefix, "", visit)
+	return s.ListAfter(ctx, prefix, "", visit)
 }
 
 // Close implements Store.

@@ -22,13 +22,13 @@ type listings struct {
 	all map[*listing]bool
 }
 
-// listAfter implements lister.
-func (s *pebbleStore) listAfter(ctx context.Context, prefix, after string, visit func(key string, value []byte) error) error {
+// ListAfter implements Lister.
+func (s *pebbleStore) ListAfter(ctx context.Context, prefix, after string, visit func(key string, value []byte) error) error {
 	return s.iterate(ctx, prefix, after, true, visit)
 }
 
-// listKeys implements lister.
-func (s *pebbleStore) listKeys(ctx context.Context, prefix string, visit func(key string) error) error {
+// ListKeys implements Lister.
+func (s *pebbleStore) ListKeys(ctx context.Context, prefix string, visit func(key string) error) error {
 	return s.iterate(ctx, prefix, "", false, func(key string, _ []byte) error { return visit(key) })
 }
 

@@ -147,7 +147,7 @@ func (s *pebbleStore) Delete(ctx context.Context, key string) error {
 
 // List implements Store. It shows the store as it was when List began.
 func (s *pebbleStore) List(ctx context.Context, prefix string, visit func(key string, value []byte) error) error {
-	return s.listAfter(ctx, prefix, "", visit)
+	return s.ListAfter(ctx, prefix, "", visit)
 }
 
 // prefixEnd returns the first key after all that begin with prefix; nil when there is no such key.
