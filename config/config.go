@@ -91,8 +91,11 @@ type Source struct {
 type Journal struct {
 	// Dir of the embedded journal. Default "data/journal".
 	Dir string `yaml:"dir"`
-	// URL of a NATS JetStream journal, nats://…; instead of Dir.
+	// URL of the Postgres database (postgres://…) or the NATS servers (nats://…) that store the journal and the control
+	// store; instead of Dir.
 	URL Secret `yaml:"url"`
+	// Schema for the tables in Postgres. It is created, and never captured. Default "lanternist_state".
+	Schema string `yaml:"schema,omitempty"`
 	// Stream is the JetStream stream's name. Default "lanternist".
 	Stream string `yaml:"stream"`
 	// Replicas of the JetStream stream. Default 1.
@@ -105,7 +108,7 @@ type Journal struct {
 type Retention struct {
 	// Age of the oldest batch that is kept. Default 7d.
 	Age Duration `yaml:"age"`
-	// Size on disk. Default 50GiB.
+	// Size on disk. Default 50GiB, and 5GiB in Postgres.
 	Size Size `yaml:"size"`
 }
 
@@ -140,7 +143,8 @@ type Mirror struct {
 
 // Control says where small durable state is.
 type Control struct {
-	// Dir of the embedded store. Default "data/control". With a JetStream journal its key-value store is used.
+	// Dir of the embedded store. Default "data/control". With Journal.URL the store is beside the journal, and
+	// this is where a store that has to be moved is looked for.
 	Dir string `yaml:"dir"`
 }
 
@@ -304,13 +308,7 @@ func (c *Config) SetDefaults() {
 	or(&c.Source.BatchBytes, 1<<20)
 	orString(&c.Source.SchemaChange, "evolve")
 	or(&c.Source.SchemaCheck, Duration(5*time.Second))
-	if c.Journal.URL.IsZero() {
-		orString(&c.Journal.Dir, "data/journal")
-	}
-	orString(&c.Journal.Stream, "lanternist")
-	or(&c.Journal.Replicas, 1)
-	or(&c.Journal.Retention.Age, Duration(7*24*time.Hour))
-	or(&c.Journal.Retention.Size, 50<<30)
+	c.Journal.setDefaults()
 	if c.Archive != nil {
 		or(&c.Archive.FileSize, 64<<20)
 		or(&c.Archive.Every, Duration(time.Hour))
@@ -340,6 +338,9 @@ func (c *Config) SetDefaults() {
 		or(&c.Postgres.Timeout, Duration(30*time.Second))
 	}
 	orString(&c.HTTP.Listen, "127.0.0.1:8080")
+	if c.Cluster != nil {
+		c.Cluster.setDefaults(c.HTTP)
+	}
 	or(&c.HTTP.MaxWait, Duration(30*time.Second))
 	or(&c.HTTP.MaxWaiters, 10000)
 	orString(&c.HTTP.WaitFor, "sink")

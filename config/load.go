@@ -349,9 +349,8 @@ func (p *parser) validate(c *Config) {
 	if c.Mirror.Cache < mirrorCacheLeast {
 		p.add(p.line("mirror.cache"), "mirror.cache is %v; it must be at least %v", c.Mirror.Cache, Size(mirrorCacheLeast))
 	}
-	if !c.Journal.URL.IsZero() && p.lines["journal.dir"] != 0 {
-		p.add(p.line("journal.dir"), "journal.dir and journal.url exclude each other")
-	}
+	p.validateJournal(c)
+	p.validateCluster(c)
 	if c.Elasticsearch != nil && c.Elasticsearch.URL.IsZero() {
 		p.missing("elasticsearch.url", "for example http://localhost:9200")
 	}
@@ -390,7 +389,6 @@ func (p *parser) validate(c *Config) {
 	p.atLeast("http.max_waiters", c.HTTP.MaxWaiters, 1)
 	p.oneOf("http.wait_for", c.HTTP.WaitFor, "sink", "mirror")
 	p.atLeast("http.max_composing", c.HTTP.MaxComposing, 0)
-	p.atLeast("journal.replicas", c.Journal.Replicas, 1)
 }
 
 func (p *parser) validateArchive(a *Archive) {
@@ -424,15 +422,15 @@ func (p *parser) validateHTTP(h *HTTP) {
 		p.add(p.line("http.listen"), "http.listen: %q is not host:port, for example 127.0.0.1:8080", h.Listen)
 		return
 	}
-	ip := net.ParseIP(host)
-	loopback := host == "localhost" || ip != nil && ip.IsLoopback()
-	if !loopback && h.Token.IsZero() {
+	if !isLoopback(host) && h.Token.IsZero() {
 		p.add(p.line("http.listen"), "http.listen: %q is not loopback, so clients must authenticate; set http.token: ${LANTERNIST_TOKEN}", h.Listen)
 	}
 	if (h.TLSCert == "") != (h.TLSKey == "") {
 		p.add(p.line("http.tls_cert"), "http.tls_cert and http.tls_key must be set together")
 	}
 }
+
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 // line returns the line of the key, or of the nearest key above it that the file has.
 func (p *parser) line(path string) int {

@@ -27,7 +27,12 @@ func TestReference(t *testing.T) {
 		documented[m[1]] = m[2]
 	}
 	c := &Config{Archive: &Archive{}, Elasticsearch: &Elasticsearch{}, Redis: &Redis{}, Postgres: &Postgres{}, Privacy: &Privacy{}, DeadLetters: DeadLetters{Alert: &Alert{}}, Events: Events{Audit: &Audit{}}}
+	c.Cluster = &Cluster{}
 	c.SetDefaults()
+	c.Cluster.Node, c.Cluster.Address = "", "" // they depend on the machine
+	inPostgres := Journal{URL: NewSecret("postgres://db/state")}
+	inPostgres.setDefaults()
+	c.Journal.Schema = inPostgres.Schema
 	settings := map[string]string{}
 	defaultsOf(reflect.ValueOf(c), "", settings)
 	if len(settings) < 30 {
