@@ -11,6 +11,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
@@ -30,6 +31,10 @@ var (
 	ErrNoDuty = errors.New("this process holds no duty, so it may not write")
 	// ErrChanged means that a duty is no longer as the caller has seen it.
 	ErrChanged = errors.New("duty has changed")
+	// ErrNameInUse means that another running process has the name of this node.
+	ErrNameInUse = errors.New("node name is in use")
+	// ErrLeft means that the member sends no more heartbeats.
+	ErrLeft = errors.New("this node has left the cluster")
 )
 
 // Duty is work that one node does at a time. One that was never taken has term 0.
@@ -48,6 +53,13 @@ type Node struct {
 	Beat     uint64 `json:"beat"`     // increases with each heartbeat
 	Address  string `json:"address"`  // base URL of its API, for other nodes
 	Version  string `json:"version"`
+
+	Timeout  time.Duration `json:"timeout,omitempty"`  // its Config.Timeout, in nanoseconds
+	Alone    bool          `json:"alone,omitempty"`    // it is no node of a cluster: see Alone
+	Left     bool          `json:"left,omitempty"`     // it has stopped in an orderly way
+	Replaces []string      `json:"replaces,omitempty"` // earlier instances of this node
+	Machine  string        `json:"machine,omitempty"`  // the kernel and namespace in which PID is valid
+	PID      int           `json:"pid,omitempty"`
 
 	Ready       bool           `json:"ready"`                 // it can take a duty without loading anything
 	Waiting     string         `json:"waiting,omitempty"`     // why it is not ready
