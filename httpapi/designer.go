@@ -39,6 +39,11 @@ type contextCompiler interface {
 	CompileContext(ctx context.Context, text string) (*views.View, error)
 }
 
+// contextSaver is a Designer that needs the request to find the place of a file.
+type contextSaver interface {
+	SaveContext(ctx context.Context, view, text string, replace bool) (string, error)
+}
+
 // viewPlanner is a Designer that knows what deploying a view would do.
 type viewPlanner interface {
 	Plan(v *views.View, rows map[uint32]int64) *plan.Plan // rows has the sizes of its tables, by OID
@@ -179,7 +184,12 @@ func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveVi
 	if v.Name() != in.View {
 		return nil, problem(http.StatusUnprocessableEntity, "nothing was saved: the definition declares view %q, but the path names %q", v.Name(), in.View)
 	}
-	file, err := s.designer.Save(v.Name(), in.Body.YAML, in.Body.Replace)
+	var file string
+	if saver, ok := s.designer.(contextSaver); ok {
+		file, err = saver.SaveContext(ctx, v.Name(), in.Body.YAML, in.Body.Replace)
+	} else {
+		file, err = s.designer.Save(v.Name(), in.Body.YAML, in.Body.Replace)
+	}
 	_, refused := errors.AsType[*RefusedError](err)
 	switch {
 	case errors.Is(err, fs.ErrExist):

@@ -35,6 +35,9 @@ type Entrance struct {
 // startingReason is why the daemon is not ready, until Report sets another reason.
 const startingReason = "it opens its stores and connects to Postgres"
 
+// unknownEpoch stands for the epoch until Postgres has answered.
+const unknownEpoch = "0-1"
+
 // leaveTimeout bounds the wait for answers under way when the listener is handed over.
 const leaveTimeout = time.Second
 
@@ -42,7 +45,7 @@ const leaveTimeout = time.Second
 func Enter(ctx context.Context, cfg Config, log *slog.Logger) (*Entrance, error) {
 	cfg = cfg.withDefaults()
 	valid := cfg
-	valid.Epoch = cmp.Or(valid.Epoch, "0-1") // it is known when Postgres has answered
+	valid.Epoch = cmp.Or(valid.Epoch, unknownEpoch)
 	if err := valid.Validate(); err != nil {
 		return nil, err
 	}
@@ -117,7 +120,9 @@ func (e *Entrance) routes() http.Handler {
 	registry.MustRegister(e.gate.metrics.requests, e.gate.metrics.durations, newGauge(readyMetric, readyHelp, func() float64 { return 0 }))
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET "+healthPath, func(w http.ResponseWriter, _ *http.Request) { writeBody(w, healthBody{Status: "starting"}) })
-	mux.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) { writeBody(w, e.status()) })
+	mux.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) {
+		writeBody(w, unknownStatus(e.gate.cfg, e.started, *e.reason.Load()))
+	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET "+readyPath, func(w http.ResponseWriter, r *http.Request) {
 		if purpose := r.URL.Query().Get("for"); purpose != "" && purpose != readyForReads {
@@ -137,11 +142,11 @@ func (e *Entrance) routes() http.Handler {
 	return mux
 }
 
-// status returns what is known before the stores are open.
-func (e *Entrance) status() Status {
+// unknownStatus returns what is known before the stores are open.
+func unknownStatus(cfg *Config, started time.Time, reason string) Status {
 	const none = "0/0"
 	return Status{
-		Version: e.gate.cfg.Version, Deployment: e.gate.cfg.Deployment, Started: e.started.UTC(), Starting: *e.reason.Load(),
+		Version: cfg.Version, Deployment: cfg.Deployment, Started: started.UTC(), Starting: reason,
 		NotReady:   []string{"the daemon is starting"},
 		Source:     SourceStatus{Received: none, WALEnd: none, Acknowledged: none},
 		Journal:    JournalStatus{LSN: none},

@@ -146,7 +146,7 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 	if in.Project == "" {
 		return out, nil
 	}
-	document, err := s.documents.getDocument(ctx, &getInput{View: in.Project, ID: in.ID, WaitFor: in.WaitFor, Freshness: Freshness{After: out.Position, Wait: in.Wait}})
+	document, err := s.documents.getProjected(ctx, &getInput{View: in.Project, ID: in.ID, WaitFor: in.WaitFor, Freshness: Freshness{After: out.Position, Wait: in.Wait}})
 	if err != nil {
 		why, ok := errors.AsType[*Problem](err)
 		if !ok {

@@ -117,7 +117,9 @@ func (g *gate) count(next http.Handler) http.Handler {
 		began := time.Now()
 		recorder := &statusRecorder{ResponseWriter: w, status: http.StatusOK, prefix: g.cfg.Prefix}
 		defer func() {
-			if cause := recover(); cause != nil {
+			cause := recover()
+			aborted := cause == http.ErrAbortHandler //nolint:errorlint // net/http compares it in the same way
+			if cause != nil && !aborted {
 				g.panicked(recorder, r, cause)
 			}
 			route := r.Pattern
@@ -126,6 +128,9 @@ func (g *gate) count(next http.Handler) http.Handler {
 			}
 			g.metrics.requests.WithLabelValues(route, strconv.Itoa(recorder.status)).Inc()
 			g.metrics.durations.WithLabelValues(route).Observe(time.Since(began).Seconds())
+			if aborted {
+				panic(cause) // closes the connection, so that the client does not take a part of an answer for all of it
+			}
 		}()
 		next.ServeHTTP(recorder, r)
 	})

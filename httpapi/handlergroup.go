@@ -32,8 +32,20 @@ func (g *handlerGroup) track(next http.Handler) http.Handler {
 	})
 }
 
+// adopt is like track, for requests of another server. Their contexts also end with the group's.
+func (g *handlerGroup) adopt(next http.Handler) http.Handler {
+	return g.track(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := untilDrained(r.Context(), g.ctx)
+		defer cancel()
+		next.ServeHTTP(w, r.WithContext(ctx))
+	}))
+}
+
+// wait blocks until all handlers have returned. Later requests are refused.
+func (g *handlerGroup) wait() { g.running.Lock() }
+
 // stop ends the contexts of all requests, and blocks until their handlers have returned. Later requests are refused.
 func (g *handlerGroup) stop() {
 	g.cancel()
-	g.running.Lock()
+	g.wait()
 }

@@ -47,13 +47,11 @@ func (s *Server) registerHealth(api huma.API) {
 	})
 	ready := get("get-readiness", readyPath, "operation", "Whether every view can be read and is kept up to date", 422, 503)
 	huma.Register(api, ready, func(_ context.Context, in *readyInput) (*healthOutput, error) {
-		var reasons []string
-		if in.For == readyForReads {
-			reasons = s.notReadable()
-		} else {
-			reasons = s.notReady(s.views.statuses())
+		notReady := s.NotReady
+		if s.node != nil {
+			notReady = s.node.NotReady
 		}
-		if len(reasons) > 0 {
+		if reasons := notReady(in.For == readyForReads); len(reasons) > 0 {
 			return nil, problem(http.StatusServiceUnavailable, "not ready: %v", reasons)
 		}
 		return s.healthOf("ready"), nil

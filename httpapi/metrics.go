@@ -41,14 +41,16 @@ func newRequestMetrics() *metrics {
 }
 
 func (s *Server) registerMetrics(registry prometheus.Registerer) error {
-	all := append(s.resourceMetrics(), s.metrics.requests, s.metrics.durations, s.metrics.waits, s.metrics.composed, jobMetrics{s},
+	all := append(s.resourceMetrics(), s.metrics.waits, s.metrics.composed, jobMetrics{s},
 		newGauge("lanternist_http_composing", "Requests that compose documents from the mirror now.", func() float64 { return float64(len(s.mirrorReads.slots)) }),
 		newGauge("lanternist_http_waiting", "Requests that wait for a token now.", func() float64 { return float64(len(s.wait.places)) }),
 		newGauge("lanternist_http_event_streams", "Streams of events that are open.", func() float64 { return float64(len(s.eventStreams)) }),
-		newGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.notReady(s.views.statuses())) == 0) }),
 		newGauge("lanternist_source_connected", "1 while changes are received from Postgres, or could be.", func() float64 { return truth(s.source.Stats().Connected) }),
 		newGauge("lanternist_source_silent_seconds", "Time since Postgres last answered.", s.sourceSilence),
 	)
+	if s.node == nil { // otherwise they belong to the Port
+		all = append(all, s.metrics.requests, s.metrics.durations, newGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.NotReady(false)) == 0) }))
+	}
 	for _, c := range all {
 		if err := registry.Register(c); err != nil {
 			return fmt.Errorf("http: register metrics: %w", err)

@@ -36,17 +36,9 @@ func hasParameter(op *huma.Operation, name string) bool {
 
 // describeAnswers completes the description of an operation. huma calls it for each one that is registered.
 func describeAnswers(api *huma.OpenAPI, op *huma.Operation) {
-	problem := api.Components.Schemas.Schema(reflect.TypeFor[huma.ErrorModel](), true, "")
 	for _, shared := range sharedAnswers {
-		if !shared.applies(op) {
-			continue
-		}
-		for _, status := range shared.statuses {
-			if key := strconv.Itoa(status); op.Responses[key] == nil {
-				op.Responses[key] = &huma.Response{
-					Description: http.StatusText(status), Content: map[string]*huma.MediaType{"application/problem+json": {Schema: problem}},
-				}
-			}
+		if shared.applies(op) {
+			describeErrors(api, op, shared.statuses...)
 		}
 	}
 	op.Responses["503"].Headers = map[string]*huma.Param{
@@ -60,6 +52,18 @@ func describeAnswers(api *huma.OpenAPI, op *huma.Operation) {
 	}
 	if isProbe(op.Path) && api.Security != nil {
 		op.Security = []map[string][]string{} // replaces the requirement of the whole API
+	}
+}
+
+// describeErrors adds the statuses that an operation does not list yet.
+func describeErrors(api *huma.OpenAPI, op *huma.Operation, statuses ...int) {
+	problem := api.Components.Schemas.Schema(reflect.TypeFor[huma.ErrorModel](), true, "")
+	for _, status := range statuses {
+		if key := strconv.Itoa(status); op.Responses[key] == nil {
+			op.Responses[key] = &huma.Response{
+				Description: http.StatusText(status), Content: map[string]*huma.MediaType{"application/problem+json": {Schema: problem}},
+			}
+		}
 	}
 }
 

@@ -18,6 +18,8 @@ type position struct {
 	offset event.Offset
 	at     time.Time
 	asOf   string // the moment that the view is as of; "" when it follows the source
+	// written is only set for a Checkpointed projector: a search must see the writes up to this offset.
+	written event.Offset
 }
 
 // PositionHeaders are the headers of every answer from a view.

@@ -23,7 +23,13 @@ type projectorsBody struct {
 
 func (s *viewRoutes) registerProjectors(api huma.API) {
 	huma.Register(api, get("list-projectors", "/v1/projectors", "projectors", "List the projectors of views and events, with their positions"),
-		func(context.Context, *struct{}) (*projectorsOutput, error) {
-			return &projectorsOutput{Body: projectorsBody{Projectors: s.views.statuses()}}, nil
+		func(ctx context.Context, _ *struct{}) (*projectorsOutput, error) {
+			all := s.views.statuses()
+			missing := askHolders(ctx, s.views.node, "/v1/projectors", func(_ []string, other *projectorsBody) { all = append(all, other.Projectors...) })
+			if err := incomplete(missing); err != nil {
+				return nil, err
+			}
+			sortProjectors(all)
+			return &projectorsOutput{Body: projectorsBody{Projectors: all}}, nil
 		})
 }

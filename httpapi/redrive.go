@@ -136,6 +136,9 @@ func (s *letterRoutes) startDiscard(ctx context.Context, in *chooseInput) (*lett
 	if in.DryRun {
 		return &lettersWorkOutput{Status: http.StatusOK, Body: *work}, nil
 	}
+	if refused := slices.IndexFunc(work.Projectors, func(p projectorsWork) bool { return p.Refusal != "" }); refused >= 0 {
+		return nil, problem(http.StatusConflict, "nothing was discarded: %s", work.Projectors[refused].Refusal)
+	}
 	return s.startLetters(*work, discardPath, func(ctx context.Context, j *job) error { return s.discard(ctx, j, f) })
 }
 
@@ -172,6 +175,9 @@ func (s *letterRoutes) planLetters(ctx context.Context, kind string, f letterSel
 			p := projectorsWork{Projector: l.Projector, Action: "removed; the sink keeps what it has", Offsets: []string{}, IDs: []string{}}
 			if kind == kindRedrive {
 				_, p.Action, p.Refusal = s.redriver(&l)
+			} else if node := s.views.holder(l.View); node != "" {
+				p.Action = ""
+				p.Refusal = fmt.Sprintf("view %s runs on node %s; discard its letters first: lanternist deadletters discard --view %s", l.View, node, l.View)
 			}
 			work.Projectors = append(work.Projectors, p)
 		}
@@ -196,6 +202,9 @@ var ofGeneration = regexp.MustCompile(`^(.*)-g([0-9]+)$`)
 // redriver returns the projector that can try a letter again, and what it does with the letter. If no
 // projector can, refusal has the reason.
 func (s *letterRoutes) redriver(l *deadletter.Letter) (r Redriver, action, refusal string) {
+	if node := s.views.holder(l.View); node != "" {
+		return nil, "", fmt.Sprintf("view %s runs on node %s; try its letters with: lanternist deadletters redrive --view %s", l.View, node, l.View)
+	}
 	p, err := s.views.projector(l.Projector)
 	if err == nil {
 		if r, ok := p.(Redriver); ok {

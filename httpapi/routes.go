@@ -20,7 +20,11 @@ longer than ` + "`wait=`" + `. Every answer names the position that it reflects 
 // routes returns the handler for everything that the server answers.
 func (s *Server) routes(parts *Parts) http.Handler {
 	mux := http.NewServeMux()
-	api := humago.New(mux, s.apiConfig())
+	conf := apiConfig(s.cfg)
+	if s.node != nil {
+		conf.OnAddOperation = append(conf.OnAddOperation, describeForwarding)
+	}
+	api := humago.New(mux, conf)
 	api.UseMiddleware(discardUnusedBody, readQuery(api.OpenAPI().Components.Schemas), requireJSON)
 	documents := &documentRoutes{cfg: s.cfg, ending: s.ending, history: parts.History, letters: s.letters, log: s.log, mirror: s.mirrorReads, views: s.views, wait: s.wait}
 	searches := &searchRoutes{cfg: s.cfg, journal: s.journal, log: s.log, views: s.views, wait: s.wait}
@@ -52,7 +56,7 @@ func (s *Server) routes(parts *Parts) http.Handler {
 		schemas.registerSchemas, schemas.registerEventTypes,
 		s.registerArchive,
 		(&erasureRoutes{erasures: parts.Erasures, jobs: s.jobs}).registerErasures,
-		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth,
+		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth, clusterRoutes{s.node}.register,
 	} {
 		register(api)
 	}
@@ -63,20 +67,23 @@ func (s *Server) routes(parts *Parts) http.Handler {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(parts.Metrics, promhttp.HandlerOpts{}))
 	console.Register(mux, s.cfg.Token != "")
 	mux.HandleFunc("/", notFound(mux))
+	if s.node != nil {
+		return s.handlers.adopt(mux)
+	}
 	return (&gate{s.cfg, s.log, s.metrics}).guard(mux)
 }
 
-func (s *Server) apiConfig() huma.Config {
-	conf := huma.DefaultConfig("Lanternist", s.cfg.Version)
+func apiConfig(cfg *Config) huma.Config {
+	conf := huma.DefaultConfig("Lanternist", cfg.Version)
 	conf.Info.Description = description
 	conf.Info.License = &huma.License{Name: "Apache-2.0", Identifier: "Apache-2.0"}
 	conf.DocsPath, conf.SchemasPath = "", ""
 	conf.OnAddOperation = append(conf.OnAddOperation, describeAnswers)
 	conf.CreateHooks = nil // no $schema in bodies
-	if s.cfg.Prefix != "" {
-		conf.Servers = []*huma.Server{{URL: s.cfg.Prefix}}
+	if cfg.Prefix != "" {
+		conf.Servers = []*huma.Server{{URL: cfg.Prefix}}
 	}
-	if s.cfg.Token != "" {
+	if cfg.Token != "" {
 		conf.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"bearer": {Type: "http", Scheme: "bearer"}}
 		conf.Security = []map[string][]string{{"bearer": {}}}
 	}

@@ -142,7 +142,9 @@ func (s *searchRoutes) searchPosition(ctx context.Context, sink *SearchSink, in 
 		}
 	}
 	q.After = pos.offset
-	if q.After == 0 { // the watermark does not know its offset: show all that was written
+	if _, elsewhere := sink.Projector.(Checkpointed); elsewhere {
+		q.After = pos.written
+	} else if q.After == 0 { // the watermark does not know its offset: show all that was written
 		q.After = s.journal.Head().Offset
 	}
 	return pos, nil

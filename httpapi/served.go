@@ -14,6 +14,9 @@ type servedViews struct {
 	mu      sync.Mutex              // held while the list is replaced
 	list    atomic.Pointer[[]*View] // is replaced, and never modified
 	objects func() Objects          // has the projectors of events; may be nil
+
+	node      Node                    // nil without a cluster
+	elsewhere func(name string) *View // finds a view that runs in another process; may be nil
 }
 
 // all returns the views in the order in which they were added.
@@ -51,6 +54,15 @@ func (s *servedViews) drop(name string) {
 
 // get returns the view of a name, or nil.
 func (s *servedViews) get(name string) *View {
+	v := s.own(name)
+	if v == nil && s.elsewhere != nil {
+		return s.elsewhere(name)
+	}
+	return v
+}
+
+// own is like get, without the views that run in another process.
+func (s *servedViews) own(name string) *View {
 	for _, v := range s.all() {
 		if v.name() == name {
 			return v
@@ -129,8 +141,12 @@ func (s *servedViews) statuses() []ProjectorStatus {
 		status := p.Status()
 		all = append(all, ProjectorStatus{Status: status, LSN: status.LSN.String()})
 	}
-	slices.SortFunc(all, func(a, b ProjectorStatus) int { return strings.Compare(a.Projector, b.Projector) })
+	sortProjectors(all)
 	return all
+}
+
+func sortProjectors(all []ProjectorStatus) {
+	slices.SortFunc(all, func(a, b ProjectorStatus) int { return strings.Compare(a.Projector, b.Projector) })
 }
 
 // frozen returns the states of the views as of moments.

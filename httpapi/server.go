@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -99,6 +98,8 @@ type Parts struct {
 	Events func() uint64
 	// Personal returns the columns of a table that have personal data. Optional.
 	Personal func(*row.Schema) []string
+	// Node is set in a cluster. Run then opens no port, and Handler does not check the client. Optional.
+	Node Node
 }
 
 // Server is the API.
@@ -133,6 +134,9 @@ type Server struct {
 	alert        *alert.Alert
 	waitingDisks func() []disk.Waiting
 	slotStatus   func() *SlotStatus
+	node         Node          // nil without a cluster
+	handlers     *handlerGroup // only on a node
+	registry     *prometheus.Registry
 	handler      http.Handler
 	strangers    strangers
 	started      time.Time
@@ -153,6 +157,9 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),
 		waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
 		follower: newTransactions(parts.Journal, cfg.SourceURL, log), strangers: strangers{idle: strangerIdleTimeout},
+	}
+	if s.node, s.registry = parts.Node, parts.Metrics; s.node != nil {
+		s.views.node, s.views.elsewhere, s.handlers = s.node, s.node.View, newHandlerGroup(context.Background())
 	}
 	s.changes = &changeRoutes{changes: parts.Changes, jobs: s.jobs, log: log}
 	if s.consumers == nil {
@@ -205,6 +212,9 @@ func (s *Server) Address() net.Addr {
 // Config.StopTimeout to finish. Then their contexts end, and Run waits for their handlers, so that the caller may close
 // the stores. Jobs that were started here end: a rebuild leaves the live generation as it was.
 func (s *Server) Run(ctx context.Context) error {
+	if s.node != nil {
+		return s.runOnNode(ctx)
+	}
 	listener, err := s.cfg.listen(ctx)
 	if err != nil {
 		return err
@@ -212,29 +222,10 @@ func (s *Server) Run(ctx context.Context) error {
 	address := listener.Addr()
 	s.address.Store(&address)
 	handlers := newHandlerGroup(context.WithoutCancel(ctx))
-	server := &http.Server{
-		Handler:           handlers.track(s.handler),
-		BaseContext:       func(net.Listener) context.Context { return handlers.ctx },
-		ConnContext:       s.strangers.add,
-		ConnState:         s.strangers.onState,
-		ReadHeaderTimeout: readHeaderTimeout,
-		ReadTimeout:       readBodyTimeout,
-		WriteTimeout:      s.cfg.MaxWait + s.cfg.ReadTimeout + 10*time.Second,
-		IdleTimeout:       idleTimeout,
-		MaxHeaderBytes:    maxHeaderBytes,
-		ErrorLog:          slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
-	}
-	background, stop := context.WithCancel(ctx)
-	defer stop()
-	var running sync.WaitGroup
-	head := s.journal.Head().Offset
-	running.Go(func() { s.follower.run(background, head) })
-	running.Go(func() { s.watch.run(background, s) })
-	running.Go(func() { s.live.run(background) })
-	defer running.Wait()
-	defer s.jobs.stop()
-	defer stop()
-	defer s.mirrorReads.sinkReads.stop()
+	server := newHTTPServer(s.cfg, handlers, &s.strangers, s.log)
+	server.Handler = handlers.track(s.handler)
+	stopBackground := s.startBackground(ctx)
+	defer stopBackground()
 	defer handlers.stop()
 
 	failed := make(chan error, 1)
@@ -245,7 +236,8 @@ func (s *Server) Run(ctx context.Context) error {
 		return fmt.Errorf("serve http on %s: %w", s.cfg.Listen, errors.Join(err, server.Close()))
 	case <-ctx.Done():
 	}
-	if err := s.shutdown(server); err != nil {
+	s.Drain()
+	if err := shutdown(server, s.cfg.StopTimeout, s.log); err != nil {
 		return fmt.Errorf("stop http server: %w", err)
 	}
 	if err := <-failed; !errors.Is(err, http.ErrServerClosed) {
@@ -258,14 +250,28 @@ func (s *Server) Run(ctx context.Context) error {
 // answered at once; others continue. It may be called before the context of Run ends.
 func (s *Server) Drain() { s.end() }
 
-// shutdown waits for requests in flight, and ends them after Config.StopTimeout.
-func (s *Server) shutdown(server *http.Server) error {
-	s.Drain()
-	ctx, cancel := context.WithTimeout(context.Background(), s.cfg.StopTimeout)
+// newHTTPServer returns a server with the limits of a configuration, and without a handler.
+func newHTTPServer(cfg *Config, handlers *handlerGroup, strangers *strangers, log *slog.Logger) *http.Server {
+	return &http.Server{
+		BaseContext:       func(net.Listener) context.Context { return handlers.ctx },
+		ConnContext:       strangers.add,
+		ConnState:         strangers.onState,
+		ReadHeaderTimeout: readHeaderTimeout,
+		ReadTimeout:       readBodyTimeout,
+		WriteTimeout:      cfg.MaxWait + cfg.ReadTimeout + 10*time.Second,
+		IdleTimeout:       idleTimeout,
+		MaxHeaderBytes:    maxHeaderBytes,
+		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+	}
+}
+
+// shutdown waits for requests in flight, and ends them after a timeout.
+func shutdown(server *http.Server, timeout time.Duration, log *slog.Logger) error {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	err := server.Shutdown(ctx)
 	if errors.Is(err, context.DeadlineExceeded) {
-		s.log.Warn("requests cut off", "after", s.cfg.StopTimeout)
+		log.Warn("requests cut off", "after", timeout)
 		err = server.Close()
 	}
 	return err

@@ -47,6 +47,8 @@ type Status struct {
 	Waiting     int                `json:"waiting" doc:"Requests that wait for a token."`
 	// Disks is usually empty.
 	Disks []disk.Waiting `json:"disks" doc:"Stores that wait for room on their disk, or for a file descriptor. Until there is some, no new changes arrive, but documents can be read."`
+	// Cluster is absent without a cluster.
+	Cluster *ClusterStatus `json:"cluster,omitempty" doc:"The nodes of the cluster and their duties."`
 }
 
 // AlertStatus is the state of the webhook for dead letters.
@@ -123,18 +125,28 @@ type fieldEntry struct {
 }
 
 func (s *Server) registerStatus(api huma.API) {
-	huma.Register(api, get("get-status", "/v1/status", "operation", "Read the state of all components"), func(context.Context, *struct{}) (*statusOutput, error) {
-		return &statusOutput{Body: s.Status()}, nil
+	huma.Register(api, get("get-status", "/v1/status", "operation", "Read the state of all components"), func(ctx context.Context, _ *struct{}) (*statusOutput, error) {
+		return &statusOutput{Body: s.clusterStatus(ctx)}, nil
 	})
 }
 
 func (s *Server) registerViews(api huma.API) {
-	huma.Register(api, get("list-views", "/v1/views", "views", "List the views"), func(context.Context, *struct{}) (*viewsOutput, error) {
+	huma.Register(api, get("list-views", "/v1/views", "views", "List the views"), func(ctx context.Context, _ *struct{}) (*viewsOutput, error) {
 		out := &viewsOutput{Body: viewsBody{Views: []viewEntry{}}}
 		for _, v := range s.views.all() {
 			entry := entryOf(v)
 			entry.Personal = v.Definition.FieldsOf(s.personal)
 			out.Body.Views = append(out.Body.Views, entry)
+		}
+		missing := askHolders(ctx, s.node, "/v1/views", func(_ []string, other *viewsBody) {
+			for _, entry := range other.Views {
+				if s.views.own(entry.Name) == nil {
+					out.Body.Views = append(out.Body.Views, entry)
+				}
+			}
+		})
+		if err := incomplete(missing); err != nil {
+			return nil, err
 		}
 		return out, nil
 	})

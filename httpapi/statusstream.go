@@ -98,7 +98,7 @@ func (f *statusFeed) sample(now time.Time) rateSample {
 }
 
 func (f *statusFeed) publish(samples []rateSample) {
-	status := sync.OnceValues(func() ([]byte, error) { return json.Marshal(f.server.Status()) })
+	status := sync.OnceValues(func() ([]byte, error) { return json.Marshal(f.server.clusterStatus(f.server.ending)) })
 	if before := f.frame.Swap(&statusFrame{samples: samples, status: status, old: make(chan struct{})}); before != nil {
 		close(before.old)
 	}

@@ -62,6 +62,9 @@ func (w *waiter) reach(ctx context.Context, p Projector, f Freshness, minVersion
 		defer cancel()
 		return w.reachFrozen(ctx, frozen, f, minVersion)
 	}
+	if elsewhere, ok := p.(Checkpointed); ok {
+		return w.reachCheckpointed(elsewhere, f.After != "" || minVersion != 0)
+	}
 	if f.After == "" && minVersion == 0 {
 		progress, _ := p.Watermark()
 		return w.position(p, progress), nil

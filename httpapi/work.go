@@ -32,8 +32,14 @@ type jobsBody struct {
 
 func (s *Server) registerJobs(api huma.API) {
 	huma.Register(api, get("list-jobs", "/v1/jobs", "operation", "List the running jobs, and the latest finished job of each kind and subject"),
-		func(context.Context, *struct{}) (*jobsOutput, error) {
-			return &jobsOutput{Body: jobsBody{Jobs: s.Jobs()}}, nil
+		func(ctx context.Context, _ *struct{}) (*jobsOutput, error) {
+			all := s.Jobs()
+			missing := askHolders(ctx, s.node, "/v1/jobs", func(_ []string, other *jobsBody) { all = append(all, other.Jobs...) })
+			if err := incomplete(missing); err != nil {
+				return nil, err
+			}
+			sortJobs(all)
+			return &jobsOutput{Body: jobsBody{Jobs: all}}, nil
 		})
 }
 

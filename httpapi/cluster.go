@@ -1,0 +1,116 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/danielgtaylor/huma/v2"
+)
+
+// ClusterStatus is the body of /v1/cluster.
+type ClusterStatus struct {
+	Node      string       `json:"node" doc:"The node that has answered."`
+	Leader    string       `json:"leader,omitempty" doc:"The node that holds the duty source. Absent while no live node does."`
+	Reachable bool         `json:"reachable" doc:"The node that has answered can store its heartbeats. Otherwise nodes and duties are as it saw them last."`
+	Digest    string       `json:"digest,omitempty" doc:"The stored digest of the settings that must be equal on all nodes."`
+	Nodes     []NodeStatus `json:"nodes" doc:"Ordered by name."`
+	Duties    []DutyStatus `json:"duties" doc:"Ordered by name."`
+}
+
+// NodeStatus is the last heartbeat of a node.
+type NodeStatus struct {
+	Name          string   `json:"name"`
+	Address       string   `json:"address"`
+	Version       string   `json:"version"`
+	Alive         bool     `json:"alive" doc:"It has sent a heartbeat within cluster.timeout."`
+	Ready         bool     `json:"ready" doc:"It is alive, and can take a duty without loading anything."`
+	Waiting       string   `json:"waiting,omitempty" doc:"Why it is not ready."`
+	Digest        string   `json:"digest,omitempty"`
+	DigestDiffers bool     `json:"digest_differs" doc:"Its settings differ from the stored ones. It takes no duty, and forwards all requests."`
+	Unreachable   []string `json:"unreachable,omitempty" doc:"The source and the sinks that it cannot reach."`
+}
+
+// DutyStatus is a duty with its holder.
+type DutyStatus struct {
+	Name string `json:"name" doc:"source, or view/ and the name of a view."`
+	Term uint64 `json:"term" doc:"Increases with each change of the holder."`
+	Node string `json:"node,omitempty" doc:"The holder. Absent if the duty was released."`
+	Held bool   `json:"held" doc:"The process that took the duty is alive."`
+	Next string `json:"next,omitempty" doc:"The node that is asked to take a released duty."`
+}
+
+// Succession is the result of a step-down.
+type Succession struct {
+	From   string `json:"from,omitempty" doc:"The former leader. Absent if no leader was alive."`
+	Leader string `json:"leader"`
+	Term   uint64 `json:"term" doc:"The new leader's term."`
+}
+
+type clusterOutput struct {
+	Body ClusterStatus
+}
+
+type stepDownInput struct {
+	To    string `query:"to" format:"name" minLength:"1" maxLength:"253" doc:"The node that is to become the leader. Default: any node that is ready."`
+	Adopt bool   `query:"adopt" doc:"Store the settings of the node in to as those of the cluster."`
+}
+
+type stepDownOutput struct {
+	Body Succession
+}
+
+// clusterRoutes answers requests about the cluster.
+type clusterRoutes struct {
+	node Node // nil without a cluster
+}
+
+func (s clusterRoutes) register(api huma.API) {
+	huma.Register(api, get("get-cluster", "/v1/cluster", "operation", "List the nodes of the cluster and their duties", 501), s.getCluster)
+	stepDown := get("step-down", "/v1/cluster/step-down", "operation", "Make another node the leader, and wait until it answers", 409, 501, 504)
+	stepDown.Method = http.MethodPost
+	huma.Register(api, stepDown, s.stepDown)
+}
+
+func noCluster() error {
+	return problem(http.StatusNotImplemented, "this daemon is not a node of a cluster: its configuration has no cluster section")
+}
+
+func (s clusterRoutes) getCluster(context.Context, *struct{}) (*clusterOutput, error) {
+	if s.node == nil {
+		return nil, noCluster()
+	}
+	return &clusterOutput{Body: s.node.Cluster()}, nil
+}
+
+func (s clusterRoutes) stepDown(ctx context.Context, in *stepDownInput) (*stepDownOutput, error) {
+	if s.node == nil {
+		return nil, noCluster()
+	}
+	if in.Adopt && in.To == "" {
+		return nil, badQuery("to", in.To, "adopt needs the node whose settings are to be stored")
+	}
+	succession, err := s.node.StepDown(ctx, in.To, in.Adopt)
+	if refused, ok := errors.AsType[*RefusedError](err); ok {
+		return nil, problem(http.StatusConflict, "nothing was changed: %s", strings.Join(refused.Problems, "; "))
+	}
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return nil, problem(http.StatusGatewayTimeout, "%v; see: lanternist status", err)
+	case err != nil:
+		return nil, problem(http.StatusServiceUnavailable, "%v; see: lanternist status", err)
+	}
+	return &stepDownOutput{Body: succession}, nil
+}
+
+// describeForwarding adds the answers of a node that forwards a request. huma calls it for each operation.
+func describeForwarding(api *huma.OpenAPI, op *huma.Operation) {
+	if isProbe(op.Path) {
+		return
+	}
+	describeErrors(api, op, http.StatusGatewayTimeout)
+	if op.Method != http.MethodGet {
+		describeErrors(api, op, http.StatusBadGateway)
+	}
+}

@@ -1,0 +1,97 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Port is the port of a node of a cluster. It checks every request as a Server does, and stays open while the node's
+// Servers start and stop.
+type Port struct {
+	cfg       Config
+	log       *slog.Logger
+	started   time.Time
+	gate      *gate
+	general   http.Handler
+	listener  net.Listener
+	handlers  *handlerGroup
+	strangers strangers
+	http      *http.Server
+}
+
+// OpenPort listens, and registers the metrics of requests and of readiness. Config.Epoch is not needed. Serve answers
+// the requests.
+func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Registerer, log *slog.Logger) (*Port, error) {
+	cfg = cfg.withDefaults()
+	valid := cfg
+	valid.Epoch = cmp.Or(valid.Epoch, unknownEpoch)
+	general, err := New(valid, Parts{Node: node, Metrics: prometheus.NewRegistry()}, log)
+	if err != nil {
+		return nil, err
+	}
+	p := &Port{
+		cfg: cfg, log: log, started: time.Now(), general: general.Handler(), gate: &gate{cfg: &cfg, log: log, metrics: newRequestMetrics()},
+		handlers: newHandlerGroup(context.WithoutCancel(ctx)), strangers: strangers{idle: strangerIdleTimeout},
+	}
+	ready := newGauge(readyMetric, readyHelp, func() float64 { return truth(len(node.NotReady(false)) == 0) })
+	if err := errors.Join(registry.Register(p.gate.metrics.requests), registry.Register(p.gate.metrics.durations), registry.Register(ready)); err != nil {
+		return nil, fmt.Errorf("http: register metrics: %w", err)
+	}
+	if p.listener, err = cfg.listen(ctx); err != nil {
+		return nil, err
+	}
+	p.http = newHTTPServer(&p.cfg, p.handlers, &p.strangers, log)
+	return p, nil
+}
+
+// Config returns the configuration with its defaults.
+func (p *Port) Config() Config { return p.cfg }
+
+// Address returns the address that the port listens on.
+func (p *Port) Address() net.Addr { return p.listener.Addr() }
+
+// General returns the handler of the routes that need no stores: health, readiness, the cluster, OpenAPI and the console.
+// It also answers requests that match no route. It must get no other request.
+func (p *Port) General() http.Handler { return p.general }
+
+// Status returns the status of a node that knows nothing but the reason why.
+func (p *Port) Status(reason string) Status {
+	status := unknownStatus(&p.cfg, p.started, reason)
+	status.NotReady = []string{reason}
+	return status
+}
+
+// Serve passes the permitted requests to next, without Config.Prefix. It returns nil after Close.
+func (p *Port) Serve(next http.Handler) error {
+	p.http.Handler = p.handlers.track(p.gate.guard(next))
+	if err := p.http.Serve(p.listener); !errors.Is(err, http.ErrServerClosed) {
+		return fmt.Errorf("serve http on %s: %w", p.cfg.Listen, err)
+	}
+	return nil
+}
+
+// Close frees the port. Requests in flight have Config.StopTimeout to finish.
+func (p *Port) Close() error {
+	defer p.handlers.stop()
+	if err := shutdown(p.http, p.cfg.StopTimeout, p.log); err != nil {
+		return fmt.Errorf("stop http server: %w", err)
+	}
+	return nil
+}
+
+// Refuse answers with a problem. If retryAfter is not 0, the client is asked to try again after that time.
+func Refuse(w http.ResponseWriter, status int, retryAfter time.Duration, detail string) {
+	p := problem(status, "%s", detail)
+	if retryAfter > 0 {
+		p.retryAfter(retryAfter)
+	}
+	writeProblem(w, p)
+}

@@ -1,0 +1,95 @@
+package front
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"time"
+)
+
+// The limits of connections to other nodes.
+const (
+	connectTimeout  = 2 * time.Second
+	idleConnections = 256              // to each node
+	idleTimeout     = 90 * time.Second // less than the other node's, so that it closes no connection under a write
+	answerBytesMax  = 64 << 20         // of an answer that this node reads itself
+)
+
+// peers sends requests to the other nodes. It implements http.RoundTripper.
+type peers struct {
+	self, token string
+	transport   *http.Transport
+	client      *http.Client
+}
+
+func newPeers(self, token, caFile string) (*peers, error) {
+	conf := &tls.Config{MinVersion: tls.VersionTLS12}
+	if caFile != "" {
+		pem, err := os.ReadFile(caFile)
+		if err != nil {
+			return nil, fmt.Errorf("cluster.ca_file: %w", err)
+		}
+		if conf.RootCAs = x509.NewCertPool(); !conf.RootCAs.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("cluster.ca_file: %s has no certificate in PEM format", caFile)
+		}
+	}
+	// It uses HTTP/1.1, so that a request that is abandoned closes its connection.
+	p := &peers{self: self, token: token, transport: &http.Transport{
+		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSClientConfig: conf, TLSHandshakeTimeout: connectTimeout,
+		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: idleTimeout, DisableCompression: true,
+	}}
+	// A redirect would take the token to another address.
+	p.client = &http.Client{Transport: p, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return p, nil
+}
+
+// RoundTrip adds the token and this node's name.
+func (p *peers) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Set(originHeader, p.self)
+	if p.token != "" {
+		r.Header.Set("Authorization", "Bearer "+p.token)
+	}
+	return p.transport.RoundTrip(r)
+}
+
+// get returns the body of a successful answer.
+func (p *peers) get(ctx context.Context, url string) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return nil, err
+	}
+	res, err := p.RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(res.Body, answerBytesMax+1))
+	switch {
+	case err != nil:
+		return nil, err
+	case len(body) > answerBytesMax:
+		return nil, errors.New("the answer is too large")
+	case res.StatusCode != http.StatusOK:
+		return nil, errors.New(detailOf(res.StatusCode, body))
+	}
+	return body, nil
+}
+
+// detailOf returns the message of a problem document, or else the status.
+func detailOf(status int, body []byte) string {
+	var problem struct {
+		Detail string `json:"detail"`
+	}
+	if json.Unmarshal(body, &problem) != nil || problem.Detail == "" {
+		return fmt.Sprintf("%d %s", status, http.StatusText(status))
+	}
+	return problem.Detail
+}
