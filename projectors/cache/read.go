@@ -272,7 +272,7 @@ func (r *pruning) add(p *pointer, id, version string) {
 }
 
 func (r *pruning) run(ctx context.Context, s *Store, p *pointer, lookup, value string) error {
-	if len(r.keys) == 0 {
+	if len(r.keys) == 0 || s.peeked.Load() {
 		return nil
 	}
 	keys := append([]string{p.keys.lookups + lookup + ":" + value}, r.keys...)

@@ -8,6 +8,8 @@ import (
 // viewState is what this process knows about a view in Redis. The stores of all definitions of the view share it.
 type viewState struct {
 	live atomic.Pointer[pointer] // as last seen; every read checks it
+	// peeked is set if another process writes the view: see PeekCheckpoint.
+	peeked atomic.Bool
 
 	mu      sync.Mutex
 	opened  map[int]*generation // the newest object of each generation that was opened or created

@@ -1,0 +1,115 @@
+package sinkreader
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/cache"
+)
+
+// generation is a live generation as a reader sees it. It implements httpapi.Checkpointed and sinks.Projector.
+type generation struct {
+	projectors.Definition
+	placement  *placement
+	info       projectors.Info
+	checkpoint atomic.Pointer[projectors.Checkpoint] // set before the generation is served
+}
+
+// peeker is a store that reads a checkpoint without opening its generation for writing.
+type peeker interface {
+	PeekCheckpoint(ctx context.Context, number int) (projectors.Checkpoint, bool, error)
+}
+
+// readCheckpoint reads the checkpoint. It refuses one that is older than the last, because the sink has then lost data.
+func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record) error {
+	store, ok := g.Store.(peeker)
+	if !ok {
+		return fmt.Errorf("a %T cannot read the checkpoint of another process", g.Store)
+	}
+	cp, ok, err := store.PeekCheckpoint(ctx, g.info.Number)
+	left, earlier := record.Epochs[g.info.Epoch]
+	current := g.info.Epoch == record.Source.Epoch()
+	switch before := g.checkpoint.Load(); {
+	case err != nil:
+		return err
+	case !ok:
+		return errNotBuilt
+	case cp.JournalID != record.Journal.ID || cp.Offset < record.Gap || !current && !earlier:
+		return errOutdated
+	case before != nil && cp.Offset < before.Offset:
+		return errLost
+	}
+	if !current {
+		cp.LSN = min(cp.LSN, left) // later positions of that epoch are not part of the source's history
+	}
+	g.checkpoint.Store(&cp)
+	return nil
+}
+
+// Checkpoint implements httpapi.Checkpointed. A checkpoint does not show how far the source was at its time, so the
+// time comes from the holder. Without that, it is the creation of the generation.
+func (g *generation) Checkpoint() (_ httpapi.Position, written event.Offset, ok bool) {
+	p := g.placement
+	progress, _ := g.Watermark()
+	pos := httpapi.Position{Generation: g.info.Number, Offset: progress.Offset, LSN: progress.LSN, Time: g.info.Created}
+	written = g.checkpoint.Load().Offset
+	if holder := (*p.view.reader.positions.Load())[p.name]; holder.Generation == g.info.Number && holder.Time.After(pos.Time) {
+		pos.Time, written = holder.Time, max(written, holder.Offset)
+	}
+	return pos, written, p.problem.Load() == nil && p.live.Load() == g
+}
+
+// Watermark implements httpapi.Projector. In the middle of a round, the offset is not known. No request waits for it.
+func (g *generation) Watermark() (mirror.Progress, <-chan struct{}) {
+	cp := g.checkpoint.Load()
+	if cp.Round > cp.Offset {
+		return mirror.Progress{LSN: cp.LSN}, nil
+	}
+	return mirror.Progress{Offset: cp.Offset, LSN: cp.LSN}, nil
+}
+
+// Status implements httpapi.Projector.
+func (g *generation) Status() projectors.Status {
+	p := g.placement
+	progress, _ := g.Watermark()
+	return projectors.Status{
+		Projector: p.name, View: p.view.name, Sink: p.sink.Name, Generation: g.info.Number, State: projectors.StateRunning,
+		Offset: progress.Offset, LSN: progress.LSN,
+	}
+}
+
+// Owned implements sinks.Projector. The Postgres sink calls it in each read, and so never reads a later generation by
+// this one's definition.
+func (g *generation) Owned(live projectors.Info) error {
+	p := g.placement
+	if live.Number != 0 && live.Hash != g.info.Hash {
+		return fmt.Errorf("generation %d has another definition: %w", live.Number, cache.ErrUnavailable)
+	}
+	return projectors.Owned(live, p.view.name, p.sink.Name, p.view.reader.catalog.Load().identity.Deployments)
+}
+
+// Recheck implements httpapi.Projector. It does nothing, because the sink is asked once in each interval.
+func (*generation) Recheck() {}
+
+var errElsewhere = errors.New("the view runs on another node")
+
+// Rebuild implements httpapi.Projector.
+func (*generation) Rebuild(context.Context, projectors.Progress) error { return errElsewhere }
+
+// Rollback implements httpapi.Projector.
+func (*generation) Rollback(context.Context, projectors.Progress) error { return errElsewhere }
+
+// Retire implements httpapi.Projector.
+func (*generation) Retire(context.Context, projectors.Progress) error { return errElsewhere }
+
+// Replay implements httpapi.Projector.
+func (*generation) Replay(context.Context, projectors.ReplayRange, func(projectors.ReplayResult)) (projectors.ReplayResult, error) {
+	return projectors.ReplayResult{}, errElsewhere
+}

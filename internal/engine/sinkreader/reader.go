@@ -1,0 +1,154 @@
+// Package sinkreader answers documents, lookups and searches from the sinks, for views that another process writes.
+//
+// Invariants:
+//   - It writes neither to a sink nor to the control store, and needs no mirror.
+//   - The position of an answer is a checkpoint that the sink had before the read. It never decreases in a generation.
+//   - A generation is read by the definition that it was built with, and only if it belongs to this deployment.
+//   - What it has learned from the control store stays valid while that is unreachable.
+//
+// Every other request is answered with an error. Package front sends it to the view's holder.
+package sinkreader
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"maps"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
+)
+
+// Options has what a Reader needs besides the configuration.
+type Options struct {
+	// Control is the cluster's control store. It is only read, and the caller closes it.
+	Control control.Store
+	// API is the configuration of the API. Its epoch is read from the control store.
+	API httpapi.Config
+	// Positions returns what the holders' projectors have reached. The staleness of answers is computed from it. Optional.
+	Positions func(context.Context) map[string]httpapi.Position
+	// Interval is how often the control store, the sinks and the holders are asked. Default 1s.
+	Interval time.Duration
+}
+
+// askTimeout bounds each round of questions to the control store or to a sink.
+const askTimeout = 5 * time.Second
+
+// Reader reads the views of a cluster. It implements front.Reader, and is safe for concurrent use.
+type Reader struct {
+	options Options
+	log     *slog.Logger
+	sinks   sinks.Set
+	tables  tableCache
+
+	catalog   atomic.Pointer[catalog] // nil until a leader has stored its views
+	positions atomic.Pointer[map[string]httpapi.Position]
+	following sync.WaitGroup
+}
+
+// Open creates the clients of the sinks. It does not connect to them.
+func Open(cfg *config.Config, o Options, log *slog.Logger) (*Reader, error) {
+	if o.Interval == 0 {
+		o.Interval = time.Second
+	}
+	r := &Reader{options: o, log: log, tables: tableCache{store: o.Control, maxAge: o.Interval}}
+	r.positions.Store(&map[string]httpapi.Position{})
+	if err := r.sinks.Open(cfg, log); err != nil {
+		return nil, errors.Join(err, r.sinks.Close())
+	}
+	return r, nil
+}
+
+// Run follows the views until ctx ends, and returns its cause.
+func (r *Reader) Run(ctx context.Context) error {
+	defer r.following.Wait()
+	if r.options.Positions != nil {
+		r.following.Go(func() { r.repeat(ctx, r.readPositions) })
+	}
+	failing := false
+	r.repeat(ctx, func(asking context.Context) {
+		err := r.readCatalog(ctx, asking)
+		if err != nil && !failing && ctx.Err() == nil {
+			r.log.Warn("stored views not read; the known ones are still answered", "error", err)
+		}
+		failing = err != nil
+	})
+	return context.Cause(ctx)
+}
+
+// Close closes the clients of the sinks. Run must have returned.
+func (r *Reader) Close() error { return r.sinks.Close() }
+
+// repeat calls ask at once and then once in each interval, until ctx ends.
+func (r *Reader) repeat(ctx context.Context, ask func(context.Context)) {
+	tick := time.NewTicker(r.options.Interval)
+	defer tick.Stop()
+	for ctx.Err() == nil {
+		asking, cancel := context.WithTimeout(ctx, askTimeout)
+		ask(asking)
+		cancel()
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// readPositions updates the positions of the holders. That of a holder that does not answer stays, and grows older.
+func (r *Reader) readPositions(ctx context.Context) {
+	known := maps.Clone(*r.positions.Load())
+	for name, p := range r.options.Positions(ctx) {
+		if before := known[name]; p.Generation != 0 && (p.Generation != before.Generation || p.Time.After(before.Time)) {
+			known[name] = p
+		}
+	}
+	r.positions.Store(&known)
+}
+
+// ServeHTTP answers a document, a lookup or a search without a token.
+func (r *Reader) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	c := r.catalog.Load()
+	if c == nil {
+		httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, "the views of the cluster are not known yet")
+		return
+	}
+	c.handler.ServeHTTP(w, req)
+}
+
+// Views returns the sorted names of the cluster's views. It reports false until it has read them.
+func (r *Reader) Views() ([]string, bool) {
+	if c := r.catalog.Load(); c != nil {
+		return c.names, true
+	}
+	return nil, false
+}
+
+// View returns a view that has documents in a sink, or nil.
+func (r *Reader) View(name string) *httpapi.View {
+	if v := r.find(name); v != nil {
+		return v.served.Load()
+	}
+	return nil
+}
+
+// Unreadable returns why a view cannot be read from one of its sinks, or "". A sink that the view was added to counts
+// when it has had documents.
+func (r *Reader) Unreadable(name string) string {
+	if v := r.find(name); v != nil {
+		return v.unreadable()
+	}
+	return ""
+}
+
+func (r *Reader) find(name string) *view {
+	if c := r.catalog.Load(); c != nil {
+		return c.views[name]
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package sinkreader
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/views"
+)
+
+// keyAccepted is the prefix of the keys under which the engine stores the tables that each view was compiled with.
+const keyAccepted = "schema-accepted/"
+
+// acceptance has the IDs of definitions of tables, by OID.
+type acceptance struct {
+	Tables map[uint32]uint32 `json:"tables"` // that the view is composed with
+	Next   map[uint32]uint32 `json:"next"`   // that it is being built with
+}
+
+// tableCache compiles views with the stored definitions of tables. It is safe for concurrent use.
+type tableCache struct {
+	store  control.Store
+	maxAge time.Duration // views that are compiled within this time share one reading
+
+	mu       sync.Mutex
+	registry *schemas.Registry
+	read     time.Time
+}
+
+func (c *tableCache) open(ctx context.Context) (*schemas.Registry, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.registry == nil || time.Since(c.read) >= c.maxAge {
+		registry, err := schemas.Open(ctx, c.store)
+		if err != nil {
+			return nil, err
+		}
+		c.registry, c.read = registry, time.Now()
+	}
+	return c.registry, nil
+}
+
+// compile compiles a definition with the tables that give it a hash; any hash if that is "". A view may be paused with
+// earlier definitions of its tables, so it also tries the accepted ones.
+func (c *tableCache) compile(ctx context.Context, def *views.Definition, hash string) (*views.View, error) {
+	registry, err := c.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	compiled, err := compileWith(def, catalogOf(registry, nil), hash)
+	if err == nil {
+		return compiled, nil
+	}
+	text, ok, readErr := c.store.Get(ctx, keyAccepted+def.Name)
+	if readErr != nil || !ok {
+		return nil, cmp.Or(readErr, err)
+	}
+	var accepted acceptance
+	if err := json.Unmarshal(text, &accepted); err != nil {
+		return nil, fmt.Errorf("%s: %w", keyAccepted+def.Name, err)
+	}
+	if compiled, err = compileWith(def, catalogOf(registry, accepted.Tables), hash); err == nil {
+		return compiled, nil
+	}
+	return compileWith(def, catalogOf(registry, accepted.Next), hash)
+}
+
+// catalogOf returns one definition for each name of a table: the one in ids, or else the newest.
+func catalogOf(registry *schemas.Registry, ids map[uint32]uint32) []*row.Schema {
+	byName := map[string]*row.Schema{}
+	for _, s := range registry.Tables() {
+		_, replaced := ids[s.OID]
+		if other := byName[s.QualifiedName()]; !replaced && (other == nil || other.ID < s.ID) {
+			byName[s.QualifiedName()] = s
+		}
+	}
+	for _, id := range ids {
+		if s, ok := registry.Schema(id); ok {
+			byName[s.QualifiedName()] = s
+		}
+	}
+	return slices.SortedFunc(maps.Values(byName), func(a, b *row.Schema) int { return cmp.Compare(a.OID, b.OID) })
+}
+
+func compileWith(def *views.Definition, tables []*row.Schema, hash string) (*views.View, error) {
+	list, err := views.Compile([]*views.Definition{def}, tables)
+	if err != nil {
+		return nil, err
+	}
+	if hash == "" || list[0].Hash() == hash {
+		return list[0], nil
+	}
+	if byText := list[0].LookupsByText(); byText != nil && byText.Hash() == hash {
+		return byText, nil
+	}
+	return nil, fmt.Errorf("view %s compiles to hash %s, and its documents have %s", def.Name, list[0].Hash(), hash)
+}

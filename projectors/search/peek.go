@@ -1,0 +1,26 @@
+package search
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// PeekCheckpoint reads the checkpoint of a generation that another process writes. It changes no alias.
+func (s *Store) PeekCheckpoint(ctx context.Context, number int) (projectors.Checkpoint, bool, error) {
+	index := s.names.generation(number).index
+	doc, err := s.client.get(ctx, index, checkpointID)
+	if err != nil {
+		return projectors.Checkpoint{}, false, fmt.Errorf("read checkpoint of %s: %w", index, classify(err))
+	}
+	if !doc.Found {
+		return projectors.Checkpoint{}, false, nil
+	}
+	var stored storedCheckpoint
+	if err := json.Unmarshal(doc.Source, &stored); err != nil || stored.Checkpoint == nil {
+		return projectors.Checkpoint{}, false, fmt.Errorf("checkpoint of %s cannot be read: %.200s", index, doc.Source)
+	}
+	return *stored.Checkpoint, true, nil
+}
