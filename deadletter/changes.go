@@ -74,13 +74,14 @@ func (s *Store) Changes(after uint64) (some []Change, last uint64, missed bool, 
 	return some, last, missed, c.changed
 }
 
-// strip removes the values of documents from the reasons that are kept.
-func (c *changes) strip() {
+// strip removes the values of documents from the kept reasons of the chosen letters.
+func (c *changes) strip(chosen func(*Letter) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range c.ring {
-		l := &c.ring[i].Letter
-		l.Reason = l.withoutData()
+		if l := &c.ring[i].Letter; chosen(l) {
+			l.Reason = l.withoutData()
+		}
 	}
 }
 

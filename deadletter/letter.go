@@ -35,6 +35,9 @@ type Letter struct {
 	Event []byte `json:"-"`
 	// Keys are the keys of the event in an ordered stream: later events with any of them wait.
 	Keys []string `json:"keys,omitempty"`
+	// Tables has the OIDs of all tables that the document is composed from. It is empty for an event, and in letters
+	// that an older version has parked.
+	Tables []uint32 `json:"tables,omitempty"`
 
 	Reason   string    `json:"reason"`   // as the sink has given it, at most ReasonMaxBytes
 	Class    string    `json:"class"`    // of the error, as package projectors names it; or Waiting

@@ -47,8 +47,15 @@ func (l *Letter) withoutData() string {
 
 // Repeating returns the ids of the letters that repeat data: they have a payload, or a reason that may repeat a value.
 func (s *Store) Repeating(ctx context.Context) (ids []string, err error) {
+	return s.RepeatingIf(ctx, anyLetter)
+}
+
+func anyLetter(*Letter) bool { return true }
+
+// RepeatingIf is Repeating for the letters for which chosen returns true. chosen gets neither payload nor event.
+func (s *Store) RepeatingIf(ctx context.Context, chosen func(*Letter) bool) (ids []string, err error) {
 	err = s.List(ctx, Filter{}, func(l Letter) error {
-		if l.Pieces.Payload > 0 || l.withoutData() != l.Reason {
+		if chosen(&l) && (l.Pieces.Payload > 0 || l.withoutData() != l.Reason) {
 			ids = append(ids, l.ID)
 		}
 		return nil
@@ -59,8 +66,12 @@ func (s *Store) Repeating(ctx context.Context) (ids []string, err error) {
 // Strip removes what letters repeat of data: payloads, and values in reasons. The letters stay, and can be
 // redriven: a document is composed again, and streams keep the event itself. Strip returns how many letters it has
 // changed. It may be called again.
-func (s *Store) Strip(ctx context.Context) (int, error) {
-	ids, err := s.Repeating(ctx)
+func (s *Store) Strip(ctx context.Context) (int, error) { return s.StripIf(ctx, anyLetter) }
+
+// StripIf is Strip for the letters for which chosen returns true. chosen gets neither payload nor event, and must not
+// call the store.
+func (s *Store) StripIf(ctx context.Context, chosen func(*Letter) bool) (int, error) {
+	ids, err := s.RepeatingIf(ctx, chosen)
 	if err != nil {
 		return 0, fmt.Errorf("strip dead letters: %w", err)
 	}
@@ -74,7 +85,7 @@ func (s *Store) Strip(ctx context.Context) (int, error) {
 			stripped++
 		}
 	}
-	s.changes.strip()
+	s.changes.strip(chosen)
 	return stripped, nil
 }
 

@@ -6,41 +6,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/row"
 )
-
-// Letters removes from dead letters what they repeat of documents. It does so for all of them, because a document does
-// not show whether it is about the subject. The data is not needed to redrive a letter.
-type Letters struct {
-	Letters *deadletter.Store
-	Control control.Store // that they are in
-}
-
-// Find implements Eraser.
-func (l Letters) Find(ctx context.Context, _ privacy.Subject) (f Found, err error) {
-	ids, err := l.Letters.Repeating(ctx)
-	f.Counts = []Count{{"payloads", int64(len(ids))}}
-	return f, err
-}
-
-// Erase implements Eraser.
-func (l Letters) Erase(ctx context.Context, _ privacy.Subject) (f Found, err error) {
-	n, err := l.Letters.Strip(ctx)
-	if err != nil {
-		return f, err
-	}
-	f.Counts = []Count{{"payloads", int64(n)}}
-	purged, err := control.Purge(ctx, l.Control)
-	if !purged {
-		f.Left = []string{"the NATS servers overwrite deleted data later"}
-	}
-	return f, err
-}
 
 // Mirror removes deleted rows of the captured tables from the disk. It reports which tables still have data of the
 // subject: that is data that the source has now.

@@ -26,10 +26,14 @@ func (gs *generationSet) letterbox(generation int, building bool) letterbox {
 }
 
 // park stores a dead letter of a document that was finally refused. It replaces older letters of the document.
-func (b letterbox) park(ctx context.Context, d views.Document, version event.Offset, reason error, attempts int) error {
+// from is the view that has composed it, which may be older than the wanted one.
+func (b letterbox) park(ctx context.Context, from *views.View, d views.Document, version event.Offset, reason error, attempts int) error {
 	letter := deadletter.Letter{
 		Projector: b.name, View: b.set.wanted.Load().View.Name(), Generation: b.generation, DocumentID: d.ID,
 		Offset: version, Payload: d.Body, Reason: reason.Error(), Class: Class(reason).String(), Attempts: attempts,
+	}
+	for _, table := range from.Schemas() {
+		letter.Tables = append(letter.Tables, table.OID)
 	}
 	err := b.set.repeat(ctx, "park document "+d.ID, func() error { return b.set.letters.Supersede(ctx, letter) })
 	if err != nil {

@@ -152,7 +152,7 @@ func (w *worker) park(ctx context.Context, d views.Document, version event.Offse
 		return Fatalf(hintRefused, "after %d attempts: %w", attempts, reason)
 	}
 	w.follower.pool.tally.parked.Add(1)
-	return w.follower.letters.park(ctx, d, version, reason, attempts)
+	return w.follower.letters.park(ctx, w.follower.def.View, d, version, reason, attempts)
 }
 
 const hintRefused = "mend the row, the view or the sink, and rebuild the view or restart; or set on_permanent: park for this projector"

@@ -8,9 +8,12 @@ import (
 
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/privacy"
@@ -47,12 +50,22 @@ func erasedStores(h *host) []erasure.Store {
 		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.keeper, Rules: h.Sealing.Rules}})
 	}
 	all = append(all,
-		erasure.Store{Name: "dead letters", Eraser: erasure.Letters{Letters: h.Letters, Control: h.Control}},
+		erasure.Store{Name: "dead letters", Eraser: erasure.ChosenLetters{Letters: h.Letters, Control: h.Control, Chosen: personalLetters(h.Stores)}},
 		erasure.Store{Name: "views", Eraser: keptViews{control: h.Control, sealer: h.Sealing.Sealer, frozen: h.past.views, state: h.state}})
 	if h.audit != nil {
 		all = append(all, erasure.Store{Name: "audit index", Eraser: h.audit.index})
 	}
 	return all
+}
+
+// personalLetters returns a function that reports whether a dead letter may repeat personal data.
+func personalLetters(s *stores.Stores) func(*deadletter.Letter) bool {
+	// A fold may repeat personal data of its events without being named in the rules.
+	personal := func(t *row.Schema) bool {
+		yes, err := s.Sealing.Sealer.Personal(t)
+		return yes || err != nil || t.Namespace == domain.FoldNamespace
+	}
+	return erasure.FromTables(s.Registry, personal)
 }
 
 // erasureTiming orders an erasure with the changes of the source and with the copies of the mirror.

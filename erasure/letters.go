@@ -1,0 +1,72 @@
+package erasure
+
+import (
+	"context"
+	"slices"
+
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/privacy"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Letters removes from dead letters what they repeat of documents. It does so for all of them, because a document does
+// not show whether it is about the subject. The data is not needed to redrive a letter.
+type Letters struct {
+	Letters *deadletter.Store
+	Control control.Store // that they are in
+}
+
+func (l Letters) all() ChosenLetters {
+	return ChosenLetters{Letters: l.Letters, Control: l.Control, Chosen: func(*deadletter.Letter) bool { return true }}
+}
+
+// Find implements Eraser.
+func (l Letters) Find(ctx context.Context, who privacy.Subject) (f Found, err error) {
+	return l.all().Find(ctx, who)
+}
+
+// Erase implements Eraser.
+func (l Letters) Erase(ctx context.Context, who privacy.Subject) (f Found, err error) {
+	return l.all().Erase(ctx, who)
+}
+
+// ChosenLetters is like Letters, but leaves alone the letters that cannot have personal data.
+type ChosenLetters struct {
+	Letters *deadletter.Store
+	Control control.Store // that they are in
+	// Chosen reports whether a letter may have personal data; see FromTables.
+	Chosen func(*deadletter.Letter) bool
+}
+
+// Find implements Eraser.
+func (l ChosenLetters) Find(ctx context.Context, _ privacy.Subject) (f Found, err error) {
+	ids, err := l.Letters.RepeatingIf(ctx, l.Chosen)
+	f.Counts = []Count{{"payloads", int64(len(ids))}}
+	return f, err
+}
+
+// Erase implements Eraser.
+func (l ChosenLetters) Erase(ctx context.Context, _ privacy.Subject) (f Found, err error) {
+	n, err := l.Letters.StripIf(ctx, l.Chosen)
+	if err != nil {
+		return f, err
+	}
+	f.Counts = []Count{{"payloads", int64(n)}}
+	purged, err := control.Purge(ctx, l.Control)
+	if !purged {
+		f.Left = []string{"the NATS servers overwrite deleted data later"}
+	}
+	return f, err
+}
+
+// FromTables returns a function that reports whether a letter may repeat data of a personal table. All versions of a
+// table count, because a letter can be older than a dropped column. So does every letter whose tables are not known.
+func FromTables(tables privacy.Versions, personal func(*row.Schema) bool) func(*deadletter.Letter) bool {
+	return func(l *deadletter.Letter) bool {
+		return len(l.Tables) == 0 || slices.ContainsFunc(l.Tables, func(oid uint32) bool {
+			versions := tables.Versions(oid)
+			return len(versions) == 0 || slices.ContainsFunc(versions, personal)
+		})
+	}
+}
