@@ -239,6 +239,9 @@ func (s *Sealer) open(schema uint32, r row.Row) (row.Row, error) {
 		if errors.Is(err, keys.ErrErased) {
 			continue
 		}
+		if err != nil && s.keys.Shared() {
+			return nil, err
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%w; restore the folder of keys (privacy.keys.dir) as it was last", err)
 		}

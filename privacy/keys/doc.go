@@ -18,4 +18,7 @@
 // What it assumes: a sector of 512 bytes is written as a whole or not at all, and a file that is written in place is
 // overwritten on the disk. File systems that copy on write, flash memory, snapshots and backups keep the old bytes for
 // a while: what they keep is of no use without the master key.
+//
+// If several machines need the keys, they are entries of the control store instead; see OpenShared. A destroyed key is
+// then deleted. Its bytes stay in the servers' logs and files until these are reused, encrypted with the master key.
 package keys

@@ -3,7 +3,9 @@ package keys
 import (
 	"crypto/aes"
 	"crypto/cipher"
+	"crypto/hmac"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -26,6 +28,15 @@ const identitySize = len(identityMagic) + 16 + 12 + 32 + 16
 type identity struct {
 	id     [16]byte
 	hashes []byte // the key that subjects' names are hashed with
+	stored []byte // as in the file
+}
+
+// hashOf returns the hash that a subject is found by.
+func (n *identity) hashOf(name string) (of hash) {
+	mac := hmac.New(sha256.New, n.hashes)
+	mac.Write([]byte(name))
+	copy(of[:], mac.Sum(nil))
+	return of
 }
 
 // newCipher returns an AEAD for a key of 32 bytes. Each nonce is random and stands before the sealed text. A key seals
@@ -36,6 +47,14 @@ func newCipher(key []byte) (cipher.AEAD, error) {
 		return nil, err
 	}
 	return cipher.NewGCMWithRandomNonce(block)
+}
+
+// newMaster returns the AEAD of a master key.
+func newMaster(key []byte) (cipher.AEAD, error) {
+	if len(key) != MasterBytes {
+		return nil, fmt.Errorf("the master key has %d bytes, want %d", len(key), MasterBytes)
+	}
+	return newCipher(key)
 }
 
 // readIdentity reads the file. ErrMaster means that the folder's keys were wrapped by another master key.
@@ -50,19 +69,24 @@ func readIdentity(dir string, master cipher.AEAD) (identity, error) {
 	if err != nil {
 		return identity{}, err
 	}
+	return parseIdentity(data, master, path, dir)
+}
+
+// parseIdentity reads a stored identity. Errors name its place, or that of the keys.
+func parseIdentity(data []byte, master cipher.AEAD, place, keys string) (n identity, err error) {
 	if len(data) != identitySize || string(data[:len(identityMagic)]) != identityMagic {
-		return identity{}, fmt.Errorf("%w: %s is damaged", ErrLost, path)
+		return identity{}, fmt.Errorf("%w: %s is damaged", ErrLost, place)
 	}
-	n := identity{id: [16]byte(data[len(identityMagic):])}
+	n = identity{id: [16]byte(data[len(identityMagic):]), stored: data}
 	bound := data[:len(identityMagic)+16]
 	if n.hashes, err = master.Open(nil, nil, data[len(bound):], bound); err != nil {
-		return identity{}, fmt.Errorf("%w: %s", ErrMaster, dir)
+		return identity{}, fmt.Errorf("%w: %s", ErrMaster, keys)
 	}
 	return n, nil
 }
 
-// makeIdentity creates the identity of a new folder.
-func makeIdentity(d *disk.Disk, dir string, master cipher.AEAD) (identity, error) {
+// newIdentity returns a random identity.
+func newIdentity(master cipher.AEAD) (identity, error) {
 	n := identity{hashes: make([]byte, 32)}
 	if _, err := rand.Read(n.id[:]); err != nil {
 		return n, err
@@ -71,9 +95,18 @@ func makeIdentity(d *disk.Disk, dir string, master cipher.AEAD) (identity, error
 		return n, err
 	}
 	bound := append([]byte(identityMagic), n.id[:]...)
-	data := append(bound[:len(bound):len(bound)], master.Seal(nil, nil, n.hashes, bound)...)
+	n.stored = append(bound[:len(bound):len(bound)], master.Seal(nil, nil, n.hashes, bound)...)
+	return n, nil
+}
+
+// makeIdentity creates the identity of a new folder.
+func makeIdentity(d *disk.Disk, dir string, master cipher.AEAD) (identity, error) {
+	n, err := newIdentity(master)
+	if err != nil {
+		return n, err
+	}
 	return n, writeFile(d, filepath.Join(dir, "store"), func(f *os.File) error {
-		_, err := f.WriteAt(data, 0)
+		_, err := f.WriteAt(n.stored, 0)
 		return err
 	})
 }
@@ -111,4 +144,10 @@ func syncDir(dir string) error {
 		return err
 	}
 	return errors.Join(f.Sync(), f.Close())
+}
+
+// Exist reports whether a folder has been opened for keys before. If it cannot be read, Open returns the reason.
+func Exist(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, "store"))
+	return !errors.Is(err, fs.ErrNotExist)
 }

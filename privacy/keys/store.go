@@ -2,9 +2,6 @@ package keys
 
 import (
 	"crypto/cipher"
-	"crypto/hmac"
-	"crypto/rand"
-	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -13,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -44,21 +40,13 @@ type Config struct {
 	Cache int
 }
 
-// Ref names a key for ever.
-type Ref struct {
-	Place uint64  `json:"place"`
-	ID    [8]byte `json:"id"`
-}
+// defaultCache is the default of Config.Cache.
+const defaultCache = 16 << 10
 
-// Key is a subject's key. It is safe for concurrent use.
-type Key struct {
-	Ref
-	Made time.Time
-	cipher.AEAD
-}
-
-// Store is an open folder of keys. It is safe for concurrent use.
+// Store is an open folder of keys, or the keys in a control store; see OpenShared. It is safe for concurrent use.
 type Store struct {
+	shared *shared // if it is set, the other fields are not used
+
 	cfg    Config
 	master cipher.AEAD
 	identity
@@ -76,7 +64,7 @@ type Store struct {
 // Open opens the folder, or makes a new one. Close it.
 func Open(cfg Config) (_ *Store, err error) {
 	if cfg.Cache == 0 {
-		cfg.Cache = 16 << 10
+		cfg.Cache = defaultCache
 	}
 	s := &Store{cfg: cfg, names: map[string]*Key{}, refs: map[Ref]*Key{}, gone: map[Ref]bool{}}
 	defer func() {
@@ -84,10 +72,7 @@ func Open(cfg Config) (_ *Store, err error) {
 			err = errors.Join(fmt.Errorf("open keys %s: %w", cfg.Dir, err), s.Close())
 		}
 	}()
-	if len(cfg.Master) != MasterBytes {
-		return nil, fmt.Errorf("the master key has %d bytes, want %d", len(cfg.Master), MasterBytes)
-	}
-	if s.master, err = newCipher(cfg.Master); err != nil {
+	if s.master, err = newMaster(cfg.Master); err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
@@ -116,10 +101,18 @@ func Open(cfg Config) (_ *Store, err error) {
 }
 
 // ID returns the folder's identity.
-func (s *Store) ID() string { return hex.EncodeToString(s.id[:]) }
+func (s *Store) ID() string {
+	if s.shared != nil {
+		return s.shared.id()
+	}
+	return hex.EncodeToString(s.id[:])
+}
 
 // Close releases the folder.
 func (s *Store) Close() error {
+	if s.shared != nil {
+		return s.shared.close()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var errs []error
@@ -134,16 +127,11 @@ func (s *Store) Close() error {
 	return errors.Join(errs...)
 }
 
-// hashOf returns the hash that a subject is found by.
-func (s *Store) hashOf(name string) (of hash) {
-	mac := hmac.New(sha256.New, s.hashes)
-	mac.Write([]byte(name))
-	copy(of[:], mac.Sum(nil))
-	return of
-}
-
 // Of returns the key of a subject, and makes one if there is none. What it seals may be stored after the next Sync.
 func (s *Store) Of(name []byte) (*Key, error) {
+	if s.shared != nil {
+		return s.shared.of(string(name))
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.broken != nil {
@@ -161,7 +149,7 @@ func (s *Store) Of(name []byte) (*Key, error) {
 	if found == nil {
 		k, err = s.make(of, place)
 	} else {
-		k, err = s.unwrap(place, found)
+		k, err = unwrap(s.master, place, found)
 	}
 	if err != nil {
 		return nil, err
@@ -169,17 +157,6 @@ func (s *Store) Of(name []byte) (*Key, error) {
 	remember(s.names, string(name), k, s.cfg.Cache)
 	remember(s.refs, k.Ref, k, s.cfg.Cache)
 	return k, nil
-}
-
-// remember puts a value into a map of bounded size, in the place of any other.
-func remember[K comparable](m map[K]*Key, key K, k *Key, most int) {
-	if len(m) >= most {
-		for other := range m {
-			delete(m, other)
-			break
-		}
-	}
-	m[key] = k
 }
 
 // noPlace means that all pages are full.
@@ -222,40 +199,22 @@ func (s *Store) make(of hash, place uint64) (*Key, error) {
 		s.tables = append(s.tables, t)
 		place = t.place(t.page(of), 0)
 	}
-	var secret [32]byte
-	var id [8]byte
-	if _, err := rand.Read(secret[:]); err != nil {
+	content, err := wrapNew(s.master, of, place)
+	if err != nil {
 		return nil, err
 	}
-	if _, err := rand.Read(id[:]); err != nil {
-		return nil, err
-	}
-	content := made(id, of, time.Now())
-	s.master.Seal(content[:slotData], nil, secret[:], content.bound(place))
-	content.sum()
 	if err := s.tables[place>>tableShift].write(s.cfg.Disk, place, content); err != nil {
 		s.broken = err
 		return nil, err
 	}
-	return s.unwrap(place, content)
-}
-
-// unwrap returns the key at a place.
-func (s *Store) unwrap(place uint64, found slot) (*Key, error) {
-	secret, err := s.master.Open(nil, nil, found[slotData:slotEnd], found.bound(place))
-	if err != nil {
-		return nil, fmt.Errorf("%w: the key at place %d is not what was written", ErrLost, place)
-	}
-	aead, err := newCipher(secret)
-	clear(secret)
-	if err != nil {
-		return nil, err
-	}
-	return &Key{Ref{place, found.id()}, found.made(), aead}, nil
+	return unwrap(s.master, place, content)
 }
 
 // Sync makes the keys durable that were made.
 func (s *Store) Sync() error {
+	if s.shared != nil {
+		return s.shared.sync()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.broken != nil {
@@ -273,6 +232,9 @@ func (s *Store) Sync() error {
 // Get returns a key that something was sealed with. The error is ErrErased if the key was destroyed, and ErrLost if it
 // is missing for another reason.
 func (s *Store) Get(ref Ref) (*Key, error) {
+	if s.shared != nil {
+		return s.shared.get(ref)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if k, ok := s.refs[ref]; ok {
@@ -290,7 +252,7 @@ func (s *Store) Get(ref Ref) (*Key, error) {
 	}
 	var k *Key
 	if found.state() == stateKey {
-		if k, err = s.unwrap(ref.Place, found); err != nil {
+		if k, err = unwrap(s.master, ref.Place, found); err != nil {
 			return nil, err
 		}
 	}
@@ -322,19 +284,25 @@ func (s *Store) at(ref Ref) (slot, error) {
 
 // Find returns the present key of a subject, and reports whether there is one.
 func (s *Store) Find(name string) (*Key, bool, error) {
+	if s.shared != nil {
+		return s.shared.find(name)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	place, found, err := s.find(s.hashOf(name))
 	if err != nil || found == nil {
 		return nil, false, err
 	}
-	k, err := s.unwrap(place, found)
+	k, err := unwrap(s.master, place, found)
 	return k, err == nil, err
 }
 
 // Destroy overwrites a key. It is gone from the disk when Destroy returns. Destroy reports false
 // if the key was gone before.
 func (s *Store) Destroy(ref Ref) (bool, error) {
+	if s.shared != nil {
+		return s.shared.destroy(ref, false)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	found, err := s.at(ref)
@@ -365,6 +333,9 @@ func (s *Store) Destroy(ref Ref) (bool, error) {
 // DestroyAgain makes sure that a destroyed key stays destroyed, also in an older copy of the folder. Such a copy may
 // still have the key, or may never have had it. DestroyAgain reports whether the key was there.
 func (s *Store) DestroyAgain(ref Ref) (bool, error) {
+	if s.shared != nil {
+		return s.shared.destroy(ref, true)
+	}
 	was, err := s.Destroy(ref)
 	if errors.Is(err, ErrLost) {
 		s.mu.Lock()

@@ -13,9 +13,6 @@ import (
 	"github.com/lanternist/lanternist/privacy/keys"
 )
 
-// keyKeys is the control store's key for the ID of the folder with the encryption keys.
-const keyKeys = "privacy/keys"
-
 // Sealing has the personal columns of a configuration and the keys for them.
 type Sealing struct {
 	Rules privacy.Rules
@@ -25,50 +22,80 @@ type Sealing struct {
 	// Schemas are the registered definitions. With them, encrypted values can be read.
 	Schemas journal.Schemas
 
-	recorded bool // the control store has the ID of Keys
+	recorded bool       // the control store identifies Keys
+	old      *oldFolder // nil unless Keys are shared
 }
 
-// openSealing opens the keys that the configuration names. If their folder is an older copy, it destroys the keys of
-// erased subjects again, because not even a reader may use them.
+// openSealing opens the keys. They are in the control store in a cluster, with a journal in Postgres, and after they
+// were once copied there. Otherwise they are in their folder.
 func openSealing(ctx context.Context, s *Stores) error {
 	s.Sealing.Schemas = s.Registry
 	c := s.cfg.Privacy
 	if c == nil {
 		return nil
 	}
-	master, err := c.Keys.Master()
-	if err != nil {
-		return badinput.Mark(fmt.Errorf("privacy.keys.key: %w", err))
-	}
-	dir := s.cfg.Path(c.Keys.Dir)
-	folder, err := keys.Open(keys.Config{Dir: dir, Master: master, Disk: s.disks.control})
+	record, _, err := s.Control.Get(ctx, keys.Record)
 	if err != nil {
 		return err
 	}
-	s.OnClose(folder.Close)
-	known, found, err := s.Control.Get(ctx, keyKeys)
+	open := openFolderKeys
+	if s.cfg.Cluster != nil || s.cfg.Journal.InPostgres() || keys.IsShared(record) {
+		open = openSharedKeys
+	}
+	opened, err := open(ctx, s, record)
 	if err != nil {
 		return err
 	}
-	if found && string(known) != folder.ID() {
-		return badinput.Mark(fmt.Errorf("%s holds other keys (%s) than those that personal data was sealed with (%s); let privacy.keys.dir name their folder, or restore it",
-			dir, folder.ID(), known))
-	}
-	if _, err := erasure.Again(ctx, s.Control, folder); err != nil {
-		return err
-	}
-	rules := PrivacyRules(c)
-	sealer := privacy.NewSealer(rules, folder, s.Registry)
-	s.Sealing = Sealing{Rules: rules, Keys: folder, Sealer: sealer, Schemas: journal.WithSealer(s.Registry, sealer), recorded: found}
+	opened.Rules = PrivacyRules(c)
+	opened.Sealer = privacy.NewSealer(opened.Rules, opened.Keys, s.Registry)
+	opened.Schemas = journal.WithSealer(s.Registry, opened.Sealer)
+	s.Sealing = opened
 	return nil
 }
 
-// recordKeyFolder stores the ID of the folder of keys, so that another folder is refused from now on.
-func (s Sealing) recordKeyFolder(ctx context.Context, kv control.Store) error {
-	if s.Keys == nil || s.recorded {
-		return nil
+// keysConfig returns the configuration of the folder of keys.
+func keysConfig(s *Stores) (keys.Config, error) {
+	c := s.cfg.Privacy.Keys
+	master, err := c.Master()
+	if err != nil {
+		return keys.Config{}, badinput.Mark(fmt.Errorf("privacy.keys.key: %w", err))
 	}
-	return kv.Put(ctx, keyKeys, []byte(s.Keys.ID()))
+	return keys.Config{Dir: s.cfg.Path(c.Dir), Master: master, Disk: s.disks.control}, nil
+}
+
+// openFolderKeys opens the folder that record identifies. If it is an older copy, it destroys the keys of erased subjects
+// again, because not even a reader may use them.
+func openFolderKeys(ctx context.Context, s *Stores, record []byte) (Sealing, error) {
+	c, err := keysConfig(s)
+	if err != nil {
+		return Sealing{}, err
+	}
+	folder, err := keys.Open(c)
+	if err != nil {
+		return Sealing{}, err
+	}
+	s.OnClose(folder.Close)
+	if len(record) > 0 && string(record) != folder.ID() {
+		return Sealing{}, badinput.Mark(fmt.Errorf("%s holds other keys (%s) than those that personal data was sealed with (%s); let privacy.keys.dir name their folder, or restore it",
+			c.Dir, folder.ID(), record))
+	}
+	if _, err := erasure.Again(ctx, s.Control, folder); err != nil {
+		return Sealing{}, err
+	}
+	return Sealing{Keys: folder, recorded: len(record) > 0}, nil
+}
+
+// recordKeyFolder stores the identity of the keys, so that others are refused from now on. Shared keys are first copied
+// from their folder, if they had one.
+func (s Sealing) recordKeyFolder(ctx context.Context, kv control.Store) error {
+	switch {
+	case s.Keys == nil || s.recorded:
+		return nil
+	case s.Keys.Shared():
+		_, err := s.share(ctx)
+		return err
+	}
+	return kv.Put(ctx, keys.Record, []byte(s.Keys.ID()))
 }
 
 // PrivacyRules returns the personal columns of a privacy section.
