@@ -104,5 +104,5 @@ func (s *Store) strip(ctx context.Context, id string) (bool, error) {
 		return false, err
 	}
 	l.Reason, l.Pieces = l.withoutData(), Pieces{}
-	return true, s.write(ctx, []Letter{old}, []Letter{l})
+	return true, s.rewrite(ctx, old, l)
 }

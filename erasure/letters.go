@@ -1,6 +1,7 @@
 package erasure
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -37,6 +38,8 @@ type ChosenLetters struct {
 	Control control.Store // that they are in
 	// Chosen reports whether a letter may have personal data; see FromTables.
 	Chosen func(*deadletter.Letter) bool
+	// Unpurged is reported if Control cannot remove deleted data from its disks. Default: a text about NATS.
+	Unpurged string
 }
 
 // Find implements Eraser.
@@ -55,7 +58,7 @@ func (l ChosenLetters) Erase(ctx context.Context, _ privacy.Subject) (f Found, e
 	f.Counts = []Count{{"payloads", int64(n)}}
 	purged, err := control.Purge(ctx, l.Control)
 	if !purged {
-		f.Left = []string{"the NATS servers overwrite deleted data later"}
+		f.Left = []string{cmp.Or(l.Unpurged, "the NATS servers overwrite deleted data later")}
 	}
 	return f, err
 }

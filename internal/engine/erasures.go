@@ -27,20 +27,28 @@ import (
 func erasureKind() kind { return kind{open: openErasures} }
 
 // openErasures creates the service that erases subjects from all stores, if there is a privacy section.
-func openErasures(_ context.Context, h *host) (service, error) {
+func openErasures(ctx context.Context, h *host) (service, error) {
 	if h.Sealing.Keys == nil {
 		return service{}, nil
 	}
 	timing := erasureTiming{pump: h.pump, keeper: h.past.keeper, source: h.past.source, mirror: h.Mirror}
-	erasures := erasure.New(erasure.Parts{
+	steps := erasure.Parts{
 		Rules: h.Sealing.Rules, Keys: h.Sealing.Keys, Control: h.Control, Journal: h.Journal, Schemas: h.Registry, Mirror: h.Mirror,
 		Between: timing.between, Arrive: timing.arrive, Stores: erasedStores(h),
-	}, h.log)
-	return service{jobs: []func(context.Context) error{erasures.Run}, expose: func(parts *httpapi.Parts) error {
+	}
+	jobs, err := h.erasures.lead(ctx, h.Stores, &steps)
+	if err != nil {
+		return service{}, err
+	}
+	erasures := erasure.New(steps, h.log)
+	return service{jobs: append(jobs, erasures.Run), expose: func(parts *httpapi.Parts) error {
 		parts.Erasures = erasures
 		return nil
 	}}, nil
 }
+
+// lettersStore names the dead letters in the report of an erasure.
+const lettersStore = "dead letters"
 
 // erasedStores returns the stores that may have personal data, in the order in which an erasure visits them.
 func erasedStores(h *host) []erasure.Store {
@@ -49,8 +57,15 @@ func erasedStores(h *host) []erasure.Store {
 	if h.past.keeper != nil {
 		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.keeper, Rules: h.Sealing.Rules}})
 	}
+	letters := erasure.ChosenLetters{Letters: h.Letters, Control: h.Control, Chosen: personalLetters(h.Stores)}
+	if h.cfg.Journal.InPostgres() {
+		letters.Unpurged = "Postgres keeps deleted data in its files, its WAL and its backups for a while"
+	}
+	if h.Sealing.Keys.Shared() {
+		all = append(all, erasure.Store{Name: "keys", Eraser: sharedKeys{h.Stores}})
+	}
 	all = append(all,
-		erasure.Store{Name: "dead letters", Eraser: erasure.ChosenLetters{Letters: h.Letters, Control: h.Control, Chosen: personalLetters(h.Stores)}},
+		erasure.Store{Name: lettersStore, Eraser: letters},
 		erasure.Store{Name: "views", Eraser: keptViews{control: h.Control, sealer: h.Sealing.Sealer, frozen: h.past.views, state: h.state}})
 	if h.audit != nil {
 		all = append(all, erasure.Store{Name: "audit index", Eraser: h.audit.index})
@@ -60,12 +75,34 @@ func erasedStores(h *host) []erasure.Store {
 
 // personalLetters returns a function that reports whether a dead letter may repeat personal data.
 func personalLetters(s *stores.Stores) func(*deadletter.Letter) bool {
+	personal := personalTables(s)
 	// A fold may repeat personal data of its events without being named in the rules.
-	personal := func(t *row.Schema) bool {
+	return erasure.FromTables(s.Registry, func(t *row.Schema) bool { return personal(t) || t.Namespace == domain.FoldNamespace })
+}
+
+// personalTables returns a function that reports whether a table has personal columns, or does not fit its rules.
+func personalTables(s *stores.Stores) func(*row.Schema) bool {
+	return func(t *row.Schema) bool {
 		yes, err := s.Sealing.Sealer.Personal(t)
-		return yes || err != nil || t.Namespace == domain.FoldNamespace
+		return yes || err != nil
 	}
-	return erasure.FromTables(s.Registry, personal)
+}
+
+// sharedKeys erases the folder from which keys were copied into the control store, and reports what servers keep.
+type sharedKeys struct{ stores *stores.Stores }
+
+// Find implements erasure.Eraser.
+func (sharedKeys) Find(context.Context, privacy.Subject) (erasure.Found, error) {
+	const left = "the journal's servers and their backups keep destroyed keys for a while; only the master key can decrypt them"
+	return erasure.Found{Left: []string{left}}, nil
+}
+
+// Erase implements erasure.Eraser.
+func (k sharedKeys) Erase(ctx context.Context, who privacy.Subject) (erasure.Found, error) {
+	if err := k.stores.EraseOldKeys(ctx); err != nil {
+		return erasure.Found{}, err
+	}
+	return k.Find(ctx, who)
 }
 
 // erasureTiming orders an erasure with the changes of the source and with the copies of the mirror.

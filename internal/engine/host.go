@@ -30,6 +30,9 @@ type host struct {
 	deployments []string     // the present and the earlier names of this deployment
 	startedOver bool         // this start has begun the journal with a gap, because all earlier state was removed
 
+	// These are nil without a cluster.
+	erasures *nodeErasures
+
 	// These are set when a daemon is created.
 	pump       *ingest.Pump
 	thisSource func() cdc.Config       // for queries to the known server only
