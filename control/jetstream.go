@@ -63,7 +63,7 @@ func (s *jetStreamStore) bind(ctx context.Context, bucket string, replicas int) 
 	if err != nil {
 		return err
 	}
-	if s.stream, err = natsconn.StreamReadFromLeader(ctx, js, streamPrefix+bucket); err != nil {
+	if s.stream, err = natsconn.StreamReadFromLeader(ctx, js, natsconn.BucketStream+bucket); err != nil {
 		return err
 	}
 	if s.kv, err = js.KeyValue(ctx, bucket); err != nil { // again: it reads as the stream allowed when it was opened
@@ -85,7 +85,7 @@ func (s *jetStreamStore) Get(ctx context.Context, key string) (value []byte, fou
 		return nil, false, err
 	}
 	err = s.read(ctx, func(ctx context.Context) error {
-		entry, err := s.kv.Get(ctx, subject(key))
+		entry, err := s.kv.Get(ctx, natsconn.Subject(key))
 		if errors.Is(err, jetstream.ErrKeyNotFound) {
 			return nil
 		}
@@ -106,7 +106,7 @@ func (s *jetStreamStore) Put(ctx context.Context, key string, value []byte) erro
 		return err
 	}
 	err := s.change(ctx, func(ctx context.Context) error {
-		_, err := s.kv.Put(ctx, subject(key), value)
+		_, err := s.kv.Put(ctx, natsconn.Subject(key), value)
 		return err
 	})
 	if errors.Is(err, nats.ErrMaxPayload) {
@@ -123,7 +123,7 @@ func (s *jetStreamStore) Delete(ctx context.Context, key string) error {
 	if err := checkKey(key); err != nil {
 		return err
 	}
-	err := s.change(ctx, func(ctx context.Context) error { return s.kv.Purge(ctx, subject(key)) })
+	err := s.change(ctx, func(ctx context.Context) error { return s.kv.Purge(ctx, natsconn.Subject(key)) })
 	if err != nil {
 		return fmt.Errorf("delete control %q: %w", key, err)
 	}
@@ -139,6 +139,15 @@ func (s *jetStreamStore) Delete(ctx context.Context, key string) error {
 // List implements Store. It holds the keys in memory, not the values.
 func (s *jetStreamStore) List(ctx context.Context, prefix string, visit func(key string, value []byte) error) error {
 	return s.ListAfter(ctx, prefix, "", visit)
+}
+
+// keys returns the keys that begin with prefix, in order.
+func (s *jetStreamStore) keys(ctx context.Context, prefix string) (keys []string, err error) {
+	err = s.read(ctx, func(ctx context.Context) (err error) {
+		keys, err = natsconn.Bucket{KV: s.kv, Stream: s.stream}.Keys(ctx, prefix)
+		return err
+	})
+	return keys, err
 }
 
 // Close implements Store.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
@@ -16,6 +17,11 @@ import (
 // Append implements journal.Log. It tries again until the entry is stored, another process has written, or ctx ends:
 // while the server cannot be reached an append waits.
 func (l *Log) Append(ctx context.Context, sequence uint64, entry []byte) error {
+	return l.append(ctx, sequence, entry, nil)
+}
+
+// append is Append with headers for the message.
+func (l *Log) append(ctx context.Context, sequence uint64, entry []byte, header nats.Header) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch {
@@ -40,6 +46,7 @@ func (l *Log) Append(ctx context.Context, sequence uint64, entry []byte) error {
 		}
 		msg = c.message(l.subject)
 	}
+	maps.Copy(msg.Header, header)
 	if err := l.store(ctx, sequence, entry, msg); err != nil {
 		if !errors.Is(err, journal.ErrTooLarge) {
 			l.broken = err
@@ -89,7 +96,7 @@ func (l *Log) store(ctx context.Context, sequence uint64, entry []byte, msg *nat
 
 // publish sends msg once.
 func (l *Log) publish(ctx context.Context, sequence uint64, msg *nats.Msg) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	ack, err := l.js.PublishMsg(ctx, msg, jetstream.WithExpectStream(l.name), jetstream.WithExpectLastSequence(sequence-1))
 	if err != nil {
@@ -116,7 +123,7 @@ func (l *Log) resolve(ctx context.Context, sequence uint64, entry []byte, failur
 	case ctx.Err() != nil:
 		return false, fmt.Errorf("%w: %w", ctx.Err(), failure)
 	}
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, l.timeout)
 	defer cancel()
 	info, err := l.stream.Info(ctx)
 	switch {
@@ -127,6 +134,9 @@ func (l *Log) resolve(ctx context.Context, sequence uint64, entry []byte, failur
 	case info.State.LastSeq == sequence-1:
 		return false, nil
 	case info.State.LastSeq < sequence-1:
+		if l.shared && !l.endsBefore(ctx, sequence-1) {
+			return false, nil
+		}
 		return false, fmt.Errorf("%w: the stream ends with entry %d, but acknowledged entry %d before", journal.ErrBehind, info.State.LastSeq, sequence-1)
 	}
 	there, err := l.Read(ctx, sequence)

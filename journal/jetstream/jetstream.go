@@ -1,5 +1,5 @@
 // Package jetstream is the journal's engine beyond one machine: a NATS JetStream stream with one subject, in
-// which an entry's stream sequence is its sequence.
+// which an entry's stream sequence is its sequence. The nodes of a cluster use the stream through Shared.
 //
 // Invariants: each append names the sequence it expects to follow, so that of two writers one is refused. An append
 // whose acknowledgement was lost is looked up before it is sent again. The stream never drops an entry by itself: Open
@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -48,7 +49,9 @@ type Log struct {
 	name    string
 	subject string
 	log     *slog.Logger
-	most    int // bytes of an entry that is one message
+	most    int           // bytes of an entry that is one message
+	timeout time.Duration // of one request
+	shared  bool          // it belongs to a Shared, and does not own conn
 
 	replicas int
 	piecesMu sync.Mutex
@@ -78,12 +81,24 @@ func open(ctx context.Context, url string, cfg Config, log *slog.Logger) (*Log, 
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{conn: conn, name: cfg.Stream, subject: cfg.Stream + ".batches", log: log, replicas: max(cfg.Replicas, 1)}
+	js, err := jetstream.New(conn)
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	l := newLog(js, cfg, requestTimeout, log)
 	if err := l.bind(ctx, cfg); err != nil {
 		conn.Close()
 		return nil, err
 	}
 	return l, nil
+}
+
+func newLog(js jetstream.JetStream, cfg Config, timeout time.Duration, log *slog.Logger) *Log {
+	return &Log{
+		conn: js.Conn(), js: js, name: cfg.Stream, subject: cfg.Stream + ".batches", log: log,
+		replicas: max(cfg.Replicas, 1), timeout: timeout,
+	}
 }
 
 // Remove deletes a stream, and all that is in it; it is no error when there is none.
@@ -106,9 +121,6 @@ func Remove(ctx context.Context, url, stream string, log *slog.Logger) error {
 // bind finds or makes the stream, and checks that it keeps what it is given.
 func (l *Log) bind(ctx context.Context, cfg Config) error {
 	var err error
-	if l.js, err = jetstream.New(l.conn); err != nil {
-		return err
-	}
 	l.stream, err = natsconn.StreamReadFromLeader(ctx, l.js, cfg.Stream)
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		l.stream, err = l.js.CreateStream(ctx, jetstream.StreamConfig{
@@ -148,13 +160,21 @@ func (l *Log) bind(ctx context.Context, cfg Config) error {
 // checkStream returns an error if a stream drops entries by itself, or cannot be appended to.
 // The error has all reasons.
 func (l *Log) checkStream(c *jetstream.StreamConfig) error {
+	converted, err := l.checkFormat(c)
+	if err != nil {
+		return err
+	}
 	var problems []string
 	refuse := func(bad bool, format string, args ...any) {
 		if bad {
 			problems = append(problems, fmt.Sprintf(format, args...))
 		}
 	}
-	refuse(len(c.Subjects) != 1 || c.Subjects[0] != l.subject, "its subjects are %q, want only %q", c.Subjects, l.subject)
+	if converted {
+		refuse(!slices.Equal(c.Subjects, l.sharedSubjects()), "its subjects are %q, want %q", c.Subjects, l.sharedSubjects())
+	} else {
+		refuse(len(c.Subjects) != 1 || c.Subjects[0] != l.subject, "its subjects are %q, want only %q", c.Subjects, l.subject)
+	}
 	refuse(c.MaxAge > 0, "max_age %s deletes batches: set it to 0, and limit the age with journal.retention.age", c.MaxAge)
 	refuse(c.MaxMsgsPerSubject > 0, "max_msgs_per_subject %d deletes batches: set it to -1", c.MaxMsgsPerSubject)
 	refuse(c.Discard != jetstream.DiscardNew && (c.MaxMsgs > 0 || c.MaxBytes > 0),
@@ -183,14 +203,22 @@ func (l *Log) Read(ctx context.Context, sequence uint64) ([]byte, error) {
 		}
 		return nil, translate(err)
 	}
+	if msg.Subject == l.termSubject() {
+		return nil, journal.ErrNotFound
+	}
 	if msg.Subject != l.subject || msg.Sequence != sequence {
 		return nil, fmt.Errorf("%w: the server answered with message %d of %s", journal.ErrCorrupt, msg.Sequence, msg.Subject)
 	}
+	return l.entryOf(ctx, msg)
+}
+
+// entryOf returns the entry that a message has or claims.
+func (l *Log) entryOf(ctx context.Context, msg *jetstream.RawStreamMsg) ([]byte, error) {
 	c, large, err := readClaim(msg)
 	if err != nil || !large {
 		return msg.Data, err
 	}
-	return l.readPieces(ctx, sequence, &c)
+	return l.readPieces(ctx, msg.Sequence, &c)
 }
 
 // Bounds implements journal.Log.
@@ -248,7 +276,9 @@ func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.closed = true
-	l.conn.Close()
+	if !l.shared {
+		l.conn.Close()
+	}
 	return nil
 }
 

@@ -143,7 +143,7 @@ func (l *Log) storePiece(ctx context.Context, sequence uint64, c *claim, piece [
 	msg.Data = piece
 	retry := backoff.New(backoff.Config{Min: retryDelayMin, Max: retryDelayMax})
 	for {
-		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
+		attempt, cancel := context.WithTimeout(ctx, l.timeout)
 		ack, err := l.js.PublishMsg(attempt, msg, jetstream.WithExpectStream(l.name+piecesSuffix),
 			jetstream.WithMsgID(c.name+"."+strconv.FormatUint(uint64(c.pieces), 10)))
 		cancel()

@@ -64,3 +64,9 @@ func (q *quorum) confirms(c *jetstream.ClusterInfo) bool {
 	servers := len(c.Replicas) + 1
 	return len(q.heard)+1 > servers/2
 }
+
+// endsBefore reports whether the stream certainly lacks a sequence. A leader that was cut off only seems to lack it.
+func (l *Log) endsBefore(ctx context.Context, sequence uint64) bool {
+	last, err := l.Last(ctx)
+	return err == nil && last < sequence
+}

@@ -1,4 +1,4 @@
-package control
+package natsconn
 
 import (
 	"context"
@@ -12,23 +12,25 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 )
 
-// What NATS puts before a bucket's name, and before its keys.
+// What NATS puts before a bucket's name in the name of its stream, and in the subjects of its keys.
 const (
-	streamPrefix  = "KV_"
-	subjectPrefix = "$KV."
+	BucketStream  = "KV_"
+	BucketSubject = "$KV."
 )
 
-// keys returns the keys that begin with prefix, in order. The server selects by whole path elements.
-func (s *jetStreamStore) keys(ctx context.Context, prefix string) (keys []string, err error) {
+// Bucket is a key-value bucket whose keys are encoded by Subject.
+type Bucket struct {
+	KV     jetstream.KeyValue
+	Stream jetstream.Stream // its leader answers all reads
+}
+
+// Keys returns the keys that begin with prefix, in order. The server selects by whole path elements.
+func (b Bucket) Keys(ctx context.Context, prefix string) (keys []string, err error) {
 	filter := ">"
 	if i := strings.LastIndexByte(prefix, '/'); i >= 0 {
-		filter = subject(prefix[:i]) + ".>"
+		filter = Subject(prefix[:i]) + ".>"
 	}
-	var found map[string]bool
-	err = s.read(ctx, func(ctx context.Context) (err error) {
-		found, err = s.listed(ctx, filter)
-		return err
-	})
+	found, err := b.listed(ctx, filter)
 	if err != nil {
 		return nil, err
 	}
@@ -48,8 +50,8 @@ func (s *jetStreamStore) keys(ctx context.Context, prefix string) (keys []string
 // listed returns the bucket's names that match filter, and whether each is deleted. Any replica may answer a
 // listing, also one that has not got the last writes yet. So the listing is repeated until it has what the
 // leader had when it began.
-func (s *jetStreamStore) listed(ctx context.Context, filter string) (map[string]bool, error) {
-	last, err := s.stream.GetLastMsgForSubject(ctx, subjectPrefix+s.kv.Bucket()+"."+filter)
+func (b Bucket) listed(ctx context.Context, filter string) (map[string]bool, error) {
+	last, err := b.Stream.GetLastMsgForSubject(ctx, BucketSubject+b.KV.Bucket()+"."+filter)
 	if errors.Is(err, jetstream.ErrMsgNotFound) {
 		return nil, nil
 	}
@@ -57,7 +59,7 @@ func (s *jetStreamStore) listed(ctx context.Context, filter string) (map[string]
 		return nil, err
 	}
 	for {
-		found, revision, err := s.listedOnce(ctx, filter)
+		found, revision, err := b.listedOnce(ctx, filter)
 		if err != nil || revision >= last.Sequence {
 			return found, err
 		}
@@ -73,8 +75,8 @@ func (s *jetStreamStore) listed(ctx context.Context, filter string) (map[string]
 const listAgain = 10 * time.Millisecond
 
 // listedOnce returns what one replica knows, and its latest revision of any name.
-func (s *jetStreamStore) listedOnce(ctx context.Context, filter string) (found map[string]bool, revision uint64, err error) {
-	watcher, err := s.kv.WatchFiltered(ctx, []string{filter}, jetstream.MetaOnly())
+func (b Bucket) listedOnce(ctx context.Context, filter string) (found map[string]bool, revision uint64, err error) {
+	watcher, err := b.KV.WatchFiltered(ctx, []string{filter}, jetstream.MetaOnly())
 	if err != nil {
 		return nil, 0, err
 	}

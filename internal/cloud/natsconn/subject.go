@@ -1,4 +1,4 @@
-package control
+package natsconn
 
 import (
 	"fmt"
@@ -8,9 +8,9 @@ import (
 
 const hexDigits = "0123456789ABCDEF"
 
-// subject returns a key as NATS allows it: path elements become tokens between dots, and every byte that is not a
+// Subject returns a key as NATS allows it: path elements become tokens between dots, and every byte that is not a
 // letter, a digit, '-' or '_' becomes '=' and two hexadecimal digits. An empty element is a single '='.
-func subject(key string) string {
+func Subject(key string) string {
 	var b strings.Builder
 	b.Grow(len(key) + 8)
 	start := true
