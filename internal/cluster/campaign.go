@@ -172,8 +172,7 @@ func (m *Member) take(ctx context.Context, seen Duty, with []control.Op) (*Lease
 		return nil, ErrChanged
 	}
 	m.log.Info("duty taken", "duty", next.Name, "term", next.Term, "from", seen.Node)
-	// Each later heartbeat of the former holder returns the new term. So its lease ends with the last one seen here.
-	return m.grant(next, m.watch.process(seen.Instance).expires), nil
+	return m.grant(next, m.watch.paused(seen)), nil
 }
 
 // swap is Duties.Swap with a time limit.

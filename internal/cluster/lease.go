@@ -29,9 +29,7 @@ func (m *Member) grant(d Duty, from time.Duration) *Lease {
 	l := &Lease{m: m, from: from, lost: make(chan struct{})}
 	l.duty.Store(&d)
 	m.leases[d.Name] = l
-	t := m.watch.terms[d.Name]
-	t.exclusive = from
-	m.watch.terms[d.Name] = t
+	m.watch.setExclusive(d.Name, from)
 	return l
 }
 
@@ -44,6 +42,7 @@ func (m *Member) checkLeases(roster Roster) {
 		case now.Instance == held.Instance && now.Term > held.Term: // by Raise
 			raised := now
 			l.duty.Store(&raised)
+			m.watch.setExclusive(name, l.from)
 		default:
 			m.log.Warn("duty lost", "duty", name, "term", now.Term, "holder", now.Node)
 			l.lose(fmt.Errorf("it now has term %d and holder %q", now.Term, now.Node))

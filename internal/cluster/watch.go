@@ -125,3 +125,20 @@ func (w *watch) replaced(d Duty) bool {
 	n, ok := w.last.Node(d.Node)
 	return ok && slices.Contains(n.Replaces, d.Instance)
 }
+
+// paused returns when a former holder has paused, by Moment.Running. The last roster must have been requested after its
+// duty was swapped. Each later heartbeat of the holder then returns the new term, so its lease ends with the last one
+// seen here.
+func (w *watch) paused(former Duty) time.Duration {
+	if n, ok := w.last.Node(former.Node); ok && n.Instance != former.Instance && !w.replaced(former) {
+		return w.terms[former.Name].exclusive // a late heartbeat of an earlier process may hide the holder's
+	}
+	return w.process(former.Instance).expires
+}
+
+// setExclusive replaces the estimate for a duty's current term.
+func (w *watch) setExclusive(duty string, from time.Duration) {
+	t := w.terms[duty]
+	t.exclusive = from
+	w.terms[duty] = t
+}
