@@ -15,6 +15,9 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/cluster/pgstate"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 func TestMain(m *testing.M) {
@@ -34,6 +37,24 @@ var homes = map[string]func(t *testing.T) (open func() control.Store){
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { s.Close() })
+			return s
+		}
+	},
+	"postgres": func(t *testing.T) func() control.Store {
+		state, err := pgstate.Open(t.Context(), pgstate.Config{URL: devstack.Postgres(t).URL()}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { state.Close() })
+		duty := cluster.Duty{Name: cluster.Source, Term: 1}
+		if err := state.Swap(t.Context(), cluster.Duty{Name: cluster.Source}, duty); err != nil {
+			t.Fatal(err)
+		}
+		return func() control.Store {
+			s, err := state.Control(t.Context(), func() cluster.Duty { return duty })
+			if err != nil {
+				t.Fatal(err)
+			}
 			return s
 		}
 	},
@@ -279,7 +300,7 @@ func TestJetStreamValueOverMaxPayload(t *testing.T) {
 	}
 }
 
-// TestHomesAgree makes random changes to both homes and to a map.
+// TestHomesAgree makes random changes to each home and to a map.
 func TestHomesAgree(t *testing.T) {
 	each(t, func(t *testing.T, open func() control.Store) {
 		s, ctx := open(), t.Context()
