@@ -42,6 +42,9 @@ type Config struct {
 	// and returns nil only if this process is still the one that may read the slot. Default none: the Reader waits for
 	// SlotTimeout.
 	TakeSlot func(context.Context) error `yaml:"-"`
+	// LeaveAtShutdown makes a Reader disconnect if the server shuts down while a delivery blocks. It is needed if
+	// deliveries may be stored on that server. Default false.
+	LeaveAtShutdown bool `yaml:"-"`
 
 	// CreateSlot lets Setup create the slot when it does not exist. Default in DefaultConfig: true.
 	CreateSlot bool `yaml:"create_slot"`

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -152,8 +153,13 @@ func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, in
 			cancel(err)
 		}
 	}()
+	var watching sync.WaitGroup
+	if r.cfg.LeaveAtShutdown {
+		watching.Go(func() { r.leaveAtShutdown(running, conn, q) })
+	}
 	err := r.decode(ctx, running, q)
 	cancel(errDone)
+	watching.Wait()
 	// Reading is interrupted; writing ends by itself, within its deadline.
 	deadlineErr := conn.Conn().SetReadDeadline(time.Now())
 	if writeErr := conn.Conn().SetWriteDeadline(time.Now().Add(closeTimeout)); deadlineErr == nil {

@@ -11,6 +11,7 @@ type queue struct {
 	mu       sync.Mutex
 	segments [][]byte
 	bytes    int
+	takes    uint64
 	closed   error // why nothing more will come
 
 	ready chan struct{} // has a token when there may be something to take
@@ -55,12 +56,20 @@ func (q *queue) take(spare [][]byte) (segments [][]byte, err error) {
 	clear(spare)
 	q.mu.Lock()
 	segments, q.segments, q.bytes = q.segments, spare[:0], 0
+	q.takes++
 	if len(segments) == 0 {
 		err = q.closed
 	}
 	q.mu.Unlock()
 	signal(q.room)
 	return segments, err
+}
+
+// progress returns how often take was called, and whether something waits to be taken.
+func (q *queue) progress() (takes uint64, waiting bool) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.takes, q.bytes > 0
 }
 
 // signal leaves a token in a channel of capacity 1.
