@@ -28,7 +28,7 @@ type Facts struct {
 // JournalFacts is the state of a journal.
 type JournalFacts struct {
 	ID        string // "": it is empty
-	Where     string // folder or stream, for people
+	Where     string // folder, schema or stream, for people
 	Shared    bool   // a stream of a server, which others may use
 	Head      event.Offset
 	CommitLSN pglogrepl.LSN // of the last transaction, in whole or in part

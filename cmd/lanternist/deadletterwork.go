@@ -253,7 +253,7 @@ func confirm(a *app, question string) error {
 // stored removes letters from the store while no daemon is running.
 func (c *deadlettersDiscardCmd) stored(ctx context.Context, cfg *config.Config) (letterWork, error) {
 	work := letterWork{State: "planned", Kind: "discard"}
-	if !cfg.Journal.URL.IsZero() {
+	if cfg.Journal.OnNATS() && !stores.HasBackend(cfg) {
 		return work, errors.New("no daemon answers here, and one elsewhere may be using the same bucket; ask it, or start it: lanternist run")
 	}
 	f := c.filter()

@@ -21,6 +21,7 @@ type journalCmd struct {
 	Archive journalArchiveCmd `cmd:"" help:"Archive the whole journal now."`
 	Verify  journalVerifyCmd  `cmd:"" help:"Check every byte of archive and journal. The daemon may run."`
 	Restore journalRestoreCmd `cmd:"" help:"Fill an empty journal from the archive."`
+	Move    journalMoveCmd    `cmd:"" help:"Copy the journal and the control store to journal.url, while the daemon is stopped."`
 }
 
 type journalDumpCmd struct {
@@ -57,8 +58,8 @@ func (c *journalDumpCmd) dumpBatches(a *app, cfg *config.Config) (err error) {
 	var entries journal.Log
 	if cfg.Journal.URL.IsZero() {
 		entries, err = segments.OpenView(cfg.Path(cfg.Journal.Dir))
-	} else {
-		entries, err = stores.OpenLog(a.ctx, cfg)
+	} else if entries, err = stores.ViewLog(a.ctx, cfg); err == nil && entries == nil {
+		return badInput(errors.New("there is no journal yet"))
 	}
 	if err != nil {
 		return fmt.Errorf("open journal: %w", err)

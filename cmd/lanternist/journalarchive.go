@@ -80,6 +80,12 @@ func (c *journalArchiveCmd) ask(ctx context.Context, client *remote.Client, bar 
 // alone archives while no daemon is running.
 func (c *journalArchiveCmd) alone(ctx context.Context, cfg *config.Config, bar *output.Progress) (status httpapi.ArchiveStatus, err error) {
 	err = stores.With(ctx, cfg, stores.Journal, func(s *stores.Stores) (err error) {
+		if err := s.Lock(ctx); err != nil {
+			return err
+		}
+		if err := stores.CheckMove(ctx, cfg, s.Control); err != nil {
+			return err
+		}
 		if err := s.OpenArchiver(ctx, version); err != nil {
 			return err
 		}

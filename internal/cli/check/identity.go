@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/journal"
 )
 
 // checkIdentity adds the differences between source and stored identity. It does nothing if nothing has run before, or
@@ -27,6 +28,8 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []engine.Pr
 	switch {
 	case errors.Is(err, control.ErrLocked):
 		return problems
+	case cfg.Journal.InPostgres() && (errors.Is(err, stores.ErrNothingStored) || errors.Is(err, journal.ErrUnreachable)):
+		return problems // see checkState
 	case err != nil && len(problems) > 0:
 		return problems // most probably the same problem
 	case err != nil:

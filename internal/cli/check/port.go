@@ -31,7 +31,7 @@ func checkDaemon(ctx context.Context, cfg *config.Config, problems []engine.Prob
 		} else {
 			running = running || it.Place().Slot == cfg.Source.Slot
 		}
-	} else if !running && cfg.Journal.URL.IsZero() && portInUse(ctx, cfg.HTTP.Listen) {
+	} else if !running && (!cfg.Journal.OnNATS() || stores.HasBackend(cfg)) && portInUse(ctx, cfg.HTTP.Listen) {
 		problems = append(problems, portProblem(cfg, "another program"))
 	}
 	if running {

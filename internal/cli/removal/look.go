@@ -137,7 +137,10 @@ func (r *Remover) refuseRunning(ctx context.Context) error {
 // openRecord reads the deployment's record from the control store.
 func (r *Remover) openRecord(ctx context.Context) (err error) {
 	if r.stored, err = r.existingControl(ctx); errors.Is(err, control.ErrLocked) {
-		return errRunning(r.cfg.Path(r.cfg.Control.Dir) + " is in use")
+		return errRunning(r.controlPlace() + " is in use")
+	}
+	if err != nil && stores.HasBackend(r.cfg) { // a node may be running, and the journal would stay
+		return &refusedError{err.Error()}
 	}
 	if err != nil {
 		r.keep("what the control store tells of this deployment, because it cannot be read: %v", err)
@@ -168,11 +171,14 @@ func (r *Remover) openRecord(ctx context.Context) (err error) {
 
 // existingControl opens the control store. It returns nil if the store does not exist.
 func (r *Remover) existingControl(ctx context.Context) (*stores.Stores, error) {
-	if !r.cfg.Journal.URL.IsZero() {
+	if r.cfg.Journal.OnNATS() {
 		there, err := r.streams(ctx)
 		if err != nil || !slices.Contains(there, bucketStream(r.cfg.Journal.Stream)) {
 			return nil, err
 		}
+	}
+	if stores.HasBackend(r.cfg) {
+		return r.lockBackend(ctx)
 	}
 	if !stores.Exist(r.cfg) {
 		return nil, nil
@@ -206,10 +212,13 @@ func (r *Remover) foreign(configured string) error {
 
 // controlPlace returns the place of the control store, for messages.
 func (r *Remover) controlPlace() string {
-	if r.cfg.Journal.URL.IsZero() {
-		return r.cfg.Path(r.cfg.Control.Dir)
+	switch j := r.cfg.Journal; {
+	case j.InPostgres():
+		return "schema " + j.Schema
+	case j.OnNATS():
+		return "bucket " + j.Stream
 	}
-	return "bucket " + r.cfg.Journal.Stream
+	return r.cfg.Path(r.cfg.Control.Dir)
 }
 
 // owns reports whether a generation in a sink belongs to this deployment. Older versions did not store the deployment's

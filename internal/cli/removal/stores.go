@@ -133,7 +133,8 @@ func (r *Remover) deleteArchived(ctx context.Context, folders []string) error {
 
 // lookJournal finds the journal, the mirror, and other data that is stored beside them.
 func (r *Remover) lookJournal(ctx context.Context) {
-	if !r.cfg.Journal.URL.IsZero() {
+	r.lookLeftFolders(ctx)
+	if r.cfg.Journal.OnNATS() {
 		there, err := r.streams(ctx)
 		if err != nil {
 			r.unreachable("NATS", err)
@@ -143,7 +144,7 @@ func (r *Remover) lookJournal(ctx context.Context) {
 				r.remove("NATS", "stream "+name, r.removeStream(name))
 			}
 		}
-	} else {
+	} else if !r.cfg.Journal.InPostgres() { // there it is removed with the control store
 		r.lookFolder(r.cfg.Path(r.cfg.Journal.Dir), "the journal")
 		r.lookFolders(r.cfg.Path(r.cfg.Journal.Dir)+".before-*", "a journal that was replaced")
 	}
@@ -168,6 +169,9 @@ func (r *Remover) lookControl(ctx context.Context) error {
 	if r.stored == nil {
 		return nil
 	}
+	if keep, err := r.keepsKeys(ctx); keep || err != nil {
+		return err
+	}
 	if err := r.stored.OpenLetters(ctx); err != nil {
 		return err
 	}
@@ -188,7 +192,11 @@ func (r *Remover) lookControl(ctx context.Context) error {
 			return errors.Join(r.closeControl(), remove(ctx))
 		}
 	}
-	if stream := r.cfg.Journal.Stream; !r.cfg.Journal.URL.IsZero() {
+	if r.cfg.Journal.InPostgres() {
+		r.remove("Postgres", "the journal in "+r.controlPlace()+", "+what, last(r.removeState))
+		return nil
+	}
+	if stream := r.cfg.Journal.Stream; r.cfg.Journal.OnNATS() {
 		r.remove("NATS", "bucket "+stream+" "+what, last(r.removeStream(bucketStream(stream))))
 		return nil
 	}

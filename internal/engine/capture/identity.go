@@ -39,7 +39,7 @@ func StoredSource(ctx context.Context, kv control.Store) (event.Source, error) {
 
 // journalFacts returns the place, the identity and the end of the journal in a log.
 func journalFacts(ctx context.Context, cfg *config.Config, engine journal.Log) (identity.JournalFacts, error) {
-	facts := identity.JournalFacts{Where: stores.JournalPlace(cfg), Shared: !cfg.Journal.URL.IsZero()}
+	facts := identity.JournalFacts{Where: stores.JournalPlace(cfg), Shared: cfg.Journal.OnNATS()}
 	_, last, err := engine.Bounds(ctx)
 	if err != nil || last == 0 {
 		return facts, wrapError("read the journal's end", err)
@@ -143,6 +143,9 @@ func (s *Source) saveIdentity(ctx context.Context) error {
 	mirrorID, err := s.stores.Mirror.Identity()
 	if err != nil {
 		return err
+	}
+	if s.cfg.Cluster != nil {
+		mirrorID = "" // each node has its own; load numbers decide whether it is current
 	}
 	generations := map[string]string{}
 	for projector, live := range s.deployed.LiveGenerations() {

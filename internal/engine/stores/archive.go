@@ -42,9 +42,11 @@ func (s *Stores) OpenArchiver(ctx context.Context, version string) error {
 	a.Store = ArchiveStore(s.cfg, s.Journal.Identity(), s.log)
 	s.OnClose(a.Store.Close)
 	a.Archive = archive.New(a.Store.Bucket, id, s.log)
-	a.Archiver = archive.NewArchiver(archive.Config{
-		FileSize: int64(c.FileSize), Every: c.Every.D(), Program: "lanternist " + version,
-	}, a.Archive, s.Journal, s.Registry, s.log)
+	settings := archive.Config{FileSize: int64(c.FileSize), Every: c.Every.D(), Program: "lanternist " + version}
+	if s.Backend != nil {
+		settings.Control = s.Control
+	}
+	a.Archiver = archive.NewArchiver(settings, a.Archive, s.Journal, s.Registry, s.log)
 	s.Journal.Attach(a.Archive)
 	ctx, cancel := context.WithTimeout(ctx, archiveListing)
 	defer cancel()

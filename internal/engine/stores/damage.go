@@ -27,6 +27,9 @@ func ExplainDamage(cfg *config.Config, err error) error {
 	case errors.Is(err, mirror.ErrDamaged), errors.Is(err, ingest.ErrJournalBehind), errors.Is(err, ingest.ErrMirrorBehind):
 		remove = data(cfg.Mirror.Dir)
 		before = "Load the tables again from the source"
+	case errors.Is(err, journal.ErrCorrupt) && cfg.Journal.InPostgres():
+		return fmt.Errorf("%w\nRestore the database of journal.url from a backup. Or stop all daemons, drop schema %s, remove %s, and load everything again from the source; "+
+			"dead letters and positions of streams are then gone", err, cfg.Journal.Schema, data(cfg.Mirror.Dir))
 	case errors.Is(err, control.ErrDamaged), errors.Is(err, journal.ErrCorrupt):
 		remove = data(cfg.Journal.Dir, cfg.Mirror.Dir, cfg.Control.Dir)
 		before = "Put the folder back from a copy, or load everything again from the source; dead letters and positions of streams are then gone"

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
-// Disks has the disks of the daemon's stores. With a journal on NATS servers that is only the mirror's.
+// Disks has the disks of the daemon's stores. With journal.url that is only the mirror's.
 type Disks struct{ journal, mirror, control *disk.Disk }
 
 // NewDisks returns the disks that a configuration uses.

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/cluster/pgstate"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/jetstream"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -19,20 +20,33 @@ import (
 
 // JournalPlace describes where the journal is.
 func JournalPlace(cfg *config.Config) string {
-	if cfg.Journal.URL.IsZero() {
-		return cfg.Path(cfg.Journal.Dir)
+	switch j := cfg.Journal; {
+	case j.InPostgres():
+		return "schema " + j.Schema
+	case j.OnNATS():
+		return "stream " + j.Stream
 	}
-	return "stream " + cfg.Journal.Stream
+	return cfg.Path(cfg.Journal.Dir)
 }
 
-// OpenLog opens the journal's files or stream, and creates them if they do not exist. It opens no other store.
+// OpenLog opens the journal's log for writing, and creates it if it does not exist.
 func OpenLog(ctx context.Context, cfg *config.Config) (journal.Log, error) {
+	if HasBackend(cfg) {
+		return openBackendLog(ctx, cfg, Options{Parts: Log, Create: true})
+	}
 	return openLogOn(ctx, nil, cfg, quiet)
 }
 
 // ViewLog opens the journal's log for reading, also while a daemon runs. It returns nil if no journal was written yet.
 func ViewLog(ctx context.Context, cfg *config.Config) (journal.Log, error) {
-	if !cfg.Journal.URL.IsZero() {
+	if HasBackend(cfg) {
+		entries, err := openBackendLog(ctx, cfg, Options{Parts: Log})
+		if errors.Is(err, ErrNothingStored) {
+			return nil, nil
+		}
+		return entries, err
+	}
+	if cfg.Journal.OnNATS() {
 		return OpenLog(ctx, cfg)
 	}
 	view, err := segments.OpenView(cfg.Path(cfg.Journal.Dir))
@@ -43,6 +57,22 @@ func ViewLog(ctx context.Context, cfg *config.Config) (journal.Log, error) {
 		return nil, fmt.Errorf("open journal: %w", err)
 	}
 	return view, nil
+}
+
+// backendLog is a log that closes its backend.
+type backendLog struct {
+	journal.Log
+	stores *Stores
+}
+
+func (l backendLog) Close() error { return l.stores.Close() }
+
+func openBackendLog(ctx context.Context, cfg *config.Config, o Options) (journal.Log, error) {
+	s, err := Open(ctx, cfg, o)
+	if err != nil {
+		return nil, err
+	}
+	return backendLog{s.Log, s}, nil
 }
 
 func openLogOn(ctx context.Context, d *disk.Disk, c *config.Config, log *slog.Logger) (entries journal.Log, err error) {
@@ -64,8 +94,19 @@ func openLog(ctx context.Context, s *Stores) (err error) {
 		}
 		return s.Log.Close()
 	})
-	s.Log, err = openLogOn(ctx, s.disks.journal, s.cfg, s.log)
+	s.Log, err = s.newLog(ctx)
 	return err
+}
+
+func (s *Stores) newLog(ctx context.Context) (journal.Log, error) {
+	if s.Backend == nil {
+		return openLogOn(ctx, s.disks.journal, s.cfg, s.log)
+	}
+	entries, err := s.Backend.Log(ctx, s.Fence)
+	if err != nil {
+		return nil, fmt.Errorf("open journal: %w", err)
+	}
+	return entries, nil
 }
 
 // openExistingJournal opens the journal without retention, so that it trims nothing.
@@ -107,9 +148,16 @@ func openJournalWith(ctx context.Context, s *Stores, c journal.Config) (err erro
 	return nil
 }
 
-// ReplaceLog replaces the journal's log by an empty one. A folder is renamed and kept. A stream is deleted, and
-// only its archived entries remain.
+// ReplaceLog replaces the journal's log by an empty one. A folder is renamed and kept. A stream or the tables are
+// deleted, and only their archived entries remain.
 func (s *Stores) ReplaceLog(ctx context.Context, id string) error {
+	if tables, ok := s.Log.(*pgstate.Log); ok {
+		if err := tables.Clear(ctx); err != nil {
+			return fmt.Errorf("remove journal: %w", err)
+		}
+		s.log.Warn("journal removed", "schema", s.cfg.Journal.Schema, "journal", id)
+		return nil
+	}
 	if err := s.Log.Close(); err != nil {
 		return fmt.Errorf("close journal: %w", err)
 	}
@@ -127,7 +175,7 @@ func (s *Stores) ReplaceLog(ctx context.Context, id string) error {
 		}
 		s.log.Warn("journal laid aside; remove it when nobody needs it", "folder", aside, "journal", id)
 	}
-	engine, err := openLogOn(ctx, s.disks.journal, s.cfg, s.log)
+	engine, err := s.newLog(ctx)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/schemas"
 )
 
@@ -44,8 +45,14 @@ const (
 // Options configures Open.
 type Options struct {
 	Parts Parts
-	// Create allows a control store that does not exist yet, and creates an empty one.
+	// Create allows a control store that does not exist yet, and creates an empty one. Without Backend and Fence,
+	// Open then calls Lock.
 	Create bool
+	// Backend is used instead of the configured one, and stays open when the stores are closed; may be nil.
+	Backend cluster.Backend
+	// Fence is the duty under which the stores of a backend write. If it is nil, stores on a given Backend are read-only,
+	// and others are until Lock.
+	Fence cluster.Fence
 	// Control is used instead of the configured control store, and is closed with the stores; may be nil.
 	Control control.Store
 	Disks   Disks        // the zero value watches none
@@ -55,14 +62,20 @@ type Options struct {
 // ErrNothingStored means that no daemon has run with a configuration yet.
 var ErrNothingStored = errors.New("nothing has run")
 
-// Open opens the stores of a configuration. The error wraps control.ErrLocked if another process has the folders open.
-// On error nothing stays open.
+func nothingStored(cfg *config.Config, evidence string) error {
+	return badinput.Mark(fmt.Errorf("%s: %w with %s yet; start with: lanternist run --config %s", evidence, ErrNothingStored, cfg.File, cfg.File))
+}
+
+// Open opens the stores of a configuration. The error wraps control.ErrLocked if another process has the folders open,
+// or if Lock fails. On error nothing stays open.
 func Open(ctx context.Context, cfg *config.Config, o Options) (*Stores, error) {
-	if !o.Create && !Exist(cfg) {
-		return nil, badinput.Mark(fmt.Errorf("%s does not exist: %w with %s yet; start with: lanternist run --config %s",
-			cfg.Path(cfg.Control.Dir), ErrNothingStored, cfg.File, cfg.File))
+	if !o.Create && cfg.Journal.URL.IsZero() && !Exist(cfg) {
+		return nil, nothingStored(cfg, cfg.Path(cfg.Control.Dir)+" does not exist")
 	}
 	s := &Stores{Control: o.Control, cfg: cfg, log: cmp.Or(o.Log, quiet), disks: o.Disks}
+	if err := attachBackend(ctx, s, o); err != nil {
+		return nil, errors.Join(err, s.Close())
+	}
 	for _, step := range []struct {
 		part Parts
 		open func(context.Context, *Stores) error
@@ -92,7 +105,10 @@ func With(ctx context.Context, cfg *config.Config, parts Parts, use func(*Stores
 
 // Exist reports whether the control store may exist. One on NATS servers always may.
 func Exist(cfg *config.Config) bool {
-	return !cfg.Journal.URL.IsZero() || folderExists(cfg, cfg.Control.Dir)
+	if cfg.Journal.InPostgres() {
+		return stateExists(cfg)
+	}
+	return cfg.Journal.OnNATS() || folderExists(cfg, cfg.Control.Dir)
 }
 
 // AnyExist reports whether a daemon may have run before. A missing control store does not prove that none has.
@@ -105,13 +121,19 @@ func folderExists(cfg *config.Config, dir string) bool {
 	return err == nil
 }
 
-// Locked returns an error that wraps control.ErrLocked if a daemon has the folders of a configuration open. In every
-// other case it returns nil.
+// Locked returns an error that wraps control.ErrLocked if a daemon has the folders of a configuration open, or
+// sends heartbeats to its backend. In every other case it returns nil.
 func Locked(ctx context.Context, cfg *config.Config) error {
-	if !cfg.Journal.URL.IsZero() {
+	if cfg.Journal.OnNATS() && !HasBackend(cfg) {
 		return nil
 	}
-	if err := With(ctx, cfg, ControlOnly, func(*Stores) error { return nil }); errors.Is(err, control.ErrLocked) {
+	err := With(ctx, cfg, ControlOnly, func(s *Stores) error {
+		if s.Backend == nil {
+			return nil
+		}
+		return running(ctx, s.Backend)
+	})
+	if errors.Is(err, control.ErrLocked) {
 		return err
 	}
 	return nil
@@ -122,6 +144,8 @@ var quiet = slog.New(slog.DiscardHandler)
 func openControl(ctx context.Context, s *Stores) (err error) {
 	switch c := s.cfg.Journal; {
 	case s.Control != nil:
+	case s.Backend != nil:
+		s.Control, err = s.Backend.Control(ctx, s.Fence)
 	case c.URL.IsZero():
 		s.Control, err = control.OpenPebbleOn(s.disks.control, s.cfg.Path(s.cfg.Control.Dir), s.log)
 	default:

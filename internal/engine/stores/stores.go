@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
@@ -23,6 +24,8 @@ import (
 
 // Stores has the open stores of a deployment. Those that Options.Parts does not name are zero.
 type Stores struct {
+	Backend   cluster.Backend // nil unless HasBackend
+	Fence     cluster.Fence   // of Control and Log; nil without a backend
 	Control   control.Store
 	Registry  *schemas.Registry
 	Letters   *deadletter.Store // refuses changes until Migrate
@@ -36,6 +39,7 @@ type Stores struct {
 	cfg     *config.Config
 	log     *slog.Logger
 	disks   Disks
+	alone   *soleWriter    // nil unless Lock can take the duty
 	closers []func() error // in order of opening
 }
 
@@ -52,9 +56,15 @@ func (s *Stores) Close() error {
 	return errors.Join(errs...)
 }
 
-// Migrate is the first step of a writer. It records the folder of the keys, converts and repairs the dead letters, and
-// opens them for changes. If a crash interrupts it, the next call continues.
+// Migrate is the first step of a writer. It calls Lock and CheckMove, records the folder of the keys, converts and
+// repairs the dead letters, and opens them for changes. If a crash interrupts it, the next call continues.
 func (s *Stores) Migrate(ctx context.Context) (err error) {
+	if err := s.Lock(ctx); err != nil {
+		return err
+	}
+	if err := CheckMove(ctx, s.cfg, s.Control); err != nil {
+		return err
+	}
 	if err := s.Sealing.recordKeyFolder(ctx, s.Control); err != nil {
 		return err
 	}

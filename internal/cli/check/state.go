@@ -1,0 +1,63 @@
+package check
+
+import (
+	"context"
+	"errors"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/cluster/pgstate"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/journal"
+)
+
+// checkState tests the database of journal.url, and reports a move that keeps the daemon from starting.
+func checkState(ctx context.Context, cfg *config.Config) (problems []engine.Problem) {
+	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	defer cancel()
+	if cfg.Journal.InPostgres() {
+		report, err := pgstate.Check(ctx, stores.StateConfig(cfg))
+		if err != nil {
+			return stateProblems(err)
+		}
+		problems = stateWarnings(report)
+	}
+	var opened bool
+	err := stores.With(ctx, cfg, stores.ControlOnly, func(s *stores.Stores) error {
+		opened = true
+		return stores.CheckMove(ctx, cfg, s.Control)
+	})
+	switch {
+	case errors.Is(err, stores.ErrNothingStored):
+		err = stores.CheckMove(ctx, cfg, nil)
+	case errors.Is(err, control.ErrLocked), !opened && !stores.HasBackend(cfg):
+		err = nil // checkIdentity reports a store that cannot be opened
+	}
+	return append(problems, stateProblems(err)...)
+}
+
+func stateProblems(err error) (problems []engine.Problem) {
+	if errors.Is(err, journal.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
+		return []engine.Problem{{Where: "journal", What: err.Error(), Fix: "see that journal.url is right and that the server runs"}}
+	}
+	for _, one := range engine.Flatten(err) {
+		problems = append(problems, engine.Problem{Where: "journal", What: one.Error()})
+	}
+	return problems
+}
+
+func stateWarnings(r pgstate.Report) (problems []engine.Problem) {
+	warn := func(what, fix string) {
+		problems = append(problems, engine.Problem{Where: "journal", What: what, Fix: fix, Warning: true})
+	}
+	if !r.Fsync {
+		warn("the server of journal.url has fsync off, so a power failure loses changes that the source has already discarded",
+			"ALTER SYSTEM SET fsync = on; SELECT pg_reload_conf();")
+	}
+	if r.Standby {
+		warn("the server of journal.url has a standby, but commits do not wait for it; after a failover the journal may lack changes, and the daemon then stops",
+			"set synchronous_standby_names if that standby can be promoted")
+	}
+	return problems
+}
