@@ -24,7 +24,7 @@ func (r *Reader) takeSlot(ctx context.Context) error {
 		return nil
 	}
 	defer closeConn(conn.PgConn())
-	holder, found, err := findReceiver(ctx, conn, r.cfg)
+	holder, found, err := findSlotSession(ctx, conn, r.cfg)
 	if err != nil {
 		r.log.Warn("connection that holds the slot not found", "slot", r.cfg.Slot, "error", err)
 	}
@@ -43,14 +43,14 @@ func (r *Reader) takeSlot(ctx context.Context) error {
 	return nil
 }
 
-// receiver identifies the session that holds a slot. The server may use a process id again.
-type receiver struct {
+// slotSession identifies the session that holds a slot. The server may use a process id again.
+type slotSession struct {
 	pid     int
 	started *time.Time // nil if the server hides it
 }
 
-// findReceiver reports false if no session holds the slot.
-func findReceiver(ctx context.Context, conn *pgx.Conn, cfg Config) (r receiver, found bool, err error) {
+// findSlotSession reports false if no session holds the slot.
+func findSlotSession(ctx context.Context, conn *pgx.Conn, cfg Config) (r slotSession, found bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)
 	defer cancel()
 	err = conn.QueryRow(ctx, `SELECT a.pid, a.backend_start FROM pg_replication_slots s JOIN pg_stat_activity a ON a.pid = s.active_pid
@@ -62,7 +62,7 @@ func findReceiver(ctx context.Context, conn *pgx.Conn, cfg Config) (r receiver, 
 }
 
 // terminate terminates the session if it still holds the slot.
-func (r receiver) terminate(ctx context.Context, conn *pgx.Conn, cfg Config) error {
+func (r slotSession) terminate(ctx context.Context, conn *pgx.Conn, cfg Config) error {
 	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)
 	defer cancel()
 	_, err := conn.Exec(ctx, `SELECT pg_terminate_backend(a.pid) FROM pg_replication_slots s JOIN pg_stat_activity a ON a.pid = s.active_pid

@@ -63,7 +63,7 @@ func (p *projector) stillLoaded(def *definition) error {
 // build fills a new generation and lets it catch up with the mirror. Readers do not see it. After a failure nothing of
 // it is left, as far as the sink allows; the next start removes the rest. The caller holds r.building.
 func (gs *generationSet) build(ctx context.Context, def *definition, progress Progress) (*follower, error) {
-	if err := replaced(gs.journal.Alone(ctx)); err != nil {
+	if err := gs.confirm(ctx); err != nil {
 		return nil, err
 	}
 	f, err := gs.create(ctx, def)
@@ -191,12 +191,12 @@ func (gs *generationSet) abandon(ctx context.Context, f *follower) {
 	defer cancel()
 	err := f.letters.discard(ctx)
 	if err == nil {
-		err = replaced(gs.journal.Alone(ctx)) // the process that has replaced this one may use the number
+		err = gs.confirm(ctx) // the process that has replaced this one may use the number
 	}
 	if err == nil {
 		err = f.def.Store.Retire(ctx, f.info.Number)
 	}
-	if gs.postponeIfBlocked(err) {
+	if gs.postponeIfBlocked(err) || gs.isFenced(err) { // the next holder removes it
 		return
 	}
 	if err != nil {
@@ -244,7 +244,7 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 func (gs *generationSet) switchReaders(ctx context.Context, f *follower) error {
 	number, repeated := f.info.Number, false
 	return gs.askUnlessBlocked(ctx, fmt.Sprintf("promote generation %d", number), func() error {
-		if err := replaced(gs.journal.Alone(ctx)); err != nil {
+		if err := gs.confirm(ctx); err != nil {
 			return err
 		}
 		err := f.def.Store.Promote(ctx, number)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -71,7 +72,12 @@ func Fatalf(hint, format string, args ...any) error {
 //
 // Errors of a context are transient, too, because they can come from the sink's own deadline. Callers first check
 // whether their own context is done. Then the error is no failure of the sink, and has no class.
+//
+// An error that wraps journal.ErrFenced is always fatal: another process has replaced this one.
 func Class(err error) ErrorClass {
+	if errors.Is(err, journal.ErrFenced) {
+		return Fatal
+	}
 	if c, ok := errors.AsType[*classified](err); ok {
 		return c.class
 	}

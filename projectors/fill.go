@@ -22,7 +22,7 @@ type Filled struct {
 
 // Fill writes the documents of all rows of a snapshot to an empty store, as generation 1, and promotes it. Afterwards
 // nothing updates the documents. Fill saves cp with them, and sets its Offset, Round and Served. It uses only these
-// parts of cfg: Name, Sink, Epoch, and the settings for writing documents.
+// parts of cfg: Name, Sink, Epoch, Lease, and the settings for writing documents.
 //
 // Like the building of a generation, it yields to live traffic and respects Config.RebuildRate.
 //
@@ -53,10 +53,13 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 	if len(infos) > 0 {
 		return filled, Fatalf("choose another name", "the sink holds a view of this name")
 	}
+	if err := gs.fence(ctx); err != nil {
+		return filled, err
+	}
 	info := Info{Number: 1, Hash: def.hash, Definition: def.View.Stored(), Binding: def.binding, Epoch: gs.cfg.Epoch, Deployment: gs.deployment(), Created: time.Now().UTC()}
 	f := &follower{set: gs, def: def, info: info, letters: gs.letterbox(info.Number, false)}
 	err = gs.ask(ctx, "create generation", func() (err error) {
-		if err := replaced(gs.journal.Alone(ctx)); err != nil {
+		if err := gs.confirm(ctx); err != nil {
 			return err
 		}
 		f.generation, err = def.Store.Create(ctx, info)
@@ -81,7 +84,7 @@ func (gs *generationSet) fillOnce(ctx context.Context, def *definition, snapshot
 	}
 	faultpoint.Hit(gs.cfg.Name, "fill", "saved")
 	return filled, gs.ask(ctx, "promote", func() error {
-		if err := replaced(gs.journal.Alone(ctx)); err != nil {
+		if err := gs.confirm(ctx); err != nil {
 			return err
 		}
 		return def.Store.Promote(ctx, info.Number)
@@ -122,7 +125,8 @@ type Dropper interface {
 	Drop(ctx context.Context) error
 }
 
-// Erase removes a view from a store, and the letters of its projector. The projector must not run.
+// Erase removes a view from a store, and the letters of its projector. The projector must not run. In a cluster, the
+// caller first calls Fence.
 func Erase(ctx context.Context, projector string, store Store, letters *deadletter.Store) error {
 	d, ok := store.(Dropper)
 	if !ok {

@@ -114,7 +114,7 @@ func (f *follower) stop(ctx context.Context, save bool) {
 	} else if save {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), f.set.cfg.StopTimeout)
 		defer cancel()
-		if err := f.saver.last(ctx); err != nil {
+		if err := f.saver.last(ctx); err != nil && !f.set.isFenced(err) {
 			f.set.log.Warn("last checkpoint not saved; what came after it will be applied again", "generation", f.info.Number, "error", err)
 		}
 	}

@@ -10,6 +10,7 @@ type generationSet struct {
 	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
 	// running goroutine uses it.
 	unsettled switchRequest
+	fenced    atomic.Bool           // the sink was fenced since open began
 	requested atomic.Bool           // a Rebuild or Redefine is running
 	failure   atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
 
@@ -21,6 +22,7 @@ type generationSet struct {
 // newGenerationSet returns the set of a view whose sink was not asked yet.
 func newGenerationSet(p *projector, d Definition) *generationSet {
 	gs := &generationSet{definitions: definitions{projector: p}, leftovers: make(chan struct{}, 1)}
+	p.useTerm(d.Store)
 	def := define(d)
 	gs.wanted.Store(def)
 	gs.served.Store(def)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -22,7 +23,8 @@ func (e errRedefined) Unwrap() error { return e.errBuild }
 // open continues the live generation from its checkpoint. It returns an errBuild if a generation must be built instead.
 // Readers then still see the old one, if there is one, with the watermark that it had.
 func (gs *generationSet) open(ctx context.Context) (*follower, error) {
-	infos, err := gs.infos(ctx)
+	gs.fenced.Store(sabotage.Off(sabotage.FenceFirst))
+	infos, err := gs.fencedInfos(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -58,6 +60,10 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 		def = gs.wanted.Load() // its store opens every generation
 	}
 	generation, cp, err := gs.resume(ctx, def, live)
+	if sabotage.Off(sabotage.FenceFirst) {
+		gs.fenced.Store(false)
+		err = errors.Join(err, gs.fence(ctx))
+	}
 	gs.shown.Store(&generation)
 	gs.inventory.saved(live.Number, cp)
 	if cp.JournalID == gs.journalID && gs.sameHistory(live.Epoch) {
@@ -125,6 +131,8 @@ func (gs *generationSet) survey(ctx context.Context, infos []Info, live int) err
 			return context.Cause(ctx)
 		}
 		switch {
+		case gs.isFenced(err):
+			return err
 		case err != nil && !isMissing(err):
 			// An error of another generation does not delay the live one.
 			gs.log.Warn("generation cannot be looked at", "generation", info.Number, "error", err)
@@ -166,7 +174,7 @@ func (gs *generationSet) discardStrayLetters(ctx context.Context, infos []Info) 
 // client that blocks it, but returns ErrBlocked.
 func (gs *generationSet) retire(ctx context.Context, number int) error {
 	err := gs.askUnlessBlocked(ctx, fmt.Sprintf("retire generation %d", number), func() error {
-		if err := replaced(gs.journal.Alone(ctx)); err != nil { // the process that has replaced this one may be building it
+		if err := gs.confirm(ctx); err != nil { // the process that has replaced this one may be building it
 			return err
 		}
 		return gs.wanted.Load().Store.Retire(ctx, number)

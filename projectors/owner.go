@@ -97,7 +97,7 @@ func (gs *generationSet) reinstate(ctx context.Context, infos []Info) (Info, err
 	}
 	gs.log.Warn("no generation is live; the last one that was is promoted again", "generation", found.Number)
 	err := gs.ask(ctx, fmt.Sprintf("promote generation %d again", found.Number), func() error {
-		if err := replaced(gs.journal.Alone(ctx)); err != nil {
+		if err := gs.confirm(ctx); err != nil {
 			return err
 		}
 		return gs.wanted.Load().Store.Promote(ctx, found.Number)

@@ -81,6 +81,9 @@ func (v switchRequest) doing() string {
 
 // make builds or opens the requested generation and lets it catch up. Readers do not see it.
 func (v switchRequest) make(ctx context.Context, gs *generationSet) (*follower, error) {
+	if err := gs.fence(ctx); err != nil { // open leaves out a view that another deployment has
+		return nil, err
+	}
 	gs.status.change.begin(v.kind())
 	gs.refused.Store(nil)
 	var f *follower
@@ -179,7 +182,7 @@ func (r *Runner) change(ctx context.Context, request switchRequest) error {
 	gs.requested.Store(!request.back)
 	defer gs.requested.Store(false)
 	err := r.deliver(ctx, request)
-	if Class(err) == Fatal && !request.back && request.definition(gs).is(gs.wanted.Load()) {
+	if Class(err) == Fatal && !r.isFenced(err) && !request.back && request.definition(gs).is(gs.wanted.Load()) {
 		gs.failure.Store(&err)
 	}
 	return err

@@ -118,7 +118,7 @@ func (r *round) overwrite(ctx context.Context) error {
 
 // put writes documents to the sink. If the round requests that, they replace changes by others.
 func (w *worker) put(ctx context.Context, version event.Offset, documents []views.Document) ([]Failure, error) {
-	if err := w.projector.writerCheck.confirm(ctx, w.projector.journal, w.follower.def.Store); err != nil {
+	if err := w.projector.confirmWrite(ctx, w.follower.def.Store); err != nil {
 		return nil, err
 	}
 	if o, ok := w.follower.generation.(Overwriter); ok && w.follower.pool.last > version {

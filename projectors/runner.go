@@ -72,16 +72,23 @@ func (r *Runner) Wait(ctx context.Context, lsn pglogrepl.LSN) (mirror.Progress, 
 
 // Serve runs the runner until the context is done, and returns the context's cause. After a fatal error it waits for a
 // Rebuild, Redefine or Rollback, and then runs again. With Config.RetryFatal, it also runs again after a pause.
+//
+// If it finds that Config.Lease is lost, it returns an error that wraps journal.ErrFenced. It may be called again when
+// the lease has a newer term.
 func (r *Runner) Serve(ctx context.Context) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	watching.Go(func() { r.watchStalls(ctx) })
 	watching.Go(func() { r.maintain(ctx) })
 	var again switchRequest
 	pauses := backoff.New(r.cfg.Backoff)
 	for {
 		began := time.Now()
-		_ = r.start(ctx, again) // Status has the error, and it was logged
+		if err := r.start(ctx, again); r.isFenced(err) { // Status has any other error, and it was logged
+			return err
+		}
 		if time.Since(began) > servedWell {
 			pauses.Reset()
 		}
@@ -127,6 +134,11 @@ func (r *Runner) start(ctx context.Context, again switchRequest) error {
 		return context.Cause(ctx)
 	}
 	err = fmt.Errorf("projector %s: %w", r.cfg.Name, err)
+	if r.isFenced(err) {
+		r.status.stop(nil)
+		r.log.Info("projector replaced", "reason", err)
+		return err
+	}
 	r.status.stop(err)
 	r.log.Error("projector stopped", "error", err, "hint", Hint(err))
 	return err
@@ -172,7 +184,7 @@ func (r *Runner) run(ctx context.Context, again switchRequest) (err error) {
 			}
 		}
 		held = f == nil && (held && request.def == nil || errors.Is(err, errHeld) || isRefusal(err))
-		if held && err != nil && ctx.Err() == nil {
+		if held && err != nil && ctx.Err() == nil && !r.isFenced(err) {
 			again.answer(err)
 			if again, err = r.awaitRebuild(ctx); err != nil {
 				return err
@@ -183,6 +195,10 @@ func (r *Runner) run(ctx context.Context, again switchRequest) (err error) {
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
+		case errors.Is(err, errLeaseLost):
+			return err
+		case r.isFenced(err):
+			r.log.Info("term refused, checking the lease", "reason", err)
 		case errors.Is(err, ErrLost):
 			r.log.Error("sink lost documents, opening it again", "error", err)
 		case errors.Is(err, errPaused):
@@ -221,7 +237,7 @@ func (r *Runner) obtain(ctx context.Context, why string, request switchRequest) 
 		return nil, fmt.Errorf("%w: %w", errHeld, redefined)
 	} else if build, ok := errors.AsType[errBuild](err); ok {
 		why = cmp.Or(why, build.reason)
-	} else if why == "" || ctx.Err() != nil {
+	} else if why == "" || ctx.Err() != nil || r.isFenced(err) {
 		return nil, err
 	}
 	// A repair must not use a definition that no longer fits its tables. The pause may come after their load has begun.

@@ -67,8 +67,11 @@ func New(cfg Config, target Target) *Relay {
 	return r
 }
 
-// Configure sets what the relay needs of its projector, and takes the attempts and the backoff from it.
+// Configure sets what the relay needs of its projector, and takes the attempts, the backoff and Confirm from it.
 func (r *Relay) Configure(cfg *stream.Config) {
+	if cfg.Confirm != nil {
+		r.target = confirmedTarget{r.target, cfg.Confirm}
+	}
 	cfg.OnRefusal, cfg.Order, cfg.MaxAttempts = stream.Hold, r.order, cmp.Or(cfg.MaxAttempts, 3)
 	cfg.Select = func() func(*event.Event) bool { return r.cfg.Translator.Candidates(r.cfg.Consumer.Wants) }
 	cfg.BatchEvents = min(max(1000, 8*r.batch.limits.MaxMessages), 16_000) // several full rounds

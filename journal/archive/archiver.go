@@ -86,8 +86,8 @@ func NewArchiver(cfg Config, archive *Archive, j *journal.Journal, schemas journ
 	}
 }
 
-// Run writes files until ctx ends, whose cause it returns, or the journal is closed. After a failure it tries again:
-// the journal keeps what is not archived.
+// Run writes files until ctx ends, whose cause it returns, the journal is closed, or Config.Control returns
+// journal.ErrFenced. After a failure it tries again: the journal keeps what is not archived.
 func (r *Archiver) Run(ctx context.Context) error {
 	var next uint64 // sequence of the first batch that is not archived; 0 while that is not known
 	delay := backoff.New(r.cfg.Backoff)
@@ -96,7 +96,7 @@ func (r *Archiver) Run(ctx context.Context) error {
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case errors.Is(err, journal.ErrClosed):
+		case errors.Is(err, journal.ErrClosed), errors.Is(err, journal.ErrFenced):
 			return err
 		case err == nil:
 			continue
@@ -114,7 +114,7 @@ func (r *Archiver) step(ctx context.Context, next *uint64, delay *backoff.Backof
 		*next, err = r.begin(ctx)
 		return err
 	}
-	last, err := r.wait(ctx, *next)
+	last, err := r.chooseLast(ctx, *next)
 	if err != nil {
 		return err
 	}

@@ -52,6 +52,7 @@ func TestCluster(t *testing.T) {
 	if ids := idsOf(t, g); len(ids) != 2 {
 		t.Errorf("ids %q", ids)
 	}
+	fenced(t, other, 1)
 	for _, store := range []*Store{s, other} {
 		_, err := store.Create(t.Context(), projectors.Info{Number: 2})
 		must(t, err)
@@ -59,5 +60,6 @@ func TestCluster(t *testing.T) {
 		must(t, store.Retire(t.Context(), 1))
 		must(t, c.redis.Del(t.Context(), store.liveKey()).Err())
 		must(t, store.Retire(t.Context(), 2))
+		must(t, c.Drop(t.Context(), store.view))
 	}
 }

@@ -11,7 +11,7 @@ var _ projectors.Dropper = (*Store)(nil)
 // Drop implements projectors.Dropper. It deletes the pointer to the live generation first, which ends all reads of the
 // view.
 func (s *Store) Drop(ctx context.Context) error {
-	if err := s.client.redis.Del(ctx, s.liveKey()).Err(); err != nil {
+	if err := s.change(ctx, command{"del", s.liveKey()}); err != nil {
 		return s.classify("drop", err)
 	}
 	s.live.Store(nil)
@@ -24,5 +24,8 @@ func (s *Store) Drop(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.classify("drop", s.client.redis.Del(ctx, s.generationsKey()).Err())
+	if s.term.Load() == 0 {
+		return s.classify("drop", s.change(ctx, command{"del", s.generationsKey(), s.termKey()}))
+	}
+	return s.classify("drop", s.change(ctx, command{"del", s.generationsKey()}, command{"pexpire", s.termKey(), droppedTermTTL.Milliseconds()}))
 }

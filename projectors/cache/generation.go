@@ -18,6 +18,7 @@ type generation struct {
 	number int
 	record record
 	keys   keys
+	term   uint64 // of its writes; 0 without a cluster
 
 	// seen is the highest count of writes that Redis has returned. Redis applies commands in order and loses them from
 	// the end. So a lower count means that an acknowledged write was lost, and any other count that none was.
@@ -98,10 +99,10 @@ func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoin
 	if err != nil {
 		return g.store.classify("save checkpoint", err)
 	}
-	n, err := g.store.client.run(ctx, checkpointScript, []string{g.keys.identity, g.keys.writes, g.keys.checkpoint},
-		g.record.Identity, g.seen.Load(), text).Int64()
+	n, err := g.store.runUnder(ctx, g.term, checkpointScript, []string{g.keys.identity, g.keys.writes, g.keys.checkpoint},
+		g.record.Identity, g.seen.Load(), text)
 	if err != nil {
-		return g.store.classify("save checkpoint", err)
+		return g.store.classify("save checkpoint", g.refused(err))
 	}
 	if n == scriptLost {
 		return g.store.classify("save checkpoint", g.lose())

@@ -81,5 +81,9 @@ func (c *Client) DeleteGenerations(ctx context.Context, view string, numbers []i
 			return err
 		}
 	}
-	return nil
+	left, err := s.Generations(ctx)
+	if err != nil || len(left) > 0 {
+		return err
+	}
+	return s.classify("delete generations", c.redis.Del(ctx, s.termKey()).Err())
 }

@@ -11,6 +11,7 @@ import (
 //
 //	<prefix>{<view>}:live                     string "<number>:<identity>" of the generation that readers see
 //	<prefix>{<view>}:generations              hash  number → JSON record of each generation that has keys
+//	<prefix>{<view>}:term                     string: in a cluster, the term that may change the view (see fence.go)
 //	<prefix>{<view>}:g<n>:identity            string given to the generation when it was created
 //	<prefix>{<view>}:g<n>:writes              counter of calls of the write script
 //	<prefix>{<view>}:g<n>:checkpoint          JSON

@@ -10,6 +10,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/projectors"
 )
 
 // ErrUnavailable means that the view cannot be read from Redis now: no generation is live yet, or Redis has lost data.
@@ -276,7 +278,11 @@ func (r *pruning) run(ctx context.Context, s *Store, p *pointer, lookup, value s
 		return nil
 	}
 	keys := append([]string{p.keys.lookups + lookup + ":" + value}, r.keys...)
-	return s.client.run(ctx, pruneScript, keys, r.args...).Err()
+	_, err := s.runUnder(ctx, s.term.Load(), pruneScript, keys, r.args...)
+	if errors.Is(err, journal.ErrFenced) || errors.Is(err, projectors.ErrLost) {
+		return nil // the page is correct without it, and a reader with the stored term prunes the lookup
+	}
+	return err
 }
 
 // String names the state.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -32,11 +33,7 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 	}
 	k := generationKeys(s.key, number)
 	emptied := fmt.Sprintf(`{"format":%d}`, recordFormat)
-	_, err = s.client.redis.TxPipelined(ctx, func(p redis.Pipeliner) error {
-		p.HSet(ctx, s.generationsKey(), strconv.Itoa(number), emptied)
-		p.Del(ctx, k.identity, k.writes, k.checkpoint)
-		return nil
-	})
+	err = s.change(ctx, command{"hset", s.generationsKey(), number, emptied}, command{"del", k.identity, k.writes, k.checkpoint})
 	if err != nil {
 		return s.classify("retire generation", err)
 	}
@@ -45,14 +42,24 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 		return s.classify("retire generation", err)
 	}
 	faultpoint.Hit("cache", "retire", "emptied")
-	err = s.client.redis.HDel(ctx, s.generationsKey(), strconv.Itoa(number)).Err()
-	return s.classify("retire generation", err)
+	return s.classify("retire generation", s.change(ctx, command{"hdel", s.generationsKey(), number}))
 }
 
 // unlink removes all keys that begin with prefix, a page at a time.
 func (s *Store) unlink(ctx context.Context, prefix string) error {
 	return s.scan(ctx, prefix, func(node redis.Cmdable, keys []string) error {
-		return node.Unlink(ctx, keys...).Err()
+		if s.term.Load() == 0 {
+			return node.Unlink(ctx, keys...).Err()
+		}
+		var commands []command
+		for some := range slices.Chunk(keys, scanCount) { // Lua passes a limited number of arguments
+			unlink := command{"unlink"}
+			for _, key := range some {
+				unlink = append(unlink, key)
+			}
+			commands = append(commands, unlink)
+		}
+		return s.change(ctx, commands...)
 	})
 }
 

@@ -26,13 +26,31 @@ var checkpointSource string
 //go:embed scripts/prune.lua
 var pruneSource string
 
+//go:embed scripts/commands.lua
+var commandsSource string
+
+//go:embed scripts/fence.lua
+var fenceSource string
+
+//go:embed scripts/term.lua
+var termSource string
+
 var (
-	writeScript      = redis.NewScript(compared(writeSource))
+	writeScript      = newChangeScript(compared(writeSource))
 	lookupScript     = redis.NewScript(lookupSource)
-	promoteScript    = redis.NewScript(promoteSource)
-	checkpointScript = redis.NewScript(checkpointSource)
-	pruneScript      = redis.NewScript(pruneSource)
+	promoteScript    = newChangeScript(promoteSource)
+	checkpointScript = newChangeScript(checkpointSource)
+	pruneScript      = newChangeScript(pruneSource)
+	commandsScript   = newChangeScript(commandsSource)
+	fenceScript      = redis.NewScript(fenceSource)
 )
+
+// changeScript is a script that changes a view. Its fenced form first compares the view's term.
+type changeScript struct{ plain, fenced *redis.Script }
+
+func newChangeScript(source string) changeScript {
+	return changeScript{redis.NewScript(source), redis.NewScript(termSource + source)}
+}
 
 // compared returns the script that compares versions before it writes.
 func compared(source string) string {

@@ -158,12 +158,7 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 		return nil, s.classify("create generation", err)
 	}
 	k := generationKeys(s.key, info.Number)
-	_, err = s.client.redis.TxPipelined(ctx, func(p redis.Pipeliner) error {
-		p.HSet(ctx, s.generationsKey(), strconv.Itoa(info.Number), text)
-		p.Set(ctx, k.identity, r.Identity, 0)
-		p.Set(ctx, k.writes, 0, 0)
-		return nil
-	})
+	err = s.change(ctx, command{"hset", s.generationsKey(), info.Number, text}, command{"set", k.identity, r.Identity}, command{"set", k.writes, 0})
 	if err != nil {
 		return nil, s.classify("create generation", err)
 	}
@@ -202,7 +197,7 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 func (s *Store) remember(number int, r record, writes int64) *generation {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	g := &generation{store: s, number: number, record: r, keys: generationKeys(s.key, number), begun: writes}
+	g := &generation{store: s, number: number, record: r, keys: generationKeys(s.key, number), begun: writes, term: s.term.Load()}
 	g.seen.Store(writes)
 	if old := s.opened[number]; old != nil && old.record.Identity == r.Identity {
 		g.highest.Store(old.highest.Load())
@@ -253,7 +248,7 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 		seen = g.seen.Load()
 	}
 	k := generationKeys(s.key, number)
-	n, err := s.client.run(ctx, promoteScript, []string{s.liveKey(), k.identity, k.writes}, number, r.Identity, seen).Int64()
+	n, err := s.runUnder(ctx, s.term.Load(), promoteScript, []string{s.liveKey(), k.identity, k.writes}, number, r.Identity, seen)
 	if err != nil {
 		return s.classify("promote generation", err)
 	}

@@ -12,16 +12,24 @@ import (
 func runSuite(t *testing.T, connect func(t *testing.T) *Client) {
 	storetest.Run(t, func(t *testing.T, view *views.View) storetest.Sink {
 		t.Helper()
-		s := connect(t).Store(view)
-		return storetest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
-			t.Helper()
-			doc, state, err := s.Get(t.Context(), id)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return string(doc.Body), state == Found
-		}}
+		return sinkOf(connect(t).Store(view))
 	})
+	storetest.RunFences(t, func(t *testing.T, view *views.View) func() storetest.Sink {
+		t.Helper()
+		c := connect(t) // a client has no state of a view
+		return func() storetest.Sink { return sinkOf(c.Store(view)) }
+	})
+}
+
+func sinkOf(s *Store) storetest.Sink {
+	return storetest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
+		t.Helper()
+		doc, state, err := s.Get(t.Context(), id)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(doc.Body), state == Found
+	}}
 }
 
 func TestStoreSuite(t *testing.T) {

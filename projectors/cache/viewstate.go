@@ -10,6 +10,7 @@ type viewState struct {
 	live atomic.Pointer[pointer] // as last seen; every read checks it
 	// peeked is set if another process writes the view: see PeekCheckpoint.
 	peeked atomic.Bool
+	term   atomic.Uint64 // see UseTerm
 
 	mu      sync.Mutex
 	opened  map[int]*generation // the newest object of each generation that was opened or created

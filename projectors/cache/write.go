@@ -93,8 +93,9 @@ func batchLen(docs []views.Document, most, mostBytes int) int {
 
 // call is one call of the write script.
 type call struct {
-	keys []string
-	args []any
+	script *redis.Script
+	keys   []string
+	args   []any
 }
 
 // call lays out keys and values in one piece of memory.
@@ -112,7 +113,7 @@ func (g *generation) call(version event.Offset, seen int64, docs []views.Documen
 		ends = append(ends, len(buf))
 	}
 	text, from := unsafe.String(unsafe.SliceData(buf), len(buf)), 0 // buf is not written again
-	c := call{keys: make([]string, 2, 2+len(docs)), args: make([]any, 0, 8+len(g.record.Lookups)+len(docs))}
+	c := call{keys: make([]string, 2, 3+len(docs)), args: make([]any, 0, 9+len(g.record.Lookups)+len(docs))}
 	c.keys[0], c.keys[1] = g.keys.identity, g.keys.writes
 	c.args = append(c.args, g.record.Identity, seen, string(appendVersion(nil, version)),
 		g.store.ttl.Milliseconds(), g.store.client.cfg.TombstoneTTL.Milliseconds(),
@@ -126,6 +127,7 @@ func (g *generation) call(version event.Offset, seen int64, docs []views.Documen
 		c.args = append(c.args, text[key:value])
 		from = value
 	}
+	c.script, c.keys, c.args = g.store.withTerm(g.term, writeScript, c.keys, c.args)
 	return c
 }
 
@@ -134,13 +136,13 @@ func (g *generation) call(version event.Offset, seen int64, docs []views.Documen
 func (g *generation) send(ctx context.Context, seen int64, calls []call) error {
 	answers, err := g.pipeline(ctx, calls)
 	if isNoScript(err) {
-		if err := writeScript.Load(ctx, g.store.client.redis).Err(); err != nil {
+		if err := calls[0].script.Load(ctx, g.store.client.redis).Err(); err != nil {
 			return err
 		}
 		answers, err = g.pipeline(ctx, calls)
 	}
 	if err != nil {
-		return err
+		return g.refused(refusal(err, g.term))
 	}
 	for _, answer := range answers {
 		writes, err := answer.Int64()
@@ -164,7 +166,7 @@ func (g *generation) pipeline(ctx context.Context, calls []call) ([]*redis.Cmd, 
 	answers := make([]*redis.Cmd, len(calls))
 	p := g.store.client.redis.Pipeline()
 	for i, c := range calls {
-		answers[i] = p.EvalSha(ctx, writeScript.Hash(), c.keys, c.args...)
+		answers[i] = p.EvalSha(ctx, c.script.Hash(), c.keys, c.args...)
 	}
 	_, err := p.Exec(ctx)
 	return answers, err

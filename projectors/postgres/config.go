@@ -21,6 +21,8 @@ type Config struct {
 	Timeout time.Duration
 	// Tombstones is how long a deletion is remembered, so that an older write cannot undo it. Default 1h.
 	Tombstones time.Duration
+	// ApplicationName is the application_name of the sessions. Default "lanternist views".
+	ApplicationName string
 	// Circuit is shared with the projectors that write to this database. While it is open, reads are refused at once.
 	// Default: none.
 	Circuit *projectors.Circuit
@@ -32,6 +34,9 @@ const DefaultSchema = "lanternist_views"
 func (c Config) withDefaults() Config {
 	if c.Schema == "" {
 		c.Schema = DefaultSchema
+	}
+	if c.ApplicationName == "" {
+		c.ApplicationName = "lanternist views"
 	}
 	if c.Connections <= 0 {
 		c.Connections = 16

@@ -15,6 +15,7 @@ import (
 // SQLSTATE codes that decide what happens next.
 const (
 	codeUndefinedTable     = "42P01"
+	codeUndefinedColumn    = "42703"
 	codeUndefinedSchema    = "3F000"
 	codeDenied             = "42501"
 	codeUniqueViolation    = "23505"

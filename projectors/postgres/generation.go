@@ -23,6 +23,7 @@ type generation struct {
 	*record
 	number int
 	table  string // as SQL
+	term   uint64 // of its writes; 0 without a cluster
 
 	insert, upsert string // see writeStatements
 	encoders       sync.Pool
@@ -48,6 +49,7 @@ var (
 // opened returns the generation that this process writes from now on, instead of an earlier one with the same identity.
 func (c *Client) opened(s *Store, r *record) *generation {
 	g := &generation{store: s, record: r, number: r.Number, table: c.table(r.table), writes: make([]atomic.Int64, cap(c.writers))}
+	g.term = s.term.Load()
 	g.insert, g.upsert = g.writeStatements()
 	g.encoders.New = func() any { return newEncoder(r) }
 	c.mu.Lock()
@@ -85,8 +87,7 @@ func (g *generation) begin(ctx context.Context) error {
 	c := g.store.client
 	ctx, cancel := c.bounded(ctx)
 	defer cancel()
-	if _, err := c.pool.Exec(ctx, `INSERT INTO `+c.table(writersTable)+` (identity, slot) SELECT identity, n FROM `+c.table(generationsTable)+
-		`, generate_series(0, $2::int - 1) AS n WHERE identity = $1 ON CONFLICT DO NOTHING`, g.identity, cap(c.writers)); err != nil {
+	if err := g.addSlots(ctx); err != nil {
 		return err
 	}
 	stored, err := c.countWrites(ctx, c.pool, []string{g.identity})
@@ -97,6 +98,25 @@ func (g *generation) begin(ctx context.Context) error {
 		raise(&g.writes[slot], writes)
 	}
 	return nil
+}
+
+func (g *generation) addSlots(ctx context.Context) error {
+	c := g.store.client
+	insert := `INSERT INTO ` + c.table(writersTable) + ` (identity, slot) SELECT identity, n FROM ` + c.table(generationsTable) +
+		`, generate_series(0, $2::int - 1) AS n WHERE identity = $1 ON CONFLICT DO NOTHING`
+	if g.term == 0 {
+		_, err := c.pool.Exec(ctx, insert, g.identity, cap(c.writers))
+		return err
+	}
+	return c.pool.transact(ctx, func(tx *pgx.Conn) error {
+		if err := g.store.holdTerm(ctx, tx, g.term); err != nil {
+			return err
+		}
+		if _, err := tx.Exec(ctx, insert, g.identity, cap(c.writers)); err != nil {
+			return err
+		}
+		return g.store.stampWriters(ctx, tx, g.term)
+	})
 }
 
 // acknowledged returns the number of acknowledged writes by slot.
@@ -142,7 +162,7 @@ func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, 
 	err = g.store.client.pool.QueryRow(ctx, `SELECT checkpoint FROM `+g.store.client.table(generationsTable)+` WHERE identity = $1 AND view = $2
 		AND to_regclass($3) IS NOT NULL`, g.identity, g.store.view, g.table).Scan(&text)
 	if errors.Is(err, pgx.ErrNoRows) || isMissing(err) {
-		return cp, false, g.lose()
+		return cp, false, classify(g.refusal(ctx))
 	}
 	if err != nil {
 		return cp, false, fmt.Errorf("read checkpoint of %s: %w", g.store.view, classify(err))
@@ -173,10 +193,10 @@ func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoin
 	// server that has taken over.
 	c := g.store.client
 	done, err := c.pool.Exec(ctx, `UPDATE `+c.table(generationsTable)+` SET checkpoint = $1 WHERE identity = $2 AND view = $3
-		AND NOT EXISTS (SELECT FROM `+c.table(writersTable)+` AS w WHERE w.identity = $2 AND w.writes < ($4::bigint[])[w.slot + 1])`,
+		AND NOT EXISTS (SELECT FROM `+c.table(writersTable)+` AS w WHERE w.identity = $2 AND w.writes < ($4::bigint[])[w.slot + 1])`+g.whileTermHolds(),
 		string(text), g.identity, g.store.view, g.acknowledged())
 	if isMissing(err) || err == nil && done.RowsAffected() == 0 {
-		return g.lose()
+		return fmt.Errorf("save checkpoint of %s: %w", g.store.view, classify(g.refusal(ctx)))
 	}
 	if err != nil {
 		return fmt.Errorf("save checkpoint of %s: %w", g.store.view, classify(err))
@@ -199,7 +219,7 @@ func (g *generation) forget(ctx context.Context) error {
 		return nil
 	}
 	done, err := g.store.client.pool.Exec(ctx, `DELETE FROM `+g.table+` WHERE _id = ANY (ARRAY(SELECT _id FROM `+g.table+
-		` WHERE _deleted < $1 ORDER BY _deleted LIMIT $2 FOR UPDATE SKIP LOCKED))`, int64(g.tombstones.before), forgetMax)
+		` WHERE _deleted < $1 ORDER BY _deleted LIMIT $2 FOR UPDATE SKIP LOCKED))`+g.whileTermHolds(), int64(g.tombstones.before), forgetMax)
 	if err == nil && done.RowsAffected() < forgetMax {
 		g.tombstones.before = 0
 	}

@@ -54,7 +54,8 @@ func (c *Client) Holdings(ctx context.Context) (holdings []Holding, err error) {
 // DropSchema removes the schema after its last view was removed. It fails if the schema has other objects.
 func (c *Client) DropSchema(ctx context.Context) error {
 	err := c.pool.transact(ctx, func(tx *pgx.Conn) error {
-		_, err := tx.Exec(ctx, `DROP TABLE IF EXISTS `+c.table(generationsTable)+`, `+c.table(writersTable)+`; DROP SCHEMA IF EXISTS `+quote(c.cfg.Schema))
+		_, err := tx.Exec(ctx, `DROP TABLE IF EXISTS `+c.table(generationsTable)+`, `+c.table(writersTable)+`, `+c.table(termsTable)+
+			`; DROP SCHEMA IF EXISTS `+quote(c.cfg.Schema))
 		return err
 	})
 	if err != nil {

@@ -26,9 +26,19 @@ var (
 // lockPause is the pause between two attempts, in which the readers that have waited continue.
 const lockPause = 50 * time.Millisecond
 
-// exclusively runs a transaction that needs exclusive locks on relations of the schema. If it does not get them in
-// time, it returns projectors.ErrBlocked and names the processes that use the relations.
+// exclusively calls locking for a change of the view's generations. The change is refused if the view has another term.
 func (s *Store) exclusively(ctx context.Context, wait lockWait, relations []string, change func(tx *pgx.Conn) error) error {
+	return s.locking(ctx, wait, relations, func(tx *pgx.Conn) error {
+		if err := s.holdTerm(ctx, tx, s.term.Load()); err != nil {
+			return err
+		}
+		return change(tx)
+	})
+}
+
+// locking runs a transaction that needs exclusive locks on relations of the schema. If it does not get them in time, it
+// returns projectors.ErrBlocked and names the processes that use the relations.
+func (s *Store) locking(ctx context.Context, wait lockWait, relations []string, change func(tx *pgx.Conn) error) error {
 	pauses := backoff.New(backoff.Config{Min: lockPause, Max: lockPause})
 	for attempt := 1; ; attempt++ {
 		err := s.client.pool.transact(ctx, func(tx *pgx.Conn) error {

@@ -2,11 +2,13 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -40,7 +42,7 @@ func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) e
 	})
 	if err != nil {
 		err = fmt.Errorf("repair SQL view of %s: %w", s.view, err)
-		if projectors.Class(err) == projectors.Fatal {
+		if projectors.Class(err) == projectors.Fatal && !errors.Is(err, journal.ErrFenced) {
 			s.warn([]string{err.Error() + "; " + projectors.Hint(err)})
 		} else {
 			s.distrust()

@@ -16,6 +16,7 @@ const nameBytesMax = 63
 const (
 	generationsTable = "_generations"
 	writersTable     = "_writers"
+	termsTable       = "_terms" // only in a schema that a cluster has written
 )
 
 // fit returns a name of at most size bytes: the name itself, or its beginning and a hash of all of it.

@@ -22,6 +22,8 @@ type pool struct {
 	conns *pgxpool.Pool
 	// inspect is called before a session of the server is first used.
 	inspect func(context.Context, *pgx.Conn) error
+	// configureSession and beginPooled are the results of the functions with these names.
+	configureSession, beginPooled string
 
 	mu        sync.Mutex
 	inspected map[string]bool // sessions behind a pooler
@@ -42,7 +44,10 @@ func newPool(cfg Config, inspect func(context.Context, *pgx.Conn) error) (*pool,
 	if err != nil {
 		return nil, errors.New("postgres url: not a URL or connection string of Postgres") // pgx quotes parts of the password
 	}
-	p := &pool{inspect: inspect, inspected: map[string]bool{}}
+	p := &pool{
+		inspect: inspect, inspected: map[string]bool{},
+		configureSession: configureSession(cfg.ApplicationName), beginPooled: beginPooled(cfg.ApplicationName),
+	}
 	settings.MaxConns, settings.MinConns, settings.AfterConnect = int32(cfg.Connections), 0, p.connected
 	conn := settings.ConnConfig
 	delete(conn.RuntimeParams, "application_name")             // PgBouncer would leave it to clients that have none
@@ -69,7 +74,7 @@ func (p *pool) connected(ctx context.Context, conn *pgx.Conn) error {
 		return nil
 	}
 	conn.PgConn().CustomData()[directKey] = true
-	if _, err := conn.Exec(ctx, configureSession); err != nil {
+	if _, err := conn.Exec(ctx, p.configureSession); err != nil {
 		return fmt.Errorf("configure session: %w", err)
 	}
 	return p.inspect(ctx, conn)
@@ -143,7 +148,7 @@ var errStandby = errors.New("the pooler leads to a standby, which cannot be writ
 // begin begins a transaction behind a pooler. The pooler keeps the client's connection when another server takes over,
 // so each of its sessions is inspected.
 func (p *pool) begin(ctx context.Context, conn *pgx.Conn) error {
-	session, err := lastValue(ctx, conn, beginPooled)
+	session, err := lastValue(ctx, conn, p.beginPooled)
 	if err != nil {
 		return fmt.Errorf("begin transaction: %w", err)
 	}

@@ -10,7 +10,7 @@ import (
 var fixedSettings = []string{
 	// The client bounds its statements itself, and keeps a connection after an error.
 	"statement_timeout = 0", "lock_timeout = 0", "idle_in_transaction_session_timeout = 0", "exit_on_error = off",
-	"client_min_messages = warning", "synchronous_commit = on", "application_name = 'lanternist views'",
+	"client_min_messages = warning", "synchronous_commit = on",
 	// The meaning of statements.
 	"search_path = pg_catalog", "standard_conforming_strings = on", "array_nulls = on", "gin_fuzzy_search_limit = 0",
 	// The text of values and names.
@@ -21,23 +21,26 @@ var fixedSettings = []string{
 }
 
 // fixSettings returns the statements that apply the settings to the session, or with local to the transaction.
-func fixSettings(local bool) string {
+func fixSettings(local bool, application string) string {
 	set := "SET "
 	if local {
 		set = "SET LOCAL "
 	}
 	// Text is not converted; see encoding.go. Some versions of Postgres lack the two timeouts.
-	return set + strings.Join(fixedSettings, "; "+set) + fmt.Sprintf(`;
+	return set + strings.Join(fixedSettings, "; "+set) + "; " + set + "application_name = " + literal(application) + fmt.Sprintf(`;
 SELECT set_config('client_encoding', current_setting('server_encoding'), %[1]t);
 SELECT set_config(name, '0', %[1]t) FROM unnest(ARRAY['transaction_timeout', 'idle_session_timeout']) AS name
   WHERE current_setting(name, true) <> '0'`, local)
 }
 
-var (
-	// configureSession is sent once on a direct connection.
-	configureSession = fixSettings(false) + `; SET default_transaction_isolation = 'read committed'`
-	// beginPooled begins each transaction behind a pooler. Its last result identifies the server's session, and is
-	// empty on a standby.
-	beginPooled = `BEGIN ISOLATION LEVEL READ COMMITTED; ` + fixSettings(true) +
+// configureSession returns the statements that are sent once on a direct connection.
+func configureSession(application string) string {
+	return fixSettings(false, application) + `; SET default_transaction_isolation = 'read committed'`
+}
+
+// beginPooled returns the statements that begin each transaction behind a pooler. Their last result identifies the
+// server's session, and is empty on a standby.
+func beginPooled(application string) string {
+	return `BEGIN ISOLATION LEVEL READ COMMITTED; ` + fixSettings(true, application) +
 		`; SELECT CASE WHEN pg_is_in_recovery() THEN '' ELSE pg_backend_pid() || ' ' || pg_postmaster_start_time() END`
-)
+}

@@ -36,6 +36,7 @@ type shared struct {
 	admit atomic.Pointer[func(projectors.Info) error]
 	// warnings are about the SQL view; nil until it was examined.
 	warnings atomic.Pointer[[]string]
+	term     atomic.Uint64 // see UseTerm
 }
 
 var (
@@ -156,7 +157,10 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 		if _, err := tx.Exec(ctx, s.client.createTable(r)); err != nil {
 			return err
 		}
-		return s.client.insertRecord(ctx, tx, s.view, r)
+		if err := s.client.insertRecord(ctx, tx, s.view, r); err != nil {
+			return err
+		}
+		return s.stampWriters(ctx, tx, s.term.Load())
 	})
 	if err != nil {
 		return nil, fmt.Errorf("create generation %d of %s: %w", info.Number, s.view, err)

@@ -21,7 +21,8 @@ import (
 // generation's identity, the slot of _writers, the number of writes that the slot must have at least, the version, and
 // an array for each column.
 //
-// If the server has fewer writes than that, the statements insert nothing and return no row.
+// If the server has fewer writes than that, or the slot has another term, the statements insert nothing and return
+// no row.
 func (g *generation) writeStatements() (insert, upsert string) {
 	names, types := g.writtenColumns()
 	var values, arrays, updates []string
@@ -37,9 +38,9 @@ func (g *generation) writeStatements() (insert, upsert string) {
 		}
 	}
 	// In FROM, unnest would copy each array into a temporary store first.
-	begin := fmt.Sprintf(`WITH counted AS (UPDATE %s SET writes = writes + 1 WHERE identity = $1 AND slot = $2 AND writes >= $3 RETURNING writes),
+	begin := fmt.Sprintf(`WITH counted AS (UPDATE %s SET writes = writes + 1 WHERE identity = $1 AND slot = $2 AND writes >= $3%s RETURNING writes),
 written AS (INSERT INTO %s AS t (_version, _deleted, %s) SELECT $4::bigint, CASE WHEN d.v1 IS NULL THEN $4::bigint END, %s FROM (SELECT %s) AS d WHERE EXISTS (SELECT FROM counted)`,
-		g.store.client.table(writersTable), g.table, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(arrays, ", "))
+		g.store.client.table(writersTable), g.slotHasTerm(), g.table, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(arrays, ", "))
 	const end = `) SELECT writes FROM counted`
 	return begin + end, begin + `
 ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = excluded._deleted, ` + strings.Join(updates, ", ") + ` WHERE t._version <= excluded._version` + end
@@ -146,8 +147,8 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 	arguments := append([]any{g.identity, b.slot, g.writes[b.slot].Load(), int64(b.version)}, arrays...)
 	writes, err := g.execute(ctx, arguments)
 	switch {
-	case errors.Is(err, pgx.ErrNoRows), isMissing(err):
-		return g.lose()
+	case errors.Is(err, pgx.ErrNoRows), isMissing(err), g.term != 0 && code(err) == codeUndefinedColumn && g.lacksTerms(ctx):
+		return g.refusal(ctx)
 	case err != nil:
 		if !refusesData(err) {
 			g.store.client.pushbacks.Add(1)

@@ -29,6 +29,11 @@ func addAlias(index, alias string, hidden bool) aliasAction {
 	return aliasAction{"add": {"index": index, "alias": alias, "filter": hideCheckpoint(), "is_hidden": hidden}}
 }
 
+// removeAlias returns the action that removes an alias. With mustExist, the whole request fails if the alias is missing.
+func removeAlias(index, alias string, mustExist bool) aliasAction {
+	return aliasAction{"remove": {"index": index, "alias": alias, "must_exist": mustExist}}
+}
+
 // updateAliases applies all actions in one change of the cluster state, so no reader sees only some of them. Actions of
 // other views may be applied with them.
 func (c *Client) updateAliases(ctx context.Context, actions ...aliasAction) error {

@@ -33,7 +33,8 @@ func allTaken(reply []byte) bool {
 }
 
 // readReply sorts the items of an answer. An error concerns the whole request.
-func readReply(reply []byte, index []int) (outcome, error) {
+// guarded means that the request ends with guardAction.
+func readReply(reply []byte, index []int, guarded bool) (outcome, error) {
 	var out outcome
 	if allTaken(reply) {
 		return out, nil
@@ -43,6 +44,12 @@ func readReply(reply []byte, index []int) (outcome, error) {
 	}
 	if err := json.Unmarshal(reply, &answer); err != nil {
 		return out, fmt.Errorf("decode bulk answer: %w", err)
+	}
+	if last := len(answer.Items) - 1; guarded && last >= 0 {
+		if item := answer.Items[last]["index"]; item.Status == http.StatusNotFound && item.Error != nil {
+			return out, classify(&statusError{status: item.Status, kind: item.Error.Type, reason: item.Error.text()})
+		}
+		answer.Items = answer.Items[:last]
 	}
 	if len(answer.Items) != len(index) {
 		return out, fmt.Errorf("bulk answer has %d items, want %d", len(answer.Items), len(index))

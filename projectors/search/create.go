@@ -21,6 +21,9 @@ var errNotAcknowledged = errors.New("the cluster did not acknowledge the index i
 
 // Create implements projectors.Store. It creates index, mapping, identity and writers' alias in one step. If an earlier
 // call timed out and Elasticsearch created the index later, a repeated call takes over that index.
+//
+// The creation of an index takes no condition. So a store with a term adds the alias in a second step, which does. A
+// process that is replaced between the two leaves an empty index, which its successor removes as half built.
 func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Generation, error) {
 	if s.nameFail != nil {
 		return nil, s.nameFail
@@ -37,7 +40,14 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if err := s.create(ctx, g, info); err != nil {
+	err := s.checkTerm(ctx, g.term)
+	if err == nil {
+		err = s.create(ctx, g, info)
+	}
+	if err == nil && g.term != 0 {
+		err = s.change(ctx, addAlias(g.names.index, g.names.writer, true))
+	}
+	if err != nil {
 		return nil, fmt.Errorf("create %s: %w", g.names.index, classify(err))
 	}
 	return g, nil
@@ -45,6 +55,9 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 
 func (s *Store) create(ctx context.Context, g *Generation, info projectors.Info) error {
 	body := s.index.filling(g.names.writer, meta{Format: metaFormat, View: s.view, Info: info})
+	if g.term != 0 {
+		delete(body, "aliases")
+	}
 	send := func(index object) error { return s.client.createIndex(ctx, g.names.index, index) }
 	err := negotiate(body, s.index.own, send)
 	if !isKind(err, "resource_already_exists_exception") {

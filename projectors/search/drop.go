@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/elastic/go-elasticsearch/v8/esapi"
-
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -16,14 +14,13 @@ func (s *Store) Drop(ctx context.Context) error {
 	if s.nameFail != nil {
 		return s.nameFail
 	}
-	states, err := s.states(ctx)
+	states, err := s.heldStates(ctx)
 	if err != nil {
 		return err
 	}
 	for index := range states {
-		err := s.client.do(ctx, esapi.IndicesDeleteRequest{Index: []string{index}}, nil)
-		if err != nil && !isKind(err, "index_not_found_exception") {
-			return fmt.Errorf("drop %s: %w", index, classify(err))
+		if err := s.deleteIndex(ctx, index); err != nil {
+			return fmt.Errorf("drop %s: %w", index, err)
 		}
 	}
 	return nil

@@ -22,7 +22,7 @@ func (g *Generation) Overwrite(ctx context.Context, version, last event.Offset, 
 	}
 	left := docs
 	for step := event.Offset(1); ; step *= 2 {
-		w := &write{client: g.store.client, path: "/" + g.names.writer + "/_bulk", docs: left, tail: appendTail(nil, version)}
+		w := g.newWrite(version, left)
 		if err := w.run(ctx); err != nil {
 			return nil, fmt.Errorf("write %d documents to %s: %w", len(left), g.names.index, err)
 		}

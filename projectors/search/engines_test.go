@@ -54,6 +54,8 @@ func TestEngines(t *testing.T) {
 func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.View) *search.Store) {
 	t.Helper()
 	t.Run("store", func(t *testing.T) { storetest.Run(t, sinkOf(open)) })
+	t.Run("fences", func(t *testing.T) { storetest.RunFences(t, processesOf(open)) })
+	t.Run("fenced requests", func(t *testing.T) { search.CheckFencedRequests(t, open(t, storetest.View(t))) })
 	t.Run("search", func(t *testing.T) { storetest.RunSearch(t, engineOf(open)) })
 	t.Run("differences", func(t *testing.T) { storetest.RunDifferences(t, engine, engineOf(open)) })
 }

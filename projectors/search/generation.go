@@ -15,6 +15,16 @@ import (
 type Generation struct {
 	store *Store
 	names generationNames
+	term  uint64 // of its writes; 0 without a cluster
+}
+
+// newWrite returns a write of documents to the generation.
+func (g *Generation) newWrite(version event.Offset, docs []views.Document) *write {
+	w := &write{client: g.store.client, path: "/" + g.names.writer + "/_bulk", docs: docs, tail: appendTail(nil, version)}
+	if g.term != 0 {
+		w.fenced = g
+	}
+	return w
 }
 
 // checkpointID is the id of the checkpoint document. No document of a view has it: Postgres text has no zero byte.
@@ -37,7 +47,7 @@ type storedCheckpoint struct {
 func (g *Generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, bool, error) {
 	doc, err := g.store.client.get(ctx, g.names.writer, checkpointID)
 	if err != nil {
-		return projectors.Checkpoint{}, false, fmt.Errorf("read checkpoint of %s: %w", g.names.index, classify(err))
+		return projectors.Checkpoint{}, false, fmt.Errorf("read checkpoint of %s: %w", g.names.index, g.explain(ctx, classify(err)))
 	}
 	if !doc.Found {
 		return projectors.Checkpoint{}, false, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/lanternist/lanternist/views"
 )
@@ -16,6 +17,8 @@ import (
 type sharedState struct {
 	visible   *visibility
 	promoting sync.Mutex
+	term      atomic.Uint64 // see UseTerm
+	repeats   repeats
 
 	mu      sync.Mutex
 	stores  map[string]*Store // by the hash of their definition

@@ -21,7 +21,7 @@ func (g *Generation) IDs(ctx context.Context, visit func(id string) error) error
 	}
 	pit, err := c.openPointInTime(ctx, g.names.writer, idsKeepAlive)
 	if err != nil {
-		return fmt.Errorf("list ids of %s: %w", g.names.index, classify(err))
+		return fmt.Errorf("list ids of %s: %w", g.names.index, g.explain(ctx, classify(err)))
 	}
 	defer func() { c.release(ctx, pit) }()
 	return g.visitIDs(ctx, &pit, visit)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"slices"
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
@@ -40,9 +41,26 @@ func (s *Store) states(ctx context.Context) (map[string]indexState, error) {
 	return s.own(listed)
 }
 
-// list reads the view's indices, and those behind its alias. There may be indices of other views among them.
+// heldStates is states before a change. It fails unless the view has the store's term.
+func (s *Store) heldStates(ctx context.Context) (map[string]indexState, error) {
+	listed, err := s.list(ctx)
+	if err == nil {
+		err = s.holds(listed, s.term.Load())
+	}
+	if err != nil {
+		return nil, err
+	}
+	return s.own(listed)
+}
+
+// list reads the view's indices, and those behind its alias. There may be indices of other views among them. If
+// the store has a term, it also reads the index of terms.
 func (s *Store) list(ctx context.Context) (map[string]indexState, error) {
-	listed, err := s.client.listings.do(ctx, s.names)
+	names := s.names
+	if s.term.Load() == 0 {
+		names.terms = ""
+	}
+	listed, err := s.client.listings.do(ctx, names)
 	if err != nil {
 		return nil, fmt.Errorf("list generations of %s: %w", s.view, classify(err))
 	}
@@ -54,6 +72,10 @@ func (c *Client) listIndices(ctx context.Context, views []viewNames) ([]map[stri
 	names := make([]string, 0, 2*len(views))
 	for _, v := range views {
 		names = append(names, v.pattern, v.alias)
+	}
+	// The terms are read last. So a store that finds its own term has not seen changes of a higher one.
+	if i := slices.IndexFunc(views, func(v viewNames) bool { return v.terms != "" }); i >= 0 {
+		names = append(names, views[i].terms)
 	}
 	all := map[string]indexState{}
 	for _, path := range paths(names) {

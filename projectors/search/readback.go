@@ -29,13 +29,16 @@ func (g *Generation) Documents(ctx context.Context, ids []string) ([]projectors.
 	body := map[string]any{"ids": asked}
 	err := g.store.client.do(ctx, call{method: http.MethodPost, path: "/" + g.names.writer + "/_mget", body: body}, &answer)
 	if err != nil {
-		return nil, fmt.Errorf("read %d documents of %s: %w", len(ids), g.names.index, classify(err))
+		return nil, fmt.Errorf("read %d documents of %s: %w", len(ids), g.names.index, g.explain(ctx, classify(err)))
 	}
 	if len(answer.Docs) != len(asked) {
 		return nil, fmt.Errorf("read %d documents of %s: the answer has %d", len(asked), g.names.index, len(answer.Docs))
 	}
 	for i, d := range answer.Docs {
 		if d.Error != nil {
+			if refusal := g.store.checkTerm(ctx, g.term); refusal != nil {
+				return nil, fmt.Errorf("read document %s of %s: %w", d.ID, g.names.index, refusal)
+			}
 			return nil, fmt.Errorf("read document %s of %s: %s", d.ID, g.names.index, d.Error.text())
 		}
 		if d.Found {
@@ -59,7 +62,7 @@ func (g *Generation) Count(ctx context.Context) (int64, bool, error) {
 		err = answer.Shards.complete(false)
 	}
 	if err != nil {
-		return 0, false, fmt.Errorf("count documents of %s: %w", g.names.index, classify(err))
+		return 0, false, fmt.Errorf("count documents of %s: %w", g.names.index, g.explain(ctx, classify(err)))
 	}
 	return answer.Count, true, nil
 }

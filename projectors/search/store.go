@@ -121,8 +121,8 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 		return nil, err
 	}
 	g := s.generation(number)
-	if _, ok := state.Aliases[g.names.writer]; !ok { // an index restored from a snapshot may come without
-		if err := s.client.updateAliases(ctx, addAlias(g.names.index, g.names.writer, true)); err != nil {
+	if _, ok := state.Aliases[g.names.writer]; !ok { // a cluster has replaced it, or a snapshot came without
+		if err := s.change(ctx, addAlias(g.names.index, g.names.writer, true)); err != nil {
 			return nil, fmt.Errorf("open %s: %w", g.names.index, classify(err))
 		}
 	}
@@ -134,7 +134,7 @@ func (s *Store) state(ctx context.Context, number int) (indexState, error) {
 	if s.nameFail != nil {
 		return indexState{}, s.nameFail
 	}
-	states, err := s.states(ctx)
+	states, err := s.heldStates(ctx)
 	if err != nil {
 		return indexState{}, err
 	}
@@ -146,13 +146,18 @@ func (s *Store) state(ctx context.Context, number int) (indexState, error) {
 }
 
 func (s *Store) generation(number int) *Generation {
-	return &Generation{store: s, names: s.names.generation(number)}
+	g := &Generation{store: s, names: s.names.generation(number), term: s.term.Load()}
+	g.names.writer = writerAlias(g.names.index, g.term)
+	return g
 }
 
 // Prepare implements projectors.Preparer. A promotion then only has to refresh what was written since, and the index
 // has its replicas, as far as the cluster has nodes for them.
 func (s *Store) Prepare(ctx context.Context, number int) error {
 	g := s.generation(number)
+	if err := s.checkTerm(ctx, g.term); err != nil {
+		return fmt.Errorf("prepare promotion of %s: %w", g.names.index, err)
+	}
 	if err := s.goLive(ctx, g); err != nil {
 		return fmt.Errorf("prepare promotion of %s: %w", g.names.index, err)
 	}
@@ -200,8 +205,7 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 	s.promoting.Lock()
 	defer s.promoting.Unlock()
 	s.begin(s, g.names.index)
-	remove := aliasAction{"remove": {"index": s.names.pattern, "alias": s.names.alias, "must_exist": false}}
-	err := s.client.updateAliases(ctx, remove, addAlias(g.names.index, s.names.alias, false))
+	err := s.change(ctx, removeAlias(s.names.pattern, s.names.alias, false), addAlias(g.names.index, s.names.alias, false))
 	s.end(s, err)
 	if isKind(err, "invalid_alias_name_exception") { // an index of that name was created after the view's indices were listed
 		if listed, listErr := s.list(ctx); listErr == nil {
@@ -227,11 +231,23 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 	if _, live := state.Aliases[s.names.alias]; live {
 		return projectors.Fatalf("promote another generation first", "retire %s: the generation is live", index)
 	}
-	err = s.client.do(ctx, esapi.IndicesDeleteRequest{Index: []string{index}}, nil)
-	if err != nil && !isKind(err, "index_not_found_exception") {
-		return fmt.Errorf("retire %s: %w", index, classify(err))
+	if err := s.deleteIndex(ctx, index); err != nil {
+		return fmt.Errorf("retire %s: %w", index, err)
 	}
 	return nil
+}
+
+// deleteIndex deletes an index of the view, if the view has the store's term. A missing index is no error.
+func (s *Store) deleteIndex(ctx context.Context, index string) (err error) {
+	if s.term.Load() == 0 {
+		err = s.client.do(ctx, esapi.IndicesDeleteRequest{Index: []string{index}}, nil)
+	} else {
+		err = s.change(ctx, aliasAction{"remove_index": {"index": index}})
+	}
+	if isKind(err, "index_not_found_exception") {
+		return nil
+	}
+	return classify(err)
 }
 
 // params returns URL parameters from names and values in turn.

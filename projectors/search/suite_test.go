@@ -44,6 +44,18 @@ func sinkOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *
 
 func TestStoreSuite(t *testing.T) { storetest.Run(t, sinkOf(open)) }
 
+// processesOf opens stores for the suite of fences.
+func processesOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) func() storetest.Sink {
+	return func(t *testing.T, view *views.View) func() storetest.Sink {
+		t.Helper()
+		first := open(t, view)
+		another := sinkOf(func(*testing.T, *views.View) *search.Store { return search.AnotherStore(first, view) })
+		return func() storetest.Sink { return another(t, view) }
+	}
+}
+
+func TestFences(t *testing.T) { storetest.RunFences(t, processesOf(open)) }
+
 func TestSearchSuite(t *testing.T) { storetest.RunSearch(t, engineOf(open)) }
 
 func engineOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) storetest.Engine {

@@ -32,8 +32,9 @@ const (
 // write is one Write under way: its documents are cut into chunks, which a few workers send.
 type write struct {
 	client   *Client
-	path     string // of the bulk request
-	creates  bool   // whether the request may create the index
+	path     string      // of the bulk request
+	creates  bool        // whether the request may create the index
+	fenced   *Generation // nil unless it is written under a term
 	docs     []views.Document
 	tail     []byte
 	mu       sync.Mutex
@@ -46,7 +47,10 @@ type write struct {
 
 // Write implements projectors.Generation.
 func (g *Generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
-	w := &write{client: g.store.client, path: "/" + g.names.writer + "/_bulk", docs: docs, tail: appendTail(nil, version)}
+	if g.term != 0 {
+		g.store.repeats.record(time.Now(), g, version, docs)
+	}
+	w := g.newWrite(version, docs)
 	if err := w.run(ctx); err != nil {
 		return nil, fmt.Errorf("write %d documents to %s: %w", len(docs), g.names.index, err)
 	}
@@ -181,6 +185,8 @@ func (w *write) finish(ctx context.Context, c *chunk) error {
 			return w.split(ctx, c, err)
 		case status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable:
 			out.again, out.refused = append(out.again[:0], c.index...), err
+		case err != nil && w.fenced != nil:
+			return w.fenced.explain(ctx, err)
 		case err != nil:
 			return err
 		}
@@ -259,6 +265,10 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 	for _, i := range c.index {
 		c.body = appendDocument(c.body, &w.docs[i], w.tail)
 	}
+	guarded := w.needsGuard(c)
+	if guarded {
+		c.body = append(c.body, guardAction...)
+	}
 	ctx, cancel := context.WithTimeout(ctx, w.client.cfg.BulkTimeout)
 	defer cancel()
 	body := newBulkBody(c.body, nil)
@@ -287,7 +297,7 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 		return reusable, out, classify(err)
 	}
 	w.client.size.Accepted(len(c.body), time.Since(began))
-	out, err = readReply(c.reply.Bytes(), c.index)
+	out, err = readReply(c.reply.Bytes(), c.index, guarded)
 	w.outdated(out.newer)
 	return reusable, out, err
 }

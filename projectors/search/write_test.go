@@ -366,17 +366,17 @@ func TestReadReply(t *testing.T) {
 		`{"items":[{"index":{"status":200}},{"delete":{"status":404}}]}`,
 		`{"errors":true,"items":[{"index":{"status":409,"error":{"type":"version_conflict_engine_exception","reason":"r"}}},{"index":{"status":200}}]}`,
 	} {
-		out, err := readReply([]byte(reply), index)
+		out, err := readReply([]byte(reply), index, false)
 		if err != nil || len(out.failures)+len(out.again) > 0 {
 			t.Errorf("%s: %+v, %v", reply, out, err)
 		}
 	}
-	out, err := readReply([]byte(`{"errors":true,"items":[{"index":{"status":429,"error":{"type":"x","reason":"y"}}},{"index":{"status":400,"error":{"type":"z","reason":"outer","caused_by":{"type":"w","reason":"inner"}}}}]}`), index)
+	out, err := readReply([]byte(`{"errors":true,"items":[{"index":{"status":429,"error":{"type":"x","reason":"y"}}},{"index":{"status":400,"error":{"type":"z","reason":"outer","caused_by":{"type":"w","reason":"inner"}}}}]}`), index, false)
 	if err != nil || fmt.Sprint(out.again) != "[4]" || len(out.failures) != 1 || out.failures[0].Index != 5 || !strings.Contains(out.failures[0].Err.Error(), "inner") {
 		t.Errorf("%+v, %v", out, err)
 	}
 	for _, reply := range []string{``, `{`, `{"errors":true,"items":[]}`, `{"errors":true,"items":[{"index":{"status":200}}]}`} {
-		if _, err := readReply([]byte(reply), index); err == nil {
+		if _, err := readReply([]byte(reply), index, false); err == nil {
 			t.Errorf("%q was taken for an answer", reply)
 		}
 	}

@@ -171,6 +171,11 @@ func (p *Projector) handle(ctx context.Context, events []event.Event) error {
 		return context.Cause(ctx)
 	}
 	defer func() { <-p.handling }()
+	if p.cfg.Confirm != nil {
+		if err := p.cfg.Confirm(ctx); err != nil {
+			return err
+		}
+	}
 	return p.handler.Handle(ctx, events)
 }
 

@@ -117,6 +117,11 @@ func (p *Projector) Run(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	err = fmt.Errorf("projector %s: %w", p.cfg.Name, err)
+	if errors.Is(err, journal.ErrFenced) {
+		p.enter(projectors.StateStopped, nil)
+		p.log.Info("projector replaced", "reason", err)
+		return err
+	}
 	p.enter(projectors.StateStopped, err)
 	p.log.Error("projector stopped", "error", err, "hint", projectors.Hint(err))
 	return err
@@ -266,7 +271,7 @@ func (p *Projector) bounds() Bounds {
 func (p *Projector) saveLast(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.cfg.StopTimeout)
 	defer cancel()
-	if err := p.save(ctx); err != nil {
+	if err := p.save(ctx); err != nil && !errors.Is(err, journal.ErrFenced) {
 		p.log.Warn("last checkpoint not saved; what came after it will be handed on again", "error", err)
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -31,9 +32,13 @@ func openPostgresSink(c *config.Config, circuit *projectors.Circuit, log *slog.L
 
 // PostgresClient returns the client of the schema with the views. circuit may be nil.
 func PostgresClient(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (*postgres.Client, error) {
-	return postgres.NewClient(postgres.Config{
+	cfg := postgres.Config{
 		URL: c.Postgres.URL.Reveal(), Schema: c.Postgres.Schema, Connections: c.Postgres.Connections, Timeout: c.Postgres.Timeout.D(), Circuit: circuit,
-	}, log)
+	}
+	if c.Cluster != nil {
+		cfg.ApplicationName = cluster.ApplicationName(c.Source.Slot, c.Cluster.Node) + " views"
+	}
+	return postgres.NewClient(cfg, log)
 }
 
 func (s *postgresSink) Store(v *views.View) projectors.Store { return s.client.Store(v) }

@@ -1,0 +1,79 @@
+package cache
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
+)
+
+func fenced(t *testing.T, s *Store, term uint64) *Store {
+	t.Helper()
+	s.UseTerm(term)
+	must(t, s.Fence(t.Context()))
+	return s
+}
+
+func reopened(t *testing.T, s *Store) *generation {
+	t.Helper()
+	g, err := s.Open(t.Context(), 1)
+	must(t, err)
+	return g.(*generation)
+}
+
+func TestReplacedReaderWritesNothing(t *testing.T) {
+	c := testClient(t, nil)
+	old, _ := liveStore(t, c, orders)
+	g := reopened(t, fenced(t, old, 1))
+	mustWrite(t, g, 1, order("1", "7", "", `"cached"`), order("2", "7", "", `"cached"`))
+	expire(t, g, "1")
+	expire(t, g, "2")
+	fenced(t, c.Store(orders), 2)
+	before := dump(t, c)
+	src := &source{offset: 5, documents: map[string]views.Document{"1": order("1", "7", "", `"composed"`)}}
+	page, err := NewReader(old, src.compose).Lookup(t.Context(), byCustomer, "7", "", 10)
+	if err != nil || len(page.Documents) != 1 {
+		t.Errorf("page %+v, %v", page, err)
+	}
+	for key, value := range dump(t, c) {
+		if before[key] != value {
+			t.Errorf("key %s has changed", key)
+		}
+	}
+}
+
+func TestFenceAfterLostData(t *testing.T) {
+	c, ctx := testClient(t, nil), t.Context()
+	old, _ := liveStore(t, c, orders)
+	stale := reopened(t, fenced(t, old, 1))
+	backup := dump(t, c)
+	now := fenced(t, c.Store(orders), 2)
+	g := reopened(t, now)
+
+	restore(t, c, backup)
+	if _, err := g.Write(ctx, 1, []views.Document{gone("1")}); !errors.Is(err, projectors.ErrLost) {
+		t.Errorf("write after the term went back: %v", err)
+	}
+	mustWrite(t, reopened(t, fenced(t, now, 2)), 1, gone("1"))
+	if _, err := stale.Write(ctx, 2, []views.Document{gone("2")}); !errors.Is(err, journal.ErrFenced) {
+		t.Errorf("write of the older term: %v", err)
+	}
+
+	restore(t, c, nil)
+	for _, s := range []*Store{old, now} {
+		if _, err := s.Create(ctx, projectors.Info{Number: 1}); !errors.Is(err, projectors.ErrLost) {
+			t.Errorf("create in an empty Redis, before a fence: %v", err)
+		}
+	}
+	must(t, c.redis.Set(ctx, now.termKey(), "2:1", 0).Err())
+	if err := now.Fence(ctx); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), "reads format 1") {
+		t.Errorf("newer format: %v", err)
+	}
+	must(t, c.DeleteGenerations(ctx, now.view, nil))
+	if keys := allKeys(t, c); len(keys) > 0 {
+		t.Errorf("keys are left: %q", keys)
+	}
+}
