@@ -35,6 +35,7 @@ type commands struct {
 	Source       sourceCmd       `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), and accept gaps."`
 	Apply        applyCmd        `cmd:"" help:"Apply a changed configuration (tables, views, consumers and processes) to the running daemon."`
 	Status       statusCmd       `cmd:"" help:"Show state, position and lag of each projector."`
+	StepDown     stepDownCmd     `cmd:"" help:"Make another node of the cluster the leader, and wait until it answers."`
 	Rebuild      rebuildCmd      `cmd:"" help:"Build the documents of a view again, and switch readers to them when they are complete."`
 	Replay       replayCmd       `cmd:"" help:"Process stored events again with one projector."`
 	Verify       verifyCmd       `cmd:"" help:"Compare a view's documents with the correct ones. With --repair, correct them."`

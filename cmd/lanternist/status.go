@@ -72,7 +72,7 @@ func (c *statusCmd) whyNot(a *app) error {
 // lanternist status.
 func notReady(s *httpapi.Status) error {
 	reasons := s.NotReady
-	if s.Starting != "" {
+	if s.Starting != "" && s.Cluster == nil {
 		reasons = []string{"the daemon is starting: " + s.Starting}
 	}
 	if len(reasons) == 0 {
@@ -106,6 +106,10 @@ func printSource(w io.Writer, s *httpapi.SourceStatus) {
 }
 
 func (c *statusCmd) print(a *app, s *httpapi.Status) error {
+	if s.Starting != "" && s.Cluster != nil {
+		fmt.Fprintf(a.stdout, "NOT READY; no leader answers: %s\n\n", escape.Line(s.Starting))
+		return printCluster(a.stdout, s.Cluster)
+	}
 	if s.Starting != "" {
 		fmt.Fprintf(a.stdout, "starting since %s: %s\n", s.Started.Local().Format(time.DateTime), s.Starting)
 		return nil
@@ -122,6 +126,9 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	printSinks(a.stdout, s.Sinks)
 	printJobs(a.stdout, s.Jobs)
 	fmt.Fprintln(a.stdout)
+	if err := printCluster(a.stdout, s.Cluster); err != nil {
+		return err
+	}
 	rows := make([][]string, 0, len(s.Projectors))
 	notes := ""
 	for _, t := range s.Load.Failing {

@@ -21,6 +21,8 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cli/command"
+	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/process/executor"
 	"github.com/lanternist/lanternist/internal/queue"
@@ -133,6 +135,14 @@ func (s *surface) settings(t reflect.Type, path string) {
 // described matches what a prometheus.Desc prints.
 var described = regexp.MustCompile(`^Desc\{fqName: "([^"]+)", .*, variableLabels: \{(.*)\}\}$`)
 
+// noMember is the member of an empty cluster.
+type noMember struct{}
+
+func (noMember) Self() cluster.Node       { return cluster.Node{} }
+func (noMember) Roster() cluster.Roster   { return cluster.Roster{} }
+func (noMember) Changed() <-chan struct{} { return nil }
+func (noMember) Reachable() bool          { return false }
+
 // api adds the metrics and the API's description of itself.
 func (s *surface) api(t *testing.T) {
 	registry := prometheus.NewRegistry()
@@ -150,9 +160,15 @@ func (s *surface) api(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	node, err := front.Listen(t.Context(), httpapi.Config{Listen: "127.0.0.1:0"}, front.Options{Member: noMember{}}, engine.Quiet)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Close()
 	descs := make(chan *prometheus.Desc)
 	go func() {
 		registry.Describe(descs)
+		node.Metrics().Describe(descs)
 		close(descs)
 	}()
 	for d := range descs {

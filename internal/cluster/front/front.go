@@ -152,7 +152,7 @@ func (f *Front) Handle(pattern string, handler http.Handler) {
 func (f *Front) Client() *http.Client { return f.peers.client }
 
 // Metrics returns the registry of the metrics that last as long as the node.
-func (f *Front) Metrics() prometheus.Registerer { return f.metrics.registry }
+func (f *Front) Metrics() *prometheus.Registry { return f.metrics.registry }
 
 // Failed returns a channel that gets an error if the port accepts no more connections.
 func (f *Front) Failed() <-chan error { return f.failed }

@@ -34,6 +34,11 @@ func (h holder) is(other holder) bool { return h.name == other.name && h.instanc
 func (f *Front) update(change func(next *state)) {
 	f.updating.Lock()
 	defer f.updating.Unlock()
+	f.updateLocked(change)
+}
+
+// updateLocked is update for a caller that holds updating.
+func (f *Front) updateLocked(change func(next *state)) {
 	before := f.state.Load()
 	next := *before
 	next.changed = make(chan struct{})
@@ -57,6 +62,8 @@ func (f *Front) followRoster() {
 
 // readRoster publishes a state if a holder has changed. A heartbeat alone wakes no request.
 func (f *Front) readRoster() {
+	f.updating.Lock()
+	defer f.updating.Unlock()
 	roster, self := f.options.Member.Roster(), f.options.Member.Self()
 	nodes, holders := map[string]holder{}, map[string]holder{}
 	for _, n := range roster.Nodes {
@@ -79,7 +86,7 @@ func (f *Front) readRoster() {
 			f.metrics.tookOver(duty)
 		}
 	}
-	f.update(func(next *state) { next.holders, next.nodes = holders, nodes })
+	f.updateLocked(func(next *state) { next.holders, next.nodes = holders, nodes })
 }
 
 // views returns the names of the cluster's views, as far as they are known.

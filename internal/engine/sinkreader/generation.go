@@ -41,7 +41,7 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 		return err
 	case !ok:
 		return errNotBuilt
-	case cp.JournalID != record.Journal.ID || cp.Offset < record.Gap || !current && !earlier:
+	case record.Journal.ID != "" && cp.JournalID != record.Journal.ID, cp.Offset < record.Gap, !current && !earlier:
 		return errOutdated
 	case before != nil && cp.Offset < before.Offset:
 		return errLost

@@ -1,0 +1,94 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cluster"
+)
+
+// printCluster prints the nodes with their duties, followed by an empty line. It prints nothing without a cluster.
+func printCluster(w io.Writer, c *httpapi.ClusterStatus) error {
+	if c == nil {
+		return nil
+	}
+	rows, notes := make([][]string, 0, len(c.Nodes)), ""
+	if !c.Reachable {
+		notes += escape.Sprintf("node %s cannot reach the state of the cluster (journal.url), so this list may be outdated\n", c.Node)
+	}
+	for _, n := range c.Nodes {
+		role := "follower"
+		if n.Name == c.Leader {
+			role = "leader"
+		}
+		rows = append(rows, []string{escape.Line(n.Name), role, nodeState(&n), escape.Line(n.Version), escape.Line(n.Address), dutiesOf(c, n.Name)})
+		notes += nodeNotes(&n)
+	}
+	for _, d := range c.Duties {
+		switch {
+		case d.Held:
+		case d.Next != "":
+			notes += escape.Sprintf("duty %s is moving to node %s\n", d.Name, d.Next)
+		default:
+			notes += escape.Sprintf("duty %s has no live holder\n", d.Name)
+		}
+	}
+	err := output.Table(w, []string{"NODE", "ROLE", "STATE", "VERSION", "ADDRESS", "DUTIES"}, rows)
+	fmt.Fprintln(w, notes)
+	return err
+}
+
+func nodeState(n *httpapi.NodeStatus) string {
+	switch {
+	case !n.Alive:
+		return "DOWN"
+	case n.DigestDiffers:
+		return "OTHER SETTINGS"
+	case !n.Ready:
+		return "NOT READY"
+	}
+	return "ready"
+}
+
+// nodeNotes returns a line for each problem of a live node.
+func nodeNotes(n *httpapi.NodeStatus) (notes string) {
+	switch {
+	case !n.Alive:
+		return ""
+	case n.DigestDiffers:
+		notes = escape.Sprintf("node %s has other settings than the cluster, and takes no duty; restart it with the files of the leader, "+
+			"or store its settings: lanternist step-down --to %s --adopt\n", n.Name, n.Name)
+	case !n.Ready && n.Waiting != "":
+		notes = escape.Sprintf("node %s is not ready: %s\n", n.Name, n.Waiting)
+	}
+	if len(n.Unreachable) > 0 {
+		notes += escape.Sprintf("node %s cannot reach: %s\n", n.Name, strings.Join(n.Unreachable, ", "))
+	}
+	return notes
+}
+
+// viewsNamedMax is how many views of a node are named. More are counted.
+const viewsNamedMax = 3
+
+// dutiesOf describes the duties that a node holds.
+func dutiesOf(c *httpapi.ClusterStatus, node string) string {
+	var parts, views []string
+	for _, d := range c.Duties {
+		switch {
+		case !d.Held || d.Node != node:
+		case d.Name == cluster.Source:
+			parts = append(parts, fmt.Sprintf("source (term %d)", d.Term))
+		default:
+			views = append(views, escape.Line(d.Name))
+		}
+	}
+	if len(views) > viewsNamedMax {
+		views = []string{output.Count(len(views), "view", "views")}
+	}
+	return cmp.Or(strings.Join(append(parts, views...), ", "), "none")
+}
