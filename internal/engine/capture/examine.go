@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -30,7 +31,13 @@ func Examine(ctx context.Context, cfg *config.Config) (report StoredIdentity, er
 	if !stores.AnyExist(cfg) {
 		return report, badinput.Mark(fmt.Errorf("nothing has run with %s yet; start with: lanternist run --config %s", cfg.File, cfg.File))
 	}
-	s, err := stores.Open(ctx, cfg, stores.Options{Create: true})
+	var s *stores.Stores
+	if stores.HasBackend(cfg) {
+		err = stores.Locked(ctx, cfg)
+	}
+	if err == nil {
+		s, err = stores.Open(ctx, cfg, stores.Options{Create: true, Fence: cluster.ReadOnly})
+	}
 	if errors.Is(err, control.ErrLocked) {
 		return report, fmt.Errorf("a daemon is running, which compares at its start and at every connection; see: lanternist status --config %s: %w", cfg.File, err)
 	}

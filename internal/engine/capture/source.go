@@ -61,7 +61,7 @@ func OpenSource(ctx context.Context, cfg *config.Config, open *stores.Stores, de
 // SourceConfig returns how the source is read.
 func SourceConfig(c *config.Config) cdc.Config {
 	s := cdc.DefaultConfig()
-	s.URL = c.Source.URL.Reveal()
+	s.URL, s.LeaveAtShutdown = c.Source.URL.Reveal(), c.Journal.InPostgres()
 	s.Slot = c.Source.Slot
 	s.Publication = c.Source.Publication
 	s.Tables, s.NamedTables, s.ExcludeColumns = c.Source.Tables, c.Source.Tables, c.Source.ExcludeColumns
