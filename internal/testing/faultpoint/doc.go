@@ -10,7 +10,8 @@
 //
 // The process renames the file to DIR/a_b.held, and continues when that is removed.
 //
-// The package also makes disk operations fail or take longer, as files in a folder say (VariableFaults).
+// The package also makes disk operations fail or take longer, as files in a folder say (VariableFaults). On
+// linux/amd64 it can change the wall clock of the process (VariableClock).
 //
 // Without the tag, Hit and Error do nothing and cost nothing. The callers define the places.
 package faultpoint
@@ -28,3 +29,7 @@ func HoldFile(place ...string) string { return strings.ReplaceAll(strings.Join(p
 
 // VariableFaults is the environment variable that names the folder of faults; see Error.
 const VariableFaults = "LANTERNIST_FAULTPOINT_DIR"
+
+// VariableClock is the environment variable that names a file with a number of seconds. The wall clock of the process
+// differs from the machine's by this number, which may change at any time. The monotonic clock is not affected.
+const VariableClock = "LANTERNIST_FAULTPOINT_CLOCK"
