@@ -13,6 +13,9 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/cluster/natsstate"
+	"github.com/lanternist/lanternist/internal/cluster/pgstate"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/jetstream"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -50,10 +53,15 @@ func (in *installation) startAudit(tables []string) *audit {
 
 // compare compares the journal of the stopped daemon with the slot, transaction by transaction.
 func (a *audit) compare() {
+	a.in.t.Helper()
+	got, split := a.in.journaled()
+	a.match(append(a.seen, a.expected()...), got, split)
+}
+
+// match compares the transactions of the source with those of a journal.
+func (a *audit) match(want, got []committed, split int) {
 	t := a.in.t
 	t.Helper()
-	want := append(a.seen, a.expected()...)
-	got, split := a.in.journaled()
 	changes := 0
 	for i := range min(len(want), len(got)) {
 		if want[i] != got[i] {
@@ -151,6 +159,12 @@ func (in *installation) walked(r reporter) (all []committed, split int) {
 
 // eachBatch calls visit with every batch in the journal of the stopped daemon.
 func (in *installation) eachBatch(visit func(*journal.Batch)) {
+	in.t.Helper()
+	in.eachBatchFrom(0, visit)
+}
+
+// eachBatchFrom is eachBatch from a sequence number on. The daemon may run if the installation has a backend.
+func (in *installation) eachBatchFrom(first uint64, visit func(*journal.Batch)) {
 	t, ctx := in.t, in.t.Context()
 	t.Helper()
 	quiet := slog.New(slog.DiscardHandler)
@@ -166,7 +180,7 @@ func (in *installation) eachBatch(visit func(*journal.Batch)) {
 	}
 	defer j.Close()
 	last := j.Head().Offset.Sequence()
-	for sequence := j.First(); sequence <= last; sequence++ {
+	for sequence := max(first, j.First()); sequence <= last; sequence++ {
 		batch, err := j.Read(ctx, sequence)
 		if err != nil {
 			t.Fatal(err)
@@ -179,6 +193,9 @@ func (in *installation) eachBatch(visit func(*journal.Batch)) {
 func (in *installation) stored(quiet *slog.Logger) (store control.Store, engine journal.Log) {
 	t, ctx := in.t, in.t.Context()
 	t.Helper()
+	if in.state != "" {
+		return in.storedInBackend(quiet)
+	}
 	var err error
 	if in.nats != "" {
 		store, err = control.OpenJetStream(ctx, in.nats, natsStream, 1, quiet)
@@ -196,6 +213,26 @@ func (in *installation) stored(quiet *slog.Logger) (store control.Store, engine 
 	if err != nil {
 		t.Fatal(errors.Join(err, store.Close()))
 	}
+	return store, engine
+}
+
+// storedInBackend opens the control store and the journal of a backend, without a duty.
+func (in *installation) storedInBackend(quiet *slog.Logger) (control.Store, journal.Log) {
+	t, ctx := in.t, in.t.Context()
+	t.Helper()
+	var backend cluster.Backend
+	var err error
+	if strings.HasPrefix(in.state, "nats:") {
+		backend, err = natsstate.Open(ctx, natsstate.Config{URL: in.state, Stream: natsStream, Replicas: 1 + strings.Count(in.state, ",")}, quiet)
+	} else {
+		backend, err = pgstate.Open(ctx, pgstate.Config{URL: in.state, Deployment: "audit", Existing: true}, quiet)
+	}
+	check(t, err)
+	t.Cleanup(func() { check(t, backend.Close()) })
+	store, err := backend.Control(ctx, cluster.ReadOnly)
+	check(t, err)
+	engine, err := backend.Log(ctx, cluster.ReadOnly)
+	check(t, err)
 	return store, engine
 }
 

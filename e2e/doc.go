@@ -11,6 +11,7 @@
 //
 //	LANTERNIST_FAULTS                all: also cause heavy faults
 //	LANTERNIST_FAULTS_FOR            how long random faults are caused; default: none are
+//	LANTERNIST_FAULTS_STATE          postgres: TestFaultRandom and TestFaultAlone have their journal in Postgres
 //	LANTERNIST_E2E_ASOF              not empty: more views as of moments, and more kills while they are built
 //	LANTERNIST_E2E_BINARY            absolute path of the daemon, from `make e2e-binary`; default: it is built
 //	LANTERNIST_E2E_FOREIGN           how long only other tables are written; default 5m
@@ -22,6 +23,7 @@
 //	LANTERNIST_E2E_OUTAGE            how long Elasticsearch is down; default 15s
 //	LANTERNIST_E2E_REBUILD_DOCUMENTS documents of each view in the test of rebuilds; default 10000
 //	LANTERNIST_E2E_RELAY_FAULTS      how often each fault of relays is caused; default 1
+//	LANTERNIST_E2E_RELEASE           absolute path of the daemon of release 5451cac; default: it is built from git
 //	LANTERNIST_E2E_ROUNDS            rounds of write and read; the default depends on the test
 //	LANTERNIST_E2E_SEED              repeat a run with the seed that it printed
 //	LANTERNIST_RELAYS_FOR            how long rounds of generated changes begin for relays and queues; default 1m

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/url"
+	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -53,6 +54,9 @@ const (
 	stormRate        = 300
 )
 
+// variableFaultsState is the environment variable for where a storm stores journal and control store.
+const variableFaultsState = "LANTERNIST_FAULTS_STATE"
+
 // senderTimeout is the source's wal_sender_timeout. A longer network failure ends the connection.
 const senderTimeout = 5 * time.Second
 
@@ -74,9 +78,16 @@ func newStorm(t *testing.T, random *rand.Rand) *storm {
 		Elasticsearch: &devstack.ElasticsearchOptions{}, Redis: &devstack.RedisOptions{Persist: true},
 	})
 	s.source, s.search, s.cache = proxyTo(t, s.server.URL()), proxyTo(t, s.stack.Elasticsearch()), proxyTo(t, s.stack.Redis())
-	database := s.server.Database()
+	database, state := s.server.Database(), ""
+	switch place := os.Getenv(variableFaultsState); place {
+	case "":
+	case inPostgres: // on the source's server and behind its proxy, so each fault of the source is also one of the state
+		state = throughProxy(t, s.server.Database().URL(), s.source)
+	default:
+		t.Fatalf("%s is %q; want %s, or nothing for folders", variableFaultsState, place, inPostgres)
+	}
 	s.installation = installShop(t, options{
-		database: database, search: s.stack.Elasticsearch(), cache: s.stack.Redis(),
+		database: database, state: state, search: s.stack.Elasticsearch(), cache: s.stack.Redis(),
 		source: throughProxy(t, database.URL(), s.source), toSearch: throughProxy(t, s.stack.Elasticsearch(), s.search),
 		toCache: throughProxy(t, s.stack.Redis(), s.cache), extra: map[string]string{"public.ledger": ledgerView},
 	}, small)
@@ -139,7 +150,7 @@ func (s *storm) blow() {
 	s.shop = &stormTraffic{ledger: s.ledger, rate: stormShopRate, seed: s.seed}
 	writers := s.ledger.workers
 	for n := range stormReaders {
-		s.readers = append(s.readers, &stormReader{storm: s, ledgerWriter: s.ledger.reader(), fromSearch: n%2 == 1, ends: map[string]int{}})
+		s.readers = append(s.readers, &stormReader{ask: s.ask, ledgerWriter: s.ledger.reader(), fromSearch: n%2 == 1, ends: map[string]int{}})
 	}
 	s.beside.Go(func() { s.report(s.ledger.run(ctx, writers)) })
 	s.beside.Go(func() { s.shop.run(ctx) })
@@ -328,7 +339,7 @@ func (s *stormTraffic) slice(ctx context.Context, n uint64) {
 // stormReader repeatedly writes a row and reads it with a token. Answers may be refused, but never old.
 type stormReader struct {
 	*ledgerWriter
-	storm      *storm
+	ask        func(method, path string, query url.Values) (answer, error)
 	fromSearch bool
 
 	answers atomic.Int64
@@ -392,7 +403,7 @@ func (r *stormReader) read(ctx context.Context, serial int64, token string) erro
 		path = "/v1/views/ledger/search"
 		query.Set("filter", "id:"+id)
 	}
-	a, err := r.storm.ask(http.MethodGet, path, query)
+	a, err := r.ask(http.MethodGet, path, query)
 	if err != nil {
 		if ctx.Err() == nil {
 			r.refused("no answer")

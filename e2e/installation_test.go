@@ -29,6 +29,7 @@ type options struct {
 	extra    map[string]string // tables besides the shop's → YAML of a view with the table's name
 	journal  string            // YAML of the section; default: the embedded journal
 	nats     string            // URL of a server for the journal, instead of a folder
+	state    string            // URL of a Postgres database for the journal, instead of a folder
 	workers  int               // of the first load; 0: the default
 	batch    string            // source.batch_bytes; default 1MiB
 	more     string            // YAML of further sections; default: snapshot: {workers: …}
@@ -49,6 +50,7 @@ type installation struct {
 	cachePrefix  string
 	slot         string // also the publication
 	nats         string // URL of the server for the journal; "": it is in a folder
+	state        string // URL of the backend that stores journal, control store and duties; "": it has none
 	views        []string
 }
 
@@ -65,7 +67,7 @@ func install(t *testing.T, o options) *installation {
 	name := o.database.Name()
 	in := &installation{
 		t: t, dir: t.TempDir(), database: o.database, slot: name,
-		search: o.search, searchPrefix: name + "-", cache: o.cache, cachePrefix: name + ":", nats: o.nats,
+		search: o.search, searchPrefix: name + "-", cache: o.cache, cachePrefix: name + ":", nats: o.nats, state: o.state,
 	}
 	if in.search == "" {
 		cluster := devstack.Elasticsearch(t)
@@ -83,6 +85,9 @@ func install(t *testing.T, o options) *installation {
 	if o.nats != "" {
 		o.journal = fmt.Sprintf("{url: %q, stream: %s}", o.nats, natsStream)
 	}
+	if o.state != "" {
+		o.journal = `{url: "${STATE_URL}"}`
+	}
 	if o.journal == "" {
 		o.journal = "{dir: data/journal}"
 	}
@@ -94,7 +99,7 @@ func install(t *testing.T, o options) *installation {
 	}
 	address := freeAddress(t)
 	in.base = "http://" + address
-	in.environment = append(os.Environ(), "DATABASE_URL="+o.source, "REDIS_URL="+o.toCache, "GORACE=halt_on_error=1")
+	in.environment = append(os.Environ(), "DATABASE_URL="+o.source, "REDIS_URL="+o.toCache, "STATE_URL="+o.state, "GORACE=halt_on_error=1")
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	in.write("lanternist.yaml", fmt.Appendf(nil, `source:
   url: ${DATABASE_URL}

@@ -1,0 +1,173 @@
+package e2e
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// situation is what the leader is doing when a fault begins.
+type situation struct {
+	name, what string
+	rebuilt    []string // views that may get a new generation
+	// prepare changes the options of the cluster; may be nil.
+	prepare func(*testing.T, *clusterOptions)
+	// enter returns the leader when it is in the situation. If the leader waits there, proceed lets it continue.
+	enter func(*drill) (leader *node, proceed func())
+}
+
+// underTraffic has the usual traffic of a drill.
+var underTraffic = situation{enter: func(r *drill) (*node, func()) {
+	r.flows(r.nodes...)
+	return r.leader(), nil
+}}
+
+// situations returns all situations, for one cluster each.
+func situations() []situation {
+	return []situation{
+		{name: "idle", what: "while nothing is written", enter: func(r *drill) (*node, func()) { return r.leader(), nil }},
+		{name: "busy", what: "under 1,000 transactions/s", enter: enterBusy},
+		{name: "large-transaction", what: "with a part of a large transaction in the journal", enter: enterLargeTransaction},
+		firstLoad(),
+		{name: "rebuild", what: "while a view is rebuilt", rebuilt: []string{"ledger"}, enter: enterRebuild(projectors.StepCatchingUp)},
+		{name: "promotion", what: "while a generation is promoted", rebuilt: []string{"ledger"}, enter: enterRebuild(projectors.StepPromoting)},
+	}
+}
+
+// busyLedgerRate is the rate of the situation busy, in transactions per second. A slow machine commits fewer.
+const busyLedgerRate = 1000
+
+// enterBusy raises the rate of the ledger from a second before the fault until three seconds after its begin. A
+// machine that cannot keep up with the rate can then still catch up.
+func enterBusy(r *drill) (*node, func()) {
+	r.flows(r.nodes...)
+	r.ledger.pace.SetLimit(busyLedgerRate)
+	began, before := time.Now(), r.ledger.committed.Load()
+	devstack.Eventually(r.t, reachWithin, func() error {
+		if n := r.ledger.committed.Load() - before; n < busyLedgerRate {
+			return fmt.Errorf("%d transactions are committed", n)
+		}
+		return nil
+	})
+	r.t.Logf("%.0f transactions/s", float64(r.ledger.committed.Load()-before)/time.Since(began).Seconds())
+	return r.leader(), func() { time.AfterFunc(3*time.Second, func() { r.ledger.pace.SetLimit(drillLedgerRate) }) }
+}
+
+// addTable creates a table like the ledger with some rows, and adds it and its view to the files of all nodes.
+func (r *drill) addTable(name string, rows int) {
+	r.t.Helper()
+	r.database.Exec(fmt.Sprintf(`CREATE TABLE %[1]s (LIKE ledger INCLUDING ALL);
+		INSERT INTO %[1]s SELECT n, 0, repeat(md5(n::text), 6) FROM generate_series(1, %[2]d) n`, name, rows))
+	r.options.tables = append(r.options.tables, "public."+name)
+	r.options.views[name] = inAllSinks(fmt.Sprintf("view: %[1]s\nfrom: public.%[1]s\nfields: {id: , serial: }\nsearch:\ncache:\n", name))
+	r.truth[name] = "SELECT id::text, jsonb_build_object('id', id, 'serial', serial) FROM " + name
+	r.writeFiles()
+}
+
+// apply applies the files of a node. It tries again if the leader changes meanwhile.
+func (n *node) apply(args ...string) {
+	n.t.Helper()
+	devstack.Eventually(n.t, readyWithin, func() error { return n.succeeds(append([]string{"apply"}, args...)...) })
+}
+
+// enterLargeTransaction holds the leader when it has appended the first of about 15 batches of a transaction.
+func enterLargeTransaction(r *drill) (*node, func()) {
+	const place = "ingest/journaled"
+	if r.truth["bulk"] == "" {
+		r.addTable("bulk", 2000)
+		r.leader().apply("--wait")
+		r.steady()
+		r.reach()
+	}
+	leader := r.holdLeader(place, func(*node) { r.database.Exec("UPDATE bulk SET serial = serial + 1") })
+	r.noise()
+	return leader, func() { leader.unhold(place) }
+}
+
+// firstLoad adds a table for each fault. The leader waits when it has its snapshot and begins to copy the table, and
+// some rows change meanwhile.
+func firstLoad() situation {
+	var (
+		mu     sync.Mutex
+		table  string // the first COPY of it is held
+		copies = make(chan struct{}, 1)
+		open   chan struct{}
+	)
+	return situation{name: "first-load", what: "during the first load of a table", prepare: func(t *testing.T, o *clusterOptions) {
+		o.source = newGate(t, o.database, func(copied string) bool {
+			mu.Lock()
+			held, until := copied == table, open
+			if held {
+				table = ""
+			}
+			mu.Unlock()
+			if held {
+				copies <- struct{}{}
+				select {
+				case <-until:
+				case <-t.Context().Done():
+				}
+			}
+			return false
+		}).url(o.database)
+	}, enter: func(r *drill) (*node, func()) {
+		r.flows(r.nodes...)
+		name, until := fmt.Sprint("added_", len(r.options.tables)), make(chan struct{})
+		mu.Lock()
+		table, open = name, until
+		mu.Unlock()
+		r.addTable(name, 100)
+		r.leader().apply()
+		select {
+		case <-copies:
+		case <-time.After(readyWithin):
+			r.t.Fatalf("%s is not being copied", name)
+		}
+		r.database.Exec(fmt.Sprintf("UPDATE %[1]s SET serial = 1 WHERE id %% 3 = 0; DELETE FROM %[1]s WHERE id %% 7 = 0", name))
+		return r.leader(), func() { close(until) }
+	}}
+}
+
+// enterRebuild holds the leader at a step of a rebuild of the ledger. Each call uses the next sink.
+func enterRebuild(step projectors.Step) func(*drill) (*node, func()) {
+	calls := 0
+	return func(r *drill) (*node, func()) {
+		sinks := slices.Sorted(maps.Keys(r.sinks()))
+		calls++
+		return atRebuildStep(sinks[calls%len(sinks)], step)(r)
+	}
+}
+
+// atRebuildStep holds the leader at a step of a rebuild of the ledger in one sink.
+func atRebuildStep(sink string, step projectors.Step) func(*drill) (*node, func()) {
+	return atPoint(fmt.Sprintf("ledger.%s/rebuild/%s", sink, step), rebuildLedger(sink))
+}
+
+func rebuildLedger(sink string) func(*node) {
+	return func(n *node) {
+		devstack.Eventually(n.t, readyWithin, func() error {
+			a, err := n.ask(http.MethodPost, "/v1/views/ledger/rebuild", url.Values{"sink": {sink}})
+			if err == nil && a.status >= http.StatusMultipleChoices {
+				err = fmt.Errorf("rebuild: %d %s", a.status, a.body)
+			}
+			return err
+		})
+	}
+}
+
+// atPoint holds the leader at a fault point, under traffic. provoke makes a node reach the point; may be nil.
+func atPoint(place string, provoke func(*node)) func(*drill) (*node, func()) {
+	return func(r *drill) (*node, func()) {
+		r.flows(r.nodes...)
+		leader := r.holdLeader(place, provoke)
+		return leader, func() { leader.unhold(place) }
+	}
+}
