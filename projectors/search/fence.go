@@ -218,7 +218,7 @@ func (c *Client) createTerms(ctx context.Context, index string) error {
 func (c *Client) createTermsOnce(ctx context.Context, indices []string) ([]struct{}, error) {
 	body := object{
 		"settings": object{"index.number_of_shards": 1, "index.auto_expand_replicas": "0-1"},
-		"mappings": object{"dynamic": "strict", "_meta": object{"lanternist": object{"format": termsFormat}}},
+		"mappings": object{"dynamic": "strict", "properties": properties{}, "_meta": object{"lanternist": object{"format": termsFormat}}},
 	}
 	err := negotiate(body, nil, func(index object) error {
 		return c.do(ctx, call{method: http.MethodPut, path: "/" + indices[0], query: params("wait_for_active_shards", "0"), body: index}, nil)
