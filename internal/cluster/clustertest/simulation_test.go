@@ -91,7 +91,7 @@ func (s *schedule) cause(node int) string {
 	p, d, other := s.process(node), s.upTo(faultMax), nodeName(s.random.IntN(len(s.processes)+1))
 	now, until := time.Now(), time.Now().Add(d)
 	s.calm = latest(s.calm, until)
-	switch duty := simulatedDuties[s.random.IntN(len(simulatedDuties))]; s.random.IntN(13) {
+	switch duty := simulatedDuties[s.random.IntN(len(simulatedDuties))]; s.random.IntN(14) {
 	case 0, 1:
 		p.change(func() { p.killed = true })
 		p.kill()
@@ -126,8 +126,14 @@ func (s *schedule) cause(node int) string {
 		}
 		return "leaves and starts again"
 	case 10:
-		return s.changeClock(p, now, d)
+		p.order(duty, func(ctx context.Context, lease *cluster.Lease) {
+			p.change(func() { p.stopped = latest(p.stopped, until) })
+			s.send(ctx, p, lease.Duty())
+		})
+		return fmt.Sprint("stopped for ", d, " within a write of ", duty, ", or cancels its campaign")
 	case 11:
+		return s.changeClock(p, now, d)
+	case 12:
 		if s.random.IntN(4) == 0 {
 			p.change(func() { p.stopped = latest(p.stopped, until) })
 			s.mu.Lock()

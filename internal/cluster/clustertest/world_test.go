@@ -142,10 +142,7 @@ func (w *world) work(ctx context.Context, p *process, m *cluster.Member, duty st
 	w.track(lease, true)
 	defer w.track(lease, false)
 	for w.confirm(ctx, lease) == nil {
-		limited, cancel := context.WithTimeout(ctx, time.Second)
-		d := lease.Duty()
-		send(limited, p.link, false, func() bool { return w.write(d) })
-		cancel()
+		w.send(ctx, p, lease.Duty())
 		select {
 		case do := <-p.orders[duty]:
 			do(ctx, lease)
@@ -155,6 +152,14 @@ func (w *world) work(ctx context.Context, p *process, m *cluster.Member, duty st
 		}
 	}
 	return true
+}
+
+// send sends a write. Its limit begins when the process runs, so a stopped process still sends it.
+func (w *world) send(ctx context.Context, p *process, d cluster.Duty) {
+	p.awaitRunning()
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	send(ctx, p.link, false, func() bool { return w.write(d) })
 }
 
 func (w *world) track(lease *cluster.Lease, held bool) {
