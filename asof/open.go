@@ -165,6 +165,9 @@ func (s *Service) erase(ctx context.Context, v *View) error {
 		if !ok {
 			return fmt.Errorf("remove view %s: the configuration no longer has a %s sink", v.Name, sink)
 		}
+		if err := projectors.Fence(ctx, store, s.cfg.Projector(sink).Lease); err != nil {
+			return err
+		}
 		if err := projectors.Erase(ctx, ProjectorName(v.Name, sink), store, s.Letters); err != nil {
 			return err
 		}

@@ -3,12 +3,10 @@ package folds
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/fnv"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -90,21 +88,15 @@ type table struct {
 
 // Open registers the tables of compiled folds; there may be none. The tables do not change before Attach.
 func Open(ctx context.Context, declared []*domain.Fold, store control.Store, registry *schemas.Registry, log *slog.Logger) (*Set, error) {
-	s := &Set{control: store, registry: registry, log: log, wake: make(chan struct{}, 1), records: map[string]record{}}
-	err := store.List(ctx, keyRecord, func(key string, value []byte) error {
-		var r record
-		if err := json.Unmarshal(value, &r); err != nil || !Owns(r.OID) {
-			return errors.Join(fmt.Errorf("%s is damaged: %q", key, value), err)
-		}
-		name := strings.TrimPrefix(key, keyRecord)
-		s.records[name] = r
+	records, err := readRecords(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+	s := &Set{control: store, registry: registry, log: log, wake: make(chan struct{}, 1), records: records}
+	for name, r := range records {
 		if !slices.ContainsFunc(declared, func(f *domain.Fold) bool { return f.Name == name }) {
 			s.retired = append(s.retired, r.OID)
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read folds: %w", err)
 	}
 	var tables []*table
 	for _, f := range declared {

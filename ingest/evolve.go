@@ -315,7 +315,7 @@ func (w *watcher) publishAgain(ctx context.Context, now *cdc.Shape) (problem str
 	names := cdc.TableNames([]*row.Schema{now.Definition})
 	plan, err := cdc.PlanPublication(ctx, w.source, names, nil)
 	if err == nil {
-		err = cdc.ApplyPublication(ctx, w.source, plan)
+		err = applyPublication(ctx, w.source, plan)
 	}
 	var refused *cdc.PublicationError
 	if errors.As(err, &refused) {

@@ -112,18 +112,23 @@ func wrapped(what string, err error) error {
 // crossGap makes the mirror drop its tables before it applies a batch with a gap, because it is unknown which rows
 // changed in the gap.
 func crossGap(m *mirror.Mirror, b *journal.Batch) error {
-	for i := range b.Parts {
-		for k := range b.Parts[i].Events {
-			if b.Parts[i].Events[k].Op != event.Gap {
-				continue
-			}
-			for _, t := range m.Tables() {
-				if err := m.DropTable(t.OID); err != nil {
-					return err
-				}
-			}
-			return nil
+	if !HasGap(b) {
+		return nil
+	}
+	for _, t := range m.Tables() {
+		if err := m.DropTable(t.OID); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+// HasGap reports whether a batch has a gap.
+func HasGap(b *journal.Batch) bool {
+	for ev := range eventsOf(b.Parts) {
+		if ev.Op == event.Gap {
+			return true
+		}
+	}
+	return false
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 )
 
 // stateOfTable is the state of a table's load.
@@ -151,9 +152,11 @@ func (l *Loader) planOne(ctx context.Context, p *cdc.Planner, t *table) (*cdc.Pl
 }
 
 // ofTable reports whether an error of the mirror concerns only one table, whose definition has changed. This table is
-// loaded from the beginning; the others are not affected.
+// loaded from the beginning; the others are not affected. On a follower, the table also waits until the leader has
+// registered its definition.
 func ofTable(err error) bool {
-	return errors.Is(err, mirror.ErrForsaken) || errors.Is(err, mirror.ErrKeyChanged) || errors.Is(err, mirror.ErrNoKey)
+	return errors.Is(err, mirror.ErrForsaken) || errors.Is(err, mirror.ErrKeyChanged) || errors.Is(err, mirror.ErrNoKey) ||
+		errors.Is(err, schemas.ErrNotRegistered)
 }
 
 // plan determines what is left of a table.

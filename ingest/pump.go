@@ -2,7 +2,6 @@ package ingest
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
@@ -294,68 +293,4 @@ func eventsOf(parts []journal.Part) iter.Seq[*event.Event] {
 			}
 		}
 	}
-}
-
-// ErrJournalBehind means that the mirror has what the journal does not: the journal is older than it should be.
-var ErrJournalBehind = errors.New("journal is behind the mirror")
-
-// ErrMirrorBehind means that the mirror needs batches that the journal no longer has.
-var ErrMirrorBehind = errors.New("mirror is behind the journal's first batch")
-
-// CatchUp applies to the mirror what the journal has and the mirror does not. A new mirror starts at the
-// journal's head: its tables are loaded from the source.
-func CatchUp(ctx context.Context, j *journal.Journal, m *mirror.Mirror) error {
-	head, at := j.Head(), m.Position()
-	switch {
-	case head.Offset == at:
-		return nil
-	case head.Offset < at:
-		return fmt.Errorf("%w: journal ends at %v, mirror is at %v; restore the journal that belongs to it, or remove the mirror's folder to load it again", ErrJournalBehind, head.Offset, at)
-	case at == 0:
-		if err := m.Begin().Commit(head.Offset, head.EndLSN, head.Complete); err != nil {
-			return fmt.Errorf("start mirror at %v: %w", head.Offset, err)
-		}
-		return nil
-	}
-	// The mirror has applied the batch of its position, so it needs the next one.
-	switch err := j.Retains(event.NewOffset(at.Sequence()+1, 0)); {
-	case errors.Is(err, journal.ErrTrimmed):
-		return fmt.Errorf("%w: mirror is at %v, journal begins with batch %d; remove the mirror's folder to load it again", ErrMirrorBehind, at, j.First())
-	case err != nil:
-		return fmt.Errorf("catch mirror up from %v: %w", at, err)
-	}
-	for seq := at.Sequence() + 1; seq <= head.Offset.Sequence(); seq++ {
-		b, err := j.Read(ctx, seq)
-		if err != nil {
-			return fmt.Errorf("catch mirror up: %w", err)
-		}
-		if err := crossGap(m, b); err != nil {
-			return fmt.Errorf("catch mirror up with batch %d: %w", seq, err)
-		}
-		if err := apply(m, b); err != nil {
-			return fmt.Errorf("catch mirror up with batch %d: %w", seq, err)
-		}
-	}
-	return nil
-}
-
-func apply(m *mirror.Mirror, b *journal.Batch) error {
-	batch := m.Begin()
-	if err := batch.Expect(eventsOf(b.Parts)); err != nil {
-		batch.Discard()
-		return err
-	}
-	offset, whole, lsn := event.NewOffset(b.Sequence, 0), true, pglogrepl.LSN(0)
-	for i := range b.Parts {
-		part := &b.Parts[i]
-		for k := range part.Events {
-			if err := batch.Apply(&part.Events[k]); err != nil {
-				batch.Discard()
-				return fmt.Errorf("event %v: %w", part.Events[k].Offset, err)
-			}
-			offset = part.Events[k].Offset
-		}
-		whole, lsn = part.Complete, part.EndLSN
-	}
-	return batch.Commit(offset, lsn, whole)
 }

@@ -317,7 +317,7 @@ func (t *Tables) publish(ctx context.Context, names []string, added []*row.Schem
 	if err != nil {
 		return err
 	}
-	if err := cdc.ApplyPublication(ctx, t.source, plan); err != nil {
+	if err := applyPublication(ctx, t.source, plan); err != nil {
 		return err
 	}
 	if len(added) == 0 {
@@ -354,7 +354,7 @@ func (t *Tables) remove(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
-	return cdc.ApplyPublication(ctx, source, plan)
+	return applyPublication(ctx, source, plan)
 }
 
 // dropOthers captures the tables that names refer to, and makes loader and mirror drop all others.

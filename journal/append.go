@@ -24,6 +24,9 @@ import (
 func (j *Journal) Append(ctx context.Context, parts []Part) (event.Offset, error) {
 	j.appending.Lock()
 	defer j.appending.Unlock()
+	if j.follows {
+		return 0, fmt.Errorf("append: %w: this process only follows it", ErrFenced)
+	}
 	if j.broken != nil {
 		return 0, fmt.Errorf("append: %w: %w", ErrBroken, j.broken)
 	}
@@ -37,7 +40,12 @@ func (j *Journal) Append(ctx context.Context, parts []Part) (event.Offset, error
 	if err := j.passContext(ctx, &last, parts); err != nil {
 		return 0, fmt.Errorf("append batch %d: %w", sequence, err)
 	}
-	batch, entry, err := j.encode(&last, parts)
+	var batch *Batch
+	var entry []byte
+	err := j.whenReachable(ctx, func() (err error) { // the keys of a Sealer may be stored beside the journal
+		batch, entry, err = j.encode(&last, parts)
+		return err
+	})
 	if err != nil {
 		return 0, fmt.Errorf("append batch %d: %w", sequence, err)
 	}

@@ -23,6 +23,8 @@ var (
 	ErrFull = errors.New("journal is full")
 	// ErrBehind means that the journal ends before an offset that a reader or sink has seen: it is an older copy.
 	ErrBehind = errors.New("journal is behind")
+	// ErrReplaced means that the log has another journal than the one that is followed.
+	ErrReplaced = errors.New("journal was replaced")
 	// ErrUnknownSchema means that a batch refers to a table definition that is not registered.
 	ErrUnknownSchema = errors.New("unknown schema")
 	// ErrMalformed means that bytes are not a batch of this format.

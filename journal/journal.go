@@ -20,6 +20,7 @@ type Journal struct {
 	cfg     Config
 	log     *slog.Logger
 	id      ID
+	follows bool // another process appends: see OpenFollowing
 
 	appending sync.Mutex // one Append at a time; held while it waits for room
 	trimming  sync.Mutex // one trim at a time
@@ -60,11 +61,15 @@ type Head struct {
 // Open opens the journal that the engine holds, or makes a new one when the engine is empty. It reads two
 // entries, however large the journal is. The journal closes the engine.
 func Open(ctx context.Context, engine Log, schemas Schemas, cfg Config, log *slog.Logger) (*Journal, error) {
+	return open(ctx, engine, schemas, cfg, false, log)
+}
+
+func open(ctx context.Context, engine Log, schemas Schemas, cfg Config, follows bool, log *slog.Logger) (*Journal, error) {
 	cfg, err := cfg.withDefaults()
 	if err != nil {
 		return nil, fmt.Errorf("open journal: %w", err)
 	}
-	j := &Journal{engine: engine, schemas: schemas, cfg: cfg, log: log, readers: map[string]event.Offset{}}
+	j := &Journal{engine: engine, schemas: schemas, cfg: cfg, log: log, follows: follows, readers: map[string]event.Offset{}}
 	j.recent.limit = cfg.CacheBytes
 	if err := j.recover(ctx); err != nil {
 		return nil, fmt.Errorf("open journal: %w", err)
@@ -78,6 +83,9 @@ func (j *Journal) recover(ctx context.Context) error {
 	first, last, err := j.engine.Bounds(ctx)
 	if err != nil {
 		return err
+	}
+	if last == 0 && j.follows {
+		return fmt.Errorf("%w: the log is empty", ErrNotFound)
 	}
 	if last == 0 {
 		return j.begin(ctx)

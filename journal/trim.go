@@ -26,6 +26,18 @@ func (j *Journal) Release(name string) {
 	j.wake(&j.freed)
 }
 
+// Needed returns the lowest offset that an active reader has passed to Retain. It reports false without readers.
+func (j *Journal) Needed() (after event.Offset, ok bool) {
+	j.mu.RLock()
+	defer j.mu.RUnlock()
+	for _, from := range j.readers {
+		if !ok || from < after {
+			after, ok = from, true
+		}
+	}
+	return after, ok
+}
+
 // Pressed returns a channel that is closed when Append waits for a reader, which may be the case already. Append waits
 // when the journal is full and the reader still needs its oldest batches.
 func (j *Journal) Pressed(name string) <-chan struct{} {

@@ -46,6 +46,11 @@ func (m *Mirror) Tables() []TableInfo {
 func (m *Mirror) DropTable(oid uint32) error {
 	m.writer.Lock()
 	defer m.writer.Unlock()
+	if m.loads != nil {
+		if err := m.loads.Dropping(oid); err != nil {
+			return fmt.Errorf("drop table %d from the mirror: %w", oid, err)
+		}
+	}
 	t := m.known(oid)
 	if t == nil {
 		return nil

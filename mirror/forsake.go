@@ -22,6 +22,13 @@ func (s *stage) stopFollowing(why error) {
 	s.m.log.Warn("table not followed any more, it must be loaded again", "table", state.Name, "error", why)
 }
 
+// Forsake stops following a table, because the caller has a change of it that must not be applied.
+func (b *Batch) Forsake(oid uint32, why error) {
+	if s := b.stage(oid); !s.isForsaken() {
+		s.stopFollowing(why)
+	}
+}
+
 // Forsook returns how often a table was forsaken since the mirror was opened.
 func (m *Mirror) Forsook() uint64 { return m.forsook.Load() }
 

@@ -130,6 +130,9 @@ func (m *Mirror) finishLoad(t *table, point pglogrepl.LSN) error {
 	}
 	state := t.state
 	state.Complete, state.LoadedAt, state.LoadedBy = true, point, time.Now().UTC()
+	if err := m.shareLoad(t.oid, &state); err != nil {
+		return err
+	}
 	if err := m.saveState(t, state, kv, pebble.Sync); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package mirror
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/jackc/pglogrepl"
@@ -25,8 +26,10 @@ type LoadState struct {
 	Complete bool
 	// LoadedAt is the consistent point of the newest snapshot that a complete table was loaded from. Documents that
 	// were composed at a progress with a lower LSN have rows of an earlier load, or none. No event describes the
-	// difference.
+	// difference. A table that is a copy of another mirror's load has the values of that load: see Loads.
 	LoadedAt pglogrepl.LSN
+	// LoadedBy is when that load had ended. It is zero if that is not known.
+	LoadedBy time.Time
 }
 
 // StartLoad begins the initial load of a table, durably. Rows that the stream has already brought are kept.
@@ -110,7 +113,7 @@ func (m *Mirror) LoadState(oid uint32) (LoadState, bool, error) {
 	if shown == nil {
 		return LoadState{}, false, nil
 	}
-	return LoadState{Ranges: slices.Clone(shown.Ranges), Complete: shown.Complete, LoadedAt: shown.LoadedAt}, true, nil
+	return LoadState{Ranges: slices.Clone(shown.Ranges), Complete: shown.Complete, LoadedAt: shown.LoadedAt, LoadedBy: shown.LoadedBy}, true, nil
 }
 
 // Loaded reports whether the table's initial load is complete. It does not block.

@@ -19,12 +19,14 @@ import (
 //	identity  text: random, so that no other mirror is taken for this one
 //	journal   text: the identity of the journal that the position is in
 //	indexes   JSON: declared indexes, their numbers and whether they are built (index.go)
+//	loads     8 bytes: see LoadNumber; only in a cluster
 //	position  position, below
 const (
 	metaFormat   = "format"
 	metaIdentity = "identity"
 	metaJournal  = "journal"
 	metaIndexes  = "indexes"
+	metaLoads    = "loads"
 	metaPosition = "position"
 
 	// A mirror has formatComputed while it has a computed index, which versions that read only formatVersion would fill

@@ -46,6 +46,8 @@ type Mirror struct {
 
 	summaries summaries
 
+	loads Loads // guarded by writer; nil if no other mirror has the same loads
+
 	damage *damage
 
 	forsook atomic.Uint64 // tables

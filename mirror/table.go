@@ -52,7 +52,7 @@ type tableState struct {
 func (t *table) setState(state tableState) {
 	t.state = state
 	if state.Started {
-		t.shown.Store(&LoadState{Ranges: state.Ranges, Complete: state.Complete, LoadedAt: state.LoadedAt})
+		t.shown.Store(&LoadState{Ranges: state.Ranges, Complete: state.Complete, LoadedAt: state.LoadedAt, LoadedBy: state.LoadedBy})
 	}
 }
 

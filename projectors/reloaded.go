@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/jackc/pglogrepl"
@@ -46,4 +47,38 @@ func (f *follower) loadedAt() (lsn pglogrepl.LSN, err error) {
 		lsn = max(lsn, state.LoadedAt)
 	}
 	return lsn, nil
+}
+
+// awaitMirror waits until the mirror of a node that follows the journal has reached the checkpoint of the live
+// generation. The view's former holder may have been ahead of this node, and may have had a newer load. It does not
+// wait for a checkpoint that the journal does not have.
+func (gs *generationSet) awaitMirror(ctx context.Context, cp Checkpoint) error {
+	if !gs.journal.Follows() || cp.JournalID != gs.journalID {
+		return nil
+	}
+	offset, lsn := max(cp.Offset, cp.Round), pglogrepl.LSN(0)
+	if live, ok := gs.inventory.live(); ok && gs.sameHistory(live.info.Epoch) {
+		lsn = gs.promised(live.info, cp).LSN
+	}
+	if offset > gs.journal.Head().Offset {
+		var end uint64
+		err := gs.repeat(ctx, "read journal", func() (err error) {
+			end, err = gs.journal.End(ctx)
+			return err
+		})
+		if err != nil || offset.Sequence() > end {
+			return err
+		}
+	}
+	for {
+		progress, changed := gs.mirror.Progress()
+		if progress.Offset >= offset && progress.LSN >= lsn {
+			return nil
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
 }

@@ -37,6 +37,8 @@ type Registry struct {
 	mu    sync.Mutex // held by Register
 	known atomic.Pointer[definitions]
 	seen  atomic.Pointer[func(*row.Schema)]
+
+	follows bool // another process registers: see Follow; guarded by mu
 }
 
 // OnNew sets a function that is called with each new definition, before Register returns the definition. So no row of
@@ -53,34 +55,49 @@ type definitions struct {
 // Open reads what the store holds.
 func Open(ctx context.Context, store control.Store) (*Registry, error) {
 	known := &definitions{byID: []*row.Schema{nil}, tables: map[uint32][]*row.Schema{}, latest: map[uint32]*row.Schema{}}
-	err := store.List(ctx, prefix, func(key string, value []byte) error {
-		s := new(row.Schema)
-		if err := json.Unmarshal(value, s); err != nil {
-			return fmt.Errorf("%s: %w", key, err)
-		}
-		if want := len(known.byID); s.ID != uint32(want) || key != schemaKey(s.ID) {
-			return fmt.Errorf("%s holds schema %d, want %d: the control store is damaged", key, s.ID, want)
-		}
-		known.add(s)
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read schemas: %w", err)
-	}
-	err = store.List(ctx, latestPrefix, func(key string, value []byte) error {
-		id, err := strconv.ParseUint(string(value), 10, 32)
-		if err != nil || id == 0 || id >= uint64(len(known.byID)) {
-			return fmt.Errorf("%s names schema %q, which does not exist: the control store is damaged", key, value)
-		}
-		known.latest[known.byID[id].OID] = known.byID[id]
-		return nil
-	})
-	if err != nil {
-		return nil, fmt.Errorf("read schemas: %w", err)
+	if err := known.read(ctx, store); err != nil {
+		return nil, err
 	}
 	r := &Registry{store: store}
 	r.known.Store(known)
 	return r, nil
+}
+
+// read adds the stored definitions that d does not have, and reads which one is the latest of each table.
+func (d *definitions) read(ctx context.Context, store control.Store) error {
+	// These are read first, because they must not name a definition that another process stores during the call.
+	latest := map[string]string{}
+	err := store.List(ctx, latestPrefix, func(key string, value []byte) error {
+		latest[key] = string(value)
+		return nil
+	})
+	if err == nil {
+		err = control.ListAfter(ctx, store, prefix, schemaKey(uint32(len(d.byID)-1)), d.addStored)
+	}
+	if err != nil {
+		return fmt.Errorf("read schemas: %w", err)
+	}
+	for key, value := range latest {
+		id, err := strconv.ParseUint(value, 10, 32)
+		if err != nil || id == 0 || id >= uint64(len(d.byID)) {
+			return fmt.Errorf("read schemas: %s names schema %q, which does not exist: the control store is damaged", key, value)
+		}
+		d.latest[d.byID[id].OID] = d.byID[id]
+	}
+	return nil
+}
+
+// addStored adds an entry of the control store, which must have the next ID.
+func (d *definitions) addStored(key string, value []byte) error {
+	s := new(row.Schema)
+	if err := json.Unmarshal(value, s); err != nil {
+		return fmt.Errorf("%s: %w", key, err)
+	}
+	if want := len(d.byID); s.ID != uint32(want) || key != schemaKey(s.ID) {
+		return fmt.Errorf("%s holds schema %d, want %d: the control store is damaged", key, s.ID, want)
+	}
+	d.add(s)
+	return nil
 }
 
 // schemaKey returns the control store's key of a schema. Ten digits hold every uint32, so key order is ID order.
@@ -122,6 +139,9 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 	defer r.mu.Unlock()
 	known := r.known.Load()
 	s = withMissing(s, known.tables[s.OID])
+	if r.follows {
+		return known.latestLike(s)
+	}
 	if latest := known.latest[s.OID]; latest != nil && identical(latest, s) {
 		return r.complete(ctx, latest, s)
 	}

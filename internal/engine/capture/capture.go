@@ -8,8 +8,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -26,7 +28,7 @@ type Capture struct {
 
 // New creates the parts and starts none of them. tables are the captured ones. deriver may be nil.
 func New(s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, error) {
-	open, snapshot := s.stores, s.cfg.Snapshot
+	open := s.stores
 	reader, err := cdc.NewReader(s.Config(), open.Registry, s.log)
 	if err != nil {
 		return nil, err
@@ -37,11 +39,14 @@ func New(s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, err
 	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
 	c.Pump = ingest.NewPump(ingest.PumpConfig{Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver},
 		reader, open.Journal, open.Mirror, open.Control, s.log)
-	c.loader = ingest.NewLoader(ingest.LoadConfig{
-		Workers: snapshot.Workers, Rate: snapshot.Rate, Session: snapshot.Session.D(), RangeRows: snapshot.RangeRows,
-	}, pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
+	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
 	return c, nil
+}
+
+func loadConfig(cfg *config.Config) ingest.LoadConfig {
+	c := cfg.Snapshot
+	return ingest.LoadConfig{Workers: c.Workers, Rate: c.Rate, Session: c.Session.D(), RangeRows: c.RangeRows}
 }
 
 // Progress shows the progress of long work.
@@ -59,6 +64,8 @@ type Hooks struct {
 	// Jobs start and stop with the pump. Each blocks until its context ends. The error of one stops all.
 	Jobs []func(context.Context) error
 	Load Progress // shows how far tables are loaded; may be nil
+	// Roster returns the nodes of a cluster, without a request. The journal keeps what they need. It may be nil.
+	Roster func() cluster.Roster
 }
 
 // Run reads the source, loads missing tables and maintains journal and mirror, until the context ends or a part fails.
@@ -72,6 +79,7 @@ func (c *Capture) Run(ctx context.Context, hooks Hooks) error {
 		c.Tables.Look()
 	})
 	g, ctx := errgroup.WithContext(ctx)
+	hooks = s.lead(hooks)
 	g.Go(func() error { return c.Pump.Run(ctx) })
 	g.Go(func() error {
 		defer c.showLoad(hooks.Load)()
@@ -165,8 +173,9 @@ func (c *Capture) warnOfHolder(h *cdc.SlotHolder, retained uint64) {
 }
 
 // LoadStatus returns the progress of loading tables.
-func (c *Capture) LoadStatus() httpapi.LoadStatus {
-	p := c.loader.Progress()
+func (c *Capture) LoadStatus() httpapi.LoadStatus { return loadStatus(c.loader.Progress()) }
+
+func loadStatus(p ingest.LoadProgress) httpapi.LoadStatus {
 	s := httpapi.LoadStatus{Loading: p.Loading, Rows: p.Rows, Total: p.Total}
 	for _, t := range p.Failing {
 		s.Failing = append(s.Failing, httpapi.LoadError(t))

@@ -2,10 +2,15 @@ package capture
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"log/slog"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -35,18 +40,26 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 	if err := s.recordStartOver(ctx); err != nil {
 		return err
 	}
-	if err := s.attachMirror(); err != nil {
+	if s.cfg.Cluster != nil {
+		if err := renewUnusableMirror(s.stores, s.log); err != nil {
+			return err
+		}
+	}
+	if err := attachMirror(s.cfg, s.stores); err != nil {
 		return err
 	}
 	if err := ingest.CatchUp(ctx, s.stores.Journal, s.stores.Mirror); err != nil {
+		return err
+	}
+	if err := s.openLoads(ctx); err != nil {
 		return err
 	}
 	return ingest.DropChangedTables(ctx, s.stores.Control, s.stores.Mirror, tables, s.log)
 }
 
 // attachMirror makes sure that the mirror belongs to the journal, and that the journal keeps what the mirror needs.
-func (s *Source) attachMirror() error {
-	j, m, dir := s.stores.Journal, s.stores.Mirror, s.cfg.Path(s.cfg.Mirror.Dir)
+func attachMirror(cfg *config.Config, open *stores.Stores) error {
+	j, m, dir := open.Journal, open.Mirror, cfg.Path(cfg.Mirror.Dir)
 	j.Retain(mirrorReader, m.DurableOffset())
 	switch id, err := m.JournalID(); {
 	case err != nil:
@@ -60,4 +73,25 @@ func (s *Source) attachMirror() error {
 			dir, id, j.Identity(), dir)
 	}
 	return nil
+}
+
+// renewUnusableMirror replaces the mirror of a node if it cannot continue with the open journal.
+func renewUnusableMirror(open *stores.Stores, log *slog.Logger) error {
+	j, m := open.Journal, open.Mirror
+	switch id, err := m.JournalID(); {
+	case err != nil:
+		return fmt.Errorf("open mirror: %w", err)
+	case id == "":
+		return nil
+	case id != j.Identity():
+		return renewMirror(open, log, "it belongs to another journal")
+	case m.Position() != 0 && errors.Is(j.Retains(event.NewOffset(m.Position().Sequence()+1, 0)), journal.ErrTrimmed):
+		return renewMirror(open, log, "the journal no longer has the changes after it")
+	}
+	return nil
+}
+
+func renewMirror(open *stores.Stores, log *slog.Logger, why string) error {
+	log.Warn("mirror replaced by an empty one", "why", why, "offset", open.Mirror.Position().String())
+	return open.RenewMirror()
 }

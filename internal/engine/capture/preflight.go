@@ -20,11 +20,18 @@ type SetUpOptions struct {
 	UsedTables []string // that views and events need, in the form of cdc.Config.Tables
 	// CheckFirstStart is called with the tables before a first start creates the slot. Its error is bad input.
 	CheckFirstStart func(tables []*row.Schema) error
+	// Confirm returns nil only while this process is the leader of a cluster. It is called before the publication is
+	// changed, and before another reader of the slot is terminated. It is nil without a cluster.
+	Confirm func(context.Context) error
 }
 
 // SetUp checks that the database can be read, and that journal and mirror belong to it. It reports all problems at
 // once. Only then it creates the publication and the slot, begins an accepted gap, and records the source.
 func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
+	s.confirm = o.Confirm
+	if err := s.renewForeignMirror(ctx); err != nil {
+		return err
+	}
 	facts, err := s.readIdentity(ctx)
 	if err != nil {
 		return err
@@ -47,6 +54,9 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	s.logHealing(findings)
 	pending, err := readPending(ctx, s.stores.Control)
 	if err != nil {
+		return err
+	}
+	if err := s.stillLeads(ctx); err != nil {
 		return err
 	}
 	switch {

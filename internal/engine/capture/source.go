@@ -3,6 +3,8 @@
 // A Source makes sure that the stores belong to the database, and has the steps of a start that write. They are called
 // in this order: SetUp, OpenJournal, Settle. A Capture then runs the reader, the pump and the loader. Which tables are
 // wanted, and what becomes of the events, is left to package engine.
+//
+// In a cluster, only the leader has a Source. On the other nodes, a Follower keeps the mirror equal to the leader's.
 package capture
 
 import (
@@ -18,6 +20,8 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/cluster/loads"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
@@ -47,6 +51,9 @@ type Source struct {
 	identity   *identity.Record
 	identityMu sync.Mutex // held while the record is changed or written
 	findings   identity.Findings
+
+	confirm func(context.Context) error // see SetUpOptions.Confirm; may be nil
+	loads   *loads.Keeper               // set by OpenJournal; nil without a cluster
 }
 
 // OpenSource returns the source of open stores, which have the log and the mirror. It neither connects nor writes.
@@ -67,13 +74,16 @@ func SourceConfig(c *config.Config) cdc.Config {
 	s.Tables, s.NamedTables, s.ExcludeColumns = c.Source.Tables, c.Source.Tables, c.Source.ExcludeColumns
 	s.CreateSlot, s.CreatePublication = *c.Source.Create, *c.Source.Create
 	s.BatchBytes = int(c.Source.BatchBytes)
+	if c.Cluster != nil {
+		s.ApplicationName = cluster.ApplicationName(c.Source.Slot, c.Cluster.Node)
+	}
 	return s
 }
 
 // Config returns how the source is read, with all captured tables.
 func (s *Source) Config() cdc.Config {
 	source := SourceConfig(s.cfg)
-	source.Tables, source.Columns = s.deployed.CapturedNames(), s.columns
+	source.Tables, source.Columns, source.TakeSlot = s.deployed.CapturedNames(), s.columns, s.confirm
 	return source
 }
 

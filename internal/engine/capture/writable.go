@@ -22,7 +22,11 @@ type writeGuard struct {
 // look examines the published tables once. It returns those that the daemon may not remove, with the reason and the
 // fix.
 func (g *writeGuard) look(ctx context.Context, conn *pgx.Conn) (list []string) {
-	tables, err := cdc.KeepWritable(ctx, conn, g.source.Config())
+	var tables []cdc.Unwritable
+	err := g.source.stillLeads(ctx)
+	if err == nil {
+		tables, err = cdc.KeepWritable(ctx, conn, g.source.Config())
+	}
 	if err != nil {
 		if text := err.Error(); !errors.Is(ctx.Err(), context.Canceled) && text != g.failed {
 			g.failed = text
