@@ -41,10 +41,12 @@ cache: {}
 postgres:
 `
 	peopleRules = `privacy:
-  keys: {key: 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f}
+  keys: {key: "${MASTER_KEY}"}
   subjects: {person: {public.people: {id: id, columns: [name, age]}}}
 `
 )
+
+var peopleMaster = bytes.Repeat([]byte{7}, keys.MasterBytes)
 
 func peopleTruth(view string) string {
 	if view == "town" {
@@ -61,7 +63,8 @@ func installPeople(t *testing.T, backend string) peopleCluster {
 	t.Helper()
 	c := installCluster(t, clusterOptions{
 		backend: backend, tables: []string{"public.towns", "public.people"}, more: peopleRules, section: "views: {person: b}",
-		views: map[string][]byte{"town": []byte(townView), "person": []byte(personView)},
+		environment: []string{fmt.Sprintf("MASTER_KEY=%x", peopleMaster)},
+		views:       map[string][]byte{"town": []byte(townView), "person": []byte(personView)},
 	})
 	c.database.Exec(peopleSchema)
 	return peopleCluster{c}
@@ -303,11 +306,7 @@ func (c peopleCluster) beginAlone() (first, second string) {
 // folderHasOnly checks that erasures have reached the folder from which the keys of the people 1 and 2 were copied.
 func (c peopleCluster) folderHasOnly(dir string, kept int) {
 	c.t.Helper()
-	master := make([]byte, keys.MasterBytes)
-	for i := range master {
-		master[i] = byte(i)
-	}
-	folder, err := keys.Open(keys.Config{Dir: dir, Master: master})
+	folder, err := keys.Open(keys.Config{Dir: dir, Master: peopleMaster})
 	check(c.t, err)
 	defer folder.Close()
 	for _, id := range []int{1, 2} {

@@ -27,12 +27,13 @@ func keysOn(ctx context.Context, cfg *config.Config, kv control.Store) (*Stores,
 }
 
 func TestKeysLeaveTheirFolder(t *testing.T) {
+	t.Setenv("MASTER_KEY", strings.Repeat("ab", keys.MasterBytes))
 	ctx := t.Context()
 	kv, err := control.OpenPebble(t.TempDir(), quiet)
 	noError(t, err)
 	defer kv.Close()
 	machine := func() *config.Config {
-		cfg, err := parseWith(t.TempDir(), "privacy: {keys: {key: "+strings.Repeat("ab", 32)+"}}")
+		cfg, err := parseWith(t.TempDir(), `privacy: {keys: {key: "${MASTER_KEY}"}}`)
 		noError(t, err)
 		return cfg
 	}
