@@ -64,6 +64,9 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 		gs.fenced.Store(false)
 		err = errors.Join(err, gs.fence(ctx))
 	}
+	if err == nil {
+		err = gs.awaitMirror(ctx, cp)
+	}
 	gs.shown.Store(&generation)
 	gs.inventory.saved(live.Number, cp)
 	if cp.JournalID == gs.journalID && gs.sameHistory(live.Epoch) {
