@@ -110,7 +110,8 @@ type Fence func() Duty
 func ReadOnly() Duty { return Duty{} }
 
 // Duties stores duties and heartbeats. It is safe for concurrent use. No method repeats a request: each returns when its
-// context ends. A roster includes every change that was acknowledged before the call.
+// context ends. A roster includes every change that was acknowledged before the call. On NATS, while Beat fails, Roster
+// may lack the changes of other processes.
 type Duties interface {
 	// Roster returns the duties and the nodes.
 	Roster(ctx context.Context) (Roster, error)
@@ -128,7 +129,7 @@ type Duties interface {
 // return ErrFenced for a write of an older term. Closing a store leaves the backend open.
 type Backend interface {
 	Duties
-	// Control returns the control store. control.Apply makes all of its changes or none.
+	// Control returns the control store. control.Apply makes all of its changes or none, if they are at most 1,000.
 	Control(ctx context.Context, fence Fence) (control.Store, error)
 	// Log returns the journal's log. Its reads see what other processes append and trim. Only Source may write it.
 	Log(ctx context.Context, fence Fence) (journal.Log, error)

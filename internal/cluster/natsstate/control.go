@@ -118,7 +118,7 @@ func (s controlStore) change(ctx context.Context, ops ...control.Op) error {
 // concurrent ones.
 func (s *State) write(ctx context.Context, d cluster.Duty, id string, ops []control.Op) error {
 	value, _ := s.writers.LoadOrStore(d.Name, make(chan struct{}, 1))
-	turn := value.(chan struct{}) //nolint:errcheck // the map has nothing else
+	turn := value.(chan struct{})
 	select {
 	case turn <- struct{}{}:
 		defer func() { <-turn }()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	natsserver "github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go/jetstream"
 	"go.uber.org/goleak"
 
@@ -76,10 +77,14 @@ func runSuite(t *testing.T, url string, replicas int) {
 	})
 }
 
-func TestConformance(t *testing.T) { runSuite(t, natstest.Start(t, 0).URL(), 1) }
+func TestConformance(t *testing.T) {
+	t.Parallel()
+	runSuite(t, natstest.Start(t, 0).URL(), 1)
+}
 
 // TestLog opens each log in a new term.
 func TestLog(t *testing.T) {
+	t.Parallel()
 	url := natstest.Start(t, 0).URL()
 	journaltest.Run(t, func(t *testing.T, home string) (journal.Log, error) {
 		_, _, log := take(t, open(t, Config{URL: url, Stream: streamOf(home)}))
@@ -89,6 +94,7 @@ func TestLog(t *testing.T) {
 
 // TestSingleDaemonBecomesCluster: its entries and values stay, and it can neither append nor start again.
 func TestSingleDaemonBecomesCluster(t *testing.T) {
+	t.Parallel()
 	ctx, url := t.Context(), natstest.Start(t, 0).URL()
 	single, err := journalstream.Open(ctx, url, journalstream.Config{}, quiet)
 	check(t, err)
@@ -140,6 +146,7 @@ func TestVersions(t *testing.T) {
 }
 
 func TestRefusals(t *testing.T) {
+	t.Parallel()
 	ctx, server := t.Context(), natstest.Start(t, 0)
 	cfg := Config{URL: server.URL()}
 	s := open(t, cfg)
@@ -166,6 +173,9 @@ func TestRefusals(t *testing.T) {
 	_, err = Open(ctx, Config{URL: cfg.URL, Stream: "expiring"}, quiet)
 	wantText(t, err, "set its TTL to 0")
 
+	_, err = Open(ctx, Config{URL: natstest.StartWith(t, natsserver.Options{}).ClientURL()}, quiet)
+	wantText(t, err, "JetStream is not enabled")
+
 	server.Stop()
 	if _, err = Open(ctx, cfg, quiet); !errors.Is(err, journal.ErrUnreachable) {
 		t.Errorf("open without a server: %v", err)
@@ -174,6 +184,7 @@ func TestRefusals(t *testing.T) {
 
 // TestLateWriteIsIgnored: an attempt that arrives after a later write does not overwrite it.
 func TestLateWriteIsIgnored(t *testing.T) {
+	t.Parallel()
 	s := open(t, Config{URL: natstest.Start(t, 0).URL()})
 	fence, store, _ := take(t, s)
 	for _, ops := range [][]control.Op{{{Key: "a"}}, {{Key: "b"}, {Key: "a"}}} {
@@ -189,6 +200,7 @@ func TestLateWriteIsIgnored(t *testing.T) {
 
 // TestLostAnswers: a write waits, and an append is stored once.
 func TestLostAnswers(t *testing.T) {
+	t.Parallel()
 	ctx, url := t.Context(), natstest.Start(t, 0).URL()
 	proxy, err := faultproxy.New(strings.TrimPrefix(url, "nats://"))
 	check(t, err)
@@ -217,6 +229,7 @@ func TestLostAnswers(t *testing.T) {
 
 // TestRemovedStreams: a new journal continues under the same term, and an old journal under new duties.
 func TestRemovedStreams(t *testing.T) {
+	t.Parallel()
 	ctx, cfg := t.Context(), Config{URL: natstest.Start(t, 0).URL()}
 	s := open(t, cfg)
 	take(t, s)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"time"
 
 	"github.com/nats-io/nats.go"
@@ -65,7 +66,7 @@ func (s *State) attempt(ctx, life context.Context, do request) error {
 	if err != nil && ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	if !natsconn.Passes(err) {
+	if _, broken := errors.AsType[*net.OpError](err); !broken && !natsconn.Passes(err) {
 		return err
 	}
 	s.moveConnection()

@@ -138,8 +138,8 @@ func checkVersion(version string) error {
 // bind finds or creates the bucket's stream, and turns on the features that a cluster needs.
 func (s *State) bind(ctx context.Context) error {
 	stream, err := s.js.Stream(ctx, natsconn.BucketStream+s.cfg.Stream)
-	if errors.Is(err, jetstream.ErrJetStreamNotEnabled) || errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount) {
-		return badinput.Mark(errors.New("JetStream is not enabled for the account of journal.url"))
+	if err != nil && !errors.Is(err, jetstream.ErrStreamNotFound) && s.lacksJetStream(ctx) {
+		return badinput.Mark(errors.New("JetStream is not enabled: start the servers with -js, and enable it for the account of journal.url"))
 	}
 	if errors.Is(err, jetstream.ErrStreamNotFound) {
 		stream, err = s.js.CreateStream(ctx, forCluster(jetstream.StreamConfig{
@@ -171,6 +171,11 @@ func (s *State) bind(ctx context.Context) error {
 	s.bucket.Stream = stream
 	s.bucket.KV, err = s.js.KeyValue(ctx, s.cfg.Stream)
 	return err
+}
+
+func (s *State) lacksJetStream(ctx context.Context) bool {
+	_, err := s.js.AccountInfo(ctx)
+	return errors.Is(err, jetstream.ErrJetStreamNotEnabled) || errors.Is(err, jetstream.ErrJetStreamNotEnabledForAccount)
 }
 
 // duplicateWindow is how long the servers recognize a write that arrives twice.
