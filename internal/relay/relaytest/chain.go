@@ -38,6 +38,8 @@ type Chain struct {
 	Appended int
 	// BatchEvents is how many events a relay gets at once. Default 20.
 	BatchEvents int
+	// Confirm is stream.Config.Confirm.
+	Confirm func(context.Context) error
 	// Config has the preset, the mode and the tombstones of the relays that are started later.
 	Config relay.Config
 
@@ -135,8 +137,7 @@ func (c *Chain) commit(events []event.Event) {
 // Sent returns how many messages the last relay has counted as sent.
 func (c *Chain) Sent() uint64 { return c.relay.Sent() }
 
-// Start runs a relay until stop is called. A later one continues where it has ended.
-func (c *Chain) Start(target relay.Target, rules relay.Rules) (p *stream.Projector, stop func()) {
+func (c *Chain) open(target relay.Target, rules relay.Rules) (*relay.Relay, *stream.Projector) {
 	c.t.Helper()
 	route, err := relay.NewRoute(rules)
 	must(c.t, err)
@@ -144,10 +145,29 @@ func (c *Chain) Start(target relay.Target, rules relay.Rules) (p *stream.Project
 	r := relay.New(c.Config, target)
 	c.relay = r
 	cfg := stream.Config{Name: projector, Source: c.source, Backoff: backoff.Config{Min: time.Microsecond, Max: time.Millisecond}}
+	cfg.Confirm = c.Confirm
 	r.Configure(&cfg)
 	cfg.BatchEvents = c.BatchEvents
-	p, err = stream.New(cfg, r, stream.Parts{Journal: c.Journal, Control: c.control, Letters: c.Letters, Schemas: Tables{}}, slog.New(slog.DiscardHandler))
+	p, err := stream.New(cfg, r, stream.Parts{Journal: c.Journal, Control: c.control, Letters: c.Letters, Schemas: Tables{}}, slog.New(slog.DiscardHandler))
 	must(c.t, err)
+	return r, p
+}
+
+// Run runs a relay until it ends by itself, and returns its error.
+func (c *Chain) Run(target relay.Target, rules relay.Rules) error {
+	c.t.Helper()
+	r, p := c.open(target, rules)
+	defer p.Close()
+	defer r.Wait()
+	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
+	defer cancel()
+	return p.Serve(ctx)
+}
+
+// Start runs a relay until stop is called. A later one continues where it has ended.
+func (c *Chain) Start(target relay.Target, rules relay.Rules) (p *stream.Projector, stop func()) {
+	c.t.Helper()
+	r, p := c.open(target, rules)
 	ctx, cancel := context.WithCancel(c.t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- p.Serve(ctx) }()

@@ -1,0 +1,51 @@
+package evict
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"go.uber.org/goleak"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func TestNode(t *testing.T) {
+	db, ctx := devstack.Postgres(t), t.Context()
+	name := db.Name() + ":a"
+	session := func(application string) *pgx.Conn {
+		conn := db.Conn(ctx)
+		if _, err := conn.Exec(ctx, `SELECT set_config('application_name', $1, false)`, application); err != nil {
+			t.Fatal(err)
+		}
+		return conn
+	}
+	evicted, other := []*pgx.Conn{session(name), session(name + " views")}, session(name+"b")
+	if err := Node(ctx, db.URL(), name); err != nil {
+		t.Fatal(err)
+	}
+	for _, conn := range evicted {
+		devstack.Eventually(t, time.Minute, func() error {
+			if conn.Ping(ctx) == nil {
+				return errors.New("the session still answers")
+			}
+			return nil
+		})
+	}
+	if err := other.Ping(ctx); err != nil {
+		t.Errorf("session of another node: %v", err)
+	}
+}
+
+func TestInvalidArguments(t *testing.T) {
+	const url = "postgres://app:secret@127.0.0.1:port/shop"
+	for _, name := range []string{"", "node"} {
+		if err := Node(t.Context(), url, name); err == nil || strings.Contains(err.Error(), "secret") {
+			t.Errorf("name %q: %v", name, err)
+		}
+	}
+}

@@ -1,0 +1,269 @@
+package projectors
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/views"
+)
+
+// duty is the stored term of a view.
+type duty struct{ term atomic.Uint64 }
+
+// take returns the lease of a new holder.
+func (d *duty) take() *testLease {
+	l := &testLease{duty: d}
+	l.term.Store(d.term.Add(1))
+	return l
+}
+
+// testLease implements Lease.
+type testLease struct {
+	duty *duty
+	term atomic.Uint64
+	// unaware makes Confirm succeed after a take-over, as it does in a process that is paused after each Confirm.
+	unaware bool
+}
+
+func (l *testLease) Term() uint64 { return l.term.Load() }
+
+func (l *testLease) Confirm(context.Context) error {
+	if !l.unaware && l.duty.term.Load() != l.Term() {
+		return journal.ErrFenced
+	}
+	return nil
+}
+
+func (l *testLease) Raise(_ context.Context, above uint64) error {
+	if !l.duty.term.CompareAndSwap(l.Term(), above+1) {
+		return journal.ErrFenced
+	}
+	l.term.Store(above + 1)
+	return nil
+}
+
+func (l *testLease) configure(c *Config) { c.Lease = l }
+
+// termSink is a memory with a term.
+type termSink struct {
+	*memory
+	fencing sync.RWMutex
+	stored  uint64
+}
+
+func (s *termSink) storedTerm() uint64 {
+	s.fencing.RLock()
+	defer s.fencing.RUnlock()
+	return s.stored
+}
+
+// termStore is the store that one process has of a termSink.
+type termStore struct {
+	*termSink
+	term atomic.Uint64
+}
+
+func (s *termStore) UseTerm(term uint64) { s.term.Store(term) }
+
+func (s *termStore) Fence(context.Context) error {
+	if err := s.do("fence", func() error { return nil }); err != nil {
+		return err
+	}
+	s.fencing.Lock()
+	defer s.fencing.Unlock()
+	if term := s.term.Load(); term < s.stored {
+		return &TermError{Term: term, Stored: s.stored}
+	}
+	s.stored = s.term.Load()
+	return nil
+}
+
+func (s *termStore) under(term uint64, change func() error) error {
+	s.fencing.RLock()
+	defer s.fencing.RUnlock()
+	if term < s.stored {
+		return &TermError{Term: term, Stored: s.stored}
+	}
+	return change()
+}
+
+func (s *termStore) Create(ctx context.Context, info Info) (g Generation, err error) {
+	err = s.under(s.term.Load(), func() (err error) {
+		g, err = s.memory.Create(ctx, info)
+		return err
+	})
+	return termGeneration{g, s, s.term.Load()}, err
+}
+
+func (s *termStore) Open(ctx context.Context, number int) (Generation, error) {
+	g, err := s.memory.Open(ctx, number)
+	return termGeneration{g, s, s.term.Load()}, err
+}
+
+func (s *termStore) Promote(ctx context.Context, number int) error {
+	return s.under(s.term.Load(), func() error { return s.memory.Promote(ctx, number) })
+}
+
+func (s *termStore) Retire(ctx context.Context, number int) error {
+	return s.under(s.term.Load(), func() error { return s.memory.Retire(ctx, number) })
+}
+
+type termGeneration struct {
+	Generation
+	store *termStore
+	term  uint64
+}
+
+func (g termGeneration) Write(ctx context.Context, version event.Offset, docs []views.Document) (failures []Failure, err error) {
+	err = g.store.under(g.term, func() (err error) {
+		failures, err = g.Generation.Write(ctx, version, docs)
+		return err
+	})
+	return failures, err
+}
+
+func (g termGeneration) SaveCheckpoint(ctx context.Context, cp Checkpoint) error {
+	return g.store.under(g.term, func() error { return g.Generation.SaveCheckpoint(ctx, cp) })
+}
+
+// serveUntilFenced runs Serve until the test ends. The result blocks until Serve has returned.
+func serveUntilFenced(t *testing.T, r *Runner) (ended func() error) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
+	result := make(chan error, 1)
+	go func() { result <- r.Serve(ctx) }()
+	ended = sync.OnceValue(func() error { return <-result })
+	t.Cleanup(func() {
+		cancel()
+		_ = ended()
+	})
+	return ended
+}
+
+// alarms counts the warnings and errors of a log.
+type alarms struct {
+	slog.Handler
+	count *atomic.Int32
+}
+
+func (alarms) Enabled(_ context.Context, level slog.Level) bool { return level >= slog.LevelWarn }
+func (a alarms) WithAttrs([]slog.Attr) slog.Handler             { return a }
+func (a alarms) Handle(context.Context, slog.Record) error {
+	a.count.Add(1)
+	return nil
+}
+
+func TestReplacedHolderEndsQuietly(t *testing.T) {
+	view := compile(t, orderView)
+	for name, unaware := range map[string]bool{"refused by the lease": false, "refused by the sink": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, sink, d := newSource(t, view), &termSink{memory: newMemory()}, &duty{}
+			var logged atomic.Int32
+			s.log = slog.New(alarms{slog.DiscardHandler, &logged})
+			lease := d.take()
+			lease.unaware = unaware
+			old := s.runner(view, &termStore{termSink: sink}, lease.configure, func(c *Config) { c.RetryFatal = true })
+			ended := serveUntilFenced(t, old)
+			s.reach(old, s.commit(insert(orders, "1", "1", "new")))
+
+			check(t, Fence(t.Context(), &termStore{termSink: sink}, d.take()))
+			lsn := s.commit(insert(orders, "2", "1", "new"))
+			if err := ended(); !errors.Is(err, journal.ErrFenced) {
+				t.Fatalf("Serve: %v", err)
+			}
+			status, circuit := old.Status(), old.cfg.Circuit.Status()
+			if status.Parked > 0 || status.LSN >= lsn || circuit.Failures > 0 || logged.Load() > 0 || sink.document("2") != "" {
+				t.Errorf("status %+v, circuit %+v, %d warnings, document %q", status, circuit, logged.Load(), sink.document("2"))
+			}
+			if d.term.Load() != 2 || sink.storedTerm() != 2 {
+				t.Errorf("the replaced holder has raised the term to %d, the sink has %d", d.term.Load(), sink.storedTerm())
+			}
+
+			lease.term.Store(d.term.Add(1)) // the view returns to the same runner
+			serveUntilFenced(t, old)
+			s.reach(old, lsn)
+			wantDocuments(t, sink.memory, s.documents(view))
+			if _, numbers := sink.held(); len(numbers) != 1 || numbers[0] != 1 {
+				t.Errorf("generations %v", numbers)
+			}
+		})
+	}
+}
+
+// The former holder promotes a generation at the last moment. A holder that had read the sink before would write to one
+// that readers no longer see.
+func TestHolderFencesBeforeItReads(t *testing.T) {
+	view := compile(t, orderView)
+	s, sink, d := newSource(t, view), &termSink{memory: newMemory()}, &duty{}
+	lease := d.take()
+	lease.unaware = true
+	old := s.runner(view, &termStore{termSink: sink}, lease.configure)
+	stop := s.run(old)
+	s.reach(old, s.commit(insert(orders, "1", "1", "new")))
+	var rebuilt atomic.Bool
+	sink.script(func(operation string) error {
+		if operation == "fence" && !rebuilt.Swap(true) {
+			if err := old.Rebuild(t.Context(), nil); err != nil {
+				t.Error(err)
+			}
+			_ = stop()
+		}
+		return nil
+	}, nil)
+	now := s.runner(view, &termStore{termSink: sink}, d.take().configure)
+	s.run(now)
+	eventually(t, "the new holder runs", func() bool { return now.Status().State == StateRunning })
+	s.reach(now, s.commit(insert(orders, "2", "1", "new")))
+	wantDocuments(t, sink.memory, s.documents(view))
+}
+
+func TestTermIsRaisedAboveTheSink(t *testing.T) {
+	view := compile(t, orderView)
+	s, sink, d := newSource(t, view), &termSink{memory: newMemory(), stored: 40}, &duty{}
+	r := s.runner(view, &termStore{termSink: sink}, d.take().configure)
+	s.run(r)
+	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+	sink.fencing.Lock()
+	sink.stored = 70 // as in a copy of the sink from an earlier cluster
+	sink.fencing.Unlock()
+	s.reach(r, s.commit(insert(orders, "2", "1", "new")))
+	wantDocuments(t, sink.memory, s.documents(view))
+	if d.term.Load() != 71 || sink.storedTerm() != 71 || r.Status().Generation != 1 {
+		t.Errorf("the duty has term %d, the sink %d; generation %d", d.term.Load(), sink.storedTerm(), r.Status().Generation)
+	}
+}
+
+func TestViewOfAnotherDeploymentIsNotFenced(t *testing.T) {
+	view := compile(t, orderView)
+	s, sink, d := newSource(t, view), &termSink{memory: newMemory(), stored: 5}, &duty{}
+	_, err := sink.Create(t.Context(), Info{Number: 1, Deployment: "other"})
+	check(t, errors.Join(err, sink.Promote(t.Context(), 1)))
+	r := s.runner(view, &termStore{termSink: sink}, d.take().configure, func(c *Config) { c.Deployments = []string{"own"} })
+	if err := r.Run(t.Context()); !errors.Is(err, ErrForeign) || sink.storedTerm() != 5 {
+		t.Fatalf("Run: %v; the sink has term %d", err, sink.storedTerm())
+	}
+	serveUntilFenced(t, r)
+	eventually(t, "a rebuild takes the view", func() bool { return r.Rebuild(t.Context(), nil) == nil })
+	if sink.storedTerm() != 6 {
+		t.Errorf("the sink has term %d", sink.storedTerm())
+	}
+}
+
+// On a follower, another process writes the journal.
+func TestHolderDoesNotAskTheJournal(t *testing.T) {
+	view := compile(t, orderView)
+	s, sink := newSource(t, view), newMemory()
+	lsn := s.commit(insert(orders, "1", "1", "new"))
+	s.replace()
+	r := s.runner(view, forgetfulMemory{sink}, (&duty{}).take().configure)
+	s.run(r)
+	s.reach(r, lsn)
+	wantDocuments(t, sink, s.documents(view))
+}
