@@ -13,6 +13,8 @@
 //   - Memory is limited, however many documents a transaction, a TRUNCATE or a lookup row affects: documents are
 //     written in pieces.
 //   - Nothing is dropped: an error repeats the operation, parks the document or stops the runner (Class).
+//   - In a cluster, a runner fences its sink before it reads a checkpoint. The sink then refuses every change of an
+//     older term (Lease, Fencer).
 //
 // The documents belong to a generation. A runner builds one by itself only if no generation is live, or if the live one
 // cannot follow the journal. Its caller requests all other builds (Redefine, Rebuild). Meanwhile the runner still

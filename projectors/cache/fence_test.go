@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -20,6 +21,8 @@ func fenced(t *testing.T, s *Store, term uint64) *Store {
 func reopened(t *testing.T, s *Store) *generation {
 	t.Helper()
 	g, err := s.Open(t.Context(), 1)
+	must(t, err)
+	_, _, err = g.Checkpoint(t.Context())
 	must(t, err)
 	return g.(*generation)
 }
@@ -41,6 +44,27 @@ func TestReplacedReaderWritesNothing(t *testing.T) {
 	for key, value := range dump(t, c) {
 		if before[key] != value {
 			t.Errorf("key %s has changed", key)
+		}
+	}
+}
+
+func TestNewHolderFillsNothingFromAnOlderMirror(t *testing.T) {
+	c := testClient(t, nil)
+	_, g := liveStore(t, c, orders)
+	mustWrite(t, g, 9, order("1", "7", "", `"new"`))
+	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 9}))
+	expire(t, g, "1")
+	now := fenced(t, c.Store(orders), 2)
+	reopened(t, now)
+	for _, c := range []struct {
+		mirror event.Offset
+		want   State
+	}{{8, Missing}, {9, Found}} {
+		src := &source{offset: c.mirror, documents: map[string]views.Document{"1": order("1", "7", "", `"composed"`)}}
+		_, err := NewReader(now, src.compose).Get(t.Context(), "1")
+		must(t, err)
+		if _, state, err := now.Get(t.Context(), "1"); err != nil || state != c.want {
+			t.Errorf("mirror at %d: the document is %s, %v", c.mirror, state, err)
 		}
 	}
 }

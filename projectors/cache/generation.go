@@ -33,6 +33,9 @@ type generation struct {
 	highest atomic.Uint64
 	// awaited is the checkpoint to wait for before reads are answered again; 0 when there is nothing to wait for.
 	awaited atomic.Uint64
+	// fillsFrom is the oldest version that a reader may write back. In a cluster, the mirror of a new holder may be behind
+	// the checkpoint, and no later event would correct a document of it.
+	fillsFrom atomic.Uint64
 }
 
 var _ projectors.Generation = (*generation)(nil)
@@ -57,10 +60,14 @@ func (g *generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, boo
 	}
 	text, ok := values[0].(string)
 	if !ok {
+		g.fillsFrom.Store(0)
 		return cp, false, nil
 	}
 	if err := json.Unmarshal([]byte(text), &cp); err != nil {
 		return cp, false, projectors.Fatalf("rebuild the view", "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
+	}
+	if g.term != 0 {
+		g.fillsFrom.Store(uint64(cp.Offset))
 	}
 	g.caughtUp(cp.Offset)
 	return cp, true, nil

@@ -156,7 +156,7 @@ func (r *Reader) composed(ctx context.Context, ids []string) ([]views.Document, 
 // next reader composes the documents again.
 func (r *Reader) refill(ctx context.Context, p *pointer, version event.Offset, docs []views.Document) {
 	g := r.store.generation(p.number, p.record.Identity)
-	if g == nil || p.record.Hash != r.store.hash {
+	if g == nil || p.record.Hash != r.store.hash || uint64(version) < g.fillsFrom.Load() {
 		return
 	}
 	docs = slices.DeleteFunc(slices.Clone(docs), func(d views.Document) bool { return d.Body == nil })

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -162,7 +163,9 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	if err != nil {
 		return nil, s.classify("create generation", err)
 	}
-	return s.remember(info.Number, r, 0), nil
+	g := s.remember(info.Number, r, 0)
+	g.fillsFrom.Store(0) // no other process has written it
+	return g, nil
 }
 
 func newIdentity() string {
@@ -199,6 +202,9 @@ func (s *Store) remember(number int, r record, writes int64) *generation {
 	defer s.mu.Unlock()
 	g := &generation{store: s, number: number, record: r, keys: generationKeys(s.key, number), begun: writes, term: s.term.Load()}
 	g.seen.Store(writes)
+	if g.term != 0 {
+		g.fillsFrom.Store(math.MaxUint64) // until the checkpoint is read
+	}
 	if old := s.opened[number]; old != nil && old.record.Identity == r.Identity {
 		g.highest.Store(old.highest.Load())
 		g.awaited.Store(old.awaited.Load())

@@ -13,6 +13,8 @@
 //     time, because it keeps them in memory only. So package projectors checks the journal every few seconds for
 //     another process that has replaced this one (Store.Remembers), and a Write that was paused for longer sends
 //     nothing more.
+//   - In a cluster, the writers' alias names the term, and Store.Fence replaces it. A bulk request that Elasticsearch
+//     accepted before that may still be applied, so the first deletions are repeated (Store.Maintain).
 //   - A document that Elasticsearch refuses is reported with the reason. The other documents of the call are written.
 //   - A reader that asks for an offset (Refresh) sees every write up to it.
 //   - Queries are checked against the view's mapping before they are sent to Elasticsearch. Sizes, clauses and open
