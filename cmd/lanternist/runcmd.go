@@ -18,6 +18,7 @@ import (
 type runCmd struct {
 	configFlag
 	CPUProfile string `name:"cpu-profile" type:"path" help:"Write a CPU profile to this file at the end, for go tool pprof." placeholder:"FILE"`
+	Adopt      bool   `help:"Replace the stored tables, views and settings of a cluster by those of this node's files. No other node may lead."`
 }
 
 // Run runs the daemon until the first signal, or until an error that needs a person.
@@ -38,7 +39,7 @@ func (c *runCmd) Run(a *app) (err error) {
 		log.Warn(p.Error())
 	}
 	err = engine.Serve(a.ctx, cfg, log, engine.Options{
-		Version: version, HangUps: hangUps, Load: output.LogProgress(a.stderr, log, "load tables", "rows"),
+		Version: version, Adopt: c.Adopt, HangUps: hangUps, Load: output.LogProgress(a.stderr, log, "load tables", "rows"),
 	})
 	if errors.Is(err, syscall.EADDRINUSE) {
 		return fmt.Errorf("%w: %s", err, whoListens(a.ctx, cfg))

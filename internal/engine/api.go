@@ -51,13 +51,20 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	lineage := n.source.Lineage()
 	cfg.Listener, cfg.Epoch, cfg.Deployment = listener, lineage.Epoch, lineage.Deployment
 	served := &servedViews{log: n.log, stores: n.stores, state: n.state}
+	check := verifier{
+		cfg: n.cfg, log: n.log, stores: n.stores, state: n.state, source: n.source, ask: n.capture.Reader.RequestPosition,
+		folds: func() *folds.Set { return n.folds },
+	}
 	parts := httpapi.Parts{
-		Views: served.all(), Verify: n.verify, Changes: n, Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
+		Views: served.all(), Verify: check.verify, Changes: n, Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
 		Sinks:  n.stores.Sinks.Statuses,
 		Source: n.capture.Reader, Journal: n.stores.Journal, Mirror: n.stores.Mirror, Letters: n.stores.Letters,
 		Load: n.LoadStatus, Metrics: registry, EventStore: store,
 		Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
 		Translator: translator, Consumers: n.host.consumers,
+	}
+	if l := n.options.leader; l != nil {
+		parts.Node = l.front
 	}
 	if err := n.services.expose(&parts); err != nil {
 		return nil, err
@@ -80,11 +87,15 @@ func apiConfig(c *config.Config, version string) httpapi.Config {
 	}
 }
 
-// Projectors returns the present projectors.
-func (n *Daemon) Projectors() []*projectors.Runner {
-	var all []*projectors.Runner
-	for _, r := range n.state.get().projectors() {
-		all = append(all, r.Runner)
+// Projectors returns the projectors that run on this node.
+func (n *Daemon) Projectors() []*projectors.Runner { return n.state.heldProjectors() }
+
+// heldProjectors returns the projectors that run on this node.
+func (s *stateStore) heldProjectors() (all []*projectors.Runner) {
+	for _, r := range s.get().projectors() {
+		if r.duty.held() {
+			all = append(all, r.Runner)
+		}
 	}
 	return all
 }

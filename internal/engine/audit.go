@@ -81,7 +81,8 @@ func newAuditing(h *host) (*auditing, error) {
 	a := &auditing{host: h, index: audit.New(AuditConfig(h.cfg.Events.Audit), parts)}
 	policy := h.cfg.Projectors.Policy(auditor)
 	cfg := stream.Config{
-		Name: auditor, Source: parts.Source, MaxAttempts: policy.MaxAttempts, Backoff: backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()},
+		Name: auditor, Source: parts.Source, Confirm: h.confirm,
+		MaxAttempts: policy.MaxAttempts, Backoff: backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()},
 	}
 	if policy.OnPermanent == config.Park {
 		cfg.OnRefusal = stream.Park // each event is a document of its own: their order means nothing

@@ -28,6 +28,7 @@ type target struct {
 	restart []plan.SettingChange // changes of files and secrets, which the settings do not show
 	config  *config.Config       // for state.config
 	objects []deployedObject
+	files   *nodeFiles // of the node that was asked; nil without a cluster
 }
 
 // existing removes the tables that the source did not have when the target was read. The state may still have one that
@@ -65,13 +66,20 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	for _, object := range t.objects {
 		p.Warnings = append(p.Warnings, object.wanted.warnings...)
 	}
+	leader := n.options.leader
+	if leader != nil {
+		file, p.Warnings = t.files.File, append(p.Warnings, leader.placer.describeMoves(t.files.Target.Placement)...)
+	}
 	begin := func(ctx context.Context) error {
 		defer n.reconciler.steps.wake()
 		if err := n.host.objects.setTarget(ctx, t.config, t.objects, o.KeepData); err != nil {
 			return err
 		}
 		n.applied.Store(t.sinks)
-		return nil
+		if leader == nil {
+			return nil
+		}
+		return leader.storeApplied(ctx, n.stores.Control, t, o.KeepData)
 	}
 	return &httpapi.Change{Plan: p, File: file, Begin: begin, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
 		return n.reconciler.apply(ctx, t, o, newApplyProgress(n.reconciler, p, n.LoadStatus, steps))
@@ -96,7 +104,17 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	running := n.stores.Sinks.InForce(adopted)
 	merged := *running
 	merged.Source.Tables, merged.Views = cfg.Source.Tables, cfg.Views
-	defs, err := ParseViews(&merged)
+	var defs []*views.Definition
+	var files *nodeFiles
+	if l := n.options.leader; l == nil {
+		defs, err = ParseViews(&merged)
+	} else if files, err = l.askedFiles(ctx, cfg); err != nil {
+		add(err)
+		return nil, problems
+	} else {
+		merged, cfg = *withTarget(&merged, files.Target), withTarget(cfg, files.Target)
+		defs, err = files.Target.Definitions()
+	}
 	add(err)
 	add(n.source.CheckSameExclusions(cfg))
 	source := capture.SourceConfig(&merged)
@@ -131,7 +149,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	}
 	return &target{
 		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged,
-		restart: append(restart, n.host.rules.changedFiles(running)...), config: adopted, objects: objects,
+		restart: append(restart, n.host.rules.changedFiles(running)...), config: adopted, objects: objects, files: files,
 	}, problems
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -125,10 +126,18 @@ func (d *designer) Plan(v *views.View, rows map[uint32]int64) *plan.Plan {
 func (d *designer) Editable() bool { return d.host.cfg.Views.Editable }
 
 func (d *designer) Save(view, text string, replace bool) (string, error) {
+	return d.SaveContext(context.Background(), view, text, replace)
+}
+
+// SaveContext is like Save. In a cluster, it writes the file on the node that was asked.
+func (d *designer) SaveContext(ctx context.Context, view, text string, replace bool) (string, error) {
 	d.saving.Lock()
 	defer d.saving.Unlock()
 	if err := d.host.past.checkName(view); err != nil {
 		return "", refuseSave("%v", err)
+	}
+	if l := d.host.leader; l != nil && front.Origin(ctx) != "" {
+		return l.peers.saveView(ctx, front.Origin(ctx), viewDraft{view, text, replace})
 	}
 	cfg, err := config.Load(d.host.cfg.File) // views.files may have changed since the start
 	if err != nil {

@@ -313,7 +313,7 @@ func (c *consumerObjects) openStream(ctx context.Context, spec *consumerSpec) (c
 		return cfg, nil, err
 	}
 	cfg = stream.Config{
-		Name: spec.projector, Source: c.source, Start: stream.End(), MaxAttempts: spec.policy.MaxAttempts, Existing: sender,
+		Name: spec.projector, Source: c.source, Start: stream.End(), MaxAttempts: spec.policy.MaxAttempts, Existing: sender, Confirm: c.confirm,
 		Backoff: backoff.Config{Min: spec.policy.BackoffFirst.D(), Max: spec.policy.BackoffMax.D()},
 	}
 	dropped, err := c.dropUnusable(ctx, spec.projector)

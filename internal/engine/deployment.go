@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -31,6 +32,9 @@ type Deployment struct {
 	state      *stateStore
 	reconciler *reconciler
 	host       *host
+
+	shared shared.Config // of a cluster, as of the start
+	stored bool          // the tables and views are the stored ones of a cluster, not those of the files
 }
 
 // OpenDeployment opens the stores of a configuration and becomes their writer. On error nothing stays open.
@@ -40,20 +44,31 @@ func OpenDeployment(ctx context.Context, cfg *config.Config, log *slog.Logger, o
 
 // openDeploymentOn is OpenDeployment on disks that another goroutine watches.
 func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger, on stores.Disks, o Options) (*Deployment, error) {
-	defs, err := ParseViews(cfg)
-	if err != nil {
-		return nil, badinput.Mark(err)
+	var defs []*views.Definition
+	var err error
+	if cfg.Cluster == nil {
+		if defs, err = ParseViews(cfg); err != nil {
+			return nil, badinput.Mark(err)
+		}
 	}
 	d := &Deployment{cfg: cfg, log: log, options: o, disks: on, state: &stateStore{}}
 	if d.contracts, err = LoadContracts(cfg); err != nil {
 		return nil, badinput.Mark(err)
 	}
 	// The journal is opened later, because an accepted gap may replace its log.
-	d.Stores, err = stores.Open(ctx, cfg, stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: on, Log: log})
-	if err != nil {
+	open := stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: on, Log: log}
+	if l := o.leader; l != nil {
+		open.Backend, open.Fence = l.backend, l.lease.Duty
+	}
+	if d.Stores, err = stores.Open(ctx, cfg, open); err != nil {
 		return nil, err
 	}
-	if err := d.becomeWriter(ctx, defs); err != nil {
+	if cfg.Cluster == nil {
+		err = d.becomeWriter(ctx, defs)
+	} else {
+		err = d.becomeClusterWriter(ctx)
+	}
+	if err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
 	return d, nil
@@ -92,8 +107,12 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 		return err
 	}
 	d.state.update(func(next *state) { next.tables.names = names })
+	var confirm func(context.Context) error
+	if l := d.options.leader; l != nil {
+		confirm = l.lease.Confirm
+	}
 	return d.source.SetUp(ctx, capture.SetUpOptions{
-		AcceptGap: d.options.AcceptGap, UsedTables: UsedTables(d.cfg, defs),
+		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: UsedTables(d.cfg, defs),
 		CheckFirstStart: func(tables []*row.Schema) error { return checkFirstStart(ctx, d.cfg, d.contracts, defs, tables) },
 	})
 }
@@ -107,6 +126,9 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	}
 	r := newReconciler(d.cfg, d.Stores, d.state, d.source, d.log)
 	d.reconciler, r.host = r, d.host
+	if l := d.options.leader; l != nil {
+		l.attach(d)
+	}
 	if err := r.loadCatalog(ctx); err != nil {
 		return err
 	}
@@ -122,7 +144,12 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		return badinput.Mark(err)
 	}
 	now := d.state.get()
-	if err := errors.Join(CheckOverrides(d.cfg, now.wantedViews()), CheckPrivacy(d.cfg, now.tables.usable(), d.Registry)); err != nil {
+	unknown := CheckOverrides(d.cfg, now.wantedViews())
+	if unknown != nil && d.stored { // the files may have views that are not applied yet
+		d.log.Warn("settings name projectors that the cluster does not run", "error", unknown)
+		unknown = nil
+	}
+	if err := errors.Join(unknown, CheckPrivacy(d.cfg, now.tables.usable(), d.Registry)); err != nil {
 		return badinput.Mark(err)
 	}
 	if err := checkFrozen(ctx, d.host); err != nil {

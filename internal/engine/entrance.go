@@ -19,15 +19,20 @@ type startupAPI struct {
 
 // listenForStartup listens on the API's port.
 func listenForStartup(ctx context.Context, cfg *config.Config, log *slog.Logger, version string) (*startupAPI, error) {
-	c := apiConfig(cfg, version)
-	if source, err := pgx.ParseConfig(cfg.Source.URL.Reveal()); err == nil {
-		c.Deployment = "/" + source.Database + "/" + cfg.Source.Slot // the system identifier is known later
-	}
-	e, err := httpapi.Enter(ctx, c, log)
+	e, err := httpapi.Enter(ctx, startupConfig(cfg, version), log)
 	if err != nil {
 		return nil, err
 	}
 	return &startupAPI{e, log}, nil
+}
+
+// startupConfig returns the configuration of the API as far as it is known without the source.
+func startupConfig(cfg *config.Config, version string) httpapi.Config {
+	c := apiConfig(cfg, version)
+	if source, err := pgx.ParseConfig(cfg.Source.URL.Reveal()); err == nil {
+		c.Deployment = "/" + source.Database + "/" + cfg.Source.Slot // the system identifier is known later
+	}
+	return c
 }
 
 // watch returns a context in which the start reports what it waits for.

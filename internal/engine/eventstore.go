@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 )
 
@@ -41,6 +42,9 @@ func eventStorePool(c *config.Config) (*pgxpool.Pool, error) {
 	}
 	conf.MaxConns = int32(min(c.Events.Store.Connections, 1<<15))
 	conf.ConnConfig.RuntimeParams["application_name"] = "lanternist: event store"
+	if c.Cluster != nil { // a take-over ends these connections, whose transactions lock streams
+		conf.ConnConfig.RuntimeParams["application_name"] = cluster.ApplicationName(c.Source.Slot, c.Cluster.Node) + " event store"
+	}
 	conf.ConnConfig.RuntimeParams["client_encoding"] = "UTF8"
 	conf.BeforeConnect = (&poolerProbe{}).configure
 	pool, err := pgxpool.NewWithConfig(context.Background(), conf)

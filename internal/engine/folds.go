@@ -15,11 +15,9 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/process/processfile"
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
-	"github.com/lanternist/lanternist/verify"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -104,19 +102,6 @@ func (n *Daemon) runFolds(ctx context.Context) error {
 		n.capture.Reader.RequestPosition(after)
 		return after, err
 	})
-}
-
-// copiedFolds returns the folds for a verification against the source, by OID. Each has a function that computes it in
-// a mirror.
-func (n *Daemon) copiedFolds() map[uint32]verify.Fold {
-	made, tables := map[uint32]verify.Fold{}, n.state.get().tables
-	events := eventStoreOf(tables.captured())
-	for _, s := range tables.ofFolds() {
-		if events != nil {
-			made[s.OID] = verify.Fold{Of: events.OID, Make: func(ctx context.Context, m *mirror.Mirror) error { return n.folds.Fill(ctx, m, s.OID, events.OID) }}
-		}
-	}
-	return made
 }
 
 // foldsOf returns the folds that views use, in the form of plans.

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"log/slog"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -31,7 +32,9 @@ type host struct {
 	startedOver bool         // this start has begun the journal with a gap, because all earlier state was removed
 
 	// These are nil without a cluster.
+	leader   *leadership
 	erasures *nodeErasures
+	confirm  func(context.Context) error // of the leader's lease
 
 	// These are set when a daemon is created.
 	pump       *ingest.Pump

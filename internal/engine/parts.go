@@ -4,7 +4,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
@@ -12,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -76,7 +79,7 @@ func compileFor(c *config.Config, names sinks.Names, versions privacy.Versions, 
 	return compiled, nil
 }
 
-// CheckOverrides refuses settings for projectors that do not exist.
+// CheckOverrides refuses settings for projectors and views that do not exist.
 func CheckOverrides(c *config.Config, compiled []*views.View) error {
 	names := serviceProjectors(c)
 	for _, v := range compiled {
@@ -84,13 +87,30 @@ func CheckOverrides(c *config.Config, compiled []*views.View) error {
 			names = append(names, v.Name()+"."+sink)
 		}
 	}
-	if unknown := c.UnknownProjectors(names); len(unknown) > 0 {
+	if unknown := append(c.UnknownProjectors(names), unknownPlacements(c, compiled)...); len(unknown) > 0 {
 		for i := range unknown {
 			unknown[i].Text += " (if it was removed, remove this entry too)"
 		}
 		return unknown
 	}
 	return nil
+}
+
+// unknownPlacements returns a problem for each entry of cluster.views that names no view.
+func unknownPlacements(c *config.Config, compiled []*views.View) (problems config.Problems) {
+	if c.Cluster == nil {
+		return nil
+	}
+	var names []string
+	for _, v := range compiled {
+		names = append(names, v.Name())
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Cluster.Views)) {
+		if !slices.Contains(names, name) {
+			problems = append(problems, c.Problem("cluster.views."+name, "there is no view "+name+suggest.Hint(name, names)))
+		}
+	}
+	return problems
 }
 
 // Quiet discards everything. Commands that print their results use it.

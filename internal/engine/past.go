@@ -161,6 +161,9 @@ func asofConfig(h *host) asof.Config {
 		Epoch: h.epoch, Dir: mirrorSiblingDir(h.cfg, "asof"), CacheSize: int64(h.cfg.Mirror.Cache), Backoff: waits,
 		Projector: func(sink string) projectors.Config {
 			c := projectors.Config{Deployments: h.deployments}
+			if h.leader != nil {
+				c.Lease = h.leader.lease
+			}
 			return h.Sinks.WithPolicy(c, h.cfg.Projectors.Policy(""), sink)
 		},
 	}

@@ -71,6 +71,7 @@ func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) 
 	}
 	f.storeHasRules = slices.ContainsFunc(h.rules.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
 	cfg := stream.Config{Name: f.name(), Source: h.source, Backoff: backoff.Config{Min: f.policy.BackoffFirst.D(), Max: f.policy.BackoffMax.D()}}
+	cfg.Confirm = h.confirm
 	cfg.BatchEvents = 4000 // about one in five is an input
 	if err := f.position(ctx, after); err != nil {
 		return err

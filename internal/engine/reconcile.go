@@ -12,10 +12,11 @@ const (
 // rules return the steps that are due in a state. They do no I/O. If steps compete for a lock, that of the earlier
 // rule starts. The conditions of the rules put the steps of one view in order.
 var rules = []func(*reconciler, *state) []step{
+	(*reconciler).placeViews,       // in a cluster, when a view is to run on another node than its holder
 	(*reconciler).compileChanged,   // when a table of the view has changed
 	(*reconciler).buildIndexes,     // when the view is compiled, and its tables are captured
 	(*reconciler).addProjectors,    // when the mirror has the view's indexes
-	(*reconciler).runProjectors,    // when the record names the projector
+	(*reconciler).runProjectors,    // when the record names the projector, and this node holds its view
 	(*reconciler).buildGenerations, // when the mirror has the view's indexes
 	(*reconciler).acceptViews,      // when readers of all sinks see the wanted view
 	(*reconciler).removeProjectors, // when all wanted projectors exist, and those of the view have documents
@@ -42,6 +43,14 @@ func (r *reconciler) reconcile(ctx context.Context) error {
 		}
 		return due
 	})
+}
+
+// placeViews takes the duties of views, and passes them to their preferred nodes.
+func (r *reconciler) placeViews(now *state) []step {
+	if r.placer == nil {
+		return nil
+	}
+	return r.placer.due(now)
 }
 
 // updateRecord regularly stores what is deployed, because projectors also create generations by themselves.

@@ -32,11 +32,12 @@ func (r *reconciler) addProjectors(now *state) []step {
 // runProjectors runs each projector until it is removed. One with a fatal error stops alone and waits for a rebuild.
 func (r *reconciler) runProjectors(now *state) (due []step) {
 	for _, p := range now.projectors() {
-		if p.awaitsReplaced() {
+		if p.awaitsReplaced() || !p.duty.held() {
 			continue
 		}
-		lock := runLock(p.Name())
-		due = append(due, step{name: lock, locks: []string{lock}, background: true, obsolete: p.removed.Load, run: p.Serve})
+		lock, ended := runLock(p.Name()), p.duty.tenure()
+		obsolete := func() bool { return p.removed.Load() || ended() }
+		due = append(due, step{name: lock, locks: []string{lock}, background: true, obsolete: obsolete, run: p.Serve})
 	}
 	return due
 }
@@ -77,6 +78,9 @@ func (r *reconciler) retireRemoved(now *state) (due []step) {
 	for _, p := range now.removed {
 		if slices.Contains(now.view(p.View).sinks, p.Sink) {
 			continue // it is being added again
+		}
+		if !r.runners.duties.of(p.View).held() {
+			continue
 		}
 		due = append(due, step{
 			name: retireName(p.Name), locks: []string{lockProjectors, runLock(p.Name), generationsLock(p.Name)},

@@ -31,6 +31,7 @@ type reconciler struct {
 	definitions *definitions
 	recorder    *recorder
 	runners     *runners
+	placer      *placer // nil without a cluster
 }
 
 // newReconciler returns the reconciler of a state. It does no I/O.
@@ -40,7 +41,7 @@ func newReconciler(cfg *config.Config, open *stores.Stores, now *stateStore, sou
 		compiler:    &compiler{cfg: cfg, stores: open, state: now},
 		pauses:      &pauser{cfg: cfg, stores: open, state: now},
 		definitions: &definitions{log: log, stores: open, state: now},
-		recorder:    &recorder{stores: open, state: now},
+		recorder:    &recorder{stores: open, state: now, clustered: cfg.Cluster != nil},
 	}
 	r.runners = &runners{
 		cfg: cfg, log: log, stores: open, state: now, steps: r.steps,

@@ -103,10 +103,11 @@ func (r *reconciler) buildGenerations(now *state) (due []step) {
 	for _, v := range now.views {
 		for _, p := range v.projectors {
 			switch {
-			case !v.wants(p):
+			case !v.wants(p) || !p.duty.held():
 			case v.switching != nil && v.indexed && p.needsBuild(v.wanted):
 				due = append(due, r.buildStep(v, p, v.wanted))
-			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)):
+			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)) &&
+				!r.placer.awaitsUpgrade(p):
 				s := r.buildStep(v, p, p.Configured().View)
 				s.name, s.background = "automatic "+s.name, true // its result must not hide that of a switch
 				due = append(due, s)

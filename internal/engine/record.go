@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -22,9 +23,23 @@ import (
 // process knows everything that a crash left.
 const keyDeployed = "deployment/record"
 
+// storedRecord is the stored form of the record.
+type storedRecord struct {
+	plan.Deployment
+	Clustered bool `json:"clustered,omitempty"` // its writer had a cluster section
+}
+
 // ReadRecord returns the record. The record is empty before the first start.
 func ReadRecord(ctx context.Context, store control.Store) (*plan.Deployment, error) {
-	d := &plan.Deployment{}
+	record, err := readStoredRecord(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+	return &record.Deployment, nil
+}
+
+func readStoredRecord(ctx context.Context, store control.Store) (*storedRecord, error) {
+	d := &storedRecord{}
 	text, ok, err := store.Get(ctx, keyDeployed)
 	if err != nil {
 		return nil, fmt.Errorf("read what is deployed: %w", err)
@@ -40,8 +55,9 @@ func ReadRecord(ctx context.Context, store control.Store) (*plan.Deployment, err
 
 // recorder writes the record. It is safe for concurrent use.
 type recorder struct {
-	stores *stores.Stores
-	state  *stateStore
+	stores    *stores.Stores
+	state     *stateStore
+	clustered bool
 
 	mu      sync.Mutex
 	written []byte // the stored record
@@ -53,9 +69,14 @@ type recorder struct {
 // readRecord adds to the state the stored projectors, and the stored tables that are no longer configured. No projector
 // exists yet, so all stored ones are marked as removed. runners.create unmarks the configured ones.
 func (r *recorder) readRecord(ctx context.Context, source catalog) error {
-	was, err := ReadRecord(ctx, r.stores.Control)
+	was, err := readStoredRecord(ctx, r.stores.Control)
 	if err != nil {
 		return err
+	}
+	if was.Clustered && !r.clustered { // a later cluster must not return to the views of the earlier one
+		if err := shared.Forget(ctx, r.stores.Control); err != nil {
+			return err
+		}
 	}
 	r.earlier = map[string]plan.Projector{}
 	for _, p := range was.Projectors {
@@ -116,7 +137,7 @@ func (r *recorder) recordAndUpdate(ctx context.Context, change func(next *state)
 	defer r.mu.Unlock()
 	next := *r.state.get()
 	change(&next)
-	text, err := json.Marshal(r.deployed(&next))
+	text, err := json.Marshal(storedRecord{*r.deployed(&next), r.clustered})
 	if err == nil && !bytes.Equal(text, r.written) {
 		r.written = nil // a write that fails may have an effect
 		err = r.stores.Control.Put(ctx, keyDeployed, text)

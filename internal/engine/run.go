@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -94,6 +95,10 @@ func (n *Daemon) run(ctx context.Context) error {
 	var hangUps sync.WaitGroup
 	hangUps.Go(func() { n.options.HangUps.serve(listening, n.hangUp) })
 	defer hangUps.Wait()
+	leader := n.options.leader
+	if leader != nil {
+		defer leader.begin(listening, n)()
+	}
 
 	var cause error
 	journalLost, mirrorLost, controlLost := n.disks.Failures()
@@ -113,6 +118,9 @@ func (n *Daemon) run(ctx context.Context) error {
 	if err := n.disks.Lost(); err != nil {
 		return err // nothing can be drained; a goroutine may wait for the disk for ever
 	}
+	if leader != nil {
+		return errors.Join(cause, leader.resign(n, cmp.Or(cause, context.Cause(ctx)), ingesting, projecting, api))
+	}
 	patience := stopIngest
 	if len(n.disks.Waiting()) > 0 {
 		patience = stopFull
@@ -121,7 +129,7 @@ func (n *Daemon) run(ctx context.Context) error {
 	if len(n.disks.Waiting()) == 0 { // a write would wait with them
 		n.source.RecordStop()
 	}
-	n.drain()
+	n.drain(stopDrain)
 	n.api.Drain()
 	err = errors.Join(err, n.stopped("projectors", projecting, stopProjectors), n.stopped("api", api, stopHTTP))
 	if len(n.disks.Waiting()) == 0 {
@@ -201,8 +209,8 @@ func (s *stage) stop(name string, limit time.Duration) error {
 }
 
 // drain gives the projectors a moment to apply what is in the journal, so that the next start has little to do.
-func (n *Daemon) drain() {
-	ctx, cancel := context.WithTimeout(context.Background(), stopDrain)
+func (n *Daemon) drain(limit time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	head, _ := n.stores.Mirror.Progress()
 	for _, r := range n.state.get().projectors() {
@@ -210,7 +218,7 @@ func (n *Daemon) drain() {
 			n.log.Warn("projector is behind while stopping: its sink does not take writes", "projector", r.Name())
 			continue
 		}
-		if s := r.Status(); s.State == projectors.StateRunning {
+		if s := r.Status(); s.State == projectors.StateRunning && r.duty.held() {
 			if _, err := r.Wait(ctx, head.LSN); err != nil {
 				n.log.Warn("projector is behind while stopping", "projector", r.Name(), "until", head.LSN.String())
 			}
@@ -240,7 +248,19 @@ func (n *Daemon) runIngest(ctx context.Context) error {
 		jobs = append(jobs, s.jobs...)
 	}
 	r := n.reconciler
-	return n.capture.Run(ctx, capture.Hooks{
-		OnDefinition: r.pauses.onDefinition, OnTables: r.onTables, OnGone: r.pauses.onGone, Jobs: jobs, Load: n.options.Load,
-	})
+	hooks := capture.Hooks{OnDefinition: r.pauses.onDefinition, OnTables: r.onTables, OnGone: r.pauses.onGone, Jobs: jobs, Load: n.options.Load}
+	if l := n.options.leader; l != nil {
+		hooks.Roster = l.member.Roster
+	}
+	if lease := n.stores.Alone(); lease != nil {
+		hooks.Jobs = append(hooks.Jobs, func(ctx context.Context) error {
+			select {
+			case <-lease.Lost():
+				return fmt.Errorf("another process has taken this one's place: stop this one: %w", lease.Confirm(ctx))
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
+		})
+	}
+	return n.capture.Run(ctx, hooks)
 }

@@ -18,11 +18,12 @@ type runner struct {
 	sink  string
 	steps *scheduler
 	state *stateStore
+	duty  *viewDuty // nil without a cluster
 	// replaces are the projectors in other sinks whose documents readers saw when this one was added.
 	replaces []*runner
 	// resumed means that the view is leaving this sink, and that the start has added the projector; see resumeMoves.
 	resumed bool
-	opened  atomic.Bool // it is resumed, and has asked its sink for the live generation
+	opened  atomic.Bool // it has asked its sink for the live generation, since it last ran on another node
 	// added means that the projector was added while the daemon ran, or replaces a resumed one. Until it has documents,
 	// readers use the others.
 	added     bool
@@ -38,7 +39,22 @@ type buildCount struct{ done, total int64 }
 func (p *runner) view() *views.View { return p.Definition().View }
 
 // hasDocuments reports whether readers can see documents.
-func (p *runner) hasDocuments() bool { return p.Runner.Status().Generation != 0 }
+func (p *runner) hasDocuments() bool { return p.ownStatus().Generation != 0 }
+
+// ownStatus is projectors.Runner.Status, or the last one of the node that runs the projector instead of this one.
+func (p *runner) ownStatus() projectors.Status {
+	s := p.Runner.Status()
+	if p.duty == nil || p.opened.Load() {
+		return s
+	}
+	if reported, ok := p.duty.reported(p.Name()); ok {
+		s = reported
+	}
+	if p.duty.held() || s.State == projectors.StateStopped && s.Error == "" {
+		s.State = projectors.StateStarting
+	}
+	return s
+}
 
 // filling reports whether the projector was added and has no documents yet.
 func (p *runner) filling() bool { return p.added && !p.announced.Load() }
@@ -49,7 +65,7 @@ func (p *runner) needsBuild(v *views.View) bool { return !p.follows(v) || p.agai
 // Status is projectors.Runner.Status. It also has the refusal of a projector that is to replace this one, because the
 // API does not list that one before it has documents.
 func (p *runner) Status() projectors.Status {
-	s := p.Runner.Status()
+	s := p.ownStatus()
 	for _, other := range p.state.get().view(s.View).projectors {
 		if s.Refused == nil && other.filling() && slices.Contains(other.replaces, p) {
 			s.Refused = other.Runner.Status().Refused

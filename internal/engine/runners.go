@@ -30,6 +30,7 @@ type runners struct {
 	compiler    *compiler
 	pauses      *pauser
 	recorder    *recorder
+	duties      *viewDuties // nil without a cluster
 
 	// These are set before the first projector is created.
 	lineage capture.Lineage
@@ -90,11 +91,12 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 // makeRunner returns a projector that does not run yet.
 func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) {
 	sink, name := def.sink, def.View.Name()
-	p = &runner{sink: sink, steps: rs.steps, state: rs.state, added: added}
+	p = &runner{sink: sink, steps: rs.steps, state: rs.state, duty: rs.duties.of(name), added: added}
 	cfg := projectors.Config{
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments,
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
+		Lease:        p.duty.asLease(),
 		Compile:      rs.definitions.compileFor(def),
 		AllowMissing: func() bool { return rs.state.get().view(name).allowMissing },
 		Replaces: func() (list []*projectors.Runner) {
@@ -111,7 +113,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 				rs.serving(name)
 				p.announced.Store(true)
 			}
-			if p.resumed && !p.opened.Load() && p.Runner.Status().State != projectors.StateStarting {
+			if (p.resumed || p.duty != nil) && !p.opened.Load() && p.Runner.Status().State != projectors.StateStarting {
 				rs.serving(name)
 				p.opened.Store(true)
 			}
@@ -170,5 +172,5 @@ func (rs *runners) dropOwn(ctx context.Context, s *sinks.OpenSink, view string) 
 			"view", view, "sink", s.Name, "deployment", live.Deployment)
 		return nil
 	}
-	return s.Drop(ctx, view)
+	return s.DropUnder(ctx, view, rs.duties.of(view).asLease())
 }

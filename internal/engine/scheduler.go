@@ -257,6 +257,13 @@ func (s *scheduler) endPauses() {
 	}
 }
 
+// endPause lets one step start again at once.
+func (s *scheduler) endPause(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.results, name)
+}
+
 // isRunning reports whether a step of this name holds its locks.
 func (s *scheduler) isRunning(name string) bool {
 	s.mu.Lock()

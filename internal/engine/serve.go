@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
@@ -19,12 +20,23 @@ type Options struct {
 	AcceptGap bool             // continue although changes are missing in the journal
 	Load      capture.Progress // shows how far tables are loaded; may be nil
 	HangUps   HangUps          // each makes the daemon apply its configuration, as soon as it runs
+	// Adopt makes a node of a cluster replace the stored tables, views and settings by those of its files. It is refused
+	// while another node leads.
+	Adopt bool
+
+	leader *leadership // set for the leader of a cluster
 }
 
 // Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion or an upgrade of the
 // source it opens everything again, with the changes that were applied meanwhile.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) error {
 	boundMemory(cfg)
+	switch {
+	case cfg.Cluster != nil:
+		return serveNode(ctx, cfg, log, o)
+	case o.Adopt:
+		return badinput.Mark(errors.New("--adopt is for a node of a cluster, and " + cfg.File + " has no cluster section; remove the flag"))
+	}
 	for {
 		applied, err := serveOnce(ctx, cfg, log, o)
 		if !errors.Is(err, cdc.ErrPromoted) && !errors.Is(err, capture.ErrUpgraded) || ctx.Err() != nil {
@@ -60,11 +72,17 @@ func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, o Opti
 	if err != nil {
 		return nil, errors.Join(err, listener.Close(), d.Close())
 	}
-	err = n.run(ctx)
+	err = d.runAndClose(ctx, n)
+	return n.applied.Load(), err
+}
+
+// runAndClose runs the daemon of a deployment, and then closes the deployment unless a part still uses it.
+func (d *Deployment) runAndClose(ctx context.Context, n *Daemon) error {
+	err := n.run(ctx)
 	if errors.Is(err, errStuck) {
-		return n.applied.Load(), errors.Join(err, n.disks.Stuck())
+		return errors.Join(err, n.disks.Stuck())
 	}
-	return n.applied.Load(), errors.Join(stores.ExplainDamage(cfg, err), d.closeUnlessStuck())
+	return errors.Join(stores.ExplainDamage(d.cfg, err), d.closeUnlessStuck())
 }
 
 // While runs the daemon of an open deployment until do returns. The context of do ends if the daemon fails.

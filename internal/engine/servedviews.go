@@ -48,12 +48,12 @@ func (s *servedViews) all() (list []*httpapi.View) {
 	return list
 }
 
-// view returns a view with the sinks that readers use, or nil if it has no projector. A view that was added to a
-// sink is read from its other sinks until it has documents there.
+// view returns a view with the sinks that readers use, or nil if it has no projector on this node. A view that was
+// added to a sink is read from its other sinks until it has documents there.
 func (s *servedViews) view(v deployedView) (served *httpapi.View) {
 	readable := slices.ContainsFunc(v.projectors, (*runner).hasDocuments)
 	for _, p := range v.projectors {
-		if readable && p.added && !p.hasDocuments() {
+		if readable && p.added && !p.hasDocuments() || !p.duty.held() {
 			continue
 		}
 		now := p.Definition()

@@ -3,16 +3,35 @@ package engine
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/verify"
 )
 
+// verifier compares the views that run on this node with their definitions.
+type verifier struct {
+	cfg    *config.Config
+	log    *slog.Logger
+	stores *stores.Stores
+	state  *stateStore
+	source *capture.Source
+	folds  func() *folds.Set
+	ask    func(pglogrepl.LSN) // makes the mirror reach a position of the source
+}
+
 // verify compares the documents of a view with what they should be.
-func (n *Daemon) verify(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error) {
-	c := verify.Comparison{Truth: verify.Mirror{Mirror: n.stores.Mirror}, Ask: n.capture.Reader.RequestPosition}
+func (n verifier) verify(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error) {
+	c := verify.Comparison{Truth: verify.Mirror{Mirror: n.stores.Mirror}, Ask: n.ask}
 	for _, r := range n.state.get().projectors() {
 		if r.view().Name() == view {
 			c.View = r.view()
@@ -46,6 +65,19 @@ func (n *Daemon) verify(ctx context.Context, view string, o verify.Options, prog
 		}
 	}
 	return result, nil
+}
+
+// copiedFolds returns the folds for a verification against the source, by OID. Each has a function that computes it in
+// a mirror.
+func (n verifier) copiedFolds() map[uint32]verify.Fold {
+	made, tables := map[uint32]verify.Fold{}, n.state.get().tables
+	events := eventStoreOf(tables.captured())
+	for _, s := range tables.ofFolds() {
+		if events != nil {
+			made[s.OID] = verify.Fold{Of: events.OID, Make: func(ctx context.Context, m *mirror.Mirror) error { return n.folds().Fill(ctx, m, s.OID, events.OID) }}
+		}
+	}
+	return made
 }
 
 // firstReason returns the reason of a projector's first dead letter, or "" if it has none.

@@ -24,7 +24,7 @@ var sectionPattern = regexp.MustCompile(`^(` + strings.Join([]string{
 	`source\.(slot|publication|exclude_columns|schema_change_except|schema_change)`,
 	`journal\.retention`, `archive\.(url|checkpoints\.keep)`, `cluster\.timeout`,
 	`elasticsearch\.(url|prefix)`, `redis\.(url|prefix)`, `postgres\.(url|schema)`,
-	`projectors\.keep_generations`, `views\.auto_rebuild`, `privacy\.(subjects|keys\.key)`,
+	`projectors\.keep_generations`, `privacy\.(subjects|keys\.key)`,
 	`events\.(store\.url|contracts\.(compatibility|strict)|outbox|audit|consumers\.[^.]+)`, `processes\.services\.[^.]+`,
 }, "|") + `)\b`)
 
@@ -47,11 +47,11 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 		if _, secret := secrets[s.Name]; secret || addressPattern.MatchString(s.Name) {
 			s.Value = "set"
 		}
-		line := s.Name + "=" + s.Value
-		if isZero(s.Value) {
-			line = section // so a release can add a setting without changing the digest
+		// Of a zero value only its mapping counts. So a release can add a setting without changing the digest.
+		lines[section] = append(lines[section], s.Name[:strings.LastIndexByte(s.Name, '.')])
+		if !isZero(s.Value) || strings.Contains(s.Name, ".types.") {
+			lines[section] = append(lines[section], s.Name+"="+s.Value)
 		}
-		lines[section] = append(lines[section], line)
 	}
 	var errs [4]error
 	lines["events.rules"], errs[0] = hashFiles(cfg.RuleFiles())

@@ -1,0 +1,72 @@
+package engine
+
+import (
+	"fmt"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// assignmentFormat is the number of the form of assignments and hostReport.
+const assignmentFormat = 1
+
+// assignments are the views that the leader wants a follower to prepare or to run. The follower stops all others.
+type assignments struct {
+	Format int    `json:"format"`
+	Term   uint64 `json:"term"`  // of the leader
+	Epoch  string `json:"epoch"` // of the source
+	// Head is the journal's end, read after the terms of the views. No checkpoint of a released view is beyond it.
+	Head  event.Offset `json:"head"`
+	Views []assignment `json:"views"`
+}
+
+// assignment is one view for a follower.
+type assignment struct {
+	viewVersion
+	Run  bool   `json:"run"`  // otherwise the follower only prepares the view
+	Term uint64 `json:"term"` // of the view's duty
+}
+
+// viewVersion is a view as the leader has compiled it. A follower never changes it.
+type viewVersion struct {
+	Name    string   `json:"name"`
+	Source  string   `json:"source"`
+	Sinks   []string `json:"sinks"`
+	Hash    string   `json:"hash"`
+	Binding string   `json:"binding"`
+	// Tables has the ID of the definition that the view was compiled with, by OID. Latest has that of the newest one.
+	Tables map[uint32]uint32 `json:"tables"`
+	Latest map[uint32]uint32 `json:"latest"`
+}
+
+// versionOf returns the wanted definition of a view.
+func versionOf(v deployedView, tables tableSet) viewVersion {
+	def := v.wanted
+	version := viewVersion{
+		Name: v.name, Source: def.Source(), Sinks: v.sinks, Hash: def.Hash(), Binding: def.Binding(),
+		Tables: definitionIDs(def), Latest: definitionIDs(def),
+	}
+	for oid := range version.Tables {
+		if now := tables.latest[oid]; now != nil {
+			version.Latest[oid] = now.ID
+		}
+	}
+	return version
+}
+
+// key identifies the version.
+func (v viewVersion) key() string { return fmt.Sprint(v.Hash, v.Binding, v.Sinks, v.Tables, v.Latest) }
+
+// hostReport is a follower's answer to assignments.
+type hostReport struct {
+	Needs event.Offset          `json:"needs"` // its projectors need the journal after this offset
+	Views map[string]viewReport `json:"views"`
+}
+
+// viewReport is the state of an assigned view.
+type viewReport struct {
+	Key      string              `json:"key"`                // of the version
+	Prepared bool                `json:"prepared"`           // the follower can run it at once
+	Refusal  string              `json:"refusal,omitempty"`  // why the follower cannot run it
+	Statuses []projectors.Status `json:"statuses,omitempty"` // of its projectors, if they run
+}

@@ -1,0 +1,245 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/schemas/contracts"
+)
+
+// follower is the role of a node that does not lead. Its mirror follows the journal, so that it can take over at once.
+// After an error it opens its stores again. It is safe for concurrent use.
+type follower struct {
+	*nodeParts
+	version string
+
+	problem atomic.Pointer[string]  // why it is not open
+	open    atomic.Pointer[standby] // nil unless it is open
+}
+
+// standby has the open parts of a follower.
+type standby struct {
+	*stores.Stores
+	cfg       *config.Config
+	contracts *contracts.Registry
+	capture   *capture.Follower
+	indexes   *standbyIndexes
+	views     *viewHost
+}
+
+// errSettingsChanged makes a follower open its stores again.
+var errSettingsChanged = errors.New("the settings have changed")
+
+// follow runs the follower until the node holds the leader's duty. It returns no lease if ctx has ended, or a person
+// must act.
+func (n *node) follow(ctx context.Context, notBefore time.Time) (*cluster.Lease, error) {
+	f := &follower{nodeParts: n.nodeParts, version: n.options.Version}
+	f.wait("it opens its stores")
+	n.following.Store(f)
+	defer n.following.Store(nil)
+	role, end := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	var failure error
+	running.Go(func() {
+		defer end()
+		failure = f.run(role)
+	})
+	running.Go(func() {
+		// A signal waits for a leader, which may be this node.
+		for !n.hasLeader() && pause(role, watchEvery) {
+		}
+		n.options.HangUps.serve(role, n.hangUp)
+	})
+	lease, err := n.campaign(role, notBefore)
+	if role.Err() != nil {
+		err = nil
+	}
+	end()
+	running.Wait()
+	if err = errors.Join(err, failure); lease != nil && (err != nil || ctx.Err() != nil) {
+		n.releaseLease(lease, "")
+		lease = nil
+	}
+	if lease == nil && err == nil {
+		n.log.Info("stopped")
+	}
+	return lease, err
+}
+
+// hasLeader reports whether another node leads.
+func (n *nodeParts) hasLeader() bool { return n.leaderAddress() != "" }
+
+// leaderAddress returns the URL of the other node that leads, or "".
+func (n *nodeParts) leaderAddress() string {
+	if leader, ok := n.member.Roster().Holder(cluster.Source); ok && leader.Alive && leader.Name != n.name {
+		return leader.Address
+	}
+	return ""
+}
+
+// run follows until ctx ends. It returns only errors that need a person.
+func (f *follower) run(ctx context.Context) error {
+	waits := backoff.New(backoff.Config{Min: 200 * time.Millisecond, Max: 5 * time.Second})
+	for {
+		began, mismatch := time.Now(), f.settings.get().mismatch()
+		err := f.runOnce(ctx)
+		switch {
+		case errors.Is(err, errStuck), errors.Is(err, stores.ErrDisk):
+			return err
+		case ctx.Err() != nil:
+			return nil //nolint:nilerr // the end of the role has caused the error
+		case needsPerson(err) && mismatch == nil:
+			return stores.ExplainDamage(f.settings.get().cfg, err)
+		case errors.Is(err, errSettingsChanged), errors.Is(err, capture.ErrReopen):
+			f.log.Info("follower opens its stores again", "why", err)
+		case err.Error() != *f.problem.Load():
+			f.log.Warn("follower stopped, opening it again", "error", err)
+		}
+		if f.wait(err.Error()); time.Since(began) > time.Minute {
+			waits.Reset()
+		}
+		if !pause(ctx, waits.Next()) {
+			return nil
+		}
+	}
+}
+
+// wait records why the follower is not open.
+func (f *follower) wait(why string) {
+	f.problem.Store(&why)
+	f.front.Report(why)
+}
+
+// awaitSettings returns the settings once a leader has started, and the node would not load excluded columns.
+func (f *follower) awaitSettings(ctx context.Context) (*settingsState, error) {
+	for {
+		const exclusions = "source.exclude_columns"
+		switch now := f.settings.get(); {
+		case now.stored.Target == nil:
+			f.wait("no leader has started yet")
+		case now.opened[exclusions] != now.stored.Digest[exclusions]:
+			f.wait(exclusions + " differs from the cluster's")
+		default:
+			return now, nil
+		}
+		if !pause(ctx, watchEvery) {
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// runOnce opens the stores, and follows until ctx ends or a part fails.
+func (f *follower) runOnce(ctx context.Context) error {
+	now, err := f.awaitSettings(ctx)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	disks := stores.NewDisks(now.cfg, f.log)
+	done := make(chan error, 1)
+	go func() { done <- f.openAndRun(ctx, now.cfg, disks) }()
+	for tick := time.Tick(stuckEvery); ; {
+		select {
+		case err := <-done:
+			if cause := context.Cause(ctx); errors.Is(cause, errSettingsChanged) {
+				return cause
+			}
+			return err
+		case <-tick:
+		}
+		if err := disks.Lost(); err != nil {
+			return err // a goroutine may wait for the disk for ever
+		}
+		if affectsFollower(now.opened, f.settings.get().opened) {
+			cancel(errSettingsChanged)
+		}
+		if ctx.Err() != nil {
+			if err := disks.Stuck(); err != nil {
+				return fmt.Errorf("follower %w: %w", errStuck, err)
+			}
+		}
+	}
+}
+
+func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks stores.Disks) (err error) {
+	s := &standby{cfg: cfg}
+	if s.contracts, err = LoadContracts(cfg); err != nil {
+		return err
+	}
+	declared, err := DeclaredFolds(cfg, s.contracts, nil)
+	if err != nil {
+		return err
+	}
+	s.Stores, err = stores.Open(ctx, cfg, stores.Options{
+		Parts: stores.Keys | stores.Log | stores.Mirror | stores.Letters | stores.Sinks, Create: true, Disks: disks, Log: f.log,
+		Backend: f.backend, Fence: cluster.ReadOnly,
+	})
+	if errors.Is(err, control.ErrLocked) {
+		err = badinput.Mark(err)
+	}
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if closing := s.Close(); closing != nil {
+			f.log.Warn("stores of the follower not closed", "error", closing)
+		}
+	}()
+	s.indexes = newStandbyIndexes(s, f.settings, f.log)
+	s.views = newViewHost(f, s)
+	s.capture, err = capture.OpenFollower(ctx, cfg, s.Stores, capture.FollowOptions{
+		Leader: f.leaderAddress, Client: f.peers.client, Folds: func() []*domain.Fold { return declared }, OnDefinition: s.views.onDefinition,
+	}, f.log)
+	if err != nil {
+		return err
+	}
+	erase, err := f.erasures.openFollower(ctx, s.Stores)
+	if err != nil {
+		return err
+	}
+	f.open.Store(s)
+	defer f.open.Store(nil)
+	f.log.Info("following", "leader", f.member.Roster().Duty(cluster.Source).Node)
+	g, ctx := errgroup.WithContext(ctx)
+	for _, run := range []func(context.Context) error{s.capture.Run, s.indexes.run, s.views.run, erase, s.Mirror.RunSummaries, keepMemory} {
+		g.Go(func() error { return run(ctx) })
+	}
+	return g.Wait()
+}
+
+// readiness reports whether the node can lead without loading or indexing anything, and otherwise why not.
+func (f *follower) readiness() (ready bool, why string) {
+	s := f.open.Load()
+	if s == nil {
+		return false, *f.problem.Load()
+	}
+	if ready, why := s.capture.Readiness(); !ready {
+		return false, why
+	}
+	why = s.indexes.missing()
+	return why == "", why
+}
+
+// needs returns the offset after which the node needs the journal. It reports false if the follower is not open.
+func (f *follower) needs() (event.Offset, bool) {
+	if s := f.open.Load(); s != nil {
+		return s.capture.Needs(), true
+	}
+	return 0, false
+}

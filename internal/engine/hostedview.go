@@ -1,0 +1,231 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+// differentLimit is how long a follower keeps a view whose live generation has another definition, as after a rollback.
+// The client that has asked for it reads the result from this node.
+const differentLimit = 5 * time.Second
+
+// hostedView is one version of a view that is assigned to a follower.
+type hostedView struct {
+	viewVersion
+	host *viewHost
+	stop context.CancelFunc
+
+	// These are guarded by host.mu.
+	prepared   bool
+	refusal    string
+	projectors []*runner // while they run
+}
+
+// report returns the state of the view. The caller holds host.mu.
+func (v *hostedView) report() viewReport {
+	r := viewReport{Key: v.key(), Prepared: v.prepared && v.obstacle() == nil, Refusal: v.refusal}
+	for _, p := range v.projectors {
+		r.Statuses = append(r.Statuses, p.Status())
+	}
+	return r
+}
+
+// run prepares the view, and runs it whenever the leader passes its duty to this node, until ctx ends.
+func (v *hostedView) run(ctx context.Context) {
+	h := v.host
+	def, err := v.prepare(ctx)
+	for err != nil {
+		v.set(func() { v.refusal = err.Error() })
+		if !pause(ctx, filesEvery) {
+			return
+		}
+		def, err = v.prepare(ctx)
+	}
+	v.set(func() { v.prepared, v.refusal = true, "" })
+	for ctx.Err() == nil {
+		lease, err := h.member.Campaign(ctx, cluster.ViewDuty(v.Name), cluster.Claim{Allowed: v.mayTake})
+		if err == nil {
+			h.log.Info("view runs on this node", "view", v.Name, "term", lease.Term())
+			err = v.serve(ctx, def, lease)
+			h.releaseLease(lease, "")
+		}
+		if ctx.Err() == nil {
+			h.log.Info("view returns to the leader", "view", v.Name, "why", err)
+			pause(ctx, instructEvery)
+		}
+	}
+}
+
+func (v *hostedView) set(change func()) {
+	v.host.mu.Lock()
+	defer v.host.mu.Unlock()
+	change()
+}
+
+// prepare compiles the view as the leader has, and builds its indexes.
+func (v *hostedView) prepare(ctx context.Context) (*views.View, error) {
+	s := v.host.standby
+	var tables []*row.Schema
+	for _, id := range v.Tables {
+		table, ok := s.Registry.Schema(id)
+		if !ok {
+			return nil, fmt.Errorf("definition %d of a table is not known yet", id)
+		}
+		tables = append(tables, table)
+	}
+	defs, err := views.ParseStored(storedFile, v.Source)
+	if err != nil {
+		return nil, err
+	}
+	compiled, err := views.Compile(defs, tables)
+	if err != nil {
+		return nil, err
+	}
+	if len(compiled) != 1 || compiled[0].Hash() != v.Hash || compiled[0].Binding() != v.Binding {
+		return nil, fmt.Errorf("version %s compiles it differently than the leader; it moves when both nodes have the same version", v.host.version)
+	}
+	if !slices.Equal(s.Sinks.Names().Of(compiled[0]), v.Sinks) {
+		return nil, errors.New("this node has other sinks than the leader")
+	}
+	indexes := &v.host.runners.definitions.indexes
+	indexes.add(compiled[0])
+	return compiled[0], indexes.ensure(ctx, s.Mirror)
+}
+
+// mayTake reports whether the leader has released the duty for this node, and the mirror has reached the checkpoints.
+func (v *hostedView) mayTake(r cluster.Roster) (allowed bool) {
+	h, duty := v.host, r.Duty(cluster.ViewDuty(v.Name))
+	if duty.Next != h.name || h.erasures.holdsBack() {
+		return false
+	}
+	a, all, _ := h.assignment(v.viewVersion)
+	progress, _ := h.standby.Mirror.Progress()
+	v.set(func() { allowed = a.Run && a.Term == duty.Term && progress.Offset >= all.Head && v.obstacle() == nil })
+	return allowed
+}
+
+// errTableChanged is why a view returns to the leader after a change of one of its tables.
+var errTableChanged = errors.New("a table has changed")
+
+// obstacle returns why the view cannot run on this node now, or nil. The caller holds host.mu.
+func (v *hostedView) obstacle() error {
+	h := v.host
+	if h.assigned.Load().Epoch != h.runners.lineage.Epoch {
+		return errors.New("the source has another epoch")
+	}
+	for oid, id := range v.Latest {
+		if h.newest[oid] > id {
+			return errTableChanged
+		}
+	}
+	for oid := range v.Tables {
+		if !h.standby.Mirror.Loaded(oid) {
+			return errors.New("a table is being loaded")
+		}
+	}
+	return nil
+}
+
+// pauseIfChanged pauses the projectors if a table has a definition that the leader has not checked. The caller holds
+// host.mu.
+func (v *hostedView) pauseIfChanged() {
+	if len(v.projectors) > 0 && errors.Is(v.obstacle(), errTableChanged) {
+		for _, p := range v.projectors {
+			p.Pause([]string{"a table has changed; the view returns to the leader"}, "")
+		}
+	}
+}
+
+// serve runs the projectors under a lease. It returns why they have stopped.
+func (v *hostedView) serve(ctx context.Context, def *views.View, lease *cluster.Lease) (err error) {
+	h := v.host
+	letters, err := h.backend.Control(ctx, lease.Duty)
+	if err != nil {
+		return err
+	}
+	duty := h.runners.duties.of(v.Name)
+	h.runners.duties.hold(duty, lease)
+	var list []*runner
+	defer func() {
+		v.set(func() { v.projectors = nil })
+		h.letters.Delete(v.Name)
+		for _, p := range list {
+			h.standby.Journal.Release(p.Name())
+		}
+		err = errors.Join(err, letters.Close())
+	}()
+	for _, sink := range v.Sinks {
+		p, err := h.runners.makeRunner(h.runners.definitions.place(def, sink), false)
+		if err != nil {
+			return err
+		}
+		list = append(list, p)
+	}
+	h.letters.Store(v.Name, letters)
+	v.set(func() {
+		v.projectors = list
+		v.pauseIfChanged()
+	})
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	v.publish(list)
+	defer v.publish(nil)
+	for _, p := range list {
+		running.Go(func() { _ = p.Serve(ctx) }) // it ends only with ctx or with the lease
+	}
+	return v.watch(ctx, list, lease)
+}
+
+// publish puts the projectors of the view into the state and the API.
+func (v *hostedView) publish(list []*runner) {
+	var was []*runner
+	v.host.state.update(func(next *state) {
+		next.changeView(v.Name, func(now *deployedView) { was, now.projectors = now.projectors, list })
+	})
+	v.host.runners.serving(v.Name)
+	for _, p := range was {
+		p.removed.Store(true) // this cancels a rebuild
+	}
+	v.host.runners.steps.wake()
+}
+
+// watch returns when the view must return to the leader.
+func (v *hostedView) watch(ctx context.Context, list []*runner, lease *cluster.Lease) (why error) {
+	for same := time.Now(); why == nil; {
+		if !pause(ctx, watchEvery) {
+			return context.Cause(ctx)
+		}
+		if isLost(lease) {
+			return lease.Confirm(ctx)
+		}
+		if a, _, _ := v.host.assignment(v.viewVersion); !a.Run {
+			return errors.New("the leader has asked for it")
+		}
+		different := false
+		for _, p := range list {
+			s := p.Runner.Status()
+			if s.State == projectors.StateStopped && s.Error != "" {
+				return errors.New(s.Error)
+			}
+			different = different || s.Build == nil && (p.Outdated() || p.view().Hash() != v.Hash)
+		}
+		if !different {
+			same = time.Now()
+		} else if time.Since(same) > differentLimit {
+			return errors.New("the live generation has another definition")
+		}
+		v.set(func() { why = v.obstacle() })
+	}
+	return why
+}

@@ -1,0 +1,125 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/cluster"
+)
+
+const (
+	watchEvery = 100 * time.Millisecond
+	// stallLimit is how long a leader may make no progress. The limit doubles with each step-down for this reason, so
+	// that slow work, such as decoding a huge transaction, ends on some node.
+	stallLimit      = 10 * time.Second
+	maxStalls       = 8
+	stallsForgotten = time.Hour
+	// idleAskAfter is how long a leader sees no progress before it asks the source for a keepalive.
+	idleAskAfter = 2 * time.Second
+)
+
+// leaderWatch makes a leader step down if another node would do better.
+type leaderWatch struct {
+	*leadership
+	daemon *Daemon
+
+	last       ingestProgress
+	progressed time.Time
+	asked      time.Time
+	alike      map[string]time.Time // by service: when no ready node was last known to reach it
+}
+
+// ingestProgress changes while a leader works, even if the source is idle.
+type ingestProgress struct {
+	mirror    event.Offset
+	received  pglogrepl.LSN
+	keepalive time.Time
+}
+
+func (w *leaderWatch) run(ctx context.Context) {
+	w.alike, w.progressed = map[string]time.Time{}, time.Now()
+	var known cluster.Roster
+	for checked := time.Now(); ; checked = time.Now() {
+		if !pause(ctx, watchEvery) {
+			return
+		}
+		roster := w.member.Roster()
+		w.needs.Store(uint64(w.daemon.stores.Mirror.DurableOffset()))
+		if !slices.Equal(roster.Duties, known.Duties) || !slices.EqualFunc(roster.Nodes, known.Nodes, sameAvailability) {
+			w.daemon.reconciler.steps.wake()
+		}
+		known = roster
+		// Without heartbeats, or after the process was stopped, neither the roster nor the times are reliable.
+		trusted := w.member.Reachable() && time.Since(checked) < time.Second
+		if h := cmp.Or(w.checkReach(roster, trusted), w.checkProgress(roster, trusted)); h != nil {
+			w.log.Warn("stepping down", "to", h.to, "why", h.why)
+			w.end(h)
+			return
+		}
+	}
+}
+
+func sameAvailability(a, b cluster.Node) bool {
+	return a.Instance == b.Instance && a.Alive == b.Alive && a.Ready == b.Ready
+}
+
+// checkReach returns a handOver if the leader has missed the source or a sink of its views for the timeout, while a
+// ready node could reach it. For a sink, that node must also reach the other sinks that the leader reaches.
+func (w *leaderWatch) checkReach(roster cluster.Roster, trusted bool) *handOver {
+	unreachable := w.reach.unreachable()
+	if len(unreachable) == 0 {
+		return nil
+	}
+	var used []string
+	for _, p := range w.daemon.state.get().projectors() {
+		if p.duty.held() && !slices.Contains(used, p.sink) {
+			used = append(used, p.sink)
+		}
+	}
+	for _, service := range unreachable {
+		to := ""
+		if service == cluster.Source {
+			to = w.successor(roster, nil)
+		} else if slices.Contains(used, service) {
+			to = w.successor(roster, slices.DeleteFunc(slices.Clone(used), func(sink string) bool {
+				return sink != service && slices.Contains(unreachable, sink)
+			}))
+		}
+		since, failing := w.reach.failingSince(service)
+		if to == "" || !trusted {
+			w.alike[service] = time.Now()
+		} else if failing && min(time.Since(since), time.Since(w.alike[service])) >= w.timeout {
+			return &handOver{to: to, why: "this node cannot reach " + service}
+		}
+	}
+	return nil
+}
+
+// checkProgress returns a handOver if ingest has stalled although it waits for nothing, and a ready node exists.
+func (w *leaderWatch) checkProgress(roster cluster.Roster, trusted bool) *handOver {
+	reader := w.daemon.capture.Reader
+	stats := reader.Stats()
+	now := ingestProgress{w.daemon.stores.Mirror.Position(), stats.Received, stats.Keepalive.Time}
+	_, sourceDown := w.reach.failingSince(cluster.Source)
+	if now != w.last || !trusted || sourceDown || len(w.daemon.disks.Waiting()) > 0 {
+		w.last, w.progressed = now, time.Now()
+	}
+	idle := time.Since(w.progressed)
+	if min(idle, time.Since(w.asked)) > idleAskAfter {
+		w.asked = time.Now()
+		reader.RequestKeepalive()
+	}
+	if idle < w.stallLimit {
+		return nil
+	}
+	if to := w.successor(roster, nil); to != "" {
+		return &handOver{to: to, why: fmt.Sprintf("this node has made no progress for %v", w.stallLimit), stalled: true}
+	}
+	return nil
+}

@@ -1,0 +1,280 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/cluster/front"
+	"github.com/lanternist/lanternist/internal/cluster/loads"
+	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/mirror"
+)
+
+// nodeParts are the parts that a node of a cluster has in both of its roles.
+type nodeParts struct {
+	name    string
+	timeout time.Duration   // cluster.timeout
+	process context.Context // ends when the node is asked to stop
+	log     *slog.Logger
+
+	backend  cluster.Backend
+	member   *cluster.Member
+	front    *front.Front
+	settings *nodeSettings
+	reach    *reach
+	peers    *peers
+	evictor  *evictor
+	erasures *nodeErasures // nil without a privacy section
+}
+
+// node is a daemon in a cluster. It is a follower until it holds the duty cluster.Source, and then the leader until it
+// loses or releases that. Each role opens its own stores.
+type node struct {
+	*nodeParts
+	options Options
+	closers []func() error // in order of opening
+
+	following atomic.Pointer[follower]   // nil unless it follows
+	leading   atomic.Pointer[leadership] // nil unless it leads
+	needs     atomic.Uint64              // the offset after which the mirror last needed the journal
+	stalls    int                        // how often it has stepped down for lack of progress, in a row
+}
+
+// leaveTimeout limits each last write of a node that stops.
+const leaveTimeout = 2 * time.Second
+
+// serveNode is Serve for a node of a cluster.
+func serveNode(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
+	n := &node{nodeParts: &nodeParts{name: cfg.Cluster.Node, timeout: cfg.Cluster.Timeout.D(), process: ctx, log: log}, options: o}
+	defer func() {
+		for _, closer := range slices.Backward(n.closers) {
+			err = errors.Join(err, closer())
+		}
+	}()
+	if err := n.open(ctx, cfg); err != nil {
+		if n.leave(); ctx.Err() != nil {
+			log.Info("stopped while starting")
+			return nil
+		}
+		return err
+	}
+	// The parts outlive ctx, so that the leader can hand over its duties.
+	life, end := context.WithCancelCause(context.WithoutCancel(ctx))
+	var parts sync.WaitGroup
+	defer parts.Wait()
+	defer end(ErrStop)
+	defer func() { err = errors.Join(err, n.front.Close()) }()
+	defer n.leave()
+	roles, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	defer context.AfterFunc(roles, n.front.Drain)()
+	for _, run := range []func(context.Context) error{n.member.Run, n.reach.run, n.maintain, n.watchFront} {
+		parts.Go(func() {
+			if err := run(life); life.Err() == nil {
+				fail(err)
+			}
+		})
+	}
+	if err := n.alternate(roles); err != nil || ctx.Err() != nil {
+		return err
+	}
+	return context.Cause(roles)
+}
+
+// open opens the parts. It listens on the API's port first, so a second daemon with the same files does not join.
+func (n *node) open(ctx context.Context, cfg *config.Config) (err error) {
+	if n.settings, err = newNodeSettings(cfg, n.log); err != nil {
+		return badinput.Mark(err)
+	}
+	entrance, err := listenForStartup(ctx, cfg, n.log, n.options.Version)
+	if err != nil {
+		return err
+	}
+	if err := n.join(ctx, cfg); err != nil {
+		return errors.Join(err, entrance.Close())
+	}
+	api := startupConfig(cfg, n.options.Version)
+	if api.Listener, err = entrance.Leave(); err != nil {
+		return err
+	}
+	n.front, err = front.Listen(context.WithoutCancel(ctx), api, front.Options{
+		Member: n.member, CAFile: cfg.Path(cfg.Cluster.CAFile), StepDown: n.stepDown,
+		Digest: func() string { return n.settings.get().stored.Digest.Sum() },
+	}, n.log)
+	if err != nil {
+		return err
+	}
+	n.peers = &peers{member: n.member, client: n.front.Client()}
+	n.handlePeers()
+	return nil
+}
+
+// join opens the shared state, reads the stored configuration, and sends the first heartbeat.
+func (n *node) join(ctx context.Context, cfg *config.Config) (err error) {
+	if n.backend, err = stores.OpenBackend(ctx, cfg, n.log); err != nil {
+		return err
+	}
+	n.onClose(n.backend.Close)
+	if n.settings.store, err = n.backend.Control(ctx, cluster.ReadOnly); err != nil {
+		return err
+	}
+	n.onClose(n.settings.store.Close)
+	if err := n.settings.refresh(ctx); err != nil {
+		return err
+	}
+	n.reach = &reach{settings: n.settings, log: n.log}
+	if err := n.reach.open(); err != nil {
+		return errors.Join(badinput.Mark(err), n.reach.sinks.Close())
+	}
+	n.onClose(n.reach.sinks.Close)
+	n.evictor = &evictor{settings: n.settings, reach: n.reach, log: n.log}
+	n.erasures = newNodeErasures(cfg, func() cluster.Roster {
+		if n.member == nil {
+			return cluster.Roster{}
+		}
+		return n.member.Roster()
+	}, n.log)
+	n.member, err = cluster.Join(ctx, n.backend, cluster.Config{
+		Node: n.name, Address: cfg.Cluster.Address, Version: n.options.Version, Timeout: n.timeout, Report: n.report, Evict: n.evictor.node,
+	}, n.log)
+	return err
+}
+
+func (n *node) onClose(f func() error) { n.closers = append(n.closers, f) }
+
+// leave sends the last heartbeat of a node that has joined.
+func (n *node) leave() {
+	if n.member == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
+	defer cancel()
+	if err := n.member.Leave(ctx); err != nil {
+		n.log.Warn("last heartbeat not sent; the other nodes notice the stop after cluster.timeout", "error", err)
+	}
+}
+
+// report completes a heartbeat.
+func (n *node) report(beat *cluster.Node) {
+	now := n.settings.get()
+	beat.Digest, beat.Formats, beat.Unreachable = now.digest.Sum(), nodeFormats, n.reach.unreachable()
+	beat.Ready, beat.Waiting = false, "it is changing its role"
+	if f := n.following.Load(); f != nil {
+		beat.Ready, beat.Waiting = f.readiness()
+		if needs, ok := f.needs(); ok {
+			n.needs.Store(uint64(needs))
+		}
+	} else if l := n.leading.Load(); l != nil && l.feed.Load() != nil {
+		beat.Ready, beat.Waiting = true, ""
+		n.needs.Store(l.needs.Load())
+	}
+	if err := now.mismatch(); err != nil {
+		beat.Ready, beat.Waiting = false, err.Error()
+	}
+	beat.Needs = event.Offset(n.needs.Load())
+	n.erasures.report(beat)
+}
+
+// alternate runs the roles until ctx ends or a person must act.
+func (n *node) alternate(ctx context.Context) error {
+	waits := backoff.New(backoff.Config{Min: 500 * time.Millisecond, Max: 10 * time.Second})
+	var notBefore time.Time
+	for {
+		lease, err := n.follow(ctx, notBefore)
+		if lease == nil {
+			return err
+		}
+		began := time.Now()
+		switch err := n.lead(ctx, lease); {
+		case needsPerson(err):
+			return err
+		case ctx.Err() != nil:
+			if err != nil {
+				n.log.Warn("leader stopped with an error", "error", err)
+			}
+			n.log.Info("stopped")
+			return nil
+		case err != nil:
+			n.log.Warn("no longer the leader", "why", err)
+		}
+		if time.Since(began) > time.Minute {
+			waits.Reset()
+		}
+		notBefore = time.Now().Add(waits.Next())
+	}
+}
+
+// needsPerson reports whether the error of a role ends the node. After any other, a new role may succeed.
+func needsPerson(err error) bool {
+	if errors.Is(err, errOtherSettings) {
+		return false
+	}
+	_, bad := errors.AsType[*badinput.Error](err)
+	_, newer := errors.AsType[*shared.FormatError](err)
+	return bad || newer || slices.ContainsFunc([]error{
+		errStuck, stores.ErrDisk, stores.ErrWaits, journal.ErrNewer, journal.ErrCorrupt, control.ErrDamaged, mirror.ErrDamaged,
+		ingest.ErrJournalBehind, loads.ErrUnreadable,
+	}, func(fatal error) bool { return errors.Is(err, fatal) })
+}
+
+// maintain keeps the settings and the reader of the sinks up to date until ctx ends.
+func (n *node) maintain(ctx context.Context) error {
+	reader := nodeReader{nodeParts: n.nodeParts, version: n.options.Version}
+	defer reader.close()
+	failed := ""
+	for {
+		err := errors.Join(n.reach.open(), reader.update(ctx))
+		if !pause(ctx, storedEvery) {
+			return context.Cause(ctx)
+		}
+		limited, cancel := context.WithTimeout(ctx, n.timeout)
+		if reading := n.settings.refresh(limited); limited.Err() == nil { // the member reports an outage
+			err = errors.Join(err, reading)
+		}
+		cancel()
+		if _, newer := errors.AsType[*shared.FormatError](err); newer {
+			return err
+		}
+		if text := fmt.Sprint(err); text != failed {
+			if failed = text; err != nil {
+				n.log.Warn("settings of the node not updated", "error", err)
+			}
+		}
+	}
+}
+
+// watchFront returns when the API cannot listen.
+func (n *node) watchFront(ctx context.Context) error {
+	select {
+	case err := <-n.front.Failed():
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// pause waits, and reports false if ctx has ended.
+func pause(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,65 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/internal/engine/sinkreader"
+)
+
+// nodeReader gives the front a reader of the sinks while the node has the cluster's settings. It is not safe for
+// concurrent use.
+type nodeReader struct {
+	*nodeParts
+	version string
+
+	opened shared.Digest // of the open reader's settings
+	stop   func()        // nil if no reader is open
+}
+
+// update opens or closes the reader as the settings require. The reader runs until ctx ends.
+func (r *nodeReader) update(ctx context.Context) error {
+	now := r.settings.get()
+	if now.mismatch() != nil {
+		// An apply reaches the nodes' files one by one, and reads do not depend on consumers.
+		if now.invalid != nil || affectsFollower(now.digest, now.stored.Digest) {
+			r.close()
+			return nil
+		}
+	}
+	if r.stop != nil && !affectsFollower(r.opened, now.digest) {
+		return nil
+	}
+	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{
+		Control: r.settings.store, API: startupConfig(now.cfg, r.version), Positions: r.front.Positions,
+	}, r.log)
+	if err != nil {
+		return err
+	}
+	r.close()
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		if err := reader.Run(ctx); ctx.Err() == nil {
+			r.log.Error("reader of the sinks stopped", "error", err)
+		}
+	}()
+	r.front.SetReader(reader)
+	r.opened, r.stop = now.digest, func() {
+		r.front.SetReader(nil)
+		cancel()
+		<-done
+		if err := reader.Close(); err != nil {
+			r.log.Warn("reader of the sinks not closed", "error", err)
+		}
+	}
+	return nil
+}
+
+func (r *nodeReader) close() {
+	if r.stop != nil {
+		r.stop()
+		r.stop = nil
+	}
+}

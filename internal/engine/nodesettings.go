@@ -1,0 +1,165 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/shared"
+)
+
+const (
+	storedEvery = time.Second     // between two reads of the stored configuration
+	filesEvery  = 3 * time.Second // between two reads of the node's files
+)
+
+// nodeSettings compares the configuration of a node with the stored one. It is safe for concurrent use.
+type nodeSettings struct {
+	store control.Store
+	log   *slog.Logger
+	now   atomic.Pointer[settingsState]
+}
+
+// settingsState is what a node knows of its configuration and of the cluster's. It is immutable.
+type settingsState struct {
+	cfg     *config.Config
+	digest  shared.Digest // of cfg and its files
+	invalid error         // why the files have no digest
+	hashed  time.Time
+
+	known  bool // stored was read
+	stored shared.Config
+
+	leading bool      // only apply changes the state
+	adopt   time.Time // until then, the node stores its digest when it becomes the leader
+	// opened is the digest of the files with which the follower is to be open. It changes only to settings that the
+	// cluster has, or is about to adopt.
+	opened shared.Digest
+}
+
+// newNodeSettings returns the settings of a node that has not read the stored ones yet.
+func newNodeSettings(cfg *config.Config, log *slog.Logger) (*nodeSettings, error) {
+	digest, err := shared.DigestOf(cfg)
+	s := &nodeSettings{log: log}
+	s.now.Store(&settingsState{cfg: cfg, digest: digest, opened: digest, hashed: time.Now()})
+	return s, err
+}
+
+func (s *nodeSettings) get() *settingsState { return s.now.Load() }
+
+// update replaces the state by a changed copy. change may be called more than once.
+func (s *nodeSettings) update(change func(next *settingsState)) {
+	for {
+		was := s.get()
+		next := *was
+		if change(&next); s.now.CompareAndSwap(was, &next) {
+			return
+		}
+	}
+}
+
+// mismatch returns why the node's settings are not the cluster's, or nil.
+func (s *settingsState) mismatch() error {
+	if s.invalid != nil {
+		return fmt.Errorf("%w: %w", errOtherSettings, s.invalid)
+	}
+	return otherSettings(s.digest, s.stored.Digest)
+}
+
+func (s *settingsState) adopting() bool { return s.invalid == nil && time.Now().Before(s.adopt) }
+
+// refresh reads the stored configuration. If the node's differs, it reads that again and uses it if it then matches.
+func (s *nodeSettings) refresh(ctx context.Context) error {
+	was := s.get()
+	if was.leading {
+		return nil
+	}
+	stored, err := shared.Read(ctx, s.store)
+	if err != nil {
+		return err
+	}
+	next := *was
+	if stored.Target.Equal(was.stored.Target) {
+		stored.Target = was.stored.Target // readers compare the pointer
+	}
+	next.known, next.stored = true, stored
+	if stored.Digest.Sum() != was.stored.Digest.Sum() || time.Since(was.hashed) > filesEvery {
+		next.readFiles()
+	}
+	if s.now.CompareAndSwap(was, &next) { // otherwise the newer state stays
+		s.logChange(was, &next)
+	}
+	return nil
+}
+
+// readFiles computes the digest again, because a new leader reads the files of rules, folds and processes.
+func (s *settingsState) readFiles() {
+	s.hashed = time.Now()
+	if s.digest, s.invalid = shared.DigestOf(s.cfg); s.mismatch() != nil && !s.adopting() {
+		cfg, digest, err := reloadNode(s.cfg)
+		if err != nil || otherSettings(digest, s.stored.Digest) != nil {
+			return
+		}
+		s.cfg, s.digest, s.invalid = cfg, digest, nil
+	}
+	if s.mismatch() == nil {
+		s.opened = s.digest
+	}
+}
+
+func (s *nodeSettings) logChange(was, now *settingsState) {
+	before, problem := was.mismatch(), now.mismatch()
+	switch {
+	case problem != nil && (before == nil || before.Error() != problem.Error()):
+		s.log.Error("this node takes no duty", "why", problem.Error(), "fix", fmt.Sprintf(
+			"give it the leader's files, or make the cluster use its settings: lanternist step-down --to %s --adopt", now.cfg.Cluster.Node))
+	case problem == nil && before != nil:
+		s.log.Info("settings match those of the cluster")
+	}
+	if !was.known && now.stored.Target != nil {
+		files, err := shared.TargetOf(now.cfg)
+		warnOfFiles(s.log, now.stored.Target, files, err)
+	}
+}
+
+// warnOfFiles logs how the files of a node differ from the stored target. err is the error of reading them.
+func warnOfFiles(log *slog.Logger, stored, files *shared.Target, err error) {
+	if err != nil {
+		log.Warn("view files not read; the cluster uses the stored views", "error", err)
+	} else if names := stored.Differences(files); len(names) > 0 {
+		log.Warn("files differ from the stored tables and views, which the cluster uses", "differences", strings.Join(names, ", "),
+			"fix", "update the files, or put them in force on this node: lanternist apply")
+	}
+}
+
+// reloadNode reads the configuration of a running node again. The settings of the parts that a node opens only once keep
+// their values.
+func reloadNode(running *config.Config) (*config.Config, shared.Digest, error) {
+	cfg, err := config.Reload(running.File)
+	if err != nil {
+		return nil, nil, err
+	}
+	if cfg.Cluster == nil {
+		return nil, nil, errors.New(running.File + " has no cluster section")
+	}
+	section, journal := *running.Cluster, running.Journal
+	section.Views, journal.Retention = cfg.Cluster.Views, cfg.Journal.Retention
+	cfg.Cluster, cfg.Journal, cfg.HTTP, cfg.Mirror, cfg.Privacy = &section, journal, running.HTTP, running.Mirror, running.Privacy
+	cfg.Source.URL, cfg.Source.Slot = running.Source.URL, running.Source.Slot
+	digest, err := shared.DigestOf(cfg)
+	return cfg, digest, err
+}
+
+// affectsFollower reports whether a follower must be opened again after its settings have changed.
+func affectsFollower(was, now shared.Digest) bool {
+	return slices.ContainsFunc(was.Differences(now), func(section string) bool {
+		return !strings.HasPrefix(section, "events.consumers.") && !strings.HasPrefix(section, "processes.services.")
+	})
+}

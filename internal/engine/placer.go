@@ -1,0 +1,310 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
+)
+
+const (
+	// unreadyLimit is how long a node keeps its views while it is not ready. A burst of changes must not move them.
+	unreadyLimit = 30 * time.Second
+	// returnPause is how long a view stays on the leader after its node has returned it, or has not taken it.
+	returnPause = 30 * time.Second
+)
+
+// placer decides on the leader where each view runs. It is safe for concurrent use.
+//
+// A view runs on its preferred node only while nothing about it is to change. The leader takes it back to build another
+// definition, to handle a changed table, or to remove it. So the leader is the only writer of the record and of the
+// acceptances. It keeps the projectors of all views in its state, and runs those whose duty it holds.
+type placer struct {
+	*leadership
+	r     *reconciler
+	links links
+
+	mu       sync.Mutex
+	moves    map[string]move // by view
+	deferred atomic.Bool     // a build that waits for an upgrade was logged
+}
+
+// move is the last move of a view to its preferred node.
+type move struct {
+	key   string    // of the view's version
+	given time.Time // zero once the leader has taken the view back
+	pause time.Time // the view stays on the leader until then
+}
+
+func newPlacer(l *leadership, r *reconciler) *placer {
+	p := &placer{leadership: l, r: r, moves: map[string]move{}}
+	p.links.placer = p
+	return p
+}
+
+// dutyLock returns the lock that is held while the duty of a view moves.
+func dutyLock(view string) string { return "duty " + view }
+
+func (p *placer) placement() map[string]string { return p.settings.get().stored.Target.Placement }
+
+// due returns the steps that move the duties of views, and those that instruct other nodes.
+func (p *placer) due(now *state) (due []step) {
+	roster, needed := p.member.Roster(), map[string]bool{}
+	for _, left := range now.removed {
+		needed[left.View] = true
+	}
+	for _, v := range now.views {
+		needed[v.name] = needed[v.name] || v.wanted != nil || len(v.projectors) > 0
+	}
+	for _, name := range slices.Sorted(maps.Keys(needed)) {
+		v := now.view(name)
+		switch to := p.destination(v, now, roster); {
+		case !needed[name]:
+		case p.duties.of(name).held():
+			if to != "" && p.mayGive(v, now, roster, to) {
+				due = append(due, p.giveStep(v, versionOf(v, now.tables).key(), to))
+			}
+		case to == "" || !p.isWith(roster.Duty(cluster.ViewDuty(name)), name, to):
+			due = append(due, step{name: "take view " + name, locks: []string{dutyLock(name)}, run: func(ctx context.Context) error {
+				return p.take(ctx, name, to != "")
+			}})
+		}
+	}
+	for _, d := range roster.Duties {
+		if name, ok := strings.CutPrefix(d.Name, cluster.ViewDuty("")); ok && d.Node != "" && !needed[name] {
+			due = append(due, step{name: "free view " + name, locks: []string{dutyLock(name)}, background: true, run: func(ctx context.Context) error {
+				return p.free(ctx, name)
+			}})
+		}
+	}
+	return append(due, p.links.due(roster)...)
+}
+
+// candidate returns the preferred node of a view if nothing about the view is to change, or "".
+func (p *placer) candidate(v deployedView, now *state) string {
+	to := p.placement()[v.name]
+	if to == "" || to == p.name || v.wanted == nil || !v.indexed || v.recompile || v.unfinished() ||
+		slices.ContainsFunc(v.projectors, func(r *runner) bool { return !v.wants(r) || len(r.Paused()) > 0 }) ||
+		slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.View == v.name }) ||
+		slices.ContainsFunc(v.wanted.Schemas(), func(s *row.Schema) bool { return !p.r.stores.Mirror.Loaded(s.OID) }) {
+		return ""
+	}
+	return to
+}
+
+// destination returns the other node on which a view is to run, or "".
+func (p *placer) destination(v deployedView, now *state, roster cluster.Roster) string {
+	to := p.candidate(v, now)
+	other, found := roster.Node(to)
+	if !found || !p.canHost(other) || p.reach.misses(other, v.sinks) || time.Now().Before(p.lastMove(v.name).pause) {
+		return ""
+	}
+	link := p.links.of(other)
+	if report, ok := link.view(v, now); !link.works(p.timeout) || time.Since(link.ready) > unreadyLimit || ok && report.Refusal != "" {
+		return ""
+	}
+	return to
+}
+
+// canHost reports whether a node can be sent assignments.
+func (p *placer) canHost(other cluster.Node) bool {
+	return p.isEligible(other) && other.Formats[formatViews] >= assignmentFormat
+}
+
+// isWith reports whether a node holds the duty of a view, or is about to take it.
+func (p *placer) isWith(d cluster.Duty, view, node string) bool {
+	return d.Node == node || d.Next == node && time.Since(p.lastMove(view).given) < 2*p.timeout
+}
+
+// isSteady reports whether the projectors of a view only follow the journal.
+func isSteady(v deployedView) bool {
+	return v.switching == nil && !slices.ContainsFunc(v.projectors, func(r *runner) bool {
+		s := r.Runner.Status()
+		return s.State != projectors.StateRunning || s.Build != nil || r.Outdated() || r.RolledBack()
+	})
+}
+
+// mayGive reports whether a view that the leader runs can move to a node now.
+func (p *placer) mayGive(v deployedView, now *state, roster cluster.Roster, to string) bool {
+	other, _ := roster.Node(to)
+	report, _ := p.links.of(other).view(v, now)
+	return other.Ready && report.Prepared && isSteady(v)
+}
+
+// moving reports whether a view is on its way to a node that is ready. p may be nil.
+func (p *placer) moving() bool {
+	if p == nil {
+		return false
+	}
+	now, roster := p.r.state.get(), p.member.Roster()
+	return slices.ContainsFunc(now.views, func(v deployedView) bool {
+		other, found := roster.Node(p.destination(v, now, roster))
+		if !found || !other.Ready {
+			return false
+		}
+		if p.duties.of(v.name).held() {
+			return isSteady(v)
+		}
+		report, _ := p.links.of(other).view(v, now)
+		return len(report.Statuses) == 0
+	})
+}
+
+func (p *placer) lastMove(view string) move {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.moves[view]
+}
+
+func (p *placer) setMove(view string, m move) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.moves[view] = m
+}
+
+// giveStep returns the step that stops the projectors of a view, which save their checkpoints, and releases its duty.
+func (p *placer) giveStep(v deployedView, key, to string) step {
+	locks := []string{dutyLock(v.name)}
+	for _, r := range v.projectors {
+		locks = append(locks, generationsLock(r.Name()))
+	}
+	return step{name: "give view " + v.name, locks: locks, run: func(ctx context.Context) error {
+		d := p.duties.of(v.name)
+		p.retain(v, 0) // until the node reports what it needs
+		var statuses []projectors.Status
+		for _, r := range v.projectors {
+			statuses = append(statuses, r.Runner.Status())
+		}
+		d.statuses.Store(&statuses)
+		d.leaving.Store(true)
+		p.r.runners.serving(v.name)
+		p.r.steps.wake()
+		for _, r := range v.projectors {
+			for p.r.steps.isRunning(runLock(r.Name())) {
+				if !pause(ctx, 5*time.Millisecond) {
+					return context.Cause(ctx)
+				}
+			}
+			r.opened.Store(false)
+		}
+		p.setMove(v.name, move{key: key, given: time.Now()})
+		p.releaseLease(d.lease.Load(), to)
+		p.r.steps.endPause(instructName(to))
+		p.log.Info("view moves to its preferred node", "view", v.name, "to", to)
+		return nil
+	}}
+}
+
+// retain makes the journal keep what the stopped projectors of a view need.
+func (p *placer) retain(v deployedView, after event.Offset) {
+	for _, r := range v.projectors {
+		p.r.stores.Journal.Retain(r.Name(), after)
+	}
+}
+
+// take takes the duty of a view. unasked means that the view could run on its preferred node.
+func (p *placer) take(ctx context.Context, view string, unasked bool) error {
+	now, m := p.r.state.get(), p.lastMove(view)
+	if v := now.view(view); unasked && !m.given.IsZero() && m.key == versionOf(v, now.tables).key() {
+		m.pause = time.Now().Add(returnPause)
+		p.log.Warn("view runs on the leader for a while: its preferred node has not kept it", "view", view, "for", returnPause)
+	}
+	p.setMove(view, move{pause: m.pause})
+	lease, err := p.campaign(ctx, cluster.ViewDuty(view))
+	if err != nil {
+		return err
+	}
+	p.evictor.cutOff(ctx, p.member.Roster(), sinks.Postgres)
+	p.links.mu.Lock() // a late report must not retain the journal for a projector that runs here
+	held := p.duties.hold(p.duties.of(view), lease)
+	p.links.mu.Unlock()
+	if !held {
+		p.releaseLease(lease, "")
+		return errStopping
+	}
+	p.r.runners.serving(view)
+	return nil
+}
+
+// campaign takes the duty of a view. A live holder has the cluster's timeout to release it, and is then replaced.
+func (p *placer) campaign(ctx context.Context, duty string) (*cluster.Lease, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var forcing sync.WaitGroup
+	defer forcing.Wait()
+	defer cancel()
+	forcing.Go(func() {
+		for pause(ctx, p.timeout) {
+			roster := p.member.Roster()
+			holder, ok := roster.Holder(duty)
+			if !ok || !holder.Alive || holder.Name == p.name || p.lease.Confirm(ctx) != nil {
+				continue
+			}
+			p.log.Warn("node has not released a duty, taking it", "duty", duty, "holder", holder.Name)
+			seen := roster.Duty(duty)
+			err := errors.Join(p.evictor.node(ctx, holder), p.backend.Swap(ctx, seen, cluster.Duty{Name: duty, Term: seen.Term + 1, Next: p.name}))
+			if err != nil && ctx.Err() == nil {
+				p.log.Warn("duty not taken, trying again", "duty", duty, "error", err)
+			}
+		}
+	})
+	return p.member.Campaign(ctx, duty, cluster.Claim{Allowed: func(cluster.Roster) bool { return !isLost(p.lease) }})
+}
+
+// free releases the duty of a view that no longer exists.
+func (p *placer) free(ctx context.Context, view string) error {
+	d := p.duties.of(view)
+	if !d.held() {
+		if err := p.take(ctx, view, false); err != nil {
+			return err
+		}
+	}
+	p.releaseLease(d.lease.Load(), "")
+	return nil
+}
+
+// awaitsUpgrade reports whether the automatic build of a projector must wait until all nodes have the same version. Two
+// versions may compile one definition to different hashes, and would rebuild it in turn. p may be nil.
+func (p *placer) awaitsUpgrade(r *runner) bool {
+	if p == nil {
+		return false
+	}
+	nodes, version := p.member.Roster().Nodes, p.member.Self().Version
+	i := slices.IndexFunc(nodes, func(other cluster.Node) bool { return other.Alive && other.Version != version })
+	if i < 0 || r.view().Source() != r.Configured().View.Source() {
+		return false
+	}
+	if !p.deferred.Swap(true) {
+		p.log.Warn("view is built again when all nodes have the same version", "projector", r.Name(), "other", nodes[i].Name, "version", nodes[i].Version)
+	}
+	return true
+}
+
+// describeMoves returns a line for each view that a placement moves.
+func (p *placer) describeMoves(next map[string]string) (lines []string) {
+	now, roster := p.placement(), p.member.Roster()
+	for _, view := range slices.Sorted(maps.Keys(next)) {
+		if other, _ := roster.Node(next[view]); !other.Alive {
+			lines = append(lines, fmt.Sprintf("view %s runs on the leader while its node %s is not running", view, next[view]))
+		} else if now[view] != next[view] {
+			lines = append(lines, fmt.Sprintf("view %s moves to node %s", view, next[view]))
+		}
+	}
+	for _, view := range slices.Sorted(maps.Keys(now)) {
+		if next[view] == "" {
+			lines = append(lines, fmt.Sprintf("view %s no longer runs on node %s", view, now[view]))
+		}
+	}
+	return lines
+}
