@@ -40,7 +40,9 @@ func (f *Front) dispatch(w http.ResponseWriter, r *http.Request, to destination)
 	q.repeated = true
 	for pause := pauseMin; f.hold(q, s, pause); pause = min(2*pause, pauseMax) {
 		before := s
-		if s = f.state.Load(); q.plain && s != before && f.readSinks(q, s) || f.try(q, s) {
+		s = f.state.Load()
+		askSinks := q.plain && (s != before || pause == pauseMax)
+		if askSinks && f.readSinks(q, s) || f.try(q, s) {
 			return
 		}
 	}

@@ -1,7 +1,9 @@
 package front
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"net/http"
 	"regexp"
@@ -12,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 type openAPI struct {
@@ -60,28 +63,30 @@ func TestEveryRouteArrives(t *testing.T) {
 	leader.open(Leader, false)
 	holder.open(Follower, true)
 	names := strings.NewReplacer("{view}", "orders", "{projector}", "orders.cache", "{id}", "orders=2Ecache.1.1.1")
+	want := map[*node][]string{}
 	for to, patterns := range destinations {
-		want := map[destination]*node{toSelf: idle, toSinks: holder, toView: holder, toProjector: holder, toLetters: holder}[to]
-		if want == nil {
-			want = leader
-		}
+		at := cmp.Or(map[destination]*node{toSelf: idle, toSinks: holder, toView: holder, toProjector: holder, toLetters: holder}[to], leader)
+		want[at] = append(want[at], patterns...)
 		for _, pattern := range patterns {
 			line := regexp.MustCompile(`\{\w+\}`).ReplaceAllString(names.Replace(pattern), "x")
 			// The unknown parameter keeps every handler from running.
 			idle.send(line+"?projector=orders.cache&no_such_parameter=1").want(t, http.StatusUnprocessableEntity)
-			w.eventually(pattern+" at "+want.name, func() bool { return answered(t, want, pattern) })
-			for _, other := range []*node{leader, holder} {
-				if other != want && answered(t, other, pattern) {
-					t.Errorf("%s has arrived at %s", pattern, other.name)
-				}
-			}
 		}
 	}
-}
-
-// answered reports whether a node's metrics count a request of a route.
-func answered(t *testing.T, n *node, pattern string) bool {
-	return strings.Contains(n.send("GET /metrics").want(t, http.StatusOK).body, `lanternist_http_requests_total{route="`+pattern+`",status="422"}`)
+	refused := regexp.MustCompile(`lanternist_http_requests_total\{route="([^"]+)",status="422"\}`)
+	for _, n := range []*node{leader, holder} {
+		slices.Sort(want[n])
+		devstack.Eventually(t, patience, func() error {
+			var got []string
+			for _, match := range refused.FindAllStringSubmatch(n.send("GET /metrics").body, -1) {
+				got = append(got, match[1])
+			}
+			if slices.Sort(got); !slices.Equal(got, want[n]) {
+				return fmt.Errorf("node %s has got %q, want %q", n.name, got, want[n])
+			}
+			return nil
+		})
+	}
 }
 
 func TestReadsWithoutToken(t *testing.T) {
@@ -137,7 +142,7 @@ func TestViewOnFollower(t *testing.T) {
 		n.send("GET /v1/views").want(t, 200, `"name":"orders"`)
 		n.send("GET /v1/projectors").want(t, 200, `"projector":"orders.cache"`)
 		n.send(`POST /v1/views/orders/sync {"token": "0/0", "ids": ["1"]}`).want(t, 200, `"by":"b"`)
-		if got := n.front.Get(t.Context(), "/v1/views/orders/1?after=0/0"); got.Status != 200 || !strings.Contains(string(got.Body), `"by":"b"`) {
+		if got := n.front.Get(t.Context(), "/v1/views/orders/1?after=0/0&wait=&wait_for="); got.Status != 200 || !strings.Contains(string(got.Body), `"by":"b"`) {
 			t.Errorf("node %s asks itself: %+v", n.name, got)
 		}
 	}

@@ -85,8 +85,8 @@ func newWorld(t *testing.T, withRedis bool) *world {
 	t.Parallel()
 	w, database := &world{t: t}, devstack.Postgres(t).URL()
 	configure := func(url string) *config.Config {
-		text := "source: {url: 'postgres://127.0.0.1:1/shop', tables: [public.orders]}\npostgres: {url: '" + url + "'}\n"
-		cfg, err := config.Parse(filepath.Join(t.TempDir(), "lanternist.yaml"), []byte(text), func(string) (string, bool) { return "", false })
+		const text = "source: {url: '${URL}', tables: [public.orders]}\npostgres: {url: '${URL}'}\nviews: []\nevents: {consumers: {}}\n"
+		cfg, err := config.Parse(filepath.Join(t.TempDir(), "lanternist.yaml"), []byte(text), func(string) (string, bool) { return url, true })
 		must(t, err)
 		return cfg
 	}
@@ -193,7 +193,7 @@ func (w *world) save(g projectors.Generation, at event.Offset) {
 // await repeats a read until its answer has a status, and its headers and body have some texts.
 func (w *world) await(path string, status int, texts ...string) (header http.Header) {
 	w.t.Helper()
-	devstack.Eventually(w.t, time.Minute, func() error {
+	devstack.Eventually(w.t, 30*time.Second, func() error {
 		answer := httptest.NewRecorder()
 		w.reader.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/v1/views/"+path, nil))
 		header = answer.Header()
@@ -208,7 +208,7 @@ func (w *world) await(path string, status int, texts ...string) (header http.Hea
 
 func (w *world) awaitUnreadable(why reason) {
 	w.t.Helper()
-	devstack.Eventually(w.t, time.Minute, func() error {
+	devstack.Eventually(w.t, 30*time.Second, func() error {
 		if got := w.reader.Unreadable("orders"); !strings.HasSuffix(got, string(why)) {
 			return fmt.Errorf("the view is unreadable because of %q, want %q", got, why)
 		}
@@ -240,7 +240,7 @@ func TestFollowsViews(t *testing.T) {
 			}
 
 			w.read.away.Store(true)
-			devstack.Eventually(t, time.Minute, func() error {
+			devstack.Eventually(t, 30*time.Second, func() error {
 				if w.read.missed.Load() < 2 {
 					return errors.New("the reader has not missed the control store")
 				}
@@ -275,7 +275,7 @@ func TestPositionClaimsNoMore(t *testing.T) {
 		t.Errorf("without the holder's position, the staleness is %v", age)
 	}
 	w.holder.Store(&httpapi.Position{Generation: 1, Offset: 150, LSN: 150, Time: time.Now()})
-	devstack.Eventually(t, time.Minute, func() error {
+	devstack.Eventually(t, 30*time.Second, func() error {
 		if age := staleness("orders/1"); age >= time.Hour {
 			return fmt.Errorf("with the holder's position, the staleness is %v", age)
 		}
