@@ -39,6 +39,8 @@ func (m *Member) checkLeases(roster Roster) {
 		held, now := l.Duty(), roster.Duty(name)
 		switch {
 		case now == held || l.releasing:
+		case l.cause != nil: // the member has ended, and Leave releases its duties
+			delete(m.leases, name)
 		case now.Instance == held.Instance && now.Term > held.Term: // by Raise
 			raised := now
 			l.duty.Store(&raised)
