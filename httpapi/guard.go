@@ -20,6 +20,7 @@ type gate struct {
 	cfg     *Config
 	log     *slog.Logger
 	metrics *metrics
+	onNode  bool // it guards the port of a node of a cluster
 }
 
 // guard checks every request before it is handled: web pages of other origins may only do what http.cors allows, the
@@ -61,6 +62,9 @@ func (g *gate) guard(next http.Handler) http.Handler {
 			return
 		}
 		limit := int64(maxBodyBytes)
+		if g.onNode && strings.HasPrefix(r.URL.Path, NodesPath) {
+			limit = maxNodeBodyBytes
+		}
 		if r.Method == http.MethodPost && isAppend(r.URL.Path) {
 			limit = maxAppendBytes
 			select {

@@ -13,6 +13,12 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
+// NodesPath begins the paths of the routes between the nodes of a cluster.
+const NodesPath = "/v1/cluster/internal/"
+
+// maxNodeBodyBytes bounds the body of a request between nodes, which can have the definitions of all views.
+const maxNodeBodyBytes = 16 << 20
+
 // Port is the port of a node of a cluster. It checks every request as a Server does, and stays open while the node's
 // Servers start and stop.
 type Port struct {
@@ -38,7 +44,7 @@ func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Re
 		return nil, err
 	}
 	p := &Port{
-		cfg: cfg, log: log, started: time.Now(), general: general.Handler(), gate: &gate{cfg: &cfg, log: log, metrics: newRequestMetrics()},
+		cfg: cfg, log: log, started: time.Now(), general: general.Handler(), gate: &gate{cfg: &cfg, log: log, metrics: newRequestMetrics(), onNode: true},
 		handlers: newHandlerGroup(context.WithoutCancel(ctx)), strangers: strangers{idle: strangerIdleTimeout},
 	}
 	ready := newGauge(readyMetric, readyHelp, func() float64 { return truth(len(node.NotReady(false)) == 0) })

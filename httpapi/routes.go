@@ -70,7 +70,7 @@ func (s *Server) routes(parts *Parts) http.Handler {
 	if s.node != nil {
 		return s.handlers.adopt(mux)
 	}
-	return (&gate{s.cfg, s.log, s.metrics}).guard(mux)
+	return (&gate{cfg: s.cfg, log: s.log, metrics: s.metrics}).guard(mux)
 }
 
 func apiConfig(cfg *Config) huma.Config {

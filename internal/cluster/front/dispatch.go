@@ -19,8 +19,12 @@ const (
 
 // dispatch answers a request, or has another node answer it. It holds the request while no node can.
 func (f *Front) dispatch(w http.ResponseWriter, r *http.Request, to destination) {
+	if r.Header.Get(originHeader) != "" && !f.isFromNode(r) { // a node that has just started sends it again
+		refuseForwarded(w, fmt.Sprintf("node %s does not know the sender of the header %s", f.peers.self, originHeader))
+		return
+	}
 	q := f.newRequest(w, r, to)
-	if q == nil || f.refuseStranger(q) {
+	if q == nil {
 		return
 	}
 	if to == toLatestJob {
@@ -46,15 +50,6 @@ func (f *Front) dispatch(w http.ResponseWriter, r *http.Request, to destination)
 			return
 		}
 	}
-}
-
-// refuseStranger refuses a request that claims to be forwarded by a node that is not in the roster.
-func (f *Front) refuseStranger(q *request) bool {
-	if _, known := f.state.Load().nodes[q.origin]; q.origin == "" || known {
-		return false
-	}
-	refuseForwarded(q.w, fmt.Sprintf("the header %s names no node of this cluster", originHeader))
-	return true
 }
 
 // try makes one attempt, and reports whether the request is answered. Otherwise q.why has the reason.

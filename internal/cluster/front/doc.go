@@ -3,6 +3,7 @@
 //
 // Invariants:
 //   - The client is checked before its request is routed. A node that gets a forwarded request checks and routes it again.
+//   - The token alone opens no route between nodes, and does not make a request a forwarded one.
 //   - A request is forwarded once: a node refuses a forwarded request for a duty that it does not hold.
 //   - A write is sent again only if no byte of it was sent, or if the other node has refused it without running it.
 //   - A read is held until its wait ends, and is repeated when the duty moves.

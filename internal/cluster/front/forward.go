@@ -16,9 +16,10 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 )
 
-// The headers between nodes. None of them grants anything: a client with the token may send the same request itself.
+// The headers between nodes.
 const (
 	originHeader   = "Lanternist-Forwarded-By" // the name of the node that a client has asked
+	instanceHeader = "Lanternist-Instance"     // proves that name: see isFromNode
 	refusedHeader  = "Lanternist-Not-Run"      // of an answer: the request was not run, and may be sent again
 	locationHeader = "Lanternist-Location"     // of an answer: Location without http.prefix
 )

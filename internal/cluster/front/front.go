@@ -59,8 +59,8 @@ const (
 	Leader   Role = true
 )
 
-// InternalPath begins the paths of the routes between nodes. They need the token, and are never forwarded.
-const InternalPath = "/v1/cluster/internal/"
+// InternalPath begins the paths of the routes between nodes. They refuse clients, and are never forwarded.
+const InternalPath = httpapi.NodesPath
 
 // Front is the port of a node. It implements httpapi.Node, and is safe for concurrent use.
 type Front struct {
@@ -87,7 +87,7 @@ var _ httpapi.Node = (*Front)(nil)
 
 // Listen takes the port, and answers until Close is called. Config.Epoch is not needed.
 func Listen(ctx context.Context, cfg httpapi.Config, o Options, log *slog.Logger) (*Front, error) {
-	peers, err := newPeers(o.Member.Self().Name, cfg.Token, o.CAFile)
+	peers, err := newPeers(o.Member.Self(), cfg.Token, o.CAFile)
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +145,7 @@ func (f *Front) Handle(pattern string, handler http.Handler) {
 	if !strings.HasPrefix(pattern[strings.IndexByte(pattern, ' ')+1:], InternalPath) {
 		panic(fmt.Sprintf("front: route %q is not under %s", pattern, InternalPath))
 	}
-	f.mux.Handle(pattern, handler)
+	f.mux.Handle(pattern, f.forNodes(handler.ServeHTTP))
 }
 
 // Client returns the client for requests to other nodes. It adds the token, and has no timeout.

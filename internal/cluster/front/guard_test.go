@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/x509"
 	"encoding/pem"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -21,9 +22,17 @@ func TestClientIsCheckedFirst(t *testing.T) {
 	w := newWorld(t)
 	a, b := w.node("a"), w.node("b", func(c *httpapi.Config) { c.CORS = []string{page} })
 	a.lead()
-	b.front.Handle("GET "+InternalPath+"echo", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { writeJSON(w, "echo") }))
+	b.front.Handle(InternalPath+"echo", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, err := io.Copy(io.Discard, r.Body); err != nil {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+	}))
 	for _, line := range []string{"GET /v1/views/orders/1", "POST /v1/apply", "GET /v1/cluster", "GET /metrics", "GET " + InternalPath + "echo", "GET " + positionsPath} {
 		b.send(line, "Authorization", "Bearer wrong", originHeader, "a").want(t, 401)
+	}
+	for _, path := range []string{InternalPath + "echo", positionsPath, ownPrefix + "/v1/status"} {
+		b.send("GET "+path).want(t, 403)
+		b.send("GET "+path, originHeader, "a", instanceHeader, "guessed").want(t, 403)
 	}
 	b.send("POST /v1/apply", "Origin", "https://other.example.com").want(t, 403)
 	b.send("POST /v1/preview "+strings.Repeat("x", 65<<10)).want(t, 413)
@@ -36,7 +45,7 @@ func TestClientIsCheckedFirst(t *testing.T) {
 	if got := b.send("POST /v1/views/orders/rebuild", "Origin", page).want(t, 202).header; len(got["Access-Control-Allow-Origin"]) != 1 {
 		t.Errorf("headers %v", got)
 	}
-	res, err := a.front.Client().Get(b.front.URL() + InternalPath + "echo")
+	res, err := a.front.Client().Post(b.front.URL()+InternalPath+"echo", "text/plain", strings.NewReader(strings.Repeat("x", 1<<20)))
 	must(t, err)
 	if res.Body.Close(); res.StatusCode != http.StatusOK {
 		t.Errorf("route between nodes: %s", res.Status)
@@ -55,13 +64,14 @@ func TestRequestIsForwardedOnce(t *testing.T) {
 	a, b, _ := w.node("a"), w.node("b"), w.node("c")
 	a.lead(func(p *httpapi.Parts) { p.Changes = originChanges{} })
 	b.open(Follower, false, func(p *httpapi.Parts) { p.Changes = originChanges{} })
-	b.send("POST /v1/apply", originHeader, "c").want(t, 503, "node b does not hold the duty source")
-	a.send("POST /v1/apply", originHeader, "x").want(t, 503, "names no node of this cluster")
+	b.send("POST /v1/apply", originHeader, "c", instanceHeader, "c").want(t, 503, "node b does not hold the duty source")
+	a.send("POST /v1/apply", originHeader, "c").want(t, 503, "does not know the sender")
 	if n := a.proxy.Stats().Connections; n != 0 {
 		t.Errorf("%d connections to the leader", n)
 	}
 	a.send("POST /v1/apply").want(t, 422, "origin ()")
 	b.send("POST /v1/apply").want(t, 422, "origin (b)")
+	b.send("POST /v1/apply", originHeader, "b", instanceHeader, "b").want(t, 422, "origin (b)")
 
 	w.give("b", cluster.Source) // the Server of a follower must not answer as the leader
 	b.send("GET /v1/events?wait=1ms").want(t, 504, "cannot answer yet")
@@ -89,7 +99,7 @@ func TestTLS(t *testing.T) {
 	w.node("b", secure).send("GET /v1/views").want(t, 503, "cluster.ca_file")
 	w.options.CAFile = cert
 	w.node("c", secure).send("GET /v1/views").want(t, 200, "orders")
-	if _, err := newPeers("d", token, key); err == nil || !strings.Contains(err.Error(), "cluster.ca_file") {
+	if _, err := newPeers(cluster.Node{}, token, key); err == nil || !strings.Contains(err.Error(), "cluster.ca_file") {
 		t.Errorf("a file without a certificate: %v", err)
 	}
 }

@@ -101,6 +101,7 @@ func (f *Front) Get(ctx context.Context, target string) (answer httpapi.Answer) 
 			panic(cause)
 		}
 	}()
+	f.peers.identify(r.Header)
 	w := &recorder{header: http.Header{}}
 	f.mux.ServeHTTP(w, r)
 	return httpapi.Answer{Status: cmp.Or(w.status, http.StatusOK), Header: w.header, Body: w.Bytes()}

@@ -2,6 +2,7 @@ package front
 
 import (
 	"context"
+	"crypto/subtle"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -12,6 +13,9 @@ import (
 	"net/http"
 	"os"
 	"time"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/cluster"
 )
 
 // The limits of connections to other nodes.
@@ -24,12 +28,12 @@ const (
 
 // peers sends requests to the other nodes. It implements http.RoundTripper.
 type peers struct {
-	self, token string
-	transport   *http.Transport
-	client      *http.Client
+	self, instance, token string
+	transport             *http.Transport
+	client                *http.Client
 }
 
-func newPeers(self, token, caFile string) (*peers, error) {
+func newPeers(self cluster.Node, token, caFile string) (*peers, error) {
 	conf := &tls.Config{MinVersion: tls.VersionTLS12}
 	if caFile != "" {
 		pem, err := os.ReadFile(caFile)
@@ -41,7 +45,7 @@ func newPeers(self, token, caFile string) (*peers, error) {
 		}
 	}
 	// It uses HTTP/1.1, so that a request that is abandoned closes its connection.
-	p := &peers{self: self, token: token, transport: &http.Transport{
+	p := &peers{self: self.Name, instance: self.Instance, token: token, transport: &http.Transport{
 		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSClientConfig: conf, TLSHandshakeTimeout: connectTimeout,
 		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: idleTimeout, DisableCompression: true,
 	}}
@@ -50,14 +54,37 @@ func newPeers(self, token, caFile string) (*peers, error) {
 	return p, nil
 }
 
-// RoundTrip adds the token and this node's name.
+// RoundTrip adds the token, and the headers that identify this node.
 func (p *peers) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
-	r.Header.Set(originHeader, p.self)
+	p.identify(r.Header)
 	if p.token != "" {
 		r.Header.Set("Authorization", "Bearer "+p.token)
 	}
 	return p.transport.RoundTrip(r)
+}
+
+func (p *peers) identify(h http.Header) {
+	h.Set(originHeader, p.self)
+	h.Set(instanceHeader, p.instance)
+}
+
+// isFromNode reports whether a node of the roster has sent a request. Every client has the token, so the proof is the
+// node's instance: it is random, and only the state of the cluster has it.
+func (f *Front) isFromNode(r *http.Request) bool {
+	n, known := f.state.Load().nodes[r.Header.Get(originHeader)]
+	return known && subtle.ConstantTimeCompare([]byte(n.instance), []byte(r.Header.Get(instanceHeader))) == 1
+}
+
+// forNodes returns a handler that refuses the requests of clients.
+func (f *Front) forNodes(next http.HandlerFunc) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if !f.isFromNode(r) {
+			httpapi.Refuse(w, http.StatusForbidden, 0, "this route is only for the nodes of the cluster, and node "+f.peers.self+" does not know the sender")
+			return
+		}
+		next(w, r)
+	}
 }
 
 // get returns the body of a successful answer.

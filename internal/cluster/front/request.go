@@ -41,6 +41,9 @@ type request struct {
 func (f *Front) newRequest(w http.ResponseWriter, r *http.Request, to destination) *request {
 	query, malformed := url.ParseQuery(r.URL.RawQuery)
 	q := &request{w: w, r: r, query: query, to: to, view: viewOf(r, query, to), origin: r.Header.Get(originHeader)}
+	if q.origin == f.peers.self { // a node that asks itself is a client
+		q.origin = ""
+	}
 	q.write = r.Method != http.MethodGet && r.Method != http.MethodHead && r.Pattern != syncRoute && r.Pattern != previewRoute
 	q.plain = to == toSinks && malformed == nil && !query.Has("after") &&
 		(r.Pattern != documentRoute || !slices.ContainsFunc([]string{"min_version", "min_row_version", "as_of"}, query.Has))

@@ -89,9 +89,9 @@ func (f *Front) routes() *http.ServeMux {
 		}
 	}
 	mux.HandleFunc("GET /metrics", f.serveMetrics)
-	mux.HandleFunc("GET "+positionsPath, f.servePositions)
+	mux.HandleFunc("GET "+positionsPath, f.forNodes(f.servePositions))
 	for _, path := range ownPaths {
-		mux.HandleFunc("GET "+ownPrefix+path, func(w http.ResponseWriter, r *http.Request) { f.serveOwn(w, r, path) })
+		mux.HandleFunc("GET "+ownPrefix+path, f.forNodes(func(w http.ResponseWriter, r *http.Request) { f.serveOwn(w, r, path) }))
 	}
 	mux.Handle("/", f.port.General()) // OpenAPI, the console, and paths without a route
 	return mux
