@@ -105,7 +105,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
         api:
           files:
-            - '${config-path}/{httpapi,internal/console}/**'
+            - '${config-path}/{httpapi,internal/cluster/front,internal/cluster/feed,internal/console}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -130,6 +130,8 @@ linters:
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
@@ -147,6 +149,8 @@ linters:
             - {pkg: github.com/lanternist/lanternist/examples, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
@@ -173,6 +177,8 @@ linters:
             - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
@@ -183,10 +189,12 @@ linters:
             - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see ARCHITECTURE.md}
         data:
           files:
-            - '${config-path}/{ingest,cdc,journal,mirror,control,schemas,identity,deadletter,consumers,privacy,erasure,config,client,eventstore,migrations}/**'
+            - '${config-path}/{ingest,cdc,journal,mirror,control,internal/cluster,schemas,identity,deadletter,consumers,privacy,erasure,config,client,eventstore,migrations}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
             - '!${config-path}/eventstore/decider/**'
+            - '!${config-path}/internal/cluster/feed/**'
+            - '!${config-path}/internal/cluster/front/**'
           deny:
             - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
@@ -201,6 +209,8 @@ linters:
             - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
@@ -241,6 +251,9 @@ linters:
             - {pkg: github.com/lanternist/lanternist/identity, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/ingest, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/console, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/engine, desc: engine is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/existing, desc: delivery is a higher layer; see ARCHITECTURE.md}
