@@ -75,7 +75,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 			problems = append(problems, checkOwners(ctx, cfg, compiled)...)
 		}
 	}
-	problems = append(problems, checkState(ctx, cfg)...)
+	problems = withState(problems, checkState(ctx, cfg))
 	problems = append(problems, checkArchive(ctx, cfg)...)
 	problems, notes = warnOfForgottenColumns(checkDaemon(ctx, cfg, problems), notes)
 	return append(problems, checkSinks(ctx, cfg)...), notes, catalog, source

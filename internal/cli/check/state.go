@@ -3,6 +3,7 @@ package check
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
@@ -35,6 +36,14 @@ func checkState(ctx context.Context, cfg *config.Config) (problems []engine.Prob
 		err = nil // checkIdentity reports a store that cannot be opened
 	}
 	return append(problems, stateProblems(err)...)
+}
+
+// withState adds the problems of the state. If one of them keeps the daemon from starting, it does not start over.
+func withState(problems, ofState []engine.Problem) []engine.Problem {
+	if slices.ContainsFunc(ofState, func(p engine.Problem) bool { return !p.Warning }) {
+		problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == codeStartOver })
+	}
+	return append(problems, ofState...)
 }
 
 func stateProblems(err error) (problems []engine.Problem) {

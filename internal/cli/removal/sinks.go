@@ -58,6 +58,13 @@ func (r *Remover) lookSearch(ctx context.Context) error {
 		}
 		r.remove("Elasticsearch", "index "+h.Index+" with its aliases", func(ctx context.Context) error { return client.DeleteIndex(ctx, h.Index) })
 	}
+	terms, exists, err := client.TermsIndex(ctx)
+	if err != nil {
+		return err
+	}
+	if exists && len(others) == 0 {
+		r.remove("Elasticsearch", "index "+terms+" with its aliases", func(ctx context.Context) error { return client.DeleteIndex(ctx, terms) })
+	}
 	r.keepOthers("indices in Elasticsearch", others)
 	return r.lookAudit(ctx, client)
 }

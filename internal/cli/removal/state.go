@@ -37,6 +37,16 @@ func (r *Remover) removeState(ctx context.Context) error {
 	return errors.Join(state.Remove(ctx), state.Close())
 }
 
+// removeStreams removes the journal and then the control store of a cluster on NATS. The duty must have been released,
+// because that writes to both.
+func (r *Remover) removeStreams(ctx context.Context) error {
+	there, err := r.streams(ctx)
+	for i := 0; err == nil && i < len(there); i++ {
+		err = r.removeStream(there[i])(ctx)
+	}
+	return err
+}
+
 // lookLeftFolders finds the folders from which the journal was moved.
 func (r *Remover) lookLeftFolders(ctx context.Context) {
 	folders, err := stores.LeftFolders(ctx, r.cfg, r.journalID)
@@ -58,7 +68,7 @@ func (r *Remover) keepsKeys(ctx context.Context) (bool, error) {
 		return false, fmt.Errorf("look for keys: %w", err)
 	}
 	if shared {
-		r.keep("%s: it has the keys without which the personal data in the archive cannot be read", r.controlPlace())
+		r.keep("the journal and %s: without the keys there, the personal data in the archive cannot be read", r.controlPlace())
 	}
 	return shared, nil
 }

@@ -134,7 +134,9 @@ func (r *Remover) deleteArchived(ctx context.Context, folders []string) error {
 // lookJournal finds the journal, the mirror, and other data that is stored beside them.
 func (r *Remover) lookJournal(ctx context.Context) {
 	r.lookLeftFolders(ctx)
-	if r.cfg.Journal.OnNATS() {
+	switch {
+	case r.stored != nil && r.stored.Backend != nil, r.cfg.Journal.InPostgres(): // it is removed with the control store
+	case r.cfg.Journal.OnNATS():
 		there, err := r.streams(ctx)
 		if err != nil {
 			r.unreachable("NATS", err)
@@ -144,7 +146,7 @@ func (r *Remover) lookJournal(ctx context.Context) {
 				r.remove("NATS", "stream "+name, r.removeStream(name))
 			}
 		}
-	} else if !r.cfg.Journal.InPostgres() { // there it is removed with the control store
+	default:
 		r.lookFolder(r.cfg.Path(r.cfg.Journal.Dir), "the journal")
 		r.lookFolders(r.cfg.Path(r.cfg.Journal.Dir)+".before-*", "a journal that was replaced")
 	}
@@ -194,6 +196,10 @@ func (r *Remover) lookControl(ctx context.Context) error {
 	}
 	if r.cfg.Journal.InPostgres() {
 		r.remove("Postgres", "the journal in "+r.controlPlace()+", "+what, last(r.removeState))
+		return nil
+	}
+	if r.stored.Backend != nil {
+		r.remove("NATS", "the journal's streams, and "+r.controlPlace()+" "+what, last(r.removeStreams))
 		return nil
 	}
 	if stream := r.cfg.Journal.Stream; r.cfg.Journal.OnNATS() {

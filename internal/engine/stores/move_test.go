@@ -127,6 +127,24 @@ func TestMoveBetweenServers(t *testing.T) {
 	}
 	_, err = runDaemon(t, stream, 0)
 	failsWith(t, err, "were moved to")
+
+	nodes := placed(t, dir, nats, "cluster: {node: a}")
+	nodes.Journal.Stream = "nodes"
+	_, err = Move(t.Context(), nodes, MoveOptions{From: tables})
+	must(t, err)
+	if got, err := runDaemon(t, nodes, 0); err != nil || got != end {
+		t.Fatalf("the cluster's stream ends with %s, %v; want %s", got, err, end)
+	}
+	for _, cfg := range []*config.Config{tables, nodes} {
+		s, err := Open(t.Context(), cfg, Options{Parts: Keys | Log, Create: true})
+		must(t, err)
+		must(t, s.ReplaceLog(t.Context(), "old"))
+		must(t, s.OpenJournal(t.Context(), func() uint64 { return 100 }))
+		if first := s.Journal.First(); first != 100 {
+			t.Errorf("the new journal in %s begins with batch %d", JournalPlace(cfg), first)
+		}
+		must(t, s.Close())
+	}
 }
 
 func TestMoveRefusals(t *testing.T) {
