@@ -274,6 +274,9 @@ const slowRange = 5 * time.Second
 func (s *loadSession) load(ctx, reading context.Context, p piece) error {
 	read := sync.OnceFunc(s.pieceRead)
 	defer read()
+	if err := s.checkWidth(ctx, reading, p); err != nil {
+		return err
+	}
 	if p.keys != nil {
 		return s.refill(ctx, reading, p)
 	}
