@@ -81,6 +81,7 @@ func newWorldOn(t *testing.T, db *devstack.Database, tables ...string) *world {
 // node is a node with its mirror. It has one role at a time.
 type node struct {
 	*world
+	dir     string
 	cfg     *config.Config
 	log     *slog.Logger
 	backend cluster.Backend
@@ -94,7 +95,8 @@ type node struct {
 	follower *Follower
 }
 
-func (w *world) node(name string) *node {
+// configure reads the configuration of a node, with the present source.
+func (n *node) configure(name string) {
 	text := fmt.Sprintf(`
 source: {url: "${SOURCE}", slot: %s, publication: %[1]s, tables: [public.one], batch_bytes: 64KiB, schema_check: 1s}
 journal: {url: "${STATE}"}
@@ -102,20 +104,26 @@ events: {consumers: {}}
 mirror: {cache: 32MiB}
 snapshot: {workers: 2, range_rows: 200}
 cluster: {node: %s, address: "http://127.0.0.1:1"}
-`, w.db.Name(), name)
-	env := map[string]string{"SOURCE": w.db.URL(), "STATE": w.state.URL()}
-	cfg, err := config.Parse(filepath.Join(w.t.TempDir(), "lanternist.yaml"), []byte(text), func(name string) (string, bool) {
+`, n.db.Name(), name)
+	env := map[string]string{"SOURCE": n.db.URL(), "STATE": n.state.URL()}
+	var err error
+	n.cfg, err = config.Parse(filepath.Join(n.dir, "lanternist.yaml"), []byte(text), func(name string) (string, bool) {
 		return env[name], env[name] != ""
 	})
-	check(w.t, err)
-	n := &node{world: w, cfg: cfg, stop: func() {}}
+	check(n.t, err)
+}
+
+func (w *world) node(name string) *node {
+	n := &node{world: w, dir: w.t.TempDir(), stop: func() {}}
+	n.configure(name)
 	n.log = slog.New(slog.NewTextHandler(w.t.Output(), &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
 		if a.Key == slog.MessageKey && a.Value.String() == "table divided" {
 			n.loads.Add(1)
 		}
 		return a
 	}})).With("node", name)
-	n.backend, err = stores.OpenBackend(w.t.Context(), cfg, n.log)
+	var err error
+	n.backend, err = stores.OpenBackend(w.t.Context(), n.cfg, n.log)
 	check(w.t, err)
 	w.t.Cleanup(func() {
 		n.stop()
