@@ -84,11 +84,9 @@ func TestFaultClusterViews(t *testing.T) {
 	generations := c.moveBooks()
 
 	t.Log("a new leader leaves the view where it is")
-	a.kill()
 	c.stepDownTo(third)
 	c.runsOn("shelf", b)
 	c.wantGenerations(generations)
-	a.start()
 	c.steady()
 
 	t.Log("a changed table")
@@ -143,7 +141,6 @@ func TestFaultClusterSettings(t *testing.T) {
 	a, b := c.nodes[0], c.nodes[1]
 	c.start()
 	c.stepDownTo(a)
-	generations := c.reach()
 	differs := func(n *node) {
 		t.Helper()
 		devstack.Eventually(t, readyWithin, func() error { return n.shows("/v1/cluster", `"digest_differs":true`) })
@@ -156,6 +153,7 @@ func TestFaultClusterSettings(t *testing.T) {
 	differs(b)
 	b.write("lanternist.yaml", []byte(a.configuration()))
 	c.steady()
+	generations := c.reach()
 
 	t.Log("step-down --adopt")
 	b.stop()

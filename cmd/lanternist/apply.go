@@ -84,7 +84,7 @@ func (c *applyCmd) Run(a *app) error {
 func (c *applyCmd) start(ctx context.Context, cfg *config.Config, client *remote.Client) (applyAnswer, error) {
 	// The plan is needed even if the paths are equal, because the daemon may run on another machine.
 	if c.DryRun || len(cfg.Events.Consumers) > 0 || len(cfg.Events.Processes) > 0 {
-		planned, err := c.post(ctx, client, true)
+		planned, err := c.post(ctx, client, cfg.Cluster != nil, true)
 		if err != nil {
 			return planned, err
 		}
@@ -96,11 +96,11 @@ func (c *applyCmd) start(ctx context.Context, cfg *config.Config, client *remote
 			return planned, nil
 		}
 	}
-	return c.post(ctx, client, false)
+	return c.post(ctx, client, cfg.Cluster != nil, false)
 }
 
 // post sends the request, and explains a refusal.
-func (c *applyCmd) post(ctx context.Context, client *remote.Client, dryRun bool) (answer applyAnswer, err error) {
+func (c *applyCmd) post(ctx context.Context, client *remote.Client, clustered, dryRun bool) (answer applyAnswer, err error) {
 	query := url.Values{}
 	if dryRun {
 		query.Set("dry_run", "true")
@@ -114,6 +114,8 @@ func (c *applyCmd) post(ctx context.Context, client *remote.Client, dryRun bool)
 	err = client.Post(ctx, "/v1/apply?"+query.Encode(), &answer)
 	var refused *remote.AnswerError
 	switch {
+	case errors.Is(err, remote.ErrNoDaemon) && clustered:
+		err = fmt.Errorf("%w; start a node first, because a cluster changes its tables and views only by apply", err)
 	case errors.Is(err, remote.ErrNoDaemon):
 		err = fmt.Errorf("%w; lanternist run --config %s carries out what has changed when it starts; see it beforehand: lanternist check", err, c.File)
 	case errors.As(err, &refused) && refused.Status == http.StatusUnprocessableEntity:

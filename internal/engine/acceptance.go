@@ -11,27 +11,18 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
-// keyAccepted is the prefix of the control store's keys of acceptances. The name of the view follows.
-const keyAccepted = "schema-accepted/"
+// keyAccepted is the prefix of the control store's keys of acceptances.
+const keyAccepted = shared.KeyAccepted
 
-// acceptance has the definitions of its tables that a view is composed with. It is valid until the view is compiled
-// with others.
-type acceptance struct {
-	Source string            `json:"source"` // the view's text
-	Tables map[uint32]uint32 `json:"tables"` // by OID, the ID of the definition that the view was compiled with
-	// Seen has the newest definitions at the time of the acceptance, where they differ from Tables. They made no
-	// difference to the view.
-	Seen map[uint32]uint32 `json:"seen,omitempty"`
-	// Next has the definitions that the view is being built with because a person asked for it. They are stored before
-	// the build begins, so that a failure or a restart does not forget them.
-	Next map[uint32]uint32 `json:"next,omitempty"`
-}
+// acceptance has the definitions of its tables that a view is composed with.
+type acceptance shared.Acceptance
 
 // seen returns the newest definition of a table that was accepted for the view.
 func (a acceptance) seen(oid uint32) uint32 {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
@@ -110,7 +109,6 @@ func (r *reconciler) awaitTarget(ctx context.Context, progress *applyProgress) e
 		}
 		filling, err := progress.filling()
 		failures := r.steps.failures()
-		maps.DeleteFunc(failures, func(name string, _ error) bool { return strings.HasPrefix(name, instructName("")) })
 		filling = filling || r.placer.moving()
 		for _, failure := range failures {
 			filling = filling || errors.Is(failure, projectors.ErrBlocked)

@@ -16,8 +16,10 @@ type assignments struct {
 	Term   uint64 `json:"term"`  // of the leader
 	Epoch  string `json:"epoch"` // of the source
 	// Head is the journal's end, read after the terms of the views. No checkpoint of a released view is beyond it.
-	Head  event.Offset `json:"head"`
-	Views []assignment `json:"views"`
+	Head event.Offset `json:"head"`
+	// Newest is the highest ID of a table's definition that the leader has compared with the views.
+	Newest uint32       `json:"newest"`
+	Views  []assignment `json:"views"`
 }
 
 // assignment is one view for a follower.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -38,8 +37,8 @@ func (e *evictor) node(ctx context.Context, other cluster.Node) error {
 	others.Go(func() { e.from(ctx, other, cluster.Source) })
 	others.Go(func() { e.from(ctx, other, sinks.Postgres) })
 	others.Go(func() { e.from(ctx, other, eventStoreService) })
-	if url := e.settings.get().cfg.Journal.URL.Reveal(); strings.HasPrefix(url, "postgres") {
-		return e.evict(ctx, other, "state", url)
+	if state := e.settings.get().cfg.Journal; state.InPostgres() {
+		return e.evict(ctx, other, "state", state.URL.Reveal())
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func (n *node) follow(ctx context.Context, notBefore time.Time) (*cluster.Lease,
 		lease = nil
 	}
 	if lease == nil && err == nil {
-		n.log.Info("stopped")
+		n.logStop()
 	}
 	return lease, err
 }

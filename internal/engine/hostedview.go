@@ -119,13 +119,15 @@ var errTableChanged = errors.New("a table has changed")
 // obstacle returns why the view cannot run on this node now, or nil. The caller holds host.mu.
 func (v *hostedView) obstacle() error {
 	h := v.host
-	if h.assigned.Load().Epoch != h.runners.lineage.Epoch {
+	_, all, assigned := h.assignment(v.viewVersion)
+	if all.Epoch != h.runners.lineage.Epoch {
 		return errors.New("the source has another epoch")
 	}
-	for oid, id := range v.Latest {
-		if h.newest[oid] > id {
-			return errTableChanged
-		}
+	if !assigned {
+		return errors.New("the leader has asked for it")
+	}
+	if v.hasUnchecked(all) {
+		return errTableChanged
 	}
 	for oid := range v.Tables {
 		if !h.standby.Mirror.Loaded(oid) {
@@ -135,10 +137,24 @@ func (v *hostedView) obstacle() error {
 	return nil
 }
 
-// pauseIfChanged pauses the projectors if a table has a definition that the leader has not checked. The caller holds
-// host.mu.
+// hasUnchecked reports whether a table has a definition that the leader had not compared with the view when it sent
+// some assignments. The caller holds host.mu.
+func (v *hostedView) hasUnchecked(all *assignments) bool {
+	for oid := range v.Tables {
+		if v.host.newest[oid] > all.Newest {
+			return true
+		}
+	}
+	return false
+}
+
+// pauseIfChanged pauses the projectors unless the leader has compared this version with the newest definitions of its
+// tables. The caller holds host.mu.
 func (v *hostedView) pauseIfChanged() {
-	if len(v.projectors) > 0 && errors.Is(v.obstacle(), errTableChanged) {
+	if len(v.projectors) == 0 {
+		return
+	}
+	if _, all, assigned := v.host.assignment(v.viewVersion); !assigned || v.hasUnchecked(all) {
 		for _, p := range v.projectors {
 			p.Pause([]string{"a table has changed; the view returns to the leader"}, "")
 		}
@@ -217,6 +233,9 @@ func (v *hostedView) watch(ctx context.Context, list []*runner, lease *cluster.L
 			s := p.Runner.Status()
 			if s.State == projectors.StateStopped && s.Error != "" {
 				return errors.New(s.Error)
+			}
+			if len(s.Paused) > 0 {
+				return errTableChanged
 			}
 			different = different || s.Build == nil && (p.Outdated() || p.view().Hash() != v.Hash)
 		}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,8 +59,8 @@ func (n *node) lead(ctx context.Context, lease *cluster.Lease) error {
 	watching.Go(func() { l.evictor.cutOff(role, l.member.Roster(), cluster.Source) })
 
 	err := n.runLeader(role, l)
+	l.endWith(cmp.Or(err, ErrStop))
 	cause := context.Cause(role)
-	end(ErrStop)
 	watching.Wait()
 	l.release(l.nextLeader(cause))
 	n.leading.Store(nil)
@@ -109,6 +110,19 @@ func (n *node) runLeader(ctx context.Context, l *leadership) error {
 	return d.runAndClose(ctx, daemon)
 }
 
+// endWith ends the role before its lease is released, unless it has ended. A failure of a leader that was replaced
+// follows from that, and must not end the node.
+func (l *leadership) endWith(cause error) {
+	if needsPerson(cause) {
+		ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
+		defer cancel()
+		if l.member.Refresh(ctx) == nil && isLost(l.lease) {
+			cause = errReplaced
+		}
+	}
+	l.end(cause)
+}
+
 // watchLease ends the role when the lease is lost.
 func (l *leadership) watchLease(ctx context.Context) {
 	select {
@@ -154,6 +168,7 @@ func (l *leadership) withdraw() {
 // for the cluster's timeout. The fences refuse what is written after the release.
 func (l *leadership) resign(n *Daemon, cause error, ingesting, projecting, api *stage) error {
 	l.withdraw()
+	l.endWith(cause)
 	next := l.nextLeader(cause)
 	h, handing := errors.AsType[*handOver](cause)
 	planned := (handing && h.planned || l.isStopping(cause)) && len(n.disks.Waiting()) == 0

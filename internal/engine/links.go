@@ -76,8 +76,7 @@ func (s *links) due(roster cluster.Roster) (due []step) {
 		}
 		due = append(due, step{
 			name: instructName(other.Name), periodic: true, background: true, pause: instructEvery,
-			run:    func(ctx context.Context) error { return s.instruct(ctx, other) },
-			report: func(err error) { p.log.Warn("node is not sent its views", "other", other.Name, "error", err) },
+			run: func(ctx context.Context) error { return s.instruct(ctx, other) },
 		})
 	}
 	return due
@@ -89,13 +88,16 @@ func (s *links) instruct(ctx context.Context, other cluster.Node) error {
 	if err := p.lease.Confirm(ctx); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+	limited, cancel := context.WithTimeout(ctx, p.timeout)
 	defer cancel()
 	var report hostReport
-	err := p.peers.call(ctx, other.Name, routeViews, s.assignments(other), &report)
+	asking := p.peers.call(limited, other.Name, routeViews, s.assignments(other), &report)
 	was := s.of(other)
-	stale := s.store(other.Name, began, report, err)
-	for _, view := range stale {
+	if asking != nil && was.failing.IsZero() && ctx.Err() == nil {
+		p.log.Warn("node does not answer for its views", "other", other.Name, "error", asking)
+	}
+	var err error
+	for _, view := range s.store(other.Name, began, report, asking) {
 		err = errors.Join(err, p.r.stores.Letters.Recount(ctx, view))
 	}
 	for view, now := range report.Views {
@@ -110,7 +112,10 @@ func (s *links) instruct(ctx context.Context, other cluster.Node) error {
 func (s *links) assignments(other cluster.Node) assignments {
 	p := s.placer
 	now, roster := p.r.state.get(), p.member.Roster()
-	a := assignments{Format: assignmentFormat, Term: p.lease.Term(), Epoch: p.r.runners.lineage.Epoch, Head: p.r.stores.Journal.Head().Offset}
+	a := assignments{
+		Format: assignmentFormat, Term: p.lease.Term(), Epoch: p.r.runners.lineage.Epoch, Head: p.r.stores.Journal.Head().Offset,
+		Newest: now.tables.newest,
+	}
 	for _, v := range now.views {
 		if p.candidate(v, now) != other.Name || !p.canHost(other) {
 			continue

@@ -101,6 +101,7 @@ func (n *node) open(ctx context.Context, cfg *config.Config) (err error) {
 	if n.settings, err = newNodeSettings(cfg, n.log); err != nil {
 		return badinput.Mark(err)
 	}
+	n.settings.replacing = n.options.Adopt
 	entrance, err := listenForStartup(ctx, cfg, n.log, n.options.Version)
 	if err != nil {
 		return err
@@ -207,7 +208,7 @@ func (n *node) alternate(ctx context.Context) error {
 			if err != nil {
 				n.log.Warn("leader stopped with an error", "error", err)
 			}
-			n.log.Info("stopped")
+			n.logStop()
 			return nil
 		case err != nil:
 			n.log.Warn("no longer the leader", "why", err)
@@ -217,6 +218,16 @@ func (n *node) alternate(ctx context.Context) error {
 		}
 		notBefore = time.Now().Add(waits.Next())
 	}
+}
+
+// logStop logs that the node has stopped. The last one names what the source keeps.
+func (n *node) logStop() {
+	if slices.ContainsFunc(n.member.Roster().Nodes, func(other cluster.Node) bool { return other.Alive && other.Name != n.name }) {
+		n.log.Info("stopped")
+		return
+	}
+	cfg := n.settings.get().cfg
+	n.log.Info("stopped", "slot", cfg.Source.Slot, "note", "until the next start Postgres retains WAL for this slot; "+removeHint(cfg))
 }
 
 // needsPerson reports whether the error of a role ends the node. After any other, a new role may succeed.

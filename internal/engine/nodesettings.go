@@ -25,6 +25,8 @@ type nodeSettings struct {
 	store control.Store
 	log   *slog.Logger
 	now   atomic.Pointer[settingsState]
+	// replacing means that the start replaces the stored configuration, so the first differences are not logged.
+	replacing bool
 }
 
 // settingsState is what a node knows of its configuration and of the cluster's. It is immutable.
@@ -93,7 +95,7 @@ func (s *nodeSettings) refresh(ctx context.Context) error {
 	if stored.Digest.Sum() != was.stored.Digest.Sum() || time.Since(was.hashed) > filesEvery {
 		next.readFiles()
 	}
-	if s.now.CompareAndSwap(was, &next) { // otherwise the newer state stays
+	if s.now.CompareAndSwap(was, &next) && (was.known || !s.replacing) { // a newer state stays
 		s.logChange(was, &next)
 	}
 	return nil

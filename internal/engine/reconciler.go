@@ -60,7 +60,14 @@ func (r *reconciler) loadCatalog(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.state.update(func(next *state) { next.tables = next.tables.with(tables...) })
+	r.state.update(func(next *state) {
+		next.tables = next.tables.with(tables...)
+		for _, latest := range r.stores.Registry.Tables() {
+			for _, s := range r.stores.Registry.Versions(latest.OID) { // a change that was taken back has the higher ID
+				next.tables.newest = max(next.tables.newest, s.ID)
+			}
+		}
+	})
 	return nil
 }
 

@@ -28,6 +28,8 @@ type tableSet struct {
 	// unconfirmed has the OIDs of the tables that have got a new definition since ingest last reported all tables.
 	unconfirmed map[uint32]bool
 	problems    map[string]string // by name of table, why its changes cannot be followed
+	// newest is the highest ID of a definition that the set has had, or that was registered at the start.
+	newest uint32
 }
 
 // with returns the set with newer definitions, or more tables.
@@ -37,7 +39,7 @@ func (t tableSet) with(tables ...*row.Schema) tableSet {
 		t.latest = map[uint32]*row.Schema{}
 	}
 	for _, s := range tables {
-		t.latest[s.OID] = s
+		t.latest[s.OID], t.newest = s, max(t.newest, s.ID)
 	}
 	return t
 }

@@ -304,6 +304,6 @@ func TestChangedTable(t *testing.T) {
 	w.register(row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int})
 	w.apply(plain)
 	w.awaitUnreadable(errNotCompilable)
-	must(t, w.store.Put(t.Context(), keyAccepted+"orders", fmt.Appendf(nil, `{"tables": {"16400": %d}}`, w.table.ID)))
+	must(t, w.store.Put(t.Context(), shared.KeyAccepted+"orders", fmt.Appendf(nil, `{"tables": {"16400": %d}}`, w.table.ID)))
 	w.await("orders/1", 200, "new")
 }

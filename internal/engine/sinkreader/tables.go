@@ -11,19 +11,11 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
-
-// keyAccepted is the prefix of the keys under which the engine stores the tables that each view was compiled with.
-const keyAccepted = "schema-accepted/"
-
-// acceptance has the IDs of definitions of tables, by OID.
-type acceptance struct {
-	Tables map[uint32]uint32 `json:"tables"` // that the view is composed with
-	Next   map[uint32]uint32 `json:"next"`   // that it is being built with
-}
 
 // tableCache compiles views with the stored definitions of tables. It is safe for concurrent use.
 type tableCache struct {
@@ -59,13 +51,13 @@ func (c *tableCache) compile(ctx context.Context, def *views.Definition, hash st
 	if err == nil {
 		return compiled, nil
 	}
-	text, ok, readErr := c.store.Get(ctx, keyAccepted+def.Name)
+	text, ok, readErr := c.store.Get(ctx, shared.KeyAccepted+def.Name)
 	if readErr != nil || !ok {
 		return nil, cmp.Or(readErr, err)
 	}
-	var accepted acceptance
+	var accepted shared.Acceptance
 	if err := json.Unmarshal(text, &accepted); err != nil {
-		return nil, fmt.Errorf("%s: %w", keyAccepted+def.Name, err)
+		return nil, fmt.Errorf("%s: %w", shared.KeyAccepted+def.Name, err)
 	}
 	if compiled, err = compileWith(def, catalogOf(registry, accepted.Tables), hash); err == nil {
 		return compiled, nil

@@ -1,0 +1,17 @@
+package shared
+
+// KeyAccepted is the prefix of the control store's keys of acceptances. The name of the view follows.
+const KeyAccepted = "schema-accepted/"
+
+// Acceptance has the definitions of its tables that a view is composed with. It is valid until the view is compiled
+// with others. The leader or the only daemon writes it, and all nodes read it.
+type Acceptance struct {
+	Source string            `json:"source"` // the view's text
+	Tables map[uint32]uint32 `json:"tables"` // by OID, the ID of the definition that the view was compiled with
+	// Seen has the newest definitions at the time of the acceptance, where they differ from Tables. They made no
+	// difference to the view.
+	Seen map[uint32]uint32 `json:"seen,omitempty"`
+	// Next has the definitions that the view is being built with because a person asked for it. They are stored before
+	// the build begins, so that a failure or a restart does not forget them.
+	Next map[uint32]uint32 `json:"next,omitempty"`
+}
