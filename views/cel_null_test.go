@@ -1,6 +1,7 @@
 package views
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -63,5 +64,38 @@ func TestMergeFunctionRefusesNull(t *testing.T) {
 	defer s.Close()
 	if _, err := v.Composer().Compose(s, []byte(textKey("10"))); err == nil || !strings.Contains(err.Error(), "b.price is null; give it a default with coalesce") {
 		t.Errorf("error: %v", err)
+	}
+}
+
+// A list with a time that expressions do not have has a size. No expression that reads an element gives a result.
+func TestListWithInfiniteTime(t *testing.T) {
+	for _, list := range []string{
+		`t: {many: payments, on: {order_id: id}, value: paid_at, hidden: true}`,
+		`p: {many: payments, on: {order_id: id}, fields: {paid_at: }, hidden: true}, t: {merge: p.paid_at, by: set, hidden: true}`,
+	} {
+		for expression, want := range map[string]string{
+			"size(doc.t)": `{"e":2}`,
+			"timestamp('2026-01-01T00:00:00Z') in doc.t": "",
+			"size(doc.t.distinct())":                     "",
+			"doc.t.exists(x, x != null)":                 "",
+			"doc.t == doc.t":                             "",
+			"size(doc.t.slice(0, 1).sort())":             "",
+			"doc.t[0]":                                   "",
+			"doc.t":                                      "",
+		} {
+			v := compileView(t, `{view: v, from: orders, search: , fields: {`+list+`, e: {cel: "`+expression+`"}}}`)
+			w := openShop(t, v)
+			w.commit(
+				w.insert("payments", record{"id": "00000000-0000-0000-0000-000000000004", "order_id": "12", "paid_at": "infinity"}),
+				w.insert("payments", record{"id": "00000000-0000-0000-0000-000000000005", "order_id": "12", "paid_at": "-infinity"}),
+			)
+			s := w.snapshot()
+			doc, err := v.Composer().Compose(s, []byte(textKey("12")))
+			w.succeeds(s.Close())
+			refused := errors.Is(err, ErrEvaluate) && strings.Contains(err.Error(), `infinity" is not a time`)
+			if want == "" && !refused || want != "" && (err != nil || string(doc.Body) != want) {
+				t.Errorf("%s of %s: %s, %v; want %q", expression, list, doc.Body, err, want)
+			}
+		}
 	}
 }

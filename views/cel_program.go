@@ -213,9 +213,12 @@ func (p *program) eval(in *instance) (ref.Val, error) {
 		compiled = p.cheap
 	}
 	result, err := compiled.EvalContext(in.composer.ctx, (*activation)(in))
-	switch {
-	case in.composer.failure != nil:
-		return nil, in.composer.failure
+	switch failure := in.composer.failure; {
+	case failure != nil:
+		if element, ok := errors.AsType[elementError](failure); ok {
+			return nil, p.failure(in.composer.ctx, element.error)
+		}
+		return nil, failure
 	case expr.IsMissing(err):
 		return types.NullValue, nil
 	}

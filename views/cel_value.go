@@ -154,13 +154,7 @@ func (in *instance) joinValue(j *join) (ref.Val, error) {
 		}
 		return element(0)
 	}
-	list := make([]ref.Val, len(shown))
-	for i := range shown {
-		if list[i], err = element(i); err != nil {
-			return nil, err
-		}
-	}
-	return types.NewRefValList(types.DefaultTypeAdapter, list), nil
+	return in.composer.celList(len(shown), element), nil
 }
 
 // exprValue returns the value of a field that CEL computes. It is evaluated once for the instance.

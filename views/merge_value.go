@@ -93,13 +93,7 @@ func (in *instance) mergeValue(f *field) (ref.Val, error) {
 		if err != nil {
 			return nil, err
 		}
-		list := make([]ref.Val, len(texts))
-		for i := range texts {
-			if list[i], err = celrow.Value(&m.typ, texts[i]); err != nil {
-				return nil, err
-			}
-		}
-		return types.NewRefValList(types.DefaultTypeAdapter, list), nil
+		return in.composer.celList(len(texts), func(i int) (ref.Val, error) { return celrow.Value(&m.typ, texts[i]) }), nil
 	}
 	v, err := m.value(r.all)
 	if err != nil {

@@ -48,6 +48,8 @@ func Append(dst []byte, v ref.Val) ([]byte, error) {
 		return v.UTC().AppendFormat(dst, `"2006-01-02T15:04:05.999999+00:00"`), nil
 	case types.Duration:
 		return fmt.Appendf(dst, `"%ss"`, strconv.FormatFloat(v.Seconds(), 'f', -1, 64)), nil
+	case *types.Err: // an element of a list
+		return dst, fmt.Errorf("%w: %w", ErrNoForm, v)
 	case Appender:
 		return v.AppendJSON(dst)
 	case traits.Lister:
