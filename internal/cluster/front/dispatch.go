@@ -147,9 +147,10 @@ func (f *Front) giveUp(q *request, status int, why string) {
 
 // readSinks answers a read from the sinks, unless this node's Server has the view. It reports false if the holder must
 // answer. The holder also answers a bad request while it is alive, because it may have a newer definition of the view.
+// A holder whose heartbeats fail reads the sinks like a follower, because its successor ends the Server's connections.
 func (f *Front) readSinks(q *request, s *state) bool {
 	duty, h := q.target(s)
-	if s.reader == nil || duty == cluster.Source || s.serves(duty) {
+	if s.reader == nil || duty == cluster.Source || s.serves(duty) && f.options.Member.Reachable() {
 		return false
 	}
 	answer := newAttempt(q.w, func(status int, header http.Header) bool {

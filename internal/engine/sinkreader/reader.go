@@ -59,7 +59,10 @@ func Open(cfg *config.Config, o Options, log *slog.Logger) (*Reader, error) {
 	}
 	r := &Reader{options: o, log: log, tables: tableCache{store: o.Control, maxAge: o.Interval}}
 	r.positions.Store(&map[string]httpapi.Position{})
-	if err := r.sinks.Open(cfg, log); err != nil {
+	// Other nodes end the connections that have this node's name. Those of a reader block no take-over, and must stay.
+	unnamed := *cfg
+	unnamed.Cluster = nil
+	if err := r.sinks.Open(&unnamed, log); err != nil {
 		return nil, errors.Join(err, r.sinks.Close())
 	}
 	return r, nil
