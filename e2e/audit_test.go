@@ -258,11 +258,13 @@ func (w *walk) batch(b *journal.Batch) {
 			if want := event.NewOffset(b.Sequence, index); e.Offset != want {
 				w.t.Fatalf("an event of transaction %d has offset %v, want %v", p.XID, e.Offset, want)
 			}
-			if int(e.Ordinal) != w.tx.changes {
-				w.t.Fatalf("change %d of transaction %d comes where change %d should be", e.Ordinal, p.XID, w.tx.changes)
+			if !e.Derived { // a row of a fold has the ordinal of the change before it
+				w.tx.changes++
+			}
+			if int(e.Ordinal) != w.tx.changes-1 {
+				w.t.Fatalf("change %d of transaction %d comes where change %d should be", e.Ordinal, p.XID, w.tx.changes-1)
 			}
 			index++
-			w.tx.changes++
 		}
 		if w.open = !p.Complete; w.open && p.First == 0 {
 			w.split++

@@ -171,3 +171,15 @@ func atPoint(place string, provoke func(*node)) func(*drill) (*node, func()) {
 		return leader, func() { leader.unhold(place) }
 	}
 }
+
+// inTakeOver makes the follower the leader, and holds it at a fault point of its start.
+func inTakeOver(place string) func(*drill) (*node, func()) {
+	return func(r *drill) (*node, func()) {
+		r.flows(r.nodes...)
+		next := r.follower()
+		next.hold(place)
+		r.stepDownTo(next)
+		next.held(place)
+		return next, func() { next.unhold(place) }
+	}
+}

@@ -27,7 +27,7 @@ var loadedAgain = regexp.MustCompile(`level=(WARN|ERROR)|load started|table divi
 
 // TestReleasedInstallation starts the daemon with the stored data of the released version, in its own folder and in all
 // services. Every answer must be the same as from the released version. Nothing may be loaded or built again, and new
-// changes must arrive.
+// changes must arrive. The installation then becomes a cluster.
 func TestReleasedInstallation(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -71,7 +71,9 @@ func TestReleasedInstallation(t *testing.T) {
 		}
 	}
 	in.continueReleased(conn)
+	generations := in.status().generations()
 	d.stop()
+	t.Run("cluster", func(t *testing.T) { in.within(t).becomeCluster(generations) })
 }
 
 // askPatiently asks again if a request timed out.

@@ -270,6 +270,9 @@ var scenarios = []scenario{
 	{"process calls without a lease", []sabotage.Safeguard{sabotage.Lease}, false, sagaKilledAt("leased")},
 	{"process checkpoint before the decision", []sabotage.Safeguard{sabotage.DecideFirst}, false, sagaKilledAt("decided")},
 	{"process stores calls after their events", []sabotage.Safeguard{sabotage.PendingTogether}, false, sagaKilledAt("advanced")},
+	{"replaced node sends without a lease", []sabotage.Safeguard{sabotage.LeaseCheck}, true, relayOfReplacedLeader},
+	{"node with other settings takes over", []sabotage.Safeguard{sabotage.DigestCheck}, true, outdatedProcess},
+	{"follower keeps a table that was loaded again", []sabotage.Safeguard{sabotage.LoadNumber}, true, rewrittenUnderFollower},
 }
 
 // TestSabotage checks for each safeguard that the suite finds a problem without it. With LANTERNIST_FAULTS=all it also
@@ -312,6 +315,9 @@ func TestEverySafeguardIsTried(t *testing.T) {
 		}
 	}
 	for _, s := range sabotage.OfSummaries { // package mirror has their scenarios
+		tried[s] = true
+	}
+	for _, s := range fencesOfStores {
 		tried[s] = true
 	}
 	for _, s := range sabotage.All {
