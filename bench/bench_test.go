@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"encoding/json"
+	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -20,7 +21,7 @@ func TestBenchmark(t *testing.T) {
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", cluster.URL())
 	t.Setenv("LANTERNIST_REDIS_URL", space.URL())
 	var stdout, stderr bytes.Buffer
-	others := slices.DeleteFunc(workloadNames(), func(name string) bool { return name == lineRelays })
+	others := slices.DeleteFunc(workloadNames(), func(name string) bool { return name == lineRelays || slices.Contains(clusterWorkloads, name) })
 	args := strings.Fields("-only " + strings.Join(others, ",") + " -changes 2000 -rows 1000 -load-rows 3000 -orders 200 -transaction-rows 3000 -traffic 100ms -views 4 -json")
 	if code := realMain(t.Context(), args, &stdout, &stderr); code != 0 {
 		t.Fatalf("exit code %d\n%s", code, stderr.String())
@@ -51,6 +52,43 @@ func TestBenchmark(t *testing.T) {
 	answer, code, err := get(t.Context(), cluster.URL()+"/lanternist-bench-*?features=aliases&expand_wildcards=all")
 	if err != nil || string(answer) != "{}" {
 		t.Errorf("indices are left: %d %s, %v", code, answer, err)
+	}
+}
+
+// clusterWorkloads need only Postgres and Redis.
+var clusterWorkloads = []string{"state", "failover", "failover-jetstream", "nodes"}
+
+// TestCluster runs the workloads of clusters with small numbers and a short timeout.
+func TestCluster(t *testing.T) {
+	defer func(counts []int, views int) { nodeCounts, nodeViews, failoverSection = counts, views, "" }(nodeCounts, nodeViews)
+	nodeCounts, nodeViews, failoverSection = []int{1, 3}, 3, "timeout: 1s"
+	t.Setenv("LANTERNIST_REDIS_URL", devstack.Redis(t).URL())
+	var stdout, stderr bytes.Buffer
+	args := strings.Fields("-only " + strings.Join(clusterWorkloads, ",") + " -changes 400 -rows 100 -traffic 100ms -failovers 1 -json")
+	if binary := os.Getenv("LANTERNIST_E2E_BINARY"); binary != "" {
+		args = append(args, "-daemon", binary)
+	}
+	if code := realMain(t.Context(), args, &stdout, &stderr); code != 0 {
+		t.Fatalf("exit code %d\n%s", code, stderr.String())
+	}
+	t.Log(stderr.String())
+	var r result
+	if err := json.Unmarshal(stdout.Bytes(), &r); err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, l := range r.Lines {
+		for _, limit := range l.OfRaw {
+			l.Name += " of " + limit.Limit
+		}
+		if got = append(got, l.Name); l.Rate <= 0 || l.Latency != nil && l.Latency.Max <= 0 {
+			t.Errorf("%s: rate %v, latency %v", l.Name, l.Rate, l.Latency)
+		}
+	}
+	want := "state folder, state postgres of folder, state 500/s folder, state 500/s postgres of folder, failover killed, failover stopped, " +
+		"failover cut off, jetstream killed, jetstream stream leader, nodes 1, nodes 3 of one node"
+	if strings.Join(got, ", ") != want {
+		t.Errorf("lines %s, want %s", got, want)
 	}
 }
 

@@ -126,6 +126,8 @@ type backlog struct {
 	// mark is a position after all of the backlog's transactions except the last one. A reader passes it when it
 	// has applied all the others. The last transaction makes it pass without waiting for a keepalive.
 	mark pglogrepl.LSN
+	// bytes is the size of its WAL.
+	bytes uint64
 }
 
 // makeBacklog commits the changes while nothing reads them. When it returns, they are on disk.
@@ -135,6 +137,10 @@ func (d *database) makeBacklog(ctx context.Context, o options) (b backlog, err e
 		return b, err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
+	first, err := currentPosition(ctx, conn)
+	if err != nil {
+		return b, fmt.Errorf("make backlog: %w", err)
+	}
 	updatable := o.rows - o.changes/backlogCycle
 	call := fmt.Sprintf("CALL bench_backlog(%d, %d, %d, %d)", o.changes, updatable, strideFor(updatable), o.rows)
 	for _, sql := range []string{"SET synchronous_commit = off", call, "SET synchronous_commit = on"} {
@@ -155,7 +161,7 @@ func (d *database) makeBacklog(ctx context.Context, o options) (b backlog, err e
 	if _, err := conn.Exec(ctx, "CHECKPOINT"); err != nil {
 		return b, fmt.Errorf("make backlog: %w", err)
 	}
-	b.changes = o.changes + 1
+	b.changes, b.bytes = o.changes+1, uint64(b.mark-first)
 	return b, nil
 }
 
@@ -201,7 +207,8 @@ func gcd(a, b int) int {
 
 // drop removes the database with its slots.
 func (d *database) drop(ctx context.Context) error {
-	err := execAll(ctx, d.server,
+	err := execAll(ctx, d.server, // the slot of a killed daemon may still be in use
+		fmt.Sprintf("SELECT pg_terminate_backend(active_pid, 10000) FROM pg_replication_slots WHERE database = '%s' AND active", d.name),
 		fmt.Sprintf("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = '%s' AND NOT active", d.name),
 		fmt.Sprintf("DROP DATABASE %s WITH (FORCE)", d.name))
 	if err != nil {

@@ -30,6 +30,8 @@ type options struct {
 	orders          int
 	transactionRows int
 	views           int
+	failovers       int
+	nodeCPU         float64
 	traffic         time.Duration
 	runs            int
 	only            []string // names of workloads; empty: all
@@ -102,6 +104,8 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.IntVar(&o.orders, "orders", 100_000, "joined documents: orders with customer, items and products")
 	f.IntVar(&o.transactionRows, "transaction-rows", 500_000, "rows of the transaction of the workload of that name")
 	f.IntVar(&o.views, "views", 200, "views of the workload many-views, on half as many tables more")
+	f.IntVar(&o.failovers, "failovers", 30, "how often the workloads failover and failover-jetstream cause each fault")
+	f.Float64Var(&o.nodeCPU, "node-cpu", 0.25, "share of a processor that each node of the workload nodes gets")
 	f.DurationVar(&o.traffic, "traffic", 10*time.Second, "how long each stretch of traffic at a steady rate lasts")
 	f.IntVar(&o.runs, "runs", 1, "runs, of which medians are printed; 3 for figures that are to be published")
 	f.StringVar(&only, "only", "", "workloads to run, separated by commas: "+strings.Join(workloadNames(), ", ")+"; default all")
@@ -146,6 +150,12 @@ func (o options) validate(rest []string) error {
 	}
 	if o.views < 2 {
 		errs = append(errs, fmt.Errorf("-views %d: want at least 2", o.views))
+	}
+	if o.failovers < 1 {
+		errs = append(errs, fmt.Errorf("-failovers %d: want at least 1", o.failovers))
+	}
+	if !(o.nodeCPU >= 0.01 && o.nodeCPU <= 1) {
+		errs = append(errs, fmt.Errorf("-node-cpu %v: want 0.01 to 1", o.nodeCPU))
 	}
 	if o.traffic < 10*time.Millisecond {
 		errs = append(errs, fmt.Errorf("-traffic %s: want at least 10ms", o.traffic))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -149,12 +150,12 @@ func (s *session) run(ctx context.Context, n int) (_ []sample, err error) {
 	}
 	defer func() { err = errors.Join(err, r.clean(context.WithoutCancel(ctx))) }()
 	for _, w := range s.options.chosen() {
-		if err := within(ctx, r, w.fill); err != nil {
+		if err := within(ctx, r, workloadTimeout, w.fill); err != nil {
 			return nil, fmt.Errorf("fill tables of %s: %w", w.name, err)
 		}
 	}
 	for _, w := range s.options.chosen() {
-		if err := within(ctx, r, w.prepare); err != nil {
+		if err := within(ctx, r, workloadTimeout, w.prepare); err != nil {
 			return nil, fmt.Errorf("prepare %s: %w", w.name, err)
 		}
 	}
@@ -164,13 +165,13 @@ func (s *session) run(ctx context.Context, n int) (_ []sample, err error) {
 	}
 	if n == 0 && s.options.needs(sinkElasticsearch) {
 		s.say("Run 1 of %d: warming Elasticsearch up …", s.options.runs)
-		if err := within(ctx, r, func(ctx context.Context, r *round) error { return r.warm(ctx) }); err != nil {
+		if err := within(ctx, r, workloadTimeout, func(ctx context.Context, r *round) error { return r.warm(ctx) }); err != nil {
 			return nil, fmt.Errorf("warm Elasticsearch up: %w", err)
 		}
 	}
 	var samples []sample
 	for _, w := range s.options.chosen() {
-		err := within(ctx, r, func(ctx context.Context, r *round) error {
+		err := within(ctx, r, cmp.Or(w.timeout, workloadTimeout), func(ctx context.Context, r *round) error {
 			some, err := w.measure(ctx, r)
 			for _, sample := range some {
 				s.say("  %s", sample)
@@ -186,11 +187,11 @@ func (s *session) run(ctx context.Context, n int) (_ []sample, err error) {
 }
 
 // within runs a part of a workload, if it has that part, and limits its time.
-func within(ctx context.Context, r *round, f func(context.Context, *round) error) error {
+func within(ctx context.Context, r *round, timeout time.Duration, f func(context.Context, *round) error) error {
 	if f == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, workloadTimeout, fmt.Errorf("not done within %s", workloadTimeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("not done within %s", timeout))
 	defer cancel()
 	err := f(ctx, r)
 	if err != nil && ctx.Err() != nil {

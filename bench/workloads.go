@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"slices"
+	"time"
 )
 
 // The services that are sinks. Raw writes to them are the limits of the workloads that use them.
@@ -23,6 +24,8 @@ type workload struct {
 	prepare func(context.Context, *round) error
 	// measure does the work and returns a sample for each line of the result.
 	measure func(context.Context, *round) ([]sample, error)
+	// timeout limits measure. Default workloadTimeout.
+	timeout time.Duration
 }
 
 // workloads has the workloads in the order in which they run. Limits come first, which also warms up the services.
@@ -45,6 +48,7 @@ var workloads = []workload{
 	{name: "search-postgres", fill: fillLoad, measure: measureSearchPostgres},
 	// Workloads that make their own changes are last, because a later reader of the backlog would have to read
 	// these changes.
+	{name: "state", needs: []string{sinkRedis}, prepare: prepareState, measure: measureState},
 	{name: "transaction", needs: []string{sinkRedis}, measure: measureTransaction},
 	{name: "live-elasticsearch", needs: []string{sinkElasticsearch}, measure: measureLive(sinkElasticsearch)},
 	{name: "live-postgres", measure: measureLive(sinkPostgres)},
@@ -60,6 +64,9 @@ var workloads = []workload{
 	{name: lineLargeParent, needs: []string{sinkRedis}, measure: measureLargeParent},
 	{name: lineRenaming, needs: []string{sinkRedis}, measure: measureRenaming},
 	{name: "processes", measure: measureProcesses},
+	{name: "failover", needs: []string{sinkRedis}, measure: measureFailover, timeout: failoverTimeout},
+	{name: "failover-jetstream", needs: []string{sinkRedis}, measure: measureFailoverJetStream, timeout: failoverTimeout},
+	{name: "nodes", needs: []string{sinkRedis}, measure: measureNodes},
 	{name: lineRelays, needs: []string{sinkRedis, serviceKafka, serviceRabbitMQ}, fill: fillRelays, measure: measureRelays},
 }
 
