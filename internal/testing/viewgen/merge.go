@@ -31,6 +31,7 @@ func (g *generator) merge(j *join) *merge {
 	m.rule = []option{{key: "by", text: by}}
 	at, source := g.column(t, oneOf(intKind, timeKind)), g.column(t, oneOf(wordKind))
 	greatest := func(c *column) string { return c.kind.sortable(j.of(c)) + " DESC NULLS LAST" }
+	greatestText := func(c *column) string { return j.of(c) + `::text COLLATE "C" DESC NULLS LAST` }
 	switch {
 	case by == "last_writer":
 		order := greatest(at)
@@ -40,12 +41,12 @@ func (g *generator) merge(j *join) *merge {
 			m.with("source", source.name)
 		}
 		m.before = "SELECT " + j.of(m.column)
-		m.after = fmt.Sprintf("WHERE %s IS NOT NULL ORDER BY %s, %s LIMIT 1", j.of(at), order, greatest(m.column))
+		m.after = fmt.Sprintf("WHERE %s IS NOT NULL ORDER BY %s, %s LIMIT 1", j.of(at), order, greatestText(m.column))
 	case by == "preference" && source != nil:
 		m.with("source", source.name).with("prefer", "[b, a]").with("at", at.name)
 		m.before = "SELECT " + j.of(m.column)
 		m.after = fmt.Sprintf("WHERE %s IS NOT NULL ORDER BY array_position('{b,a}', %s), %s, %s, %s LIMIT 1",
-			j.of(m.column), j.of(source), greatest(at), greatest(source), greatest(m.column))
+			j.of(m.column), j.of(source), greatest(at), greatest(source), greatestText(m.column))
 	case by == "counter":
 		if m.column, source = g.column(t, oneOf(smallKind)), m.column; m.column == nil {
 			return nil
