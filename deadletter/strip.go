@@ -13,7 +13,7 @@ import (
 var dataFree = regexp.MustCompile(`^(?:` + strings.Join([]string{
 	`at [0-9./A-F]+: `, // after the id of the document
 	`expression failed: `,
-	`[^\s:'"]+\.ya?ml:\d+: `,
+	`(?:[^\s:'"]+\.ya?ml|stored definition):\d+: `,
 	`(?:field|where of|merge of) [\w.]+: `,
 	`where: `,
 	`document too large(?:: (?:its rows have |it is made of )?more than \d+ bytes(?: of rows)?)?`, // stored letters may have the older text
@@ -34,11 +34,12 @@ var dataFree = regexp.MustCompile(`^(?:` + strings.Join([]string{
 // withoutData returns the letter's reason up to where it may repeat values of a document. The document's id
 // is kept, as in DocumentID.
 func (l *Letter) withoutData() string {
-	id := ""
-	if named := "compose " + l.DocumentID + " "; strings.HasPrefix(l.Reason, named) {
-		id = named
+	rest := l.Reason
+	for _, named := range []string{"compose " + l.DocumentID + " ", "view " + l.View + ", document " + l.DocumentID + ": "} {
+		rest = strings.TrimPrefix(rest, named)
+		rest = rest[len(dataFree.FindString(rest)):]
 	}
-	kept := id + dataFree.FindString(l.Reason[len(id):])
+	kept := l.Reason[:len(l.Reason)-len(rest)]
 	if kept == l.Reason {
 		return kept
 	}

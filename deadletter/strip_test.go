@@ -49,11 +49,13 @@ func TestReasonWithoutData(t *testing.T) {
 		"compose 7 at 4711: expression failed: views/t.yaml:9: field total: strconv: parsing Ann":                                         "compose 7 at 4711: expression failed: views/t.yaml:9: field total: …",
 		"compose 7 at 4711: document too large: its rows have more than 8 bytes":                                                          "compose 7 at 4711: document too large: its rows have more than 8 bytes",
 		"compose 7 at 4711: document too large: it is made of more than 8 bytes of rows":                                                  "compose 7 at 4711: document too large: it is made of more than 8 bytes of rows",
+		"compose 7 at 9.1: view t, document 7: expression failed: stored definition:6: field age: no such key: Ann":                       "compose 7 at 9.1: view t, document 7: expression failed: stored definition:6: field age: …",
+		"compose 7 at 9.1: view t, document Ann: expression failed":                                                                       "compose 7 at 9.1: …",
 		"compose 8 at 4711: expression failed":                                                                                            "…",
 		"Ann has no account":                                                                                                              "…",
 		"":                                                                                                                                "",
 	} {
-		l := Letter{DocumentID: "7", Reason: reason}
+		l := Letter{View: "t", DocumentID: "7", Reason: reason}
 		if l.Reason = l.withoutData(); l.Reason != want {
 			t.Errorf("%s\nleaves %s\nwant   %s", reason, l.Reason, want)
 		}
