@@ -25,17 +25,17 @@ const (
 	peopleSchema = `
 CREATE TABLE towns (id int PRIMARY KEY, name text NOT NULL, size text NOT NULL);
 CREATE TABLE people (id int PRIMARY KEY, town_id int NOT NULL, name text NOT NULL, age text NOT NULL);
-INSERT INTO towns VALUES (1, 'Town', '1');
-INSERT INTO people VALUES (0, 1, 'Loaded', '1');
+INSERT INTO towns VALUES (1, 'Town', '30');
+INSERT INTO people VALUES (0, 1, 'Loaded', '30');
 `
-	// A size or an age that is no number makes a dead letter whose reason repeats it.
-	townView   = "view: town\nfrom: public.towns\nfields: {id: , size: {cel: int(row.size)}}\ncache: {}\npostgres:\n"
+	// A size or an age that is no valid pattern makes a dead letter whose reason repeats it.
+	townView   = "view: town\nfrom: public.towns\nfields: {id: , size: {cel: \"size(regex.replace('x', row.size, ''))\"}}\ncache: {}\npostgres:\n"
 	personView = `view: person
 from: public.people
 fields:
   id:
   name:
-  age: {cel: int(row.age)}
+  age: {cel: "size(regex.replace('x', row.age, ''))"}
   town: {one: public.towns, on: {id: town_id}, fields: {name: }}
 cache: {}
 postgres:
@@ -50,9 +50,9 @@ var peopleMaster = bytes.Repeat([]byte{7}, keys.MasterBytes)
 
 func peopleTruth(view string) string {
 	if view == "town" {
-		return `SELECT id::text, jsonb_build_object('id', id, 'size', size::int) FROM towns`
+		return `SELECT id::text, jsonb_build_object('id', id, 'size', 1) FROM towns`
 	}
-	return `SELECT p.id::text, jsonb_build_object('id', p.id, 'name', p.name, 'age', age::int, 'town', jsonb_build_object('name', t.name))
+	return `SELECT p.id::text, jsonb_build_object('id', p.id, 'name', p.name, 'age', 1, 'town', jsonb_build_object('name', t.name))
 		FROM people p JOIN towns t ON t.id = p.town_id`
 }
 
@@ -167,10 +167,13 @@ func (c peopleCluster) eraseWhileStopped(erased, kept string) {
 	t, a, b := c.t, c.nodes[0], c.nodes[1]
 	t.Helper()
 	c.reach()
+	devstack.Eventually(t, readyWithin, func() error {
+		if len(b.filesWith(erased)) == 0 {
+			return errors.New("the value is not found in the mirror of node b before the erasure")
+		}
+		return nil
+	})
 	b.stop()
-	if len(b.filesWith(erased)) == 0 {
-		t.Fatal("the value is not found in the mirror of node b before the erasure")
-	}
 	c.database.Exec("UPDATE people SET name = 'Anonymous' WHERE id = 1")
 	if report := c.erase(a, 1); !strings.Contains(report, "node b is down") || strings.Contains(report, "node a") {
 		t.Errorf("the report must list only node b:\n%s", report)
@@ -231,12 +234,12 @@ func (c peopleCluster) eraseWithLetters(id int) {
 	c.steady()
 	c.holder("view/person", a)
 	age, size := rand.Text(), rand.Text()
-	c.database.Exec(fmt.Sprintf("INSERT INTO people VALUES (%d, 1, 'Refused', '%s')", id, age), fmt.Sprintf("INSERT INTO towns VALUES (2, 'Refused', '%s')", size))
+	c.database.Exec(fmt.Sprintf("INSERT INTO people VALUES (%d, 1, 'Refused', '(%s')", id, age), fmt.Sprintf("INSERT INTO towns VALUES (2, 'Refused', '(%s')", size))
 	letters := func() string {
 		_, stdout, _ := a.run("deadletters", "list", "--json")
 		return stdout
 	}
-	devstack.Eventually(t, reachWithin, func() error {
+	devstack.Eventually(t, readyWithin, func() error {
 		if text := letters(); strings.Count(text, age) < 2 || strings.Count(text, size) < 2 {
 			return fmt.Errorf("want a dead letter of each view in each sink: %s", text)
 		}
