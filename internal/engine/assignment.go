@@ -13,8 +13,9 @@ const assignmentFormat = 1
 // assignments are the views that the leader wants a follower to prepare or to run. The follower stops all others.
 type assignments struct {
 	Format int    `json:"format"`
-	Term   uint64 `json:"term"`  // of the leader
-	Epoch  string `json:"epoch"` // of the source
+	Term   uint64 `json:"term"`   // of the leader
+	Number uint64 `json:"number"` // increases with each request of the leader
+	Epoch  string `json:"epoch"`  // of the source
 	// Head is the journal's end, read after the terms of the views. No checkpoint of a released view is beyond it.
 	Head event.Offset `json:"head"`
 	// Newest is the highest ID of a table's definition that the leader has compared with the views.

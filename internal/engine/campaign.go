@@ -74,7 +74,8 @@ func (n *nodeParts) successor(r cluster.Roster, sinks []string) string {
 
 // isEligible reports whether a node is another one that is alive and has the cluster's settings.
 func (n *nodeParts) isEligible(other cluster.Node) bool {
-	return other.Name != n.name && other.Alive && other.Digest == n.settings.get().stored.Digest.Sum()
+	stored := n.settings.get().stored.Digest
+	return other.Name != n.name && other.Alive && (stored == nil || other.Digest == stored.Sum())
 }
 
 // awaitNoLeader returns nil when no other node leads, and an error if the leader sends a heartbeat.

@@ -125,18 +125,14 @@ func (f *follower) wait(why string) {
 	f.front.Report(why)
 }
 
-// awaitSettings returns the settings once a leader has started, and the node would not load excluded columns.
+// awaitSettings returns the settings once the node would not load excluded columns.
 func (f *follower) awaitSettings(ctx context.Context) (*settingsState, error) {
 	for {
 		const exclusions = "source.exclude_columns"
-		switch now := f.settings.get(); {
-		case now.stored.Target == nil:
-			f.wait("no leader has started yet")
-		case now.opened[exclusions] != now.stored.Digest[exclusions]:
-			f.wait(exclusions + " differs from the cluster's")
-		default:
+		if now := f.settings.get(); now.stored.Digest == nil || now.opened[exclusions] == now.stored.Digest[exclusions] {
 			return now, nil
 		}
+		f.wait(exclusions + " differs from the cluster's")
 		if !pause(ctx, watchEvery) {
 			return nil, context.Cause(ctx)
 		}
@@ -201,6 +197,9 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 			f.log.Warn("stores of the follower not closed", "error", closing)
 		}
 	}()
+	if f.settings.get().stored.Target == nil {
+		f.wait("no leader has started yet")
+	}
 	s.indexes = newStandbyIndexes(s, f.settings, f.log)
 	s.views = newViewHost(f, s)
 	s.capture, err = capture.OpenFollower(ctx, cfg, s.Stores, capture.FollowOptions{

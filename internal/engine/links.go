@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/cluster"
@@ -18,6 +19,7 @@ const instructEvery = 250 * time.Millisecond
 // links sends the followers their assignments, and keeps their reports. It is safe for concurrent use.
 type links struct {
 	placer *placer
+	sent   atomic.Uint64
 
 	mu  sync.Mutex
 	all map[string]link // by node
@@ -113,8 +115,8 @@ func (s *links) assignments(other cluster.Node) assignments {
 	p := s.placer
 	now, roster := p.r.state.get(), p.member.Roster()
 	a := assignments{
-		Format: assignmentFormat, Term: p.lease.Term(), Epoch: p.r.runners.lineage.Epoch, Head: p.r.stores.Journal.Head().Offset,
-		Newest: now.tables.newest,
+		Format: assignmentFormat, Term: p.lease.Term(), Number: s.sent.Add(1),
+		Epoch: p.r.runners.lineage.Epoch, Head: p.r.stores.Journal.Head().Offset, Newest: now.tables.newest,
 	}
 	for _, v := range now.views {
 		if p.candidate(v, now) != other.Name || !p.canHost(other) {

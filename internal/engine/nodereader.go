@@ -13,13 +13,18 @@ type nodeReader struct {
 	*nodeParts
 	version string
 
-	opened shared.Digest // of the open reader's settings
-	stop   func()        // nil if no reader is open
+	named  *shared.Target // whose views the front knows
+	opened shared.Digest  // of the open reader's settings
+	stop   func()         // nil if no reader is open
 }
 
 // update opens or closes the reader as the settings require. The reader runs until ctx ends.
 func (r *nodeReader) update(ctx context.Context) error {
 	now := r.settings.get()
+	if target := now.stored.Target; target != nil && target != r.named {
+		r.front.SetViews(target.Names())
+		r.named = target
+	}
 	if now.mismatch() != nil {
 		// An apply reaches the nodes' files one by one, and reads do not depend on consumers.
 		if now.invalid != nil || affectsFollower(now.digest, now.stored.Digest) {

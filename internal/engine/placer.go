@@ -43,6 +43,7 @@ type placer struct {
 
 // move is the last move of a view to its preferred node.
 type move struct {
+	to    string
 	key   string    // of the view's version
 	given time.Time // zero once the leader has taken the view back
 	pause time.Time // the view stays on the leader until then
@@ -78,7 +79,7 @@ func (p *placer) due(now *state) (due []step) {
 			}
 		case to == "" || !p.isWith(roster.Duty(cluster.ViewDuty(name)), name, to):
 			due = append(due, step{name: "take view " + name, locks: []string{dutyLock(name)}, run: func(ctx context.Context) error {
-				return p.take(ctx, name, to != "")
+				return p.take(ctx, name, to)
 			}})
 		}
 	}
@@ -199,7 +200,7 @@ func (p *placer) giveStep(v deployedView, key, to string) step {
 			}
 			r.opened.Store(false)
 		}
-		p.setMove(v.name, move{key: key, given: time.Now()})
+		p.setMove(v.name, move{to: to, key: key, given: time.Now()})
 		p.releaseLease(d.lease.Load(), to)
 		p.r.steps.endPause(instructName(to))
 		p.log.Info("view moves to its preferred node", "view", v.name, "to", to)
@@ -214,10 +215,10 @@ func (p *placer) retain(v deployedView, after event.Offset) {
 	}
 }
 
-// take takes the duty of a view. unasked means that the view could run on its preferred node.
-func (p *placer) take(ctx context.Context, view string, unasked bool) error {
+// take takes the duty of a view. destination is the other node on which the view is to run, or "".
+func (p *placer) take(ctx context.Context, view, destination string) error {
 	now, m := p.r.state.get(), p.lastMove(view)
-	if v := now.view(view); unasked && !m.given.IsZero() && m.key == versionOf(v, now.tables).key() {
+	if v := now.view(view); !m.given.IsZero() && m.to == destination && m.key == versionOf(v, now.tables).key() {
 		m.pause = time.Now().Add(returnPause)
 		p.log.Warn("view runs on the leader for a while: its preferred node has not kept it", "view", view, "for", returnPause)
 	}
@@ -266,7 +267,7 @@ func (p *placer) campaign(ctx context.Context, duty string) (*cluster.Lease, err
 func (p *placer) free(ctx context.Context, view string) error {
 	d := p.duties.of(view)
 	if !d.held() {
-		if err := p.take(ctx, view, false); err != nil {
+		if err := p.take(ctx, view, ""); err != nil {
 			return err
 		}
 	}

@@ -56,8 +56,8 @@ func (h *viewHost) assign(a assignments) (hostReport, error) {
 	switch was := h.assigned.Load(); {
 	case a.Format > assignmentFormat:
 		return hostReport{}, fmt.Errorf("assignments have format %d, and this version reads %d; upgrade this node", a.Format, assignmentFormat)
-	case was != nil && a.Term < was.Term:
-		return hostReport{}, errors.New("another node leads")
+	case was != nil && (a.Term < was.Term || a.Term == was.Term && a.Number < was.Number):
+		return hostReport{}, errors.New("newer assignments have arrived")
 	}
 	h.assigned.Store(&a)
 	h.wake()

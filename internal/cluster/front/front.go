@@ -132,6 +132,12 @@ func (f *Front) SetReader(reader Reader) {
 	f.update(func(next *state) { next.reader = reader })
 }
 
+// SetViews sets the names of the stored views. Without a reader, they distinguish a view whose duty is free from a name
+// that is no view.
+func (f *Front) SetViews(names []string) {
+	f.update(func(next *state) { next.stored = names })
+}
+
 // Report sets what the node waits for while it holds a duty and cannot answer for it; "" is the usual reason.
 func (f *Front) Report(reason string) {
 	if reason == "" {

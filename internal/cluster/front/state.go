@@ -16,6 +16,7 @@ type state struct {
 	local   *httpapi.Server   // nil between roles
 	role    Role
 	reader  Reader        // may be nil
+	stored  []string      // the names of the stored views; nil if they are not known
 	changed chan struct{} // closed when there is a newer state
 }
 
@@ -98,7 +99,7 @@ func (s *state) views() []string {
 	return names
 }
 
-// exists reports whether a view is in the stored configuration. Without a list of views, its duty decides. A duty stays
+// exists reports whether a view is in the stored configuration. Without a reader, a held duty also counts. A duty stays
 // in the roster after its view was removed.
 func (s *state) exists(view string) bool {
 	if s.reader != nil {
@@ -107,7 +108,7 @@ func (s *state) exists(view string) bool {
 		}
 	}
 	h := s.holders[cluster.ViewDuty(view)]
-	return h.name != "" || h.next != ""
+	return h.name != "" || h.next != "" || slices.Contains(s.stored, view)
 }
 
 // dutyOf returns the duty whose holder answers for a view. The leader answers for views as of a moment, and for names

@@ -137,7 +137,8 @@ func refused(findings identity.Findings, report *cdc.Report) error {
 // logHealing logs the findings that need no action.
 func (s *Source) logHealing(findings identity.Findings) {
 	for _, f := range findings {
-		if f.Heals {
+		// After a take-over, the slot is usually behind the journal.
+		if f.Heals && (f.Code != identity.SlotBehind || s.cfg.Cluster == nil) {
 			s.log.Warn("identity changed", "code", string(f.Code), "what", f.What, "next", f.Next)
 		}
 	}

@@ -88,6 +88,9 @@ func (t *Target) Differences(other *Target) (names []string) {
 	return names
 }
 
+// Names returns the names of the views, in order.
+func (t *Target) Names() []string { return slices.Sorted(maps.Keys(t.sources())) }
+
 // sources returns the text of each view that can be parsed.
 func (t *Target) sources() map[string]string {
 	defs, _ := t.Definitions() // apply and check report the errors
