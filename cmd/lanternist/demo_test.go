@@ -19,3 +19,11 @@ func TestDemoStatement(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, problems)
 	}
 }
+
+func TestDemoRefusesNumberOfNodes(t *testing.T) {
+	for _, nodes := range []string{"0", "6"} {
+		if code, _, problems := lanternist("demo", "--nodes", nodes); code != exitBadInput || !strings.Contains(problems, "between 1 and 5") {
+			t.Errorf("%s nodes: exit code %d: %s", nodes, code, problems)
+		}
+	}
+}

@@ -22,6 +22,7 @@ type demoCmd struct {
 	Orders    int           `default:"20000" help:"Number of orders at the start."`
 	Postgres  string        `help:"Postgres version, 14 to 18. Default: the installed one, or else 17." placeholder:"VERSION"`
 	Listen    string        `default:"127.0.0.1:8090" help:"Where the API listens; another port is taken when this one is in use."`
+	Nodes     int           `default:"1" help:"Number of daemons, at most 5. Several form a cluster whose leader you can kill."`
 	Seed      uint64        `help:"Seed of the traffic. Default: another one each time."`
 	Verbose   bool          `short:"v" help:"Show the daemon's log."`
 	JSON      bool          `help:"Print the summary of --once as JSON."`
@@ -34,13 +35,17 @@ func (c *demoCmd) Run(a *app) error {
 	if c.SQL != "" {
 		return c.write(a)
 	}
+	if c.Nodes < 1 || c.Nodes > demo.MaxNodes {
+		return badInput(fmt.Errorf("--nodes is %d; it must be between 1 and %d", c.Nodes, demo.MaxNodes))
+	}
 	log := func(config.Log) *slog.Logger { return a.logger(config.Log{Level: "warn"}) }
 	if c.Verbose {
 		log = a.logger
 	}
 	s, err := demo.Run(a.ctx, demo.Options{
 		Once: c.Once, For: c.For, Rate: c.Rate, Workers: c.Workers, Customers: c.Customers, Products: c.Products, Orders: c.Orders,
-		Postgres: c.Postgres, Listen: c.Listen, Seed: c.Seed, Out: a.stdout, Messages: a.stderr, Log: log,
+		Postgres: c.Postgres, Listen: c.Listen, Nodes: c.Nodes, Verbose: c.Verbose, Seed: c.Seed,
+		Out: a.stdout, Messages: a.stderr, Log: log,
 		Progress: func(what, unit string) capture.Progress { return a.newProgress(what, unit) },
 	})
 	if s == nil {

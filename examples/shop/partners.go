@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/lanternist/lanternist/eventstore"
 )
@@ -126,6 +127,12 @@ func readEvents(ctx context.Context, client *http.Client, address string) (*even
 	case http.StatusOK:
 		return page, json.NewDecoder(res.Body).Decode(page)
 	case http.StatusGatewayTimeout: // the machine is busy; the caller asks again
+		return page, nil
+	case http.StatusBadGateway, http.StatusServiceUnavailable: // a node of a cluster has failed, or is starting
+		select {
+		case <-time.After(200 * time.Millisecond):
+		case <-ctx.Done():
+		}
 		return page, nil
 	}
 	return nil, fmt.Errorf("read events: %s", res.Status)

@@ -10,7 +10,9 @@ import (
 	"github.com/jackc/pglogrepl"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/verify"
 )
@@ -87,6 +89,25 @@ func (n *Daemon) Documents() (all []Documents) {
 		all = append(all, Documents{r.view().Name(), r.sink, documentsOf(&n.stores.Sinks, r)})
 	}
 	return all
+}
+
+// DocumentsIn is Daemon.Documents for a deployment whose daemons have stopped. The stores need registry and sinks.
+func DocumentsIn(cfg *config.Config, open *stores.Stores) (all []Documents, err error) {
+	defs, err := ParseViews(cfg)
+	if err != nil {
+		return nil, err
+	}
+	compiled, err := CompileViews(cfg, defs, open.Registry.Tables())
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range compiled {
+		for _, name := range open.Sinks.Names().Of(v) {
+			s := open.Sinks.Find(name)
+			all = append(all, Documents{v.Name(), name, &sinkDocuments{store: s.Store(v), held: s.Held(s.Store(v), v)}})
+		}
+	}
+	return all, nil
 }
 
 // WaitApplied waits until every projector has applied everything that was committed on the source before a position.

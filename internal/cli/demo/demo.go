@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -19,7 +20,6 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
@@ -35,6 +35,8 @@ type Options struct {
 	Orders    int
 	Postgres  string // version; "" is the installed one, else 17
 	Listen    string // address of the API; if it is in use, another port is used
+	Nodes     int    // daemons; more than one form a cluster
+	Verbose   bool   // print the whole log of the nodes
 	Seed      uint64 // of the traffic; 0 chooses one at random
 
 	Out      io.Writer // for example commands
@@ -48,10 +50,14 @@ type demonstration struct {
 	Options
 	services *services
 	partners *partners
-	cfg      *config.Config
+	cfg      *config.Config // of the daemon, or of the first node
+	nodes    []*node        // empty without a cluster
+	saying   sync.Mutex
 }
 
 func (c *demonstration) say(format string, args ...any) {
+	c.saying.Lock()
+	defer c.saying.Unlock()
 	fmt.Fprintf(c.Messages, format+"\n", args...)
 }
 
@@ -85,22 +91,24 @@ func Run(ctx context.Context, o Options) (s *Summary, err error) {
 	return c.deploy(ctx, dir, database)
 }
 
-// deploy configures the daemon, and runs it during the demonstration.
+// deploy configures the daemon or the nodes, and runs them during the demonstration.
 func (c *demonstration) deploy(ctx context.Context, dir, database string) (s *Summary, err error) {
-	cfg, err := c.configure(ctx, dir, database)
+	c.Listen = FreeAddress(ctx, c.Listen)
+	files, err := c.configure(ctx, dir, database)
 	if err != nil {
 		return nil, err
 	}
-	c.cfg = cfg
-	c.services = &services{file: cfg.File, progress: c.Messages, say: c.say}
+	if c.cfg, err = config.Load(files[0]); err != nil {
+		return nil, err
+	}
+	c.services = &services{files: files, progress: c.Messages, say: c.say}
 	defer func() { err = errors.Join(err, c.services.close()) }()
-	d, err := engine.OpenDeployment(ctx, cfg, c.Log(cfg.Log), engine.Options{Load: c.Progress("load tables", "rows")})
-	if err != nil {
-		return nil, err
+	run := c.runDaemon
+	if len(c.nodes) > 0 {
+		run = c.runCluster
 	}
-	defer func() { err = errors.Join(err, d.Close()) }()
-	err = d.While(ctx, func(running context.Context, n *engine.Daemon) (err error) {
-		if s, err = c.perform(running, n); ctx.Err() != nil {
+	err = run(ctx, func(running context.Context, d deployment) (err error) {
+		if s, err = c.perform(running, d); ctx.Err() != nil {
 			return nil //nolint:nilerr // interrupted by the user
 		}
 		return err
@@ -135,9 +143,9 @@ func (c *demonstration) createShop(ctx context.Context, server string) (string, 
 	return database, shop.Create(ctx, conn, shop.Size{Customers: c.Customers, Products: c.Products, Orders: c.Orders})
 }
 
-// configure writes the files that a user would write, and reads them. Each view also has a copy in Postgres, which
-// stays when other sinks join.
-func (c *demonstration) configure(ctx context.Context, dir, database string) (*config.Config, error) {
+// configure writes the files that a user would write, and returns the configuration file of each daemon. Each view
+// also has a copy in Postgres, which stays when other sinks join.
+func (c *demonstration) configure(ctx context.Context, dir, database string) ([]string, error) {
 	if err := os.Mkdir(filepath.Join(dir, "views"), 0o700); err != nil {
 		return nil, err
 	}
@@ -159,7 +167,6 @@ func (c *demonstration) configure(ctx context.Context, dir, database string) (*c
 	}
 	text := fmt.Sprintf(`source: {url: "${file:%[1]s.postgres}", tables: [%[2]s, lanternist.events]}
 postgres: {url: "${file:%[1]s.postgres}"}
-http: {listen: %[3]q, wait_for: mirror}
 views: {files: [views/*.yaml], editable: true}
 events:
   contracts: {dir: events}
@@ -167,24 +174,43 @@ events:
   store: {url: "${file:%[1]s.postgres}"}
   processes: [processes/*.yaml]
   consumers:
-    fraud: {types: {order.placed: 3}, when: data.total.amount > 1000, to: {webhook: "%[4]s/fraud"}}
-processes: {services: {payments: {url: %[4]q}, carrier: {url: %[4]q}}}
-`, file, strings.Join(shop.Tables(), ", "), FreeAddress(ctx, c.Listen), c.partners.url)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		return nil, err
+    fraud: {types: {order.placed: 3}, when: data.total.amount > 1000, to: {webhook: "%[3]s/fraud"}}
+processes: {services: {payments: {url: %[3]q}, carrier: {url: %[3]q}}}
+`, file, strings.Join(shop.Tables(), ", "), c.partners.url)
+	if c.Nodes > 1 {
+		return c.configureNodes(ctx, dir, text+fmt.Sprintf("journal: {url: \"${file:%s.postgres}\"}\n", file))
 	}
-	return config.Load(file)
+	return []string{file}, os.WriteFile(file, fmt.Appendf([]byte(text), httpSection, c.Listen), 0o600)
+}
+
+const httpSection = "http: {listen: %q, wait_for: mirror}\n"
+
+// configureNodes writes a file for each node, with the shared settings and its own.
+func (c *demonstration) configureNodes(ctx context.Context, dir, shared string) (files []string, err error) {
+	if !c.Verbose {
+		shared += "log: {level: warn}\n"
+	}
+	for i := range c.Nodes {
+		name := string(rune('a' + i))
+		n := &node{name: name, address: FreeAddress(ctx, "127.0.0.1:0"), file: filepath.Join(dir, name+".yaml")}
+		own := fmt.Sprintf(httpSection+"cluster: {node: %[2]s}\nmirror: {dir: data/%[2]s/mirror}\n", n.address, name)
+		if err := os.WriteFile(n.file, []byte(shared+own), 0o600); err != nil {
+			return nil, err
+		}
+		c.nodes, files = append(c.nodes, n), append(files, n.file)
+	}
+	return files, nil
 }
 
 // perform waits for the views and generates traffic. With Once, it then compares the documents.
-func (c *demonstration) perform(ctx context.Context, n *engine.Daemon) (*Summary, error) {
+func (c *demonstration) perform(ctx context.Context, n deployment) (*Summary, error) {
 	say, services := c.say, c.services
 	began := time.Now()
-	if err := n.WaitUntilRunning(ctx, c.Progress("build views", "documents")); err != nil {
+	rows, err := n.awaitViews(ctx)
+	if err != nil {
 		return nil, err
 	}
-	load := n.LoadStatus()
-	say("%s rows loaded and %d views built in Postgres after %s.", output.Thousands(load.Rows), len(shop.Views()), output.Duration(time.Since(began)))
+	say("%s rows loaded and %d views built in Postgres after %s.", output.Thousands(rows), len(shop.Views()), output.Duration(time.Since(began)))
 	c.printURLs()
 	say("Redis and Elasticsearch are starting, and join when they are up.")
 	services.start(ctx, n)
@@ -214,7 +240,13 @@ func (c *demonstration) perform(ctx context.Context, n *engine.Daemon) (*Summary
 		return nil, err
 	}
 	say("Traffic is over. Comparing every document with the source …")
-	return c.report(ctx, n, traffic)
+	s, err := compareShop(ctx, c.cfg.Source.URL.Reveal(), n)
+	if err != nil {
+		return nil, err
+	}
+	counts := traffic.Counts()
+	s.Transactions, s.RolledBack = counts.Committed, counts.RolledBack+counts.Conflicts
+	return s, nil
 }
 
 func (c *demonstration) pool(ctx context.Context) (*pgxpool.Pool, error) {
@@ -227,7 +259,7 @@ func (c *demonstration) pool(ctx context.Context) (*pgxpool.Pool, error) {
 }
 
 // trafficFor generates traffic for a limited time or until ctx ends, and shows the lag of the projectors.
-func (c *demonstration) trafficFor(ctx context.Context, n *engine.Daemon, traffic *shop.Traffic, limit time.Duration) error {
+func (c *demonstration) trafficFor(ctx context.Context, n deployment, traffic *shop.Traffic, limit time.Duration) error {
 	tctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	if limit > 0 {
@@ -236,65 +268,15 @@ func (c *demonstration) trafficFor(ctx context.Context, n *engine.Daemon, traffi
 	}
 	line := newLiveLine(c.Messages, n, traffic)
 	defer line.stop()
-	err := c.partners.alongside(tctx, traffic.Pool, "http://"+c.cfg.HTTP.Listen, traffic.Run)
+	err := c.partners.alongside(tctx, traffic.Pool, "http://"+c.Listen, traffic.Run)
 	if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
 		err = nil
 	}
 	return errors.Join(err, ctx.Err())
 }
 
-// Summary is the result of a demo with Once.
-type Summary struct {
-	Documents    int             `json:"documents_compared"`
-	Views        int             `json:"views"`
-	Sinks        int             `json:"sinks"`
-	Events       uint64          `json:"events"`
-	Transactions int64           `json:"transactions"`
-	RolledBack   int64           `json:"rolled_back"`
-	Written      uint64          `json:"documents_written"`
-	Parked       int             `json:"dead_letters"`
-	Comparison   shop.Comparison `json:"comparison"`
-}
-
-// Equal reports whether all documents match the source and there are no dead letters.
-func (s *Summary) Equal() bool { return s.Comparison.Equal() && s.Parked == 0 }
-
-func (c *demonstration) report(ctx context.Context, n *engine.Daemon, traffic *shop.Traffic) (*Summary, error) {
-	result, err := compareShop(ctx, c.cfg.Source.URL.Reveal(), n)
-	if err != nil {
-		return nil, err
-	}
-	counts := traffic.Counts()
-	s := &Summary{
-		Documents: result.Compared, Views: len(shop.Views()), Events: n.Events(), Transactions: counts.Committed,
-		RolledBack: counts.RolledBack + counts.Conflicts, Comparison: result,
-	}
-	sinks := map[string]bool{}
-	for _, r := range n.Projectors() {
-		status := r.Status()
-		s.Written += status.Documents
-		s.Parked += status.Parked
-		sinks[status.Sink] = true
-	}
-	s.Sinks = len(sinks)
-	return s, nil
-}
-
-// Print prints the summary for a person.
-func (s *Summary) Print(w io.Writer) {
-	fmt.Fprintf(w, "transactions  %s committed, %s rolled back\n", output.Thousands(s.Transactions), output.Thousands(s.RolledBack))
-	fmt.Fprintf(w, "events        %s in the journal\n", output.Thousands(s.Events))
-	fmt.Fprintf(w, "written       %s documents\n", output.Thousands(s.Written))
-	fmt.Fprintf(w, "compared      %s documents of %d views in %s\n", output.Thousands(s.Documents), s.Views, output.Count(s.Sinks, "sink", "sinks"))
-	fmt.Fprintf(w, "different %d, missing %d, extra %d, dead letters %d\n",
-		s.Comparison.Different, s.Comparison.Missing, s.Comparison.Extra, s.Parked)
-	for _, d := range s.Comparison.Differences {
-		fmt.Fprintln(w, "  "+d.String())
-	}
-}
-
 func (c *demonstration) printURLs() {
-	base := "http://" + c.cfg.HTTP.Listen
+	base := "http://" + c.Listen
 	fmt.Fprintf(c.Out, `
 Console: %[1]s/ui/
 
@@ -317,6 +299,13 @@ Change something and read it back:
 
 `, c.cfg.File)
 	}
+	if len(c.nodes) > 0 {
+		fmt.Fprintf(c.Out, `The address above is a load balancer for %d nodes. Kill the leader, and watch another node take over:
+  kill -9 $(cat '%s')
+  curl %s/v1/cluster
+
+`, len(c.nodes), c.leaderFile(), base)
+	}
 }
 
 // demoLag is the largest lag of a projector before the demo's traffic waits for it. Everything runs on one machine,
@@ -324,7 +313,7 @@ Change something and read it back:
 const demoLag = time.Second
 
 // keepUp waits while a projector has a larger lag than demoLag.
-func keepUp(ctx context.Context, n *engine.Daemon) error {
+func keepUp(ctx context.Context, n deployment) error {
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for {

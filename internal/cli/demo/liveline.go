@@ -11,7 +11,6 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
@@ -21,7 +20,7 @@ type liveLine struct {
 	done, ended chan struct{}
 }
 
-func newLiveLine(w io.Writer, n *engine.Daemon, traffic *shop.Traffic) *liveLine {
+func newLiveLine(w io.Writer, n deployment, traffic *shop.Traffic) *liveLine {
 	l := &liveLine{done: make(chan struct{}), ended: make(chan struct{})}
 	go l.run(w, n, traffic)
 	return l
@@ -32,7 +31,7 @@ func (l *liveLine) stop() {
 	<-l.ended
 }
 
-func (l *liveLine) run(w io.Writer, n *engine.Daemon, traffic *shop.Traffic) {
+func (l *liveLine) run(w io.Writer, n deployment, traffic *shop.Traffic) {
 	defer close(l.ended)
 	every, show := 5*time.Second, func(text string) { fmt.Fprintln(w, text) }
 	if output.IsTerminal(w) {
@@ -75,17 +74,17 @@ type sinkSample struct {
 	lag     float64 // seconds; the largest of the sink's projectors
 }
 
-func (s *sample) take(n *engine.Daemon, traffic *shop.Traffic) {
+func (s *sample) take(n deployment, traffic *shop.Traffic) {
 	s.at = time.Now()
 	s.transactions = traffic.Counts().Committed
-	s.events = n.Events()
+	s.events, _ = n.progress()
 	s.sinks = takeSinks(n)
 }
 
-func takeSinks(n *engine.Daemon) map[string]sinkSample {
+func takeSinks(n deployment) map[string]sinkSample {
 	all := map[string]sinkSample{}
-	for _, r := range n.Projectors() {
-		status := r.Status()
+	_, statuses := n.progress()
+	for _, status := range statuses {
 		s := all[status.Sink]
 		if status.Build != nil {
 			continue // it is being built, and traffic need not wait for it

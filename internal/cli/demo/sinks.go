@@ -10,11 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/plan"
 )
 
 // joinWithin is the longest time for a service to start, including its download.
@@ -35,7 +32,7 @@ var demoSinks = []demoSink{
 
 // services start beside the demo. When a service answers, it is added to the daemon's configuration.
 type services struct {
-	file     string // of the configuration
+	files    []string // the configuration of each daemon
 	progress io.Writer
 	say      func(string, ...any)
 
@@ -49,7 +46,7 @@ type services struct {
 }
 
 // start starts the services. If one fails, the demo prints it and continues.
-func (s *services) start(ctx context.Context, n *engine.Daemon) {
+func (s *services) start(ctx context.Context, n deployment) {
 	ctx, s.cancel = context.WithCancel(ctx)
 	for _, service := range demoSinks {
 		s.settled.Add(1)
@@ -68,7 +65,7 @@ func (s *services) start(ctx context.Context, n *engine.Daemon) {
 	}
 }
 
-func (s *services) join(ctx context.Context, n *engine.Daemon, service demoSink) error {
+func (s *services) join(ctx context.Context, n deployment, service demoSink) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, joinWithin, fmt.Errorf("it was not up after %s", joinWithin))
 	defer cancel()
 	service.options.Progress = s.progress
@@ -79,13 +76,12 @@ func (s *services) join(ctx context.Context, n *engine.Daemon, service demoSink)
 	s.mu.Lock()
 	defer s.mu.Unlock() // one change of the configuration at a time
 	s.stacks = append(s.stacks, stack)
-	return addSection(s.file, service.section, service.url(stack), func() error {
-		change, err := n.Prepare(ctx, plan.Options{})
-		if err != nil {
-			return err
-		}
-		return change.Run(ctx, func([]httpapi.Step) {})
-	})
+	apply := func() error { return n.apply(ctx) }
+	for _, file := range s.files {
+		rest := apply
+		apply = func() error { return addSection(file, service.section, service.url(stack), rest) }
+	}
+	return apply()
 }
 
 // addSection adds a section with a URL to the configuration, and calls apply. If that fails, it removes the section
@@ -104,13 +100,17 @@ func addSection(file, section, url string, apply func() error) error {
 	return nil
 }
 
-// editFile replaces the text of a file in one step, because commands may read it meanwhile.
 func editFile(file string, edit func(string) string) error {
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(file+".new", []byte(edit(string(text))), 0o600); err != nil {
+	return replaceFile(file, edit(string(text)))
+}
+
+// replaceFile replaces the text of a file in one step, because commands may read it meanwhile.
+func replaceFile(file, text string) error {
+	if err := os.WriteFile(file+".new", []byte(text), 0o600); err != nil {
 		return err
 	}
 	return os.Rename(file+".new", file)
