@@ -26,6 +26,7 @@ func (u *user) awaitDelivered(events int64) {
 func findOutage(u *user) {
 	u.open("", "Pipeline")
 	u.see("td", "order_summary.postgres", "up to date")
+	u.miss("Duties") // of a cluster
 	u.answer.Store(http.StatusServiceUnavailable)
 	u.cancel(100, 100)
 	u.see(".problem", "relay.warehouse is retrying since", "503")

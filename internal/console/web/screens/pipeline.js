@@ -5,6 +5,7 @@ import { link } from "../route.js";
 import { Chart } from "../parts/chart.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { Badge, Card, Notes, Page, Table } from "../parts/layout.js";
+import { Nodes } from "../parts/nodes.js";
 import { Problems, problemsOf, processProblems } from "../parts/problems.js";
 import { Jobs, lag, Parked, State } from "../parts/progress.js";
 
@@ -39,6 +40,7 @@ export function Pipeline({ status, rates }) {
       <${Problems} of=${problems} />
       <${Notes} notes=${explained ? [] : (status.not_ready ?? [])} />
       <${Stages} ...${status} />
+      ${status.cluster && html`<${Nodes} />`}
       <div class="columns three">
         <${Chart} title="Changes per second" rates=${rates} member="events" format=${number} least=${10} />
         <${Chart} title="Documents per second" rates=${rates} member="documents" format=${number} least=${10} />
