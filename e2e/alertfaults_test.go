@@ -9,6 +9,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -37,6 +38,10 @@ var alertFaults = map[string]func(*testing.T) alertFault{
 	"LanternistDiskFull":        fullDiskFault,
 	"LanternistProcessStuck":    silentCarrierFault("lanternist_process_stuck_instances", becomeStuck),
 	"LanternistProcessOverdue":  silentCarrierFault("lanternist_process_overdue_instances", remindCarrier),
+	"LanternistNoLeader":        killedLeaderFault,
+	"LanternistNoStandby":       killedFollowerFault,
+	"LanternistSettingsDiffer":  otherSettingsFault,
+	"LanternistStateAway":       stoppedStateFault,
 }
 
 func valueIsZero(value float64) bool { return value == 0 }
@@ -236,5 +241,79 @@ func silentCarrierFault(metric, transition string) func(*testing.T) alertFault {
 			cause:  func() { in.database.Exec(sendParcel) },
 			repair: func() { in.want(t, 0, "", "processes", "undo", "delivery", "7", "--why", "the parcel is lost") },
 		}
+	}
+}
+
+// stockNodes returns the nodes a and b of a cluster. The long timeout keeps a loaded machine from moving a duty.
+func stockNodes(t *testing.T, database *devstack.Database) (a, b *installation) {
+	a = installStock(t, database)
+	a.edit("journal: {dir: data/journal}", "journal: {url: \"${DATABASE_URL}\"}\ncluster: {node: a, timeout: 5s}")
+	b = a.within(t)
+	b.dir, b.base = t.TempDir(), "http://"+freeAddress(t)
+	b.file = filepath.Join(b.dir, "lanternist.yaml")
+	check(t, os.CopyFS(b.dir, os.DirFS(a.dir)))
+	b.edit("node: a", "node: b", strings.TrimPrefix(a.base, "http://"), strings.TrimPrefix(b.base, "http://"))
+	return a, b
+}
+
+const (
+	sameSettings  = "projectors: {backoff_max: 1s}"
+	otherSettings = "projectors: {backoff_max: 1s, keep_generations: 3}"
+)
+
+// killedLeaderFault leaves only a node that may not lead.
+func killedLeaderFault(t *testing.T) alertFault {
+	a, b := stockNodes(t, devstack.Postgres(t))
+	b.edit(sameSettings, otherSettings)
+	leader := a.start()
+	leader.ready()
+	b.start().ready()
+	return alertFault{
+		in: b, metric: `lanternist_cluster_duty_vacant{duty="source"}`, shows: valueAbove(0), cause: leader.kill, repair: func() { a.start() },
+	}
+}
+
+// killedFollowerFault also checks that no rule fires for a healthy follower.
+func killedFollowerFault(t *testing.T) alertFault {
+	const metric = "lanternist_cluster_nodes_ready"
+	a, b := stockNodes(t, devstack.Postgres(t))
+	a.start().ready()
+	follower := b.start()
+	follower.ready()
+	var healthy scrape
+	devstack.Eventually(t, readyWithin, func() error {
+		if healthy = b.scrape(); healthy.largest(t, metric) < 2 {
+			return errors.New("a node is not ready")
+		}
+		return nil
+	})
+	evaluateRules(t, [][]scrape{{healthy}}, promQuery{expr: "ALERTS"})
+	return alertFault{in: a, metric: metric, shows: func(ready float64) bool { return ready < 2 }, cause: follower.kill, repair: func() { b.start() }}
+}
+
+func otherSettingsFault(t *testing.T) alertFault {
+	a, b := stockNodes(t, devstack.Postgres(t))
+	a.start().ready()
+	follower := b.start()
+	follower.ready()
+	return alertFault{
+		in: b, metric: "lanternist_cluster_digest_differs", shows: valueAbove(0),
+		cause: func() {
+			follower.stop()
+			b.edit(sameSettings, otherSettings)
+			b.start()
+		},
+		repair: func() { b.edit(otherSettings, sameSettings) },
+	}
+}
+
+func stoppedStateFault(t *testing.T) alertFault {
+	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	in, _ := stockNodes(t, server.Database())
+	in.start().ready()
+	return alertFault{
+		in: in, metric: "lanternist_cluster_reachable", shows: valueIsZero,
+		cause:  func() { check(t, server.Abort()) },
+		repair: func() { check(t, server.Start(t.Context())) },
 	}
 }

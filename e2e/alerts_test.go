@@ -155,7 +155,9 @@ func TestMonitoringUsesExportedMetrics(t *testing.T) {
 		}
 	}
 	for _, rule := range alertRules(t) {
-		text = fmt.Appendln(text, rule.Expr)
+		if !strings.HasPrefix(rule.Expr, "lanternist_cluster_") { // only nodes have these; see TestAlertsFire
+			text = fmt.Appendln(text, rule.Expr)
+		}
 	}
 	for _, metric := range regexp.MustCompile(`lanternist_\w+`).FindAllString(string(text), -1) {
 		queries = append(queries, promQuery{expr: metric, found: true})

@@ -142,3 +142,53 @@ groups:
             2. `lanternist processes show {{ $labels.process }} KEY` shows the awaited event or call. Repair its service.
             3. If the event will never come, run `lanternist processes undo {{ $labels.process }} KEY --why TEXT`.
           manual: docs/process-operations.md
+
+      # Only the nodes of a cluster have the metrics of the following rules.
+      - alert: LanternistNoLeader
+        expr: lanternist_cluster_duty_vacant{duty="source"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The cluster of {{ $labels.instance }} has no leader"
+          description: |
+            Documents are not updated, reads with a token fail, and Postgres retains WAL.
+            1. Run `lanternist status`. It shows why each running node does not take over.
+            2. Start a node that is down, or let a running one reach the source.
+            3. If all running nodes have other settings, run `lanternist step-down --to NODE --adopt`.
+          manual: docs/cluster.md#failures
+
+      - alert: LanternistStateAway
+        expr: lanternist_cluster_reachable == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Lanternist on {{ $labels.instance }} cannot reach the state of its cluster"
+          description: |
+            This node writes nothing. If all nodes have this alert, documents are not updated, and Postgres retains WAL.
+            1. Run `lanternist check` on its machine. It tests journal.url.
+            2. Bring that server or the network back. The node continues without a restart.
+          manual: docs/cluster.md#failures
+
+      - alert: LanternistNoStandby
+        expr: lanternist_cluster_nodes_ready < 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster of {{ $labels.instance }} has no node that is ready to take over"
+          description: |
+            If the leader fails now, changes wait until another node has started or has loaded the tables.
+            1. Run `lanternist status`. It shows each node, and why it is not ready.
+            2. Start a node that is down. If a node is loading the tables, silence this alert until that ends.
+          manual: docs/cluster.md#failures
+
+      - alert: LanternistSettingsDiffer
+        expr: lanternist_cluster_digest_differs == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The settings of {{ $labels.instance }} differ from those of its cluster"
+          description: |
+            This node takes no duty. Its log names the sections that differ.
+            - If its files are outdated, give it those of the leader.
+            - If they are the new ones, run `lanternist step-down --to NODE --adopt`, and update the other nodes.
+          manual: docs/cluster.md#change-the-configuration
