@@ -1,4 +1,4 @@
-# Runs `lanternist source accept-gap` on the volume of the StatefulSet, which must be scaled to 0.
+# Runs `lanternist source accept-gap` on the first volume of the StatefulSet, which must be scaled to 0.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -30,6 +30,12 @@ spec:
             - name: LANTERNIST_TOKEN
               valueFrom:
                 secretKeyRef: {name: lanternist, key: api-token}
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: POD_IP
+              valueFrom:
+                fieldRef: {fieldPath: status.podIP}
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

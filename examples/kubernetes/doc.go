@@ -1,5 +1,5 @@
 // Package kubernetes has the manifests of docs/guides/kubernetes.md, and their tests.
 //
-// No test uses a cluster. One validates the manifests against the schemas of Kubernetes. Another runs the daemon with
-// the files, arguments and environment that the pod would have.
+// No test uses Kubernetes. One validates the manifests against the schemas of Kubernetes. Another runs two daemons with
+// the files, arguments and environment that the pods would have.
 package kubernetes

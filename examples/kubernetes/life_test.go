@@ -33,21 +33,21 @@ func (p *pod) expect(path string, status int, part string) {
 	devstack.Eventually(p.t, time.Minute, func() error { return p.get(path, p.secret.StringData["api-token"], status, part) })
 }
 
-// TestLifeOfThePod follows docs/guides/kubernetes.md on the sample database.
-func TestLifeOfThePod(t *testing.T) {
+// TestLifeOfThePods follows docs/guides/kubernetes.md on the sample database.
+func TestLifeOfThePods(t *testing.T) {
 	const order = "/v1/views/orders/2"
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	db := server.Database()
 	_, sample, _ := strings.Cut(read(t, "../../docs/sample-database.md"), "```sql title=\"shop.sql\"\n")
 	sample, _, _ = strings.Cut(sample, "```")
 	db.Exec(sample)
-	p := newPod(t)
+	pods := newPods(t)
+	p, other := pods[0], pods[1]
 
 	t.Log("the Secret has no API token")
 	p.secret.StringData["database-url"] = db.URL()
 	p.run(p.container, 2, "http.token", "config")
 	p.secret.StringData["api-token"] = "token-of-the-test"
-	p.listenLocally()
 
 	t.Log("an open transaction delays the first start")
 	open := db.Conn(t.Context())
@@ -60,34 +60,44 @@ func TestLifeOfThePod(t *testing.T) {
 	p.expect(order, http.StatusOK, "Harbor Inn")
 	must(t, p.get(order, "", http.StatusUnauthorized, ""))
 
-	t.Log("the ConfigMap changes")
+	t.Log("the second pod joins")
+	stopOther := other.start()
+	other.expectProbes(http.StatusOK)
+	other.expect(order, http.StatusOK, "Harbor Inn")
+	other.expect("/metrics", http.StatusOK, "lanternist_cluster_nodes_ready 2")
+
+	t.Log("the ConfigMap changes, first in one pod")
 	p.files["orders.view.yaml"] = strings.Replace(p.files["orders.view.yaml"], "{name: }", "{name: , country: }", 1)
-	p.mountConfigMap()
-	p.run(p.container, 0, "orders", "apply", "--wait")
+	other.mountConfigMap()
+	other.run(other.container, 0, "orders", "apply", "--wait")
 	p.expect(order, http.StatusOK, `"country":"US"`)
+	p.mountConfigMap()
 
 	t.Log("Postgres stops and starts")
 	must(t, server.Stop(t.Context()))
-	p.expect("/metrics", http.StatusOK, "lanternist_source_connected 0")
-	p.expect(order, http.StatusServiceUnavailable, "")
-	must(t, p.get(p.Liveness.HTTPGet.Path, "", http.StatusOK, ""))
+	for _, p := range pods {
+		p.expect("/metrics", http.StatusOK, "lanternist_cluster_reachable 0")
+		must(t, p.get(p.Liveness.HTTPGet.Path, "", http.StatusOK, ""))
+	}
 	must(t, server.Start(t.Context()))
-	p.expectProbes(http.StatusOK)
+	for _, p := range pods {
+		p.expectProbes(http.StatusOK)
+	}
 
-	t.Log("the pod is replaced")
-	stop()
-	db.Exec("UPDATE orders SET status = 'paid' WHERE id = 2")
-	stop = p.start()
-	p.expect(order, http.StatusOK, "paid")
-
-	t.Log("the volume is lost")
+	t.Log("a pod is lost with its volume")
 	stop()
 	must(t, os.RemoveAll(p.mounts["state"]))
 	must(t, os.Mkdir(p.mounts["state"], 0o755))
-	db.Exec("UPDATE orders SET status = 'shipped' WHERE id = 2")
+	db.Exec("UPDATE orders SET status = 'paid' WHERE id = 2")
+	other.expect(order, http.StatusOK, "paid")
 	stop = p.start()
+	p.expect("/metrics", http.StatusOK, "lanternist_cluster_nodes_ready 2")
+
+	t.Log("the other pod stops")
+	stopOther()
+	db.Exec("UPDATE orders SET status = 'shipped' WHERE id = 2")
 	p.expect(order, http.StatusOK, "shipped")
-	p.expect("/v1/events", http.StatusOK, "started-over")
+	p.expect("/v1/events", http.StatusOK, "paid")
 
 	t.Log("the slot is lost, and the Job accepts the gap")
 	stop()
@@ -99,8 +109,11 @@ func TestLifeOfThePod(t *testing.T) {
 	p.run(p.container, 2, "slot-missing", p.Args...)
 	job := resources(t, jobFile)["Job"].Spec.Template.Spec.Containers[0]
 	p.run(job, 0, "Accepted", job.Args...)
-	stop = p.start()
-	p.expect(order, http.StatusOK, "returned")
-	p.expectProbes(http.StatusOK)
+	stop, stopOther = p.start(), other.start()
+	for _, p := range pods {
+		p.expect(order, http.StatusOK, "returned")
+		p.expectProbes(http.StatusOK)
+	}
+	stopOther()
 	stop()
 }

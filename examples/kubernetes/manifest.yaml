@@ -1,4 +1,4 @@
-# Lanternist on Kubernetes: one replica with a volume. docs/guides/kubernetes.md explains it.
+# Lanternist on Kubernetes: two nodes, with their state in Postgres. docs/guides/kubernetes.md explains it.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -20,12 +20,12 @@ data:
     postgres:
       url: ${DATABASE_URL}
     journal:
-      dir: /var/lib/lanternist/journal
-      retention: {size: 10GiB}   # half of the volume; the mirror needs the rest
+      url: ${DATABASE_URL}   # the schema lanternist_state
+    cluster:
+      node: ${POD_NAME}
+      address: http://${POD_IP}:8080   # with IPv6: "http://[${POD_IP}]:8080"
     mirror:
       dir: /var/lib/lanternist/mirror
-    control:
-      dir: /var/lib/lanternist/control
     http:
       listen: 0.0.0.0:8080
       token: ${LANTERNIST_TOKEN}
@@ -51,17 +51,26 @@ spec:
     app.kubernetes.io/name: lanternist
   ports:
     - {name: http, port: 8080, targetPort: http}
-  # There is no other pod. While this one is not ready, it still serves status, metrics and the reason for a 503.
-  publishNotReadyAddresses: true
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: lanternist
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: lanternist
 ---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: lanternist
 spec:
-  replicas: 1   # never more: one daemon reads the replication slot
+  replicas: 2
+  minReadySeconds: 30   # a restarted pod catches up before an update stops the other
   serviceName: lanternist
-  podManagementPolicy: Parallel   # an update does not wait for a broken pod to become ready
+  podManagementPolicy: Parallel   # a broken pod does not keep the other from starting
   selector:
     matchLabels:
       app.kubernetes.io/name: lanternist
@@ -71,6 +80,13 @@ spec:
         app.kubernetes.io/name: lanternist
     spec:
       terminationGracePeriodSeconds: 60   # a stop takes up to 45 seconds
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: lanternist
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
@@ -93,6 +109,12 @@ spec:
             - name: LANTERNIST_TOKEN
               valueFrom:
                 secretKeyRef: {name: lanternist, key: api-token}
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            - name: POD_IP
+              valueFrom:
+                fieldRef: {fieldPath: status.podIP}
           ports:
             - {name: http, containerPort: 8080}
           # /healthz answers during the first load and without Postgres, so neither restarts the pod.
@@ -106,6 +128,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+          # Both pods are ready while they can read a view, also while neither is the leader.
           readinessProbe:
             httpGet: {path: "/readyz?for=reads", port: http}
             periodSeconds: 5
@@ -129,4 +152,4 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {storage: 20Gi}
+          requests: {storage: 10Gi}   # for the mirror

@@ -60,7 +60,7 @@ func TestSchemas(t *testing.T) {
 		{"job", read(t, jobFile), ""},
 		{"key of the pod in the container", edited("args: [run]", "terminationGracePeriodSeconds: 60"), "'terminationGracePeriodSeconds' was unexpected"},
 		{"key of the container in the pod", edited("runAsNonRoot: true", "readOnlyRootFilesystem: true"), "'readOnlyRootFilesystem' was unexpected"},
-		{"wrong type", edited("replicas: 1", "replicas: one"), "'one' is not of type"},
+		{"wrong type", edited("replicas: 2", "replicas: two"), "'two' is not of type"},
 		{"unknown kind", edited("kind: Service", "kind: Servise"), "Couldn't find schema"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -24,6 +24,7 @@ type resource struct {
 	Data       map[string]string
 	StringData map[string]string `yaml:"stringData"`
 	Spec       struct {
+		Replicas int
 		Template struct {
 			Spec struct{ Containers []container }
 		}
@@ -36,6 +37,9 @@ type container struct {
 		Name, Value string
 		ValueFrom   struct {
 			SecretKeyRef struct{ Name, Key string } `yaml:"secretKeyRef"`
+			FieldRef     struct {
+				FieldPath string `yaml:"fieldPath"`
+			} `yaml:"fieldRef"`
 		} `yaml:"valueFrom"`
 	}
 	Ports []struct {
@@ -81,6 +85,7 @@ func must(t *testing.T, err error) {
 type pod struct {
 	container
 	t        *testing.T
+	name     string
 	binary   string
 	secret   resource
 	files    map[string]string // the data of the ConfigMap
@@ -90,37 +95,46 @@ type pod struct {
 	versions int // of the ConfigMap, so far
 }
 
-func newPod(t *testing.T) *pod {
+// newPods returns the pods of the StatefulSet. They share the Secret and the ConfigMap.
+func newPods(t *testing.T) (pods []*pod) {
 	t.Helper()
-	all := resources(t, manifestFile)
-	p := &pod{
-		container: all["StatefulSet"].Spec.Template.Spec.Containers[0],
-		t:         t, binary: binary(t), secret: all["Secret"], files: all["ConfigMap"].Data, mounts: map[string]string{},
+	all, program := resources(t, manifestFile), binary(t)
+	set := all["StatefulSet"]
+	for i := range set.Spec.Replicas {
+		p := &pod{
+			container: set.Spec.Template.Spec.Containers[0], name: fmt.Sprint(set.Metadata.Name, "-", i),
+			t: t, binary: program, secret: all["Secret"], files: all["ConfigMap"].Data, mounts: map[string]string{},
+		}
+		pairs := p.listenLocally()
+		for _, mount := range p.VolumeMounts {
+			p.mounts[mount.Name] = t.TempDir()
+			pairs = append(pairs, mount.MountPath, p.mounts[mount.Name])
+		}
+		p.local = strings.NewReplacer(pairs...)
+		p.mountConfigMap()
+		pods = append(pods, p)
 	}
-	var pairs []string
-	for _, mount := range p.VolumeMounts {
-		p.mounts[mount.Name] = t.TempDir()
-		pairs = append(pairs, mount.MountPath, p.mounts[mount.Name])
-	}
-	p.local = strings.NewReplacer(pairs...)
-	p.mountConfigMap()
-	return p
+	return pods
 }
 
-// listenLocally replaces the address of the API in the ConfigMap with a free port of the loopback interface.
-func (p *pod) listenLocally() {
+// podIP is the address of all pods. They differ in their ports.
+const podIP = "127.0.0.1"
+
+// listenLocally chooses a free port of the loopback interface. It returns the replacements for the ConfigMap.
+func (p *pod) listenLocally() (pairs []string) {
 	p.t.Helper()
-	listener, err := new(net.ListenConfig).Listen(p.t.Context(), "tcp", "127.0.0.1:0")
+	listener, err := new(net.ListenConfig).Listen(p.t.Context(), "tcp", podIP+":0")
 	must(p.t, err)
 	p.address = listener.Addr().String()
 	must(p.t, listener.Close())
-	listen := "listen: 0.0.0.0:" + strconv.Itoa(p.Ports[0].ContainerPort)
-	before, after, found := strings.Cut(p.files["lanternist.yaml"], listen)
-	if !found {
-		p.t.Fatalf("the configuration lacks %q, so no probe reaches the daemon", listen)
+	port, free := ":"+strconv.Itoa(p.Ports[0].ContainerPort), strings.TrimPrefix(p.address, podIP)
+	pairs = []string{"listen: 0.0.0.0" + port, "listen: " + p.address, "address: http://${POD_IP}" + port, "address: http://${POD_IP}" + free}
+	for _, needed := range []string{pairs[0], pairs[2]} {
+		if !strings.Contains(p.files["lanternist.yaml"], needed) {
+			p.t.Fatalf("the configuration lacks %q, so probes or other pods do not reach the daemon", needed)
+		}
 	}
-	p.files["lanternist.yaml"] = before + "listen: " + p.address + after
-	p.mountConfigMap()
+	return pairs
 }
 
 // binary builds the daemon, unless LANTERNIST_E2E_BINARY names it.
@@ -164,6 +178,9 @@ func (p *pod) command(c container, args ...string) *exec.Cmd {
 		value := p.local.Replace(variable.Value)
 		if ref := variable.ValueFrom.SecretKeyRef; ref.Name == p.secret.Metadata.Name {
 			value = p.secret.StringData[ref.Key]
+		}
+		if path := variable.ValueFrom.FieldRef.FieldPath; path != "" {
+			value = map[string]string{"metadata.name": p.name, "status.podIP": podIP}[path]
 		}
 		cmd.Env = append(cmd.Env, variable.Name+"="+value)
 	}
