@@ -169,6 +169,7 @@ func exampleValue(name string) string {
 		{`RABBIT|AMQP`, "amqp://localhost"},
 		{`NATS`, "nats://localhost"},
 		{`URL|HOOK`, "https://example.com"},
+		{`LISTEN`, "127.0.0.1:8080"},
 	} {
 		if regexp.MustCompile(v.pattern).MatchString(strings.ToUpper(name)) {
 			return v.value
