@@ -48,6 +48,8 @@ func TestLifeOfThePods(t *testing.T) {
 	p.secret.StringData["database-url"] = db.URL()
 	p.run(p.container, 2, "http.token", "config")
 	p.secret.StringData["api-token"] = "token-of-the-test"
+	p.listenLocally()
+	other.listenLocally()
 
 	t.Log("an open transaction delays the first start")
 	open := db.Conn(t.Context())

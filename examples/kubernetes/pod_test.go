@@ -91,8 +91,8 @@ type pod struct {
 	files    map[string]string // the data of the ConfigMap
 	mounts   map[string]string // directories by volume name
 	address  string
-	local    *strings.Replacer
-	versions int // of the ConfigMap, so far
+	local    []string // pairs of a text of the manifest and its replacement
+	versions int      // of the ConfigMap, so far
 }
 
 // newPods returns the pods of the StatefulSet. They share the Secret and the ConfigMap.
@@ -105,12 +105,10 @@ func newPods(t *testing.T) (pods []*pod) {
 			container: set.Spec.Template.Spec.Containers[0], name: fmt.Sprint(set.Metadata.Name, "-", i),
 			t: t, binary: program, secret: all["Secret"], files: all["ConfigMap"].Data, mounts: map[string]string{},
 		}
-		pairs := p.listenLocally()
 		for _, mount := range p.VolumeMounts {
 			p.mounts[mount.Name] = t.TempDir()
-			pairs = append(pairs, mount.MountPath, p.mounts[mount.Name])
+			p.local = append(p.local, mount.MountPath, p.mounts[mount.Name])
 		}
-		p.local = strings.NewReplacer(pairs...)
 		p.mountConfigMap()
 		pods = append(pods, p)
 	}
@@ -120,22 +118,25 @@ func newPods(t *testing.T) (pods []*pod) {
 // podIP is the address of all pods. They differ in their ports.
 const podIP = "127.0.0.1"
 
-// listenLocally chooses a free port of the loopback interface. It returns the replacements for the ConfigMap.
-func (p *pod) listenLocally() (pairs []string) {
+// listenLocally replaces the addresses in the ConfigMap with a free port of the loopback interface.
+func (p *pod) listenLocally() {
 	p.t.Helper()
 	listener, err := new(net.ListenConfig).Listen(p.t.Context(), "tcp", podIP+":0")
 	must(p.t, err)
 	p.address = listener.Addr().String()
 	must(p.t, listener.Close())
 	port, free := ":"+strconv.Itoa(p.Ports[0].ContainerPort), strings.TrimPrefix(p.address, podIP)
-	pairs = []string{"listen: 0.0.0.0" + port, "listen: " + p.address, "address: http://${POD_IP}" + port, "address: http://${POD_IP}" + free}
+	pairs := []string{"listen: 0.0.0.0" + port, "listen: " + p.address, "address: http://${POD_IP}" + port, "address: http://${POD_IP}" + free}
 	for _, needed := range []string{pairs[0], pairs[2]} {
 		if !strings.Contains(p.files["lanternist.yaml"], needed) {
 			p.t.Fatalf("the configuration lacks %q, so probes or other pods do not reach the daemon", needed)
 		}
 	}
-	return pairs
+	p.local = append(p.local, pairs...)
+	p.mountConfigMap()
 }
+
+func (p *pod) localized(text string) string { return strings.NewReplacer(p.local...).Replace(text) }
 
 // binary builds the daemon, unless LANTERNIST_E2E_BINARY names it.
 func binary(t *testing.T) string {
@@ -159,7 +160,7 @@ func (p *pod) mountConfigMap() {
 	p.versions++
 	must(p.t, os.Mkdir(in(current), 0o755))
 	for name, text := range p.files {
-		must(p.t, os.WriteFile(in(current, name), []byte(p.local.Replace(text)), 0o444))
+		must(p.t, os.WriteFile(in(current, name), []byte(p.localized(text)), 0o444))
 		if err := os.Symlink(filepath.Join("..data", name), in(name)); !errors.Is(err, os.ErrExist) {
 			must(p.t, err)
 		}
@@ -175,7 +176,7 @@ func (p *pod) command(c container, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(p.t.Context(), p.binary, args...)
 	cmd.Dir, cmd.Env = p.mounts["state"], []string{"TMPDIR=" + filepath.Join(p.mounts["config"], "missing")}
 	for _, variable := range c.Env {
-		value := p.local.Replace(variable.Value)
+		value := p.localized(variable.Value)
 		if ref := variable.ValueFrom.SecretKeyRef; ref.Name == p.secret.Metadata.Name {
 			value = p.secret.StringData[ref.Key]
 		}
