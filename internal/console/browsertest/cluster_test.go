@@ -23,15 +23,17 @@ func (d *deployment) startNode(t *testing.T, name string) (address string, stop 
 	must(t, err)
 	address = free.Addr().String()
 	must(t, free.Close())
+	t.Setenv("URL", d.db.URL())
+	t.Setenv("TOKEN", token)
 	dir := t.TempDir()
 	must(t, os.WriteFile(filepath.Join(dir, "notes.yaml"), []byte("view: notes\nfrom: notes\nfields: [id]\nsearch: {}\n"), 0o644))
-	must(t, os.WriteFile(filepath.Join(dir, "lanternist.yaml"), fmt.Appendf(nil, `source: {url: %[1]q, slot: %[2]s, tables: [public.notes]}
-postgres: {url: %[1]q}
-journal: {url: %[1]q}
-cluster: {node: %[3]s, timeout: 30s}
-http: {listen: %[4]q, token: %[5]s, prefix: %[6]s}
+	must(t, os.WriteFile(filepath.Join(dir, "lanternist.yaml"), fmt.Appendf(nil, `source: {url: "${URL}", slot: %s, tables: [public.notes]}
+postgres: {url: "${URL}"}
+journal: {url: "${URL}"}
+cluster: {node: %s, timeout: 30s}
+http: {listen: %q, token: "${TOKEN}", prefix: %s}
 views: [notes.yaml]
-`, d.db.URL(), d.db.Name(), name, address, token, prefix), 0o644))
+`, d.db.Name(), name, address, prefix), 0o644))
 	cfg, err := config.Load(filepath.Join(dir, "lanternist.yaml"))
 	must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())
