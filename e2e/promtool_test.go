@@ -133,13 +133,22 @@ func evaluateRules(t *testing.T, phases [][]scrape, queries ...promQuery) {
 		}
 	}
 	text, err := yaml.Marshal(object{
-		"rule_files": []string{rules}, "evaluation_interval": "1s",
+		"rule_files": []string{rules}, "evaluation_interval": evaluationInterval(),
 		"tests": []object{{"interval": "1s", "input_series": input, "promql_expr_test": tests}},
 	})
 	check(t, err)
 	file := filepath.Join(t.TempDir(), "test.yaml")
 	check(t, os.WriteFile(file, text, 0o600))
 	promtool(t, "test", "rules", file)
+}
+
+// evaluationInterval returns how often promtool evaluates the rules. Seven seconds meet every scrape of a short
+// recording, because that is repeated.
+func evaluationInterval() string {
+	if os.Getenv("LANTERNIST_ALERTS_FOR") != "" {
+		return "1s"
+	}
+	return "7s"
 }
 
 // seriesValues returns one value for each second, in the notation of promtool.
