@@ -30,6 +30,7 @@ type link struct {
 	instance string
 	failing  time.Time // the start of the first unanswered request; zero if the last one was answered
 	ready    time.Time // when the node was last seen ready, or first seen
+	complete time.Time // when the node last reached every service that the leader reaches, or was first seen
 	report   hostReport
 }
 
@@ -55,10 +56,13 @@ func (s *links) of(other cluster.Node) link {
 	}
 	l := s.all[other.Name]
 	if l.instance != other.Instance {
-		l = link{instance: other.Instance, ready: time.Now()}
+		l = link{instance: other.Instance, ready: time.Now(), complete: time.Now()}
 	}
 	if other.Ready {
 		l.ready = time.Now()
+	}
+	if !s.placer.reach.misses(other, other.Unreachable) {
+		l.complete = time.Now()
 	}
 	s.all[other.Name] = l
 	return l

@@ -109,10 +109,13 @@ func (p *placer) candidate(v deployedView, now *state) string {
 func (p *placer) destination(v deployedView, now *state, roster cluster.Roster) string {
 	to := p.candidate(v, now)
 	other, found := roster.Node(to)
-	if !found || !p.canHost(other) || p.reach.misses(other, v.sinks) || time.Now().Before(p.lastMove(v.name).pause) {
+	if !found || !p.canHost(other) || time.Now().Before(p.lastMove(v.name).pause) {
 		return ""
 	}
 	link := p.links.of(other)
+	if p.reach.misses(other, v.sinks) && (p.duties.of(v.name).held() || time.Since(link.complete) >= p.timeout) {
+		return ""
+	}
 	if report, ok := link.view(v, now); !link.works(p.timeout) || time.Since(link.ready) > unreadyLimit || ok && report.Refusal != "" {
 		return ""
 	}

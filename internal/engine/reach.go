@@ -60,6 +60,9 @@ func (r *reach) watch(ctx context.Context, name string, ping func(context.Contex
 		began := time.Now()
 		limited, cancel := context.WithTimeout(ctx, probeLimit)
 		err := ping(limited)
+		if err != nil && limited.Err() == nil { // the server may only have ended one connection
+			err = ping(limited)
+		}
 		if cancel(); ctx.Err() != nil {
 			return
 		}
@@ -116,10 +119,10 @@ type sourceProbe struct {
 
 func (p *sourceProbe) ping(ctx context.Context) (err error) {
 	if p.conn != nil {
-		if p.conn.Ping(ctx) == nil {
-			return nil
+		if err = p.conn.Ping(ctx); err != nil {
+			p.close(ctx)
 		}
-		p.close(ctx) // the server may only have ended this connection
+		return err
 	}
 	p.conn, err = cdc.Connect(ctx, p.cfg)
 	return err
