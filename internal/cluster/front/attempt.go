@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"maps"
 	"net/http"
+	"time"
 )
 
 // attempt passes the answer of a handler to the client, unless its status and headers show that another attempt is needed.
@@ -57,7 +58,11 @@ func (a *attempt) FlushError() error {
 	return http.NewResponseController(a.client).Flush()
 }
 
-// Unwrap lets http.ResponseController set the deadlines of the connection.
+// SetReadDeadline does nothing, because the body has been read. net/http now reads the connection to see whether the
+// client has gone. If that read timed out, it would cancel this request and all later ones of the connection.
+func (a *attempt) SetReadDeadline(time.Time) error { return nil }
+
+// Unwrap lets http.ResponseController set the write deadline of the connection.
 func (a *attempt) Unwrap() http.ResponseWriter { return a.client }
 
 // recorder keeps the answer to a request that this node makes to itself.
