@@ -41,9 +41,10 @@ race: ## all tests with the race detector
 vet: ## go vet
 	$(GO) vet ./...
 
-# The linter runs without GOFLAGS. With -trimpath, the build cache can give it cgo files that name another checkout.
+# With -trimpath, the linter shares compiled packages with all checkouts, but cached cgo files can name another checkout.
+# A flag that has this folder keeps the only package with cgo apart.
 lint: ## the linter, fetched at its pinned version
-	$(GO) run -exec 'env GOFLAGS=' $(LINTER) run ./...
+	GOFLAGS="$(GOFLAGS) '-gcflags=./internal/engine=-I=$(CURDIR)'" $(GO) run $(LINTER) run ./...
 
 fuzz: ## fuzz every target in turn, for FUZZTIME each
 	@grep -rn --include='*_test.go' '^func Fuzz' . | sed -E 's#^(.*)/[^/]*:[0-9]+:func (Fuzz[A-Za-z0-9]*).*#\1 \2#' | sort | \
