@@ -97,7 +97,7 @@ func (p *Port) Close() error {
 func Refuse(w http.ResponseWriter, status int, retryAfter time.Duration, detail string) {
 	p := problem(status, "%s", detail)
 	if retryAfter > 0 {
-		p.retryAfter(retryAfter)
+		p = p.retryAfter(retryAfter)
 	}
 	writeProblem(w, p)
 }

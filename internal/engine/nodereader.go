@@ -25,12 +25,9 @@ func (r *nodeReader) update(ctx context.Context) error {
 		r.front.SetViews(target.Names())
 		r.named = target
 	}
-	if now.mismatch() != nil {
-		// An apply reaches the nodes' files one by one, and reads do not depend on consumers.
-		if now.invalid != nil || affectsFollower(now.digest, now.stored.Digest) {
-			r.close()
-			return nil
-		}
+	if !now.mayRead() {
+		r.close()
+		return nil
 	}
 	if r.stop != nil && !affectsFollower(r.opened, now.digest) {
 		return nil
@@ -60,6 +57,12 @@ func (r *nodeReader) update(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// mayRead reports whether the settings are good enough to read the sinks. An apply reaches the nodes' files one by one,
+// and reads do not depend on consumers.
+func (s *settingsState) mayRead() bool {
+	return s.mismatch() == nil || s.invalid == nil && !affectsFollower(s.digest, s.stored.Digest)
 }
 
 func (r *nodeReader) close() {

@@ -41,7 +41,7 @@ func (c *cluster) readStream(ctx context.Context, client *http.Client) error {
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return nil //nolint:nilerr // the caller connects again
+		return nil // the caller connects again
 	}
 	defer response.Body.Close()
 	lines := bufio.NewScanner(response.Body)

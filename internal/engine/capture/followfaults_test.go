@@ -55,7 +55,7 @@ func TestFaultTakeOverDuringALoad(t *testing.T) {
 		t.Helper()
 		n.await(func() error {
 			if err := n.ready(); err == nil || !strings.Contains(err.Error(), why) {
-				return fmt.Errorf("it waits for %q, want %q", err, why)
+				return fmt.Errorf("it waits for %q, want %q", fmt.Sprint(err), why)
 			}
 			return nil
 		})

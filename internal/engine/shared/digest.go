@@ -85,7 +85,9 @@ func (d Digest) Sum() string {
 // Differences returns the names of the sections that differ, in order.
 func (d Digest) Differences(other Digest) []string { return differingKeys(d, other) }
 
-func isZero(value string) bool { return value == "" || value == "0" || value == "0s" || value == "false" }
+func isZero(value string) bool {
+	return value == "" || value == "0" || value == "0s" || value == "false"
+}
 
 // hashLines returns a hash of a set of lines. It reorders them.
 func hashLines(lines []string) string {

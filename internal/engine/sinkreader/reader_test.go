@@ -210,7 +210,7 @@ func (w *world) awaitUnreadable(why reason) {
 	w.t.Helper()
 	devstack.Eventually(w.t, 30*time.Second, func() error {
 		if got := w.reader.Unreadable("orders"); !strings.HasSuffix(got, string(why)) {
-			return fmt.Errorf("the view is unreadable because of %q, want %q", got, why)
+			return fmt.Errorf("the view is unreadable because of %q, want %q", got, string(why))
 		}
 		return nil
 	})
