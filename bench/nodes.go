@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// The workload nodes compares clusters of these sizes, each with so many views of one table.
+// The workload nodes compares clusters of several sizes. All run the same number of views of one table.
 var (
 	nodeCounts = []int{1, 2, 3}
 	nodeViews  = 50

@@ -28,7 +28,7 @@ type tableSet struct {
 	// unconfirmed has the OIDs of the tables that have got a new definition since ingest last reported all tables.
 	unconfirmed map[uint32]bool
 	problems    map[string]string // by name of table, why its changes cannot be followed
-	// newest is the highest ID of a definition that the set has had, or that was registered at the start.
+	// newest is the highest ID among the definitions that were added to the set or registered at the start.
 	newest uint32
 }
 

@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// leader moves to each position that it is asked for.
+// leader is a fake Leader. Its method Ask advances it to the requested position.
 type leader struct {
 	mu      sync.Mutex
 	at      Position

@@ -105,7 +105,7 @@ func (s *State) check(ops []control.Op) error {
 	return nil
 }
 
-// fitting returns how many of the first changes fit into a batch with room for so many messages.
+// fitting returns how many of the first changes fit into one batch. room limits the number of its messages.
 func fitting(ops []control.Op, room int) int {
 	bytes := 0
 	for i, op := range ops {

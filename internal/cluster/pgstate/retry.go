@@ -19,7 +19,7 @@ const (
 	retryDelayMax   = 500 * time.Millisecond
 )
 
-// timeoutFor returns the limit for an attempt that transfers so many bytes.
+// timeoutFor returns the time limit for an attempt that transfers the given number of bytes.
 func timeoutFor(bytes int) time.Duration {
 	return requestTimeout + time.Duration(bytes/slowestTransfer)*time.Second
 }

@@ -140,8 +140,8 @@ func (r *Reader) View(name string) *httpapi.View {
 	return nil
 }
 
-// Unreadable returns why a view cannot be read from one of its sinks, or "". A sink that the view was added to counts
-// when it has had documents.
+// Unreadable returns why a view cannot be read from one of its sinks, or "". It ignores a sink that was added to the
+// view, until that sink has its first live generation.
 func (r *Reader) Unreadable(name string) string {
 	if v := r.find(name); v != nil {
 		return v.unreadable()

@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/journal"
 )
 
-// One write of a move ends after so many entries or bytes.
+// These limit the number of entries, and their size, in one write of a move.
 const (
 	moveEntries = 1000
 	moveBytes   = 4 << 20
