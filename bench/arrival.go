@@ -12,6 +12,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // arrivals measures the time from a document's COMMIT until the document is in a sink. It reads the sink itself, and
@@ -223,7 +225,7 @@ func lookUntil(ctx context.Context, mark string, look func() (string, error)) er
 		if strings.Contains(body, mark) {
 			return nil
 		}
-		if err := pause(ctx, max(pollDelayMin, time.Since(began)/lookShare)); err != nil {
+		if err := delay.For(ctx, max(pollDelayMin, time.Since(began)/lookShare)); err != nil {
 			return err
 		}
 	}

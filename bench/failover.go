@@ -14,6 +14,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/natsproc"
 )
@@ -131,7 +132,7 @@ func (c cluster) fail(ctx context.Context, f failure, seen *changeWatch) (time.D
 	ctx, cancel := context.WithTimeout(ctx, failoverWithin)
 	defer cancel()
 	// The pause gives the failure a random place between two heartbeats.
-	if err := errors.Join(seen.await(ctx), pause(ctx, rand.N(500*time.Millisecond))); err != nil {
+	if err := errors.Join(seen.await(ctx), delay.For(ctx, rand.N(500*time.Millisecond))); err != nil {
 		return 0, err
 	}
 	leader, err := c.steady(ctx)
@@ -196,7 +197,7 @@ func (w *changeWatch) run(ctx context.Context, url, key string, over <-chan stru
 // await waits for ten changes. Fewer could be changes that were on their way when a failure began.
 func (w *changeWatch) await(ctx context.Context) error {
 	for want := w.count() + 10; w.count() < want; {
-		if err := pause(ctx, failoverLook); err != nil {
+		if err := delay.For(ctx, failoverLook); err != nil {
 			return fmt.Errorf("the document does not change: %w", err)
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // measureRebuild rebuilds the joined view while it is read and changed. Meanwhile it measures the time from a change
@@ -110,7 +112,7 @@ func (d *ordersDaemon) rebuild(ctx context.Context) (p phase, err error) {
 		case "failed":
 			return p, fmt.Errorf("the rebuild failed: %s", answer)
 		}
-		if err := pause(ctx, 50*time.Millisecond); err != nil {
+		if err := delay.For(ctx, 50*time.Millisecond); err != nil {
 			return p, err
 		}
 	}

@@ -6,6 +6,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // caughtUp is the longest time from a commit until it is in the sink if the daemon has no backlog.
@@ -62,7 +64,7 @@ func measureRecovery(ctx context.Context, r *round) ([]sample, error) {
 
 // crash kills the daemon during traffic and starts it again.
 func (d *daemon) crash(ctx context.Context, conn *pgx.Conn) (p phase, err error) {
-	if err := pause(ctx, d.options.traffic/2); err != nil {
+	if err := delay.For(ctx, d.options.traffic/2); err != nil {
 		return p, err
 	}
 	if err := d.kill(); err != nil {

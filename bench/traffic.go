@@ -8,6 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // trafficConnections is the largest number of open transactions.
@@ -40,7 +42,7 @@ func (t traffic) run(ctx context.Context, url string) (count int, seconds float6
 		g.Go(func() error {
 			for n := i; n < t.count; n += len(connections) {
 				due := began.Add(time.Duration(n) * time.Second / time.Duration(t.rate))
-				if err := pause(ctx, time.Until(due)); err != nil {
+				if err := delay.For(ctx, time.Until(due)); err != nil {
 					return err
 				}
 				select {
@@ -58,19 +60,4 @@ func (t traffic) run(ctx context.Context, url string) (count int, seconds float6
 	}
 	err = g.Wait()
 	return int(committed.Load()), time.Since(began).Seconds(), err
-}
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // Claim has the conditions under which a node takes a duty. Each function may be nil. While the duty is available,
@@ -94,7 +95,7 @@ func (c *campaign) try(ctx context.Context) (*Lease, error) {
 		return nil, err
 	}
 	c.m.log.Warn("duty not taken, trying again", "duty", c.duty, "error", err)
-	return nil, wait(ctx, c.m.times.beat())
+	return nil, delay.For(ctx, c.m.times.beat())
 }
 
 // due reports whether the duty is to be taken now.

@@ -90,16 +90,3 @@ func (t timing) patience() time.Duration { return 12 * t.timeout() }
 
 // forget is the silence after which a node is removed from the roster: one hour.
 func (t timing) forget() time.Duration { return 1440 * t.timeout() }
-
-// wait blocks for a duration, or until ctx ends.
-func wait(ctx context.Context, d time.Duration) error {
-	if d > 0 {
-		timer := time.NewTimer(d)
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-		}
-	}
-	return context.Cause(ctx)
-}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // sendHeartbeats sends heartbeats until ctx ends. Between them it reads the roster, to notice released duties early.
@@ -120,7 +122,7 @@ func (m *Member) refreshUntilDone(ctx context.Context) error {
 func (m *Member) repeat(ctx context.Context, attempt func(context.Context) error) error {
 	for {
 		err := attempt(ctx)
-		if err == nil || wait(ctx, m.times.poll()) != nil {
+		if err == nil || delay.For(ctx, m.times.poll()) != nil {
 			return err
 		}
 	}

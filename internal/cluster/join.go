@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // Join sends the first heartbeat of a node. The caller then calls Run.
@@ -76,7 +78,7 @@ func (m *Member) awaitSilence(ctx context.Context, suspect func(*process) bool) 
 		if silent {
 			return Node{}, false, nil
 		}
-		if err := wait(ctx, m.times.poll()); err != nil {
+		if err := delay.For(ctx, m.times.poll()); err != nil {
 			return Node{}, false, fmt.Errorf("wait for the end of an earlier process: %w", err)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
@@ -147,7 +148,7 @@ func (m *Member) release(ctx context.Context, d Duty, next string) error {
 	m.mu.Lock()
 	exclusive := m.watch.terms[d.Name].exclusive
 	m.mu.Unlock()
-	err := wait(ctx, exclusive-m.cfg.Clock().Running)
+	err := delay.For(ctx, exclusive-m.cfg.Clock().Running)
 	if err == nil {
 		err = m.change(ctx, d, Duty{Name: d.Name, Term: d.Term + 1, Next: next})
 	}

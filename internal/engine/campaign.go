@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
@@ -89,7 +90,7 @@ func (n *node) awaitNoLeader(ctx context.Context) error {
 			return badinput.Mark(fmt.Errorf("--adopt is refused while node %s leads; start without it, and run lanternist apply, "+
 				"or for other settings: lanternist step-down --to %s --adopt", holder.Name, n.name))
 		}
-		if !pause(ctx, watchEvery) {
+		if delay.For(ctx, watchEvery) != nil {
 			return context.Cause(ctx)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -113,7 +114,7 @@ func (f *follower) run(ctx context.Context) error {
 		if f.wait(err.Error()); time.Since(began) > time.Minute {
 			waits.Reset()
 		}
-		if !pause(ctx, waits.Next()) {
+		if delay.For(ctx, waits.Next()) != nil {
 			return nil
 		}
 	}
@@ -133,7 +134,7 @@ func (f *follower) awaitSettings(ctx context.Context) (*settingsState, error) {
 			return now, nil
 		}
 		f.wait(exclusions + " differs from the cluster's")
-		if !pause(ctx, watchEvery) {
+		if delay.For(ctx, watchEvery) != nil {
 			return nil, context.Cause(ctx)
 		}
 	}

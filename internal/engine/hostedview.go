@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -45,7 +46,7 @@ func (v *hostedView) run(ctx context.Context) {
 	def, err := v.prepare(ctx)
 	for err != nil {
 		v.set(func() { v.refusal = err.Error() })
-		if !pause(ctx, filesEvery) {
+		if delay.For(ctx, filesEvery) != nil {
 			return
 		}
 		def, err = v.prepare(ctx)
@@ -60,7 +61,7 @@ func (v *hostedView) run(ctx context.Context) {
 		}
 		if ctx.Err() == nil {
 			h.log.Info("view returns to the leader", "view", v.Name, "why", err)
-			pause(ctx, instructEvery)
+			_ = delay.For(ctx, instructEvery) // the loop ends with ctx
 		}
 	}
 }
@@ -219,7 +220,7 @@ func (v *hostedView) publish(list []*runner) {
 // watch returns when the view must return to the leader.
 func (v *hostedView) watch(ctx context.Context, list []*runner, lease *cluster.Lease) (why error) {
 	for same := time.Now(); why == nil; {
-		if !pause(ctx, watchEvery) {
+		if delay.For(ctx, watchEvery) != nil {
 			return context.Cause(ctx)
 		}
 		if isLost(lease) {

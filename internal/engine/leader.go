@@ -65,6 +65,7 @@ func (n *node) lead(ctx context.Context, lease *cluster.Lease) error {
 	l.release(l.nextLeader(cause))
 	n.leading.Store(nil)
 	n.settings.update(func(next *settingsState) { next.leading, next.hashed = false, time.Time{} })
+	n.notBefore = time.Now().Add(n.comeback.after(time.Since(began), cause))
 	if time.Since(began) > stallsForgotten {
 		n.stalls = 0
 	}

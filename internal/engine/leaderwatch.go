@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -46,7 +47,7 @@ func (w *leaderWatch) run(ctx context.Context) {
 	w.alike, w.progressed = map[string]time.Time{}, time.Now()
 	var known cluster.Roster
 	for checked := time.Now(); ; checked = time.Now() {
-		if !pause(ctx, watchEvery) {
+		if delay.For(ctx, watchEvery) != nil {
 			return
 		}
 		roster := w.member.Roster()

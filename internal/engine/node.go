@@ -10,12 +10,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/cluster/loads"
@@ -53,6 +53,8 @@ type node struct {
 	leading   atomic.Pointer[leadership] // nil unless it leads
 	needs     atomic.Uint64              // the offset after which the mirror last needed the journal
 	stalls    int                        // how often it has stepped down for lack of progress, in a row
+	comeback  comeback
+	notBefore time.Time // until then it leaves the duty of the leader to others
 }
 
 // leaveTimeout limits each last write of a node that stops.
@@ -193,14 +195,12 @@ func (n *node) report(beat *cluster.Node) {
 
 // alternate runs the roles until ctx ends or a person must act.
 func (n *node) alternate(ctx context.Context) error {
-	waits := backoff.New(backoff.Config{Min: 500 * time.Millisecond, Max: 10 * time.Second})
-	var notBefore time.Time
+	n.comeback = newComeback()
 	for {
-		lease, err := n.follow(ctx, notBefore)
+		lease, err := n.follow(ctx, n.notBefore)
 		if lease == nil {
 			return err
 		}
-		began := time.Now()
 		switch err := n.lead(ctx, lease); {
 		case needsPerson(err):
 			return err
@@ -213,10 +213,6 @@ func (n *node) alternate(ctx context.Context) error {
 		case err != nil:
 			n.log.Warn("no longer the leader", "why", err)
 		}
-		if time.Since(began) > time.Minute {
-			waits.Reset()
-		}
-		notBefore = time.Now().Add(waits.Next())
 	}
 }
 
@@ -250,7 +246,7 @@ func (n *node) maintain(ctx context.Context) error {
 	failed := ""
 	for {
 		err := errors.Join(n.reach.open(), reader.update(ctx))
-		if !pause(ctx, storedEvery) {
+		if delay.For(ctx, storedEvery) != nil {
 			return context.Cause(ctx)
 		}
 		limited, cancel := context.WithTimeout(ctx, n.timeout)
@@ -277,15 +273,4 @@ func (n *node) watchFront(ctx context.Context) error {
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-}
-
-// pause waits, and reports false if ctx has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

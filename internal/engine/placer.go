@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
@@ -197,7 +198,7 @@ func (p *placer) giveStep(v deployedView, key, to string) step {
 		p.r.steps.wake()
 		for _, r := range v.projectors {
 			for p.r.steps.isRunning(runLock(r.Name())) {
-				if !pause(ctx, 5*time.Millisecond) {
+				if delay.For(ctx, 5*time.Millisecond) != nil {
 					return context.Cause(ctx)
 				}
 			}
@@ -249,7 +250,7 @@ func (p *placer) campaign(ctx context.Context, duty string) (*cluster.Lease, err
 	defer forcing.Wait()
 	defer cancel()
 	forcing.Go(func() {
-		for pause(ctx, p.timeout) {
+		for delay.For(ctx, p.timeout) == nil {
 			roster := p.member.Roster()
 			holder, ok := roster.Holder(duty)
 			if !ok || !holder.Alive || holder.Name == p.name || p.lease.Confirm(ctx) != nil {

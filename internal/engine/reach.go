@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -66,7 +67,7 @@ func (r *reach) watch(ctx context.Context, name string, ping func(context.Contex
 		if cancel(); ctx.Err() != nil {
 			return
 		}
-		if r.record(name, began, err); !pause(ctx, probeEvery) {
+		if r.record(name, began, err); delay.For(ctx, probeEvery) != nil {
 			return
 		}
 	}

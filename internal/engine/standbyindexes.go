@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
@@ -49,7 +50,7 @@ func (x *standbyIndexes) missing() string {
 func (x *standbyIndexes) run(ctx context.Context) error {
 	var tables []*row.Schema
 	var last time.Time
-	for wait := time.Duration(0); pause(ctx, wait); {
+	for wait := time.Duration(0); delay.For(ctx, wait) == nil; {
 		wait = watchEvery
 		target, now := x.settings.get().stored.Target, x.standby.capture.Tables()
 		if target == nil || target == x.built.Load() && time.Since(last) < indexesEvery && slices.EqualFunc(tables, now, sameDefinition) {

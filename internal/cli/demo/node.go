@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
@@ -47,7 +48,7 @@ func (c *cluster) supervise(ctx context.Context, n *node) error {
 			return fmt.Errorf("node %s has failed: %w", n.name, err)
 		}
 		c.say("Node %s has ended, and starts again in %s.", n.name, output.Duration(restartAfter))
-		if !pause(ctx, restartAfter) {
+		if delay.For(ctx, restartAfter) != nil {
 			return nil
 		}
 	}
@@ -88,13 +89,4 @@ func (l *nodeLog) Write(p []byte) (int, error) {
 		l.say("node %s: %s", l.name, line)
 		l.rest = rest
 	}
-}
-
-// pause waits, and reports false if ctx has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
 }

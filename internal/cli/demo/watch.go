@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -25,7 +26,7 @@ type rate struct {
 // watch follows the status of the current leader until ctx ends.
 func (c *cluster) watch(ctx context.Context) error {
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	for pause(ctx, askEvery) {
+	for delay.For(ctx, askEvery) == nil {
 		if err := c.readStream(ctx, client); err != nil {
 			return err
 		}

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 const (
@@ -86,7 +88,7 @@ func (c *Client) Run(ctx context.Context) error {
 			warned = true
 			c.log.Warn("leader's feed not received: reads with a token wait longer at this node", "error", err)
 		}
-		pause(ctx)
+		_ = delay.For(ctx, retryDelay) // the loop ends with ctx
 	}
 	return context.Cause(ctx)
 }
@@ -117,7 +119,7 @@ func (c *Client) sendAsks(ctx context.Context) {
 		c.until = 0
 		c.mu.Unlock()
 		if _, err := c.send(ctx, request{Ask: true, Until: until}); err != nil {
-			pause(ctx)
+			_ = delay.For(ctx, retryDelay) // the loop ends with ctx
 			c.Ask(until)
 		}
 	}
@@ -155,14 +157,6 @@ func (c *Client) send(ctx context.Context, q request) (p Position, err error) {
 		return p, fmt.Errorf("read the answer of %s: %w", base, err)
 	}
 	return p, nil
-}
-
-// pause waits for retryDelay, or until ctx ends.
-func pause(ctx context.Context) {
-	select {
-	case <-time.After(retryDelay):
-	case <-ctx.Done():
-	}
 }
 
 func signal(c chan struct{}) {

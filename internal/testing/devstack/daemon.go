@@ -11,6 +11,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // daemonSpec describes how to run one kind of server.
@@ -98,7 +100,7 @@ func (d *daemon) start(ctx context.Context) error {
 		if attempt == addressAttempts || !isRetryable(err) {
 			return fmt.Errorf("start %s: %w", d.name, err)
 		}
-		if err := pause(ctx, 200*time.Millisecond); err != nil {
+		if err := delay.For(ctx, 200*time.Millisecond); err != nil {
 			return fmt.Errorf("start %s: %w", d.name, err)
 		}
 	}
@@ -253,14 +255,4 @@ func (r *run) gone(within time.Duration) bool {
 		}
 	}
 	return true
-}
-
-// pause waits for d or the end of ctx.
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
-	}
 }

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // Database is a fresh, empty Postgres database that belongs to one test.
@@ -159,7 +161,7 @@ func (d *Database) drop(ctx context.Context, conn *pgx.Conn) error {
 		if left == 0 {
 			break
 		}
-		if err := pause(ctx, 20*time.Millisecond); err != nil {
+		if err := delay.For(ctx, 20*time.Millisecond); err != nil {
 			return fmt.Errorf("drop replication slots: %d still in use: %w", left, err)
 		}
 	}
