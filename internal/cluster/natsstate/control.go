@@ -22,35 +22,14 @@ const listTimeoutMax = time.Minute
 // store has what the control store and the log share.
 type store struct {
 	state *State
-	fence cluster.Fence
-	open  context.Context // ends when the store or the state is closed
-	shut  context.CancelCauseFunc
+	cluster.Opened
 }
 
 func (s *State) newStore(fence cluster.Fence) store {
-	open, shut := context.WithCancelCause(s.life)
-	return store{state: s, fence: fence, open: open, shut: shut}
+	return store{state: s, Opened: cluster.Open(s.life, fence, errClosed)}
 }
 
-// Close ends the store's requests. The state stays open.
-func (s store) Close() error {
-	s.shut(errClosed)
-	return nil
-}
-
-func (s store) repeat(ctx context.Context, do request) error { return s.state.repeat(ctx, s.open, do) }
-
-// duty returns the duty under which the store writes.
-func (s store) duty() (cluster.Duty, error) {
-	if s.open.Err() != nil {
-		return cluster.Duty{}, errClosed
-	}
-	d := s.fence()
-	if d.Term == 0 {
-		return d, cluster.ErrNoDuty
-	}
-	return d, nil
-}
+func (s store) repeat(ctx context.Context, do request) error { return s.state.repeat(ctx, s.Life, do) }
 
 // controlStore implements control.Store, control.Batcher and control.Lister.
 type controlStore struct{ store }
@@ -104,7 +83,7 @@ func (s controlStore) change(ctx context.Context, ops ...control.Op) error {
 	if err := s.state.check(ops); err != nil {
 		return err
 	}
-	d, err := s.duty()
+	d, err := s.Writer()
 	for err == nil && len(ops) > 0 {
 		// All attempts have one ID, so one that arrives late cannot overwrite a later write.
 		batch, id := ops[:fitting(ops, batchMax)], rand.Text()

@@ -53,7 +53,7 @@ func (l *journalLog) enter(ctx context.Context, d cluster.Duty) error {
 }
 
 func (l *journalLog) sourceDuty() (cluster.Duty, error) {
-	d, err := l.duty()
+	d, err := l.Writer()
 	if err == nil && d.Name != cluster.Source {
 		err = fmt.Errorf("%w: the journal needs duty %s, not %s", cluster.ErrNoDuty, cluster.Source, d.Name)
 	}
@@ -71,7 +71,7 @@ func (l *journalLog) Append(ctx context.Context, sequence uint64, entry []byte) 
 	if err := l.enter(ctx, d); err != nil {
 		return err
 	}
-	return l.state.attempt(ctx, l.open, func(ctx context.Context) error { return l.entries.Append(ctx, sequence, entry) })
+	return l.state.attempt(ctx, l.Life, func(ctx context.Context) error { return l.entries.Append(ctx, sequence, entry) })
 }
 
 // Read implements journal.Log.
@@ -108,7 +108,7 @@ func (l *journalLog) Trim(ctx context.Context, before uint64) error {
 
 // Size implements journal.Log. It does not wait for unreachable servers, because status and metrics call it.
 func (l *journalLog) Size(ctx context.Context) (size int64, err error) {
-	err = l.state.attempt(ctx, l.open, func(ctx context.Context) (err error) {
+	err = l.state.attempt(ctx, l.Life, func(ctx context.Context) (err error) {
 		size, err = l.entries.Size(ctx)
 		return err
 	})

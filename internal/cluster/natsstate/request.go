@@ -10,8 +10,8 @@ import (
 	"github.com/nats-io/nats.go"
 
 	"github.com/lanternist/lanternist/backoff"
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -25,15 +25,7 @@ const (
 )
 
 // errClosed is the error of a state or store that was closed.
-var errClosed error = closedError{}
-
-type closedError struct{}
-
-func (closedError) Error() string { return "the connection to the NATS servers is closed" }
-
-func (closedError) Is(target error) bool {
-	return target == journal.ErrClosed || target == control.ErrClosed
-}
+const errClosed = cluster.ClosedError("the NATS servers")
 
 // request has one or more requests to the servers. Its context has no deadline, so each has the limit requestTimeout.
 type request func(context.Context) error

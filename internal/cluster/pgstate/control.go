@@ -84,7 +84,7 @@ func (s *controlStore) change(ctx context.Context, ops []control.Op) error {
 	if err != nil {
 		return err
 	}
-	d, err := s.duty()
+	d, err := s.Writer()
 	if err != nil {
 		return err
 	}
@@ -173,7 +173,7 @@ func (s *controlStore) list(ctx context.Context, sql, prefix, after string, visi
 			return fmt.Errorf("list control %q: %w", prefix, err)
 		}
 		for _, entry := range page {
-			if s.open.Err() != nil {
+			if s.Life.Err() != nil {
 				return fmt.Errorf("list control %q: %w", prefix, errClosed)
 			}
 			if err := visit(string(entry.Key), entry.Value); err != nil {

@@ -7,10 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/cluster"
-	"github.com/lanternist/lanternist/journal"
 )
 
 // ErrNoState means that the schema does not have the tables of a deployment.
@@ -24,15 +22,7 @@ var (
 )
 
 // errClosed is the error of a state or store that was closed.
-var errClosed error = closedError{}
-
-type closedError struct{}
-
-func (closedError) Error() string { return "the connection to the state database is closed" }
-
-func (closedError) Is(target error) bool {
-	return target == journal.ErrClosed || target == control.ErrClosed
-}
+const errClosed = cluster.ClosedError("the state database")
 
 // lostError is the error of a connection that broke or could not be opened.
 type lostError struct{ error }

@@ -147,7 +147,7 @@ func (l *Log) Bounds(ctx context.Context) (first, last uint64, err error) {
 
 // Size implements journal.Log. Unlike the other methods, it does not wait for an unreachable database.
 func (l *Log) Size(ctx context.Context) (size int64, err error) {
-	ctx, done := within(ctx, l.open)
+	ctx, done := within(ctx, l.Life)
 	defer done()
 	ctx, cancel := context.WithTimeout(ctx, sizeTimeout)
 	defer cancel()
@@ -160,7 +160,7 @@ func (l *Log) Size(ctx context.Context) (size int64, err error) {
 
 // sourceDuty returns the duty under which the log is written.
 func (l *Log) sourceDuty() (cluster.Duty, error) {
-	d, err := l.duty()
+	d, err := l.Writer()
 	if err == nil && d.Name != cluster.Source {
 		return d, fmt.Errorf("%w: duty %s does not write the journal", cluster.ErrNoDuty, d.Name)
 	}

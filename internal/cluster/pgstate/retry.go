@@ -59,25 +59,19 @@ func (s *State) once(ctx context.Context, p *pool, timeout time.Duration, do req
 // store has what the control store and the log share.
 type store struct {
 	*State
-	fence cluster.Fence
-	open  context.Context // ends when the store or the state is closed
-	shut  context.CancelCauseFunc
-}
-
-func (s *State) newStore(fence cluster.Fence) store {
-	open, shut := context.WithCancelCause(s.life)
-	return store{State: s, fence: fence, open: open, shut: shut}
+	cluster.Opened
 }
 
 // Close ends the store's requests. The state stays open.
-func (s *store) Close() error {
-	s.shut(errClosed)
-	return nil
+func (s *store) Close() error { return s.Opened.Close() }
+
+func (s *State) newStore(fence cluster.Fence) store {
+	return store{State: s, Opened: cluster.Open(s.life, fence, errClosed)}
 }
 
 // repeat runs a request until it succeeds, fails permanently, or ctx ends.
 func (s *store) repeat(ctx context.Context, p *pool, timeout time.Duration, do request) error {
-	ctx, done := within(ctx, s.open)
+	ctx, done := within(ctx, s.Life)
 	defer done()
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -100,16 +94,4 @@ func (s *store) repeat(ctx context.Context, p *pool, timeout time.Duration, do r
 			return fmt.Errorf("%w: %w", cause, err)
 		}
 	}
-}
-
-// duty returns the duty under which the store writes.
-func (s *store) duty() (cluster.Duty, error) {
-	if s.open.Err() != nil {
-		return cluster.Duty{}, errClosed
-	}
-	d := s.fence()
-	if d.Term == 0 {
-		return d, cluster.ErrNoDuty
-	}
-	return d, nil
 }
