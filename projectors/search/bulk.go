@@ -64,12 +64,12 @@ func appendID(dst []byte, id string) []byte {
 	return append(append(append(dst, '"'), id...), '"')
 }
 
-// guardAction ends a request under a term that has only deletions. require_alias does not apply to a deletion, and one
-// with a version creates a missing index. So the request of a replaced process would succeed, in a new index with the
+// guardAction ends a request that has only deletions. require_alias does not apply to a deletion, and one with a version
+// creates a missing index. So after a fence, or the loss of the index, the request would succeed in a new index with the
 // name of its alias. This action requires the alias, and always has a conflict, because no document has its id.
 const guardAction = `{"index":{"_id":"\u0000guard","if_seq_no":0,"if_primary_term":1}}` + "\n{}\n"
 
 // needsGuard reports whether the request of a chunk must end with guardAction.
 func (w *write) needsGuard(c *chunk) bool {
-	return w.fenced != nil && !slices.ContainsFunc(c.index, func(i int) bool { return w.docs[i].Body != nil })
+	return !w.creates && !slices.ContainsFunc(c.index, func(i int) bool { return w.docs[i].Body != nil })
 }

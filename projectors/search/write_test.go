@@ -109,6 +109,9 @@ func TestIndexDeletedUnderUsIsLostAndNotMadeAgain(t *testing.T) {
 	if !errors.Is(err, projectors.ErrLost) {
 		t.Errorf("write: %v; want ErrLost", err)
 	}
+	if _, err = g.Write(t.Context(), 6, []views.Document{gone("1")}); !errors.Is(err, projectors.ErrLost) {
+		t.Errorf("delete: %v; want ErrLost", err)
+	}
 	err = g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 5})
 	if !errors.Is(err, projectors.ErrLost) {
 		t.Errorf("save checkpoint: %v; want ErrLost", err)
