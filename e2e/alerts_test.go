@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -155,9 +156,7 @@ func TestMonitoringUsesExportedMetrics(t *testing.T) {
 		}
 	}
 	for _, rule := range alertRules(t) {
-		if !strings.HasPrefix(rule.Expr, "lanternist_cluster_") { // only nodes have these; see TestAlertsFire
-			text = fmt.Appendln(text, rule.Expr)
-		}
+		text = fmt.Appendln(text, rule.Expr)
 	}
 	for _, metric := range regexp.MustCompile(`lanternist_\w+`).FindAllString(string(text), -1) {
 		queries = append(queries, promQuery{expr: metric, found: true})
@@ -166,5 +165,9 @@ func TestMonitoringUsesExportedMetrics(t *testing.T) {
 	in.database.Exec(sendParcel, breakStock) // dead letters have no series before the first one
 	in.awaitMetric("lanternist_dead_letters")
 	in.awaitMetric("lanternist_process_stuck_instances")
-	evaluateRules(t, [][]scrape{{in.scrape()}}, queries...)
+	ofNode := func(q promQuery) bool { return strings.Contains(q.expr, "lanternist_cluster_") }
+	evaluateRules(t, [][]scrape{{in.scrape()}}, slices.DeleteFunc(slices.Clone(queries), ofNode)...)
+	c := installBooks(t, clusterOptions{nodes: 1})
+	c.start()
+	evaluateRules(t, [][]scrape{{c.leader().scrape()}}, slices.DeleteFunc(queries, func(q promQuery) bool { return !ofNode(q) })...)
 }
