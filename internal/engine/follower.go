@@ -62,7 +62,7 @@ func (n *node) follow(ctx context.Context, notBefore time.Time) (*cluster.Lease,
 	})
 	running.Go(func() {
 		// A signal waits for a leader, which may be this node.
-		for !n.hasLeader() && pause(role, watchEvery) {
+		for !n.hasLeader() && delay.For(role, watchEvery) == nil {
 		}
 		n.options.HangUps.serve(role, n.hangUp)
 	})

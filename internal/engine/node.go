@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/cluster/loads"
 	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/internal/engine/sinkreader"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
@@ -40,6 +41,8 @@ type nodeParts struct {
 	peers    *peers
 	evictor  *evictor
 	erasures *nodeErasures // nil without a privacy section
+
+	sinkReader atomic.Pointer[sinkreader.Reader] // nil if none is open
 }
 
 // node is a daemon in a cluster. It is a follower until it holds the duty cluster.Source, and then the leader until it
@@ -49,12 +52,13 @@ type node struct {
 	options Options
 	closers []func() error // in order of opening
 
-	following atomic.Pointer[follower]   // nil unless it follows
-	leading   atomic.Pointer[leadership] // nil unless it leads
-	needs     atomic.Uint64              // the offset after which the mirror last needed the journal
-	stalls    int                        // how often it has stepped down for lack of progress, in a row
-	comeback  comeback
-	notBefore time.Time // until then it leaves the duty of the leader to others
+	following   atomic.Pointer[follower]   // nil unless it follows
+	leading     atomic.Pointer[leadership] // nil unless it leads
+	needs       atomic.Uint64              // the offset after which the mirror last needed the journal
+	stalls      int                        // how often it has stepped down for lack of progress, in a row
+	sameAddress atomic.Pointer[[]string]   // instances of other nodes that had its address when it joined; nil before that
+	comeback    comeback
+	notBefore   time.Time // until then it leaves the duty of the leader to others
 }
 
 // leaveTimeout limits each last write of a node that stops.
@@ -155,7 +159,11 @@ func (n *node) join(ctx context.Context, cfg *config.Config) (err error) {
 	n.member, err = cluster.Join(ctx, n.backend, cluster.Config{
 		Node: n.name, Address: cfg.Cluster.Address, Version: n.options.Version, Timeout: n.timeout, Report: n.report, Evict: n.evictor.node,
 	}, n.log)
-	return err
+	if err != nil {
+		return err
+	}
+	n.sameAddress.Store(new(sharingAddress(n.member.Roster(), n.name, cfg.Cluster.Address)))
+	return nil
 }
 
 func (n *node) onClose(f func() error) { n.closers = append(n.closers, f) }
@@ -179,6 +187,9 @@ func (n *node) report(beat *cluster.Node) {
 	beat.Ready, beat.Waiting = false, "it is changing its role"
 	if f := n.following.Load(); f != nil {
 		beat.Ready, beat.Waiting = f.readiness()
+		if why := n.mistake(); why != "" {
+			beat.Ready, beat.Waiting = false, why
+		}
 		if needs, ok := f.needs(); ok {
 			n.needs.Store(uint64(needs))
 		}

@@ -2,12 +2,14 @@ package engine
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinkreader"
 )
 
-// nodeReader gives the front a reader of the sinks while the node has the cluster's settings. It is not safe for
+// nodeReader gives the front a reader of the sinks while the node has the cluster's sinks. It is not safe for
 // concurrent use.
 type nodeReader struct {
 	*nodeParts
@@ -29,7 +31,7 @@ func (r *nodeReader) update(ctx context.Context) error {
 		r.close()
 		return nil
 	}
-	if r.stop != nil && !affectsFollower(r.opened, now.digest) {
+	if r.stop != nil && !affectsReader(r.opened, now.digest) {
 		return nil
 	}
 	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{
@@ -48,8 +50,10 @@ func (r *nodeReader) update(ctx context.Context) error {
 		}
 	}()
 	r.front.SetReader(reader)
+	r.sinkReader.Store(reader)
 	r.opened, r.stop = now.digest, func() {
 		r.front.SetReader(nil)
+		r.sinkReader.Store(nil)
 		cancel()
 		<-done
 		if err := reader.Close(); err != nil {
@@ -59,10 +63,18 @@ func (r *nodeReader) update(ctx context.Context) error {
 	return nil
 }
 
-// mayRead reports whether the settings are good enough to read the sinks. An apply reaches the nodes' files one by one,
-// and reads do not depend on consumers.
+// mayRead reports whether the settings are good enough to read the sinks. New settings reach the nodes' files one by one,
+// and reads depend on few of them.
 func (s *settingsState) mayRead() bool {
-	return s.mismatch() == nil || s.invalid == nil && !affectsFollower(s.digest, s.stored.Digest)
+	return s.mismatch() == nil || s.invalid == nil && !affectsReader(s.digest, s.stored.Digest)
+}
+
+// affectsReader reports whether two sets of settings lead to different documents.
+func affectsReader(was, now shared.Digest) bool {
+	return slices.ContainsFunc(was.Differences(now), func(section string) bool {
+		first, _, _ := strings.Cut(section, ".")
+		return section == "source.slot" || first == "elasticsearch" || first == "redis" || first == "postgres"
+	})
 }
 
 func (r *nodeReader) close() {

@@ -24,6 +24,7 @@ type placement struct {
 
 	live    atomic.Pointer[generation] // the last one that could be read; nil before the first
 	problem atomic.Pointer[string]     // why it cannot be read now; nil if it can
+	missing atomic.Bool                // the holder has built a generation, and the sink has none of this deployment
 }
 
 // reason is an error whose text may be shown without a token. That of a sink may name hosts and users.
@@ -57,7 +58,9 @@ func (p *placement) unreadable() string {
 
 // look reads the live generation and its checkpoint. After a failure, reads are refused until the next success.
 func (p *placement) look(ctx context.Context) {
+	built, _ := p.view.reader.built.Load(p.name) // before the sink is asked, or a promotion could come between
 	err := p.readLive(ctx)
+	p.missing.Store(built == true && (errors.Is(err, errNotBuilt) || errors.Is(err, errForeign)))
 	if err == nil {
 		p.problem.Store(nil)
 		return

@@ -12,6 +12,7 @@ package sinkreader
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"maps"
 	"net/http"
@@ -49,6 +50,7 @@ type Reader struct {
 
 	catalog   atomic.Pointer[catalog] // nil until a leader has stored its views
 	positions atomic.Pointer[map[string]httpapi.Position]
+	built     sync.Map // by projector: whether its holder has last reported a live generation
 	following sync.WaitGroup
 }
 
@@ -107,6 +109,7 @@ func (r *Reader) repeat(ctx context.Context, ask func(context.Context)) {
 func (r *Reader) readPositions(ctx context.Context) {
 	known := maps.Clone(*r.positions.Load())
 	for name, p := range r.options.Positions(ctx) {
+		r.built.Store(name, p.Generation != 0)
 		if before := known[name]; p.Generation != 0 && (p.Generation != before.Generation || p.Time.After(before.Time)) {
 			known[name] = p
 		}
@@ -145,6 +148,20 @@ func (r *Reader) View(name string) *httpapi.View {
 func (r *Reader) Unreadable(name string) string {
 	if v := r.find(name); v != nil {
 		return v.unreadable()
+	}
+	return ""
+}
+
+// Misplaced returns a message if a sink lacks a view that its holder has built, or "". The holder then writes to another
+// server or database than this node reads.
+func (r *Reader) Misplaced() string {
+	names, _ := r.Views()
+	for _, name := range names {
+		if v := r.find(name); v != nil {
+			if sink := v.missingIn(); sink != "" {
+				return fmt.Sprintf("its %s sink lacks view %s, which another node has built; give all nodes the same sinks", sink, name)
+			}
+		}
 	}
 	return ""
 }

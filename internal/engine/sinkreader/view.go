@@ -101,6 +101,18 @@ func composeNothing(context.Context, []string) ([]views.Document, event.Offset, 
 	return nil, 0, fmt.Errorf("%w: the view's holder composes missing documents", cache.ErrUnavailable)
 }
 
+// missingIn returns the first sink that lacks the documents which the holder has built, or "".
+func (v *view) missingIn() string {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, p := range v.placements {
+		if p.missing.Load() {
+			return p.sink.Name
+		}
+	}
+	return ""
+}
+
 // unreadable implements Reader.Unreadable.
 func (v *view) unreadable() string {
 	v.mu.Lock()

@@ -1,0 +1,41 @@
+package e2e
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+// TestClusterWithMistakes starts a follower with the leader's address, and then with another database as its sink. It
+// then restarts all nodes with other settings, so that none leads.
+func TestClusterWithMistakes(t *testing.T) {
+	t.Parallel()
+	c := installBooks(t, clusterOptions{})
+	a, b := c.nodes[0], c.nodes[1]
+	a.start().ready()
+	c.reach()
+	right := slices.Clone(b.environment)
+	address := a.environment[slices.IndexFunc(a.environment, func(v string) bool { return strings.HasPrefix(v, "ADDRESS=") })]
+	for variable, want := range map[string]string{
+		address: "node a has the same address",
+		"VIEWS_URL=" + devstack.Postgres(t).URL(): "its postgres sink lacks view book",
+	} {
+		b.environment = append(slices.Clone(right), variable)
+		b.start()
+		devstack.Eventually(t, readyWithin, func() error { return a.shows("/v1/cluster", want) })
+		if code, stdout, stderr := a.run("step-down", "--to", b.name); code == 0 || !strings.Contains(stdout+stderr, want) {
+			t.Errorf("step-down with %s: exit code %d\n%s%s", variable, code, stdout, stderr)
+		}
+		b.stop()
+	}
+	a.stop()
+
+	c.options.section = "timeout: 3s"
+	c.writeFiles()
+	a.start()
+	devstack.Eventually(t, readyWithin, func() error { return a.shows("/v1/views/shelf/1", "Shelf 1") })
+	check(t, a.shows("/v1/cluster", `"digest_differs":true`))
+	a.stop()
+}
