@@ -1,6 +1,8 @@
 package e2e
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -38,4 +40,38 @@ func TestClusterWithMistakes(t *testing.T) {
 	devstack.Eventually(t, readyWithin, func() error { return a.shows("/v1/views/shelf/1", "Shelf 1") })
 	check(t, a.shows("/v1/cluster", `"digest_differs":true`))
 	a.stop()
+}
+
+// TestClusterRestored restores the state from a backup, as the manual describes. While a mirror is newer than the backup,
+// accept-gap must not replace the restored journal.
+func TestClusterRestored(t *testing.T) {
+	t.Parallel()
+	c := installBooks(t, clusterOptions{
+		ownState: true, tables: []string{"public.jobs"}, more: "events: {consumers: {work: {types: {jobs.created: }, queue: {key: data.after.owner}}}}\n",
+	})
+	c.database.Exec(jobsSchema)
+	a := c.nodes[0]
+	runAndStop := func(change string) {
+		c.start()
+		c.database.Exec(change)
+		c.moveBooks()
+		for _, n := range slices.Backward(c.nodes) {
+			n.stop()
+		}
+	}
+	runAndStop("INSERT INTO jobs VALUES (1, 1)")
+	backup := c.stateServer.Copy()
+	runAndStop("INSERT INTO jobs VALUES (2, 1)")
+	c.stateServer.Restore(backup, false)
+
+	a.want(t, 2, "mirror-ahead", "source", "accept-gap")
+	for _, n := range c.nodes {
+		check(t, os.RemoveAll(filepath.Join(n.dir, "data", "mirror")))
+	}
+	a.want(t, 0, "Accepted", "source", "accept-gap")
+	c.start()
+	c.database.Exec("INSERT INTO jobs VALUES (3, 1)")
+	pullJobAtLast(t, a.api().Queue("work"), 1)
+	pullJobAtLast(t, a.api().Queue("work"), 3)
+	c.moveBooks()
 }

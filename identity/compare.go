@@ -33,6 +33,9 @@ type JournalFacts struct {
 	Head      event.Offset
 	CommitLSN pglogrepl.LSN // of the last transaction, in whole or in part
 	EndLSN    pglogrepl.LSN // of the last that is whole
+
+	// WithControl means that it is stored in one place with the control store, so a backup has both.
+	WithControl bool
 }
 
 // MirrorFacts is the state of a mirror.
@@ -66,6 +69,7 @@ const (
 	ControlLost         Code = "control-lost"
 	JournalLost         Code = "journal-lost"
 	JournalOlder        Code = "journal-older"
+	MirrorAhead         Code = "mirror-ahead"
 	JournalOther        Code = "journal-other"
 	MirrorLost          Code = "mirror-lost"
 	MirrorOlder         Code = "mirror-older"
@@ -185,6 +189,12 @@ func (f *Facts) journal() Findings {
 		return Findings{{Code: JournalOther, Gap: true, Anew: true,
 			What: fmt.Sprintf("%s has journal %s, but this deployment's journal is %s (up to %s)", f.Journal.Where, f.Journal.ID, r.Journal.ID, r.Journal.Head),
 			Next: "set journal.dir (or journal.url and journal.stream) to this deployment's journal, or: " + AcceptCommand + "   (begins a new journal and loads all tables)"}}
+	case f.Journal.WithControl && r.Journal.Head <= f.Journal.Head && f.Journal.Head < f.ownMirror():
+		// A new journal would delete the events that were just restored.
+		return Findings{{Code: MirrorAhead,
+			What: fmt.Sprintf("the mirror in %s is at %s, but the journal in %s ends at %s: journal and control store are an older copy",
+				f.Mirror.Where, f.Mirror.Offset, f.Journal.Where, f.Journal.Head),
+			Next: "restore the newer copy, or stop all daemons, run rm -r " + f.Mirror.Where + " for each, and then: " + AcceptCommand + "   (keeps the restored events)"}}
 	case f.Journal.Head < max(r.Journal.Head, f.ownMirror()):
 		return Findings{{Code: JournalOlder, Gap: true, Anew: true, Next: restore,
 			What: fmt.Sprintf("the journal in %s ends at %s (%s), but it had events up to %s: it is an older copy, and the events from %s to %s are missing",

@@ -105,6 +105,9 @@ func TestCompare(t *testing.T) {
 		"journal older than the mirror": {func(f *identity.Facts) {
 			f.Record.Journal.Head, f.Mirror.Offset = event.NewOffset(8, 0), event.NewOffset(11, 0)
 		}, "journal-older", "from 9.3 to 11.0"},
+		"restored with the control store": {func(f *identity.Facts) {
+			f.Journal.WithControl, f.Record.Journal.Head, f.Mirror.Offset = true, event.NewOffset(8, 0), event.NewOffset(11, 0)
+		}, "mirror-ahead", "rm -r"},
 		"journal of another":        {func(f *identity.Facts) { f.Journal.ID, f.Mirror.Journal = "k", "k" }, "journal-other", "accept-gap"},
 		"stream of another":         {func(f *identity.Facts) { f.Journal.ID, f.Mirror.Journal, f.Journal.Shared = "k", "k", true }, "journal-other", "own stream"},
 		"mirror gone":               {func(f *identity.Facts) { f.Mirror = identity.MirrorFacts{Where: "data/mirror"} }, "mirror-lost", "loaded again"},

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/engine/capture"
@@ -91,11 +92,12 @@ func (n *node) runLeader(ctx context.Context, l *leadership) error {
 		}
 	})
 	d, err := openUnlessStuck(starting, cfg, n.log, o)
+	_, mismatch := errors.AsType[identity.Findings](err) // it names its own remedy
 	switch {
 	case err == nil:
 	case ctx.Err() != nil && !errors.Is(err, stores.ErrWaits) && !errors.Is(err, stores.ErrDisk):
 		return nil
-	case needsPerson(err) && !o.Adopt && n.settings.get().stored.Target != nil:
+	case needsPerson(err) && !mismatch && !o.Adopt && n.settings.get().stored.Target != nil:
 		return fmt.Errorf("%w\nThe cluster uses its stored tables and views. If they are the cause, correct the files and run: lanternist run --adopt",
 			stores.ExplainDamage(cfg, err))
 	default:

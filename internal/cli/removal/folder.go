@@ -11,9 +11,9 @@ import (
 )
 
 // ownFile matches the names that Lanternist's stores give to files and folders: segments of the journal, files of
-// Pebble, keys.
+// Pebble, keys, and the last erasure of a node.
 var ownFile = regexp.MustCompile(`^(\d+-[0-9a-f]+\.wal|wal-meta\.db|large|\d+\.(sst|log|blob|dbtmp)|(MANIFEST|OPTIONS)-\d+|CURRENT(\.\d+\.dbtmp)?|` +
-	`marker\..+|temporary\..+|LOCK|loading|store|keys-\d+)(\.tmp|\.new)?$`)
+	`marker\..+|temporary\..+|LOCK|loading|store|keys-\d+|erased\.json)(\.tmp|\.new)?$`)
 
 // lookFolder adds a store's folder to the removals if it exists.
 func (r *Remover) lookFolder(dir, what string) {

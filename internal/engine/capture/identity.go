@@ -39,7 +39,7 @@ func StoredSource(ctx context.Context, kv control.Store) (event.Source, error) {
 
 // journalFacts returns the place, the identity and the end of the journal in a log.
 func journalFacts(ctx context.Context, cfg *config.Config, engine journal.Log) (identity.JournalFacts, error) {
-	facts := identity.JournalFacts{Where: stores.JournalPlace(cfg), Shared: cfg.Journal.OnNATS()}
+	facts := identity.JournalFacts{Where: stores.JournalPlace(cfg), Shared: cfg.Journal.OnNATS(), WithControl: cfg.Journal.InPostgres() || cfg.Cluster != nil}
 	_, last, err := engine.Bounds(ctx)
 	if err != nil || last == 0 {
 		return facts, wrapError("read the journal's end", err)

@@ -24,6 +24,9 @@ func ExplainDamage(cfg *config.Config, err error) error {
 	switch {
 	case errors.Is(err, journal.ErrNewer):
 		return fmt.Errorf("%w\nNothing is damaged: start the version that wrote it, or a later one", err)
+	case errors.Is(err, ingest.ErrJournalBehind) && cfg.Cluster != nil:
+		return fmt.Errorf("%w\nIf the state was restored from a backup, stop all nodes, run rm -r %s on each, and then on one of them: lanternist source accept-gap",
+			err, data(cfg.Mirror.Dir))
 	case errors.Is(err, mirror.ErrDamaged), errors.Is(err, ingest.ErrJournalBehind), errors.Is(err, ingest.ErrMirrorBehind):
 		remove = data(cfg.Mirror.Dir)
 		before = "Load the tables again from the source"
