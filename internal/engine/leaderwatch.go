@@ -23,6 +23,9 @@ const (
 	stallsForgotten = time.Hour
 	// idleAskAfter is how long a leader sees no progress before it asks the source for a keepalive.
 	idleAskAfter = 2 * time.Second
+	// unreadyAfter is how many timeouts a leader without the source waits for a ready node. Another node must first load
+	// tables, so a short outage is better endured.
+	unreadyAfter = 5
 )
 
 // leaderWatch makes a leader step down if another node would do better.
@@ -33,7 +36,7 @@ type leaderWatch struct {
 	last       ingestProgress
 	progressed time.Time
 	asked      time.Time
-	alike      map[string]time.Time // by service: when no ready node was last known to reach it
+	alike      map[string]time.Time // by service: when no other node was last known to reach it
 }
 
 // ingestProgress changes while a leader works, even if the source is idle.
@@ -72,6 +75,7 @@ func sameAvailability(a, b cluster.Node) bool {
 
 // checkReach returns a handOver if the leader has missed the source or a sink of its views for the timeout, while a
 // ready node could reach it. For a sink, that node must also reach the other sinks that the leader reaches.
+// Without the source, it at last chooses a node that is not ready: that may only lack a table which the leader was loading.
 func (w *leaderWatch) checkReach(roster cluster.Roster, trusted bool) *handOver {
 	unreachable := w.reach.unreachable()
 	if len(unreachable) == 0 {
@@ -84,9 +88,11 @@ func (w *leaderWatch) checkReach(roster cluster.Roster, trusted bool) *handOver 
 		}
 	}
 	for _, service := range unreachable {
-		to := ""
+		to, limit := "", w.timeout
 		if service == cluster.Source {
-			to = w.successor(roster, nil)
+			if to = w.successor(roster, nil); to == "" {
+				to, limit = w.withSource(roster), unreadyAfter*w.timeout
+			}
 		} else if slices.Contains(used, service) {
 			to = w.successor(roster, slices.DeleteFunc(slices.Clone(used), func(sink string) bool {
 				return sink != service && slices.Contains(unreachable, sink)
@@ -95,11 +101,21 @@ func (w *leaderWatch) checkReach(roster cluster.Roster, trusted bool) *handOver 
 		since, failing := w.reach.failingSince(service)
 		if to == "" || !trusted {
 			w.alike[service] = time.Now()
-		} else if failing && min(time.Since(since), time.Since(w.alike[service])) >= w.timeout {
+		} else if failing && min(time.Since(since), time.Since(w.alike[service])) >= limit {
 			return &handOver{to: to, why: "this node cannot reach " + service}
 		}
 	}
 	return nil
+}
+
+// withSource returns another node that may lead and reaches the source, or "".
+func (w *leaderWatch) withSource(roster cluster.Roster) string {
+	for _, other := range roster.Nodes {
+		if w.isEligible(other) && !slices.Contains(other.Unreachable, cluster.Source) {
+			return other.Name
+		}
+	}
+	return ""
 }
 
 // checkProgress returns a handOver if ingest has stalled although it waits for nothing, and a ready node exists.
