@@ -1,12 +1,15 @@
 package e2e
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -71,7 +74,22 @@ func TestClusterRestored(t *testing.T) {
 	a.want(t, 0, "Accepted", "source", "accept-gap")
 	c.start()
 	c.database.Exec("INSERT INTO jobs VALUES (3, 1)")
-	pullJobAtLast(t, a.api().Queue("work"), 1)
-	pullJobAtLast(t, a.api().Queue("work"), 3)
+	var subjects []string
+	q := a.api().Queue("work")
+	devstack.Eventually(t, reachWithin, func() error {
+		messages, err := q.Pull(t.Context(), lanternist.PullOptions{Limit: 1})
+		if err == nil && len(messages) > 0 {
+			if err = q.Ack(t.Context(), messages...); err == nil {
+				subjects = append(subjects, messages[0].Event.Subject)
+			}
+		}
+		if len(subjects) < 3 {
+			return errors.Join(err, fmt.Errorf("the queue has delivered only %q", subjects))
+		}
+		return nil
+	})
+	if !strings.HasSuffix(subjects[0], "1") || subjects[1] != "lanternist.gap" || !strings.HasSuffix(subjects[2], "3") {
+		t.Errorf("the queue has delivered %q, want job 1, the gap and job 3", subjects)
+	}
 	c.moveBooks()
 }
