@@ -115,7 +115,7 @@ func (f *follower) run(ctx context.Context) error {
 			waits.Reset()
 		}
 		if delay.For(ctx, waits.Next()) != nil {
-			return nil
+			return nil //nolint:nilerr // the role has ended
 		}
 	}
 }

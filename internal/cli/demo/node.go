@@ -49,7 +49,7 @@ func (c *cluster) supervise(ctx context.Context, n *node) error {
 		}
 		c.say("Node %s has ended, and starts again in %s.", n.name, output.Duration(restartAfter))
 		if delay.For(ctx, restartAfter) != nil {
-			return nil
+			return nil //nolint:nilerr // the demo was stopped
 		}
 	}
 }
