@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/internal/access"
 )
 
 // Config configures how the API listens, which clients it answers, and its limits. Zero fields have their defaults.
@@ -18,8 +20,11 @@ type Config struct {
 	// Listen is host:port. Default 127.0.0.1:8080.
 	Listen string
 	// Token is what clients must send as "Authorization: Bearer …", except for /healthz, /readyz and the files of the
-	// console. It is required when Listen is not a loopback address. Default: none.
+	// console. It or Access is required when Listen is not a loopback address. Default: none.
 	Token string
+	// Access finds the principals of other credentials than Token. With it, every route needs its scope, calls are
+	// audited, and Token has the scope admin. The nodes of a cluster then also need Token. Default: none.
+	Access access.Authenticator
 	// TLSCert and TLSKey are PEM files; both or none. Default: none, plain HTTP.
 	TLSCert, TLSKey string
 
@@ -27,7 +32,7 @@ type Config struct {
 	// it, and requests may have it. Default: none.
 	Prefix string
 	// CORS lists the origins, such as "https://app.example.com", whose web pages may use the API. "*" lets all pages
-	// read, and is refused with a Token. Default: none.
+	// read, and is refused with Token or Access. Default: none.
 	CORS []string
 
 	// Listener is used instead of opening Listen. Run closes it. Default none.
@@ -136,7 +141,7 @@ func (c Config) Validate() error {
 	host, _, err := net.SplitHostPort(c.Listen)
 	if err != nil {
 		errs = append(errs, fmt.Errorf("http.listen: %w", err))
-	} else if c.Token == "" && !isLoopback(host) {
+	} else if !c.authenticates() && !isLoopback(host) {
 		errs = append(errs, fmt.Errorf("http.listen: %s can be reached from other machines: set http.token, or listen on 127.0.0.1", c.Listen))
 	}
 	if (c.TLSCert == "") != (c.TLSKey == "") {
@@ -147,6 +152,8 @@ func (c Config) Validate() error {
 	}
 	if c.Token != "" && slices.Contains(c.CORS, anyOrigin) {
 		errs = append(errs, errors.New(`http.cors: "*" and http.token exclude each other: name the origins`))
+	} else if c.Access != nil && slices.Contains(c.CORS, anyOrigin) {
+		errs = append(errs, errors.New(`http.cors: "*" and the section access exclude each other: name the origins`))
 	}
 	if c.WaitFor != fromSink && c.WaitFor != fromMirror {
 		errs = append(errs, fmt.Errorf("http.wait_for is %q: want sink or mirror", c.WaitFor))
@@ -163,6 +170,9 @@ func (c Config) Validate() error {
 	}
 	return errors.Join(errs...)
 }
+
+// authenticates reports whether clients need a credential.
+func (c *Config) authenticates() bool { return c.Token != "" || c.Access != nil }
 
 // pageSize reads limit=. Its error is a Problem.
 func (c *Config) pageSize(limit int) (int, error) {
