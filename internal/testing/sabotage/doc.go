@@ -12,7 +12,7 @@ import "slices"
 // Variable is the environment variable that names the safeguards that are off.
 const Variable = "LANTERNIST_SABOTAGE"
 
-// Safeguard is a precaution without which data would be lost, repeated or wrong.
+// Safeguard is a precaution without which data would be lost, repeated, wrong or disclosed.
 type Safeguard string
 
 // The safeguards.
@@ -59,7 +59,28 @@ const (
 	LeaseCheck    Safeguard = "lease-check"    // a holder pauses when its last acknowledged heartbeat is too old
 	DigestCheck   Safeguard = "digest-check"   // a node with other settings takes no duty
 	LoadNumber    Safeguard = "load-number"    // a follower loads a table again after the leader has
+
+	RulePrincipal  Safeguard = "rule-principal"   // a read without a principal is refused
+	RuleViews      Safeguard = "rule-views"       // lists and errors name only the views that the caller may read
+	RuleWhole      Safeguard = "rule-whole"       // reads that apply no rules refuse restricted callers
+	RuleLive       Safeguard = "rule-live"        // a generation without a field of the rule is not read
+	RuleRows       Safeguard = "rule-rows"        // a document must match the grant
+	RuleFields     Safeguard = "rule-fields"      // hidden fields are removed
+	RuleAbsence    Safeguard = "rule-absence"     // a forbidden document fails whenever a missing one does
+	RuleFailures   Safeguard = "rule-failures"    // a dead letter, or a document that cannot be composed, is missing
+	RuleMirror     Safeguard = "rule-mirror"      // the mirror answers only with visible documents
+	RuleLookups    Safeguard = "rule-lookups"     // a lookup needs visible fields
+	RuleExcluded   Safeguard = "rule-excluded"    // a lookup of a forbidden value is not run
+	RulePages      Safeguard = "rule-pages"       // pages are filled, and cursors name only visible documents
+	RuleETag       Safeguard = "rule-etag"        // an ETag includes the grant
+	RulePrivate    Safeguard = "rule-private"     // caches do not share restricted answers
+	RuleErrors     Safeguard = "rule-errors"      // failures have fixed texts
+	RuleParkDelete Safeguard = "rule-park-delete" // in a view with rules, a dead letter deletes its document
 )
+
+// OfReads has the safeguards of restricted reads. Tests of package httpapi turn them off.
+var OfReads = []Safeguard{RulePrincipal, RuleViews, RuleWhole, RuleLive, RuleRows, RuleFields, RuleAbsence, RuleFailures, RuleMirror,
+	RuleLookups, RuleExcluded, RulePages, RuleETag, RulePrivate, RuleErrors}
 
 // OfCluster has the safeguards of a cluster.
 var OfCluster = []Safeguard{FenceState, FenceLock, FencePostgres, FenceRedis, FenceSearch, FenceFirst, LeaseCheck, DigestCheck, LoadNumber}
@@ -71,5 +92,5 @@ var OfSummaries = []Safeguard{SummarySubtract, SummaryCovered, SummaryFilled, Su
 
 // All has all safeguards.
 var All = append([]Safeguard{AppendFirst, SlotAhead, Resume, CommitOrder, IdleDurable, Keepalives, Fill, UnknownValue, BeforeImage,
-	LoadOrder, WriteFirst, Versions, Park, ReadLive, ReadUnpaused, ReadLoaded, Heard, Lease, DecideFirst, PendingTogether},
-	slices.Concat(OfSummaries, OfCluster)...)
+	LoadOrder, WriteFirst, Versions, Park, ReadLive, ReadUnpaused, ReadLoaded, Heard, Lease, DecideFirst, PendingTogether, RuleParkDelete},
+	slices.Concat(OfSummaries, OfCluster, OfReads)...)
