@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/jsonscan"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -49,7 +50,7 @@ func (e *extractor) extract(doc *views.Document) *rowValues {
 	for i := range e.lists {
 		e.lists[i] = e.lists[i][:0]
 	}
-	s := scanner{doc: doc.Body, found: e.add, flat: e.addFlattened, element: row.packed.endElement}
+	s := scanner{json: jsonscan.New(doc.Body), found: e.add, flat: e.addFlattened, element: row.packed.endElement}
 	s.value(e.tree)
 	for i, list := range e.lists {
 		if len(list) > 0 {

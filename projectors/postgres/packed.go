@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"github.com/lanternist/lanternist/internal/base/jsonscan"
 )
 
 // The column _packed has the values that have no column of their own. It is a jsonb object:
@@ -91,22 +93,22 @@ const (
 // flatten visits the scalars of a JSON value as texts, each with its path: "" or ".size.width". It reports false if it
 // has left some out, because of the limits or because Postgres cannot store them.
 func flatten(value []byte, visit func(path, value string)) (whole bool) {
-	f := flattener{scanner: scanner{doc: value}, visit: visit, whole: true}
+	f := flattener{json: jsonscan.New(value), visit: visit, whole: true}
 	f.read("", 0)
 	return f.whole
 }
 
 type flattener struct {
-	scanner
+	json      jsonscan.Scanner
 	visit     func(path, value string)
 	pathBytes int
 	whole     bool
 }
 
 func (f *flattener) read(path string, depth int) {
-	first := f.next()
+	first := f.json.Peek()
 	if first == '{' && depth == flattenedDepthMax || f.pathBytes > flattenedPathBytesMax {
-		f.skip()
+		f.json.Value()
 		f.whole = false
 		return
 	}
@@ -114,33 +116,25 @@ func (f *flattener) read(path string, depth int) {
 		f.scalar(path)
 		return
 	}
-	for f.at++; f.next() != '}' && f.next() != ']' && f.at < len(f.doc); {
+	for f.json.Enter(); f.json.More(); {
 		if first == '[' {
 			f.read(path, depth)
 		} else {
-			below := path + "." + unquote(f.rawString())
+			below := path + "." + string(jsonscan.Unquote(f.json.Name()))
 			f.pathBytes += len(below)
-			f.next()
-			f.at++ // the colon
 			f.read(below, depth+1)
 		}
-		if f.next() == ',' {
-			f.at++
-		}
 	}
-	f.at++
 }
 
 func (f *flattener) scalar(path string) {
-	from := f.at
-	f.skip()
-	raw := f.doc[from:f.at]
+	raw := f.json.Value()
 	value := string(raw)
 	switch {
 	case value == "null" || value == "":
 		return
 	case raw[0] == '"':
-		value = unquote(raw)
+		value = string(jsonscan.Unquote(raw))
 	}
 	f.pathBytes += len(path)
 	if isStorable(value) && isStorable(path) {
