@@ -145,7 +145,7 @@ func (b *previewBody) addMembers(text string) {
 		return
 	}
 	var err error
-	if b.Members, err = yamlfile.Members(defs[0].Source()); err != nil {
+	if b.Members, err = yamlfile.Members(defs[0].Text()); err != nil {
 		b.Notes = append(b.Notes, "the definition can only be edited as text: "+err.Error())
 	}
 }

@@ -117,6 +117,7 @@ func (c *compiler) view() *View {
 	if c.def.postgres != nil {
 		c.postgres(c.def.postgres)
 	}
+	c.rules()
 	if len(*c.problems) > 0 {
 		return v
 	}

@@ -44,6 +44,7 @@ func (c *compiler) unionView(v *View) {
 	if c.def.postgres != nil {
 		c.postgres(c.def.postgres)
 	}
+	c.rules()
 	if len(*c.problems) > 0 {
 		return
 	}

@@ -21,6 +21,7 @@ type Definition struct {
 	cache        *cacheDef
 
 	postgres *postgresDef
+	rules    *rulesDef // nil unless the view has access
 
 	group   *groupDef   // nil unless the view has group_by
 	union   []branchDef // if there are branches, from, fields and where are empty
@@ -56,9 +57,17 @@ type schemasDef struct {
 	field word // the field that shows the schema's name, or ""
 }
 
-// Source returns the definition as a text of its own, which Parse reads as the same definition. The text has no
-// comments, and needs no anchor of another view. It is "" if it would be larger than 256 KiB.
+// Source is Text without the access section. Generations store it, so an edit of the rules changes nothing in them.
 func (d *Definition) Source() string {
+	if d.node == nil {
+		return ""
+	}
+	return sourceOf(withoutKey(d.node, "access"))
+}
+
+// Text returns the definition as a text of its own, which Parse reads as the same definition. The text has no
+// comments, and needs no anchor of another view. It is "" if it would be larger than 256 KiB.
+func (d *Definition) Text() string {
 	if d.node == nil {
 		return ""
 	}

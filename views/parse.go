@@ -46,6 +46,7 @@ func (p *parser) fail(n *yaml.Node, format string, args ...any) {
 
 var viewKeys = []string{
 	"view", "from", "fields", "where", "version", "group_by", "rows", "union", "schemas", "search", "cache", "postgres",
+	"access",
 }
 
 // view reads one view.
@@ -75,6 +76,8 @@ func (p *parser) view(n *yaml.Node) *Definition {
 			def.cache = p.cache(value)
 		case "postgres":
 			def.postgres = p.postgres(value)
+		case "access":
+			def.rules = p.rules(value)
 		}
 	})
 	if n.Kind != yaml.MappingNode {

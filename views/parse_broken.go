@@ -58,6 +58,14 @@ func (d *Definition) excuseUsesOfBroken() {
 	if d.postgres != nil {
 		d.postgres.indexes = slices.DeleteFunc(d.postgres.indexes, anyBroken)
 	}
+	if d.rules != nil {
+		for _, r := range d.rules.list {
+			rows, fields := len(r.rows), len(r.fields)
+			r.rows = slices.DeleteFunc(r.rows, func(row ruleRowDef) bool { return broken(row.field) })
+			r.fields = slices.DeleteFunc(r.fields, broken)
+			d.rules.broken = d.rules.broken || len(r.rows) < rows || len(r.fields) < fields
+		}
+	}
 }
 
 // breakDependents marks the aggregates and merges of broken fields as broken. implied has the joins that the fields can

@@ -2,6 +2,7 @@ package views
 
 import (
 	"cmp"
+	"slices"
 
 	"go.yaml.in/yaml/v3"
 
@@ -23,6 +24,18 @@ func sourceOf(n *yaml.Node) string {
 		return ""
 	}
 	return string(text)
+}
+
+// withoutKey returns a mapping without one of its keys. It does not change n.
+func withoutKey(n *yaml.Node, key string) *yaml.Node {
+	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
+		if yamlfile.Resolve(n.Content[i]).Value == key {
+			rest := *n
+			rest.Content = slices.Concat(n.Content[:i], n.Content[i+2:])
+			return &rest
+		}
+	}
+	return n
 }
 
 // RepairSource returns the Source of the definition that a stored Source was made from. Earlier releases stored some

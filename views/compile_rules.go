@@ -1,0 +1,123 @@
+package views
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// rules checks the access section against the fields of the document.
+func (c *compiler) rules() {
+	if c.def.rules == nil {
+		return
+	}
+	var always *ruleDef // the first rule that applies to every end user
+	for _, r := range c.def.rules.list {
+		for _, condition := range r.rows {
+			c.ruleRow(r, condition.field)
+		}
+		for _, path := range r.fields {
+			c.ruleField(r, path)
+		}
+		if always != nil {
+			text := fmt.Sprintf("rule %q never applies, because rule %q applies to every end user; move that one to the end", r.name.text, always.name.text)
+			c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: r.name.line, Text: text})
+		} else if r.when == nil && r.allRows {
+			always = r
+		}
+	}
+}
+
+// ruleField returns the field of the document that a rule names. After a problem it returns nil.
+func (c *compiler) ruleField(r *ruleDef, path word) *Field {
+	if f := fieldAt(c.made.fields, path.text); f != nil {
+		return f
+	}
+	fix := suggestion(path.text, pathsOf(c.made.fields))
+	if declares(c.def.fields, path.text) {
+		fix = "; remove hidden from it: the fields of a rule can hide it from end users"
+	} else if fix == "" {
+		fix = "; add it to the fields of the view"
+	}
+	c.failf(path.line, "rule %s: documents have no field %q%s", quoteName(r.name.text), path.text, fix)
+	return nil
+}
+
+// pathsOf lists the paths of fields and of those in their objects.
+func pathsOf(fields []Field) (paths []string) {
+	for _, f := range fields {
+		paths = append(append(paths, f.Path), pathsOf(f.Children)...)
+	}
+	return paths
+}
+
+// ruleRow checks a field that a rule compares.
+func (c *compiler) ruleRow(r *ruleDef, path word) {
+	f := c.ruleField(r, path)
+	if f == nil {
+		return
+	}
+	name := quoteName(r.name.text)
+	switch {
+	case len(f.Children) > 0:
+		c.failf(path.line, "rule %s: field %q is %s; name one of its fields, such as %s", name, path.text, shapeText(f), f.Children[0].Path)
+	case c.made.RuleType(path.text) == nil:
+		c.failf(path.line, "rule %s: field %q is %s, and rules compare only texts, enums, integers, booleans and UUIDs; compute such a field with cel",
+			name, path.text, shapeText(f))
+	case c.made.search != nil:
+		if option := c.made.inexactOption(path.text); option != "" {
+			c.failf(path.line, "rule %s: a search cannot compare field %q exactly, because of %s; remove that, or add a second field for the rule",
+				name, path.text, option)
+		}
+	}
+}
+
+var (
+	// exactTypes are the search types in which a filter finds only equal values.
+	exactTypes = []string{"", "string", "keyword", "long", "integer", "short", "boolean"}
+	// objectTypes are those of the objects above such a field.
+	objectTypes = []string{"", "object"}
+	// neutralOptions are the keys of a mapping that do not change what a filter finds.
+	neutralOptions = []string{"type", "properties", "dynamic", "store", "meta", "eager_global_ordinals", "similarity", "norms"}
+)
+
+// inexactOption returns the option with which a search filter on a field could find other documents than a comparison
+// of their JSON. It returns "" if the field and the objects above it have no such option.
+func (v *View) inexactOption(path string) string {
+	names := strings.Split(path, ".")
+	for i := range names {
+		at, allowed := strings.Join(names[:i+1], "."), objectTypes
+		if at == path {
+			allowed = exactTypes
+		}
+		if as := fieldAt(v.fields, at).As; !slices.Contains(allowed, as) {
+			return fmt.Sprintf("as: %s of %q", as, at)
+		}
+		for _, mapping := range mappingsAt(v.search.Mappings, at) {
+			if as, _ := mapping["type"].(string); !slices.Contains(allowed, as) {
+				return fmt.Sprintf("type: %s in the mapping of %q", as, at)
+			}
+			for _, key := range slices.Sorted(maps.Keys(mapping)) {
+				if !slices.Contains(neutralOptions, key) {
+					return fmt.Sprintf("%s in the mapping of %q", key, at)
+				}
+			}
+		}
+	}
+	return ""
+}
+
+// mappingsAt returns the entries of search.mappings for a path. Their names may be paths, too.
+func mappingsAt(properties map[string]any, path string) (found []map[string]any) {
+	for _, name := range slices.Sorted(maps.Keys(properties)) {
+		entry, _ := properties[name].(map[string]any)
+		if name == path {
+			found = append(found, entry)
+		} else if rest, below := strings.CutPrefix(path, name+"."); below {
+			inner, _ := entry["properties"].(map[string]any)
+			found = append(found, mappingsAt(inner, rest)...)
+		}
+	}
+	return found
+}

@@ -1,0 +1,113 @@
+package views
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+// Rule is one entry of a view's access section. It grants end users some documents and some of their fields.
+type Rule struct {
+	Name      string
+	When      string    // a CEL condition over user; "" always holds
+	AllRows   bool      // the rule grants every document
+	Rows      []RuleRow // otherwise those that meet all of these
+	AllFields bool      // the rule shows every field
+	Fields    []string  // otherwise these paths
+}
+
+// RuleRow is one condition of a rule: the field has one of the values of the expression.
+type RuleRow struct {
+	Field      string // a path of the document
+	Expression string // CEL over user
+}
+
+// Rules returns the rules of the access section, in their order. It returns nil if the view has no such section, or if
+// Parse has found a mistake in it.
+//
+// A View has no rules, because it may be compiled from the text that a generation has stored. They are not part of its
+// Hash, Source or Outline.
+func (d *Definition) Rules() []Rule {
+	if d.rules == nil || d.rules.broken {
+		return nil
+	}
+	var list []Rule
+	for _, def := range d.rules.list {
+		r := Rule{Name: def.name.text, AllRows: def.allRows, AllFields: def.allFields}
+		if def.when != nil {
+			r.When = def.when.text
+		}
+		for _, condition := range def.rows {
+			r.Rows = append(r.Rows, RuleRow{Field: condition.field.text, Expression: condition.values.text})
+		}
+		for _, path := range def.fields {
+			r.Fields = append(r.Fields, path.text)
+		}
+		list = append(list, r)
+	}
+	return list
+}
+
+// RulesOutline lists the statements of rules, as View.Outline does for the rest of a definition. The first line has the
+// order of the rules.
+func RulesOutline(rules []Rule) []Line {
+	if len(rules) == 0 {
+		return nil
+	}
+	var names []string
+	for _, r := range rules {
+		names = append(names, r.Name)
+	}
+	o := outliner{}
+	o.add("access", strings.Join(names, ", "))
+	for _, r := range rules {
+		prefix := "access." + r.Name + "."
+		if r.When != "" {
+			o.add(prefix+"when", oneLine(r.When))
+		}
+		if r.AllRows {
+			o.add(prefix+"rows", "all")
+		}
+		for _, condition := range r.Rows {
+			o.add(prefix+"rows."+condition.Field, oneLine(condition.Expression))
+		}
+		if r.AllFields {
+			o.add(prefix+"fields", "all")
+		} else {
+			o.add(prefix+"fields", "["+strings.Join(r.Fields, ", ")+"]")
+		}
+	}
+	return o.lines
+}
+
+// RuleType returns the type of the values that a rule compares at a path; for a list, that of its elements. It returns
+// nil if documents have no such field, or if rules cannot compare its type.
+func (v *View) RuleType(path string) *row.Type {
+	f := fieldAt(v.fields, path)
+	if f == nil || len(f.Children) > 0 {
+		return nil
+	}
+	t := &f.Type
+	for t.Class == row.Array && t.Elem != nil {
+		t = t.Elem
+	}
+	switch t.Class {
+	case row.String, row.Enum, row.Int, row.Bool, row.UUID:
+		return t
+	}
+	return nil
+}
+
+// fieldAt returns the field at a path, or nil.
+func fieldAt(fields []Field, path string) *Field {
+	name, tail, nested := cutPath(path)
+	i := slices.IndexFunc(fields, func(f Field) bool { return f.Name == name })
+	switch {
+	case i < 0:
+		return nil
+	case nested:
+		return fieldAt(fields[i].Children, tail)
+	}
+	return &fields[i]
+}
