@@ -55,6 +55,10 @@ type Config struct {
 	// Replaces returns the runners in other sinks whose documents readers see until this one has a live generation. Its
 	// first generation is compared with theirs; see MissingError. Default none.
 	Replaces func() []*Runner
+	// Restricted reports whether the view has access rules now. While it does, a parked document is also deleted from
+	// the sink, because its older state may grant access that has ended. It is called often, and must not wait. Default:
+	// the older state stays.
+	Restricted func() bool
 	// Tracer receives a span for each traced transaction that affects the live generation. Default none.
 	Tracer Tracer
 
