@@ -6,6 +6,8 @@ import (
 	"context"
 	"math/rand/v2"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
 // Default bounds, for a zero Config.
@@ -64,13 +66,4 @@ func (b *Backoff) Attempts() int { return b.attempts }
 func (b *Backoff) Reset() { b.attempts = 0 }
 
 // Wait waits for the duration that Next returns, or until the context is done, and then returns the context's cause.
-func (b *Backoff) Wait(ctx context.Context) error {
-	timer := time.NewTimer(b.Next())
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
+func (b *Backoff) Wait(ctx context.Context) error { return delay.For(ctx, b.Next()) }

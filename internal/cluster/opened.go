@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/journal"
@@ -48,4 +49,13 @@ func (o Opened) Writer() (Duty, error) {
 		return d, ErrNoDuty
 	}
 	return d, nil
+}
+
+// JournalWriter is like Writer, but accepts only the duty that writes the journal.
+func (o Opened) JournalWriter() (Duty, error) {
+	d, err := o.Writer()
+	if err == nil && d.Name != Source {
+		return d, fmt.Errorf("%w: the journal needs duty %s, not %s", ErrNoDuty, Source, d.Name)
+	}
+	return d, err
 }

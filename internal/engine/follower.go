@@ -114,7 +114,7 @@ func (f *follower) run(ctx context.Context) error {
 		if f.wait(err.Error()); time.Since(began) > time.Minute {
 			waits.Reset()
 		}
-		if delay.For(ctx, waits.Next()) != nil {
+		if waits.Wait(ctx) != nil {
 			return nil //nolint:nilerr // the role has ended
 		}
 	}

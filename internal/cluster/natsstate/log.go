@@ -3,7 +3,6 @@ package natsstate
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 
 	"github.com/lanternist/lanternist/internal/cluster"
@@ -52,19 +51,11 @@ func (l *journalLog) enter(ctx context.Context, d cluster.Duty) error {
 	return err
 }
 
-func (l *journalLog) sourceDuty() (cluster.Duty, error) {
-	d, err := l.Writer()
-	if err == nil && d.Name != cluster.Source {
-		err = fmt.Errorf("%w: the journal needs duty %s, not %s", cluster.ErrNoDuty, cluster.Source, d.Name)
-	}
-	return d, err
-}
-
 // Append implements journal.Log.
 func (l *journalLog) Append(ctx context.Context, sequence uint64, entry []byte) error {
 	l.appending.Lock()
 	defer l.appending.Unlock()
-	d, err := l.sourceDuty()
+	d, err := l.JournalWriter()
 	if err != nil {
 		return err
 	}
@@ -94,7 +85,7 @@ func (l *journalLog) Bounds(ctx context.Context) (first, last uint64, err error)
 
 // Trim implements journal.Log. A purge takes no condition, so the term is checked just before it.
 func (l *journalLog) Trim(ctx context.Context, before uint64) error {
-	d, err := l.sourceDuty()
+	d, err := l.JournalWriter()
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,7 @@ func (l *Log) Append(ctx context.Context, sequence uint64, entry []byte) error {
 func (l *Log) AppendMany(ctx context.Context, first uint64, entries [][]byte) error {
 	l.appending.Lock()
 	defer l.appending.Unlock()
-	d, err := l.sourceDuty()
+	d, err := l.JournalWriter()
 	if err != nil {
 		return err
 	}

@@ -158,15 +158,6 @@ func (l *Log) Size(ctx context.Context) (size int64, err error) {
 	return size, err
 }
 
-// sourceDuty returns the duty under which the log is written.
-func (l *Log) sourceDuty() (cluster.Duty, error) {
-	d, err := l.Writer()
-	if err == nil && d.Name != cluster.Source {
-		return d, fmt.Errorf("%w: duty %s does not write the journal", cluster.ErrNoDuty, d.Name)
-	}
-	return d, err
-}
-
 // fenced runs a function in a transaction in which a duty keeps its term.
 func (l *Log) fenced(ctx context.Context, conn *connection, d cluster.Duty, do func() error) error {
 	return pgx.BeginFunc(ctx, conn, func(pgx.Tx) error {

@@ -12,7 +12,7 @@ import (
 // Trim implements journal.Log. It hides the entries, and drops the tables that have no others. A table that another
 // session has locked, as pg_dump does, is left for the next call.
 func (l *Log) Trim(ctx context.Context, before uint64) error {
-	d, err := l.sourceDuty()
+	d, err := l.JournalWriter()
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (s *State) dropTable(ctx context.Context, conn *connection, table uint64) e
 func (l *Log) Clear(ctx context.Context) error {
 	l.appending.Lock()
 	defer l.appending.Unlock()
-	d, err := l.sourceDuty()
+	d, err := l.JournalWriter()
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster/feed"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
@@ -104,10 +105,8 @@ func (f *Follower) awaitLeader(ctx context.Context) error {
 		if first {
 			f.log.Info("waiting for a leader to start")
 		}
-		select {
-		case <-time.After(pollEvery):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := delay.For(ctx, pollEvery); err != nil {
+			return err
 		}
 	}
 }
