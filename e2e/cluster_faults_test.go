@@ -32,6 +32,7 @@ var (
 		return func() { n.start() }
 	}}
 	leaderReplaced = clusterFault{name: "stopped", what: "The leader stands still until it is replaced", moves: sourceDuty, begin: pauseNode}
+	leaderHung     = clusterFault{name: "hung", what: "The leader's ingest hangs while its heartbeats continue", moves: sourceDuty, begin: hangIngest}
 	stateRestarted = clusterFault{name: "state-restarted", what: "All servers of the state are down for 3 s", lasts: 3 * time.Second, begin: stopState}
 	clockChanged   = clusterFault{name: "clock-changed", what: "The clocks of the nodes jump in opposite directions", lasts: 3 * time.Second, begin: changeClocks}
 
@@ -63,6 +64,13 @@ func clusterFaults(backend string) []clusterFault {
 func pauseNode(_ *drill, n *node) (end func()) {
 	n.pause()
 	return n.resume
+}
+
+func hangIngest(_ *drill, n *node) (end func()) {
+	const place = "ingest/journaled"
+	n.hold(place)
+	n.held(place)
+	return func() { n.unhold(place) }
 }
 
 func cutNode(from nodePath) func(*drill, *node) func() {

@@ -151,6 +151,22 @@ func TestFaultClusterPoints(t *testing.T) {
 	}
 }
 
+// TestFaultClusterHungLeader makes the ingest of a leader hang. While that loads a table, no other node is ready.
+func TestFaultClusterHungLeader(t *testing.T) {
+	if !faults.Heavy() {
+		t.Skipf("heavy: set %s=all", faults.VariableSize)
+	}
+	t.Parallel()
+	loading := firstLoad()
+	r := heavyDrill(t, inPostgres, loading)
+	for _, s := range []situation{underTraffic, loading} {
+		r.try(s.name, "cluster-hung-"+s.name, leaderHung, s, nil)
+	}
+	if !t.Failed() {
+		r.finish()
+	}
+}
+
 // TestFaultClusterFirstStart kills the leader while it loads the tables of a new deployment.
 func TestFaultClusterFirstStart(t *testing.T) {
 	for _, backend := range []string{inPostgres, onJetStream} {

@@ -23,8 +23,8 @@ const (
 	stallsForgotten = time.Hour
 	// idleAskAfter is how long a leader sees no progress before it asks the source for a keepalive.
 	idleAskAfter = 2 * time.Second
-	// unreadyAfter is how many timeouts a leader without the source waits for a ready node. Another node must first load
-	// tables, so a short outage is better endured.
+	// unreadyAfter is by how much longer a leader that cannot read the source waits if no other node is ready. That node
+	// must first load tables, so a short outage is better endured.
 	unreadyAfter = 5
 )
 
@@ -75,7 +75,6 @@ func sameAvailability(a, b cluster.Node) bool {
 
 // checkReach returns a handOver if the leader has missed the source or a sink of its views for the timeout, while a
 // ready node could reach it. For a sink, that node must also reach the other sinks that the leader reaches.
-// Without the source, it at last chooses a node that is not ready: that may only lack a table which the leader was loading.
 func (w *leaderWatch) checkReach(roster cluster.Roster, trusted bool) *handOver {
 	unreachable := w.reach.unreachable()
 	if len(unreachable) == 0 {
@@ -90,9 +89,7 @@ func (w *leaderWatch) checkReach(roster cluster.Roster, trusted bool) *handOver 
 	for _, service := range unreachable {
 		to, limit := "", w.timeout
 		if service == cluster.Source {
-			if to = w.successor(roster, nil); to == "" {
-				to, limit = w.withSource(roster), unreadyAfter*w.timeout
-			}
+			to, limit = w.nextReader(roster, limit)
 		} else if slices.Contains(used, service) {
 			to = w.successor(roster, slices.DeleteFunc(slices.Clone(used), func(sink string) bool {
 				return sink != service && slices.Contains(unreachable, sink)
@@ -108,17 +105,21 @@ func (w *leaderWatch) checkReach(roster cluster.Roster, trusted bool) *handOver 
 	return nil
 }
 
-// withSource returns another node that may lead and reaches the source, or "".
-func (w *leaderWatch) withSource(roster cluster.Roster) string {
+// nextReader returns another node that can read the source, or "", and how long the leader must fail before that node
+// takes over. The node need not be ready, because it may only lack a table that the leader is loading.
+func (w *leaderWatch) nextReader(roster cluster.Roster, limit time.Duration) (string, time.Duration) {
+	if to := w.successor(roster, nil); to != "" {
+		return to, limit
+	}
 	for _, other := range roster.Nodes {
 		if w.isEligible(other) && !slices.Contains(other.Unreachable, cluster.Source) {
-			return other.Name
+			return other.Name, unreadyAfter * limit
 		}
 	}
-	return ""
+	return "", limit
 }
 
-// checkProgress returns a handOver if ingest has stalled although it waits for nothing, and a ready node exists.
+// checkProgress returns a handOver if ingest has stalled although it waits for nothing, and another node can take over.
 func (w *leaderWatch) checkProgress(roster cluster.Roster, trusted bool) *handOver {
 	reader := w.daemon.capture.Reader
 	stats := reader.Stats()
@@ -135,8 +136,8 @@ func (w *leaderWatch) checkProgress(roster cluster.Roster, trusted bool) *handOv
 	if idle < w.stallLimit {
 		return nil
 	}
-	if to := w.successor(roster, nil); to != "" {
-		return &handOver{to: to, why: fmt.Sprintf("this node has made no progress for %v", w.stallLimit), stalled: true}
+	if to, limit := w.nextReader(roster, w.stallLimit); to != "" && idle >= limit {
+		return &handOver{to: to, why: fmt.Sprintf("this node has made no progress for %v", limit), stalled: true}
 	}
 	return nil
 }
