@@ -122,7 +122,7 @@ type drill struct {
 
 // The rates of a drill.
 const (
-	drillLedgerRate = 30 // transactions per second, unless a situation sets another
+	drillLedgerRate = 30 // transactions per second
 	drillEvery      = 150 * time.Millisecond
 )
 

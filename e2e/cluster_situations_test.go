@@ -25,7 +25,7 @@ type situation struct {
 }
 
 // underTraffic has the usual traffic of a drill.
-var underTraffic = situation{enter: func(r *drill) (*node, func()) {
+var underTraffic = situation{name: "traffic", what: "under traffic", enter: func(r *drill) (*node, func()) {
 	r.flows(r.nodes...)
 	return r.leader(), nil
 }}
@@ -42,23 +42,54 @@ func situations() []situation {
 	}
 }
 
-// busyLedgerRate is the rate of the situation busy, in transactions per second. A slow machine commits fewer.
-const busyLedgerRate = 1000
+// busySeconds commits 1,000 transactions in each of some seconds. The server does this itself, because clients do not
+// reach that rate on a machine that also runs the cluster. Only the last commit waits for the disk.
+const busySeconds = `DO $$
+DECLARE
+	began timestamptz := clock_timestamp();
+	last int := %d * 1000;
+BEGIN
+	FOR n IN 1..last LOOP
+		UPDATE busy SET serial = serial + 1 WHERE id = 1 + n %% 200;
+		PERFORM set_config('synchronous_commit', (n = last)::text, true);
+		COMMIT;
+		PERFORM pg_sleep_until(began + n * interval '1 ms');
+	END LOOP;
+END $$`
 
-// enterBusy raises the rate of the ledger from a second before the fault until three seconds after its begin. A
-// machine that cannot keep up with the rate can then still catch up.
+// enterBusy adds 1,000 transactions per second to the usual traffic, from a second before the fault until five seconds
+// after its begin. That includes the take-over.
 func enterBusy(r *drill) (*node, func()) {
+	r.useTable("busy", 200)
 	r.flows(r.nodes...)
-	r.ledger.pace.SetLimit(busyLedgerRate)
-	began, before := time.Now(), r.ledger.committed.Load()
-	devstack.Eventually(r.t, reachWithin, func() error {
-		if n := r.ledger.committed.Load() - before; n < busyLedgerRate {
-			return fmt.Errorf("%d transactions are committed", n)
+	leader, t := r.leader(), r.t
+	commit := func(seconds int) {
+		began := time.Now()
+		if _, err := r.pool.Exec(t.Context(), fmt.Sprintf(busySeconds, seconds)); err != nil {
+			t.Error(err)
 		}
-		return nil
+		t.Logf("%.0f transactions/s for %d s", float64(seconds*1000)/time.Since(began).Seconds(), seconds)
+	}
+	commit(1)
+	var writing sync.WaitGroup
+	t.Cleanup(writing.Wait)
+	r.ledger.gate.RLock() // so that the judge waits for the last commit
+	writing.Go(func() {
+		defer r.ledger.gate.RUnlock()
+		commit(5)
 	})
-	r.t.Logf("%.0f transactions/s", float64(r.ledger.committed.Load()-before)/time.Since(began).Seconds())
-	return r.leader(), func() { time.AfterFunc(3*time.Second, func() { r.ledger.pace.SetLimit(drillLedgerRate) }) }
+	return leader, nil
+}
+
+// useTable adds a table unless it exists, and waits until all nodes have it.
+func (r *drill) useTable(name string, rows int) {
+	r.t.Helper()
+	if r.truth[name] == "" {
+		r.addTable(name, rows)
+		r.leader().apply("--wait")
+		r.steady()
+		r.reach()
+	}
 }
 
 // addTable creates a table like the ledger with some rows, and adds it and its view to the files of all nodes.
@@ -81,12 +112,7 @@ func (n *node) apply(args ...string) {
 // enterLargeTransaction holds the leader when it has appended the first of about 15 batches of a transaction.
 func enterLargeTransaction(r *drill) (*node, func()) {
 	const place = "ingest/journaled"
-	if r.truth["bulk"] == "" {
-		r.addTable("bulk", 2000)
-		r.leader().apply("--wait")
-		r.steady()
-		r.reach()
-	}
+	r.useTable("bulk", 2000)
 	leader := r.holdLeader(place, func(*node) { r.database.Exec("UPDATE bulk SET serial = serial + 1") })
 	r.noise()
 	return leader, func() { leader.unhold(place) }
