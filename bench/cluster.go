@@ -113,6 +113,15 @@ func (n *node) throughProxies(urls string) (string, error) {
 	return strings.Join(through, ","), nil
 }
 
+// stop shuts the nodes down in order, so that they write their profiles. The first node is last, so none takes over.
+func (c cluster) stop() error {
+	var errs []error
+	for _, n := range slices.Backward(c) {
+		errs = append(errs, n.stop())
+	}
+	return errors.Join(errs...)
+}
+
 // close kills the nodes, and closes their proxies. A node may be paused or cut off, so it is not stopped in order.
 func (c cluster) close() error {
 	var errs []error

@@ -61,7 +61,7 @@ func (r *round) drainOnNodes(ctx context.Context, count int) (p phase, err error
 		return p, err
 	}
 	defer func() {
-		err = errors.Join(err, c.close(), deleteKeys(context.WithoutCancel(ctx), r.stack.Redis(), r.prefix+"{"+name+"_"))
+		err = errors.Join(err, c.stop(), c.close(), deleteKeys(context.WithoutCancel(ctx), r.stack.Redis(), r.prefix+"{"+name+"_"))
 	}()
 	if _, err := c[0].untilRoster(ctx, func(r roster) bool { return maps.Equal(r.holders(), holders) }); err != nil {
 		return p, err
