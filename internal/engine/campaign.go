@@ -75,8 +75,8 @@ func (n *nodeParts) successor(r cluster.Roster, sinks []string) string {
 
 // isEligible reports whether a node is another one that is alive and has the cluster's settings.
 func (n *nodeParts) isEligible(other cluster.Node) bool {
-	stored := n.settings.get().stored.Digest
-	return other.Name != n.name && other.Alive && (stored == nil || other.Digest == stored.Sum())
+	sum := n.settings.get().sum
+	return other.Name != n.name && other.Alive && (sum == "" || other.Digest == sum)
 }
 
 // awaitNoLeader returns nil when no other node leads, and an error if the leader sends a heartbeat.

@@ -121,7 +121,7 @@ func (n *node) open(ctx context.Context, cfg *config.Config) (err error) {
 	}
 	n.front, err = front.Listen(context.WithoutCancel(ctx), api, front.Options{
 		Member: n.member, CAFile: cfg.Path(cfg.Cluster.CAFile), StepDown: n.stepDown,
-		Digest: func() string { return n.settings.get().stored.Digest.Sum() },
+		Digest: func() string { return n.settings.get().sum },
 	}, n.log)
 	if err != nil {
 		return err

@@ -38,6 +38,7 @@ type settingsState struct {
 
 	known  bool // stored was read
 	stored shared.Config
+	sum    string // of stored.Digest; the leader compares it for each view and node
 
 	leading bool      // only apply changes the state
 	adopt   time.Time // until then, the node stores its digest when it becomes the leader
@@ -61,7 +62,8 @@ func (s *nodeSettings) update(change func(next *settingsState)) {
 	for {
 		was := s.get()
 		next := *was
-		if change(&next); s.now.CompareAndSwap(was, &next) {
+		change(&next)
+		if next.sum = next.stored.Digest.Sum(); s.now.CompareAndSwap(was, &next) {
 			return
 		}
 	}
@@ -91,8 +93,8 @@ func (s *nodeSettings) refresh(ctx context.Context) error {
 	if stored.Target.Equal(was.stored.Target) {
 		stored.Target = was.stored.Target // readers compare the pointer
 	}
-	next.known, next.stored = true, stored
-	if stored.Digest.Sum() != was.stored.Digest.Sum() || time.Since(was.hashed) > filesEvery {
+	next.known, next.stored, next.sum = true, stored, stored.Digest.Sum()
+	if next.sum != was.sum || time.Since(was.hashed) > filesEvery {
 		next.readFiles()
 	}
 	if s.now.CompareAndSwap(was, &next) && (was.known || !s.replacing) { // a newer state stays

@@ -31,18 +31,19 @@ type view struct {
 // follow keeps a placement in each sink of the wanted definition until ctx ends. Each has its own goroutine, so that a
 // sink that hangs delays no other.
 func (v *view) follow(life context.Context) {
-	placed := "" // the text of the definition that the placements belong to
+	var placed *views.Definition // the definition that the placements belong to
 	v.reader.repeat(life, func(ctx context.Context) {
 		def := v.wanted.Load()
-		if def.Source() == placed {
+		if def == placed || placed != nil && def.Source() == placed.Source() { // Source writes the text anew
+			placed = def
 			return
 		}
 		compiled, err := v.reader.tables.compile(ctx, def, "")
 		v.mu.Lock()
 		defer v.mu.Unlock()
 		if v.problem = err; err == nil {
-			v.place(life, compiled, v.added || placed != "")
-			placed = def.Source()
+			v.place(life, compiled, v.added || placed != nil)
+			placed = def
 		}
 	})
 }
