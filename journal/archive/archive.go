@@ -8,6 +8,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/internal/base/lru"
 	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -31,8 +32,8 @@ type Archive struct {
 
 	mu      sync.Mutex
 	why     error // why they are not known
-	indexes *lru[string, *index]
-	blocks  *lru[blockKey, cached]
+	indexes *lru.Cache[string, *index]
+	blocks  *lru.Cache[blockKey, cached]
 	loading map[blockKey]chan struct{} // closed when the block has been loaded, or could not be
 }
 
@@ -55,7 +56,7 @@ var errNotLoaded = errors.New("the list of its files has not been read yet")
 func New(bucket Bucket, id journal.ID, log *slog.Logger) *Archive {
 	return &Archive{
 		id: id, bucket: bucket, log: log, why: errNotLoaded, loading: map[blockKey]chan struct{}{},
-		indexes: newLRU[string, *index](maxIndexes), blocks: newLRU[blockKey, cached](defaultCacheBytes),
+		indexes: lru.New[string, *index](maxIndexes), blocks: lru.New[blockKey, cached](defaultCacheBytes),
 	}
 }
 
@@ -137,7 +138,7 @@ func (a *Archive) Read(ctx context.Context, sequence uint64) ([]byte, error) {
 // index returns the index of a file.
 func (a *Archive) index(ctx context.Context, f *file) (*index, error) {
 	a.mu.Lock()
-	x, ok := a.indexes.get(f.name)
+	x, ok := a.indexes.Get(f.name)
 	a.mu.Unlock()
 	if ok {
 		return x, nil
@@ -151,7 +152,7 @@ func (a *Archive) index(ctx context.Context, f *file) (*index, error) {
 	}
 	x.Schemas = nil // they are read again when they are needed
 	a.mu.Lock()
-	a.indexes.put(f.name, x, 1)
+	a.indexes.Put(f.name, x, 1)
 	a.mu.Unlock()
 	return x, nil
 }
@@ -161,7 +162,7 @@ func (a *Archive) block(ctx context.Context, l *listing, n int, x *index, number
 	key := blockKey{l.files[n].name, number}
 	for {
 		a.mu.Lock()
-		c, ok := a.blocks.get(key)
+		c, ok := a.blocks.Get(key)
 		if ok && c.block != nil {
 			a.mu.Unlock()
 			return c.block, nil
@@ -174,7 +175,7 @@ func (a *Archive) block(ctx context.Context, l *listing, n int, x *index, number
 			b, err := a.loadBlock(ctx, l, n, x, number, c.packed)
 			a.mu.Lock()
 			if err == nil {
-				a.blocks.put(key, cached{block: b}, b.memory())
+				a.blocks.Put(key, cached{block: b}, b.memory())
 			}
 			delete(a.loading, key)
 			a.mu.Unlock()
@@ -216,7 +217,7 @@ func (a *Archive) before(l *listing, n int, x *index, number int) *journal.Entry
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if previous, ok := a.indexes.get(l.files[n-1].name); ok {
+	if previous, ok := a.indexes.Get(l.files[n-1].name); ok {
 		return previous.last()
 	}
 	return nil
@@ -250,9 +251,9 @@ func (a *Archive) fetch(ctx context.Context, l *listing, n int, x *index, number
 	for i := number + 1; i < end; i++ {
 		from := x.places[i].at - p.at
 		key := blockKey{l.files[n].name, i}
-		if _, ok := a.blocks.get(key); !ok {
+		if _, ok := a.blocks.Get(key); !ok {
 			packed := append([]byte(nil), b[from:from+x.places[i].size()]...) // a copy, because b is large
-			a.blocks.put(key, cached{packed: packed}, int64(cap(packed)))
+			a.blocks.Put(key, cached{packed: packed}, int64(cap(packed)))
 		}
 	}
 	return b[:p.size():p.size()], nil
@@ -266,18 +267,18 @@ func (a *Archive) streak(l *listing, n int, x *index, number int) int {
 		if n == 0 {
 			return 0
 		}
-		previous, ok := a.indexes.get(l.files[n-1].name)
+		previous, ok := a.indexes.Get(l.files[n-1].name)
 		if !ok {
 			return 0
 		}
-		if _, ok := a.blocks.get(blockKey{l.files[n-1].name, len(previous.places) - 1}); ok {
+		if _, ok := a.blocks.Get(blockKey{l.files[n-1].name, len(previous.places) - 1}); ok {
 			return aheadBlocks
 		}
 		return 0
 	}
 	count := 0
 	for i := number - 1; i >= 0 && count < aheadBlocks; i-- {
-		if _, ok := a.blocks.get(blockKey{l.files[n].name, i}); !ok {
+		if _, ok := a.blocks.Get(blockKey{l.files[n].name, i}); !ok {
 			break
 		}
 		count++

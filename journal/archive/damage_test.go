@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/lru"
 	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -181,7 +182,7 @@ func TestTruncatedFilesAreFound(t *testing.T) {
 	if _, err := w.journal.Read(t.Context(), first); err != nil {
 		t.Fatal(err)
 	}
-	w.archive.blocks = newLRU[blockKey, cached](0)
+	w.archive.blocks = lru.New[blockKey, cached](0)
 	w.put(name, whole[:headSize+10])
 	w.foundIn("cut off meanwhile", name, first, last)
 }
