@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/rules"
 )
 
 // Config configures how the API listens, which clients it answers, and its limits. Zero fields have their defaults.
@@ -25,6 +26,9 @@ type Config struct {
 	// Access finds the principals of other credentials than Token. With it, every route needs its scope, calls are
 	// audited, and Token has the scope admin. The nodes of a cluster then also need Token. Default: none.
 	Access access.Authenticator
+	// Rules returns the current rules of a view, or nil. It is called for each read of a restricted caller. Default: no
+	// view has rules.
+	Rules func(view string) *rules.Set
 	// TLSCert and TLSKey are PEM files; both or none. Default: none, plain HTTP.
 	TLSCert, TLSKey string
 
