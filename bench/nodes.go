@@ -51,9 +51,7 @@ func (r *round) drainOnNodes(ctx context.Context, count int) (p phase, err error
 	}
 	// With the long timeout, the pauses of a limited node cause no take-over.
 	plan.section = "timeout: 30s, views: {" + strings.Join(placement, ", ") + "}"
-	err = execAll(ctx, r.database.url, "CREATE TABLE "+name+" (LIKE bench_items INCLUDING ALL)",
-		strings.NewReplacer("bench_items", name, "$1", fmt.Sprint(rows)).Replace(fillTable))
-	if err != nil {
+	if err := execAll(ctx, r.database.url, "CREATE TABLE "+name+" (LIKE bench_items INCLUDING ALL)"); err != nil {
 		return p, err
 	}
 	c, err := r.startCluster(ctx, plan, "GOMAXPROCS=1")
@@ -64,6 +62,10 @@ func (r *round) drainOnNodes(ctx context.Context, count int) (p phase, err error
 		err = errors.Join(err, c.stop(), c.close(), deleteKeys(context.WithoutCancel(ctx), r.stack.Redis(), r.prefix+"{"+name+"_"))
 	}()
 	if _, err := c[0].untilRoster(ctx, func(r roster) bool { return maps.Equal(r.holders(), holders) }); err != nil {
+		return p, err
+	}
+	// The rows come only now, because the build of each view scans all keys of Redis.
+	if err := execAll(ctx, r.database.url, strings.NewReplacer("bench_items", name, "$1", fmt.Sprint(rows)).Replace(fillTable)); err != nil {
 		return p, err
 	}
 	if err := c.changeRows(ctx, plan, "first", 1); err != nil { // all views have started on their nodes
