@@ -1,21 +1,14 @@
 package mirror
 
 import (
-	"bytes"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
-// TestSabotageOfSummaries checks for each safeguard that a test fails without it. It compiles the tests again.
+// TestSabotageOfSummaries checks for each safeguard that a test fails without it.
 func TestSabotageOfSummaries(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
 	tests := map[sabotage.Safeguard]string{
 		sabotage.SummarySubtract: "TestSummariesFollowRandomChanges",
 		sabotage.SummaryCovered:  "TestSummariesFollowRandomChanges",
@@ -27,15 +20,9 @@ func TestSabotageOfSummaries(t *testing.T) {
 		sabotage.SummaryPast:     "TestSummaryIsNotReadInThePast",
 		sabotage.SummaryPurge:    "TestPurgeCoversSummariesInAFileWithoutRows",
 	}
-	binary := filepath.Join(t.TempDir(), "mirror.test")
-	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "sabotage", "-o", binary).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	var all []faults.Sabotage
 	for _, off := range sabotage.OfSummaries {
-		cmd := exec.CommandContext(t.Context(), binary, "-test.failfast", "-test.run", "^"+tests[off]+"$")
-		cmd.Env = append(os.Environ(), sabotage.Variable+"="+string(off))
-		if out, err := cmd.CombinedOutput(); err == nil || !bytes.Contains(out, []byte("--- FAIL: "+tests[off])) {
-			t.Errorf("without %s, test %q does not fail: %v\n%s", off, tests[off], err, out)
-		}
+		all = append(all, faults.Sabotage{Off: off, Test: tests[off]})
 	}
+	faults.WantFailures(t, all...)
 }

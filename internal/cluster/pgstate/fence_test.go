@@ -1,12 +1,8 @@
 package pgstate
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/cluster"
@@ -99,26 +95,9 @@ func TestSwapEndsStoppedHolder(t *testing.T) {
 	}
 }
 
-// TestSabotageOfFences checks for each safeguard that a test fails without it. It compiles the tests again.
+// TestSabotageOfFences checks for each safeguard that a test fails without it.
 func TestSabotageOfFences(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
-	binary := filepath.Join(t.TempDir(), "pgstate.test")
-	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-tags", "sabotage", "-o", binary).CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
-	for _, c := range []struct {
-		off        sabotage.Safeguard
-		test, sign string
-	}{
-		{sabotage.FenceState, "TestOldTermWritesNothing", "put: <nil>"},
-		{sabotage.FenceLock, "TestSwapEndsStoppedHolder", "stored: true"},
-	} {
-		cmd := exec.CommandContext(t.Context(), binary, "-test.run", "^"+c.test+"$")
-		cmd.Env = append(os.Environ(), sabotage.Variable+"="+string(c.off))
-		if out, err := cmd.CombinedOutput(); err == nil || !bytes.Contains(out, []byte(c.sign)) {
-			t.Errorf("without %s, %s does not fail with %q: %v\n%s", c.off, c.test, c.sign, err, out)
-		}
-	}
+	faults.WantFailures(t,
+		faults.Sabotage{Off: sabotage.FenceState, Test: "TestOldTermWritesNothing", Sign: "put: <nil>"},
+		faults.Sabotage{Off: sabotage.FenceLock, Test: "TestSwapEndsStoppedHolder", Sign: "stored: true"})
 }
