@@ -225,6 +225,7 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 	gs.status.change.stepDone()
 	gs.settle(f.def)
 	f.live, f.served, f.info.Live, f.letters = true, true, true, gs.letterbox(number, false)
+	f.withdrawn.Store(false) // the projector's name may have more letters of this generation
 	gs.status.live.Store(int64(number))
 	gs.inventory.promoted(number)
 	f.saver.offer(f.checkpoint(f.mark.LSN), f.events, true) // says that readers have seen it

@@ -56,8 +56,9 @@ type Config struct {
 	// first generation is compared with theirs; see MissingError. Default none.
 	Replaces func() []*Runner
 	// Restricted reports whether the view has access rules now. While it does, a parked document is also deleted from
-	// the sink, because its older state may grant access that has ended. It is called often, and must not wait. Default:
-	// the older state stays.
+	// the sink, because its older state may grant access that has ended. When it becomes true, this is
+	// done for the existing letters before the next round; Recheck makes that prompt. It must not wait. Default: the
+	// older state stays.
 	Restricted func() bool
 	// Tracer receives a span for each traced transaction that affects the live generation. Default none.
 	Tracer Tracer

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/jackc/pglogrepl"
 
@@ -28,6 +29,8 @@ type follower struct {
 	pool       *pool
 	saver      *saver
 	stopSaver  func() // nil while the follower rests
+	// withdrawn is set while the generation is known to have no older state of a parked document.
+	withdrawn atomic.Bool
 
 	position event.Offset    // every event up to it is applied or parked; documents may already show events up to round
 	round    event.Offset    // the watermark stays until position reaches it; above position only if a round is unfinished
@@ -159,6 +162,9 @@ func (f *follower) checkpoint(lsn pglogrepl.LSN) Checkpoint {
 
 // catchUp runs rounds until the follower has reached the progress that the mirror had at the call.
 func (f *follower) catchUp(ctx context.Context) error {
+	if err := f.withdrawParked(ctx); err != nil {
+		return err
+	}
 	target, _ := f.set.mirror.Progress()
 	for f.mark.Offset < target.Offset || f.mark.LSN < target.LSN {
 		progress, changed := f.set.mirror.Progress()

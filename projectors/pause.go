@@ -21,9 +21,11 @@ type pauses struct {
 }
 
 // Pause makes the runner write nothing and stop following the journal until Resume. Only a round whose snapshot was
-// taken before may still end. The live generation keeps its documents, its position and its claim on the journal; the
-// watermark stays. Rebuild, Redefine and Rollback still work. Pause returns at once, and may be called again with other
-// reasons. hint is what a person can do, for Status; it may be empty.
+// taken before may still end, and Config.Restricted still deletes parked documents. The live generation keeps its other
+// documents, its position and its claim on the journal; the watermark stays.
+//
+// Rebuild, Redefine and Rollback still work. Pause returns at once, and may be called again with other reasons. hint
+// is what a person can do, for Status; it may be empty.
 func (r *Runner) Pause(reasons []string, hint string) {
 	r.pauses.set(r.log, slices.Clone(reasons), hint)
 }

@@ -121,7 +121,7 @@ func (w *worker) put(ctx context.Context, version event.Offset, documents []view
 	if err := w.projector.confirmWrite(ctx, w.follower.def.Store); err != nil {
 		return nil, err
 	}
-	if o, ok := w.follower.generation.(Overwriter); ok && w.follower.pool.last > version {
+	if o, ok := w.follower.generation.(Overwriter); ok && w.follower.pool.last > version && !w.withdrawing {
 		return o.Overwrite(ctx, version, w.follower.pool.last, documents)
 	}
 	if w.follower.live {

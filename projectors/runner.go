@@ -346,6 +346,9 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 	watch := time.NewTicker(watchEvery)
 	defer watch.Stop()
 	for {
+		if err := f.withdrawLive(at); err != nil {
+			return f, err
+		}
 		progress, changed := r.mirror.Progress()
 		if reasons, resumed := r.pauses.get(); len(reasons) > 0 {
 			f.pool.resetRetries() // a round that ended early is not repeated

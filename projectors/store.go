@@ -85,7 +85,7 @@ type Store interface {
 
 // Generation is one complete copy of a view's documents, written by one runner at a time. Its methods may be called
 // concurrently, except that calls of SaveCheckpoint never overlap. If several concurrent Writes have the same document,
-// they have the same version and body of it.
+// they have the same version and body of it, or one of them deletes it with a lower version.
 type Generation interface {
 	// Write puts each document whose Body is not nil, and deletes each whose Body is nil, with its lookups. If the sink
 	// has a newer version of a document, Write leaves that and reports success. It returns a Failure for each document

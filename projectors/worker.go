@@ -35,6 +35,8 @@ type worker struct {
 	memory       reservation       // for the piece
 	attempts     map[string]int    // refusals so far, by document id, of the documents being written
 	rejection    error             // what nothingTaken returned for the last offer
+	parked       []views.Document  // deletions of the parked documents that are not withdrawn yet
+	withdrawing  bool              // the documents being written are such deletions
 }
 
 func (f *follower) newWorker() *worker {
@@ -110,6 +112,10 @@ var documentLists = sync.Pool{New: func() any { return new([]views.Document) }}
 
 // release returns the memory of the piece.
 func (w *worker) release() {
+	if len(w.parked) > 0 { // the piece has failed
+		w.parked = nil
+		w.follower.withdrawn.Store(false)
+	}
 	w.discard()
 	w.follower.def.giveBack(w.composer, w.largestBytes)
 	w.composer, w.largestBytes = nil, 0
@@ -152,19 +158,25 @@ func (w *worker) park(ctx context.Context, d views.Document, version event.Offse
 		return Fatalf(hintRefused, "after %d attempts: %w", attempts, reason)
 	}
 	w.follower.pool.tally.parked.Add(1)
+	w.noteParked(d.ID)
 	return w.follower.letters.park(ctx, w.follower.def.View, d, version, reason, attempts)
 }
 
 const hintRefused = "mend the row, the view or the sink, and rebuild the view or restart; or set on_permanent: park for this projector"
 
-// flush writes what was composed.
+// flush writes what was composed, and withdraws what was parked.
 func (w *worker) flush(ctx context.Context, version event.Offset) error {
-	if len(w.documents) == 0 {
+	if len(w.documents) == 0 && len(w.parked) == 0 {
 		return nil
 	}
 	err := w.await(ctx)
 	if err == nil {
 		err = w.write(ctx, version, w.documents)
+	}
+	if err == nil {
+		if err = w.withdraw(ctx, version, w.parked); err == nil {
+			w.parked = nil
+		}
 	}
 	w.discard()
 	return err
@@ -312,6 +324,9 @@ func (w *worker) settle(ctx context.Context, version event.Offset, documents []v
 	var reason error
 	for i, d := range documents {
 		err, refused := failed[i]
+		if !refused && w.withdrawing {
+			continue
+		}
 		if !refused {
 			if err := w.follower.letters.resolve(ctx, d.ID, version); err != nil {
 				return documents, err
@@ -342,6 +357,10 @@ func (w *worker) refuse(ctx context.Context, version event.Offset, d views.Docum
 	w.attempts[d.ID]++
 	if w.attempts[d.ID] < w.projector.cfg.MaxAttempts {
 		return false, nil
+	}
+	if w.withdrawing {
+		w.projector.log.Error("parked document not deleted; end users can still read its older state", "document", d.ID, "error", err)
+		return true, nil
 	}
 	if sabotage.Off(sabotage.Park) {
 		return true, nil

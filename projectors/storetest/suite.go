@@ -204,6 +204,12 @@ func versions(t *testing.T, s Sink) {
 	back := Order(1, "8", "back")
 	put(t, g, 7, back)
 	s.want(t, "1", string(back.Body))
+	// A runner deletes a parked document with the version before the refused one.
+	put(t, g, 1<<32-1, gone("1"))
+	s.want(t, "1", "")
+	put(t, g, 1<<32, back)
+	put(t, g, 1<<32-1, gone("1"))
+	s.want(t, "1", string(back.Body))
 }
 
 func ids(t *testing.T, s Sink) {

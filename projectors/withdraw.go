@@ -1,0 +1,86 @@
+package projectors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/views"
+)
+
+// restricted reports whether parked documents are withdrawn: their older states are deleted from the sink. Access rules
+// decide by what the sink has, so a document that has changed its owner would stay readable for the former one.
+func (p *projector) restricted() bool {
+	return p.cfg.Restricted != nil && p.cfg.Restricted() && !sabotage.Off(sabotage.RuleParkDelete)
+}
+
+// noteParked records that a document was parked, so that the next flush withdraws it if necessary.
+func (w *worker) noteParked(id string) {
+	if w.projector.restricted() {
+		w.parked = append(w.parked, views.Document{ID: id})
+	} else {
+		w.follower.withdrawn.Store(false)
+	}
+}
+
+// withdraw deletes what the sink has of some documents from before a version. Their letters stay. The deletions have the
+// version before, so any write of the version itself wins, whether it comes earlier or later.
+func (w *worker) withdraw(ctx context.Context, version event.Offset, deletions []views.Document) error {
+	if version == 0 {
+		return nil
+	}
+	w.withdrawing = true
+	defer func() { w.withdrawing = false }()
+	return w.write(ctx, version-1, deletions)
+}
+
+// withdrawParked withdraws the documents that were parked while the view had no rules, or by an earlier follower. It
+// runs between rounds. A document whose state is not older than the position is correct, or a coming round writes it.
+func (f *follower) withdrawParked(ctx context.Context) error {
+	if f.withdrawn.Load() || !f.set.restricted() {
+		return nil
+	}
+	w := f.pool.workers[0]
+	defer f.pool.resetRetries()
+	for after := ""; !f.letters.empty(); {
+		deletions, last, err := f.letters.deletions(ctx, after)
+		if err == nil {
+			err = w.withdraw(ctx, f.position, deletions)
+		}
+		if err != nil {
+			return fmt.Errorf("delete parked documents: %w", err)
+		}
+		if after = last; last == "" {
+			break
+		}
+	}
+	f.withdrawn.Store(true)
+	return nil
+}
+
+// withdrawLive is withdrawParked for the live follower. A stalled sink is no error: the next call repeats the work.
+func (f *follower) withdrawLive(ctx context.Context) error {
+	if err := f.withdrawParked(ctx); !errors.Is(err, errStalled) {
+		return err
+	}
+	return nil
+}
+
+// deletions returns a deletion for each of the next letters after the one with an id. last is the id of the last one, or
+// "" at the end.
+func (b letterbox) deletions(ctx context.Context, after string) (deletions []views.Document, last string, err error) {
+	next := deadletter.Filter{Projector: b.name, After: after, Limit: b.set.cfg.PieceDocuments}
+	err = b.set.repeat(ctx, "list dead letters", func() error {
+		deletions, last = nil, ""
+		return b.set.letters.List(ctx, next, func(l deadletter.Letter) error {
+			if last = l.ID; l.Generation == b.generation && l.Class != deadletter.Damaged {
+				deletions = append(deletions, views.Document{ID: l.DocumentID})
+			}
+			return nil
+		})
+	})
+	return deletions, last, err
+}
