@@ -37,12 +37,16 @@ func (c *compiler) ruleField(r *ruleDef, path word) *Field {
 	fix := suggestion(path.text, pathsOf(c.made.fields))
 	if declares(c.def.fields, path.text) {
 		fix = "; remove hidden from it: the fields of a rule can hide it from end users"
+	} else if above, _, nested := cutPath(path.text); nested && isLeaf(fieldAt(c.made.fields, above)) {
+		fix = fmt.Sprintf("; a rule cannot name a part of %q, so give that part its own field with cel", above)
 	} else if fix == "" {
 		fix = "; add it to the fields of the view"
 	}
 	c.failf(path.line, "rule %s: documents have no field %q%s", quoteName(r.name.text), path.text, fix)
 	return nil
 }
+
+func isLeaf(f *Field) bool { return f != nil && len(f.Children) == 0 }
 
 // pathsOf lists the paths of fields and of those in their objects.
 func pathsOf(fields []Field) (paths []string) {

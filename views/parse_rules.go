@@ -84,13 +84,17 @@ func (p *parser) rule(n *yaml.Node) *ruleDef {
 	if n.Kind != yaml.MappingNode {
 		return r
 	}
+	what := "a rule"
+	if r.name.text != "" {
+		what = fmt.Sprintf("rule %q", r.name.text)
+	}
 	for _, needed := range [][2]string{
 		{"rule", "name; add rule: NAME"},
 		{"rows", "rows; add conditions such as rows: {user_id: user.id}, or rows: all"},
 		{"fields", "fields; list the visible ones, or write fields: all"},
 	} {
 		if !has[needed[0]] && !intended(n, needed[0], ruleKeys) {
-			p.fail(n, "rule %s has no %s", quoteName(r.name.text), needed[1])
+			p.fail(n, "%s has no %s", what, needed[1])
 		}
 	}
 	return r

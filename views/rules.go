@@ -85,7 +85,7 @@ func RulesOutline(rules []Rule) []Line {
 // nil if documents have no such field, or if rules cannot compare its type.
 func (v *View) RuleType(path string) *row.Type {
 	f := fieldAt(v.fields, path)
-	if f == nil || len(f.Children) > 0 {
+	if !isLeaf(f) {
 		return nil
 	}
 	t := &f.Type

@@ -1,0 +1,133 @@
+package views
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+const ruledView = `view: v
+from: orders
+fields:
+  id:
+  status: {as: keyword}
+  tags:
+  readers: {cel: "row.status == 'open' ? ['*'] : [row.status]", as: keyword}
+  items: {many: order_items, on: {order_id: id}, fields: [product_id]}
+search: {}
+`
+
+const twoRules = `access:
+  - rule: staff
+    when: >
+      'staff' in
+      user.roles
+    rows: all
+    fields: all
+  - rule: member
+    rows: {readers: "['*', user.id]", tags: user.tags, items.product_id: 7}
+    fields: [id, items.product_id]
+`
+
+func parseOne(t *testing.T, text string) *Definition {
+	t.Helper()
+	defs, err := Parse("views/test.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return defs[0]
+}
+
+func TestRules(t *testing.T) {
+	def := parseOne(t, ruledView+twoRules)
+	want := []Rule{
+		{Name: "staff", When: "'staff' in user.roles\n", AllRows: true, AllFields: true},
+		{Name: "member", Rows: []RuleRow{{"readers", "['*', user.id]"}, {"tags", "user.tags"}, {"items.product_id", "7"}}, Fields: []string{"id", "items.product_id"}},
+	}
+	if got := def.Rules(); !reflect.DeepEqual(got, want) {
+		t.Errorf("rules: %+v", got)
+	}
+	if got := parseOne(t, def.Text()).Rules(); !reflect.DeepEqual(got, want) {
+		t.Errorf("rules of Text: %+v", got)
+	}
+	outline := []Line{
+		{Path: "access", Text: "staff, member"},
+		{Path: "access.staff.when", Text: "'staff' in user.roles"},
+		{Path: "access.staff.rows", Text: "all"},
+		{Path: "access.staff.fields", Text: "all"},
+		{Path: "access.member.rows.readers", Text: "['*', user.id]"},
+		{Path: "access.member.rows.tags", Text: "user.tags"},
+		{Path: "access.member.rows.items.product_id", Text: "7"},
+		{Path: "access.member.fields", Text: "[id, items.product_id]"},
+	}
+	if got := RulesOutline(want); !slices.Equal(got, outline) {
+		t.Errorf("outline: %+v", got)
+	}
+}
+
+func TestRulesAreNotPartOfTheView(t *testing.T) {
+	const byID = "access: [{rule: own, rows: {id: user.id}, fields: [id]}]\n"
+	for _, c := range [][2]string{
+		{ruledView, twoRules},
+		{"view: v\nunion: {a: {from: orders, fields: [id]}, b: {from: customers, fields: [id]}}\ncache: {}\n", byID},
+		{"view: v\nschemas: {like: \"pub*\"}\nfrom: orders\nfields: [id]\ncache: {}\n", byID},
+		{"view: v\nfrom: orders\ngroup_by: {id: customer_id}\nfields: {id: , n: {count: rows}}\ncache: {}\n", byID},
+	} {
+		with, without := compileView(t, c[1]+c[0]), compileView(t, c[0])
+		if with.Hash() != without.Hash() || with.Stored() != without.Stored() || !slices.Equal(with.Outline(), without.Outline()) {
+			t.Errorf("rules change the view:\n%s", with.Stored())
+		}
+		_, err := Compile([]*Definition{parseOne(t, c[0]+"access: [{rule: own, rows: {nobody: user.id}, fields: all}]")}, catalog)
+		if err == nil || strings.Count(err.Error(), `no field "nobody"`) != 1 {
+			t.Errorf("%s: %v", c[0], err)
+		}
+	}
+}
+
+func TestOnlyTheSectionIsLeftOutOfSource(t *testing.T) {
+	for _, text := range []string{
+		"{view: access, from: orders, cache: , fields: {access: {column: status}}}",
+		"{view: v, cache: , union: {access: {from: orders, fields: [id]}, b: {from: customers, fields: [id]}}}",
+	} {
+		if def := parseOne(t, text); def.Source() != def.Text() || def.Rules() != nil {
+			t.Errorf("%s is stored as:\n%s", text, def.Source())
+		}
+	}
+	const first = "- &base {view: a, from: orders, fields: [id], cache: , &key access: &rules [{rule: r, rows: all, fields: all}]}\n"
+	defs, err := Parse("v.yaml", []byte(first+"- {view: b, from: orders, fields: [id], cache: , *key : *rules}"))
+	if err != nil || len(defs[1].Rules()) != 1 || strings.Contains(defs[1].Source(), "rule") {
+		t.Errorf("with aliases: %v\n%s", err, defs[1].Source())
+	}
+	if _, err := Parse("v.yaml", []byte(first+"- {<<: *base, view: b}")); err == nil || !strings.Contains(err.Error(), "<<") {
+		t.Errorf("a merge key is accepted, so Source must follow it: %v", err)
+	}
+}
+
+// A rule that has lost its when or a condition would grant more than was written.
+func TestMistakeLeavesNoRules(t *testing.T) {
+	var conditions []string
+	for i := range ruleRowsMax + 1 {
+		conditions = append(conditions, fmt.Sprintf("f%d: user.id", i))
+	}
+	for rule, want := range map[string]string{
+		`{rule: a, wen: user.admin, rows: all, fields: all}`:                     `did you mean "when"`,
+		`{rule: a, when: "user.", rows: all, fields: all}`:                       "Syntax error",
+		`{rule: a, rows: {id: user.id, status: paid}, fields: all}`:              "undeclared reference",
+		`{rule: a, rows: {` + strings.Join(conditions, ", ") + `}, fields: all}`: "up to 16",
+		strings.Repeat("{rule: a, rows: all, fields: all}, ", rulesMax+1):        "up to 64",
+	} {
+		defs, err := Parse("v.yaml", []byte(ruledView+"access: ["+rule+"]"))
+		if err == nil || !strings.Contains(err.Error(), want) || defs[0].Rules() != nil {
+			t.Errorf("%s: rules %v, error %v", rule, defs[0].Rules(), err)
+		}
+	}
+}
+
+func TestRuleThatNeverApplies(t *testing.T) {
+	v := compileView(t, ruledView+"access:\n- {rule: a, rows: all, fields: [id]}\n- {rule: b, when: user.admin, rows: all, fields: all}")
+	if w := v.Warnings(); len(w) != 1 || w[0].Line != 12 || !strings.Contains(w[0].Text, `rule "b" never applies`) {
+		t.Errorf("warnings: %v", w)
+	}
+}
