@@ -29,7 +29,7 @@ type Config struct {
 	// Rules returns the current rules of a view, or nil. It is called for each read of a restricted caller. Default: no
 	// view has rules.
 	Rules func(view string) *rules.Set
-	// TLSCert and TLSKey are PEM files; both or none. Default: none, plain HTTP.
+	// TLSCert and TLSKey are PEM files; both or none. New connections get their present content. Default: none, plain HTTP.
 	TLSCert, TLSKey string
 
 	// Prefix is the path under which clients reach the API through a reverse proxy, such as "/lanternist". Links have
@@ -98,7 +98,7 @@ const (
 	readHeaderTimeout   = 5 * time.Second
 	readBodyTimeout     = 10 * time.Second
 	idleTimeout         = 2 * time.Minute
-	strangerIdleTimeout = 5 * time.Second // replaces idleTimeout until the client has sent the token
+	strangerIdleTimeout = 5 * time.Second // replaces idleTimeout until the client has sent a valid credential
 	maxHeaderBytes      = 32 << 10
 	maxBodyBytes        = 64 << 10
 )

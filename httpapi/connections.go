@@ -4,19 +4,20 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
+	"log/slog"
 	"net"
 	"sync"
 )
 
 // listen opens the listener, unless there is one, and adds the bound on connections and TLS.
-func (c *Config) listen(ctx context.Context) (net.Listener, error) {
+func (c *Config) listen(ctx context.Context, log *slog.Logger) (net.Listener, error) {
 	var conf *tls.Config
 	if c.TLSCert != "" {
-		pair, err := tls.LoadX509KeyPair(c.TLSCert, c.TLSKey)
+		cert, err := loadCertificate(c.TLSCert, c.TLSKey, log)
 		if err != nil {
 			return nil, fmt.Errorf("http: certificate: %w", err)
 		}
-		conf = &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
+		conf = &tls.Config{GetCertificate: cert.get, MinVersion: tls.VersionTLS12, NextProtos: []string{"h2", "http/1.1"}}
 	}
 	listener := c.Listener
 	if listener == nil {

@@ -14,6 +14,7 @@
 //   - A client that continues where it stopped, page by page or with a stream, gets each event once, in commit order.
 //   - Bodies, headers, pages, times, waiting requests and requests in flight are bounded. Other machines need a bearer
 //     token, except for /healthz and /readyz.
+//   - Every route has an entry in routeNeeds. With Config.Access, the gate checks it before anything is looked up.
 //
 // Errors are problem documents (RFC 9457). The API reads, starts work on the data that Lanternist keeps, and appends
 // events to the source if it has an event store.

@@ -16,13 +16,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/internal/console"
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Entrance listens on the API's port while the daemon starts. It answers health, readiness, status and metrics, and
-// every other request with 503 and the reason. Leave hands its listener over to the Server.
+// Entrance listens on the API's port while the daemon starts. It answers health, readiness, status, metrics and
+// whoami, and every other request with 503 and the reason. Leave hands its listener over to the Server.
 type Entrance struct {
 	gate     *gate
 	started  time.Time
@@ -55,7 +56,7 @@ func Enter(ctx context.Context, cfg Config, log *slog.Logger) (*Entrance, error)
 		return nil, fmt.Errorf("http: %w", err)
 	}
 	e := &Entrance{
-		gate: &gate{cfg: &cfg, log: log, metrics: newRequestMetrics()}, started: time.Now(),
+		gate: newGate(&cfg, log, newRequestMetrics(), nil), started: time.Now(),
 		listener: listener.(*net.TCPListener), served: make(chan error, 1),
 	}
 	e.Report("")
@@ -64,7 +65,7 @@ func Enter(ctx context.Context, cfg Config, log *slog.Logger) (*Entrance, error)
 		Handler: e.gate.guard(e.routes()), ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readBodyTimeout, WriteTimeout: 10 * time.Second,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
-	lent, err := cfg.listen(ctx)
+	lent, err := cfg.listen(ctx, log)
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
@@ -123,6 +124,10 @@ func (e *Entrance) routes() http.Handler {
 	mux.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) {
 		writeBody(w, unknownStatus(e.gate.cfg, e.started, *e.reason.Load()))
 	})
+	mux.HandleFunc("GET "+whoamiPath, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Cache-Control", "no-store")
+		writeBody(w, whoami(r.Context()))
+	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET "+readyPath, func(w http.ResponseWriter, r *http.Request) {
 		if purpose := r.URL.Query().Get("for"); purpose != "" && purpose != readyForReads {
@@ -130,14 +135,18 @@ func (e *Entrance) routes() http.Handler {
 			return
 		}
 		reason := ""
-		if e.gate.cfg.Token == "" { // else this page needs no token, and the reason may name users
+		if !e.gate.cfg.authenticates() { // else this page needs no credential, and the reason may name users
 			reason = ": " + *e.reason.Load()
 		}
 		writeProblem(w, problem(http.StatusServiceUnavailable, "not ready: the daemon is starting%s", reason))
 	})
-	console.Register(mux, e.gate.cfg.Token != "")
-	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
-		writeProblem(w, problem(http.StatusServiceUnavailable, "the daemon is starting: %s", *e.reason.Load()).retryAfter(time.Second))
+	console.Register(mux, e.gate.cfg.authenticates())
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		reason := ""
+		if e.gate.cfg.allows(r.Context(), access.Monitor) {
+			reason = ": " + *e.reason.Load()
+		}
+		writeProblem(w, problem(http.StatusServiceUnavailable, "the daemon is starting%s", reason).retryAfter(time.Second))
 	})
 	return mux
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
@@ -37,13 +38,19 @@ func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error)
 		return nil, problem(http.StatusUnprocessableEntity, "%v", err)
 	}
 	var err error
-	if f.notes, err = s.checkNames(ctx, &f.filter); err != nil {
-		return nil, err
+	inspects := s.cfg.allows(ctx, access.Inspect) // else no answer may suggest tables, types or other consumers
+	if inspects {
+		if f.notes, err = s.checkNames(ctx, &f.filter); err != nil {
+			return nil, err
+		}
 	}
 	if in.Consumer == "" {
 		return f, nil
 	}
 	if f.consumer, err = s.consumers.Get(in.Consumer); err != nil {
+		if !inspects {
+			return nil, badQuery("consumer", in.Consumer, "there is no such consumer in events.consumers")
+		}
 		return nil, badQuery("consumer", in.Consumer, "%v", err)
 	}
 	return f, nil

@@ -220,6 +220,9 @@ func (a StreamAppend) to(stream string) eventstore.Append {
 
 // append appends events. It returns their places and a position after them.
 func (s *eventStoreRoutes) append(ctx context.Context, appends []eventstore.Append) ([]AppendedEvents, pglogrepl.LSN, error) {
+	if err := s.permitAppends(ctx, appends); err != nil {
+		return nil, 0, err
+	}
 	if s.store == nil {
 		return nil, 0, errNoStore()
 	}

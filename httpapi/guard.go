@@ -1,8 +1,6 @@
 package httpapi
 
 import (
-	"crypto/sha256"
-	"crypto/subtle"
 	"encoding/json"
 	"log/slog"
 	"net"
@@ -12,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/limit"
 	"github.com/lanternist/lanternist/internal/console"
 )
 
@@ -20,28 +20,35 @@ type gate struct {
 	cfg     *Config
 	log     *slog.Logger
 	metrics *metrics
-	onNode  bool // it guards the port of a node of a cluster
+	node    Node // nil unless it guards the port of a node of a cluster
+	limiter *limit.Limiter
+	audit   *auditLog
+}
+
+func newGate(cfg *Config, log *slog.Logger, metrics *metrics, node Node) *gate {
+	return &gate{cfg: cfg, log: log, metrics: metrics, node: node, limiter: limit.New(), audit: newAuditLog(log)}
 }
 
 // guard checks every request before it is handled: web pages of other origins may only do what http.cors allows, the
-// number of requests in flight is bounded, and the token is required.
+// number of requests in flight is bounded, and a credential with the route's scope is required. next finds the principal
+// in the context. Only a public request can have none.
 func (g *gate) guard(next http.Handler) http.Handler {
 	inFlight := make(chan struct{}, g.cfg.MaxRequests)
-	appending := make(chan struct{}, maxAppends)
 	pages, _ := newCrossOrigin(g.cfg.CORS) // Validate has returned the error
+	next = g.identify(g.permit(g.boundBody(next)))
 	return g.withoutPrefix(g.count(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		permitted, hasToken := pages.permit(w, r), g.hasToken(r)
-		if hasToken {
-			trustConnection(r.Context())
-		}
+		permitted := pages.permit(w, r)
 		if err := pages.protection.Check(r); err != nil {
 			writeProblem(w, problem(http.StatusForbidden, "%v; if the page is your application's, list its origin in http.cors", err))
 			return
 		}
-		if g.cfg.Token == "" && !isLoopback(hostOf(r.Host)) {
+		if !g.cfg.authenticates() && !isLoopback(hostOf(r.Host)) {
 			// A web page whose host name was made to point to this machine could read everything.
 			writeProblem(w, problem(http.StatusMisdirectedRequest, "this server only accepts requests for %s; set http.token to reach it by another name", g.cfg.Listen))
 			return
+		}
+		if g.hasToken(r) { // also if the request is refused below
+			trustConnection(r.Context())
 		}
 		if permitted && isPreflight(r) {
 			answerPreflight(w)
@@ -54,19 +61,40 @@ func (g *gate) guard(next http.Handler) http.Handler {
 			writeProblem(w, problem(http.StatusServiceUnavailable, "%d requests are in flight already", g.cfg.MaxRequests).retryAfter(time.Second))
 			return
 		}
-		if !hasToken && !isPublic(r) {
-			p := problem(http.StatusUnauthorized, `send "Authorization: Bearer" and the token of the configuration`)
-			p.headers.Set("WWW-Authenticate", `Bearer realm="lanternist"`)
-			p.headers.Set("Connection", "close")
-			writeProblem(w, p)
-			return
+		next.ServeHTTP(w, r)
+	})))
+}
+
+// identify puts the principal into the context. It refuses a request without one, unless that is public.
+func (g *gate) identify(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch p, err := g.authenticate(r.Context(), r); {
+		case err == nil:
+			trustConnection(r.Context())
+			if p.Restricted() {
+				w.Header().Add("Vary", "Authorization")
+			}
+			identified := r.WithContext(access.NewContext(r.Context(), p))
+			defer func() { r.Pattern = identified.Pattern }() // for count
+			next.ServeHTTP(w, identified)
+		case isPublic(r):
+			next.ServeHTTP(w, r)
+		default:
+			g.refuse(w, r, g.unauthenticated(err), err.Error())
 		}
-		limit := int64(maxBodyBytes)
-		if g.onNode && strings.HasPrefix(r.URL.Path, NodesPath) {
-			limit = maxNodeBodyBytes
+	})
+}
+
+// boundBody bounds the size of a body, and the number of large ones.
+func (g *gate) boundBody(next http.Handler) http.Handler {
+	appending := make(chan struct{}, maxAppends)
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		size := int64(maxBodyBytes)
+		if g.node != nil && strings.HasPrefix(r.URL.Path, NodesPath) {
+			size = maxNodeBodyBytes
 		}
 		if r.Method == http.MethodPost && isAppend(r.URL.Path) {
-			limit = maxAppendBytes
+			size = maxAppendBytes
 			select {
 			case appending <- struct{}{}:
 				defer func() { <-appending }()
@@ -75,9 +103,9 @@ func (g *gate) guard(next http.Handler) http.Handler {
 				return
 			}
 		}
-		r.Body = http.MaxBytesReader(w, r.Body, limit)
+		r.Body = http.MaxBytesReader(w, r.Body, size)
 		next.ServeHTTP(w, r)
-	})))
+	})
 }
 
 // withoutPrefix removes Config.Prefix from the path of requests that have it. Proxies that remove it themselves may
@@ -96,24 +124,13 @@ func (g *gate) withoutPrefix(next http.Handler) http.Handler {
 	})
 }
 
-// isPublic reports whether a request needs no token.
+// isPublic reports whether a request needs no credential.
 func isPublic(r *http.Request) bool {
 	return isProbe(r.URL.Path) || console.Serves(r.URL.EscapedPath())
 }
 
 // isProbe reports whether a path is that of health or readiness.
 func isProbe(path string) bool { return path == healthPath || path == readyPath }
-
-// hasToken reports whether a request has the token, or none is configured. It compares digests in constant time, so
-// that neither the token nor its length can be guessed from how long it takes.
-func (g *gate) hasToken(r *http.Request) bool {
-	if g.cfg.Token == "" {
-		return true
-	}
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
-	got, want := sha256.Sum256([]byte(strings.TrimSpace(token))), sha256.Sum256([]byte(g.cfg.Token))
-	return subtle.ConstantTimeCompare(got[:], want[:]) == 1 && strings.EqualFold(scheme, "bearer")
-}
 
 // count measures requests by route and status.
 func (g *gate) count(next http.Handler) http.Handler {

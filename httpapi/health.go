@@ -6,6 +6,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -33,8 +34,11 @@ type healthBody struct {
 }
 
 // healthOf returns the status ok, or the stores that wait for their disk.
-func (s *Server) healthOf(ok string) *healthOutput {
+func (s *Server) healthOf(ctx context.Context, ok string) *healthOutput {
 	if waiting := s.disks(); len(waiting) > 0 {
+		if !s.cfg.allows(ctx, access.Monitor) {
+			waiting = nil
+		}
 		return &healthOutput{Body: healthBody{Status: "waiting for a disk", Disks: waiting}}
 	}
 	return &healthOutput{Body: healthBody{Status: ok}}
@@ -42,19 +46,22 @@ func (s *Server) healthOf(ok string) *healthOutput {
 
 func (s *Server) registerHealth(api huma.API) {
 	health := get("get-health", healthPath, "operation", "Whether the process answers")
-	huma.Register(api, health, func(context.Context, *struct{}) (*healthOutput, error) {
-		return s.healthOf("ok"), nil
+	huma.Register(api, health, func(ctx context.Context, _ *struct{}) (*healthOutput, error) {
+		return s.healthOf(ctx, "ok"), nil
 	})
 	ready := get("get-readiness", readyPath, "operation", "Whether every view can be read and is kept up to date", 422, 503)
-	huma.Register(api, ready, func(_ context.Context, in *readyInput) (*healthOutput, error) {
+	huma.Register(api, ready, func(ctx context.Context, in *readyInput) (*healthOutput, error) {
 		notReady := s.NotReady
 		if s.node != nil {
 			notReady = s.node.NotReady
 		}
 		if reasons := notReady(in.For == readyForReads); len(reasons) > 0 {
+			if !s.cfg.allows(ctx, access.Monitor) { // they name views
+				return nil, problem(http.StatusServiceUnavailable, "not ready; a key with the scope monitor gets the reasons")
+			}
 			return nil, problem(http.StatusServiceUnavailable, "not ready: %v", reasons)
 		}
-		return s.healthOf("ready"), nil
+		return s.healthOf(ctx, "ready"), nil
 	})
 }
 

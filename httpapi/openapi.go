@@ -20,8 +20,7 @@ var sharedAnswers = []struct {
 	statuses []int
 }{
 	{func(*huma.Operation) bool { return true }, []int{421, 422, 500, 503}},
-	{func(op *huma.Operation) bool { return !isProbe(op.Path) }, []int{401}},
-	{func(op *huma.Operation) bool { return op.Method != http.MethodGet }, []int{403}},
+	{func(op *huma.Operation) bool { return !isProbe(op.Path) }, []int{401, 403, 429}},
 	{func(op *huma.Operation) bool { return op.RequestBody != nil }, []int{400, 408, 413, 415}},
 	{func(op *huma.Operation) bool { return hasParameter(op, "view") || hasParameter(op, "projector") }, []int{404}},
 	// A view as of a moment refuses what needs a live view.
@@ -43,6 +42,9 @@ func describeAnswers(api *huma.OpenAPI, op *huma.Operation) {
 	}
 	op.Responses["503"].Headers = map[string]*huma.Param{
 		"Retry-After": {Description: "Seconds after which to ask again, if that can help.", Schema: &huma.Schema{Type: huma.TypeInteger}},
+	}
+	if limited := op.Responses["429"]; limited != nil {
+		limited.Headers = op.Responses["503"].Headers
 	}
 	if op.DefaultStatus == http.StatusAccepted && hasParameter(op, "dry_run") {
 		describeSuccess(op, http.StatusOK, "Nothing was started: this is a dry run, or there is nothing to do.")

@@ -37,6 +37,9 @@ type Port struct {
 // the requests.
 func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Registerer, log *slog.Logger) (*Port, error) {
 	cfg = cfg.withDefaults()
+	if cfg.Access != nil && cfg.Token == "" {
+		return nil, errors.New("http.token: the nodes of a cluster with the section access need it for their own requests; give all nodes the same one")
+	}
 	valid := cfg
 	valid.Epoch = cmp.Or(valid.Epoch, unknownEpoch)
 	general, err := New(valid, Parts{Node: node, Metrics: prometheus.NewRegistry()}, log)
@@ -44,14 +47,14 @@ func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Re
 		return nil, err
 	}
 	p := &Port{
-		cfg: cfg, log: log, started: time.Now(), general: general.Handler(), gate: &gate{cfg: &cfg, log: log, metrics: newRequestMetrics(), onNode: true},
+		cfg: cfg, log: log, started: time.Now(), general: general.Handler(), gate: newGate(&cfg, log, newRequestMetrics(), node),
 		handlers: newHandlerGroup(context.WithoutCancel(ctx)), strangers: strangers{idle: strangerIdleTimeout},
 	}
 	ready := newGauge(readyMetric, readyHelp, func() float64 { return truth(len(node.NotReady(false)) == 0) })
 	if err := errors.Join(registry.Register(p.gate.metrics.requests), registry.Register(p.gate.metrics.durations), registry.Register(ready)); err != nil {
 		return nil, fmt.Errorf("http: register metrics: %w", err)
 	}
-	if p.listener, err = cfg.listen(ctx); err != nil {
+	if p.listener, err = cfg.listen(ctx, log); err != nil {
 		return nil, err
 	}
 	p.http = newHTTPServer(&p.cfg, p.handlers, &p.strangers, log)
@@ -64,8 +67,8 @@ func (p *Port) Config() Config { return p.cfg }
 // Address returns the address that the port listens on.
 func (p *Port) Address() net.Addr { return p.listener.Addr() }
 
-// General returns the handler of the routes that need no stores: health, readiness, the cluster, OpenAPI and the console.
-// It also answers requests that match no route. It must get no other request.
+// General returns the handler of the routes that need no stores: health, readiness, the cluster, whoami, OpenAPI and the
+// console. It also answers requests that match no route. It must get no other request.
 func (p *Port) General() http.Handler { return p.general }
 
 // Status returns the status of a node that knows nothing but the reason why.

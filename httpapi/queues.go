@@ -9,6 +9,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -74,7 +75,7 @@ func (r *queueRoutes) list(context.Context, *struct{}) (*queuesOutput, error) {
 	return out, nil
 }
 
-func (r *queueRoutes) find(name string) (*queue.Queue, error) {
+func (r *queueRoutes) find(ctx context.Context, name string) (*queue.Queue, error) {
 	var names []string
 	for _, q := range r.objects().Queues {
 		if q.Name() == name {
@@ -82,12 +83,15 @@ func (r *queueRoutes) find(name string) (*queue.Queue, error) {
 		}
 		names = append(names, q.Name())
 	}
+	if !r.cfg.allows(ctx, access.Inspect) {
+		names = nil
+	}
 	return nil, problem(http.StatusNotFound, "there is no queue %q%s; a consumer in events.consumers becomes one with queue: {}",
 		name, suggest.Hint(name, names))
 }
 
 func (r *queueRoutes) pull(ctx context.Context, in *pullInput) (*pullOutput, error) {
-	q, err := r.find(in.Queue)
+	q, err := r.find(ctx, in.Queue)
 	if err != nil {
 		return nil, err
 	}

@@ -79,7 +79,7 @@ func (r *queueRoutes) extend(ctx context.Context, in *extendLeasesInput) (*lease
 type leaseChange func(*queue.Queue) ([]queue.RefusedLease, error)
 
 func (r *queueRoutes) changeLeases(ctx context.Context, name string, list LeaseList, change leaseChange) (*leasesOutput, error) {
-	q, err := r.find(name)
+	q, err := r.find(ctx, name)
 	if err != nil {
 		return nil, err
 	}

@@ -17,9 +17,9 @@ Read your own writes: after a commit, pass ` + "`SELECT pg_current_wal_flush_lsn
 ` + "`pg_current_xact_id()`" + ` of the transaction) as ` + "`after=`" + `. The answer then reflects the commit, or is 504 when that takes
 longer than ` + "`wait=`" + `. Every answer names the position that it reflects in ` + "`Lanternist-Position`" + `, which is such a token itself.`
 
-// routes returns the handler for everything that the server answers.
-func (s *Server) routes(parts *Parts) http.Handler {
-	mux := http.NewServeMux()
+// routes returns the handler for everything that the server answers. It fails if a route has no scope.
+func (s *Server) routes(parts *Parts) (http.Handler, error) {
+	mux := &declaringMux{ServeMux: http.NewServeMux()}
 	conf := apiConfig(s.cfg)
 	if s.node != nil {
 		conf.OnAddOperation = append(conf.OnAddOperation, describeForwarding)
@@ -56,7 +56,7 @@ func (s *Server) routes(parts *Parts) http.Handler {
 		schemas.registerSchemas, schemas.registerEventTypes,
 		s.registerArchive,
 		(&erasureRoutes{erasures: parts.Erasures, jobs: s.jobs}).registerErasures,
-		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth, clusterRoutes{s.node}.register,
+		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth, clusterRoutes{s.node}.register, registerWhoami,
 	} {
 		register(api)
 	}
@@ -65,12 +65,15 @@ func (s *Server) routes(parts *Parts) http.Handler {
 	registerLocks(api, s, parts)
 	describeProblems(api.OpenAPI().Components.Schemas)
 	mux.Handle("GET /metrics", promhttp.HandlerFor(parts.Metrics, promhttp.HandlerOpts{}))
-	console.Register(mux, s.cfg.Token != "")
-	mux.HandleFunc("/", notFound(mux))
-	if s.node != nil {
-		return s.handlers.adopt(mux)
+	console.Register(mux, s.cfg.authenticates())
+	if err := mux.checkScopes(); err != nil {
+		return nil, err
 	}
-	return (&gate{cfg: s.cfg, log: s.log, metrics: s.metrics}).guard(mux)
+	mux.HandleFunc("/", notFound(mux.ServeMux))
+	if s.node != nil {
+		return s.handlers.adopt(mux), nil
+	}
+	return newGate(s.cfg, s.log, s.metrics, nil).guard(mux), nil
 }
 
 func apiConfig(cfg *Config) huma.Config {
@@ -83,7 +86,7 @@ func apiConfig(cfg *Config) huma.Config {
 	if cfg.Prefix != "" {
 		conf.Servers = []*huma.Server{{URL: cfg.Prefix}}
 	}
-	if cfg.Token != "" {
+	if cfg.authenticates() {
 		conf.Components.SecuritySchemes = map[string]*huma.SecurityScheme{"bearer": {Type: "http", Scheme: "bearer"}}
 		conf.Security = []map[string][]string{{"bearer": {}}}
 	}

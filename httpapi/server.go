@@ -186,7 +186,10 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	if err := s.registerMetrics(parts.Metrics); err != nil {
 		return nil, err
 	}
-	s.handler = s.routes(&parts)
+	var err error
+	if s.handler, err = s.routes(&parts); err != nil {
+		return nil, err
+	}
 	return s, nil
 }
 
@@ -215,7 +218,7 @@ func (s *Server) Run(ctx context.Context) error {
 	if s.node != nil {
 		return s.runOnNode(ctx)
 	}
-	listener, err := s.cfg.listen(ctx)
+	listener, err := s.cfg.listen(ctx, s.log)
 	if err != nil {
 		return err
 	}

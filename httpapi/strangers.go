@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// strangers closes idle connections on which no request had the token. Probes, preflights and the console's files need
-// none, and their clients could otherwise keep all places of Config.MaxConnections.
+// strangers closes idle connections on which no request had a valid credential. Probes, preflights and the console's
+// files need none, and their clients could otherwise keep all places of Config.MaxConnections.
 type strangers struct {
 	idle        time.Duration
 	connections sync.Map // *visitor by net.Conn

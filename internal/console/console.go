@@ -32,8 +32,13 @@ var contentTypes = map[string]string{
 	".css": "text/css", ".html": "text/html", ".js": "text/javascript", ".json": "application/json", ".svg": "image/svg+xml", ".txt": "text/plain",
 }
 
+// Mux is what Register needs of an *http.ServeMux.
+type Mux interface {
+	HandleFunc(pattern string, handler func(http.ResponseWriter, *http.Request))
+}
+
 // Register adds the routes of the console to mux.
-func Register(mux *http.ServeMux, needsToken bool) {
+func Register(mux Mux, needsToken bool) {
 	mux.HandleFunc("GET /ui", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Location", "ui/") // relative, so that it keeps any prefix
 		w.WriteHeader(http.StatusFound)

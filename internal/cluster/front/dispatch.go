@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -19,7 +20,7 @@ const (
 
 // dispatch answers a request, or has another node answer it. It holds the request while no node can.
 func (f *Front) dispatch(w http.ResponseWriter, r *http.Request, to destination) {
-	if r.Header.Get(originHeader) != "" && !f.isFromNode(r) { // a node that has just started sends it again
+	if r.Header.Get(originHeader) != "" && !f.IsFromNode(r) { // a node that has just started sends it again
 		refuseForwarded(w, fmt.Sprintf("node %s does not know the sender of the header %s", f.peers.self, originHeader))
 		return
 	}
@@ -133,6 +134,9 @@ func (f *Front) isClosing() bool {
 
 // giveUp answers a request that no node has run.
 func (f *Front) giveUp(q *request, status int, why string) {
+	if p := access.FromContext(q.r.Context()); p != nil && p.Restricted() { // the reason names nodes, addresses and views
+		why = "no node can answer now"
+	}
 	switch {
 	case q.origin != "":
 		refuseForwarded(q.w, why)

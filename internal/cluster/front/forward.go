@@ -19,13 +19,13 @@ import (
 // The headers between nodes.
 const (
 	originHeader   = "Lanternist-Forwarded-By" // the name of the node that a client has asked
-	instanceHeader = "Lanternist-Instance"     // proves that name: see isFromNode
+	instanceHeader = "Lanternist-Instance"     // proves that name: see IsFromNode
 	refusedHeader  = "Lanternist-Not-Run"      // of an answer: the request was not run, and may be sent again
 	locationHeader = "Lanternist-Location"     // of an answer: Location without http.prefix
 )
 
-// forwardedHeaders are the headers of a client that the API reads. The others stay behind, because the node that was
-// asked has checked the client. Some of them would also make the transport repeat a write.
+// forwardedHeaders are the headers of a client that the API reads. The others stay behind, except for the
+// credential. Some of them would also make the transport repeat a write.
 var forwardedHeaders = []string{"Accept", "Content-Type", "If-None-Match", "Last-Event-Id"}
 
 // localHeaders are the headers of an answer that belong to one connection, or that the port sets.
@@ -109,6 +109,9 @@ func (f *Front) send(ctx context.Context, q *request, h holder) (*http.Response,
 			out.Header[name] = values
 		}
 	}
+	if f.cfg.Access != nil {
+		return f.peers.forClient(out)
+	}
 	return f.peers.RoundTrip(out)
 }
 
@@ -152,6 +155,9 @@ func (f *Front) relay(q *request, h holder, res *http.Response, begin []byte) bo
 		f.metrics.forwarded(outcomeRefused)
 		q.why = detailOf(res.StatusCode, begin)
 		return false
+	case res.StatusCode == http.StatusUnauthorized && f.cfg.Access != nil:
+		return f.misconfigured(q, fmt.Sprintf("node %s refuses a credential that node %s has accepted: "+
+			"unless it has just expired, give all nodes the same http.token and the same section access", h.name, f.peers.self))
 	case res.StatusCode == http.StatusUnauthorized, res.StatusCode == http.StatusMisdirectedRequest:
 		return f.misconfigured(q, fmt.Sprintf("node %s refuses the requests of node %s: give all nodes the same http.token", h.name, f.peers.self))
 	}

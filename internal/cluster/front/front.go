@@ -26,13 +26,15 @@ type Member interface {
 	Reachable() bool
 }
 
-// Options has the parts of the node that last as long as the Front. All are required but CAFile.
+// Options has the parts of the node that last as long as the Front. All are required but CAFile and Refusing.
 type Options struct {
 	Member Member
 	// CAFile is a PEM file with the authority that signed the other nodes' certificates. Default: the system's.
 	CAFile string
 	// Digest returns the stored digest of the settings, or "" if it is not known. It does no I/O.
 	Digest func() string
+	// Refusing returns why the node refuses its clients, or "". The node is not ready meanwhile. It does no I/O.
+	Refusing func() string
 	// StepDown releases the leader's duty for a node, or for any node if to is "". With adopt, it stores the digest of
 	// that node. It is called on the leader, or with adopt on the node to if no leader is alive. A refusal is a
 	// *httpapi.RefusedError.
@@ -103,7 +105,7 @@ func Listen(ctx context.Context, cfg httpapi.Config, o Options, log *slog.Logger
 	f.readRoster()
 	f.running.Go(f.followRoster)
 	f.running.Go(func() {
-		if err := f.port.Serve(f.mux); err != nil {
+		if err := f.port.Serve(keepCredential(f.mux)); err != nil {
 			f.failed <- err
 		}
 	})

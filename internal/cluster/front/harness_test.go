@@ -61,7 +61,8 @@ type world struct {
 	parts   httpapi.Parts // the stores that all Servers share
 	view    *views.View
 	client  *http.Client
-	options Options // for the next node; its Member and Digest are replaced
+	options Options      // for the next node; its Member and Digest are replaced
+	log     *slog.Logger // of the next node
 
 	mu      sync.Mutex
 	roster  cluster.Roster
@@ -71,7 +72,7 @@ type world struct {
 
 func newWorld(t *testing.T) *world {
 	t.Parallel()
-	w := &world{t: t, changed: make(chan struct{}), client: &http.Client{Transport: &http.Transport{}}}
+	w := &world{t: t, log: quiet, changed: make(chan struct{}), client: &http.Client{Transport: &http.Transport{}}}
 	t.Cleanup(func() { w.client.CloseIdleConnections() })
 	dir := t.TempDir()
 	store, err := control.OpenPebble(filepath.Join(dir, "control"), quiet)
@@ -157,7 +158,7 @@ func (w *world) node(name string, change ...func(*httpapi.Config)) *node {
 	}
 	options.Member, options.Digest = n, func() string { return "stored" }
 	var err error
-	n.front, err = Listen(w.t.Context(), cfg, options, quiet)
+	n.front, err = Listen(w.t.Context(), cfg, options, w.log)
 	must(w.t, err)
 	w.t.Cleanup(func() { must(w.t, n.front.Close()) })
 	n.proxy, err = faultproxy.New(n.front.Address().String())

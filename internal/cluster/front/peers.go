@@ -64,14 +64,33 @@ func (p *peers) RoundTrip(r *http.Request) (*http.Response, error) {
 	return p.transport.RoundTrip(r)
 }
 
+type credentialKey struct{}
+
+// keepCredential puts the header Authorization into the context, for the requests that are forwarded for the client.
+func keepCredential(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		kept := r.WithContext(context.WithValue(r.Context(), credentialKey{}, r.Header.Get("Authorization")))
+		defer func() { r.Pattern = kept.Pattern }() // the port counts requests by it
+		next.ServeHTTP(w, kept)
+	})
+}
+
+// forClient sends a request with the credential that keepCredential has put into its context, and never with the token.
+func (p *peers) forClient(r *http.Request) (*http.Response, error) {
+	p.identify(r.Header)
+	credential, _ := r.Context().Value(credentialKey{}).(string)
+	r.Header.Set("Authorization", credential)
+	return p.transport.RoundTrip(r)
+}
+
 func (p *peers) identify(h http.Header) {
 	h.Set(originHeader, p.self)
 	h.Set(instanceHeader, p.instance)
 }
 
-// isFromNode reports whether a node of the roster has sent a request. Every client has the token, so the proof is the
+// IsFromNode reports whether a node of the roster has sent a request. Clients may have the token, so the proof is the
 // node's instance: it is random, and only the state of the cluster has it.
-func (f *Front) isFromNode(r *http.Request) bool {
+func (f *Front) IsFromNode(r *http.Request) bool {
 	n, known := f.state.Load().nodes[r.Header.Get(originHeader)]
 	return known && subtle.ConstantTimeCompare([]byte(n.instance), []byte(r.Header.Get(instanceHeader))) == 1
 }
@@ -79,7 +98,7 @@ func (f *Front) isFromNode(r *http.Request) bool {
 // forNodes returns a handler that refuses the requests of clients.
 func (f *Front) forNodes(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		if !f.isFromNode(r) {
+		if !f.IsFromNode(r) {
 			httpapi.Refuse(w, http.StatusForbidden, 0, "this route is only for the nodes of the cluster, and node "+f.peers.self+" does not know the sender")
 			return
 		}

@@ -30,7 +30,7 @@ const (
 
 // destinations has every route of the API. A test compares it with the OpenAPI document.
 var destinations = map[destination][]string{
-	toSelf:  {"GET /healthz", "GET /readyz", "GET /v1/cluster"},
+	toSelf:  {"GET /healthz", "GET /readyz", "GET /v1/cluster", "GET /v1/whoami"},
 	toSinks: {documentRoute, "GET /v1/views/{view}", "GET /v1/views/{view}/search"},
 	toView: {
 		syncRoute, "GET /v1/views/{view}/{id}/sources", "GET /v1/views/{view}/generations",

@@ -59,6 +59,11 @@ func (f *Front) NotReady(forReads bool) []string {
 	if f.draining.Load() {
 		return []string{"the node is stopping"}
 	}
+	if f.options.Refusing != nil {
+		if why := f.options.Refusing(); why != "" {
+			return []string{why}
+		}
+	}
 	s := f.state.Load()
 	var reasons []string
 	readable, own := false, false

@@ -1,0 +1,63 @@
+package httpapi
+
+import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"log/slog"
+	"os"
+	"sync"
+)
+
+// certificateFiles is a TLS certificate that follows its files. It is safe for concurrent use.
+type certificateFiles struct {
+	certFile, keyFile string
+	log               *slog.Logger
+
+	mu              sync.Mutex
+	pair            *tls.Certificate
+	certPEM, keyPEM []byte // of pair
+	failure         string // the last error that was logged
+}
+
+func loadCertificate(certFile, keyFile string, log *slog.Logger) (*certificateFiles, error) {
+	c := &certificateFiles{certFile: certFile, keyFile: keyFile, log: log}
+	_, err := c.load()
+	return c, err
+}
+
+// get implements tls.Config.GetCertificate. It reads the files for each handshake, which takes much longer than they
+// do. While they are no valid pair, such as between the writes of a renewal, it returns the former certificate.
+func (c *certificateFiles) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	changed, err := c.load()
+	switch {
+	case err == nil:
+		if c.failure = ""; changed {
+			c.log.Info("certificate reloaded", "file", c.certFile)
+		}
+	case err.Error() != c.failure:
+		c.failure = err.Error()
+		c.log.Warn("certificate not reloaded; the former one stays in use", "file", c.certFile, "error", err)
+	}
+	return c.pair, nil
+}
+
+// load replaces the pair if the files have changed, and reports whether it has.
+func (c *certificateFiles) load() (bool, error) {
+	certPEM, certErr := os.ReadFile(c.certFile)
+	keyPEM, keyErr := os.ReadFile(c.keyFile)
+	if err := errors.Join(certErr, keyErr); err != nil {
+		return false, err
+	}
+	if c.pair != nil && bytes.Equal(certPEM, c.certPEM) && bytes.Equal(keyPEM, c.keyPEM) {
+		return false, nil
+	}
+	pair, err := tls.X509KeyPair(certPEM, keyPEM)
+	if err != nil {
+		return false, err
+	}
+	c.pair, c.certPEM, c.keyPEM = &pair, certPEM, keyPEM
+	return true, nil
+}

@@ -1,0 +1,108 @@
+package httpapi
+
+import (
+	"cmp"
+	"net/http"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/access"
+)
+
+// What a request takes from the rate of its principal.
+const (
+	costRead    = 1
+	costSearch  = 5
+	costHistory = 50
+)
+
+// permit passes on only the requests whose principal has the scope of their route. It finds the route with the same
+// patterns as next does, so HEAD and escaped paths cannot mean another route there. A request without a route never
+// reaches next.
+func (g *gate) permit(next http.Handler) http.Handler {
+	if g.cfg.Access == nil {
+		return next
+	}
+	mux := http.NewServeMux()
+	for text, patterns := range routeNeeds {
+		handler := next
+		if text != needsNothing {
+			handler = g.require(parseNeed(text), next)
+		}
+		for _, pattern := range patterns {
+			mux.Handle(pattern, handler)
+		}
+	}
+	if g.node != nil {
+		mux.Handle(NodesPath, g.require(parseNeed(needsNode), next))
+	}
+	mux.HandleFunc("/", notFound(mux))
+	return mux
+}
+
+// require checks the scope and the limits of a request, and audits it. A request that another node has forwarded is
+// only checked: that node has limited and audited it.
+func (g *gate) require(n need, next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		p := access.FromContext(r.Context())
+		if p == nil {
+			g.refuse(w, r, g.unauthenticated(errNoCredential), errNoCredential.Error())
+			return
+		}
+		scopes, refusal := n.check(p, r)
+		if refusal != nil {
+			g.refuse(w, r, refusal, "missing scope")
+			return
+		}
+		if isStream(r) {
+			ctx, stop := g.whilePermitted(r, n)
+			defer stop()
+			r = r.WithContext(ctx)
+		}
+		if g.isFromNode(r) {
+			next.ServeHTTP(w, r)
+			return
+		}
+		release, retryAfter, ok := g.limiter.Admit(p, costOf(r))
+		if !ok {
+			// The time is rounded up, because an earlier request would be refused again.
+			writeProblem(w, problem(http.StatusTooManyRequests, "the caller has exceeded its limit of requests").
+				retryAfter((retryAfter + time.Second - 1).Truncate(time.Second)))
+			return
+		}
+		defer release()
+		g.audit.serve(w, r, isAudited(scopes), next)
+	})
+}
+
+// refuse answers with a problem, and audits the refusal.
+func (g *gate) refuse(w http.ResponseWriter, r *http.Request, p *Problem, reason string) {
+	if g.cfg.Access != nil && !g.isFromNode(r) {
+		g.audit.refused(r, cmp.Or(r.Pattern, r.Method), p.Status, reason) // a 401 comes before the route
+	}
+	writeProblem(w, p)
+}
+
+// senderChecker is a Node that recognizes the requests of other nodes.
+type senderChecker interface {
+	IsFromNode(r *http.Request) bool
+}
+
+// isFromNode reports whether a node of the cluster has sent a request.
+func (g *gate) isFromNode(r *http.Request) bool {
+	node, ok := g.node.(senderChecker)
+	return ok && node.IsFromNode(r)
+}
+
+func isStream(r *http.Request) bool {
+	return r.Pattern == eventStreamRoute || r.Pattern == statusStreamRoute
+}
+
+func costOf(r *http.Request) int {
+	switch {
+	case r.Pattern == historyRoute, r.Pattern == diffRoute, r.Pattern == documentRoute && len(parameter(r, "as_of")) > 0:
+		return costHistory
+	case r.Pattern == searchRoute, isStream(r):
+		return costSearch
+	}
+	return costRead
+}

@@ -1,0 +1,42 @@
+package httpapi
+
+import (
+	"context"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lanternist/lanternist/internal/access"
+)
+
+const whoamiPath = "/v1/whoami"
+
+type whoamiOutput struct {
+	CacheControl string `header:"Cache-Control" hidden:"true"`
+	Body         whoamiBody
+}
+
+type whoamiBody struct {
+	Name       string         `json:"name" doc:"The name of the key, or the subject of the JWT. It is token for http.token, and if no credential is needed."`
+	Issuer     string         `json:"issuer,omitempty" doc:"The name of the JWT's issuer in the configuration."`
+	Restricted bool           `json:"restricted" doc:"The caller has claims, and reads only what the rules of a view grant."`
+	Scopes     []access.Scope `json:"scopes" doc:"Empty for a restricted caller."`
+	Claims     map[string]any `json:"claims,omitempty" doc:"What rules see as user."`
+	Expires    time.Time      `json:"expires,omitzero" doc:"When the credential expires."`
+}
+
+func registerWhoami(api huma.API) {
+	huma.Register(api, get("get-whoami", whoamiPath, "operation", "Read the caller's name, and its scopes or claims"),
+		func(ctx context.Context, _ *struct{}) (*whoamiOutput, error) {
+			return &whoamiOutput{CacheControl: "no-store", Body: whoami(ctx)}, nil
+		})
+}
+
+// whoami describes the principal that the gate has put into a context.
+func whoami(ctx context.Context) whoamiBody {
+	p := access.FromContext(ctx)
+	return whoamiBody{
+		Name: p.Name, Issuer: p.Issuer, Restricted: p.Restricted(), Scopes: append([]access.Scope{}, p.Scopes...), Claims: p.Claims,
+		Expires: p.Expires.UTC(),
+	}
+}
