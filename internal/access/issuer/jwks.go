@@ -34,8 +34,11 @@ const (
 	edDSA = "EdDSA"
 )
 
-// keySet is a parsed JWKS (RFC 7517). It is immutable.
-type keySet struct{ keys []key }
+// keySet is a parsed JWKS (RFC 7517). It is immutable once a keyCache has stored it.
+type keySet struct {
+	keys   []key
+	number uint64 // counts the successful fetches of its issuer, from 1
+}
 
 // key is an entry of a key set.
 type key struct {

@@ -34,36 +34,37 @@ type keyCache struct {
 	mu      sync.Mutex
 	set     *keySet   // nil before the first success
 	fetched time.Time // of set
+	fetches uint64    // that succeeded
 	failure error     // of the last fetch
 	failed  time.Time
 	missed  time.Time     // when a token that no key verifies last caused a fetch
 	pending chan struct{} // closed when the running fetch ends; nil without one
 }
 
-// verify checks the signature of a token, and returns the set that has its key.
-func (c *keyCache) verify(ctx context.Context, t *token) (*keySet, error) {
+// verify checks the signature of a token, and returns the number of the set that has its key.
+func (c *keyCache) verify(ctx context.Context, t *token) (uint64, error) {
 	set, waited, err := c.current(ctx)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
 	refusal := set.verify(t)
 	if refusal == nil {
-		return set, nil
+		return set.number, nil
 	}
 	// The issuer may have a new key, also under an old kid or without one.
 	if err := await(ctx, c.fetchForMiss(waited)); err != nil {
-		return nil, err
+		return 0, err
 	}
 	c.mu.Lock()
 	newer, failure := c.set, c.failure
 	c.mu.Unlock()
 	switch {
 	case newer != set:
-		return newer, newer.verify(t)
+		return newer.number, newer.verify(t)
 	case failure != nil && len(set.candidates(t)) == 0:
-		return nil, c.unavailable(failure) // a refusal would log out the users of a new key
+		return 0, c.unavailable(failure) // a refusal would log out the users of a new key
 	}
-	return nil, refusal
+	return 0, refusal
 }
 
 // current returns the keys in force, and starts a fetch if one is due. It reports whether it waited for a fetch.
@@ -132,6 +133,8 @@ func (c *keyCache) finish(set *keySet, err error) {
 	if err != nil {
 		c.failed = c.now()
 	} else {
+		c.fetches++
+		set.number = c.fetches
 		c.set, c.fetched, c.failed = set, c.now(), time.Time{}
 	}
 	c.mu.Unlock()

@@ -39,7 +39,7 @@ type accepted struct {
 	principal *access.Principal
 	validity  validity
 	issuer    *issuer
-	keys      *keySet // nil with a secret
+	keySet    uint64 // the number of the set that verified it; 0 with a secret
 }
 
 // NewSet returns a Set whose principals have the given limits. It uses no network. If previous is not nil, issuers with
@@ -111,11 +111,11 @@ func (s *Set) Explain(ctx context.Context, credential string) (p *access.Princip
 }
 
 func (a *accepted) keysUnchanged(ctx context.Context) (bool, error) {
-	if a.keys == nil {
+	if a.issuer.keys == nil {
 		return true, nil
 	}
 	current, _, err := a.issuer.keys.current(ctx)
-	return current == a.keys, err
+	return err == nil && current.number == a.keySet, err
 }
 
 func (s *Set) verify(ctx context.Context, credential string) (a *accepted, absent map[string]error, err error) {
@@ -127,7 +127,7 @@ func (s *Set) verify(ctx context.Context, credential string) (a *accepted, absen
 	if a.issuer, err = s.issuerOf(t); err != nil {
 		return nil, nil, err
 	}
-	if a.keys, err = a.issuer.checkSignature(ctx, t); err != nil {
+	if a.keySet, err = a.issuer.checkSignature(ctx, t); err != nil {
 		return nil, nil, err
 	}
 	p := &access.Principal{Issuer: a.issuer.Name, Limits: s.limits}
@@ -169,17 +169,17 @@ func (s *Set) issuerOf(t *token) (*issuer, error) {
 	return nil, invalid("its iss is %s, and the configured issuers are %s", quote(iss), quoteAll(known))
 }
 
-// checkSignature returns the key set that has the token's key, or nil if the issuer has a secret.
-func (i *issuer) checkSignature(ctx context.Context, t *token) (*keySet, error) {
+// checkSignature returns the number of the key set that has the token's key, or 0 if the issuer has a secret.
+func (i *issuer) checkSignature(ctx context.Context, t *token) (uint64, error) {
 	switch alg := t.method.Alg(); {
 	case i.keys != nil && (alg == rs256 || alg == es256 || alg == edDSA):
 		return i.keys.verify(ctx, t)
 	case i.keys != nil:
-		return nil, invalid("its algorithm is %s, but the issuer %s has public keys, which allow RS256, ES256 and EdDSA", alg, i.Name)
+		return 0, invalid("its algorithm is %s, but the issuer %s has public keys, which allow RS256, ES256 and EdDSA", alg, i.Name)
 	case t.method != jwt.SigningMethodHS256:
-		return nil, invalid("its algorithm is %s, but the issuer %s has a secret, which allows only HS256", alg, i.Name)
+		return 0, invalid("its algorithm is %s, but the issuer %s has a secret, which allows only HS256", alg, i.Name)
 	case !t.signedBy([]byte(i.Secret)):
-		return nil, invalid("its signature does not match the secret of the issuer %s", i.Name)
+		return 0, invalid("its signature does not match the secret of the issuer %s", i.Name)
 	}
-	return nil, nil
+	return 0, nil
 }

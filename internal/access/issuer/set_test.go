@@ -1,12 +1,14 @@
 package issuer
 
 import (
+	"crypto/sha256"
 	"log/slog"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/base/lru"
 	"github.com/lanternist/lanternist/internal/testing/jwttest"
 )
 
@@ -30,11 +32,11 @@ func TestRememberedTokenExpires(t *testing.T) {
 
 func TestRememberedTokensAreBounded(t *testing.T) {
 	w := newWorld(t, useSecret)
-	filler := strings.Repeat("x", 12000)
+	w.set.remembered = lru.New[[sha256.Size]byte, *accepted](2 * MaxTokenBytes)
 	token := sign([]byte(testSecret), nil, nil)
 	first := w.accepts(token)
-	for i := range rememberedBytes / 16000 {
-		w.accepts(sign([]byte(testSecret), nil, object{"jti": i, "x": filler}))
+	for i := range 2 {
+		w.accepts(sign([]byte(testSecret), nil, object{"jti": i, "x": strings.Repeat("x", 12000)}))
 	}
 	if w.accepts(token) == first {
 		t.Error("the oldest token is still remembered")
