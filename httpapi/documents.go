@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -99,6 +100,7 @@ func (s *documentRoutes) registerDocuments(api huma.API) {
 		}},
 		"304": {Description: "The document has not changed."},
 	}
+	op.Middlewares = append(op.Middlewares, keepPrivate)
 	huma.Register(api, op, s.getDocument)
 	lookup := get("lookup-documents", "/v1/views/{view}", "documents", "Read the documents with given values in the fields of a lookup", 404, 409, 410, 503, 504)
 	lookup.Description = "One query parameter for each field of a lookup that the view declares: ?customer_id=7. GET /v1/views lists them."
@@ -108,29 +110,30 @@ func (s *documentRoutes) registerDocuments(api huma.API) {
 		Schema:      &huma.Schema{Type: huma.TypeObject, AdditionalProperties: &huma.Schema{Type: huma.TypeString}},
 		Example:     map[string]any{"customer_id": "7"},
 	}}
+	lookup.Middlewares = append(lookup.Middlewares, keepPrivate)
 	huma.Register(api, lookup, s.lookupDocuments)
 }
 
 func (s *documentRoutes) getDocument(ctx context.Context, in *getInput) (*getOutput, error) {
-	v, err := s.views.find(in.View)
-	if err != nil {
-		return nil, err
-	}
 	if in.AsOf != "" {
 		return s.getPastDocument(ctx, in)
 	}
-	got, err := s.findDocument(ctx, v, in)
+	return readView(ctx, s.views, in.View, func(r *viewReader) (*getOutput, error) { return s.getPresentDocument(ctx, r, in) })
+}
+
+func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, in *getInput) (*getOutput, error) {
+	got, err := s.findDocument(ctx, r, in)
 	if err != nil {
 		return nil, err
 	}
 	doc := got.docs[0]
 	if doc.Body == nil {
-		missing := problem(http.StatusNotFound, "view %s has no document %q", v.name(), in.ID).at(got.pos)
+		missing := problem(http.StatusNotFound, "view %s has no document %q", r.name(), in.ID).at(got.pos)
 		missing.headers.Set("Lanternist-Read-From", got.from)
 		return nil, missing
 	}
 	out := &getOutput{
-		Status: http.StatusOK, ContentType: "application/json", ETag: etag(v, doc), ReadFrom: got.from,
+		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(doc), ReadFrom: got.from,
 		Version: strconv.FormatUint(uint64(doc.Version), 10), PositionHeaders: got.pos.headers(), Body: doc.Body,
 	}
 	if matches(in.IfNoneMatch, out.ETag) {
@@ -140,36 +143,35 @@ func (s *documentRoutes) getDocument(ctx context.Context, in *getInput) (*getOut
 }
 
 // findDocument returns the document as new as the request asks for. Its error is a Problem.
-func (s *documentRoutes) findDocument(ctx context.Context, v *View, in *getInput) (readResult, error) {
+func (s *documentRoutes) findDocument(ctx context.Context, r *viewReader, in *getInput) (readResult, error) {
 	least, err := in.least()
 	if err != nil {
 		return readResult{}, err
 	}
 	if in.MinRow > 0 {
-		return s.findRowVersion(ctx, v, in, least)
+		return s.findRowVersion(ctx, r, in, least)
 	}
-	return s.findDocuments(ctx, v, []string{in.ID}, in.Freshness, least, in.WaitFor)
+	return s.findDocuments(ctx, r, []string{in.ID}, in.Freshness, least, in.WaitFor)
 }
 
 // findDocuments returns documents that reflect a token and an offset, if the request has them. Its error is a Problem.
-func (s *documentRoutes) findDocuments(ctx context.Context, v *View, ids []string, f Freshness, least event.Offset, waitFor string) (readResult, error) {
+func (s *documentRoutes) findDocuments(ctx context.Context, r *viewReader, ids []string, f Freshness, least event.Offset, waitFor string) (readResult, error) {
 	exact := f.After != "" || least != 0
 	readSink := func(ctx context.Context, pos position) (docs []document, err error) {
 		docs = make([]document, len(ids))
 		for i, id := range ids {
-			if docs[i], err = s.readDocument(ctx, v, id, pos, exact); err != nil {
+			if docs[i], err = s.readDocument(ctx, r, id, pos, exact); err != nil {
 				return nil, err
 			}
 		}
 		return docs, nil
 	}
-	projector, _ := v.reader()
 	if exact {
-		if read := s.mirror.begin(projector, waitFor, ids, readSink); read != nil {
+		if read := s.mirror.begin(r, waitFor, ids, readSink); read != nil {
 			return read.run(ctx, f, least, nil)
 		}
 	}
-	pos, err := s.wait.reach(ctx, projector, f, least)
+	pos, err := s.wait.reach(ctx, r.projector(), f, least)
 	if err != nil {
 		return readResult{}, err
 	}
@@ -190,28 +192,55 @@ func (in *getInput) least() (event.Offset, error) {
 }
 
 // readDocument reads a document of a view that has reached pos. With exact it refuses an older version of the document,
-// which the sink has if the newest one is parked. A missing document has no Body. Its error is a Problem.
-func (s *documentRoutes) readDocument(ctx context.Context, v *View, id string, pos position, exact bool) (document, error) {
+// which the sink has if the newest one is parked. For a restricted caller, that document is missing. A missing document
+// has no Body. Its error is a Problem.
+func (s *documentRoutes) readDocument(ctx context.Context, r *viewReader, id string, pos position, exact bool) (document, error) {
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
-	projector, read := v.reader()
-	doc, err := read(ctx, id)
-	if exact && (err == nil || ctx.Err() == nil) { // otherwise the answer is that the sink took too long
-		if err := s.refuseParked(ctx, v, projector, id, doc, pos); err != nil {
+	doc, err := r.get(ctx, id)
+	if errors.Is(err, cache.ErrNotFound) {
+		doc, err = document{ID: id, Version: doc.Version}, nil
+	}
+	switch {
+	case !exact:
+	case r.restricted() && !sabotage.Off(sabotage.RuleFailures):
+		if err == nil { // a failure of the sink comes first, because it is the same for all ids
+			return s.withoutParked(ctx, r, id, doc, pos)
+		}
+	case err == nil || ctx.Err() == nil: // otherwise the answer is that the sink took too long
+		if err := s.refuseParked(ctx, r.view, r.projector(), id, doc, pos); err != nil {
 			return doc, err
 		}
 	}
-	if errors.Is(err, cache.ErrNotFound) {
-		return document{ID: id, Version: doc.Version}, nil
-	}
 	if err != nil {
-		return doc, sinkProblem(ctx, s.log, v, projector, err)
+		return doc, sinkProblem(ctx, s.log, r.view, r.projector(), err)
+	}
+	return doc, nil
+}
+
+// withoutParked returns a document without a Body if a newer version of doc is parked. Its error is a Problem.
+func (s *documentRoutes) withoutParked(ctx context.Context, r *viewReader, id string, doc document, pos position) (document, error) {
+	if parked, err := s.isParked(ctx, r.view, r.projector(), id, doc, pos); parked || err != nil {
+		return document{ID: id}, err
 	}
 	return doc, nil
 }
 
 // refuseParked returns a Problem if a newer version of the document is parked, or if that is not known.
 func (s *documentRoutes) refuseParked(ctx context.Context, v *View, p Projector, id string, doc document, pos position) error {
+	if parked, err := s.isParked(ctx, v, p, id, doc, pos); !parked {
+		return err
+	}
+	older := ""
+	if doc.Body != nil {
+		older = ". Without a token, an older version is returned"
+	}
+	return problem(http.StatusServiceUnavailable, "the newest version of document %q of view %s could not be composed or stored, and is a dead letter; "+
+		"see: lanternist deadletters list --view %s%s", id, v.name(), v.name(), older).at(pos)
+}
+
+// isParked reports whether a newer version of the document is parked. Its error is a Problem.
+func (s *documentRoutes) isParked(ctx context.Context, v *View, p Projector, id string, doc document, pos position) (bool, error) {
 	parked, ok, err := s.letters.Parked(ctx, p.Status().Projector, id)
 	if err != nil {
 		why := "the request has timed out"
@@ -219,18 +248,10 @@ func (s *documentRoutes) refuseParked(ctx context.Context, v *View, p Projector,
 			s.log.Error("dead letters not read", "error", err)
 			why = "see the log"
 		}
-		return problem(http.StatusServiceUnavailable, "it is not known whether the newest version of document %q of view %s is a dead letter; %s", id, v.name(), why).
+		return false, problem(http.StatusServiceUnavailable, "it is not known whether the newest version of document %q of view %s is a dead letter; %s", id, v.name(), why).
 			at(pos).retryAfter(time.Second)
 	}
-	if ok && parked > doc.Version {
-		older := ""
-		if doc.Body != nil {
-			older = ". Without a token, an older version is returned"
-		}
-		return problem(http.StatusServiceUnavailable, "the newest version of document %q of view %s could not be composed or stored, and is a dead letter; "+
-			"see: lanternist deadletters list --view %s%s", id, v.name(), v.name(), older).at(pos)
-	}
-	return nil
+	return ok && parked > doc.Version, nil
 }
 
 // etag returns the ETag of a document. It has the version, and the definition that the document was composed with: a
@@ -254,14 +275,18 @@ func matches(header, etag string) bool {
 }
 
 func (s *documentRoutes) lookupDocuments(ctx context.Context, in *lookupInput) (*lookupOutput, error) {
-	v, err := s.views.find(in.View)
-	if err != nil {
-		return nil, err
+	return readView(ctx, s.views, in.View, func(r *viewReader) (*lookupOutput, error) { return s.lookUp(ctx, r, in) })
+}
+
+func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupInput) (*lookupOutput, error) {
+	switch {
+	case r.view.Cache != nil:
+	case r.restricted():
+		return nil, problem(http.StatusNotFound, "view %s has no lookups", r.name())
+	default:
+		return nil, problem(http.StatusNotFound, "view %s is not in the cache: it has no lookups; use /v1/views/%s/search", r.name(), r.name())
 	}
-	if v.Cache == nil {
-		return nil, problem(http.StatusNotFound, "view %s is not in the cache: it has no lookups; use /v1/views/%s/search", v.name(), v.name())
-	}
-	lookup, values, err := lookupOf(v.Definition, in.query)
+	lookup, values, err := lookupOf(r.view.Definition, r.lookups(), in.query)
 	if err != nil {
 		return nil, err
 	}
@@ -273,18 +298,15 @@ func (s *documentRoutes) lookupDocuments(ctx context.Context, in *lookupInput) (
 	if err != nil {
 		return nil, err
 	}
-	pos, err := s.wait.reach(ctx, v.Cache.Projector, in.Freshness, 0)
+	pos, err := s.wait.reach(ctx, r.projector(), in.Freshness, 0)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
-	page, err := v.Cache.Documents.Lookup(ctx, lookup.Name(), lookup.Value(values...), after, limit)
-	if other, ok := lookup.Other(); ok && errors.Is(err, cache.ErrNoLookup) { // another version of Lanternist has built the live generation
-		page, err = v.Cache.Documents.Lookup(ctx, other.Name(), other.Value(values...), after, limit)
-	}
+	page, err := r.lookup(ctx, lookup, values, after, limit)
 	if err != nil {
-		return nil, sinkProblem(ctx, s.log, v, v.Cache.Projector, err)
+		return nil, sinkProblem(ctx, s.log, r.view, r.projector(), err)
 	}
 	out := &lookupOutput{PositionHeaders: pos.headers()}
 	out.Body.Documents = make([]DocumentEntry, len(page.Documents))
@@ -316,8 +338,8 @@ var fixedParameters = []string{"limit", "cursor", "after", "wait"}
 
 // lookupOf returns the declared lookup whose fields are exactly the parameters that are not in fixedParameters, and the
 // value of each field.
-func lookupOf(v *views.View, query url.Values) (views.Lookup, []string, error) {
-	declared, fields := v.Cache().Lookups, map[string]string{}
+func lookupOf(v *views.View, declared []views.Lookup, query url.Values) (views.Lookup, []string, error) {
+	fields := map[string]string{}
 	for name, values := range query {
 		if slices.Contains(fixedParameters, name) {
 			continue

@@ -133,7 +133,7 @@ func (s *eventStoreRoutes) registerEventStore(api huma.API) {
 
 func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*appendOutput, error) {
 	if in.Project != "" { // a bad request is refused before anything is stored
-		if err := s.checkProject(in); err != nil {
+		if err := s.checkProject(ctx, in); err != nil {
 			return nil, err
 		}
 	}
@@ -166,11 +166,12 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 }
 
 // checkProject determines the document that the answer to an append has, and sets in.ID. Its error is a Problem.
-func (s *eventStoreRoutes) checkProject(in *appendInput) error {
-	v, err := s.views.find(in.Project)
+func (s *eventStoreRoutes) checkProject(ctx context.Context, in *appendInput) error {
+	r, err := s.views.open(ctx, in.Project)
 	if err != nil {
 		return err
 	}
+	v := r.view
 	if _, err := s.cfg.waitTime(in.Wait); err != nil {
 		return err
 	}

@@ -96,12 +96,18 @@ func (s *documentRoutes) registerHistory(api huma.API) {
 }
 
 // viewWithPast returns a view whose documents can be read as of earlier moments. Its error is a Problem.
-func (s *documentRoutes) viewWithPast(name string) (*View, error) {
-	v, err := s.views.following(name, "read as of another moment")
-	if err == nil && s.history == nil {
-		err = problem(http.StatusNotImplemented, "this server cannot read documents as of earlier moments")
+func (s *documentRoutes) viewWithPast(ctx context.Context, name string) (*View, error) {
+	v, err := s.views.openWhole(ctx, name, "read earlier states of a document")
+	if err != nil {
+		return nil, err
 	}
-	return v, err
+	if f := v.frozen(); f != nil {
+		return nil, f.refusal("read as of another moment")
+	}
+	if s.history == nil {
+		return nil, problem(http.StatusNotImplemented, "this server cannot read documents as of earlier moments")
+	}
+	return v, nil
 }
 
 // moment parses a moment. It returns nil for an empty text.
@@ -118,7 +124,7 @@ func moment(name, text string) (*asof.Moment, error) {
 
 // getPastDocument answers as_of=.
 func (s *documentRoutes) getPastDocument(ctx context.Context, in *getInput) (*getOutput, error) {
-	v, err := s.viewWithPast(in.View)
+	v, err := s.viewWithPast(ctx, in.View)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +160,7 @@ func (s *documentRoutes) getPastDocument(ctx context.Context, in *getInput) (*ge
 }
 
 func (s *documentRoutes) getHistory(ctx context.Context, in *historyInput) (*historyOutput, error) {
-	v, err := s.viewWithPast(in.View)
+	v, err := s.viewWithPast(ctx, in.View)
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +239,7 @@ func (s *documentRoutes) documentChange(c *history.Change, document bool) Docume
 }
 
 func (s *documentRoutes) getDiff(ctx context.Context, in *diffInput) (*diffOutput, error) {
-	v, err := s.viewWithPast(in.View)
+	v, err := s.viewWithPast(ctx, in.View)
 	if err != nil {
 		return nil, err
 	}

@@ -64,21 +64,23 @@ type readResult struct {
 // mirrorRead is one request to a mirrorReader.
 type mirrorRead struct {
 	*mirrorReader
+	reader    *viewReader
 	projector composingProjector
 	ids       []string
 	readSink  sinkRead
 
 	want    goal
+	repeats bool // the request waits for a change of the documents
 	refused bool // the mirror cannot answer this request
 }
 
 // begin returns a read of documents, or nil if the request must wait for the sink. waitFor is its parameter.
-func (m *mirrorReader) begin(p Projector, waitFor string, ids []string, readSink sinkRead) *mirrorRead {
-	composing, ok := p.(composingProjector)
+func (m *mirrorReader) begin(r *viewReader, waitFor string, ids []string, readSink sinkRead) *mirrorRead {
+	composing, ok := r.projector().(composingProjector)
 	if !ok || len(ids) == 0 || cmp.Or(waitFor, m.cfg.WaitFor) != fromMirror {
 		return nil
 	}
-	return &mirrorRead{mirrorReader: m, projector: composing, ids: ids, readSink: readSink}
+	return &mirrorRead{mirrorReader: m, reader: r, projector: composing, ids: ids, readSink: readSink}
 }
 
 // run returns documents that reflect a token and an offset. If accept is not nil, it reads newer documents until accept
@@ -95,6 +97,7 @@ func (r *mirrorRead) run(ctx context.Context, f Freshness, least event.Offset, a
 	if r.want, err = r.wait.goalOf(waiting, r.projector, f.After, least); err != nil {
 		return readResult{}, err
 	}
+	r.repeats = accept != nil
 	got, err := r.read(ctx, waiting)
 	pauses := rowVersionPauses()
 	for err == nil && accept != nil && !accept(got) {
@@ -251,7 +254,7 @@ func (r *mirrorRead) compose(ctx context.Context) (readResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.ReadTimeout)
 	defer cancel()
 	asOf, _ := r.wait.lastHeard() // before the snapshot, which is therefore not older
-	composed, err := r.projector.Compose(ctx, r.ids)
+	composed, err := r.reader.compose(ctx, r.projector, r.ids)
 	if err != nil {
 		return readResult{}, r.notComposed(err)
 	}
@@ -278,6 +281,7 @@ func (r *mirrorRead) notComposed(err error) error {
 			"see: lanternist deadletters list --view %s", view, view)
 	}
 	r.attempts.WithLabelValues(outcome).Inc()
-	r.refused = !errors.Is(err, projectors.ErrMirrorNotReady)
+	mayChange := errors.Is(err, projectors.ErrMirrorNotReady) || r.repeats && errors.Is(err, errNotVisible)
+	r.refused = !mayChange
 	return nil
 }

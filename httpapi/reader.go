@@ -21,7 +21,7 @@ type Checkpointed interface {
 
 // NewReader returns a handler of documents, lookups and searches that needs only the sinks. find returns a view whose
 // projectors are Checkpointed, or nil. The handler must get no request with a token, a version or a moment. It does not
-// check the client.
+// authenticate: the context of each request must have the caller's principal.
 func NewReader(cfg Config, find func(name string) *View, log *slog.Logger) (http.Handler, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func NewReader(cfg Config, find func(name string) *View, log *slog.Logger) (http
 	mux := http.NewServeMux()
 	api := humago.New(mux, apiConfig(&cfg))
 	api.UseMiddleware(discardUnusedBody, readQuery(api.OpenAPI().Components.Schemas))
-	views, wait := &servedViews{elsewhere: find}, &waiter{cfg: &cfg, log: log}
+	views, wait := &servedViews{elsewhere: find, rules: cfg.Rules, log: log}, &waiter{cfg: &cfg, log: log}
 	(&documentRoutes{cfg: &cfg, ending: context.Background(), log: log, views: views, wait: wait}).registerDocuments(api)
 	(&searchRoutes{cfg: &cfg, log: log, views: views, wait: wait}).registerSearch(api)
 	return mux, nil

@@ -10,25 +10,25 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // findRowVersion returns a document that shows at least the version of its root row that the request names. Such a
 // request needs no token, and does not wait if the document is new enough already. Its error is a Problem.
-func (s *documentRoutes) findRowVersion(ctx context.Context, v *View, in *getInput, least event.Offset) (readResult, error) {
-	field := v.Definition.Version()
+func (s *documentRoutes) findRowVersion(ctx context.Context, r *viewReader, in *getInput, least event.Offset) (readResult, error) {
+	field := r.versionField()
 	if field == "" {
-		return readResult{}, badQuery("min_row_version", in.MinRow, "view %s does not declare which field has the version of a row; add version: FIELD to the view", v.name())
+		return readResult{}, badQuery("min_row_version", in.MinRow, "view %s does not declare which field has the version of a row; add version: FIELD to the view", r.name())
 	}
-	projector, _ := v.reader()
-	read := s.mirror.begin(projector, in.WaitFor, []string{in.ID}, func(ctx context.Context, pos position) ([]document, error) {
-		doc, err := s.readVersioned(ctx, v, in, pos)
+	read := s.mirror.begin(r, in.WaitFor, []string{in.ID}, func(ctx context.Context, pos position) ([]document, error) {
+		doc, err := s.readVersioned(ctx, r, in, pos)
 		return []document{doc}, err
 	})
 	if read == nil {
-		if _, err := s.wait.reach(ctx, projector, in.Freshness, least); err != nil {
+		if _, err := s.wait.reach(ctx, r.projector(), in.Freshness, least); err != nil {
 			return readResult{}, err
 		}
-		doc, pos, err := s.readRowVersion(ctx, v, in)
+		doc, pos, err := s.readRowVersion(ctx, r, in)
 		return readResult{docs: []document{doc}, pos: pos, from: fromSink}, err
 	}
 	var shown int64
@@ -37,22 +37,21 @@ func (s *documentRoutes) findRowVersion(ctx context.Context, v *View, in *getInp
 		return shown >= in.MinRow
 	})
 	if errors.Is(err, errNotAccepted) {
-		return got, s.rowProblem(ctx, v, in, shown, got.pos, context.DeadlineExceeded)
+		return got, s.rowProblem(ctx, r, in, shown, got.pos, context.DeadlineExceeded)
 	}
 	return got, err
 }
 
 // readVersioned reads a document from the sink. It refuses one with too old a version of its row if a newer document is
-// parked. Its error is a Problem.
-func (s *documentRoutes) readVersioned(ctx context.Context, v *View, in *getInput, pos position) (document, error) {
-	doc, err := s.readDocument(ctx, v, in.ID, pos, false)
-	if err != nil || rowVersion(doc.Body, v.Definition.Version()) >= in.MinRow {
+// parked, unless the caller is restricted. Its error is a Problem.
+func (s *documentRoutes) readVersioned(ctx context.Context, r *viewReader, in *getInput, pos position) (document, error) {
+	doc, err := s.readDocument(ctx, r, in.ID, pos, false)
+	if err != nil || rowVersion(doc.Body, r.versionField()) >= in.MinRow || r.restricted() && !sabotage.Off(sabotage.RuleFailures) {
 		return doc, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
-	projector, _ := v.reader()
-	return doc, s.refuseParked(ctx, v, projector, in.ID, doc, pos)
+	return doc, s.refuseParked(ctx, r.view, r.projector(), in.ID, doc, pos)
 }
 
 // rowVersionPauses returns the pauses between the reads of a request that waits for a version of a row.
@@ -61,7 +60,7 @@ func rowVersionPauses() backoff.Backoff {
 }
 
 // readRowVersion reads the sink until the document shows the requested version of its row. Its error is a Problem.
-func (s *documentRoutes) readRowVersion(ctx context.Context, v *View, in *getInput) (document, position, error) {
+func (s *documentRoutes) readRowVersion(ctx context.Context, r *viewReader, in *getInput) (document, position, error) {
 	wait, err := s.cfg.waitTime(in.Wait)
 	if err != nil {
 		return document{}, position{}, err
@@ -70,13 +69,13 @@ func (s *documentRoutes) readRowVersion(ctx context.Context, v *View, in *getInp
 	defer drained()
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	projector, _ := v.reader()
+	projector := r.projector()
 	pauses := rowVersionPauses()
 	for {
 		progress, _ := projector.Watermark()
 		pos := s.wait.position(projector, progress)
-		doc, err := s.readVersioned(ctx, v, in, pos)
-		shown := rowVersion(doc.Body, v.Definition.Version())
+		doc, err := s.readVersioned(ctx, r, in, pos)
+		shown := rowVersion(doc.Body, r.versionField())
 		if shown >= in.MinRow || err != nil {
 			return doc, pos, err
 		}
@@ -87,21 +86,20 @@ func (s *documentRoutes) readRowVersion(ctx context.Context, v *View, in *getInp
 			err = pauses.Wait(waiting)
 		}
 		if err != nil {
-			return doc, pos, s.rowProblem(waiting, v, in, shown, pos, err)
+			return doc, pos, s.rowProblem(waiting, r, in, shown, pos, err)
 		}
 	}
 }
 
 // rowProblem returns the problem of a request that waited in vain for a version of a row.
-func (s *documentRoutes) rowProblem(ctx context.Context, v *View, in *getInput, shown int64, pos position, err error) error {
-	projector, _ := v.reader()
+func (s *documentRoutes) rowProblem(ctx context.Context, r *viewReader, in *getInput, shown int64, pos position, err error) error {
 	if !errors.Is(err, context.DeadlineExceeded) {
-		return s.wait.problem(ctx, projector, goal{}, pos, err)
+		return s.wait.problem(ctx, r.projector(), goal{}, pos, err)
 	}
 	if shown == 0 {
-		return problem(http.StatusGatewayTimeout, "view %s has had no document %q with a version of its row in time", v.name(), in.ID).at(pos).retryAfter(time.Second)
+		return problem(http.StatusGatewayTimeout, "view %s has had no document %q with a version of its row in time", r.name(), in.ID).at(pos).retryAfter(time.Second)
 	}
-	return problem(http.StatusGatewayTimeout, "document %q of view %s has not reached version %d of its row in time; it shows %d", in.ID, v.name(), in.MinRow, shown).
+	return problem(http.StatusGatewayTimeout, "document %q of view %s has not reached version %d of its row in time; it shows %d", in.ID, r.name(), in.MinRow, shown).
 		at(pos).retryAfter(time.Second)
 }
 

@@ -78,7 +78,7 @@ func (s *searchRoutes) registerSearch(api huma.API) {
 }
 
 func (s *searchRoutes) search(ctx context.Context, in *searchInput) (*searchOutput, error) {
-	v, err := s.views.find(in.View)
+	v, err := s.views.openWhole(ctx, in.View, "search")
 	if err != nil {
 		return nil, err
 	}

@@ -2,11 +2,14 @@ package httpapi
 
 import (
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/lanternist/lanternist/internal/access/rules"
 )
 
 // servedViews finds views and projectors by name. It is safe for concurrent use.
@@ -14,6 +17,10 @@ type servedViews struct {
 	mu      sync.Mutex              // held while the list is replaced
 	list    atomic.Pointer[[]*View] // is replaced, and never modified
 	objects func() Objects          // has the projectors of events; may be nil
+
+	rules   func(view string) *rules.Set // Config.Rules
+	log     *slog.Logger
+	misfits sync.Map // the fields of rules that were logged as missing in a generation
 
 	node      Node                    // nil without a cluster
 	elsewhere func(name string) *View // finds a view that runs in another process; may be nil
@@ -71,16 +78,23 @@ func (s *servedViews) own(name string) *View {
 	return nil
 }
 
-// find returns the view of a name. Its error is a Problem.
+// find returns the view of a name for an operator. Documents are read through open. Its error is a Problem.
 func (s *servedViews) find(name string) (*View, error) {
 	if v := s.get(name); v != nil {
 		return v, nil
 	}
+	return nil, s.noView(name, func(string) bool { return true })
+}
+
+// noView returns the problem of an unknown view. It names the views for which shown returns true.
+func (s *servedViews) noView(name string, shown func(view string) bool) *Problem {
 	names := []string{}
 	for _, v := range s.all() {
-		names = append(names, v.name())
+		if shown(v.name()) {
+			names = append(names, v.name())
+		}
 	}
-	return nil, problem(http.StatusNotFound, "there is no view %q; there are %q", name, names)
+	return problem(http.StatusNotFound, "there is no view %q; there are %q", name, names)
 }
 
 // following returns a view that follows the source. It refuses a view as of a moment, because that cannot be what:

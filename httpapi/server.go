@@ -151,7 +151,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	cfg = cfg.withDefaults()
 	objects := parts.allObjects()
 	s := &Server{
-		cfg: &cfg, views: &servedViews{objects: objects}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
+		cfg: &cfg, views: &servedViews{objects: objects, rules: cfg.Rules, log: log}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
 		letters: parts.Letters, load: parts.Load, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
 		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),

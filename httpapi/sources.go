@@ -74,6 +74,9 @@ func (s *sourceRoutes) register(api huma.API) {
 }
 
 func (s *sourceRoutes) getSources(ctx context.Context, in *sourcesInput) (*sourcesOutput, error) {
+	if err := s.views.refuseRestricted(ctx, "read the sources of a document"); err != nil {
+		return nil, err
+	}
 	v, err := s.views.find(in.View)
 	if err != nil {
 		return nil, err

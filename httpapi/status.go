@@ -105,7 +105,7 @@ type viewsBody struct {
 type viewEntry struct {
 	Name       string        `json:"name"`
 	Hash       string        `json:"hash" doc:"Changes with the definition."`
-	Root       string        `json:"root" doc:"The table that the view names with from. For a union, that of its first branch."`
+	Root       string        `json:"root" doc:"The table that the view names with from. For a union, that of its first branch. Empty for a caller with claims."`
 	Branches   []string      `json:"branches,omitempty" doc:"The branches of a union, or the schemas of the tenants. Each id begins with one of them."`
 	Sinks      []string      `json:"sinks"`
 	Lookups    [][]string    `json:"lookups,omitempty" doc:"The fields of each lookup."`
@@ -131,25 +131,9 @@ func (s *Server) registerStatus(api huma.API) {
 }
 
 func (s *Server) registerViews(api huma.API) {
-	huma.Register(api, get("list-views", "/v1/views", "views", "List the views"), func(ctx context.Context, _ *struct{}) (*viewsOutput, error) {
-		out := &viewsOutput{Body: viewsBody{Views: []viewEntry{}}}
-		for _, v := range s.views.all() {
-			entry := entryOf(v)
-			entry.Personal = v.Definition.FieldsOf(s.personal)
-			out.Body.Views = append(out.Body.Views, entry)
-		}
-		missing := askHolders(ctx, s.node, "/v1/views", func(_ []string, other *viewsBody) {
-			for _, entry := range other.Views {
-				if s.views.own(entry.Name) == nil {
-					out.Body.Views = append(out.Body.Views, entry)
-				}
-			}
-		})
-		if err := incomplete(missing); err != nil {
-			return nil, err
-		}
-		return out, nil
-	})
+	op := get("list-views", "/v1/views", "views", "List the views")
+	op.Middlewares = append(op.Middlewares, keepPrivate)
+	huma.Register(api, op, s.listViews)
 }
 
 func entryOf(v *View) viewEntry {

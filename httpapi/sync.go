@@ -37,7 +37,7 @@ func (s *documentRoutes) registerSync(api huma.API) {
 		OperationID: "sync-documents", Method: http.MethodPost, Path: "/v1/views/{view}/sync", Tags: []string{"documents"},
 		Summary:     "Read documents as soon as the view reflects a write",
 		Description: "For clients that have written rows and now need the documents that these rows belong to. The request waits until the view has applied the token.",
-		Errors:      []int{404, 409, 410, 503, 504}, MaxBodyBytes: maxBodyBytes,
+		Errors:      []int{404, 409, 410, 503, 504}, MaxBodyBytes: maxBodyBytes, Middlewares: huma.Middlewares{keepPrivate},
 	}, s.syncDocuments)
 }
 
@@ -52,11 +52,11 @@ func inBody(err error) error {
 }
 
 func (s *documentRoutes) syncDocuments(ctx context.Context, in *syncInput) (*syncOutput, error) {
-	v, err := s.views.find(in.View)
-	if err != nil {
-		return nil, err
-	}
-	got, err := s.findDocuments(ctx, v, in.Body.IDs, Freshness{After: in.Body.Token, Wait: in.Body.Wait}, 0, in.Body.WaitFor)
+	return readView(ctx, s.views, in.View, func(r *viewReader) (*syncOutput, error) { return s.sync(ctx, r, in) })
+}
+
+func (s *documentRoutes) sync(ctx context.Context, r *viewReader, in *syncInput) (*syncOutput, error) {
+	got, err := s.findDocuments(ctx, r, in.Body.IDs, Freshness{After: in.Body.Token, Wait: in.Body.Wait}, 0, in.Body.WaitFor)
 	if err != nil {
 		return nil, inBody(err)
 	}

@@ -1,0 +1,108 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+const (
+	// lookupSkippedMax is how many forbidden documents one page of a lookup may skip.
+	lookupSkippedMax = 10_000
+	// lookupBatchMax bounds the growth of the batches in which such a page is read.
+	lookupBatchMax = 1000
+)
+
+// lookups returns the lookups that the caller may use. A restricted caller needs to see all their fields, so a lookup by
+// a column that documents do not have is never among them.
+func (r *viewReader) lookups() []views.Lookup {
+	if r.view.Cache == nil {
+		return nil
+	}
+	declared := r.view.Definition.Cache().Lookups
+	if !r.restricted() || sabotage.Off(sabotage.RuleLookups) {
+		return declared
+	}
+	hidden := func(path string) bool { return fieldAt(r.view.Definition.Fields(), path) == nil || !r.grant.Visible(path) }
+	return slices.DeleteFunc(slices.Clone(declared), func(l views.Lookup) bool { return slices.ContainsFunc(l.Fields, hidden) })
+}
+
+// lookup returns a page of one of r.lookups. Its error is a Problem, or that of the sink.
+func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string, after string, limit int) (cache.Page, error) {
+	read := func(after string, limit int) (cache.Page, error) {
+		page, err := r.view.Cache.Documents.Lookup(ctx, l.Name(), l.Value(values...), after, limit)
+		if other, ok := l.Other(); ok && errors.Is(err, cache.ErrNoLookup) { // another version of Lanternist has built the live generation
+			return r.view.Cache.Documents.Lookup(ctx, other.Name(), other.Value(values...), after, limit)
+		}
+		return page, err
+	}
+	switch {
+	case !r.restricted():
+		return read(after, limit)
+	case r.excludes(l, values) && !sabotage.Off(sabotage.RuleExcluded):
+		return cache.Page{}, nil
+	}
+	return r.fillPage(read, after, limit)
+}
+
+// fillPage reads batches until it has a page of visible documents, and knows whether another follows. The size of the
+// page and its cursor depend only on what is visible.
+func (r *viewReader) fillPage(read func(after string, limit int) (cache.Page, error), after string, limit int) (cache.Page, error) {
+	var page cache.Page
+	bytes, skipped := 0, 0
+	for size := limit + 1; ; size = max(size, min(2*size, lookupBatchMax)) {
+		batch, err := read(after, size)
+		if err != nil {
+			return cache.Page{}, err
+		}
+		for _, doc := range batch.Documents {
+			if doc.Body = r.admit(doc.Body); doc.Body == nil {
+				if skipped++; skipped > lookupSkippedMax {
+					return cache.Page{}, problem(http.StatusUnprocessableEntity, "the lookup is too broad; use one with more fields")
+				}
+				continue
+			}
+			if n := len(page.Documents); n == limit || n > 0 && bytes+len(doc.Body) > cache.PageBytes {
+				page.Next = page.Documents[n-1].ID
+				return page, nil
+			}
+			page.Documents, bytes = append(page.Documents, doc), bytes+len(doc.Body)
+		}
+		if after = batch.Next; after == "" || sabotage.Off(sabotage.RulePages) {
+			page.Next = after
+			return page, nil
+		}
+	}
+}
+
+// sameTextClasses are the classes whose values have the same text in a condition and in a lookup.
+var sameTextClasses = []row.Class{row.String, row.Enum, row.Int, row.Bool, row.UUID}
+
+// excludes reports whether a lookup asks for a value that the grant forbids, such as another tenant. Such a lookup is
+// not run, because skipping its documents would show how many there are.
+func (r *viewReader) excludes(l views.Lookup, values []string) bool {
+	other, _ := l.Other()
+	for _, c := range r.grant.Conditions() {
+		i := slices.Index(l.Fields, c.Field)
+		if i < 0 {
+			continue
+		}
+		if f := fieldAt(r.view.Definition.Fields(), c.Field); f == nil || f.Many || !slices.Contains(sameTextClasses, f.Type.Class) {
+			continue
+		}
+		granted := slices.Clone(values)
+		if !slices.ContainsFunc(c.Values, func(value string) bool {
+			granted[i] = value
+			return l.Value(granted...) == l.Value(values...) || other.Value(granted...) == other.Value(values...)
+		}) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,123 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+)
+
+// readView calls read with the caller's reader of a view, and conceals the error from a restricted caller.
+func readView[T any](ctx context.Context, views *servedViews, name string, read func(*viewReader) (*T, error)) (*T, error) {
+	r, err := views.open(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	out, err := read(r)
+	return out, r.conceal(err)
+}
+
+// open returns the reader of a view for the principal of ctx. Its error is a Problem.
+func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error) {
+	p, err := s.caller(ctx)
+	switch {
+	case err != nil:
+		return nil, err
+	case p.Restricted():
+		return s.openRestricted(p, name)
+	case !p.Has(access.Read.Of(name)):
+		return nil, problem(http.StatusForbidden, "the key lacks the scope %q", access.Read.Of(name))
+	}
+	v := s.get(name)
+	if v == nil {
+		return nil, s.noView(name, func(other string) bool { return p.Has(access.Read.Of(other)) || sabotage.Off(sabotage.RuleViews) })
+	}
+	return &viewReader{view: v, log: s.log}, nil
+}
+
+// openRestricted is open for a principal with claims. A view without a grant does not exist for it.
+func (s *servedViews) openRestricted(p *access.Principal, name string) (*viewReader, error) {
+	v := s.get(name)
+	grant := s.grant(p, v)
+	switch {
+	case grant == nil:
+		return nil, problem(http.StatusNotFound, "there is no view %q", name)
+	case v.frozen() != nil && !sabotage.Off(sabotage.RuleWhole):
+		return nil, notForRestricted("read a view as of a moment")
+	case grant.Missing() != "" && !sabotage.Off(sabotage.RuleLive):
+		misfit := [3]string{name, v.Definition.Hash(), grant.Missing()}
+		if _, logged := s.misfits.LoadOrStore(misfit, true); !logged {
+			s.log.Warn("restricted reads refused until a generation with the field of their rule is live", "view", name, "rule", grant.Rule(), "field", grant.Missing())
+		}
+		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be read now", name).retryAfter(5 * time.Second)
+	}
+	return &viewReader{view: v, grant: grant, log: s.log}, nil
+}
+
+// grant returns what the current rules grant to a restricted principal, or nil. v may be nil. A view as of a moment has
+// no rules, so the result is that for the view that it was made of.
+func (s *servedViews) grant(p *access.Principal, v *View) *rules.Grant {
+	if v == nil || s.rules == nil {
+		return nil
+	}
+	name := v.name()
+	if f := v.frozen(); f != nil {
+		name = f.record.View
+	}
+	if grant, ok := s.rules(name).Grant(v.Definition, p.Claims); ok {
+		return grant
+	}
+	return nil
+}
+
+// openWhole returns a view for a read that applies no rules, and therefore refuses restricted callers. what names the
+// read: "search", for example. Its error is a Problem.
+func (s *servedViews) openWhole(ctx context.Context, name, what string) (*View, error) {
+	if err := s.refuseRestricted(ctx, what); err != nil {
+		return nil, err
+	}
+	r, err := s.open(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return r.view, nil
+}
+
+// refuseRestricted returns a Problem unless ctx has a principal with scopes.
+func (s *servedViews) refuseRestricted(ctx context.Context, what string) error {
+	p, err := s.caller(ctx)
+	if err == nil && p.Restricted() && !sabotage.Off(sabotage.RuleWhole) {
+		return notForRestricted(what)
+	}
+	return err
+}
+
+func notForRestricted(what string) *Problem {
+	return problem(http.StatusForbidden, "a caller with claims cannot %s", what)
+}
+
+// caller returns the principal of ctx. A request without one has bypassed the gate, and gets a Problem.
+func (s *servedViews) caller(ctx context.Context) (*access.Principal, error) {
+	if p := access.FromContext(ctx); p != nil {
+		return p, nil
+	}
+	if sabotage.Off(sabotage.RulePrincipal) {
+		return &access.Principal{Scopes: []access.Scope{access.Admin}}, nil
+	}
+	s.log.Error("read without a principal refused")
+	return nil, problem(http.StatusInternalServerError, "the caller is not known; see the log")
+}
+
+// keepPrivate is the middleware of the operations that restricted callers may use. It keeps caches from giving their
+// answers to anyone else, or after the permission has ended. The gate adds Vary.
+func keepPrivate(ctx huma.Context, next func(huma.Context)) {
+	if p := access.FromContext(ctx.Context()); p != nil && p.Restricted() && !sabotage.Off(sabotage.RulePrivate) {
+		ctx.SetHeader("Cache-Control", "private, no-cache")
+	}
+	next(ctx)
+}

@@ -1,0 +1,148 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/cache"
+)
+
+// viewReader reads one view for one caller. It is the only place that applies rules: every document for a restricted
+// caller passes admit. A read that has no method here gets its view from servedViews.openWhole, which refuses such
+// callers.
+//
+// For a restricted caller, a document that is forbidden or has failed cannot be told from one that does not exist.
+type viewReader struct {
+	view  *View
+	grant *rules.Grant // nil unless the caller is restricted
+	log   *slog.Logger
+}
+
+func (r *viewReader) restricted() bool { return r.grant != nil }
+
+func (r *viewReader) name() string { return r.view.name() }
+
+// projector returns the projector of the sink that documents are read from.
+func (r *viewReader) projector() Projector {
+	p, _ := r.view.reader()
+	return p
+}
+
+// admit returns the visible part of a document, or nil if the document is forbidden or missing.
+func (r *viewReader) admit(body []byte) []byte {
+	switch {
+	case !r.restricted() || body == nil:
+		return body
+	case !r.grant.Matches(body) && !sabotage.Off(sabotage.RuleRows):
+		return nil
+	case sabotage.Off(sabotage.RuleFields):
+		return body
+	}
+	return r.grant.Project(body)
+}
+
+// impossibleID is the id of no document, because a text of Postgres cannot contain NUL.
+const impossibleID = "\x00"
+
+// get reads a document from the sink. It returns cache.ErrNotFound if the caller gets none, or an error of the sink.
+func (r *viewReader) get(ctx context.Context, id string) (document, error) {
+	_, read := r.view.reader()
+	doc, err := read(ctx, id)
+	switch {
+	case !r.restricted():
+		return doc, err
+	case err == nil:
+		if doc.Body = r.admit(doc.Body); doc.Body != nil {
+			return doc, nil
+		}
+	case concernsOneDocument(err):
+		r.log.Debug("failed document is missing for a restricted caller", "view", r.name(), "id", id, "error", err)
+	case !errors.Is(err, cache.ErrNotFound):
+		return document{}, err
+	}
+	// Redis needs the mirror to know that a document is missing. That fails while a table is being loaded, and on a node
+	// that only reads the sinks. A forbidden document must fail in the same way.
+	if c := r.view.Cache; c != nil && c.Projector != r.view.Postgres && !sabotage.Off(sabotage.RuleAbsence) {
+		if _, err := read(ctx, impossibleID); err != nil && !errors.Is(err, cache.ErrNotFound) {
+			return document{}, err
+		}
+	}
+	return document{ID: id}, cache.ErrNotFound
+}
+
+// concernsOneDocument reports whether a read has failed in a way that shows that the document exists.
+func concernsOneDocument(err error) bool {
+	return (isDocumentError(err) || errors.Is(err, cache.ErrForeign)) && !sabotage.Off(sabotage.RuleFailures)
+}
+
+// errNotVisible means that a restricted caller does not get every requested document from the mirror.
+var errNotVisible = errors.New("a document is not visible to the caller")
+
+// compose composes documents from the mirror. For a restricted caller it returns errNotVisible unless all are visible.
+// A document that is too large has to wait for the sink, whoever owns it. So a missing one must wait, too.
+func (r *viewReader) compose(ctx context.Context, p composingProjector, ids []string) (projectors.Composed, error) {
+	composed, err := p.Compose(ctx, ids)
+	if !r.restricted() {
+		return composed, err
+	}
+	if concernsOneDocument(err) {
+		return projectors.Composed{}, fmt.Errorf("%w: %s", errNotVisible, err.Error())
+	}
+	for i := range composed.Documents {
+		d := &composed.Documents[i]
+		if d.Body = r.admit(d.Body); d.Body == nil && !sabotage.Off(sabotage.RuleMirror) {
+			return projectors.Composed{}, errNotVisible
+		}
+	}
+	return composed, err
+}
+
+// versionField returns the field that has the version of the root row, or "" if the caller sees no such field.
+func (r *viewReader) versionField() string {
+	field := r.view.Definition.Version()
+	if r.restricted() && !r.grant.Visible(field) {
+		return ""
+	}
+	return field
+}
+
+// etag returns the ETag of a document. It includes the grant, because another grant may show other fields.
+func (r *viewReader) etag(doc document) string {
+	tag := etag(r.view, doc)
+	if !r.restricted() || sabotage.Off(sabotage.RuleETag) {
+		return tag
+	}
+	return strings.TrimSuffix(tag, `"`) + "-" + r.grant.Hash() + `"`
+}
+
+// conceal gives the failures of a restricted caller fixed texts. The usual ones name projectors and nodes, and may
+// quote rows. Problems of the request itself stay as they are.
+func (r *viewReader) conceal(err error) error {
+	if err == nil || !r.restricted() || sabotage.Off(sabotage.RuleErrors) {
+		return err
+	}
+	p, ok := errors.AsType[*Problem](err)
+	if !ok {
+		r.log.Error("read failed", "view", r.name(), "error", err)
+		p = problem(http.StatusInternalServerError, "")
+	}
+	fixed := *p
+	switch {
+	case p.Status < http.StatusInternalServerError:
+		return p
+	case p.Status == http.StatusServiceUnavailable:
+		fixed.Detail = fmt.Sprintf("view %s cannot be read now", r.name())
+	case p.Status == http.StatusGatewayTimeout:
+		fixed.Detail = fmt.Sprintf("view %s has not answered in time", r.name())
+	default:
+		fixed.Detail = fmt.Sprintf("view %s cannot be read", r.name())
+	}
+	return &fixed
+}
