@@ -291,6 +291,9 @@ func TestKeysLearnNoOtherNames(t *testing.T) {
 	g.get("/v1/events?consumer=billing&table=sales.cart", sentBy("inspect")...).want(t, 422).shows(t, "sales.carts")
 	g.get("/v1/events?consumer=billin", sentBy("events:billin")...).want(t, 422).shows(t, "no such consumer", "billing")
 	g.get("/v1/events?consumer=billin", sentBy("inspect")...).want(t, 422).shows(t, "billing")
+	g.get("/v1/views", sentBy("read:orders")...).want(t, 200).shows(t, "orders", "searched")
+	g.get("/v1/views/absent/1", sentBy("read:absent")...).want(t, 404).shows(t, "absent", "orders")
+	g.send(http.MethodPost, "/v1/streams/a-1?project=absent", `{"events": [{"type": "a"}]}`, sentBy("append:a+read:absent")...).want(t, 404).shows(t, "absent", "orders")
 }
 
 func TestMetadataGetsTheKey(t *testing.T) {

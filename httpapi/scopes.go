@@ -38,8 +38,9 @@ var routeNeeds = map[string][]string{
 		"GET " + whoamiPath, "GET /openapi.json", "GET /openapi.yaml", "GET /openapi-3.0.json", "GET /openapi-3.0.yaml",
 	},
 
-	"read:* or inspect or operate": {"GET /v1/views"},
-	"read:{view}":                  {documentRoute, "GET /v1/views/{view}", "POST /v1/views/{view}/sync", searchRoute, historyRoute, diffRoute},
+	"read:* or inspect or operate or claims": {"GET /v1/views"},
+	"read:{view} or claims":                  {documentRoute, "GET /v1/views/{view}", "POST /v1/views/{view}/sync"},
+	"read:{view}":                            {searchRoute, historyRoute, diffRoute},
 
 	"events:{consumer} or inspect": {"GET /v1/events", eventStreamRoute},
 	"queue:{queue}": {

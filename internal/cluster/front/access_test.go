@@ -85,6 +85,9 @@ func TestForwardedRequestKeepsItsCaller(t *testing.T) {
 	b.send(read, sentBy("read")...).want(t, 403, "access.keys.read.scopes")
 	a.keys.Edit(func(*access.Principal) error { return &access.Refusal{Reason: "removed"} })
 	b.send(read, sentBy("read")...).want(t, 503, "the same section access")
+	if got := b.send(read, sentBy(accesstest.Claims)...).want(t, 503); strings.Contains(got.body, "node a") || got.header.Get("Vary") != "Authorization" {
+		t.Errorf("a restricted caller gets %v and %s", got.header, got.body)
+	}
 	a.keys.Edit(nil)
 
 	// An append with project= reads its document in this way.
