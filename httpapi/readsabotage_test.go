@@ -1,0 +1,38 @@
+package httpapi
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+)
+
+// TestSabotageOfReads checks for each safeguard of restricted reads that tests fail without it.
+func TestSabotageOfReads(t *testing.T) {
+	const random = "TestNonInterference/memory"
+	all := []faults.Sabotage{
+		{Off: sabotage.RulePrincipal, Test: "TestReadWithoutPrincipalIsRefused"},
+		{Off: sabotage.RuleViews, Test: "TestViewsOfACaller"},
+		{Off: sabotage.RuleWhole, Test: "TestReadsWithoutRulesAreRefused"},
+		{Off: sabotage.RuleLive, Test: "TestGenerationWithoutTheFieldOfARule"},
+		{Off: sabotage.RuleRows, Test: random},
+		{Off: sabotage.RuleFields, Test: random, Sign: marker},
+		{Off: sabotage.RuleAbsence, Test: "TestRulesOnANodeThatReadsTheSinks"},
+		{Off: sabotage.RuleFailures, Test: "TestOwnDeadLetterIsMissing"},
+		{Off: sabotage.RuleFailures, Test: random},
+		{Off: sabotage.RuleMirror, Test: "TestForbiddenDocumentIsMissing"},
+		{Off: sabotage.RuleLookups, Test: "TestRestrictedLookupNeedsVisibleFields"},
+		{Off: sabotage.RuleExcluded, Test: "TestRestrictedLookupSkipsUpToALimit"},
+		{Off: sabotage.RulePages, Test: random},
+		{Off: sabotage.RuleETag, Test: "TestETagFollowsTheGrant"},
+		{Off: sabotage.RulePrivate, Test: "TestRestrictedAnswersArePrivate"},
+		{Off: sabotage.RuleErrors, Test: "TestRestrictedFailuresHaveFixedTexts", Sign: marker},
+	}
+	for _, off := range sabotage.OfReads {
+		if !slices.ContainsFunc(all, func(s faults.Sabotage) bool { return s.Off == off }) {
+			t.Errorf("no test is without %s", off)
+		}
+	}
+	faults.WantFailures(t, all...)
+}
