@@ -24,6 +24,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
@@ -195,7 +196,8 @@ func (w *world) await(path string, status int, texts ...string) (header http.Hea
 	w.t.Helper()
 	devstack.Eventually(w.t, 30*time.Second, func() error {
 		answer := httptest.NewRecorder()
-		w.reader.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, "/v1/views/"+path, nil))
+		ctx := access.NewContext(w.t.Context(), &access.Principal{Scopes: []access.Scope{access.Read}})
+		w.reader.ServeHTTP(answer, httptest.NewRequestWithContext(ctx, http.MethodGet, "/v1/views/"+path, nil))
 		header = answer.Header()
 		got := fmt.Sprint(header, answer.Body)
 		if answer.Code != status || slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(got, text) }) {
