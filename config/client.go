@@ -12,7 +12,12 @@ import (
 // LoadClient reads a configuration for commands that only use the API of a running daemon. Its error only concerns the
 // file as a whole and the section http. Other settings have their values if these can be read. A reference that cannot
 // be resolved is empty.
-func LoadClient(file string) (*Config, error) {
+func LoadClient(file string) (*Config, error) { return loadClient(file, false) }
+
+// LoadClientWithKey is LoadClient for a command that has a key of its own, and so does not need the value of http.token.
+func LoadClientWithKey(file string) (*Config, error) { return loadClient(file, true) }
+
+func loadClient(file string, hasKey bool) (*Config, error) {
 	data, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, noFile(file)
@@ -20,10 +25,10 @@ func LoadClient(file string) (*Config, error) {
 	if err != nil {
 		return nil, Problems{{File: file, Text: err.Error()}}
 	}
-	return parseClient(file, data, os.LookupEnv)
+	return parseClient(file, data, os.LookupEnv, hasKey)
 }
 
-func parseClient(file string, data []byte, env func(string) (string, bool)) (*Config, error) {
+func parseClient(file string, data []byte, env func(string) (string, bool), hasKey bool) (*Config, error) {
 	p, others := newParser(file, env), newParser(file, env)
 	others.lines = p.lines
 	c := &Config{File: file, Dir: filepath.Dir(file), lines: p.lines}
@@ -32,6 +37,9 @@ func parseClient(file string, data []byte, env func(string) (string, bool)) (*Co
 		return nil, p.problems
 	}
 	http, rest := splitSection(root, "http")
+	if hasKey && len(http.Content) == 2 && http.Content[1].Kind == yaml.MappingNode {
+		_, http.Content[1] = splitSection(http.Content[1], "token")
+	}
 	p.walk(http, reflect.TypeFor[Config](), "")
 	if err := http.Decode(c); err != nil {
 		p.yaml(err)
@@ -39,7 +47,7 @@ func parseClient(file string, data []byte, env func(string) (string, bool)) (*Co
 	others.walk(rest, reflect.TypeFor[Config](), "")
 	_ = rest.Decode(c) // it decodes all that it can; a command that needs more than http calls Load, which reports the rest
 	c.SetDefaults()
-	p.validateHTTP(&c.HTTP)
+	p.validateHTTP(&c.HTTP, hasKey || c.Access != nil)
 	if len(p.problems) > 0 {
 		return c, p.problems
 	}

@@ -32,6 +32,8 @@ type Config struct {
 	Postgres *Postgres `yaml:"postgres"`
 	// HTTP is the query API.
 	HTTP HTTP `yaml:"http"`
+	// Access has the keys and the issuers of JWTs that the API accepts. Default: only HTTP.Token.
+	Access *Access `yaml:"access,omitempty"`
 	// Projectors holds what all projectors share.
 	Projectors Projectors `yaml:"projectors"`
 	// DeadLetters configures the alert about documents and events that sinks refuse.
@@ -198,7 +200,7 @@ type Postgres struct {
 
 // HTTP is the query API.
 type HTTP struct {
-	// Listen is host:port. Default 127.0.0.1:8080. Another host than loopback requires Token.
+	// Listen is host:port. Default 127.0.0.1:8080. Another host than loopback requires Token or Config.Access.
 	Listen string `yaml:"listen"`
 	// Token that clients must send as "Authorization: Bearer …". Default none.
 	Token Secret `yaml:"token"`
@@ -208,7 +210,7 @@ type HTTP struct {
 	// Prefix is the path under which clients reach the API through a reverse proxy, such as /lanternist. Default none.
 	Prefix string `yaml:"prefix"`
 	// CORS lists the origins of browser applications that may use the API, such as https://app.example.com. "*" lets
-	// all web pages read, and is refused with Token. Default none.
+	// all web pages read, and is refused with Token or Config.Access. Default none.
 	CORS []string `yaml:"cors"`
 	// MaxWait bounds the wait= of a request. Default 30s.
 	MaxWait Duration `yaml:"max_wait"`
@@ -340,6 +342,9 @@ func (c *Config) SetDefaults() {
 	orString(&c.HTTP.Listen, "127.0.0.1:8080")
 	if c.Cluster != nil {
 		c.Cluster.setDefaults(c.HTTP)
+	}
+	if c.Access != nil {
+		c.Access.setDefaults()
 	}
 	or(&c.HTTP.MaxWait, Duration(30*time.Second))
 	or(&c.HTTP.MaxWaiters, 10000)

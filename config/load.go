@@ -372,7 +372,8 @@ func (p *parser) validate(c *Config) {
 	}
 	p.validateEventStore(&c.Events.Store)
 	p.validateOutboxes(c.Events.Outbox)
-	p.validateHTTP(&c.HTTP)
+	p.validateHTTP(&c.HTTP, c.Access != nil)
+	p.validateAccess(c)
 	p.validateContracts(&c.Events.Contracts)
 	p.validateConsumers(c.Events.Consumers)
 	if c.Events.Audit != nil {
@@ -415,14 +416,15 @@ func (p *parser) validateAlert(a *Alert) {
 	p.atLeast("deadletters.alert.depth", a.Depth, 0)
 }
 
-func (p *parser) validateHTTP(h *HTTP) {
-	p.validateReach(h)
+// validateHTTP checks the section http. hasAccess means that the configuration has an access section.
+func (p *parser) validateHTTP(h *HTTP, hasAccess bool) {
+	p.validateReach(h, hasAccess)
 	host, _, err := net.SplitHostPort(h.Listen)
 	if err != nil {
 		p.add(p.line("http.listen"), "http.listen: %q is not host:port, for example 127.0.0.1:8080", h.Listen)
 		return
 	}
-	if !isLoopback(host) && h.Token.IsZero() {
+	if !isLoopback(host) && h.Token.IsZero() && !hasAccess {
 		p.add(p.line("http.listen"), "http.listen: %q is not loopback, so clients must authenticate; set http.token: ${LANTERNIST_TOKEN}", h.Listen)
 	}
 	if (h.TLSCert == "") != (h.TLSKey == "") {

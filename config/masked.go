@@ -46,6 +46,17 @@ func (c *Config) withHiddenEndpoints() *Config {
 		shown.Processes.Services[name] = service
 	}
 	hide(&shown.Telemetry.Traces.URL)
+	if c.Access != nil {
+		shown.Access = new(*c.Access)
+		shown.Access.Issuers = maps.Clone(c.Access.Issuers)
+		for name, i := range shown.Access.Issuers {
+			if !i.Secret.IsZero() {
+				i.Secret = NewSecret("hidden") // also a value that looks like a URL
+			}
+			i.JWKS = connurl.Mask(i.JWKS)
+			shown.Access.Issuers[name] = i
+		}
+	}
 	return &shown
 }
 

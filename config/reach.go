@@ -11,7 +11,7 @@ import (
 var prefixPattern = regexp.MustCompile(`^(/[A-Za-z0-9_~-][A-Za-z0-9._~-]*)+$`)
 
 // validateReach checks by which path and from which web pages the API can be used.
-func (p *parser) validateReach(h *HTTP) {
+func (p *parser) validateReach(h *HTTP, hasAccess bool) {
 	switch {
 	case h.Prefix == "":
 	case !prefixPattern.MatchString(h.Prefix):
@@ -24,6 +24,8 @@ func (p *parser) validateReach(h *HTTP) {
 		switch {
 		case text == "*" && !h.Token.IsZero():
 			p.add(p.line("http.cors"), `http.cors[%d]: "*" and http.token exclude each other; list the origins of your applications, such as https://app.example.com`, i)
+		case text == "*" && hasAccess:
+			p.add(p.line("http.cors"), `http.cors[%d]: "*" and the section access exclude each other; list the origins of your applications, such as https://app.example.com`, i)
 		case text == "*" || text == origin:
 		case ok:
 			p.add(p.line("http.cors"), "http.cors[%d]: browsers do not send %q as an origin; write %s", i, text, origin)

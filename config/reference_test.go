@@ -27,7 +27,7 @@ func TestReference(t *testing.T) {
 		documented[m[1]] = m[2]
 	}
 	c := &Config{Archive: &Archive{}, Elasticsearch: &Elasticsearch{}, Redis: &Redis{}, Postgres: &Postgres{}, Privacy: &Privacy{}, DeadLetters: DeadLetters{Alert: &Alert{}}, Events: Events{Audit: &Audit{}}}
-	c.Cluster = &Cluster{}
+	c.Cluster, c.Access = &Cluster{}, &Access{}
 	c.SetDefaults()
 	c.Cluster.Node, c.Cluster.Address = "", "" // they depend on the machine
 	inPostgres := Journal{URL: NewSecret("postgres://db/state")}

@@ -16,9 +16,12 @@ type Setting struct {
 var changeable = map[string]bool{"source.tables": true, "views.files": true, "cluster.views": true}
 
 // Settings lists the settings that a daemon reads once, at its start, in the order of the file's sections. A secret is
-// shown as it is in Masked, so another value behind the same reference does not show.
+// shown as it is in Masked, so another value behind the same reference does not show. Of the section access, they
+// include only that it is set.
 func (c *Config) Settings() ([]Setting, error) {
-	text, err := c.Masked()
+	others := *c
+	others.Access = nil
+	text, err := others.Masked()
 	if err != nil {
 		return nil, err
 	}
@@ -49,6 +52,9 @@ func (c *Config) Settings() ([]Setting, error) {
 	}
 	for _, n := range doc.Content {
 		walk(n, "")
+	}
+	if c.Access != nil {
+		all = append(all, Setting{Name: "access", Value: "set"})
 	}
 	return all, nil
 }

@@ -40,6 +40,9 @@ func (s Scope) Split() (kind Scope, name string) {
 // ParseScope checks the text of a scope.
 func ParseScope(text string) (Scope, error) {
 	s := Scope(text)
+	if kind, name := s.Split(); kind == Append && strings.Contains(name, "-") {
+		return "", fmt.Errorf("%q matches no stream, because a category ends before the first hyphen; name only that part", text)
+	}
 	if kind, name := s.Split(); slices.Contains(plainScopes, s) || name != "" && slices.Contains(namedScopes, kind) {
 		return s, nil
 	}
