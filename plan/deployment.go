@@ -18,6 +18,8 @@ type Deployment struct {
 	Consumers []Consumer `json:"consumers,omitempty"`
 	// Objects are the consumers, relays, queues and processes. It is nil if they are not known.
 	Objects []Object `json:"objects,omitzero"`
+	// Access has the keys, issuers, limits and rules in force. It is not recorded.
+	Access []Object `json:"access,omitempty" doc:"Keys, issuers, limits and the rules of views, such as key.mailer or rules.orders."`
 	// Settings are all but the tables and the files of views. Secrets are masked.
 	Settings []Setting `json:"settings,omitempty"`
 }

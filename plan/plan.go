@@ -25,6 +25,8 @@ type Plan struct {
 	Views   []ViewChange  `json:"views"`
 	// Objects are the consumers, relays, queues and processes. They do not wait for each other or for views.
 	Objects []ObjectChange `json:"objects,omitempty"`
+	// Access are the keys, issuers, limits and rules. They change first, and together.
+	Access []ObjectChange `json:"access,omitempty" doc:"Changed keys, issuers, limits and rules. They are in force when the change has started."`
 	// Restart lists the settings that differ and cannot change while the daemon runs. Other changes do not wait for a
 	// restart.
 	Restart []SettingChange `json:"restart"`
@@ -91,7 +93,7 @@ type Options struct {
 
 // Empty reports whether there is nothing to do. Settings that wait for a restart are not counted.
 func (p *Plan) Empty() bool {
-	return len(p.Tables) == 0 && len(p.Indexes) == 0 && len(p.Views) == 0 && len(p.Objects) == 0
+	return len(p.Tables) == 0 && len(p.Indexes) == 0 && len(p.Views) == 0 && len(p.Objects) == 0 && len(p.Access) == 0
 }
 
 // New returns the plan that leads from what is deployed to what is wanted.
@@ -102,6 +104,7 @@ func New(deployed, wanted *Deployment, o Options) *Plan {
 	p.views(deployed, wanted)
 	p.warnOfSQLViews(wanted)
 	p.objects(deployed, wanted)
+	p.access(deployed, wanted)
 	p.restart(deployed, wanted)
 	return p
 }

@@ -38,14 +38,8 @@ func (p *Plan) Text() string {
 			p.Views[i].rows(row)
 		}
 	})
-	section(&b, "Consumers and processes", len(p.Objects), func(row func(cells ...string)) {
-		for _, o := range p.Objects {
-			row(o.Action.mark(), o.Name, o.Summary)
-			for _, d := range o.Changes {
-				row("    " + d.text())
-			}
-		}
-	})
+	objectSection(&b, "Consumers and processes", p.Objects)
+	objectSection(&b, "Access", p.Access)
 	section(&b, "Settings that need a restart", len(p.Restart), func(row func(cells ...string)) {
 		for _, s := range p.Restart {
 			if s.Configured == s.Deployed {
@@ -63,6 +57,18 @@ func (p *Plan) Text() string {
 		fmt.Fprintf(&b, "\nWarning: %s\n", strings.ReplaceAll(w, "\n", "\n  "))
 	}
 	return b.String()
+}
+
+// objectSection prints a row for each change, and one for each of its settings.
+func objectSection(b *strings.Builder, title string, changes []ObjectChange) {
+	section(b, title, len(changes), func(row func(cells ...string)) {
+		for _, o := range changes {
+			row(o.Action.mark(), o.Name, o.Summary)
+			for _, d := range o.Changes {
+				row("    " + d.text())
+			}
+		}
+	})
 }
 
 // section prints rows of cells in columns. A row of one cell belongs to the one before it.

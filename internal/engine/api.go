@@ -47,7 +47,7 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	if err := CheckEvents(n.cfg, n.contracts, n.state.get().tables.captured()); err != nil {
 		n.log.Error("declared events do not fit the tables; see: lanternist check", "error", err)
 	}
-	cfg := apiConfig(n.cfg, n.options.Version)
+	cfg := apiConfig(n.cfg, n.options.Version, n.options.access)
 	lineage := n.source.Lineage()
 	cfg.Listener, cfg.Epoch, cfg.Deployment = listener, lineage.Epoch, lineage.Deployment
 	served := &servedViews{log: n.log, stores: n.stores, state: n.state}
@@ -78,12 +78,12 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 }
 
 // apiConfig returns the configuration of the API.
-func apiConfig(c *config.Config, version string) httpapi.Config {
+func apiConfig(c *config.Config, version string, a *accessControl) httpapi.Config {
 	return httpapi.Config{
 		Listen: c.HTTP.Listen, Token: c.HTTP.Token.Reveal(), TLSCert: c.Path(c.HTTP.TLSCert), TLSKey: c.Path(c.HTTP.TLSKey),
 		Prefix: c.HTTP.Prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), Version: version,
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: maxConnections(openFiles()),
-		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing,
+		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.authenticator(), Rules: a.rulesOf,
 	}
 }
 

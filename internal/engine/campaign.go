@@ -132,7 +132,7 @@ const adoptWithin = 30 * time.Second
 // digest. It refuses settings with which the stored views cannot run.
 func (n *node) prepareAdoption(ctx context.Context) error {
 	now := n.settings.get()
-	cfg, digest, err := reloadNode(now.cfg)
+	cfg, digest, err := reloadNode(now.cfg, n.options.access)
 	if err != nil {
 		return err
 	}

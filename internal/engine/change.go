@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
@@ -29,6 +30,8 @@ type target struct {
 	config  *config.Config       // for state.config
 	objects []deployedObject
 	files   *nodeFiles // of the node that was asked; nil without a cluster
+
+	warnings []string // about keys and rules
 }
 
 // existing removes the tables that the source did not have when the target was read. The state may still have one that
@@ -46,7 +49,12 @@ func (n *Daemon) Deployed() *plan.Deployment {
 	now := n.state.get()
 	deployed := n.reconciler.recorder.deployed(now)
 	addBacklogs(deployed, now)
-	deployed.Settings, _ = settings(n.stores.Sinks.InForce(cmp.Or(now.config, n.cfg))) // it has succeeded before
+	inForce := n.stores.Sinks.InForce(cmp.Or(now.config, n.cfg))
+	if n.options.access.authority != nil { // also after the section was removed
+		inForce.Access = &config.Access{}
+	}
+	deployed.Settings, _ = settings(inForce) // it has succeeded before
+	deployed.Access = n.options.access.describe()
 	return deployed
 }
 
@@ -63,6 +71,10 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	p := plan.New(n.Deployed(), t.wanted, o)
 	p.Restart = append(p.Restart, t.restart...)
 	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
+	p.Warnings = append(p.Warnings, t.warnings...)
+	if n.options.access.authority != nil && t.sinks.Access == nil {
+		p.Warnings = append(p.Warnings, removalWarning(t.sinks))
+	}
 	for _, object := range t.objects {
 		p.Warnings = append(p.Warnings, object.wanted.warnings...)
 	}
@@ -72,18 +84,46 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	}
 	begin := func(ctx context.Context) error {
 		defer n.reconciler.steps.wake()
-		if err := n.host.objects.setTarget(ctx, t.config, t.objects, o.KeepData); err != nil {
-			return err
-		}
-		n.applied.Store(t.sinks)
-		if leader == nil {
-			return nil
-		}
-		return leader.storeApplied(ctx, n.stores.Control, t, o.KeepData)
+		return n.begin(ctx, t, p)
 	}
 	return &httpapi.Change{Plan: p, File: file, Begin: begin, Run: func(ctx context.Context, steps func([]httpapi.Step)) error {
 		return n.reconciler.apply(ctx, t, o, newApplyProgress(n.reconciler, p, n.LoadStatus, steps))
 	}}, nil
+}
+
+// begin puts keys, issuers and rules in force, and sets the target of objects. A daemon without a cluster replaces the
+// former first, because that needs no store. A leader follows what it has stored, as all nodes do.
+func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
+	leader := n.options.leader
+	if leader == nil {
+		n.options.access.setRules(t.defs)
+		if err := n.options.access.setCallers(t.sinks.Access); err != nil {
+			return err
+		}
+		n.logAccess(p)
+	}
+	if err := n.host.objects.setTarget(ctx, t.config, t.objects, p.KeepData); err != nil {
+		if leader == nil && len(p.Access) > 0 {
+			err = fmt.Errorf("%w; only the changes of access are in force", err)
+		}
+		return err
+	}
+	n.applied.Store(t.sinks)
+	if leader == nil {
+		return nil
+	}
+	if err := leader.storeApplied(ctx, n.stores.Control, t, p.KeepData); err != nil {
+		return err
+	}
+	n.logAccess(p)
+	return nil
+}
+
+// logAccess logs the changes of access that are now in force.
+func (n *Daemon) logAccess(p *plan.Plan) {
+	for _, c := range p.Access {
+		n.log.Info("access changed", "name", c.Name, "action", string(c.Action))
+	}
 }
 
 // target reads the configuration again and returns all of its problems. Settings that cannot change keep the values of
@@ -103,7 +143,8 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	adopted := adoptSettings(now, cfg)
 	running := n.stores.Sinks.InForce(adopted)
 	merged := *running
-	merged.Source.Tables, merged.Views = cfg.Source.Tables, cfg.Views
+	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access
+	add(n.options.access.checkAdded(cfg))
 	var defs []*views.Definition
 	var files *nodeFiles
 	if l := n.options.leader; l == nil {
@@ -137,7 +178,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
-		wanted.Objects = describeDefinitions(objects)
+		wanted.Objects, wanted.Access = describeDefinitions(objects), DescribeAccess(cfg, defs)
 		wanted.Settings, err = settings(cfg)
 		add(err)
 	}
@@ -150,6 +191,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	return &target{
 		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged,
 		restart: append(restart, n.host.rules.changedFiles(running)...), config: adopted, objects: objects, files: files,
+		warnings: AccessWarnings(cfg, defs, time.Now()),
 	}, problems
 }
 

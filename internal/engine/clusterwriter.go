@@ -59,6 +59,9 @@ func (d *Deployment) chooseShared(ctx context.Context) error {
 		return nil
 	}
 	d.shared = stored
+	if l := d.options.leader; l != nil { // the former leader's last apply may be newer than the node's last look
+		l.settings.update(func(next *settingsState) { next.stored = stored })
+	}
 	if digestErr != nil {
 		return badinput.Mark(fmt.Errorf("%w: %w", errOtherSettings, digestErr))
 	}

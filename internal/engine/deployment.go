@@ -46,6 +46,11 @@ func OpenDeployment(ctx context.Context, cfg *config.Config, log *slog.Logger, o
 func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger, on stores.Disks, o Options) (*Deployment, error) {
 	var defs []*views.Definition
 	var err error
+	if o.access == nil {
+		if o.access, err = newAccessControl(cfg, log); err != nil {
+			return nil, badinput.Mark(err)
+		}
+	}
 	if cfg.Cluster == nil {
 		if defs, err = ParseViews(cfg); err != nil {
 			return nil, badinput.Mark(err)
@@ -78,6 +83,9 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 // repeats them. Their order matters: the source is recorded before a journal exists, and an accepted gap stays pending
 // until everything that depends on it is stored.
 func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition) error {
+	if d.options.leader == nil { // a node follows the stored views
+		d.options.access.setRules(defs)
+	}
 	if err := d.Migrate(ctx); err != nil {
 		return err
 	}
@@ -192,6 +200,7 @@ func (d *Deployment) createProjectors(ctx context.Context) (err error) {
 	d.host.tracer = newTracer(d.host)
 	runners := d.reconciler.runners
 	runners.lineage, runners.tracer = d.source.Lineage(), d.host.tracer
+	d.options.access.restrict(runners)
 	_, err = runners.create(ctx, false)
 	return err
 }

@@ -18,8 +18,8 @@ type startupAPI struct {
 }
 
 // listenForStartup listens on the API's port.
-func listenForStartup(ctx context.Context, cfg *config.Config, log *slog.Logger, version string) (*startupAPI, error) {
-	e, err := httpapi.Enter(ctx, startupConfig(cfg, version), log)
+func listenForStartup(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (*startupAPI, error) {
+	e, err := httpapi.Enter(ctx, startupConfig(cfg, o.Version, o.access), log)
 	if err != nil {
 		return nil, err
 	}
@@ -27,8 +27,8 @@ func listenForStartup(ctx context.Context, cfg *config.Config, log *slog.Logger,
 }
 
 // startupConfig returns the configuration of the API as far as it is known without the source.
-func startupConfig(cfg *config.Config, version string) httpapi.Config {
-	c := apiConfig(cfg, version)
+func startupConfig(cfg *config.Config, version string, a *accessControl) httpapi.Config {
+	c := apiConfig(cfg, version, a)
 	if source, err := pgx.ParseConfig(cfg.Source.URL.Reveal()); err == nil {
 		c.Deployment = "/" + source.Database + "/" + cfg.Source.Slot // the system identifier is known later
 	}

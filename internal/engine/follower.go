@@ -64,7 +64,7 @@ func (n *node) follow(ctx context.Context, notBefore time.Time) (*cluster.Lease,
 		// A signal waits for a leader, which may be this node.
 		for !n.hasLeader() && delay.For(role, watchEvery) == nil {
 		}
-		n.options.HangUps.serve(role, n.hangUp)
+		n.options.HangUps.serve(role, n.options.access.auditHangUp(n.hangUp))
 	})
 	lease, err := n.campaign(role, notBefore)
 	if role.Err() != nil {

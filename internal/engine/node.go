@@ -104,23 +104,24 @@ func serveNode(ctx context.Context, cfg *config.Config, log *slog.Logger, o Opti
 
 // open opens the parts. It listens on the API's port first, so a second daemon with the same files does not join.
 func (n *node) open(ctx context.Context, cfg *config.Config) (err error) {
-	if n.settings, err = newNodeSettings(cfg, n.log); err != nil {
+	if n.settings, err = newNodeSettings(cfg, n.options.access, n.log); err != nil {
 		return badinput.Mark(err)
 	}
+	n.onClose(n.settings.access.close)
 	n.settings.replacing = n.options.Adopt
-	entrance, err := listenForStartup(ctx, cfg, n.log, n.options.Version)
+	entrance, err := listenForStartup(ctx, cfg, n.log, n.options)
 	if err != nil {
 		return err
 	}
 	if err := n.join(ctx, cfg); err != nil {
 		return errors.Join(err, entrance.Close())
 	}
-	api := startupConfig(cfg, n.options.Version)
+	api := startupConfig(cfg, n.options.Version, n.options.access)
 	if api.Listener, err = entrance.Leave(); err != nil {
 		return err
 	}
 	n.front, err = front.Listen(context.WithoutCancel(ctx), api, front.Options{
-		Member: n.member, CAFile: cfg.Path(cfg.Cluster.CAFile), StepDown: n.stepDown,
+		Member: n.member, CAFile: cfg.Path(cfg.Cluster.CAFile), StepDown: n.stepDown, Refusing: n.settings.access.differs,
 		Digest: func() string { return n.settings.get().sum },
 	}, n.log)
 	if err != nil {
@@ -265,6 +266,9 @@ func (n *node) maintain(ctx context.Context) error {
 			err = errors.Join(err, reading)
 		}
 		cancel()
+		if n.settings.get().leading && n.member.Reachable() { // only its own apply changes what is stored
+			n.settings.access.confirm(time.Now())
+		}
 		if _, newer := errors.AsType[*shared.FormatError](err); newer {
 			return err
 		}

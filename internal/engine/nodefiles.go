@@ -110,7 +110,7 @@ func (n *node) hangUp(ctx context.Context) error {
 	}
 	answer, err := io.ReadAll(io.LimitReader(response.Body, 64<<10))
 	n.log.Error("configuration refused, nothing was changed", "status", response.StatusCode, "answer", strings.TrimSpace(string(answer)))
-	return err
+	return errors.Join(errors.New("the leader has answered "+response.Status), err)
 }
 
 // askedFiles returns the files of the node that was asked to apply them. cfg is the leader's file as it is now.

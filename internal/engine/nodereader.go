@@ -35,7 +35,7 @@ func (r *nodeReader) update(ctx context.Context) error {
 		return nil
 	}
 	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{
-		Control: r.settings.store, API: startupConfig(now.cfg, r.version), Positions: r.front.Positions,
+		Control: r.settings.store, API: startupConfig(now.cfg, r.version, r.settings.access.accessControl), Positions: r.front.Positions,
 	}, r.log)
 	if err != nil {
 		return err
@@ -66,6 +66,9 @@ func (r *nodeReader) update(ctx context.Context) error {
 // mayRead reports whether the settings are good enough to read the sinks. New settings reach the nodes' files one by one,
 // and reads depend on few of them.
 func (s *settingsState) mayRead() bool {
+	if s.stored.Digest[shared.SectionAccess] != "" && s.cfg.HTTP.Token.IsZero() {
+		return false // the node would give every caller what the cluster protects
+	}
 	return s.mismatch() == nil || s.invalid == nil && !affectsReader(s.digest, s.stored.Digest)
 }
 

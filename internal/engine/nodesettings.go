@@ -22,9 +22,10 @@ const (
 
 // nodeSettings compares the configuration of a node with the stored one. It is safe for concurrent use.
 type nodeSettings struct {
-	store control.Store
-	log   *slog.Logger
-	now   atomic.Pointer[settingsState]
+	store  control.Store
+	log    *slog.Logger
+	now    atomic.Pointer[settingsState]
+	access *nodeAccess // follows now
 	// replacing means that the start replaces the stored configuration, so the first differences are not logged.
 	replacing bool
 }
@@ -48,10 +49,11 @@ type settingsState struct {
 }
 
 // newNodeSettings returns the settings of a node that has not read the stored ones yet.
-func newNodeSettings(cfg *config.Config, log *slog.Logger) (*nodeSettings, error) {
+func newNodeSettings(cfg *config.Config, a *accessControl, log *slog.Logger) (*nodeSettings, error) {
 	digest, err := shared.DigestOf(cfg)
 	s := &nodeSettings{log: log}
 	s.now.Store(&settingsState{cfg: cfg, digest: digest, opened: digest, hashed: time.Now()})
+	s.access = newNodeAccess(a, s.get)
 	return s, err
 }
 
@@ -64,6 +66,7 @@ func (s *nodeSettings) update(change func(next *settingsState)) {
 		next := *was
 		change(&next)
 		if next.sum = next.stored.Digest.Sum(); s.now.CompareAndSwap(was, &next) {
+			s.access.follow()
 			return
 		}
 	}
@@ -81,7 +84,7 @@ func (s *settingsState) adopting() bool { return s.invalid == nil && time.Now().
 
 // refresh reads the stored configuration. If the node's differs, it reads that again and uses it if it then matches.
 func (s *nodeSettings) refresh(ctx context.Context) error {
-	was := s.get()
+	was, began := s.get(), time.Now()
 	if was.leading {
 		return nil
 	}
@@ -95,19 +98,22 @@ func (s *nodeSettings) refresh(ctx context.Context) error {
 	}
 	next.known, next.stored, next.sum = true, stored, stored.Digest.Sum()
 	if next.sum != was.sum || time.Since(was.hashed) > filesEvery {
-		next.readFiles()
+		next.readFiles(s.access.accessControl)
 	}
-	if s.now.CompareAndSwap(was, &next) && (was.known || !s.replacing) { // a newer state stays
+	if !s.now.CompareAndSwap(was, &next) { // a newer state stays
+		return nil
+	}
+	if s.access.confirm(began); was.known || !s.replacing {
 		s.logChange(was, &next)
 	}
 	return nil
 }
 
 // readFiles computes the digest again, because a new leader reads the files of rules, folds and processes.
-func (s *settingsState) readFiles() {
+func (s *settingsState) readFiles(a *accessControl) {
 	s.hashed = time.Now()
 	if s.digest, s.invalid = shared.DigestOf(s.cfg); s.mismatch() != nil && !s.adopting() {
-		cfg, digest, err := reloadNode(s.cfg)
+		cfg, digest, err := reloadNode(s.cfg, a)
 		if err != nil || otherSettings(digest, s.stored.Digest) != nil {
 			return
 		}
@@ -145,13 +151,16 @@ func warnOfFiles(log *slog.Logger, stored, files *shared.Target, err error) {
 
 // reloadNode reads the configuration of a running node again. The settings of the parts that a node opens only once keep
 // their values.
-func reloadNode(running *config.Config) (*config.Config, shared.Digest, error) {
+func reloadNode(running *config.Config, a *accessControl) (*config.Config, shared.Digest, error) {
 	cfg, err := config.Reload(running.File)
 	if err != nil {
 		return nil, nil, err
 	}
 	if cfg.Cluster == nil {
 		return nil, nil, errors.New(running.File + " has no cluster section")
+	}
+	if err := a.checkAdded(cfg); err != nil {
+		return nil, nil, err
 	}
 	section, journal := *running.Cluster, running.Journal
 	section.Views, journal.Retention = cfg.Cluster.Views, cfg.Journal.Retention
@@ -164,6 +173,6 @@ func reloadNode(running *config.Config) (*config.Config, shared.Digest, error) {
 // affectsFollower reports whether a follower must be opened again after its settings have changed.
 func affectsFollower(was, now shared.Digest) bool {
 	return slices.ContainsFunc(was.Differences(now), func(section string) bool {
-		return !strings.HasPrefix(section, "events.consumers.") && !strings.HasPrefix(section, "processes.services.")
+		return section != shared.SectionAccess && !strings.HasPrefix(section, "events.consumers.") && !strings.HasPrefix(section, "processes.services.")
 	})
 }

@@ -93,7 +93,7 @@ func (n *Daemon) run(ctx context.Context) error {
 	ingesting := start(failed, n.runIngest)
 	listening, stopListening := context.WithCancel(ctx)
 	var hangUps sync.WaitGroup
-	hangUps.Go(func() { n.options.HangUps.serve(listening, n.hangUp) })
+	hangUps.Go(func() { n.options.HangUps.serve(listening, n.options.access.auditHangUp(n.hangUp)) })
 	defer hangUps.Wait()
 	leader := n.options.leader
 	if leader != nil {

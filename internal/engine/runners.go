@@ -35,6 +35,7 @@ type runners struct {
 	// These are set before the first projector is created.
 	lineage capture.Lineage
 	tracer  *tracing.Tracer // nil if traces are off
+	access  *accessControl  // nil: no view has rules
 	// serving makes the API read a view from its present projectors. It is set before any of them runs.
 	serving func(view string)
 }
@@ -119,6 +120,9 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 			}
 			rs.steps.wake()
 		},
+	}
+	if rs.access != nil {
+		cfg.Restricted = func() bool { return rs.access.rulesOf(name) != nil }
 	}
 	if rs.tracer != nil {
 		cfg.Tracer = rs.tracer

@@ -24,13 +24,17 @@ type Options struct {
 	// while another node leads.
 	Adopt bool
 
-	leader *leadership // set for the leader of a cluster
+	leader *leadership    // set for the leader of a cluster
+	access *accessControl // of the process; if it is nil, a deployment makes its own
 }
 
 // Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion or an upgrade of the
 // source it opens everything again, with the changes that were applied meanwhile.
-func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) error {
+func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
 	boundMemory(cfg)
+	if o.access, err = newAccessControl(cfg, log); err != nil {
+		return badinput.Mark(err)
+	}
 	switch {
 	case cfg.Cluster != nil:
 		return serveNode(ctx, cfg, log, o)
@@ -51,7 +55,7 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 // serveOnce is Serve for one epoch of the source. It listens on the API's port first. If that fails, nothing is created
 // in the source. applied is the configuration that the last apply has put in force, or nil.
 func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (applied *config.Config, err error) {
-	entrance, err := listenForStartup(ctx, cfg, log, o.Version)
+	entrance, err := listenForStartup(ctx, cfg, log, o)
 	if err != nil {
 		return nil, err
 	}

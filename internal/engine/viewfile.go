@@ -28,6 +28,8 @@ func saveView(cfg *config.Config, view, text string, replace bool) (string, erro
 		}
 	case !replace:
 		return "", fs.ErrExist
+	case len(defs[i].Rules()) > 0 && !hasRules(text): // the definition that the API shows has none
+		return "", refuseSave("view %s has access rules, which would be lost; add its access section to the text, or edit the file yourself", view)
 	default:
 		file = defs[i].File
 	}
@@ -36,6 +38,12 @@ func saveView(cfg *config.Config, view, text string, replace bool) (string, erro
 		return "", refuseSave("%s declares view %s, which would be lost; edit that file yourself", shown, defs[i].Name)
 	}
 	return shown, replaceFile(file, text)
+}
+
+// hasRules reports whether the text of one view has access rules.
+func hasRules(text string) bool {
+	defs, err := views.Parse(draftFile, []byte(text))
+	return err == nil && len(defs) == 1 && len(defs[0].Rules()) > 0
 }
 
 // newViewFile returns a path for a new view that views.files matches.

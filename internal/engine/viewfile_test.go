@@ -32,3 +32,16 @@ func TestSaveViewKeepsOtherViews(t *testing.T) {
 		}
 	}
 }
+
+func TestSaveViewKeepsRules(t *testing.T) {
+	cfg := &config.Config{Dir: t.TempDir(), Views: config.Views{Files: []string{"*.yaml"}}}
+	if err := os.WriteFile(filepath.Join(cfg.Dir, "orders.yaml"), []byte(viewWithRules), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := saveView(cfg, "orders", viewWithoutRules, true); err == nil || !strings.Contains(err.Error(), "would be lost") {
+		t.Errorf("a text without rules: %v", err)
+	}
+	if _, err := saveView(cfg, "orders", viewWithRules+"search: {}\n", true); err != nil {
+		t.Errorf("a text with rules: %v", err)
+	}
+}

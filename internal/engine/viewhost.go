@@ -45,6 +45,7 @@ func newViewHost(f *follower, s *standby) *viewHost {
 		hosted: map[string]*hostedView{}, newest: map[uint32]uint32{},
 		runners: &runners{cfg: s.cfg, log: f.log, stores: s.Stores, state: d.state, steps: newScheduler(), definitions: d, duties: &viewDuties{}},
 	}
+	f.settings.access.restrict(h.runners)
 	s.Letters.Share(h.lettersOf)
 	return h
 }
@@ -189,7 +190,7 @@ func (h *viewHost) newAPI(ctx context.Context) (*httpapi.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg := apiConfig(s.cfg, h.version)
+	cfg := apiConfig(s.cfg, h.version, h.settings.access.accessControl)
 	cfg.Epoch, cfg.Deployment = lineage.Epoch, lineage.Deployment
 	check := verifier{cfg: s.cfg, log: h.log, stores: s.Stores, state: h.state, source: source, folds: s.capture.Folds, ask: s.capture.RequestPosition}
 	api, err := httpapi.New(cfg, httpapi.Parts{

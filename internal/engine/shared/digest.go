@@ -32,7 +32,8 @@ var sectionPattern = regexp.MustCompile(`^(` + strings.Join([]string{
 var addressPattern = regexp.MustCompile(`^events\.consumers\..+\.to\.endpoint$`)
 
 // DigestOf returns the digest of a configuration and of its files of rules, contracts, folds and processes. Of a secret
-// or an address, it includes only that it is set. It does not depend on the names of folders.
+// or an address, it includes only that it is set; AccessDigest has the exception. It does not depend on the names of
+// folders.
 func DigestOf(cfg *config.Config) (Digest, error) {
 	settings, err := cfg.Settings()
 	if err != nil {
@@ -66,6 +67,9 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 		if len(list) > 0 {
 			d[section] = hashLines(append(list, section))
 		}
+	}
+	if cfg.Access != nil {
+		d[SectionAccess] = AccessDigest(cfg.Access)
 	}
 	return d, nil
 }

@@ -96,7 +96,7 @@ func (t *Target) sources() map[string]string {
 	defs, _ := t.Definitions() // apply and check report the errors
 	texts := map[string]string{}
 	for _, def := range defs {
-		texts[def.Name] = def.Source()
+		texts[def.Name] = def.Text()
 	}
 	return texts
 }

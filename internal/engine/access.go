@@ -1,0 +1,127 @@
+package engine
+
+import (
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/issuer"
+	accessrules "github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/views"
+)
+
+// accessControl has the keys, issuers and rules in force. It lasts as long as the process, so that a deployment that is
+// opened again neither restores a revoked key nor opens the API. It is safe for concurrent use.
+type accessControl struct {
+	log       *slog.Logger
+	authority *access.Authority // nil if the process has started without an access section
+	rules     atomic.Pointer[ruleSets]
+	running   atomic.Pointer[stateStore] // has the projectors of the process; nil before the first are created
+
+	mu      sync.Mutex
+	section *config.Access // nil if it was removed
+	issuers *issuer.Set    // has the public keys that were fetched
+}
+
+// ruleSets has the rules of the views that have some, by view. It is immutable.
+type ruleSets map[string]*accessrules.Set
+
+func ruleSetsOf(defs []*views.Definition) ruleSets {
+	sets := ruleSets{}
+	for _, def := range defs {
+		if set := accessrules.New(def.Rules()); set != nil {
+			sets[def.Name] = set
+		}
+	}
+	return sets
+}
+
+// newAccessControl returns the keys and issuers of a configuration, without rules.
+func newAccessControl(cfg *config.Config, log *slog.Logger) (*accessControl, error) {
+	a := &accessControl{log: log}
+	a.rules.Store(&ruleSets{})
+	if cfg.Access != nil {
+		a.authority = access.NewAuthority()
+	}
+	return a, a.setCallers(cfg.Access)
+}
+
+// NewAuthenticator returns what a daemon of the configuration checks credentials with. It does not know http.token.
+func NewAuthenticator(cfg *config.Config, log *slog.Logger) (access.Authenticator, error) {
+	a := &accessControl{log: log, authority: access.NewAuthority()}
+	return a.authority, a.setCallers(cfg.Access)
+}
+
+// authenticator returns nil if the process has started without an access section.
+func (a *accessControl) authenticator() access.Authenticator {
+	if a.authority == nil {
+		return nil
+	}
+	return a.authority
+}
+
+// checkAdded refuses a configuration that adds the access section. The API would not enforce it.
+func (a *accessControl) checkAdded(cfg *config.Config) error {
+	if a.authority != nil || cfg.Access == nil {
+		return nil
+	}
+	return cfg.Problem("access", "the daemon was started without this section, and does not enforce it yet; restart the daemon")
+}
+
+// setCallers replaces keys and issuers by those of a section, which may be nil. After an error, none is valid.
+func (a *accessControl) setCallers(section *config.Access) error {
+	if a.authority == nil {
+		return nil
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	keys, settings, limits := section.Resolve()
+	if len(settings) == 0 {
+		a.section, a.issuers = section, nil
+		a.authority.Replace(keys, nil)
+		return nil
+	}
+	issuers, err := issuer.NewSet(settings, limits, a.issuers, a.log)
+	if err != nil {
+		err = fmt.Errorf("access.issuers: %w", err)
+		a.authority.Suspend(err)
+		return err
+	}
+	a.section, a.issuers = section, issuers
+	a.authority.Replace(keys, issuers)
+	return nil
+}
+
+// setRules replaces the rules by those of some views. It wakes the projectors of a view that gets its first rule, so
+// that they withdraw the outdated documents of their dead letters.
+func (a *accessControl) setRules(defs []*views.Definition) {
+	next := ruleSetsOf(defs)
+	was, running := *a.rules.Swap(&next), a.running.Load()
+	for view := range next {
+		if was[view] == nil && running != nil {
+			for _, p := range running.get().view(view).projectors {
+				p.Recheck()
+			}
+		}
+	}
+}
+
+// restrict makes the projectors that runners creates follow the rules.
+func (a *accessControl) restrict(rs *runners) {
+	rs.access = a
+	a.running.Store(rs.state)
+}
+
+// rulesOf returns the rules of a view, or nil.
+func (a *accessControl) rulesOf(view string) *accessrules.Set { return (*a.rules.Load())[view] }
+
+// describe returns what is in force.
+func (a *accessControl) describe() []plan.Object {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return describeAccess(a.section, *a.rules.Load())
+}

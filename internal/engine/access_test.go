@@ -1,0 +1,173 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/views"
+)
+
+const (
+	viewWithoutRules = "view: orders\nfrom: public.orders\nfields: {id: , note: }\ncache: {}\n"
+	viewWithRules    = viewWithoutRules + "access: [{rule: owner, rows: {id: user.id}, fields: all}]\n"
+	accessSettings   = `source: {url: "postgres://127.0.0.1/shop", tables: [public.orders]}
+views: [views/*.yaml]
+events: {consumers: {mail: {queue: {}}, feed: {}}}
+access:
+  keys:
+    mailer: {sha256: [HASH], scopes: ["queue:mail", admin]}
+  issuers:
+    shop: {issuer: shop, audience: api, secret: "${FIRST}"}
+`
+)
+
+// accessConfig returns accessSettings with pairs of texts replaced. The key mailer has the text "one".
+func accessConfig(t *testing.T, pairs ...string) *config.Config {
+	t.Helper()
+	text := strings.ReplaceAll(strings.NewReplacer(pairs...).Replace(accessSettings), "HASH", access.HashOf("one").String())
+	cfg, err := config.Parse("l.yaml", []byte(text), func(name string) (string, bool) { return strings.Repeat(name, 8), true })
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cfg
+}
+
+func parseView(t *testing.T, text string) []*views.Definition {
+	t.Helper()
+	defs, err := views.Parse("orders.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return defs
+}
+
+func TestPlanOfAccess(t *testing.T) {
+	running := []plan.Setting{{Name: "access", Value: "set"}}
+	deployed := &plan.Deployment{Settings: running, Access: DescribeAccess(accessConfig(t), parseView(t, viewWithRules))}
+	if p := plan.New(deployed, deployed, plan.Options{}); !p.Empty() {
+		t.Errorf("without a change:\n%s", p.Text())
+	}
+	next := accessConfig(t, "FIRST", "SECOND", "mailer:", "sender:", `"queue:mail", admin]`, "read], expires: 2030-06-30")
+	wanted := &plan.Deployment{Settings: running, Access: DescribeAccess(next, parseView(t, strings.Replace(viewWithRules, "all", "[id]", 1)))}
+	const want = `Access
+  ~ issuer.shop   changed
+      ~ secret: a hidden part has changed
+  - key.mailer    removed
+  + key.sender    added
+      + expires: 2030-06-30T00:00:00Z
+      + scopes: read
+      + sha256: 7692c3ad…
+  ~ rules.orders  changed
+      ~ access.owner.fields: [id] (was: all)
+`
+	if got := plan.New(deployed, wanted, plan.Options{}).Text(); got != want {
+		t.Errorf("got\n%s\nwant\n%s", got, want)
+	}
+}
+
+func TestAccessWarnings(t *testing.T) {
+	defs, now := parseView(t, viewWithRules), time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
+	for _, c := range [][3]string{
+		{`"queue:mail"`, `"queue:mail", "events:feed", "read:orders", read, "append:any"`, ""},
+		{"queue:mail", "queue:mails", `l.yaml:6: access.keys.mailer.scopes: "queue:mails" names no configured queue; did you mean "queue:mail"?`},
+		{"queue:mail", "queue:feed", `"queue:feed" names no configured queue`},
+		{"queue:mail", "events:other", `"events:other" names no configured consumer`},
+		{"queue:mail", "read:order", `names no configured view; did you mean "read:orders"?`},
+		{", admin", "", "no caller has the scope admin"},
+		{"admin]", "admin], expires: 2030-01-01", "has expired; remove it, or set a later time\nl.yaml:4: access: no caller has the scope admin"},
+		{accessSettings[strings.Index(accessSettings, "access:"):], "", "the rules of view orders restrict no caller"},
+	} {
+		got := strings.Join(AccessWarnings(accessConfig(t, c[0], c[1]), defs, now), "\n")
+		if !strings.Contains(got, c[2]) || strings.Count(got, "\n") != strings.Count(c[2], "\n") || c[2] == "" && got != "" {
+			t.Errorf("with %s: got %q, want %q", c[1], got, c[2])
+		}
+	}
+}
+
+// TestAccessDigest checks that each setting of the section is a part of what nodes compare.
+func TestAccessDigest(t *testing.T) {
+	seen := map[string]string{shared.AccessDigest(accessConfig(t).Access): "no change", "": "no section"}
+	if len(seen) != 2 || seen[shared.AccessDigest(accessConfig(t).Access)] != "no change" {
+		t.Fatalf("the digest is not stable: %v", seen)
+	}
+	for _, pair := range [][2]string{
+		{"HASH", access.HashOf("two").String()}, {"mailer", "sender"}, {", admin", ""}, {"admin]", "admin], expires: 2030-01-01"},
+		{"admin]", "admin], limits: {rate: 1}"}, {`scopes: ["queue:mail", admin]`, "claims: {}"}, {`scopes: ["queue:mail", admin]`, "claims: {a: 1}"},
+		{"FIRST", "SECOND"}, {"issuer: shop", "issuer: other"}, {"audience: api", "audience: other"}, {"api,", "api, require: 'jwt.a == 1',"},
+		{"api,", "api, claims: {id: jwt.sub},"}, {"  issuers:", "  limits: {rate: 1}\n  issuers:"},
+	} {
+		digest := shared.AccessDigest(accessConfig(t, pair[:]...).Access)
+		if other, same := seen[digest]; same {
+			t.Errorf("%s has the same digest as %s", pair[1], other)
+		}
+		seen[digest] = fmt.Sprint(pair)
+	}
+}
+
+func TestNodeFollowsAccessOfCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		own, rotated := accessConfig(t), accessConfig(t, "HASH", access.HashOf("two").String())
+		stored := func(cfg *config.Config, view string) shared.Config {
+			return shared.Config{
+				Target: &shared.Target{Files: []shared.File{{Name: "orders.yaml", Text: view}}},
+				Digest: shared.Digest{shared.SectionAccess: shared.AccessDigest(cfg.Access)},
+			}
+		}
+		control, err := newAccessControl(own, Quiet)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := &nodeSettings{}
+		s.now.Store(&settingsState{cfg: own})
+		s.access = newNodeAccess(control, s.get)
+		defer s.access.close()
+		want := func(when, key string, refusal error, hasRules bool) {
+			t.Helper()
+			_, err := control.authority.Authenticate(t.Context(), key)
+			if got := control.rulesOf("orders") != nil; !errors.Is(err, refusal) || got != hasRules {
+				t.Errorf("%s: key %s gets %v, and the view has rules: %v; want %v and %v", when, key, err, got, refusal, hasRules)
+			}
+			if differs := s.access.differs() != ""; differs != errors.Is(refusal, errAccessDiffers) {
+				t.Errorf("%s: the node reports a difference: %v", when, differs)
+			}
+		}
+		want("at the start", "one", errAccessUnknown, false)
+		s.update(func(next *settingsState) { next.stored = stored(own, viewWithRules) })
+		s.access.confirm(time.Now())
+		want("with the cluster's settings", "one", nil, true)
+
+		<-time.After(accessLapse + time.Second)
+		want("without the state", "one", errAccessLapsed, true)
+		s.access.confirm(time.Now())
+		want("with the state again", "one", nil, true)
+
+		s.update(func(next *settingsState) { next.stored = stored(rotated, viewWithoutRules) })
+		want("with outdated files", "one", errAccessDiffers, false)
+		s.update(func(next *settingsState) { next.cfg, next.stored = rotated, stored(rotated, viewWithRules) })
+		want("with new files", "two", nil, true)
+		if _, err := control.authority.Authenticate(t.Context(), "one"); err == nil {
+			t.Error("the revoked key is valid")
+		}
+		s.update(func(next *settingsState) { next.stored = stored(rotated, viewWithRules+"unknown: setting\n") })
+		want("with a view file of a later version", "two", nil, false)
+	})
+}
+
+// TestOpenNodeDoesNotReadProtectedSinks covers a node that was started before the cluster got its access section.
+func TestOpenNodeDoesNotReadProtectedSinks(t *testing.T) {
+	s := &settingsState{cfg: &config.Config{}, digest: shared.Digest{}, stored: shared.Config{Digest: shared.Digest{shared.SectionAccess: "any"}}}
+	if s.mayRead() {
+		t.Error("a node without a token reads the sinks")
+	}
+	if s.cfg.HTTP.Token = config.NewSecret("token"); !s.mayRead() {
+		t.Error("a node with a token does not read the sinks")
+	}
+}

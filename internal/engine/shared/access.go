@@ -1,0 +1,31 @@
+package shared
+
+import (
+	"encoding/json"
+
+	"github.com/lanternist/lanternist/config"
+)
+
+// SectionAccess is the section of a Digest that has keys, issuers and limits.
+const SectionAccess = "access"
+
+// AccessDigest returns the hash of an access section, or "" for nil. Unlike other secrets, those of issuers are part of
+// it, so that a node cannot keep one that was replaced. They have at least 32 bytes, and every token that they sign
+// allows the same guesses as this hash.
+func AccessDigest(section *config.Access) string {
+	if section == nil {
+		return ""
+	}
+	keys, issuers, limits := section.Resolve()
+	// The values are listed, so that a release can add a field without changing the digest.
+	all := []any{limits.Rate, limits.Burst, limits.Concurrent}
+	for _, key := range keys {
+		p := key.Principal
+		all = append(all, []any{"key", p.Name, key.Hashes, p.Scopes, p.Claims, p.Expires, p.Limits.Rate, p.Limits.Burst, p.Limits.Concurrent})
+	}
+	for _, s := range issuers {
+		all = append(all, []any{"issuer", s.Name, s.Issuer, s.Audience, s.JWKS, []byte(s.Secret), s.Require, s.Claims})
+	}
+	text, _ := json.Marshal(all) // config admits only values of JSON
+	return hash(text)
+}
