@@ -33,7 +33,7 @@ type commands struct {
 	Check        checkCmd        `cmd:"" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
 	Run          runCmd          `cmd:"" help:"Run the daemon."`
 	Source       sourceCmd       `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), and accept gaps."`
-	Apply        applyCmd        `cmd:"" help:"Apply a changed configuration (tables, views, consumers and processes) to the running daemon."`
+	Apply        applyCmd        `cmd:"" help:"Apply a changed configuration (tables, views, consumers, processes and access) to the running daemon."`
 	Status       statusCmd       `cmd:"" help:"Show state, position and lag of each projector."`
 	StepDown     stepDownCmd     `cmd:"" help:"Make another node of the cluster the leader, and wait until it answers."`
 	Rebuild      rebuildCmd      `cmd:"" help:"Build the documents of a view again, and switch readers to them when they are complete."`
@@ -52,6 +52,7 @@ type commands struct {
 	Migrations   migrationsCmd   `cmd:"" help:"Manage what Lanternist has in the source: the outbox, the event store, and functions that write to the log."`
 	Remove       removeCmd       `cmd:"" help:"Remove everything that Lanternist has in the database, in Elasticsearch, in Redis and on disk."`
 	Config       configCmd       `cmd:"" help:"Print the configuration with all defaults. Secrets are masked."`
+	Keys         keysCmd         `cmd:"" help:"Make keys for the programs that call the API."`
 	Version      versionCmd      `cmd:"" help:"Print the version."`
 }
 

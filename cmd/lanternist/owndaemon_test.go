@@ -91,14 +91,14 @@ func TestClientNeedsOnlyHTTP(t *testing.T) {
 	}
 }
 
-func TestReplacedCertificateNeedsARestart(t *testing.T) {
+func TestOtherCertificateIsRefused(t *testing.T) {
 	server := httptest.NewTLSServer(http.NotFoundHandler())
 	defer server.Close()
 	cert, key := tlsproxy.NewAuthority(t).Issue("renewed")
 	file := filepath.Join(t.TempDir(), "lanternist.yaml")
 	write(t, file, fmt.Sprintf("http: {listen: '%s', tls_cert: %q, tls_key: %q}\n", server.Listener.Addr(), cert, key))
 	code, _, stderr := lanternist("status", "--config", file)
-	if code != exitFailed || !strings.Contains(stderr, "x509: ") || !strings.Contains(stderr, "if "+cert+" was replaced since, restart the daemon") {
+	if code != exitFailed || !strings.Contains(stderr, "x509: ") || !strings.Contains(stderr, "while "+cert+" and its key are no valid pair") {
 		t.Errorf("exit code %d\n%s", code, stderr)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
@@ -33,6 +34,11 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	}
 	defs, err := engine.ParseViews(cfg)
 	add("views", err)
+	if !slices.ContainsFunc(problems, func(p engine.Problem) bool { return !p.Warning }) { // otherwise keys or views may be missing
+		for _, warning := range engine.AccessWarnings(cfg, defs, time.Now()) {
+			problems = append(problems, engine.Problem{Where: "access", What: warning, Warning: true})
+		}
+	}
 	add("contracts", engine.CheckContracts(cfg))
 	add("consumers", checkConsumers(cfg))
 	problems = append(problems, engine.CheckServices(ctx, cfg)...)

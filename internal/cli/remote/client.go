@@ -28,10 +28,10 @@ var ErrNoDaemon = errors.New("no daemon is running")
 
 // Client sends requests to the running daemon of a configuration. It is not safe for concurrent use.
 type Client struct {
-	cfg   *config.Config
-	HTTP  *http.Client
-	Base  string
-	token string
+	cfg        *config.Config
+	HTTP       *http.Client
+	Base       string
+	credential credential
 
 	recognized bool  // the daemon that answers belongs to the configuration
 	answered   bool  // that daemon has answered a request
@@ -50,7 +50,7 @@ func NewClient(cfg *config.Config) (*Client, error) {
 	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
 		host = "127.0.0.1"
 	}
-	c := &Client{cfg: cfg, HTTP: &http.Client{Timeout: ClientTimeout}, token: cfg.HTTP.Token.Reveal(), Base: "http://" + net.JoinHostPort(host, port)}
+	c := &Client{cfg: cfg, HTTP: &http.Client{Timeout: ClientTimeout}, credential: credentialFor(cfg), Base: "http://" + net.JoinHostPort(host, port)}
 	if cfg.HTTP.TLSCert != "" {
 		pem, err := os.ReadFile(cfg.Path(cfg.HTTP.TLSCert))
 		if err != nil {
@@ -71,8 +71,12 @@ func NewClient(cfg *config.Config) (*Client, error) {
 func Connect(file string) (*config.Config, *Client, error) {
 	cfg, problems := config.Load(file)
 	if problems != nil {
+		load := config.LoadClient
+		if environmentKey() != "" {
+			load = config.LoadClientWithKey
+		}
 		var err error
-		if cfg, err = config.LoadClient(file); err != nil {
+		if cfg, err = load(file); err != nil {
 			return nil, nil, badinput.Mark(err)
 		}
 	}
@@ -147,8 +151,8 @@ func (c *Client) exchange(ctx context.Context, method, path string, body io.Read
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
-	if c.token != "" {
-		req.Header.Set("Authorization", "Bearer "+c.token)
+	if c.credential.text != "" {
+		req.Header.Set("Authorization", "Bearer "+c.credential.text)
 	}
 	res, err := c.HTTP.Do(req)
 	if errors.Is(err, syscall.ECONNREFUSED) && c.answered {
@@ -159,8 +163,8 @@ func (c *Client) exchange(ctx context.Context, method, path string, body io.Read
 		return c.absent(fmt.Errorf("%w at %s", ErrNoDaemon, c.Base))
 	}
 	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return fmt.Errorf("the certificate of the daemon at %s is not accepted: %w; the daemon serves the certificate that it read at its start: "+
-			"if %s was replaced since, restart the daemon", c.Base, refused.Err, c.cfg.Path(c.cfg.HTTP.TLSCert))
+		return fmt.Errorf("the certificate of the daemon at %s is not accepted: %w; the daemon keeps its former certificate "+
+			"while %s and its key are no valid pair, and logs that", c.Base, refused.Err, c.cfg.Path(c.cfg.HTTP.TLSCert))
 	}
 	if err != nil {
 		return err
@@ -168,7 +172,7 @@ func (c *Client) exchange(ctx context.Context, method, path string, body io.Read
 	defer res.Body.Close()
 	c.answered = c.recognized
 	if res.StatusCode >= 400 {
-		return problemOf(res)
+		return problemOf(res, c.credential.hint(res.StatusCode))
 	}
 	if v == nil {
 		return nil
@@ -206,7 +210,8 @@ func Refusal(err error, others ...int) error {
 	return err
 }
 
-func problemOf(res *http.Response) error {
+// problemOf returns the error of an answer. hint is added to its text.
+func problemOf(res *http.Response, hint string) error {
 	body, err := io.ReadAll(io.LimitReader(res.Body, 64<<10))
 	if err != nil {
 		return fmt.Errorf("%s: %w", res.Status, err)
@@ -216,10 +221,10 @@ func problemOf(res *http.Response) error {
 		Errors        []struct{ Location, Message string }
 	}
 	if json.Unmarshal(body, &p) != nil || p.Detail == "" {
-		return &AnswerError{res.StatusCode, res.Status + ": " + strings.TrimSpace(string(body))}
+		return &AnswerError{res.StatusCode, res.Status + ": " + strings.TrimSpace(string(body)) + hint}
 	}
 	for _, e := range p.Errors {
 		p.Detail += fmt.Sprintf("; %s: %s", strings.TrimPrefix(e.Location, "query."), e.Message)
 	}
-	return &AnswerError{res.StatusCode, p.Detail}
+	return &AnswerError{res.StatusCode, p.Detail + hint}
 }
