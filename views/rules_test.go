@@ -95,8 +95,8 @@ func TestOnlyTheSectionIsLeftOutOfSource(t *testing.T) {
 			t.Errorf("%s is stored as:\n%s", text, def.Source())
 		}
 	}
-	const first = "- &base {view: a, from: orders, fields: [id], cache: , &key access: &rules [{rule: r, rows: all, fields: all}]}\n"
-	defs, err := Parse("v.yaml", []byte(first+"- {view: b, from: orders, fields: [id], cache: , *key : *rules}"))
+	const first = "- &base {view: a, from: orders, fields: [id], cache: , access: &rules [{rule: r, rows: all, fields: all}]}\n"
+	defs, err := Parse("v.yaml", []byte(first+"- {view: b, from: orders, fields: [id], cache: , access: *rules}"))
 	if err != nil || len(defs[1].Rules()) != 1 || strings.Contains(defs[1].Source(), "rule") {
 		t.Errorf("with aliases: %v\n%s", err, defs[1].Source())
 	}

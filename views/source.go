@@ -29,7 +29,7 @@ func sourceOf(n *yaml.Node) string {
 // withoutKey returns a mapping without one of its keys. It does not change n.
 func withoutKey(n *yaml.Node, key string) *yaml.Node {
 	for i := 0; n.Kind == yaml.MappingNode && i+1 < len(n.Content); i += 2 {
-		if yamlfile.Resolve(n.Content[i]).Value == key {
+		if n.Content[i].Value == key {
 			rest := *n
 			rest.Content = slices.Concat(n.Content[:i], n.Content[i+2:])
 			return &rest
