@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
@@ -142,7 +143,8 @@ func TestViewOnFollower(t *testing.T) {
 		n.send("GET /v1/views").want(t, 200, `"name":"orders"`)
 		n.send("GET /v1/projectors").want(t, 200, `"projector":"orders.cache"`)
 		n.send(`POST /v1/views/orders/sync {"token": "0/0", "ids": ["1"]}`).want(t, 200, `"by":"b"`)
-		if got := n.front.Get(t.Context(), "/v1/views/orders/1?after=0/0&wait=&wait_for="); got.Status != 200 || !strings.Contains(string(got.Body), `"by":"b"`) {
+		ctx := access.NewContext(t.Context(), &access.Principal{Scopes: []access.Scope{access.Read}})
+		if got := n.front.Get(ctx, "/v1/views/orders/1?after=0/0&wait=&wait_for="); got.Status != 200 || !strings.Contains(string(got.Body), `"by":"b"`) {
 			t.Errorf("node %s asks itself: %+v", n.name, got)
 		}
 	}
