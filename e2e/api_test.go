@@ -39,6 +39,7 @@ func (in *installation) ask(method, path string, query url.Values) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
+	in.authorize(req)
 	res, err := client.Do(req)
 	if err != nil {
 		return answer{}, err
@@ -46,6 +47,13 @@ func (in *installation) ask(method, path string, query url.Values) (answer, erro
 	defer res.Body.Close()
 	body, err := io.ReadAll(res.Body)
 	return answer{res.StatusCode, res.Header, body}, err
+}
+
+// authorize adds the installation's credential to a request.
+func (in *installation) authorize(req *http.Request) {
+	if in.credential != "" {
+		req.Header.Set("Authorization", "Bearer "+in.credential)
+	}
 }
 
 // readAfter reads something that reflects a token. It asks again if a request timed out.

@@ -64,6 +64,7 @@ func (n *node) roster() (r roster, err error) {
 	if err != nil {
 		return r, err
 	}
+	n.authorize(request)
 	response, err := client.Do(request)
 	if err != nil {
 		return r, err

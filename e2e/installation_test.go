@@ -41,6 +41,7 @@ type installation struct {
 	dir         string
 	file        string
 	base        string // of the API
+	credential  string // that ask sends; default: none
 	environment []string
 
 	database     *devstack.Database
