@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/internal/testing/accesstest"
 	"github.com/lanternist/lanternist/internal/testing/openapitest"
 	"github.com/lanternist/lanternist/projectors"
@@ -286,7 +287,18 @@ func TestKeysLearnNoOtherNames(t *testing.T) {
 	must(t, err)
 	set, err := consumers.New(map[string]consumers.Config{"billing": {}}, registry)
 	must(t, err)
-	g := newGuarded(t, slog.LevelError, nil, func(parts *Parts) { parts.Consumers, parts.Schemas = set, namedSchemas{} })
+	var queues Queues
+	g := newGuarded(t, slog.LevelError, nil, func(parts *Parts) {
+		parts.Consumers, parts.Schemas, parts.Objects = set, namedSchemas{}, func() Objects { return Objects{Queues: queues} }
+	})
+	billing, err := set.Get("billing")
+	must(t, err)
+	q, err := queue.Open(t.Context(), queue.Config{Consumer: billing}, queue.Parts{Journal: g.journal, Control: g.control, Letters: g.letters}, quiet)
+	must(t, err)
+	defer q.Close()
+	queues = Queues{q}
+	g.do(http.MethodPost, "/v1/queues/billin/pull", sentBy("queue:billin")...).want(t, 404).shows(t, "no queue", "billing")
+	g.do(http.MethodPost, "/v1/queues/billin/pull", sentBy("admin")...).want(t, 404).shows(t, "billing")
 	g.get("/v1/events?consumer=billing&table=sales.cart", sentBy("events:billing")...).want(t, 200).shows(t, "events", "sales.carts")
 	g.get("/v1/events?consumer=billing&table=sales.cart", sentBy("inspect")...).want(t, 422).shows(t, "sales.carts")
 	g.get("/v1/events?consumer=billin", sentBy("events:billin")...).want(t, 422).shows(t, "no such consumer", "billing")

@@ -59,7 +59,7 @@ func TestMatrix(t *testing.T) {
 	must(t, err)
 	defer func() { must(t, entrance.Close()) }()
 	probe := func(handler http.Handler, row accesstest.Row, change func(string) string) string {
-		return row.Probe(t, func(target, authorization string) (int, bool) {
+		return row.Probe(t, accesstest.Callers, func(target, authorization string) (int, bool) {
 			r, answer := httptest.NewRequestWithContext(t.Context(), row.Method, change(target), nil), httptest.NewRecorder()
 			r.Header.Set("Authorization", authorization)
 			handler.ServeHTTP(answer, r)

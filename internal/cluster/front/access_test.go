@@ -37,9 +37,10 @@ func TestMatrix(t *testing.T) {
 	w.client.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	a, b := w.guardedNode("a"), w.guardedNode("b")
 	a.lead()
-	for _, row := range accesstest.ReadMatrix(t, "../../../httpapi/testdata/matrix.txt") {
+	for i, whole := range accesstest.ReadMatrix(t, "../../../httpapi/testdata/matrix.txt") {
+		callers, row := whole.Sample(i)
 		probe := func(n *guardedNode, headers ...string) string {
-			return row.Probe(t, func(target, authorization string) (int, bool) {
+			return row.Probe(t, callers, func(target, authorization string) (int, bool) {
 				got := n.send(row.Method+" "+target, append(headers, "Authorization", authorization)...)
 				must(t, got.err)
 				asked, answering := b.log.Take(), a.log.Take()

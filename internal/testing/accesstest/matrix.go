@@ -3,6 +3,7 @@ package accesstest
 import (
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -39,16 +40,26 @@ func ReadMatrix(t testing.TB, path string) (rows []Row) {
 	return rows
 }
 
+// Sample returns a few callers for tests whose requests are slow, and the row with only these: the first one that the
+// row permits, the nth of Callers, and those with the fewest and the most rights.
+func (r Row) Sample(n int) (callers []string, sampled Row) {
+	permitted := strings.Fields(r.Permitted)
+	chosen := []string{None, Claims, "admin", Callers[n%len(Callers)], strings.TrimSuffix(permitted[0], "!")}
+	other := func(caller string) bool { return !slices.Contains(chosen, strings.TrimSuffix(caller, "!")) }
+	r.Permitted = strings.Join(slices.DeleteFunc(permitted, other), " ")
+	return slices.DeleteFunc(slices.Clone(Callers), other), r
+}
+
 // Probe sends the request of a row as each caller, and returns the value for Permitted. send returns the status, and
 // whether the call was audited. The target gets an unknown parameter, which keeps the handlers from running.
-func (r Row) Probe(t testing.TB, send func(target, authorization string) (status int, audited bool)) string {
+func (r Row) Probe(t testing.TB, callers []string, send func(target, authorization string) (status int, audited bool)) string {
 	t.Helper()
 	target := r.Target + "?no_such_parameter=1"
 	if strings.Contains(r.Target, "?") {
 		target = r.Target + "&no_such_parameter=1"
 	}
 	var permitted []string
-	for _, caller := range Callers {
+	for _, caller := range callers {
 		refusal := http.StatusForbidden
 		if caller == None || caller == Wrong {
 			refusal = http.StatusUnauthorized
