@@ -20,7 +20,7 @@ func TestConsole(t *testing.T) {
 		name string
 		task func(*user)
 	}{
-		{"checks", findDefects}, {"token", requireToken}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
+		{"checks", findDefects}, {"token", requireToken}, {"scopes", hideScreens}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
 		{"search", searchOrders}, {"events", followEvents}, {"schemas", compareSchemas}, {"relays", sendAgain},
 		{"processes", resumeInstance}, {"designer", designView}, {"designer API", refuseDefinitions},
 		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups},
@@ -94,4 +94,34 @@ func requireToken(u *user) {
 	u.fill("Token", token)
 	u.press("Enter")
 	u.see("h1", "order_summary / 43")
+}
+
+// hideScreens signs in with the keys of testdata/shop. Each is its name and "-key".
+func hideScreens(u *user) {
+	signInWith := func(secret, heading string) {
+		u.call("Page.navigate", object{"url": u.url + "/ui/#/"})
+		u.activate("Sign out")
+		u.see("h1", "Sign in")
+		u.fill("Token", secret)
+		u.press("Enter")
+		u.see("h1", heading)
+	}
+	wantMenu := func(want string) {
+		if got := u.read(`[...document.querySelectorAll(".menu a")].map((a) => a.textContent.trim()).join()`); got != want {
+			u.Errorf("the menu has %q, want %q", got, want)
+		}
+	}
+	signInWith("metrics-key", "Pipeline")
+	wantMenu("Pipeline")
+	u.open("letters", "Not permitted")
+	signInWith("worker-key", "Not permitted")
+	wantMenu("")
+	signInWith("reader-key", "Views")
+	wantMenu("Views,Search")
+	u.miss("Rebuild")
+	u.open("views/order_summary/43", "order_summary / 43")
+	u.see(".tree", "status")
+	u.open("search", "Search")
+	u.see("td a", "")
+	signInWith(token, "Pipeline")
 }

@@ -2,7 +2,7 @@
 import { html, render, useErrorBoundary, useLayoutEffect, useRef, useState } from "./lib/preact-htm.min.js";
 import { token } from "./api.js";
 import { clock, number, sum } from "./format.js";
-import { Live, useResource, useStream, useWindow } from "./hooks.js";
+import { Live, Scopes, scopesOf, useResource, useStream, useWindow } from "./hooks.js";
 import { currentRoute, link } from "./route.js";
 import { Finder } from "./parts/finder.js";
 import { Badge, Empty, Failure, Page } from "./parts/layout.js";
@@ -20,17 +20,21 @@ import { Search } from "./screens/search.js";
 import { SignIn } from "./screens/signin.js";
 import { Views } from "./screens/views.js";
 
-// Each entry has its screens by the number of segments after its name.
+const monitors = (has) => has("monitor");
+const inspects = (has) => has("monitor") && has("inspect");
+const listsViews = (has) => has("read:*") || has("inspect") || has("operate");
+
+// Each entry has its screens by the number of segments after its name. It is hidden unless shown accepts the scopes.
 const menu = [
-  { name: "", title: "Pipeline", screens: [Pipeline] },
-  { name: "letters", title: "Dead letters", screens: [Letters] },
-  { name: "views", title: "Views", screens: [Views, Views, Document] },
-  { name: "search", title: "Search", screens: [Search, Search] },
-  { name: "events", title: "Events", screens: [Events, Chain] },
-  { name: "schemas", title: "Schemas", screens: [Schemas, Schemas] },
-  { name: "relays", title: "Relays", screens: [Relays] },
-  { name: "processes", title: "Processes", screens: [Processes, Processes, Instance] },
-  { name: "designer", title: "Designer", screens: [Designer, Designer] },
+  { name: "", title: "Pipeline", screens: [Pipeline], shown: monitors },
+  { name: "letters", title: "Dead letters", screens: [Letters], shown: inspects },
+  { name: "views", title: "Views", screens: [Views, Views, Document], shown: listsViews },
+  { name: "search", title: "Search", screens: [Search, Search], shown: (has) => has("read:*") },
+  { name: "events", title: "Events", screens: [Events, Chain], shown: inspects },
+  { name: "schemas", title: "Schemas", screens: [Schemas, Schemas], shown: inspects },
+  { name: "relays", title: "Relays", screens: [Relays], shown: inspects },
+  { name: "processes", title: "Processes", screens: [Processes, Processes, Instance], shown: (has) => has("inspect") },
+  { name: "designer", title: "Designer", screens: [Designer, Designer], shown: inspects },
 ];
 
 const ratesKept = 600;
@@ -56,12 +60,18 @@ function useStatus(live) {
 
 function Frame({ live, paused, setPaused }) {
   const { segments, params } = useWindow("hashchange", currentRoute);
-  const { status, rates, received, error } = useStatus(live);
+  const caller = useResource("/v1/whoami", { version: 0 });
+  const has = scopesOf(caller.data);
+  const entries = menu.filter((entry) => entry.shown(has));
+  const { status, rates, received, error: broken } = useStatus(live && monitors(has));
+  const error = caller.error ?? broken;
+  const connected = monitors(has) ? status : caller.data;
   const address = link(segments);
   const finished = status?.jobs.map((job) => job.finished);
   const deployed = status?.projectors.map((p) => `${p.projector} ${p.generation}`).join();
-  const listing = useResource(status && "/v1/views", { version: [deployed, finished, address].join(), every: 200 });
-  const views = listing.data?.views;
+  const version = [deployed, finished, address].join();
+  const listing = useResource(connected && listsViews(has) && "/v1/views", { version, every: 200 });
+  const views = listsViews(has) ? listing.data?.views : connected && [];
   const main = useRef();
   useLayoutEffect(() => {
     main.current.focus({ preventScroll: true });
@@ -71,30 +81,32 @@ function Frame({ live, paused, setPaused }) {
     ? ["bad", "offline"]
     : paused
       ? ["warn", "paused"]
-      : status
+      : connected
         ? ["good", "live"]
         : ["plain", "connecting"];
   return html`
     <div class="frame">
-      <${Menu} current=${segments[0]} status=${status} />
+      <${Menu} entries=${entries} current=${segments[0] || entries[0]?.name} status=${status} />
       <header class="top">
-        <${Finder} menu=${menu} views=${views ?? []} />
+        <${Finder} menu=${entries} views=${views ?? []} />
         <${Badge} tone=${tone}>${word}<//>
         <button onClick=${() => setPaused(!paused)}>${paused ? "Resume" : "Pause"}</button>
       </header>
       <main tabindex="-1" ref=${main}>
         <${Failure} error=${error ?? listing.error}>${received && `This page shows the state of ${clock(received)}.`}<//>
-        ${views && html`<${Screen} key=${address} ...${{ segments, params, status, rates, views }} />`}
+        <${Scopes.Provider} value=${has}>
+          ${views && html`<${Screen} key=${address} ...${{ entries, segments, params, status, rates, views }} />`}
+        <//>
       </main>
     </div>`;
 }
 
-function Menu({ current, status }) {
+function Menu({ entries, current, status }) {
   const letters = sum(status?.dead_letters ?? [], "letters");
   return html`
     <nav class="menu" aria-label="Screens">
       <span class="brand"><img src="icon.svg" alt="" width="28" height="28" />Lanternist</span>
-      ${menu.map(
+      ${entries.map(
         ({ name, title }) => html`
         <a href=${link([name])} aria-current=${name === current && "page"}>
           ${title} ${name === "letters" && letters > 0 && html`<span class="count">${number(letters)}</span>`}
@@ -104,12 +116,15 @@ function Menu({ current, status }) {
     </nav>`;
 }
 
-/** Every screen gets args (the segments after its name), params, status, rates and views. */
-function Screen({ segments: [name, ...args], ...shared }) {
+/** Every screen gets args (the segments after its name), params, rates and views. With monitor, it also gets status. */
+function Screen({ entries, segments: [name, ...args], ...shared }) {
   const [error] = useErrorBoundary(reportError);
-  const screen = menu.find((entry) => entry.name === name)?.screens[args.length];
+  const entry = name ? menu.find((other) => other.name === name) : (entries[0] ?? menu[0]); // the first screen of the key
+  const screen = entry?.screens[args.length];
   if (error) return html`<${Page} title="This screen has failed"><${Failure} error=${error} /><//>`;
   if (!screen) return html`<${Page} title="Not found"><${Empty}>No screen has this address.<//><//>`;
+  if (!entries.includes(entry))
+    return html`<${Page} title="Not permitted"><${Empty}>This screen needs a key with other scopes.<//><//>`;
   return html`<${screen} args=${args} ...${shared} />`;
 }
 

@@ -5,6 +5,22 @@ import { request, sleep, stream } from "./api.js";
 /** Whether screens update automatically. It is false while the user pauses, and while the tab is hidden. */
 export const Live = createContext(true);
 
+/** Has the function that scopesOf returns for the user's key. */
+export const Scopes = createContext();
+
+/** Returns a function that reports whether the user's key has a scope. "read:*" asks for any view. */
+export const useScopes = () => useContext(Scopes);
+
+/** @param {{scopes: string[]}} [caller] the answer of /v1/whoami */
+export const scopesOf = (caller) => (needed) =>
+  (caller?.scopes ?? []).some(
+    (own) =>
+      own === "admin" ||
+      own === needed ||
+      (own === "read" && needed.startsWith("read:")) ||
+      (needed === "read:*" && own.startsWith("read:")),
+  );
+
 /** Returns a reference that has the value of the latest rendering, for code that outlives it. */
 export function useLatest(value) {
   const ref = useRef();

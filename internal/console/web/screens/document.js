@@ -1,7 +1,7 @@
 import { html, useEffect, useState } from "../lib/preact-htm.min.js";
 import { path, query } from "../api.js";
 import { count, tableName, within } from "../format.js";
-import { useResource } from "../hooks.js";
+import { useResource, useScopes } from "../hooks.js";
 import { link } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { Badge, Card, Empty, Loaded, Notes, Page } from "../parts/layout.js";
@@ -18,14 +18,16 @@ const rowID = (row) => JSON.stringify([row.table, row.key]);
 export function Document({ args: [name, id], params, views }) {
   const view = views.find((v) => v.name === name);
   const at = path`/v1/views/${name}/${id}`;
+  const inspects = useScopes()("inspect");
+  const lead = view?.as_of ? "This view shows an earlier moment, whose rows are not kept." : "Its rows need the scope inspect.";
   return html`
-    <${view?.as_of ? Frozen : Current} ...${{ name, id, at }} moment=${params.get("at")} personal=${view?.personal} />
+    <${view?.as_of || !inspects ? Alone : Current} ...${{ name, id, at, lead }} moment=${params.get("at")} personal=${view?.personal} />
     <${Commands} of=${[cli("history", name, id), curl(at + query({ as_of: params.get("at") })), curl(`${at}/sources`)]} />`;
 }
 
-function Frozen({ name, id, at, personal }) {
+function Alone({ name, id, at, lead, personal }) {
   return html`
-    <${Page} title="${name} / ${id}" lead="This view shows an earlier moment, whose rows are not kept.">
+    <${Page} title="${name} / ${id}" lead=${lead}>
       <${Card} title="Document"><${Stored} at=${at} personal=${personal} /><//>
     <//>`;
 }

@@ -1,6 +1,6 @@
 import { html } from "../lib/preact-htm.min.js";
 import { ago, bytes, clip, clock, count, duration, number, sum } from "../format.js";
-import { useResource } from "../hooks.js";
+import { useResource, useScopes } from "../hooks.js";
 import { link } from "../route.js";
 import { Chart } from "../parts/chart.js";
 import { cli, Commands, curl } from "../parts/commands.js";
@@ -26,7 +26,8 @@ function screenOf({ view, projector }) {
 
 /** The start page: what is wrong, and how changes flow from the source to the sinks. */
 export function Pipeline({ status, rates }) {
-  const hasProcesses = status.projectors.some((p) => p.projector.startsWith("process."));
+  const inspects = useScopes()("inspect");
+  const hasProcesses = inspects && status.projectors.some((p) => p.projector.startsWith("process."));
   const overview = useResource(hasProcesses && "/v1/processes", { every: 30000 }); // rarely: it queries the source
   const problems = [...problemsOf(status), ...processProblems(overview.data)];
   if (overview.error?.status)

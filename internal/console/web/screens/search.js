@@ -1,7 +1,7 @@
 import { html } from "../lib/preact-htm.min.js";
 import { path, query } from "../api.js";
 import { clip, clock, count, number, plain, within } from "../format.js";
-import { useResource } from "../hooks.js";
+import { useResource, useScopes } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { Commands, curl } from "../parts/commands.js";
 import { Card, Check, Choices, Empty, Field, Loaded, Name, Notes, Page, Table } from "../parts/layout.js";
@@ -12,7 +12,9 @@ const largestPage = 1000;
 const noField = "."; // stands for an empty choice in the address; no field has this path
 
 /** Searches the documents of one view. */
-export function Search({ args, params, views }) {
+export function Search({ args, params, views: all }) {
+  const has = useScopes();
+  const views = all.filter((v) => has(`read:${v.name}`));
   const names = views.filter((v) => v.searchable).map((v) => v.name);
   const view = views.find((v) => v.searchable && v.name === (args[0] ?? names[0]));
   return html`

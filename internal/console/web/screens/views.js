@@ -1,7 +1,7 @@
 import { html, useState } from "../lib/preact-htm.min.js";
 import { path, query, runJob } from "../api.js";
 import { clock, count, number, sum } from "../format.js";
-import { useAction, useResource } from "../hooks.js";
+import { useAction, useResource, useScopes } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
@@ -59,12 +59,18 @@ export function Views({ views, args: [name = views[0]?.name], status }) {
     <//>`;
 }
 
-function View({ view, view: { name }, status }) {
+const noStatus = { projectors: [], dead_letters: [], jobs: [] }; // for a key without the scope monitor
+
+function View({ view, view: { name }, status = noStatus }) {
   const action = useAction();
+  const has = useScopes();
+  const reads = has(`read:${name}`);
+  const permitted = operations.filter(({ route }) => has("operate") && (route !== "verify" || reads));
   const projectors = status.projectors.filter((p) => p.view === name);
   const button = (operation) =>
     html`<button onClick=${() => action.run(() => operate(operation, name))}>${operation.verb}</button>`;
-  const edit = html`<a href=${link(["designer", name])}>Open in the designer</a><${Copy} text=${view.yaml} />`;
+  const design = has("monitor") && has("inspect") && html`<a href=${link(["designer", name])}>Open in the designer</a>`;
+  const edit = html`${design}<${Copy} text=${view.yaml} />`;
   const letters = status.dead_letters.filter(({ projector }) => projectors.some((p) => p.projector === projector));
   const state = (p) => html`
     ${p.parked ? html`<${Badge} tone="warn">${count(p.parked, "dead letter")}<//>` : ""}
@@ -75,8 +81,8 @@ function View({ view, view: { name }, status }) {
     <${Jobs} jobs=${status.jobs.filter((job) => job.subject.split(".")[0] === name)} />
     <div class="columns two">
       <div class="stack">
-        <${Card} title="Documents" aside=${view.searchable && html`<a href=${link(["search", name])}>Browse all</a>`}>
-          <${Counts} view=${view} projectors=${projectors} />
+        <${Card} title="Documents" aside=${reads && view.searchable && html`<a href=${link(["search", name])}>Browse all</a>`}>
+          ${reads && status !== noStatus && html`<${Counts} view=${view} projectors=${projectors} />`}
           <form class="row form" onSubmit=${submit(({ id }) => go(["views", name, id]))}>
             <${Field} label="Id of a document" name="id" required />
             <button class="primary">Open</button>
@@ -88,7 +94,7 @@ function View({ view, view: { name }, status }) {
             <${Table} columns=${generationColumns} rows=${p.generations ?? []} empty="No generation is known." />
           <//>`,
         )}
-        ${!view.as_of && html`<div class="row">${operations.map(button)}</div>`}
+        ${!view.as_of && html`<div class="row">${permitted.map(button)}</div>`}
       </div>
       <${Card} title="Definition" aside=${edit}><pre>${view.yaml}</pre><//>
     </div>
