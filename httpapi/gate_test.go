@@ -77,7 +77,9 @@ func (r reply) shows(t *testing.T, text string, hidden ...string) reply {
 }
 
 func TestCredentialsAreChecked(t *testing.T) {
-	g := newGuarded(t, slog.LevelDebug, func(cfg *Config) { cfg.Token, cfg.Listen = "", ":8080" })
+	g := newGuarded(t, slog.LevelDebug, func(cfg *Config) { cfg.Token, cfg.Listen = "", ":8080" }, func(parts *Parts) {
+		parts.Views[1].Definition = compile(t, strings.Replace(searchedYAML, "searched", "payroll", 1))
+	})
 	for _, header := range []string{"", "Bearer", "Bearer  ", "Basic " + accesstest.Secret + "admin", accesstest.Secret + "admin", accesstest.Authorization(accesstest.Token)} {
 		if got := g.get("/v1/status", "Authorization", header).want(t, 401); !got.Close {
 			t.Errorf("the connection stays open after %q", header)
@@ -94,7 +96,7 @@ func TestCredentialsAreChecked(t *testing.T) {
 	g.get("/v1/views/orders/../../status", sentBy("read:orders")...).want(t, 403) // after a redirect
 	g.get("/v1/views/absent/1", sentBy("read:orders")...).want(t, 403).shows(t, "needs the scope read:absent;")
 	g.get("/ui/settings.json").want(t, 200).shows(t, `"needsToken":true`)
-	g.get("/openapi.json", sentBy(accesstest.Claims)...).want(t, 200).shows(t, `"securitySchemes"`, `"searched"`)
+	g.get("/openapi.json", sentBy(accesstest.Claims)...).want(t, 200).shows(t, `"securitySchemes"`, "payroll")
 	g.get("/metrics", sentBy("monitor")...).want(t, 200).shows(t, `route="GET /v1/status",status="200"`).shows(t, `route="GET /v1/status",status="403"`)
 	if logged := g.log.Take(); !strings.Contains(logged, "for the operator") || !strings.Contains(logged, "issuer.internal") || strings.Contains(logged, accesstest.Secret) {
 		t.Errorf("the log must have the details, and no credential:\n%s", logged)
@@ -293,7 +295,7 @@ func TestKeysLearnNoOtherNames(t *testing.T) {
 	})
 	billing, err := set.Get("billing")
 	must(t, err)
-	q, err := queue.Open(t.Context(), queue.Config{Consumer: billing}, queue.Parts{Journal: g.journal, Control: g.control, Letters: g.letters}, quiet)
+	q, err := queue.Open(t.Context(), queue.Config{Consumer: billing}, queue.Parts{Journal: g.journal, Control: g.control, Letters: g.letters, Now: time.Now}, quiet)
 	must(t, err)
 	defer q.Close()
 	queues = Queues{q}
