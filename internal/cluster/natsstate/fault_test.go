@@ -226,5 +226,5 @@ func (d *deployment) verify() {
 
 // TestSabotageOfFence checks that the suite fails if the control store accepts writes of an older term.
 func TestSabotageOfFence(t *testing.T) {
-	faults.WantFailures(t, faults.Sabotage{Off: sabotage.FenceState, Test: "TestConformance", Sign: "put: got <nil>"})
+	faults.WantFailures(t, faults.Sabotage{Off: sabotage.FenceState, Test: "TestConformance", Sign: "batch: got <nil>"})
 }
