@@ -2,6 +2,7 @@ package docs
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"maps"
@@ -162,6 +163,7 @@ func parseConfig(e yamlExample) error {
 // exampleValue returns a value for a variable of the environment that fits its name.
 func exampleValue(name string) string {
 	for _, v := range []struct{ pattern, value string }{
+		{`SHA256`, fmt.Sprintf("%x", sha256.Sum256([]byte(name)))},
 		{`SECRET|TOKEN|PASSWORD|KEY`, "c2VjcmV0LXNlY3JldC1zZWNyZXQtc2VjcmV0LXNlY3I="},
 		{`DATABASE|POSTGRES`, "postgres://localhost/shop"},
 		{`REDIS`, "redis://localhost"},
