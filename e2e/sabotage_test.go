@@ -273,6 +273,7 @@ var scenarios = []scenario{
 	{"replaced node sends without a lease", []sabotage.Safeguard{sabotage.LeaseCheck}, true, relayOfReplacedLeader},
 	{"node with other settings takes over", []sabotage.Safeguard{sabotage.DigestCheck}, true, outdatedProcess},
 	{"follower keeps a table that was loaded again", []sabotage.Safeguard{sabotage.LoadNumber}, true, rewrittenUnderFollower},
+	{"dead letter keeps the document of its former owner", []sabotage.Safeguard{sabotage.RuleParkDelete}, true, movedAndParked},
 }
 
 // TestSabotage checks for each safeguard that the suite finds a problem without it. With LANTERNIST_FAULTS=all it also
@@ -315,6 +316,9 @@ func TestEverySafeguardIsTried(t *testing.T) {
 		}
 	}
 	for _, s := range sabotage.OfSummaries { // package mirror has their scenarios
+		tried[s] = true
+	}
+	for _, s := range sabotage.OfReads { // package httpapi has theirs
 		tried[s] = true
 	}
 	for _, s := range fencesOfStores {
