@@ -41,6 +41,7 @@ type commands struct {
 	Verify       verifyCmd       `cmd:"" help:"Compare a view's documents with the correct ones. With --repair, correct them."`
 	History      historyCmd      `cmd:"" help:"Show what changed a document: when, by which events, and which fields."`
 	Diff         diffCmd         `cmd:"" help:"Show the differences of a document between two moments."`
+	Access       accessCmd       `cmd:"" help:"Test the access rules of a view."`
 	Schemas      schemasCmd      `cmd:"" help:"List table definitions and event types, show their versions, acknowledge changes."`
 	Deadletters  deadlettersCmd  `cmd:"" help:"List, try again or discard documents that a sink refused."`
 	Erase        eraseCmd        `cmd:"" help:"Erase what is stored about a subject, such as a customer."`

@@ -1,0 +1,106 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/views"
+)
+
+// The results of an explanation, as --expect names them.
+const (
+	resultVisible   = "visible"
+	resultForbidden = "forbidden"
+)
+
+// explanation has everything that access explain decides by.
+type explanation struct {
+	view     *views.View
+	declared []views.Rule
+	claims   map[string]any
+	absent   map[string]error // why claims of a JWT are absent
+	id       string           // "" if no document is asked for
+	document []byte
+
+	lines [][2]string // label and text
+}
+
+// print prints one line for each step of the decision, and returns its result.
+func (e *explanation) print(w io.Writer) (result string) {
+	result = e.decide()
+	widest := 0
+	for _, line := range e.lines {
+		widest = max(widest, utf8.RuneCountInString(line[0]))
+	}
+	for _, line := range e.lines {
+		fmt.Fprintf(w, "%-*s  %s\n", widest, line[0], line[1])
+	}
+	return result
+}
+
+func (e *explanation) add(label, text string) {
+	e.lines = append(e.lines, [2]string{escape.Line(label), escape.Line(text)})
+}
+
+func (e *explanation) decide() (result string) {
+	for _, name := range slices.Sorted(maps.Keys(e.absent)) {
+		e.add("user."+name, "absent: "+e.absent[name].Error())
+	}
+	grant := rules.New(e.declared).Explain(e.view, e.claims, func(rule string, reason error) { e.add(rule, "skipped: "+reason.Error()) })
+	if grant == nil {
+		why := "no rule applies"
+		if len(e.declared) == 0 {
+			why = "the view has no access section"
+		}
+		e.add(cmp.Or(e.id, e.view.Name()), "forbidden: "+why)
+		return resultForbidden
+	}
+	var conditions []string
+	for _, c := range grant.Conditions() {
+		conditions = append(conditions, c.Field+":"+shownValues(c.Values))
+	}
+	e.add(grant.Rule(), "applies: "+cmp.Or(strings.Join(conditions, " "), "all documents"))
+	if hidden := grant.Hidden(e.view.Fields()); len(hidden) > 0 {
+		e.add("hidden", strings.Join(hidden, ", "))
+	}
+	if e.id == "" {
+		return resultVisible
+	}
+	if grant.Matches(e.document) {
+		e.add(e.id, "visible: "+string(grant.Project(e.document)))
+		return resultVisible
+	}
+	var unmet []string
+	for _, c := range grant.Conditions() {
+		if !c.Holds(e.document) {
+			unmet = append(unmet, c.Field+" does not match "+shownValues(c.Values))
+		}
+	}
+	e.add(e.id, "forbidden: "+strings.Join(unmet, "; "))
+	return resultForbidden
+}
+
+// shownValuesMax is how many values of a condition a line shows.
+const shownValuesMax = 10
+
+// shownValues returns the values of a condition in the syntax of a search filter.
+func shownValues(values []string) string {
+	shown := slices.Clone(values[:min(len(values), shownValuesMax)])
+	for i, value := range shown {
+		if strings.ContainsAny(value, ` ,"*\`) {
+			shown[i] = strconv.Quote(value)
+		}
+	}
+	if more := len(values) - len(shown); more > 0 {
+		return fmt.Sprintf("%s,… (%d more)", strings.Join(shown, ","), more)
+	}
+	return strings.Join(shown, ",")
+}
