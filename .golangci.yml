@@ -160,7 +160,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
         views:
           files:
-            - '${config-path}/{projectors,views,plan}/**'
+            - '${config-path}/{projectors,views,internal/access/rules,plan}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -208,6 +208,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
@@ -224,9 +225,10 @@ linters:
             - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see ARCHITECTURE.md}
         base:
           files:
-            - '${config-path}/{row,event,internal/expr,internal/text,internal/cloud,internal/tracing,internal/testing,internal/base,backoff,suggest}/**'
+            - '${config-path}/{row,event,internal/expr,internal/access,internal/text,internal/cloud,internal/tracing,internal/testing,internal/base,backoff,suggest}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
+            - '!${config-path}/internal/access/rules/**'
           deny:
             - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
@@ -250,6 +252,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/identity, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/ingest, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}

@@ -26,6 +26,7 @@ var commandTasks = []struct {
 	{"Set up", "[tutorial](tutorial.md), [init](init.md), [configuration](configuration.md)",
 		[]string{"demo", "init", "check", "config", "migrations", "version"}},
 	{"Run", "[running](running.md), [monitoring](monitoring.md)", []string{"run", "status", "step-down", "apply", "remove"}},
+	{"Control access", "[keys](guides/keys.md), [end users](guides/end-users.md), [access rules](access.md)", []string{"keys", "access"}},
 	{"Rebuild and repair views", "[changing views](changing-views.md), [verify and replay](verify-and-replay.md), [dead letters](dead-letters.md)",
 		[]string{"rebuild", "verify", "replay", "deadletters"}},
 	{"Follow changes of tables and event types", "[table changes](table-changes.md), [contracts](contracts.md)", []string{"schemas"}},
