@@ -29,7 +29,9 @@ func (r *viewReader) lookups() []views.Lookup {
 	if !r.restricted() || sabotage.Off(sabotage.RuleLookups) {
 		return declared
 	}
-	hidden := func(path string) bool { return fieldAt(r.view.Definition.Fields(), path) == nil || !r.grant.Visible(path) }
+	hidden := func(path string) bool {
+		return fieldAt(r.view.Definition.Fields(), path) == nil || !r.grant.Visible(path)
+	}
 	return slices.DeleteFunc(slices.Clone(declared), func(l views.Lookup) bool { return slices.ContainsFunc(l.Fields, hidden) })
 }
 
