@@ -19,12 +19,21 @@ import (
 func Parse(file string, data []byte) ([]*Definition, error) {
 	p := &parser{Walker: yamlfile.Walker{File: file, UnknownKey: unknownKey}}
 	var defs []*Definition
-	for _, root := range p.Documents(data) {
+	roots := p.Documents(data)
+	for _, m := range yamlfile.LostNegations(data, roots) {
+		p.Addf(m.Line, "YAML: %s", m.Text)
+	}
+	misread := len(p.Problems) > 0
+	for _, root := range roots {
 		if yamlfile.IsNull(root) {
 			continue
 		}
 		for _, n := range yamlfile.Items(root) {
-			defs = append(defs, p.view(n))
+			def := p.view(n)
+			if def.rules != nil && misread {
+				def.rules.broken = true
+			}
+			defs = append(defs, def)
 		}
 	}
 	if len(defs) == 0 && len(p.Problems) == 0 {

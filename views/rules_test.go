@@ -113,6 +113,7 @@ func TestMistakeLeavesNoRules(t *testing.T) {
 	}
 	for rule, want := range map[string]string{
 		`{rule: a, wen: user.admin, rows: all, fields: all}`:                     `did you mean "when"`,
+		`{rule: a, when: ! has(user.org), rows: all, fields: all}`:               "put the whole value in quotes",
 		`{rule: a, when: "user.", rows: all, fields: all}`:                       "Syntax error",
 		`{rule: a, rows: {id: user.id, status: paid}, fields: all}`:              "undeclared reference",
 		`{rule: a, rows: {` + strings.Join(conditions, ", ") + `}, fields: all}`: "up to 16",
