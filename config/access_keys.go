@@ -5,10 +5,15 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
 )
 
 // AccessKey is a key of a program. It has either Scopes or Claims.
@@ -99,6 +104,22 @@ func claimValue(v any) (_ any, err error) {
 		return object, nil
 	}
 	return nil, errors.New("a claim has texts, numbers of up to 64 bits, true, false, lists, and mappings with names; put any other value in quotes")
+}
+
+var plainNumber = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?$`)
+
+// refuseOddNumbers reports the claims that YAML reads as another number than they show. 0123 is 83, which may be the id
+// of another tenant.
+func (p *parser) refuseOddNumbers(n *yaml.Node, path string) {
+	n = yamlfile.Resolve(n)
+	if tag := n.ShortTag(); (tag == "!!int" || tag == "!!float") && strings.ContainsAny(n.Value, "0123456789") && !plainNumber.MatchString(n.Value) {
+		p.add(n.Line, "%s: %s is read as another number; put it in quotes, or write it in plain digits", path, n.Value)
+	}
+	for _, child := range n.Content {
+		if child.Kind != yaml.AliasNode || len(child.Alias.Content) == 0 { // an alias can contain itself
+			p.refuseOddNumbers(child, path)
+		}
+	}
 }
 
 // parseExpiry returns the zero time for an empty text.

@@ -94,7 +94,7 @@ func (p *parser) parse(data []byte) (*Config, error) {
 // document returns the file's only document, a mapping, or nil if the file is anything else.
 func (p *parser) document(data []byte) *yaml.Node {
 	roots, mistakes := yamlfile.Read(data)
-	for _, m := range mistakes {
+	for _, m := range append(mistakes, yamlfile.LostNegations(data, roots)...) {
 		p.add(m.Line, "%s", m.Text)
 	}
 	if len(roots) == 0 {
@@ -197,6 +197,9 @@ func (p *parser) mapping(n *yaml.Node, t reflect.Type, path string) {
 			continue
 		}
 		p.walk(value, ft, at)
+		if t == reflect.TypeFor[AccessKey]() && key.Value == "claims" {
+			p.refuseOddNumbers(value, at)
+		}
 	}
 }
 
