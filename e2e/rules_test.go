@@ -163,6 +163,14 @@ func TestRules(t *testing.T) {
 		t.Errorf("the generations were %s, and are %s", before, got)
 	}
 
+	// A rule must not show a field while the documents have its earlier values.
+	in.write("views/invoice.yaml", fmt.Appendf(nil, strings.Replace(invoiceView, "note:", `note: {cel: "'***'"}`, 1), "region:", "tenant: user.tenant", "id, note"))
+	in.want(t, 2, "would show the earlier values of note", "apply")
+	in.wantRead(in.acme, "/1", `200 {"id":1,"status":"open"}`)
+	in.writeView("region:", "tenant: user.tenant", "id, status]}\n  - {rule: late, rows: all, fields: [id]}\n  - {rule: last, rows: all, fields: [id")
+	in.want(t, 0, `rule "last" never applies`, "apply", "--dry-run")
+	in.writeView("region:", "tenant: user.tenant", "id, status")
+
 	// The older generation was built while the note was visible.
 	in.want(t, 0, "live now", "rebuild", "--rollback", "invoice")
 	in.wantRead(invoicesToken, "/1", `200 {"id":1,"tenant":"acme","status":"open","note":"a note","share":100}`)

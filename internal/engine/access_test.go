@@ -25,7 +25,7 @@ access:
   keys:
     mailer: {sha256: [HASH], scopes: ["queue:mail", admin]}
   issuers:
-    shop: {issuer: shop, audience: api, secret: "${FIRST}"}
+    shop: {issuer: shop, audience: api, secret: "${FIRST}", claims: {id: jwt.oid}}
 `
 )
 
@@ -81,6 +81,7 @@ func TestAccessWarnings(t *testing.T) {
 		{"queue:mail", "queue:feed", `"queue:feed" names no configured queue`},
 		{"queue:mail", "events:other", `"events:other" names no configured consumer`},
 		{"queue:mail", "read:order", `names no configured view; did you mean "read:orders"?`},
+		{"{id: jwt.oid}", "{uid: jwt.oid}", `rule owner of view orders uses user.id, which is in the claims of no key and no issuer`},
 		{", admin", "", "no caller has the scope admin"},
 		{"admin]", "admin], expires: 2030-01-01", "has expired; remove it, or set a later time\nl.yaml:4: access: no caller has the scope admin"},
 		{accessSettings[strings.Index(accessSettings, "access:"):], "", "the rules of view orders restrict no caller"},
@@ -102,7 +103,7 @@ func TestAccessDigest(t *testing.T) {
 		{"HASH", access.HashOf("two").String()}, {"mailer", "sender"}, {", admin", ""}, {"admin]", "admin], expires: 2030-01-01"},
 		{"admin]", "admin], limits: {rate: 1}"}, {`scopes: ["queue:mail", admin]`, "claims: {}"}, {`scopes: ["queue:mail", admin]`, "claims: {a: 1}"},
 		{"FIRST", "SECOND"}, {"issuer: shop", "issuer: other"}, {"audience: api", "audience: other"}, {"api,", "api, require: 'jwt.a == 1',"},
-		{"api,", "api, claims: {id: jwt.sub},"}, {"  issuers:", "  limits: {rate: 1}\n  issuers:"},
+		{"jwt.oid", "jwt.sub"}, {"  issuers:", "  limits: {rate: 1}\n  issuers:"},
 	} {
 		digest := shared.AccessDigest(accessConfig(t, pair[:]...).Access)
 		if other, same := seen[digest]; same {
@@ -169,5 +170,37 @@ func TestOpenNodeDoesNotReadProtectedSinks(t *testing.T) {
 	}
 	if s.cfg.HTTP.Token = config.NewSecret("token"); !s.mayRead() {
 		t.Error("a node with a token does not read the sinks")
+	}
+}
+
+func TestExposures(t *testing.T) {
+	ruled := func(fields string) []*views.Definition {
+		if fields == "" {
+			return parseView(t, viewWithoutRules)
+		}
+		return parseView(t, strings.Replace(viewWithRules, "all", fields, 1))
+	}
+	for _, c := range []struct {
+		before, after string // the fields of the rule
+		edit          plan.Edit
+		refused       bool
+	}{
+		{"[id]", "[id, note]", plan.Edit{Path: "fields.note", Was: "column", Now: "cel"}, true},
+		{"", "[note]", plan.Edit{Path: "union.a.fields.note", Was: "column", Now: "cel"}, true},
+		{"[id]", "all", plan.Edit{Path: "fields.secret", Was: "column"}, true},
+		{"[id]", "[buyer]", plan.Edit{Path: "fields.buyer.mail", Was: "column"}, true},
+		{"[id]", "[buyer.name]", plan.Edit{Path: "fields.buyer", Was: "one", Now: "other"}, true},
+		{"[id]", "[id, note]", plan.Edit{Path: "fields.note", Now: "column"}, false},
+		{"[id, note]", "[note]", plan.Edit{Path: "fields.note", Was: "column", Now: "cel"}, false},
+		{"[id]", "[note]", plan.Edit{Path: "fields.notes", Was: "column"}, false},
+		{"[id]", "all", plan.Edit{Path: "version", Was: "id"}, false},
+		{"all", "", plan.Edit{Path: "fields.note", Was: "column"}, false},
+	} {
+		a := &accessControl{}
+		a.rules.Store(new(ruleSetsOf(ruled(c.before))))
+		problems := a.exposures([]plan.ViewChange{{View: "orders", Changes: []plan.Edit{c.edit}}}, ruled(c.after))
+		if (len(problems) > 0) != c.refused {
+			t.Errorf("%+v: %q", c, problems)
+		}
 	}
 }

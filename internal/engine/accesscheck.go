@@ -3,6 +3,7 @@ package engine
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"time"
 
@@ -41,6 +42,51 @@ func AccessWarnings(cfg *config.Config, defs []*views.Definition, now time.Time)
 	}
 	if !hasAdmin {
 		warn("access", "no caller has the scope admin, so only SIGHUP can apply a change; set http.token, or add a key with that scope")
+	}
+	return append(warnings, unknownClaims(cfg.Access, defs)...)
+}
+
+var claimPattern = regexp.MustCompile(`(?:^|[^.\w'"])user\.(\w+)`)
+
+// unknownClaims returns a warning for each claim that a rule names, and that no key and no issuer has.
+func unknownClaims(section *config.Access, defs []*views.Definition) (warnings []string) {
+	var known []string
+	for _, key := range section.Keys {
+		known = slices.AppendSeq(known, maps.Keys(key.Claims))
+	}
+	for _, issuer := range section.Issuers {
+		known = slices.AppendSeq(known, maps.Keys(issuer.Claims))
+	}
+	slices.Sort(known)
+	for _, def := range defs {
+		for _, rule := range def.Rules() {
+			expressions := rule.When
+			for _, condition := range rule.Rows {
+				expressions += " " + condition.Expression
+			}
+			for _, m := range claimPattern.FindAllStringSubmatch(expressions, -1) {
+				text := fmt.Sprintf("rule %s of view %s uses user.%s, which is in the claims of no key and no issuer", rule.Name, def.Name, m[1])
+				if near, ok := suggest.Nearest(m[1], known); ok {
+					text += fmt.Sprintf("; did you mean %q?", near)
+				}
+				if !slices.Contains(known, m[1]) && !slices.Contains(warnings, text) {
+					warnings = append(warnings, text)
+				}
+			}
+		}
+	}
+	return warnings
+}
+
+// ruleWarnings returns the compiler's warnings for the views that have rules, such as a rule that hides later ones.
+func ruleWarnings(defs []*views.Definition, compiled []*views.View) (warnings []string) {
+	sets := ruleSetsOf(defs)
+	for _, v := range compiled {
+		for _, warning := range v.Warnings() {
+			if sets[v.Name()] != nil {
+				warnings = append(warnings, warning.Error())
+			}
+		}
 	}
 	return warnings
 }

@@ -69,6 +69,9 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 		return nil, err
 	}
 	p := plan.New(n.Deployed(), t.wanted, o)
+	if problems := n.options.access.exposures(p.Views, t.defs); len(problems) > 0 {
+		return nil, &httpapi.RefusedError{Problems: problems}
+	}
 	p.Restart = append(p.Restart, t.restart...)
 	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
 	p.Warnings = append(p.Warnings, t.warnings...)
@@ -191,7 +194,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	return &target{
 		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged,
 		restart: append(restart, n.host.rules.changedFiles(running)...), config: adopted, objects: objects, files: files,
-		warnings: AccessWarnings(cfg, defs, time.Now()),
+		warnings: append(AccessWarnings(cfg, defs, time.Now()), ruleWarnings(defs, compiled)...),
 	}, problems
 }
 
