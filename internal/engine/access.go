@@ -32,12 +32,21 @@ type ruleSets map[string]*accessrules.Set
 
 func ruleSetsOf(defs []*views.Definition) ruleSets {
 	sets := ruleSets{}
-	for _, def := range defs {
-		if set := accessrules.New(def.Rules()); set != nil {
-			sets[def.Name] = set
-		}
+	for view, declared := range declaredRules(defs) {
+		sets[view] = accessrules.New(declared)
 	}
 	return sets
+}
+
+// declaredRules returns the rules of the views that have some, by view. Unlike ruleSetsOf, it compiles no expression.
+func declaredRules(defs []*views.Definition) map[string][]views.Rule {
+	declared := map[string][]views.Rule{}
+	for _, def := range defs {
+		if list := def.Rules(); len(list) > 0 {
+			declared[def.Name] = list
+		}
+	}
+	return declared
 }
 
 // newAccessControl returns the keys and issuers of a configuration, without rules.
@@ -48,12 +57,6 @@ func newAccessControl(cfg *config.Config, log *slog.Logger) (*accessControl, err
 		a.authority = access.NewAuthority()
 	}
 	return a, a.setCallers(cfg.Access)
-}
-
-// NewAuthenticator returns what a daemon of the configuration checks credentials with. It does not know http.token.
-func NewAuthenticator(cfg *config.Config, log *slog.Logger) (access.Authenticator, error) {
-	a := &accessControl{log: log, authority: access.NewAuthority()}
-	return a.authority, a.setCallers(cfg.Access)
 }
 
 // authenticator returns nil if the process has started without an access section.

@@ -18,7 +18,7 @@ import (
 func AccessWarnings(cfg *config.Config, defs []*views.Definition, now time.Time) (warnings []string) {
 	warn := func(setting, text string) { warnings = append(warnings, cfg.Problem(setting, text).Error()) }
 	if cfg.Access == nil {
-		for _, view := range slices.Sorted(maps.Keys(ruleSetsOf(defs))) {
+		for _, view := range slices.Sorted(maps.Keys(declaredRules(defs))) {
 			warnings = append(warnings, fmt.Sprintf("the rules of view %s restrict no caller, because %s has no access section; "+
 				"add one with an issuer, or with keys that have claims", view, cfg.File))
 		}
@@ -80,12 +80,13 @@ func unknownClaims(section *config.Access, defs []*views.Definition) (warnings [
 
 // ruleWarnings returns the compiler's warnings for the views that have rules, such as a rule that hides later ones.
 func ruleWarnings(defs []*views.Definition, compiled []*views.View) (warnings []string) {
-	sets := ruleSetsOf(defs)
+	declared := declaredRules(defs)
 	for _, v := range compiled {
+		if declared[v.Name()] == nil {
+			continue
+		}
 		for _, warning := range v.Warnings() {
-			if sets[v.Name()] != nil {
-				warnings = append(warnings, warning.Error())
-			}
+			warnings = append(warnings, warning.Error())
 		}
 	}
 	return warnings

@@ -12,10 +12,10 @@ import (
 // exposures returns a problem for each rule that begins to show a field while the field is changed or removed. Rules
 // apply at once, so end users would read the field's earlier values until the rebuild ends.
 func (a *accessControl) exposures(changes []plan.ViewChange, defs []*views.Definition) (problems []string) {
-	next := ruleSetsOf(defs)
+	next := declaredRules(defs)
 	for _, change := range changes {
 		inForce := a.rulesOf(change.View).Declared()
-		for _, rule := range next[change.View].Declared() {
+		for _, rule := range next[change.View] {
 			var before views.Rule // shows nothing
 			if i := slices.IndexFunc(inForce, func(r views.Rule) bool { return r.Name == rule.Name }); i >= 0 {
 				before = inForce[i]
