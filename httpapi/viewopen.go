@@ -60,7 +60,7 @@ func (s *servedViews) openRestricted(p *access.Principal, name string) (*viewRea
 }
 
 // grant returns what the current rules grant to a restricted principal, or nil. v may be nil. A view as of a moment has
-// no rules, so the result is that for the view that it was made of.
+// no rules, so grant uses those of its original view.
 func (s *servedViews) grant(p *access.Principal, v *View) *rules.Grant {
 	if v == nil || s.rules == nil {
 		return nil

@@ -18,7 +18,7 @@ import (
 // caller passes admit. A read that has no method here gets its view from servedViews.openWhole, which refuses such
 // callers.
 //
-// For a restricted caller, a document that is forbidden or has failed cannot be told from one that does not exist.
+// A restricted caller gets the same answer for a forbidden, a failed and a missing document.
 type viewReader struct {
 	view  *View
 	grant *rules.Grant // nil unless the caller is restricted
@@ -86,7 +86,7 @@ func concernsOneDocument(err error) bool {
 var errNotVisible = errors.New("a document is not visible to the caller")
 
 // compose composes documents from the mirror. For a restricted caller it returns errNotVisible unless all are visible.
-// A document that is too large has to wait for the sink, whoever owns it. So a missing one must wait, too.
+// A read of an oversized document waits for the sink. A read of a missing one must also wait, or the wait would reveal an id.
 func (r *viewReader) compose(ctx context.Context, p composingProjector, ids []string) (projectors.Composed, error) {
 	composed, err := p.Compose(ctx, ids)
 	if !r.restricted() {

@@ -122,7 +122,7 @@ func (a *accessControl) restrict(rs *runners) {
 // rulesOf returns the rules of a view, or nil.
 func (a *accessControl) rulesOf(view string) *accessrules.Set { return (*a.rules.Load())[view] }
 
-// describe returns what is in force.
+// describe returns the current keys, issuers, limits and rules as the objects of a plan.
 func (a *accessControl) describe() []plan.Object {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// AccessWarnings returns the keys and rules that do not do what they seem to. None of them admits a caller, so none
-// refuses a configuration: a warning must not delay the revocation of another key.
+// AccessWarnings returns a warning for each key or rule that has no effect, or is probably misspelled. They are not
+// errors, because a refused configuration would delay the revocation of another key.
 func AccessWarnings(cfg *config.Config, defs []*views.Definition, now time.Time) (warnings []string) {
 	warn := func(setting, text string) { warnings = append(warnings, cfg.Problem(setting, text).Error()) }
 	if cfg.Access == nil {
@@ -106,7 +106,7 @@ func scopeNames(cfg *config.Config, defs []*views.Definition) map[access.Scope][
 	return names
 }
 
-// scopeNouns has what the name of a scope stands for, where a configuration declares that.
+// scopeNouns maps each kind of scope that names a configured object to the word for that object.
 var scopeNouns = map[access.Scope]string{access.Read: "view", access.Queue: "queue", access.Events: "consumer"}
 
 // unknownScope returns a message if a scope names something that is not configured, or "".

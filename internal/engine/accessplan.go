@@ -98,7 +98,7 @@ func limitsText(l access.Limits) string {
 	return fmt.Sprintf("rate %.0f, burst %d, concurrent %d", l.Rate, l.Burst, l.Concurrent)
 }
 
-// removalWarning returns what a configuration without the access section does to a daemon that has one.
+// removalWarning returns the warning for a change that removes the access section.
 func removalWarning(cfg *config.Config) string {
 	const revoked = "the access section is removed, so no key and no JWT is valid any longer"
 	if cfg.HTTP.Token.IsZero() {

@@ -94,8 +94,8 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	}}, nil
 }
 
-// begin puts keys, issuers and rules in force, and sets the target of objects. A daemon without a cluster replaces the
-// former first, because that needs no store. A leader follows what it has stored, as all nodes do.
+// begin puts keys, issuers and rules in force, and sets the target of objects. A single daemon changes access first,
+// because that needs no store. A leader stores the change, and then applies the stored settings like any other node.
 func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 	leader := n.options.leader
 	if leader == nil {

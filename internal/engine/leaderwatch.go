@@ -23,8 +23,8 @@ const (
 	stallsForgotten = time.Hour
 	// idleAskAfter is how long a leader sees no progress before it asks the source for a keepalive.
 	idleAskAfter = 2 * time.Second
-	// unreadyAfter is by how much longer a leader that cannot read the source waits if no other node is ready. That node
-	// must first load tables, so a short outage is better endured.
+	// unreadyAfter multiplies the time that a leader waits before it steps down for a node that is not ready. That node
+	// must first load tables, which can take longer than the outage.
 	unreadyAfter = 5
 )
 

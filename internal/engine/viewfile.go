@@ -28,7 +28,7 @@ func saveView(cfg *config.Config, view, text string, replace bool) (string, erro
 		}
 	case !replace:
 		return "", fs.ErrExist
-	case len(defs[i].Rules()) > 0 && !hasRules(text): // the definition that the API shows has none
+	case len(defs[i].Rules()) > 0 && !hasRules(text): // the API shows definitions without their rules
 		return "", refuseSave("view %s has access rules, which would be lost; add its access section to the text, or edit the file yourself", view)
 	default:
 		file = defs[i].File

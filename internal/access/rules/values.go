@@ -17,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/row"
 )
 
-// Limits of one condition. Every search engine can filter by so many values of this size.
+// Limits of one condition. Every search engine accepts a filter within these limits.
 const (
 	valuesMax     = 1024
 	valueBytesMax = 400

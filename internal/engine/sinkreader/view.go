@@ -34,7 +34,8 @@ func (v *view) follow(life context.Context) {
 	var placed *views.Definition // the definition that the placements belong to
 	v.reader.repeat(life, func(ctx context.Context) {
 		def := v.wanted.Load()
-		if def == placed || placed != nil && def.Source() == placed.Source() { // Source writes the text anew
+		// Compare the pointers first, because each call of Source encodes the definition as YAML.
+		if def == placed || placed != nil && def.Source() == placed.Source() {
 			placed = def
 			return
 		}
