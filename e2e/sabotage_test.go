@@ -318,7 +318,7 @@ func TestEverySafeguardIsTried(t *testing.T) {
 	for _, s := range sabotage.OfSummaries { // package mirror has their scenarios
 		tried[s] = true
 	}
-	for _, s := range sabotage.OfReads { // package httpapi has theirs
+	for _, s := range slices.Concat(sabotage.OfReads, sabotage.OfLive) { // packages httpapi and live have theirs
 		tried[s] = true
 	}
 	for _, s := range fencesOfStores {

@@ -142,7 +142,7 @@ func forbidden(p *access.Principal, needed string) *Problem {
 }
 
 func forbiddenToUsers() *Problem {
-	return problem(http.StatusForbidden, "a caller with claims can only list views, read current documents by id, and use sync and lookups")
+	return problem(http.StatusForbidden, "a caller with claims can only read the documents of views")
 }
 
 // allows reports whether the caller has a scope. Without Config.Access, every caller has all.

@@ -39,8 +39,9 @@ var routeNeeds = map[string][]string{
 	},
 
 	"read:* or inspect or operate or claims": {"GET /v1/views"},
-	"read:{view} or claims":                  {documentRoute, "GET /v1/views/{view}", "POST /v1/views/{view}/sync"},
-	"read:{view}":                            {searchRoute, historyRoute, diffRoute},
+	"read:{view} or claims": {
+		documentRoute, "GET /v1/views/{view}", "POST /v1/views/{view}/sync", searchRoute, historyRoute, diffRoute,
+	},
 
 	"events:{consumer} or inspect": {"GET /v1/events", eventStreamRoute},
 	"queue:{queue}": {

@@ -32,6 +32,7 @@ type ruleDef struct {
 	rows      []ruleRowDef
 	allFields bool
 	fields    []word
+	history   bool
 }
 
 type ruleRowDef struct {
@@ -39,7 +40,7 @@ type ruleRowDef struct {
 	values *exprDef
 }
 
-var ruleKeys = []string{"rule", "when", "rows", "fields"}
+var ruleKeys = []string{"rule", "when", "rows", "fields", "history"}
 
 // rules reads the access section.
 func (p *parser) rules(n *yaml.Node) *rulesDef {
@@ -79,6 +80,8 @@ func (p *parser) rule(n *yaml.Node) *ruleDef {
 			p.ruleRows(r, value)
 		case "fields":
 			p.ruleFields(r, value)
+		case "history":
+			r.history = p.boolean(value, "history")
 		}
 	})
 	if n.Kind != yaml.MappingNode {

@@ -15,6 +15,7 @@ type Rule struct {
 	Rows      []RuleRow // otherwise those that meet all of these
 	AllFields bool      // the rule shows every field
 	Fields    []string  // otherwise these paths
+	History   bool      // the rule also grants the earlier states of its documents
 }
 
 // RuleRow is one condition of a rule: the field has one of the values of the expression.
@@ -34,7 +35,7 @@ func (d *Definition) Rules() []Rule {
 	}
 	var list []Rule
 	for _, def := range d.rules.list {
-		r := Rule{Name: def.name.text, AllRows: def.allRows, AllFields: def.allFields}
+		r := Rule{Name: def.name.text, AllRows: def.allRows, AllFields: def.allFields, History: def.history}
 		if def.when != nil {
 			r.When = def.when.text
 		}

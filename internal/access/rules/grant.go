@@ -56,6 +56,9 @@ func (g *Grant) Project(document []byte) []byte {
 // AllFields reports whether the rule has fields: all.
 func (g *Grant) AllFields() bool { return g.rule.visible.whole }
 
+// History reports whether the rule has history: true.
+func (g *Grant) History() bool { return g.rule.History }
+
 // Visible reports whether the whole value at a path is visible.
 func (g *Grant) Visible(path string) bool { return g.rule.visible.covers(path) }
 

@@ -76,11 +76,26 @@ const (
 	RulePrivate    Safeguard = "rule-private"     // caches do not share restricted answers
 	RuleErrors     Safeguard = "rule-errors"      // failures have fixed texts
 	RuleParkDelete Safeguard = "rule-park-delete" // in a view with rules, a dead letter deletes its document
+
+	RuleFilter  Safeguard = "rule-filter"  // a search has the conditions of the grant
+	RuleQuery   Safeguard = "rule-query"   // a search cannot name a hidden field
+	RuleWords   Safeguard = "rule-words"   // q does not search hidden fields
+	RuleHistory Safeguard = "rule-history" // the past needs history: true, and a document that is visible now
+	RuleStates  Safeguard = "rule-states"  // earlier states are compared after the grant was applied to them
+
+	LiveWait    Safeguard = "live-wait"    // a first result waits for the round that was running at the registration
+	LiveMembers Safeguard = "live-members" // a document that leaves a result is removed from it
+	LiveVisible Safeguard = "live-visible" // a change of only hidden fields is not sent
+	LiveBacklog Safeguard = "live-backlog" // a client with too many unsent changes is disconnected
+	LiveGrant   Safeguard = "live-grant"   // a stream ends when its grant changes
 )
 
 // OfReads has the safeguards of restricted reads. Tests of package httpapi turn them off.
 var OfReads = []Safeguard{RulePrincipal, RuleViews, RuleWhole, RuleLive, RuleRows, RuleFields, RuleAbsence, RuleFailures, RuleMirror,
-	RuleLookups, RuleExcluded, RulePages, RuleETag, RulePrivate, RuleErrors}
+	RuleLookups, RuleExcluded, RulePages, RuleETag, RulePrivate, RuleErrors, RuleFilter, RuleQuery, RuleWords, RuleHistory, RuleStates}
+
+// OfLive has the safeguards of live queries. Tests of packages live and httpapi turn them off.
+var OfLive = []Safeguard{LiveWait, LiveMembers, LiveVisible, LiveBacklog, LiveGrant}
 
 // OfCluster has the safeguards of a cluster.
 var OfCluster = []Safeguard{FenceState, FenceLock, FencePostgres, FenceRedis, FenceSearch, FenceFirst, LeaseCheck, DigestCheck, LoadNumber}
@@ -93,4 +108,4 @@ var OfSummaries = []Safeguard{SummarySubtract, SummaryCovered, SummaryFilled, Su
 // All has all safeguards.
 var All = append([]Safeguard{AppendFirst, SlotAhead, Resume, CommitOrder, IdleDurable, Keepalives, Fill, UnknownValue, BeforeImage,
 	LoadOrder, WriteFirst, Versions, Park, ReadLive, ReadUnpaused, ReadLoaded, Heard, Lease, DecideFirst, PendingTogether, RuleParkDelete},
-	slices.Concat(OfSummaries, OfCluster, OfReads)...)
+	slices.Concat(OfSummaries, OfCluster, OfReads, OfLive)...)
