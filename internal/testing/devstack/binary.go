@@ -1,0 +1,32 @@
+package devstack
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+)
+
+// Binary returns the path of the program lanternist. It builds the program, unless LANTERNIST_E2E_BINARY names it.
+func Binary(t testing.TB) string {
+	t.Helper()
+	if file := os.Getenv("LANTERNIST_E2E_BINARY"); file != "" {
+		return file
+	}
+	file := filepath.Join(t.TempDir(), "lanternist")
+	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", file, "github.com/lanternist/lanternist/cmd/lanternist")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build the binary: %v\n%s", err, out)
+	}
+	return file
+}
+
+// FreeAddress returns a loopback address whose port was free a moment ago, and is outside the ephemeral range.
+func FreeAddress(t testing.TB) string {
+	t.Helper()
+	ports, err := freePorts(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return loopback(ports[0])
+}
