@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/period"
 	"github.com/lanternist/lanternist/projectors/search"
 )
 
@@ -234,21 +235,21 @@ func (c *condition) compareTime(s *statement, value string, now time.Time) (stri
 	}
 	var list []string
 	for _, text := range c.Values {
-		p, err := parsePeriod(text, now)
+		p, err := period.Parse(text, now)
 		if err != nil {
 			return "", fmt.Errorf("%q: %w", c.Field, err)
 		}
 		switch c.Op {
 		case search.Gt:
-			list = append(list, bound(" >= ", p.to))
+			list = append(list, bound(" >= ", p.To))
 		case search.Gte:
-			list = append(list, bound(" >= ", p.from))
+			list = append(list, bound(" >= ", p.From))
 		case search.Lt:
-			list = append(list, bound(" < ", p.from))
+			list = append(list, bound(" < ", p.From))
 		case search.Lte:
-			list = append(list, bound(" < ", p.to))
+			list = append(list, bound(" < ", p.To))
 		default:
-			list = append(list, "("+bound(" >= ", p.from)+" AND "+bound(" < ", p.to)+")")
+			list = append(list, "("+bound(" >= ", p.From)+" AND "+bound(" < ", p.To)+")")
 		}
 	}
 	return strings.Join(list, " OR "), nil

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/period"
 )
 
 // read returns a value of a document as the column's type reads it, whatever the settings of the session are. It
@@ -153,11 +155,11 @@ func readTime(value, typ string) (string, bool) {
 	if len(value) != 4 && strings.LastIndexByte(value, '-') <= 0 {
 		return "", false // a number, and not a year
 	}
-	p, err := parseDate(value)
-	if err != nil || p.from.Before(earliest) || !p.from.Before(endOf(typ)) {
+	p, err := period.ParseDate(value)
+	if err != nil || p.From.Before(earliest) || !p.From.Before(endOf(typ)) {
 		return "", false
 	}
-	return sqlTime(p.from), true
+	return sqlTime(p.From), true
 }
 
 // isUsualTime reports whether a value has the form of most dates and times, as in 2026-01-31T12:00:00.5+00:00. It is
