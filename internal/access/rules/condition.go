@@ -2,7 +2,6 @@ package rules
 
 import (
 	"sort"
-	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
 )
@@ -18,36 +17,9 @@ type Condition struct {
 
 // Holds reports whether a document meets the condition.
 func (c *Condition) Holds(document []byte) bool {
-	s := jsonscan.New(document)
-	return c.find(&s, c.Field)
-}
-
-// find reports whether the next value has one of the condition's values at a path. If not, it moves over the value.
-func (c *Condition) find(s *jsonscan.Scanner, path string) bool {
-	switch first := s.Peek(); {
-	case first == '[':
-		for s.Enter(); s.More(); {
-			if c.find(s, path) {
-				return true
-			}
-		}
-	case first == '{' && path != "":
-		name, rest, _ := strings.Cut(path, ".")
-		for s.Enter(); s.More(); {
-			if string(jsonscan.Unquote(s.Name())) != name {
-				s.Value()
-			} else if c.find(s, rest) {
-				return true
-			}
-		}
-	case path != "" || c.quoted != (first == '"'):
-		s.Value()
-	case c.quoted:
-		return c.has(jsonscan.Unquote(s.Value()))
-	default:
-		return c.has(s.Value())
-	}
-	return false
+	return jsonscan.Any(document, c.Field, func(value []byte) bool {
+		return c.quoted == (value[0] == '"') && c.has(jsonscan.Text(value))
+	})
 }
 
 func (c *Condition) has(value []byte) bool {
