@@ -15,7 +15,7 @@ func MappedFields(view *views.View) []FieldType {
 	if options := view.Search(); options != nil {
 		own = options.Mappings
 	}
-	c := newCatalog(overlay(deriveProperties(view.Fields(), false), own), false)
+	c := newCatalog(Properties(view.Fields(), own), false)
 	open := map[*field]bool{}
 	for _, f := range c.open {
 		open[f] = true

@@ -1,0 +1,116 @@
+package filter
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/views"
+)
+
+// Engine is the kind of sink that answers the searches of a view.
+type Engine uint8
+
+// The engines. Elasticsearch includes OpenSearch.
+const (
+	Postgres Engine = iota
+	Elasticsearch
+)
+
+// Compile returns the Filter that selects what a search with the same filters finds in an engine.
+//
+// visible reports whether the caller may see a field; nil shows all. A hidden field gets the error of an unknown one.
+// The error names all problems, and wraps search.ErrBadQuery.
+func Compile(view *views.View, engine Engine, filters []search.Filter, visible func(path string) bool) (*Filter, error) {
+	fields := catalogOf(view, visible)
+	var problems []string
+	var accepted []search.Filter
+	for _, f := range filters {
+		if reason := fields.refusal(f); reason != "" {
+			problems = append(problems, fmt.Sprintf("filter: a live query cannot use %q, because %s", f.Field, reason))
+		} else {
+			accepted = append(accepted, f)
+		}
+	}
+	checked, err := fields.searchFields().Check(search.Query{Filters: accepted})
+	switch {
+	case err != nil && len(problems) > 0:
+		return nil, fmt.Errorf("%w; %s", err, strings.Join(problems, "; "))
+	case err != nil:
+		return nil, err
+	}
+	compiled := &Filter{}
+	for _, f := range checked.Filters {
+		if err := compiled.add(fields.find(f.Field), engine, f); err != nil {
+			problems = append(problems, fmt.Sprintf("filter: %q: %v", f.Field, err))
+		}
+	}
+	if len(problems) > 0 {
+		return nil, fmt.Errorf("%w: %s", search.ErrBadQuery, strings.Join(problems, "; "))
+	}
+	return compiled, nil
+}
+
+// add appends a condition that package search has checked.
+func (f *Filter) add(of *field, engine Engine, c search.Filter) (err error) {
+	var passes test
+	switch of.typ {
+	case "text", "keyword", "boolean":
+		passes, err = textTest(of, engine, c)
+	case "double":
+		passes, err = numberTest(of, engine, c)
+	case "date":
+		passes, err = timeTest(engine, c)
+	default:
+		passes, err = integerTest(of, c)
+	}
+	if err != nil {
+		return err
+	}
+	f.conditions = append(f.conditions, condition{path: of.path, not: c.Not, test: passes})
+	if c.Op != search.In || c.Not || of.typ == "double" || of.typ == "date" {
+		return nil
+	}
+	values := slices.Clone(c.Values)
+	for i, value := range values {
+		if n, err := strconv.ParseInt(value, 10, 64); err == nil && integerBits[of.typ] > 0 {
+			values[i] = strconv.FormatInt(n, 10) // +07 is 7
+		}
+	}
+	f.addEquality(of.path, values)
+	return nil
+}
+
+// ordered returns the test of an operator on values that have an order. read reports false for a value that the engine
+// does not index.
+func ordered[T any](op search.Op, bounds []T, read func([]byte) (T, bool), compare func(a, b T) int) test {
+	slices.SortFunc(bounds, compare)
+	return func(text []byte) bool {
+		value, ok := read(text)
+		if !ok || op == search.Exists {
+			return ok
+		}
+		if op == search.In {
+			_, found := slices.BinarySearchFunc(bounds, value, compare)
+			return found
+		}
+		return satisfies(op, compare(value, bounds[0]))
+	}
+}
+
+// satisfies reports whether the order of a value and a bound is the one that an operator asks for.
+func satisfies(op search.Op, order int) bool {
+	switch op {
+	case search.Gt:
+		return order > 0
+	case search.Gte:
+		return order >= 0
+	case search.Lt:
+		return order < 0
+	case search.Lte:
+		return order <= 0
+	}
+	return order == 0
+}

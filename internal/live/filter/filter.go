@@ -1,0 +1,74 @@
+// Package filter evaluates the filter or the lookup of a live query on one document.
+//
+// The first result of a live query comes from a sink, and its changes pass a Filter. So a Filter selects exactly the
+// documents that the sink selects, and Compile refuses a condition for which it cannot promise that. It accepts the same
+// conditions for every engine, so a view can move to another one. Package storetest compares it with the engines.
+//
+// The engines differ for rare values: long texts, parts of a millisecond, more than 16 digits, infinity and U+0000.
+// There a Filter follows the engine that it was compiled for.
+package filter
+
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/base/jsonscan"
+)
+
+// Filter is a list of conditions that must all hold. It is immutable. A nil Filter has no conditions.
+type Filter struct {
+	conditions []condition
+	equalities []Equality
+}
+
+// condition holds if one value at a path passes a test. With not, it holds if none does.
+type condition struct {
+	path string
+	not  bool
+	test test
+}
+
+// test gets a value of a document, without quotation marks.
+type test func(value []byte) bool
+
+// Equality states that a field has one of some values.
+type Equality struct {
+	Field  string   // a path
+	Values []string // as Values returns them; sorted and distinct
+}
+
+// Matches reports whether a whole document meets all conditions. It allocates only for rare values, such as a text with
+// an escape sequence, and for a lookup by a citext or by a numeric without a scale.
+func (f *Filter) Matches(document []byte) bool {
+	if f == nil {
+		return true
+	}
+	for i := range f.conditions {
+		c := &f.conditions[i]
+		if jsonscan.Any(document, c.path, func(value []byte) bool { return c.test(jsonscan.Text(value)) }) == c.not {
+			return false
+		}
+	}
+	return true
+}
+
+// Equalities returns conditions that every matching document meets. It leaves out fields in which equal values can have
+// different texts, such as decimals and times. The result must not be changed.
+func (f *Filter) Equalities() []Equality {
+	if f == nil {
+		return nil
+	}
+	return f.equalities
+}
+
+func (f *Filter) addEquality(path string, values []string) {
+	f.equalities = append(f.equalities, Equality{Field: path, Values: slices.Compact(slices.Sorted(slices.Values(values)))})
+}
+
+// Values calls each for the strings, numbers and booleans at a path, without quotation marks. each must not change or
+// keep the value.
+func Values(document []byte, path string, each func(value []byte)) {
+	jsonscan.Any(document, path, func(value []byte) bool {
+		each(jsonscan.Text(value))
+		return false
+	})
+}

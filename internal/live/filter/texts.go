@@ -1,0 +1,48 @@
+package filter
+
+import (
+	"bytes"
+	"fmt"
+	"unicode/utf16"
+
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// boundBytesMax is the longest prefix or bound that Elasticsearch accepts.
+const boundBytesMax = 1000
+
+// textTest compares texts by their bytes. It also serves booleans, which have one text for each value.
+func textTest(of *field, engine Engine, c search.Filter) (test, error) {
+	indexed := func(value []byte) bool { return bytes.IndexByte(value, 0) < 0 }
+	if engine == Elasticsearch {
+		indexed = func(value []byte) bool { return of.lengthMax < 0 || fits(value, of.lengthMax) }
+	}
+	bounds := make([][]byte, len(c.Values))
+	for i, value := range c.Values {
+		if c.Op != search.In && len(value) > boundBytesMax {
+			return nil, fmt.Errorf("a prefix or a bound has at most %d bytes in a live query", boundBytesMax)
+		}
+		bounds[i] = []byte(value)
+	}
+	switch {
+	case c.Op == search.Exists && (engine == Postgres || of.typ == "text" && c.Field == of.path):
+		// Postgres records the texts that it cannot store, and Elasticsearch has the words of a long one.
+		return func([]byte) bool { return true }, nil
+	case c.Op == search.Prefix:
+		return func(value []byte) bool { return bytes.HasPrefix(value, bounds[0]) && indexed(value) }, nil
+	}
+	return ordered(c.Op, bounds, func(value []byte) ([]byte, bool) { return value, indexed(value) }, bytes.Compare), nil
+}
+
+// fits reports whether a text has at most lengthMax code units in UTF-16.
+func fits(text []byte, lengthMax int) bool {
+	if len(text) <= lengthMax {
+		return true
+	}
+	for _, r := range string(text) {
+		if lengthMax -= utf16.RuneLen(r); lengthMax < 0 {
+			return false
+		}
+	}
+	return true
+}

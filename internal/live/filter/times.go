@@ -1,0 +1,73 @@
+package filter
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/base/period"
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// Infinite times lie beyond every period of a filter.
+var (
+	negativeInfinity = time.Date(-10_000_000, 1, 1, 0, 0, 0, 0, time.UTC)
+	positiveInfinity = time.Date(10_000_000, 1, 1, 0, 0, 0, 0, time.UTC)
+)
+
+// timeTest compares a time with the whole period that a value names: "<=2026-01" includes January.
+func timeTest(engine Engine, c search.Filter) (test, error) {
+	periods := make([]period.Period, len(c.Values))
+	for i, value := range c.Values {
+		var err error
+		if periods[i], err = periodOf(value, engine); err != nil {
+			return nil, err
+		}
+	}
+	return func(text []byte) bool {
+		t, ok := readTime(text, engine)
+		if !ok || c.Op == search.Exists {
+			return ok
+		}
+		return slices.ContainsFunc(periods, func(p period.Period) bool { return satisfies(c.Op, p.Compare(t)) })
+	}, nil
+}
+
+// periodOf reads a date that package search has checked.
+func periodOf(value string, engine Engine) (period.Period, error) {
+	if strings.HasPrefix(value, "now") {
+		return period.Period{}, fmt.Errorf("a live query cannot use %.64q, because time passes without a change; write a date", value)
+	}
+	if year, _, _ := strings.Cut(value, "-"); len(year) != 4 || year == "0000" || strings.HasSuffix(value, " BC") {
+		return period.Period{}, fmt.Errorf("%.64q is outside the years 0001 to 9999, the limits in a live query", value)
+	}
+	p, err := period.ParseDate(value)
+	if engine == Elasticsearch && p.To.Sub(p.From) < time.Millisecond {
+		p.From = p.From.Truncate(time.Millisecond)
+		p.To = p.From.Add(time.Millisecond)
+	}
+	return p, err
+}
+
+// readTime reads a date or a time of a document. One without a zone is in UTC. Elasticsearch does not index infinity.
+func readTime(text []byte, engine Engine) (time.Time, bool) {
+	switch string(text) {
+	case "infinity":
+		return positiveInfinity, engine == Postgres
+	case "-infinity":
+		return negativeInfinity, engine == Postgres
+	}
+	layout := "2006-01-02T15:04:05"
+	switch {
+	case len(text) == len(time.DateOnly):
+		layout = time.DateOnly
+	case len(text) > len(layout) && text[len(text)-len("+00:00")] == '+':
+		layout = time.RFC3339
+	}
+	if t, err := time.ParseInLocation(layout, string(text), time.UTC); err == nil {
+		return t, true
+	}
+	p, err := period.ParseDate(string(text)) // much slower; for years BC and after 9999
+	return p.From, err == nil
+}
