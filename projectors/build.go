@@ -219,6 +219,7 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 		}
 		return err
 	}
+	gs.observers.open(f)
 	shown := f.generation
 	gs.shown.Store(&shown)
 	gs.refused.Store(nil)
@@ -238,6 +239,7 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 	}
 	gs.status.change.stepDone()
 	gs.watermark.advance(f.mark)
+	gs.observers.reached(&gs.watermark)
 	return nil
 }
 

@@ -15,6 +15,7 @@
 //   - Nothing is dropped: an error repeats the operation, parks the document or stops the runner (Class).
 //   - In a cluster, a runner fences its sink before it reads a checkpoint. The sink then refuses every change of an
 //     older term (Lease, Fencer).
+//   - An Observer gets every write of the live generation, or its observation ends.
 //
 // The documents belong to a generation. A runner builds one by itself only if no generation is live, or if the live one
 // cannot follow the journal. Its caller requests all other builds (Redefine, Rebuild). Meanwhile the runner still

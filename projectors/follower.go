@@ -31,6 +31,8 @@ type follower struct {
 	stopSaver  func() // nil while the follower rests
 	// withdrawn is set while the generation is known to have no older state of a parked document.
 	withdrawn atomic.Bool
+	// uncertain is set if a write to the live generation has failed as a whole since the watermark last moved.
+	uncertain atomic.Bool
 
 	position event.Offset    // every event up to it is applied or parked; documents may already show events up to round
 	round    event.Offset    // the watermark stays until position reaches it; above position only if a round is unfinished
@@ -145,6 +147,8 @@ func (f *follower) advanceWatermark(progress mirror.Progress) {
 	f.reached()
 	if f.live {
 		f.set.watermark.advance(progress)
+		f.uncertain.Store(false)
+		f.set.observers.reached(&f.set.watermark)
 	}
 }
 

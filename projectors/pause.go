@@ -28,6 +28,9 @@ type pauses struct {
 // is what a person can do, for Status; it may be empty.
 func (r *Runner) Pause(reasons []string, hint string) {
 	r.pauses.set(r.log, slices.Clone(reasons), hint)
+	if len(reasons) > 0 {
+		r.observers.end(errPaused)
+	}
 }
 
 // Resume ends a pause. The runner continues where it was.

@@ -24,6 +24,7 @@ type projector struct {
 	repetitions repetitions
 	status      state
 	watermark   Watermark
+	observers   observers
 	counters    counters
 	delays      delays
 	oldest      atomic.Int64 // append time of the batch being processed, in microseconds since 1970; 0 when nothing is behind

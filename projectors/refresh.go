@@ -61,6 +61,9 @@ func (f *follower) refresh(ctx context.Context, q refreshRequest) error {
 	f.refreshIDs = q.ids
 	err := f.runRound(ctx)
 	f.refreshIDs = nil
+	if err != nil {
+		f.endIfUncertain()
+	}
 	if errors.Is(err, errStalled) {
 		q.done <- fmt.Errorf("%w for %v", err, f.set.cfg.StallMax)
 	} else {
@@ -116,17 +119,35 @@ func (r *round) overwrite(ctx context.Context) error {
 	return nil
 }
 
-// put writes documents to the sink. If the round requests that, they replace changes by others.
+// put writes documents to the sink, and passes those of the live generation to its observers.
 func (w *worker) put(ctx context.Context, version event.Offset, documents []views.Document) ([]Failure, error) {
-	if err := w.projector.confirmWrite(ctx, w.follower.def.Store); err != nil {
+	f := w.follower
+	if err := w.projector.confirmWrite(ctx, f.def.Store); err != nil {
 		return nil, err
 	}
-	if o, ok := w.follower.generation.(Overwriter); ok && w.follower.pool.last > version && !w.withdrawing {
-		return o.Overwrite(ctx, version, w.follower.pool.last, documents)
+	replaces, failures, err := w.send(ctx, version, documents)
+	switch {
+	case !f.live:
+	case err == nil:
+		w.projector.observers.wrote(version, replaces, documents, failures)
+	case Class(err) != Permanent:
+		f.uncertain.Store(true)
 	}
-	if w.follower.live {
+	return failures, err
+}
+
+// send calls the sink, and returns the highest version that the documents replace. If the round requests that, they
+// replace changes by others.
+func (w *worker) send(ctx context.Context, version event.Offset, documents []views.Document) (event.Offset, []Failure, error) {
+	f := w.follower
+	if o, ok := f.generation.(Overwriter); ok && f.pool.last > version && !w.withdrawing {
+		failures, err := o.Overwrite(ctx, version, f.pool.last, documents)
+		return f.pool.last, failures, err
+	}
+	if f.live {
 		faultpoint.Hit(w.projector.cfg.Name, "write")
 		defer faultpoint.Hit(w.projector.cfg.Name, "wrote")
 	}
-	return w.follower.generation.Write(ctx, version, documents)
+	failures, err := f.generation.Write(ctx, version, documents)
+	return version, failures, err
 }

@@ -84,6 +84,9 @@ func (p *replay) ask(ctx context.Context) (rewritten, error) {
 func (f *follower) rewrite(ctx context.Context, w rewrite) error {
 	before := f.pool.tally.read()
 	err := f.writePiece(ctx, w)
+	if err != nil {
+		f.endIfUncertain()
+	}
 	after := f.pool.tally.read()
 	w.done <- rewritten{f.generation, after.documents - before.documents, after.deletes - before.deletes, after.parked - before.parked, err}
 	if err != nil && (stops(err) || errors.Is(err, errCannotFollow)) {

@@ -339,10 +339,14 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 	retiring.Go(func() { r.retireLeftovers(ctx) })
 	r.setFollowing(liveContext{ctx: ctx})
 	defer r.setFollowing(liveContext{})
+	r.observers.open(f)
 	r.status.enter(StateRunning)
 	f.reached()
 	at := f.start(ctx)
-	defer func() { f.stop(ctx, ctx.Err() != nil) }()
+	defer func() {
+		r.observers.close(err)
+		f.stop(ctx, ctx.Err() != nil)
+	}()
 	watch := time.NewTicker(watchEvery)
 	defer watch.Stop()
 	for {

@@ -23,6 +23,7 @@ func (w *worker) noteParked(id string) {
 		w.parked = append(w.parked, views.Document{ID: id})
 	} else {
 		w.follower.withdrawn.Store(false)
+		w.follower.endIfUncertain() // the sink may keep a state that observers did not get
 	}
 }
 
