@@ -94,7 +94,7 @@ func (p *parser) parse(data []byte) (*Config, error) {
 // document returns the file's only document, a mapping, or nil if the file is anything else.
 func (p *parser) document(data []byte) *yaml.Node {
 	roots, mistakes := yamlfile.Read(data)
-	for _, m := range append(mistakes, yamlfile.LostNegations(data, roots)...) {
+	for _, m := range mistakes {
 		p.add(m.Line, "%s", m.Text)
 	}
 	if len(roots) == 0 {

@@ -20,9 +20,6 @@ func Parse(file string, data []byte) ([]*Definition, error) {
 	p := &parser{Walker: yamlfile.Walker{File: file, UnknownKey: unknownKey}}
 	var defs []*Definition
 	roots := p.Documents(data)
-	for _, m := range yamlfile.LostNegations(data, roots) {
-		p.Addf(m.Line, "YAML: %s", m.Text)
-	}
 	misread := len(p.Problems) > 0
 	for _, root := range roots {
 		if yamlfile.IsNull(root) {

@@ -10,13 +10,9 @@ import (
 // loneTag matches the beginning of a value with the tag "!", after any anchor.
 var loneTag = regexp.MustCompile(`^(&\S+\s+)?!(\s|$)`)
 
-// LostNegations returns a mistake for each value that begins with "! ". YAML reads that as a tag and drops it, which
-// inverts a condition. roots is the result of Read for data.
-func LostNegations(data []byte, roots []*yaml.Node) (mistakes []Error) {
-	text, err := toUTF8(data)
-	if err != nil {
-		return nil // Read has reported it
-	}
+// lostNegations returns a mistake for each value that begins with "! ". YAML reads that as a tag and drops it, which
+// inverts a condition. roots are the documents of text.
+func lostNegations(text []byte, roots []*yaml.Node) (mistakes []Error) {
 	lines := strings.Split(string(text), "\n")
 	var visit func(nodes []*yaml.Node)
 	visit = func(nodes []*yaml.Node) {

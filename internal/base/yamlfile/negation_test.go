@@ -14,8 +14,7 @@ func TestLostNegations(t *testing.T) {
 		"a: |\n  ! x":                           0,
 		"a: !!str 1\nb:":                        0,
 	} {
-		roots, mistakes := Read([]byte(text))
-		mistakes = append(mistakes, LostNegations([]byte(text), roots)...)
+		_, mistakes := Read([]byte(text))
 		if len(mistakes) != min(line, 1) || line > 0 && mistakes[0].Line != line {
 			t.Errorf("%q: got %v, want a mistake in line %d", text, mistakes, line)
 		}

@@ -31,10 +31,10 @@ func Read(data []byte) (roots []*yaml.Node, mistakes []Error) {
 		var document yaml.Node
 		err := decoder.Decode(&document)
 		if errors.Is(err, io.EOF) {
-			return roots, mistakes
+			return roots, append(mistakes, lostNegations(text, roots)...)
 		}
 		if err != nil {
-			return roots, append(mistakes, explain(text, err))
+			return roots, append(append(mistakes, lostNegations(text, roots)...), explain(text, err))
 		}
 		for _, root := range document.Content {
 			roots = append(roots, root)
