@@ -87,7 +87,7 @@ func (d *daemon) start(ctx context.Context) error {
 		ports := d.fixed
 		if ports == nil {
 			var err error
-			if ports, err = freePorts(d.ports); err != nil {
+			if ports, err = FreePorts(d.ports); err != nil {
 				return fmt.Errorf("start %s: %w", d.name, err)
 			}
 		}

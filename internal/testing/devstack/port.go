@@ -14,8 +14,8 @@ const (
 	portLimit = 32000
 )
 
-// freePorts returns n different loopback ports that were free a moment ago.
-func freePorts(n int) ([]int, error) {
+// FreePorts returns n different loopback ports that were free a moment ago.
+func FreePorts(n int) ([]int, error) {
 	ports := make([]int, 0, n)
 	var last error
 	for range 1000 {

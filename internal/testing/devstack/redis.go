@@ -196,7 +196,7 @@ func newImitation(h *host, persist bool) (server, error) {
 	var err error
 	for range addressAttempts {
 		var ports []int
-		if ports, err = freePorts(1); err != nil {
+		if ports, err = FreePorts(1); err != nil {
 			break
 		}
 		var i Imitation

@@ -37,16 +37,13 @@ func StartDivisibleCluster(t testing.TB, members int) *Cluster {
 func startCluster(t testing.TB, members int, c *Cluster) *Cluster {
 	t.Helper()
 	var routes []*url.URL
-	for range members {
-		routes = append(routes, &url.URL{Scheme: "nats", Host: fmt.Sprintf("127.0.0.1:%d", freePort(t))})
+	ports := freePorts(t, 2*members) // for routes, then for clients
+	for _, port := range ports[:members] {
+		routes = append(routes, &url.URL{Scheme: "nats", Host: fmt.Sprintf("127.0.0.1:%d", port)})
 	}
-	for i, route := range routes {
-		var port int
-		if _, err := fmt.Sscan(route.Port(), &port); err != nil {
-			t.Fatal(err)
-		}
+	for i, port := range ports[:members] {
 		s := &Server{t: t, opts: server.Options{
-			Host: "127.0.0.1", Port: server.RANDOM_PORT, NoLog: true, NoSigs: true, ServerName: fmt.Sprintf("n%d", i),
+			Host: "127.0.0.1", Port: ports[members+i], NoLog: true, NoSigs: true, ServerName: fmt.Sprintf("n%d", i),
 			JetStream: true, StoreDir: t.TempDir(), SyncAlways: true,
 			Cluster: server.ClusterOpts{Name: "test", Host: "127.0.0.1", Port: port}, Routes: routes,
 		}}

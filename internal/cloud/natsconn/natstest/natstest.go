@@ -2,11 +2,12 @@
 package natstest
 
 import (
-	"net"
 	"testing"
 	"time"
 
 	"github.com/nats-io/nats-server/v2/server"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // Server is a running server that can be stopped and started again on the same data and port.
@@ -21,7 +22,7 @@ type Server struct {
 func Start(t testing.TB, maxPayload int32) *Server {
 	t.Helper()
 	s := &Server{t: t, opts: server.Options{
-		Host: "127.0.0.1", Port: server.RANDOM_PORT, NoLog: true, NoSigs: true, MaxPayload: maxPayload,
+		Host: "127.0.0.1", Port: freePorts(t, 1)[0], NoLog: true, NoSigs: true, MaxPayload: maxPayload,
 		JetStream: true, StoreDir: t.TempDir(), SyncAlways: true,
 	}}
 	s.Restart()
@@ -42,9 +43,10 @@ func (s *Server) Restart() {
 	}
 	srv.Start()
 	if !srv.ReadyForConnections(20 * time.Second) {
-		s.t.Fatal("nats server not ready")
+		srv.Shutdown()
+		s.t.Fatalf("nats server not ready; port %d or %d may be in use", opts.Port, opts.Cluster.Port)
 	}
-	s.srv, s.opts.Port = srv, opts.Port
+	s.srv = srv
 }
 
 // Stop stops the server when it runs.
@@ -65,13 +67,12 @@ func (s *Server) URL() string {
 	return s.srv.ClientURL()
 }
 
-// freePort returns a port that is not in use.
-func freePort(t testing.TB) int {
+// freePorts returns ports that no outgoing connection can take, so that a server can also be started again on them.
+func freePorts(t testing.TB, n int) []int {
 	t.Helper()
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	ports, err := devstack.FreePorts(n)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
+	return ports
 }
