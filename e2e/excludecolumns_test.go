@@ -3,32 +3,17 @@ package e2e
 import (
 	"bytes"
 	"crypto/rand"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/filescan"
 )
 
 // filesWith returns the files under a folder that contain a text.
-func filesWith(t *testing.T, dir, text string) (found []string) {
+func filesWith(t *testing.T, dir, text string) []string {
 	t.Helper()
-	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		data, err := os.ReadFile(path)
-		if bytes.Contains(data, []byte(text)) {
-			found = append(found, path)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return found
+	return filescan.Find(t, dir, func(data []byte) bool { return bytes.Contains(data, []byte(text)) })
 }
 
 // A captured column is excluded, renamed while the daemon is stopped, and captured again.

@@ -3,9 +3,7 @@ package e2e
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/filescan"
 	"github.com/lanternist/lanternist/internal/testing/jwttest"
 )
 
@@ -136,14 +135,10 @@ func (in *installation) allTexts(paths ...string) string {
 		}
 		all = append(all, a.body...)
 	}
-	check(in.t, filepath.WalkDir(filepath.Join(in.dir, "data", "control"), func(file string, entry fs.DirEntry, err error) error {
-		if err != nil || entry.IsDir() {
-			return err
-		}
-		text, err := os.ReadFile(file)
+	filescan.Find(in.t, filepath.Join(in.dir, "data", "control"), func(text []byte) bool {
 		all = append(all, text...)
-		return err
-	}))
+		return false
+	})
 	return string(all)
 }
 

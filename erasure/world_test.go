@@ -10,9 +10,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,6 +26,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/filescan"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -285,17 +284,10 @@ func (w *world) holding(texts ...string) (files []string) {
 		}
 		return false
 	}
-	w.must(filepath.WalkDir(w.dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		data, err := os.ReadFile(path)
-		if has(data) || has(unpacked(data)) {
-			name, _ := filepath.Rel(w.dir, path)
-			files = append(files, name)
-		}
-		return err
-	}))
+	for _, path := range filescan.Find(w.t, w.dir, func(data []byte) bool { return has(data) || has(unpacked(data)) }) {
+		name, _ := filepath.Rel(w.dir, path)
+		files = append(files, name)
+	}
 	return files
 }
 

@@ -4,36 +4,29 @@ import (
 	"bytes"
 	"crypto/rand"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/filescan"
 )
 
 // secret returns a text that compression leaves mostly as it is.
 func secret() string { return rand.Text() + rand.Text() + rand.Text() + rand.Text() }
 
 // holding returns the files under a folder that have any twelve letters of a text in a row.
-func holding(t *testing.T, dir, text string) (found []string) {
+func holding(t *testing.T, dir, text string) []string {
 	t.Helper()
-	must(t, filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
-		}
-		data, err := os.ReadFile(path)
+	return filescan.Find(t, dir, func(data []byte) bool {
 		for at := 0; at+12 <= len(text); at++ {
 			if bytes.Contains(data, []byte(text[at:at+12])) {
-				found = append(found, path)
-				break
+				return true
 			}
 		}
-		return err
-	}))
-	return found
+		return false
+	})
 }
 
 // TestPurge: what was deleted or overwritten is in no file any more, and everything else is as it was.

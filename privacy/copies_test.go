@@ -5,12 +5,10 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
-	"path/filepath"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/filescan"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/row"
@@ -32,18 +30,8 @@ func TestSealedCopyHasNoPersonalJoinValues(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	filesWith := func(secret string) (found []string) {
-		must(filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-			if err != nil || d.IsDir() {
-				return err
-			}
-			data, err := os.ReadFile(path)
-			if bytes.Contains(data, []byte(secret)) {
-				found = append(found, d.Name())
-			}
-			return err
-		}))
-		return found
+	filesWith := func(secret string) []string {
+		return filescan.Find(t, dir, func(data []byte) bool { return bytes.Contains(data, []byte(secret)) })
 	}
 	domain := rand.Text()
 	var rows []row.Row
