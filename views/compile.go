@@ -139,6 +139,7 @@ func (c *compiler) tableRoot(v *View, schema *row.Schema) {
 // finish sets what follows from the objects of a view that has no problems.
 func (c *compiler) finish(v *View) {
 	v.tables, v.schemas, v.indexes = tablesOf(v.objects), schemasOf(v.objects), indexesOf(v.objects)
+	v.prepared = c.def.prepared()
 	v.hash, v.binding, v.outline = hashOf(v, c.def), bindingOf(v.objects), outlineOf(v, c.def)
 	if c.scope == nil {
 		v.source = c.def.Source()

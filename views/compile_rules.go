@@ -5,10 +5,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/row"
 )
 
 // rules checks the access section against the fields of the document.
 func (c *compiler) rules() {
+	c.preparedSearch()
 	if c.def.rules == nil {
 		return
 	}
@@ -69,7 +72,7 @@ func (c *compiler) ruleRow(r *ruleDef, path word) {
 	case c.made.RuleType(path.text) == nil:
 		c.failf(path.line, "rule %s: field %q is %s, and rules compare only texts, enums, integers, booleans and UUIDs; compute such a field with cel",
 			name, path.text, shapeText(f))
-	case c.made.search != nil:
+	case c.def.searched():
 		if option := c.made.inexactOption(path.text); option != "" {
 			c.failf(path.line, "rule %s: a search cannot compare field %q exactly, because of %s; remove that, or add a second field for the rule",
 				name, path.text, option)
@@ -78,27 +81,46 @@ func (c *compiler) ruleRow(r *ruleDef, path word) {
 }
 
 var (
-	// exactTypes are the search types in which a filter finds only equal values.
-	exactTypes = []string{"", "string", "keyword", "long", "integer", "short", "boolean"}
-	// objectTypes are those of the objects above such a field.
+	// objectTypes are the search types of the objects above a field that a rule compares.
 	objectTypes = []string{"", "object"}
 	// neutralOptions are the keys of a mapping that do not change what a filter finds.
 	neutralOptions = []string{"type", "properties", "dynamic", "store", "meta", "eager_global_ordinals", "similarity", "norms"}
 )
 
+// exactTypes returns the search types in which a filter finds exactly the equal values of a type. A number type would
+// find the text "042" for 42, and a narrow one would omit large values.
+func exactTypes(t *row.Type) []string {
+	types := []string{"", "string", "keyword"}
+	switch {
+	case t.Class == row.Bool:
+		return append(types, "boolean")
+	case t.Class != row.Int:
+		return types
+	case t.Name == "smallint":
+		return append(types, "long", "integer", "short")
+	case t.Name == "integer":
+		return append(types, "long", "integer")
+	}
+	return append(types, "long")
+}
+
 // inexactOption returns the option with which a search filter on a field could find other documents than a comparison
-// of their JSON. It returns "" if the field and the objects above it have no such option.
+// of their JSON. It returns "" if the field and the objects above it have no such option. The field has a RuleType.
 func (v *View) inexactOption(path string) string {
+	var mappings map[string]any
+	if v.search != nil {
+		mappings = v.search.Mappings
+	}
 	names := strings.Split(path, ".")
 	for i := range names {
 		at, allowed := strings.Join(names[:i+1], "."), objectTypes
 		if at == path {
-			allowed = exactTypes
+			allowed = exactTypes(v.RuleType(path))
 		}
 		if as := fieldAt(v.fields, at).As; !slices.Contains(allowed, as) {
 			return fmt.Sprintf("as: %s of %q", as, at)
 		}
-		for _, mapping := range mappingsAt(v.search.Mappings, at) {
+		for _, mapping := range mappingsAt(mappings, at) {
 			if as, _ := mapping["type"].(string); !slices.Contains(allowed, as) {
 				return fmt.Sprintf("type: %s in the mapping of %q", as, at)
 			}

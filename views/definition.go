@@ -21,7 +21,8 @@ type Definition struct {
 	cache        *cacheDef
 
 	postgres *postgresDef
-	rules    *rulesDef // nil unless the view has access
+	access   *word     // the key of the access section; may be nil
+	rules    *rulesDef // nil unless that section has rules
 
 	group   *groupDef   // nil unless the view has group_by
 	union   []branchDef // if there are branches, from, fields and where are empty
@@ -57,12 +58,17 @@ type schemasDef struct {
 	field word // the field that shows the schema's name, or ""
 }
 
-// Source is Text without the access section. Generations store it, so an edit of the rules changes nothing in them.
+// Source is Text without the rules. Generations store it, so an edit of the rules changes nothing in them. A view that
+// can be searched has "access: prepared" in their place; see View.Prepared.
 func (d *Definition) Source() string {
 	if d.node == nil {
 		return ""
 	}
-	return sourceOf(withoutKey(d.node, "access"))
+	n := withoutKey(d.node, "access")
+	if d.prepared() {
+		n = withPrepared(n)
+	}
+	return sourceOf(n)
 }
 
 // Text returns the definition as a text of its own, which Parse reads as the same definition. The text has no

@@ -52,6 +52,9 @@ func hashOf(v *View, def *Definition) string {
 	if v.postgres != nil {
 		h.json("postgres", v.postgres)
 	}
+	if v.prepared {
+		h.add("access", accessPrepared)
+	}
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
 

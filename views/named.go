@@ -46,7 +46,7 @@ func Fixed(name, source string, schemas []*row.Schema) (*View, error) {
 		return nil, fmt.Errorf("the stored text of view %s declares %d views", name, len(defs))
 	}
 	def := *defs[0]
-	def.Name = name
+	def.Name, def.access, def.rules = name, nil, nil // end users cannot read such a view
 	if def.cache != nil {
 		cache := *def.cache
 		cache.ttl = 0

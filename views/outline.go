@@ -53,6 +53,9 @@ func outlineOf(v *View, def *Definition) []Line {
 			o.add("postgres.indexes."+strings.Join(index, "+"), "yes")
 		}
 	}
+	if v.prepared {
+		o.add("access", "indexed for the searches of end users")
+	}
 	if len(v.branches) == 0 {
 		o.tables(v.objects, "")
 	}

@@ -83,7 +83,7 @@ func (p *parser) view(n *yaml.Node) *Definition {
 		case "postgres":
 			def.postgres = p.postgres(value)
 		case "access":
-			def.rules = p.rules(value)
+			p.access(def, key, value)
 		}
 	})
 	if n.Kind != yaml.MappingNode {
@@ -127,6 +127,8 @@ func (p *parser) checkView(def *Definition, keys map[string]*yaml.Node) {
 	}
 	if lacks("search") && lacks("cache") && lacks("postgres") {
 		p.fail(def.node, "view %s has no sink: add search:, cache: or postgres:", quoteName(def.Name))
+	} else if def.access != nil && def.rules == nil && lacks("search") && lacks("postgres") {
+		p.Addf(def.access.line, "access: %s has no effect in a view that cannot be searched; remove it, or add rules", accessPrepared)
 	}
 }
 

@@ -28,7 +28,7 @@ type RuleRow struct {
 // Parse has found a mistake in it.
 //
 // A View has no rules, because it may be compiled from the text that a generation has stored. They are not part of its
-// Hash, Source or Outline.
+// Hash, Source or Outline; only View.Prepared is.
 func (d *Definition) Rules() []Rule {
 	if d.rules == nil || d.rules.broken {
 		return nil
@@ -98,6 +98,11 @@ func (v *View) RuleType(path string) *row.Type {
 		return t
 	}
 	return nil
+}
+
+// FiltersExactly reports whether a search filter on a path finds the documents that the condition of a rule selects.
+func (v *View) FiltersExactly(path string) bool {
+	return v.RuleType(path) != nil && v.inexactOption(path) == ""
 }
 
 // fieldAt returns the field at a path, or nil.

@@ -70,7 +70,7 @@ func TestRules(t *testing.T) {
 func TestRulesAreNotPartOfTheView(t *testing.T) {
 	const byID = "access: [{rule: own, rows: {id: user.id}, fields: [id]}]\n"
 	for _, c := range [][2]string{
-		{ruledView, twoRules},
+		{strings.Replace(ruledView, "search:", "cache:", 1), twoRules},
 		{"view: v\nunion: {a: {from: orders, fields: [id]}, b: {from: customers, fields: [id]}}\ncache: {}\n", byID},
 		{"view: v\nschemas: {like: \"pub*\"}\nfrom: orders\nfields: [id]\ncache: {}\n", byID},
 		{"view: v\nfrom: orders\ngroup_by: {id: customer_id}\nfields: {id: , n: {count: rows}}\ncache: {}\n", byID},

@@ -37,6 +37,7 @@ type View struct {
 	schemas  []*row.Schema
 	byRow    bool
 	filtered bool
+	prepared bool
 
 	// A union composes nothing itself. Its objects are those of all branches, and its lookups only have their types.
 	union    *union // nil for any other view
