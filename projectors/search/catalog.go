@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/suggest"
 )
 
@@ -46,7 +47,8 @@ type catalog struct {
 	paths   []string // of fields that a reader may name, sorted
 	open    []*field // flattened objects: every path below them is a field
 	objects map[string]bool
-	dynamic bool // Elasticsearch may know fields that we do not
+	dynamic bool     // Elasticsearch may know fields that we do not
+	whole   *catalog // with the hidden fields; nil unless the reader is restricted
 }
 
 func newCatalog(props properties, dynamic bool) *catalog {
@@ -144,7 +146,7 @@ const ignoredField = "_ignored"
 
 // find returns the field with a path, or nil.
 func (c *catalog) find(path string) *field {
-	if path == ignoredField {
+	if path == ignoredField && c.whole == nil { // its values name hidden fields
 		return &field{path: path, exact: path}
 	}
 	if f, ok := c.fields[path]; ok {
@@ -163,6 +165,9 @@ func (c *catalog) find(path string) *field {
 
 // words lists the fields that q looks in.
 func (c *catalog) words() []string {
+	if c.whole != nil && sabotage.Off(sabotage.RuleWords) {
+		return c.whole.words()
+	}
 	if c.dynamic {
 		return []string{"*"}
 	}

@@ -161,7 +161,7 @@ var errFingerprint = errors.New("no certificate of the server has the configured
 
 // Store returns the store of one view in the cluster. It derives the mapping and sends nothing.
 func (c *Client) Store(view *views.View) *Store {
-	s := newStore(c, view.Name(), view.Fields(), view.Search())
+	s := defined(c, view)
 	s.known(view.Hash())
 	return s
 }

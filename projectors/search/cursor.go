@@ -26,6 +26,11 @@ type cursor struct {
 
 const cursorBytesMax = 64 << 10
 
+var (
+	errForeignCursor = fmt.Errorf("%w: cursor is not one that was returned here", ErrBadQuery)
+	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, filter and sort of the first page", ErrBadQuery)
+)
+
 func (c cursor) encode() (string, error) {
 	text, err := json.Marshal(c)
 	if err != nil {
@@ -68,10 +73,10 @@ func decodeCursor(text string, p *plan) (cursor, error) {
 		err = json.Unmarshal(c.After, &after)
 	}
 	if err != nil || c.PIT == "" || len(after) == 0 && c.Kept == "" {
-		return c, fmt.Errorf("%w: cursor is not one that was returned here", ErrBadQuery)
+		return c, errForeignCursor
 	}
 	if !slices.Equal(c.Query, p.fingerprint()) {
-		return c, fmt.Errorf("%w: cursor belongs to another query: repeat q, filter and sort of the first page", ErrBadQuery)
+		return c, errOtherQuery
 	}
 	return c, nil
 }
@@ -85,6 +90,9 @@ func (p *plan) fingerprint() []byte {
 	}
 	for _, s := range p.query.Sort {
 		fmt.Fprintf(&b, "%q %t\n", s.Field, s.Descending)
+	}
+	if r := p.query.Restriction; r != nil {
+		fmt.Fprintf(&b, "restricted %q\n", r.Key)
 	}
 	sum := sha256.Sum256([]byte(b.String()))
 	return sum[:12]

@@ -19,6 +19,7 @@
 //   - A reader that asks for an offset (Refresh) sees every write up to it.
 //   - Queries are checked against the view's mapping before they are sent to Elasticsearch. Sizes, clauses and open
 //     points in time are bounded.
+//   - The answer to a query with a Restriction depends only on the documents and fields that it admits.
 //
 // Retrying with backoff, parking and the order of writes are left to package projectors; tokens and waiting to package
 // httpapi.

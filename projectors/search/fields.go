@@ -51,7 +51,8 @@ func NewFields(list []FieldType) *Fields {
 }
 
 // Check returns the query with defaults for what it leaves out, or an error that lists all its problems and wraps
-// ErrBadQuery.
+// ErrBadQuery. The conditions of its Restriction keep only the values that their fields can hold; the error is
+// ErrNotPrepared if a field cannot be compared.
 func (f *Fields) Check(q Query) (Query, error) {
 	p, err := f.catalog.plan(q)
 	if err != nil {
@@ -59,6 +60,12 @@ func (f *Fields) Check(q Query) (Query, error) {
 	}
 	for i, planned := range p.filters {
 		p.query.Filters[i] = planned.Filter // with values in their usual form
+	}
+	if q.Restriction != nil {
+		p.query.Restriction = &Restriction{Visible: q.Restriction.Visible, Key: q.Restriction.Key}
+		for _, planned := range p.granted {
+			p.query.Restriction.Conditions = append(p.query.Restriction.Conditions, planned.Filter)
+		}
 	}
 	return p.query, nil
 }

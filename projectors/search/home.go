@@ -35,7 +35,7 @@ func newHome(visible *visibility) *sharedState {
 // Redefined returns a store of the same documents with another definition of the view. The two share their state:
 // searches through either use the definition of the live generation.
 func (s *Store) Redefined(view *views.View) *Store {
-	other := newStore(s.client, view.Name(), view.Fields(), view.Search())
+	other := defined(s.client, view)
 	other.sharedState = s.sharedState
 	other.known(view.Hash())
 	return other

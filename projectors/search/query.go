@@ -47,6 +47,8 @@ type Query struct {
 	// After is an offset that the answer must reflect. The caller must have waited for the runner's watermark to reach
 	// it (see Refresh). Later pages reflect the same state as the first. Default: 0, what the index shows by itself.
 	After event.Offset
+	// Restriction limits the search to some documents and fields. Default: nil, all of them.
+	Restriction *Restriction
 }
 
 // Limits of a query.
@@ -61,6 +63,8 @@ const (
 // plan is a query that has been checked: its fields exist, and its values fit them.
 type plan struct {
 	query   Query
+	fields  *catalog        // those that the reader may use
+	granted []plannedFilter // the conditions of query.Restriction
 	text    *textquery.Node // of query.Text
 	filters []plannedFilter
 	sorts   []plannedSort
@@ -78,9 +82,22 @@ type plannedSort struct {
 	field *field // nil: relevance
 }
 
-// plan checks a query against the catalog and names every problem of it at once.
+// plan checks a query against the fields that its reader may use, and names every problem of it at once.
 func (c *catalog) plan(q Query) (*plan, error) {
-	p := &plan{query: q}
+	if q.Restriction == nil {
+		return c.planVisible(q)
+	}
+	p, err := c.restricted(q.Restriction.Visible).planVisible(q)
+	if err != nil {
+		return nil, err
+	}
+	p.granted, err = c.planConditions(q.Restriction.Conditions)
+	return p, err
+}
+
+// planVisible is plan for a catalog that has no hidden fields.
+func (c *catalog) planVisible(q Query) (*plan, error) {
+	p := &plan{query: q, fields: c}
 	var problems []string
 	add := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
 	limit := func(value *int, name string, standard, most int) {
@@ -152,6 +169,9 @@ func (c *catalog) field(path string) (*field, error) {
 	}
 	if near := c.nearest(path); near != "" {
 		return nil, fmt.Errorf("the view has no field %q; did you mean %q?", path, near)
+	}
+	if len(c.paths) == 0 {
+		return nil, fmt.Errorf("the view has no field %q", path)
 	}
 	return nil, fmt.Errorf("the view has no field %q; it has %s", path, sample(c.paths))
 }

@@ -83,6 +83,8 @@ type answerFacet struct {
 		Count int64           `json:"doc_count"`
 	} `json:"buckets"`
 	Other int64 `json:"sum_other_doc_count"`
+	// ErrorBound is 0 if the counts are exact.
+	ErrorBound int64 `json:"doc_count_error_upper_bound"`
 }
 
 func facetName(i int) string { return "f" + strconv.Itoa(i) }
@@ -95,7 +97,7 @@ func (a *searchAnswer) result(p *plan) (*Result, error) {
 	}
 	scored := p.scored()
 	for i, hit := range a.Hits.Hits {
-		r.Hits[i] = Hit{ID: hit.ID, Version: hit.Version, Source: hit.Source, Highlight: hit.Highlight, Ignored: hit.Ignored}
+		r.Hits[i] = Hit{ID: hit.ID, Version: hit.Version, Source: withoutID(hit.Source, hit.ID), Highlight: hit.Highlight, Ignored: hit.Ignored}
 		if scored {
 			r.Hits[i].Score = hit.Score
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Search answers a query from the live generation. Errors wrap ErrBadQuery, ErrCursorExpired or ErrNotReady where these
-// apply; others are classified like those of writes, or are a *projectors.OpenError.
+// Search answers a query from the live generation. Errors wrap ErrBadQuery, ErrCursorExpired, ErrNotReady or ErrNotPrepared
+// where these apply; others are classified like those of writes, or are a *projectors.OpenError.
 func (s *Store) Search(ctx context.Context, q Query) (result *Result, err error) {
 	err = s.client.cfg.Circuit.Read(ctx, func() error {
 		result, err = s.find(ctx, q)
@@ -21,7 +21,7 @@ func (s *Store) Search(ctx context.Context, q Query) (result *Result, err error)
 }
 
 func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
-	if q.Cursor != "" {
+	if q.Cursor != "" && q.Restriction == nil {
 		owner, err := s.ofCursor(s, q.Cursor)
 		if err != nil {
 			return nil, err
@@ -44,14 +44,18 @@ func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
 		if err := s.Refresh(ctx, q.After); err != nil {
 			return nil, err
 		}
-		result, err := reader.firstPage(ctx, p)
+		page := reader.firstPage
+		if q.Restriction != nil {
+			page = reader.restrictedPage
+		}
+		result, err := page(ctx, p)
 		if moves == s.visible.moves() || (q.After == 0 && reader.alone()) {
 			return result, err
 		}
 		// There was a promotion in between. The index that was searched may not be the one that was refreshed, or the
 		// one that the query was translated for. So neither its result nor its error is valid.
 		var undone error
-		if result != nil && result.Cursor != "" {
+		if result != nil && result.Cursor != "" && q.Restriction == nil {
 			undone = s.giveUpCursor(ctx, result.Cursor)
 		}
 		if ctx.Err() != nil || undone != nil || errors.Is(err, projectors.ErrUnanswered) {
@@ -186,6 +190,15 @@ func (s *Store) giveUpCursor(ctx context.Context, text string) error {
 
 // search sends a search, and returns an error if the answer is not complete.
 func (s *Store) search(ctx context.Context, path string, body object) (*searchAnswer, error) {
+	answer, err := s.send(ctx, path, body)
+	if err != nil {
+		return nil, fmt.Errorf("search %s: %w", s.view, s.tooManyClauses(err))
+	}
+	return answer, nil
+}
+
+// send is search with the errors of readError.
+func (s *Store) send(ctx context.Context, path string, body object) (*searchAnswer, error) {
 	var answer searchAnswer
 	whole := params("allow_partial_search_results", "false")
 	err := s.client.do(ctx, call{method: http.MethodPost, path: path, body: body, query: whole}, &answer)
@@ -193,7 +206,7 @@ func (s *Store) search(ctx context.Context, path string, body object) (*searchAn
 		err = answer.Shards.complete(answer.TimedOut)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("search %s: %w", s.view, s.tooManyClauses(readError(err)))
+		return nil, readError(err)
 	}
 	return &answer, nil
 }

@@ -26,7 +26,8 @@ type Store struct {
 	names    viewNames
 	index    indexDefinition
 	fields   *catalog
-	nameFail error // the view's name cannot be an index name
+	ruled    *views.View // nil unless it is prepared for restricted searches
+	nameFail error       // the view's name cannot be an index name
 
 	hash string // of the definition; "" if it is unknown
 	*sharedState

@@ -41,6 +41,13 @@ func (c *catalog) planText(text string) (query *textquery.Node, problems []strin
 	query = textquery.Parse(text)
 	size, fields := measure(query), len(c.words())
 	perField := max(1, clausesMax/max(1, fields))
+	if c.whole != nil {
+		perField = max(1, perField/2) // see countingClauses
+		if leaf := firstInexact(query); leaf != nil {
+			add(`q: a caller with claims cannot search for words that are similar to or near %.64q: remove the ~, or write \~ for the character itself`, leaf.Text)
+			size.fuzzyTerms, size.fuzzyBytes = 0, 0
+		}
+	}
 	if most := min(wordsMax, perField); size.words > most {
 		add("q has %d words, at most %d are looked for in the %d fields of this view that have words", size.words, most, fields)
 	}
@@ -57,6 +64,17 @@ func (c *catalog) planText(text string) (query *textquery.Node, problems []strin
 		add("the view has no text to search in")
 	}
 	return query, problems
+}
+
+// firstInexact returns the first leaf with a ~, or nil. Elasticsearch chooses similar words among those of all documents,
+// so the documents of others would change the result.
+func firstInexact(query *textquery.Node) *textquery.Node {
+	for leaf := range query.Leaves() {
+		if leaf.Distance > 0 {
+			return leaf
+		}
+	}
+	return nil
 }
 
 // textSize has the measures of a query that are limited.

@@ -31,18 +31,19 @@ const (
 
 // write is one Write under way: its documents are cut into chunks, which a few workers send.
 type write struct {
-	client   *Client
-	path     string      // of the bulk request
-	creates  bool        // whether the request may create the index
-	fenced   *Generation // nil unless it is written under a term
-	docs     []views.Document
-	tail     []byte
-	mu       sync.Mutex
-	next     int // first document that is in no chunk yet
-	failures []projectors.Failure
-	newer    []int  // documents that the index holds in a newer version
-	answered []bool // by document, when there is more than one request: applied, or named in failures
-	called   stopwatch
+	client    *Client
+	path      string      // of the bulk request
+	creates   bool        // whether the request may create the index
+	storesIDs bool        // see idMember
+	fenced    *Generation // nil unless it is written under a term
+	docs      []views.Document
+	tail      []byte
+	mu        sync.Mutex
+	next      int // first document that is in no chunk yet
+	failures  []projectors.Failure
+	newer     []int  // documents that the index holds in a newer version
+	answered  []bool // by document, when there is more than one request: applied, or named in failures
+	called    stopwatch
 }
 
 // Write implements projectors.Generation.
@@ -263,7 +264,10 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 	c.body = c.body[:0]
 	c.reply.Reset()
 	for _, i := range c.index {
-		c.body = appendDocument(c.body, &w.docs[i], w.tail)
+		d := &w.docs[i]
+		if c.body = appendDocument(c.body, d, w.tail); w.storesIDs && d.Body != nil {
+			c.body = withID(c.body, d.ID)
+		}
 	}
 	guarded := w.needsGuard(c)
 	if guarded {

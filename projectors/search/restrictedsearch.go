@@ -1,0 +1,158 @@
+package search
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// exactShardSize is how many values of a facet each shard returns if fewer have not given exact counts.
+const exactShardSize = 20_000
+
+// restrictedPage answers a query that has a Restriction.
+func (s *Store) restrictedPage(ctx context.Context, p *plan) (*Result, error) {
+	if s.ruled == nil || slices.ContainsFunc(p.granted, func(f plannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }) {
+		return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
+	}
+	body := s.restrictedBody(p)
+	var from restrictedCursor
+	if p.query.Cursor != "" {
+		var err error
+		if from, err = s.continueFrom(ctx, p); err != nil {
+			return nil, err
+		}
+		body["search_after"], body["track_total_hits"] = from.After, false
+	}
+	answer, err := s.searchWithExactFacets(ctx, p, body)
+	if err != nil {
+		return nil, err
+	}
+	if p.query.Cursor != "" {
+		answer.Hits.Total = &from.Total
+	}
+	more := len(answer.Hits.Hits) > p.query.Size
+	if more {
+		answer.Hits.Hits = answer.Hits.Hits[:p.query.Size]
+	}
+	result, err := answer.result(p)
+	if err != nil || !more || answer.Hits.Total == nil {
+		return result, err
+	}
+	result.Cursor, err = s.cursorAfter(p, &answer.Hits.Hits[p.query.Size-1], *answer.Hits.Total)
+	return result, err
+}
+
+// restrictedBody returns the request for a first page, without its facets. If a cursor is wanted, it asks for one more
+// document than the page has. It has a sort even without hits; see idField.
+func (s *Store) restrictedBody(p *plan) object {
+	byID := object{"order": "asc"}
+	if len(p.sorts) > 0 && p.sorts[0].field != nil && p.sorts[0].Descending { // as in Postgres
+		byID["order"] = "desc"
+	}
+	body := object{
+		"size":         p.query.Size,
+		"query":        s.restrictedQuery(p),
+		"sort":         append(p.sortBody(false), object{s.idField(): byID}),
+		"track_scores": p.scored(),
+		"version":      true,
+		"timeout":      duration(s.client.cfg.Timeout),
+	}
+	if !p.query.SinglePage {
+		body["size"] = p.query.Size + 1
+	}
+	if p.query.ExactTotal {
+		body["track_total_hits"] = true
+	}
+	if p.query.Highlight && p.text != nil && !p.query.NoHits {
+		highlight := p.highlightBody(p.fields)
+		highlight["highlight_query"] = textClause(p.fields.words(), p.text)
+		body["highlight"] = highlight
+	}
+	return body
+}
+
+// restrictedQuery returns the query clause. BM25 would compute scores from the words of all documents, so it is used
+// only if the view names a default similarity.
+func (s *Store) restrictedQuery(p *plan) object {
+	filters := []object{}
+	for i := range p.granted {
+		filters = append(filters, p.granted[i].clause())
+	}
+	if _, chosen := s.index.own["index.similarity.default.type"]; chosen {
+		return object{"bool": object{"filter": filters, "must": p.queryBody(p.fields)}}
+	}
+	return object{"bool": object{"filter": append(filters, p.queryBody(p.fields)), "should": p.countingClauses()}}
+}
+
+// countingClauses returns clauses that add 1 to the score for each field and each wanted word, phrase or prefix in it.
+func (p *plan) countingClauses() []object {
+	clauses := []object{}
+	if p.text == nil || !p.scored() || p.query.NoHits {
+		return clauses
+	}
+	fields := p.fields.words()
+	for leaf := range p.text.AnyWanted().Leaves() {
+		for _, path := range fields {
+			clauses = append(clauses, object{"constant_score": object{"filter": textClause([]string{path}, leaf)}})
+		}
+	}
+	return clauses
+}
+
+// searchWithExactFacets adds the facets to a request, and sends it. Each shard returns only its most frequent values, so
+// an index with several shards may need a second request.
+func (s *Store) searchWithExactFacets(ctx context.Context, p *plan, body object) (*searchAnswer, error) {
+	if len(p.facets) > 0 {
+		body["aggs"] = p.facetsBody()
+	}
+	answer, err := s.searchRestricted(ctx, body)
+	if err != nil || answer.inexactFacet(p) < 0 {
+		return answer, err
+	}
+	facets := object{}
+	for i, f := range p.facets {
+		facets[facetName(i)] = object{"terms": object{"field": f.exact, "size": p.query.FacetSize, "shard_size": exactShardSize}}
+	}
+	body["aggs"] = facets
+	if answer, err = s.searchRestricted(ctx, body); err != nil {
+		return nil, err
+	}
+	if i := answer.inexactFacet(p); i >= 0 {
+		return nil, fmt.Errorf("%w: facets: %q has too many different values to count them exactly; add a filter", ErrBadQuery, p.query.Facets[i])
+	}
+	return answer, nil
+}
+
+// inexactFacet returns the position of the first facet whose counts may be wrong, or -1.
+func (a *searchAnswer) inexactFacet(p *plan) int {
+	for i := range p.facets {
+		if a.Facets[facetName(i)].ErrorBound != 0 {
+			return i
+		}
+	}
+	return -1
+}
+
+// searchRestricted is search for a restricted reader. A refusal gets a fixed text, because that of Elasticsearch may
+// quote the conditions and name hidden fields.
+func (s *Store) searchRestricted(ctx context.Context, body object) (*searchAnswer, error) {
+	answer, err := s.send(ctx, "/"+s.names.alias+"/_search", body)
+	if err == nil {
+		return answer, nil
+	}
+	if status, ok := errors.AsType[*statusError](err); ok {
+		switch reason := status.reason + " " + status.root; {
+		case strings.Contains(reason, "No mapping found for ["):
+			return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
+		case maxClauses.MatchString(reason):
+			return nil, fmt.Errorf("%w: q has too many words for this search engine; use fewer", ErrBadQuery)
+		case errors.Is(err, ErrBadQuery):
+			return nil, errRefused
+		}
+	}
+	return nil, fmt.Errorf("search %s: %w", s.view, err)
+}
+
+var errRefused = fmt.Errorf("%w: the search engine has refused a value in q, filter or cursor", ErrBadQuery)
