@@ -85,7 +85,8 @@ func (q *request) orderings() []string {
 	return list
 }
 
-// completeCursor reads the long sort values of the cursor from the document at which the last page ended.
+// completeCursor reads the long sort values of the cursor from the document at which the last page ended. A
+// reader can edit the id, so a forbidden document must count as a missing one.
 func (q *request) completeCursor(ctx context.Context, c *Client, r *record) error {
 	if q.from == nil {
 		return nil
@@ -93,9 +94,19 @@ func (q *request) completeCursor(ctx context.Context, c *Client, r *record) erro
 	after := q.from.After
 	for _, i := range q.from.Long {
 		var st statement
-		sql := fmt.Sprintf("SELECT (SELECT %s::text FROM %s AS t WHERE t._id = %s)", q.sorts[i].expression(&st), c.table(r.table), st.arg(*after[len(after)-1]))
+		where := []string{"t._id = " + st.arg(*after[len(after)-1])}
+		for j := range q.granted {
+			text, err := q.granted[j].sql(&st, r, q.now)
+			if err != nil {
+				return err
+			}
+			where = append(where, text)
+		}
+		sql := fmt.Sprintf("SELECT (SELECT %s::text FROM %s AS t WHERE %s)", q.sorts[i].expression(&st), c.table(r.table), strings.Join(where, " AND "))
 		var value *string
-		if err := c.pool.QueryRow(ctx, sql, st.args...).Scan(&value); err != nil {
+		if err := c.pool.QueryRow(ctx, sql, st.args...).Scan(&value); refusesData(err) {
+			return q.refused(err)
+		} else if err != nil {
 			return err
 		}
 		if value == nil || valueHash(*value) != *after[i] {
@@ -115,6 +126,9 @@ func (q *request) fingerprint() []byte {
 	}
 	for _, s := range q.query.Sort {
 		fmt.Fprintf(&b, "%q %t\n", s.Field, s.Descending)
+	}
+	if r := q.query.Restriction; r != nil {
+		fmt.Fprintf(&b, "restricted %q\n", r.Key)
 	}
 	sum := sha256.Sum256([]byte(b.String()))
 	return sum[:12]

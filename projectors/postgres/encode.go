@@ -44,6 +44,9 @@ func (l *layout) writtenColumns() (names, types []string) {
 		add("_words", "tsvector")
 		add("_ignored", "text[]")
 	}
+	if l.hasFieldWords() {
+		add(fieldWordsColumn, "tsvector")
+	}
 	if l.HasLong {
 		add("_long", "boolean")
 	}
@@ -110,6 +113,9 @@ func (e *encoder) addSearched(doc *views.Document, stored extent) error {
 		e.list().addNull()
 	} else {
 		e.list().add(arrayLiteral(row.ignored))
+	}
+	if e.record.hasFieldWords() {
+		e.list().addBytes(row.fieldWords)
 	}
 	if e.record.HasLong {
 		e.list().add(strconv.FormatBool(slices.ContainsFunc(e.indexes, func(x fieldIndex) bool { return !x.fits(doc.ID, row.columns) })))

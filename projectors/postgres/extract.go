@@ -10,10 +10,11 @@ import (
 
 // rowValues is what the table stores of one document besides the document itself.
 type rowValues struct {
-	columns []columnValue // in the order of the columns
-	packed  packedValues
-	words   []byte   // a tsvector, in binary form
-	ignored []string // paths of fields with a value that is not indexed
+	columns    []columnValue // in the order of the columns
+	packed     packedValues
+	words      []byte   // a tsvector, in binary form
+	fieldWords []byte   // likewise
+	ignored    []string // paths of fields with a value that is not indexed
 }
 
 // columnValue is the text of a value; of an array, its literal. The zero value is null.
@@ -26,11 +27,12 @@ type columnValue struct {
 
 // extractor reads the values of columns from documents. It is not safe for concurrent use.
 type extractor struct {
-	record *record
-	tree   *fieldTree
-	words  *wordList // nil when the view is not searched
-	lists  [][]string
-	row    rowValues // of the last document
+	record     *record
+	tree       *fieldTree
+	words      *wordList   // nil when the view is not searched
+	fieldWords *fieldWords // nil unless the table has them
+	lists      [][]string
+	row        rowValues // of the last document
 }
 
 func newExtractor(r *record) *extractor {
@@ -38,6 +40,9 @@ func newExtractor(r *record) *extractor {
 	e.row.columns = make([]columnValue, len(r.Columns))
 	if r.Searched {
 		e.words = r.newWords()
+	}
+	if r.hasFieldWords() {
+		e.fieldWords = r.newFieldWords()
 	}
 	return e
 }
@@ -61,6 +66,9 @@ func (e *extractor) extract(doc *views.Document) *rowValues {
 		row.words = e.words.appendVector(row.words[:0])
 		e.words.reset()
 	}
+	if e.fieldWords != nil {
+		row.fieldWords = e.fieldWords.finish(row.fieldWords[:0])
+	}
 	return row
 }
 
@@ -72,6 +80,9 @@ func (e *extractor) add(i int, value string, _ bool) {
 		if !e.words.addValue(c, value) {
 			row.ignore(c.Path)
 		}
+	}
+	if c.Words && e.fieldWords != nil && !e.fieldWords.add(i, c, value) {
+		row.ignore(c.Path)
 	}
 	if value == "" && c.Type == sqlNumeric {
 		return // no value, as in Elasticsearch
@@ -142,6 +153,7 @@ func (r *rowValues) reduce(columns []column, stored extent) {
 	r.packed = packedValues{}
 	if stored == withoutWords {
 		r.words = append(r.words[:0], 0, 0, 0, 0) // a tsvector of no words
+		r.fieldWords = append(r.fieldWords[:0], r.words...)
 	}
 }
 

@@ -85,6 +85,9 @@ func (l *layout) indexes() []string {
 		return list
 	}
 	list = append(list, "USING gin (_words)")
+	if l.hasFieldWords() {
+		list = append(list, "USING gin ("+fieldWordsColumn+")")
+	}
 	for _, x := range l.fieldIndexes() {
 		list = append(list, l.defineIndex(x))
 	}

@@ -13,6 +13,8 @@ import (
 const (
 	firstFormat  = 1
 	recordFormat = 2 // of new generations
+	// fieldWordsFormat is recordFormat with the column _field_words. Only prepared views have it; see fieldwords.go.
+	fieldWordsFormat = 3
 )
 
 // layout is the shape of a generation's table.
@@ -47,6 +49,9 @@ func layoutOf(view View) layout {
 	}
 	if !l.Searched {
 		return l
+	}
+	if isPrepared(view) {
+		l.Format = fieldWordsFormat
 	}
 	l.deriveColumns(view.Fields(), mappingsOf(view.Search()), column{})
 	var indexes [][]string
@@ -102,9 +107,9 @@ func (r *record) findStem() (err error) {
 
 // checkFormat returns an error if this version cannot read the generation.
 func (r *record) checkFormat(view string) error {
-	if r.Format < firstFormat || r.Format > recordFormat {
+	if r.Format < firstFormat || r.Format > fieldWordsFormat {
 		return projectors.Fatalf(hintRebuild, "generation %d of %s has format %d, and this version reads formats %d to %d",
-			r.Number, view, r.Format, firstFormat, recordFormat)
+			r.Number, view, r.Format, firstFormat, fieldWordsFormat)
 	}
 	return nil
 }

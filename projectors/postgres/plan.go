@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -105,13 +106,16 @@ func (r *record) plan(query search.Query, current *layout, now time.Time) (*requ
 	if !r.Searched {
 		return nil, fmt.Errorf("%w: the view has no search section", search.ErrNotReady)
 	}
+	if query.Restriction != nil && r.Format == firstFormat {
+		return nil, search.ErrNotPrepared
+	}
 	query, err := r.check(query, current)
 	if err != nil {
 		return nil, err
 	}
 	q := &request{query: query, now: now}
 	if strings.TrimSpace(query.Text) != "" {
-		if q.text, err = r.textQuery(query.Text); err != nil {
+		if q.text, err = r.textQuery(query.Text, query.Restriction); err != nil {
 			return nil, err
 		}
 		if query.Highlight {
@@ -125,20 +129,8 @@ func (r *record) plan(query search.Query, current *layout, now time.Time) (*requ
 		}
 		q.conditions = append(q.conditions, condition{Filter: f, column: c})
 	}
-	for _, s := range query.Sort {
-		key := sortKey{descending: s.Descending}
-		if s.Field == "_score" {
-			key.descending = !s.Descending // the best come first
-			if q.text == nil {
-				continue // all are equally good
-			}
-		} else if key.column, err = r.column(s.Field); err != nil {
-			return nil, err
-		}
-		q.sorts = append(q.sorts, key)
-	}
-	if len(query.Sort) == 0 && q.text != nil {
-		q.sorts = []sortKey{{descending: true}}
+	if err := errors.Join(q.restrict(r), q.planSorts(r)); err != nil {
+		return nil, err
 	}
 	for _, name := range query.Facets {
 		c, err := r.column(name)
@@ -151,6 +143,26 @@ func (r *record) plan(query search.Query, current *layout, now time.Time) (*requ
 		return q, q.decodeCursor(query.Cursor)
 	}
 	return q, nil
+}
+
+// planSorts finds the keys of the order.
+func (q *request) planSorts(r *record) (err error) {
+	for _, s := range q.query.Sort {
+		key := sortKey{descending: s.Descending}
+		if s.Field == "_score" {
+			key.descending = !s.Descending // the best come first
+			if q.text == nil {
+				continue // all are equally good
+			}
+		} else if key.column, err = r.column(s.Field); err != nil {
+			return err
+		}
+		q.sorts = append(q.sorts, key)
+	}
+	if len(q.query.Sort) == 0 && q.text != nil {
+		q.sorts = []sortKey{{descending: true}}
+	}
+	return nil
 }
 
 // highlights returns fragments of the texts of a document, by field, in which the matches are marked.

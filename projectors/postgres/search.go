@@ -19,6 +19,8 @@ type request struct {
 	query      search.Query
 	text       *textQuery // nil when nothing is searched for
 	conditions []condition
+	granted    []condition // those of them that the restriction has added
+	reindex    *extractor  // see notIndexed; may be nil
 	sorts      []sortKey
 	facets     []*column
 	marked     []column // texts whose matches are highlighted
@@ -53,8 +55,8 @@ func (q *request) sql(c *Client, r *record) (string, []any, error) {
 	with := ""
 	if q.text != nil {
 		// The matches are read and ranked once, and then used by each part.
-		with = fmt.Sprintf("WITH m AS MATERIALIZED (SELECT %s, pg_catalog.ts_rank(t._words, %s) AS _score FROM %s)\n",
-			strings.Join(q.used(), ", "), st.typed(q.text.query, "tsquery"), base.sql())
+		with = fmt.Sprintf("WITH m AS MATERIALIZED (SELECT %s, pg_catalog.ts_rank(t.%s, %s) AS _score FROM %s)\n",
+			strings.Join(q.used(), ", "), q.text.vector, st.typed(q.text.query, "tsquery"), base.sql())
 		base = matches{"m AS t", "true"}
 	}
 	st.args = append(st.args, r.identity)
@@ -99,7 +101,7 @@ func facetSQL(st *statement, c *column, base matches) string {
 // where returns the conditions of all parts.
 func (q *request) where(st *statement, r *record) (list []string, err error) {
 	if q.text != nil {
-		list = append(list, "t._words @@ "+st.typed(q.text.query, "tsquery"))
+		list = append(list, "t."+q.text.vector+" @@ "+st.typed(q.text.query, "tsquery"))
 	}
 	for i := range q.conditions {
 		text, err := q.conditions[i].sql(st, r, q.now)
@@ -196,8 +198,8 @@ func (d Searcher) Search(ctx context.Context, query search.Query) (result *searc
 			err = row.Scan(&one.part, &one.n, &one.body, &one.id, &one.ignored, &one.values)
 			return one, err
 		})
-		if refusesData(err) { // such as one in a cursor that was changed
-			return fmt.Errorf("%w: postgres refused a value: %w", search.ErrBadQuery, err)
+		if refusesData(err) {
+			return q.refused(err)
 		}
 		if err != nil {
 			return err
@@ -283,7 +285,7 @@ func addBucket(facet *search.Facet, c *column, row *searchRow) error {
 
 // hit reads a document of the page, and its sort values as a cursor has them.
 func (q *request) hit(row *searchRow) (hit search.Hit, after []*string, err error) {
-	hit = search.Hit{ID: *row.id, Version: event.Offset(row.n), Source: row.body, Ignored: row.ignored}
+	hit = search.Hit{ID: *row.id, Version: event.Offset(row.n), Source: row.body, Ignored: q.notIndexed(row)}
 	after = make([]*string, len(row.values))
 	for i, key := range q.keys() {
 		if row.values[i] == nil {

@@ -12,6 +12,9 @@ func (c *Client) createTable(r *record) string {
 	if r.Searched {
 		b.WriteString(",\n  _words tsvector,\n  _ignored text[]")
 	}
+	if r.hasFieldWords() {
+		b.WriteString(",\n  " + fieldWordsColumn + " tsvector")
+	}
 	if r.HasLong {
 		b.WriteString(",\n  _long boolean")
 	}

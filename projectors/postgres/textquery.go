@@ -12,11 +12,15 @@ import (
 
 // textQuery is what a reader searches for, translated for one generation.
 type textQuery struct {
-	query string   // of type tsquery; "" matches nothing
-	notes []string // see search.Result.Notes
+	query  string   // of type tsquery; "" matches nothing
+	vector string   // the column that it is compared with
+	notes  []string // see search.Result.Notes
 
 	analyzer analyzer
-	keywords bool // the generation has keywords
+	keywords bool // some of the searched columns are keywords
+	// fields has the beginnings of the lexemes of each searched column. For _words, it has one empty text.
+	fields  []string
+	lexemes int // in query
 	// words and prefixes are what highlights mark, as the index has them.
 	words    map[string]bool
 	prefixes []string
@@ -27,8 +31,8 @@ const matchAll = "!'no lexeme'"
 
 const noteEmoji = "q: this view was built without emoji, so they are ignored; run lanternist rebuild to find them"
 
-// textQuery translates q. Its error wraps search.ErrBadQuery.
-func (r *record) textQuery(text string) (*textQuery, error) {
+// textQuery translates q. restriction may be nil. Its error wraps search.ErrBadQuery or search.ErrNotPrepared.
+func (r *record) textQuery(text string, restriction *search.Restriction) (*textQuery, error) {
 	tree := textquery.Parse(text)
 	for leaf := range tree.Leaves() {
 		if leaf.Distance > 0 {
@@ -36,10 +40,23 @@ func (r *record) textQuery(text string) (*textQuery, error) {
 				`remove the ~, or write \~ for the character itself`, search.ErrBadQuery, leaf.Text)
 		}
 	}
-	q := &textQuery{analyzer: r.analyzer(), words: map[string]bool{}}
-	q.keywords = slices.ContainsFunc(r.Columns, func(c column) bool { return c.Words && !c.Text })
+	q := &textQuery{analyzer: r.analyzer(), words: map[string]bool{}, vector: wordsColumn, fields: []string{""}}
+	searched, all := r.searchedColumns(restriction)
+	q.keywords = slices.ContainsFunc(searched, func(i int) bool { return !r.Columns[i].Text })
+	if !all {
+		if !r.hasFieldWords() {
+			return nil, search.ErrNotPrepared
+		}
+		q.vector, q.fields = fieldWordsColumn, nil
+		for _, i := range searched {
+			q.fields = append(q.fields, fieldPrefix(i))
+		}
+	}
 	if tree != nil {
 		q.query = q.translate(tree, true)
+	}
+	if !all && q.lexemes > fieldLexemesMax {
+		return nil, fmt.Errorf("%w: q is too long for the %d fields of this view that have words; shorten it", search.ErrBadQuery, len(q.fields))
 	}
 	if r.Format == firstFormat && analysis.HasEmoji(text) {
 		q.notes = []string{noteEmoji}
@@ -79,28 +96,48 @@ func (q *textQuery) leaf(n *textquery.Node, wanted bool) string {
 	if len(words) == 0 {
 		return q.wordless(n)
 	}
+	lexemes := make([]string, len(words))
+	for i, word := range words {
+		lexemes[i] = q.analyzer.lexeme(word.Text)
+		if wanted {
+			q.words[lexemes[i]] = true
+		}
+	}
+	if n.Kind == textquery.Phrase {
+		return q.inAnyField("", lexemes...)
+	}
 	parts := make([]string, len(words))
 	for i, word := range words {
-		lexeme := q.analyzer.lexeme(word.Text)
-		parts[i] = quoteLexeme(lexeme)
-		if wanted {
-			q.words[lexeme] = true
-		}
 		if n.Kind != textquery.Prefix || i < len(words)-1 {
+			parts[i] = q.inAnyField("", lexemes[i])
 			continue
 		}
 		if wanted {
 			q.prefixes = append(q.prefixes, word.Text)
 		}
-		parts[i] = quoteLexeme(word.Text) + ":*"
-		if lexeme != word.Text { // "renamed*" must find "renamed", which is stored as "renam"
-			parts[i] = "(" + parts[i] + " | " + quoteLexeme(lexeme) + ")"
+		parts[i] = q.inAnyField(":*", word.Text)
+		if lexemes[i] != word.Text { // "renamed*" must find "renamed", which is stored as "renam"
+			parts[i] = "(" + parts[i] + " | " + q.inAnyField("", lexemes[i]) + ")"
 		}
 	}
-	if n.Kind == textquery.Phrase {
-		return joinLexemes(parts, " <-> ")
-	}
 	return joinLexemes(parts, " & ")
+}
+
+// inAnyField returns the tsquery of lexemes that follow each other in one of the searched fields. suffix is ":*" for a
+// prefix.
+func (q *textQuery) inAnyField(suffix string, lexemes ...string) string {
+	if q.lexemes += len(q.fields) * len(lexemes); q.vector == fieldWordsColumn && q.lexemes > fieldLexemesMax {
+		return "" // textQuery refuses the query
+	}
+	phrases := make([]string, len(q.fields))
+	for i, field := range q.fields {
+		parts := make([]string, len(lexemes))
+		for j, lexeme := range lexemes {
+			parts[j] = quoteLexeme(field+lexeme) + suffix
+		}
+		phrases[i] = joinLexemes(parts, " <-> ")
+	}
+	return joinLexemes(phrases, " | ")
 }
 
 // wordless returns the tsquery of a leaf without a word. As a term or a phrase, it can only be a keyword.
@@ -111,9 +148,9 @@ func (q *textQuery) wordless(n *textquery.Node) string {
 	case !q.analyzer.storesWhole(n.Text):
 		return "!" + matchAll
 	case n.Kind == textquery.Prefix:
-		return quoteLexeme(n.Text) + ":*"
+		return q.inAnyField(":*", n.Text)
 	}
-	return quoteLexeme(n.Text)
+	return q.inAnyField("", n.Text)
 }
 
 func joinLexemes(parts []string, operator string) string {

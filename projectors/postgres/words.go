@@ -22,6 +22,7 @@ type wordList struct {
 	known    map[string]int // indexes of entries
 	at       int            // position of the last word
 	bytes    int
+	prefix   string // of each word that is added
 }
 
 // wordEntry is a word with its positions in the document. Only phrases need the positions.
@@ -60,6 +61,7 @@ func (l *wordList) addValue(c *column, value string) bool {
 
 // entry returns the entry of a word, which it adds if necessary. It returns nil if the word does not fit.
 func (l *wordList) entry(word string) *wordEntry {
+	word = l.prefix + word
 	i, known := l.known[word]
 	if !known {
 		if len(word) > wordBytesMax || !l.reserve(len(word)) {

@@ -1,0 +1,52 @@
+package postgres
+
+import "strconv"
+
+// _words has the words of all fields together. A reader that must not see some of them searches _field_words instead.
+// There, each word begins with the number of its column, as in "3:lamp", and each column counts its own positions. So a
+// hidden field changes neither what matches nor the rank.
+const (
+	wordsColumn      = "_words"
+	fieldWordsColumn = "_field_words"
+)
+
+// fieldLexemesMax limits the lexemes of a query of _field_words. The time of an index scan grows with their square.
+const fieldLexemesMax = 8192
+
+// hasFieldWords reports whether the table has the column _field_words.
+func (l *layout) hasFieldWords() bool { return l.Format >= fieldWordsFormat }
+
+// isPrepared returns views.View.Prepared, which the interface View lacks.
+func isPrepared(view View) bool {
+	v, ok := view.(interface{ Prepared() bool })
+	return ok && v.Prepared()
+}
+
+// fieldPrefix returns the beginning of the words of the column with index i.
+func fieldPrefix(i int) string { return strconv.Itoa(i) + ":" }
+
+// fieldWords collects the words of a document for _field_words.
+type fieldWords struct {
+	*wordList
+	ends []int // the last position of each column
+}
+
+func (r *record) newFieldWords() *fieldWords {
+	return &fieldWords{wordList: r.newWords(), ends: make([]int, len(r.Columns))}
+}
+
+// add is wordList.addValue for the column with index i.
+func (w *fieldWords) add(i int, c *column, value string) bool {
+	w.prefix, w.at = fieldPrefix(i), w.ends[i]
+	whole := w.addValue(c, value)
+	w.ends[i] = w.at
+	return whole
+}
+
+// finish appends the tsvector, and prepares the list for the next document.
+func (w *fieldWords) finish(dst []byte) []byte {
+	dst = w.appendVector(dst)
+	w.reset()
+	clear(w.ends)
+	return dst
+}

@@ -1,0 +1,68 @@
+package postgres
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/views"
+)
+
+// searchedColumns returns the indexes of the columns whose words a reader may search, and reports whether those are all.
+// restriction may be nil.
+func (r *record) searchedColumns(restriction *search.Restriction) (indexes []int, all bool) {
+	all = true
+	for i := range r.Columns {
+		switch c := &r.Columns[i]; {
+		case !c.Words:
+		case restriction == nil || restriction.Visible(c.Path) || sabotage.Off(sabotage.RuleWords):
+			indexes = append(indexes, i)
+		default:
+			all = false
+		}
+	}
+	return indexes, all
+}
+
+// restrict adds the conditions of the query's restriction, if it has one. None is on a nested list, so sameElement
+// never combines one with a filter.
+func (q *request) restrict(r *record) error {
+	restriction := q.query.Restriction
+	if restriction == nil {
+		return nil
+	}
+	for _, f := range restriction.Conditions {
+		c, err := r.column(f.Field)
+		if err != nil || c.Nest != "" || c.Narrow || c.As == asFlattened {
+			return search.ErrNotPrepared
+		}
+		q.granted = append(q.granted, condition{Filter: f, column: c})
+	}
+	q.conditions = slices.Concat(q.granted, q.conditions)
+	if _, all := r.searchedColumns(restriction); !all && r.hasFieldWords() {
+		q.reindex = newExtractor(r)
+		q.reindex.words = nil
+	}
+	return nil
+}
+
+// notIndexed returns the paths of a document's values that the reader cannot find. A long hidden text can exhaust the
+// positions of _words, and _ignored then names the visible fields after it. So the list is made again without _words.
+func (q *request) notIndexed(row *searchRow) []string {
+	if q.reindex == nil || len(row.ignored) == 0 {
+		return row.ignored
+	}
+	again := q.reindex.extract(&views.Document{Body: row.body}).ignored
+	slices.Sort(again)
+	return again
+}
+
+// refused returns the error of a search with a value that Postgres does not accept, such as one in an edited cursor. A
+// restricted reader does not get the server's text, which could quote another row.
+func (q *request) refused(err error) error {
+	if q.query.Restriction != nil {
+		return fmt.Errorf("%w: the search engine has refused a value in q, filter or cursor", search.ErrBadQuery)
+	}
+	return fmt.Errorf("%w: postgres refused a value: %w", search.ErrBadQuery, err)
+}
