@@ -60,7 +60,10 @@ func inPostgres(w *ruledWorld) *View {
 	w.t.Cleanup(func() { must(w.t, client.Close()) })
 	store := client.Store(w.view)
 	w.fill(store)
-	return &View{Definition: w.view, Postgres: w, Cache: &CacheSink{Documents: store.Documents(), Projector: w}}
+	return &View{
+		Definition: w.view, Postgres: w,
+		Cache: &CacheSink{Documents: store.Documents(), Projector: w}, Search: &SearchSink{Documents: store.Searcher(), Projector: w},
+	}
 }
 
 func inElasticsearch(w *ruledWorld) *View {

@@ -178,7 +178,7 @@ func newRuledWorld(t *testing.T, sink ticketSink, rows tickets) *ruledWorld {
 	w := &ruledWorld{projector: newProjector("tickets.cache"), rows: rows}
 	w.status.View = "tickets"
 	w.setRules(t, ticketRules)
-	w.view, _ = compileTickets(t, ticketsYAML)
+	w.view, _ = compileTickets(t, ticketsYAML+ticketRules)
 	w.world = newWorld(t, func(cfg *Config, parts *Parts) {
 		cfg.Access, cfg.Rules, w.mirror = ticketUsers, w.rulesOf, parts.Mirror
 	})

@@ -74,36 +74,43 @@ type bucket struct {
 }
 
 func (s *searchRoutes) registerSearch(api huma.API) {
-	huma.Register(api, get("search-documents", "/v1/views/{view}/search", "documents", "Search a view", 404, 409, 410, 503, 504), s.search)
+	op := get("search-documents", "/v1/views/{view}/search", "documents", "Search a view", 404, 409, 410, 503, 504)
+	op.Middlewares = append(op.Middlewares, keepPrivate)
+	huma.Register(api, op, s.search)
 }
 
 func (s *searchRoutes) search(ctx context.Context, in *searchInput) (*searchOutput, error) {
-	v, err := s.views.openWhole(ctx, in.View, "search")
+	return readView(ctx, s.views, in.View, func(r *viewReader) (*searchOutput, error) { return s.searchView(ctx, r, in) })
+}
+
+func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *searchInput) (*searchOutput, error) {
+	sink, err := r.searchSink()
 	if err != nil {
 		return nil, err
 	}
-	if v.Search == nil {
-		return nil, problem(http.StatusNotFound, "view %s has no search section", v.name())
-	}
 	q, err := in.query()
-	if err == nil {
-		err = addStoredForms(v.Definition, q.Filters)
-	}
 	if err != nil {
-		return nil, sinkProblem(ctx, s.log, v, v.Search.Projector, err)
+		return nil, sinkProblem(ctx, s.log, r.view, sink.Projector, err)
 	}
-	pos, err := s.searchPosition(ctx, v.Search, in, &q)
+	var pos, shown position
+	if in.Cursor == "" {
+		pos, err = s.indexPosition(ctx, sink, in.Freshness, &q)
+		shown = pos
+	} else if pos, err = s.cursorPosition(ctx, sink, in, &q); err == nil && r.restricted() {
+		// Such a page has no point in time. A cursor must not get an older index than a first page does.
+		shown, err = s.indexPosition(ctx, sink, Freshness{}, &q)
+	}
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
-	result, err := v.Search.Documents.Search(ctx, q)
+	result, err := r.search(ctx, q)
 	if err != nil {
-		return nil, sinkProblem(ctx, s.log, v, v.Search.Projector, err)
+		return nil, err
 	}
 	if q.After != 0 {
-		v.Search.recordShown(pos)
+		sink.recordShown(shown)
 	}
 	out := &searchOutput{PositionHeaders: pos.headers(), Body: searchAnswer(result)}
 	if result.Cursor != "" {
@@ -126,17 +133,14 @@ func (in *searchInput) query() (search.Query, error) {
 	return q, err
 }
 
-// searchPosition decides what the search has to reflect, and waits for it. A page after the first reflects what the
-// first did. A search without a token sees the index as it is, unless that is older than Config.SearchAge.
-func (s *searchRoutes) searchPosition(ctx context.Context, sink *SearchSink, in *searchInput, q *search.Query) (position, error) {
-	if in.Cursor != "" {
-		return s.cursorPosition(ctx, sink, in, q)
-	}
-	pos, err := s.wait.reach(ctx, sink.Projector, in.Freshness, 0)
+// indexPosition decides what the index has to reflect, and waits for it. A search without a token sees the index as it
+// is, unless that is older than Config.SearchAge.
+func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, fresh Freshness, q *search.Query) (position, error) {
+	pos, err := s.wait.reach(ctx, sink.Projector, fresh, 0)
 	if err != nil {
 		return pos, err
 	}
-	if in.After == "" {
+	if fresh.After == "" {
 		if shown := sink.shown.Load(); shown != nil && time.Since(shown.at) < s.cfg.SearchAge && shown.offset <= pos.offset {
 			return *shown, nil
 		}
@@ -150,6 +154,7 @@ func (s *searchRoutes) searchPosition(ctx context.Context, sink *SearchSink, in 
 	return pos, nil
 }
 
+// cursorPosition returns the position of the first page. Every later page reflects it, too.
 func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, in *searchInput, q *search.Query) (position, error) {
 	pos, inner, err := decodeSearchCursor(in.Cursor)
 	if err != nil {

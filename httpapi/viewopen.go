@@ -76,7 +76,7 @@ func (s *servedViews) grant(p *access.Principal, v *View) *rules.Grant {
 }
 
 // openWhole returns a view for a read that applies no rules, and therefore refuses restricted callers. what names the
-// read: "search", for example. Its error is a Problem.
+// read: "read sources", for example. Its error is a Problem.
 func (s *servedViews) openWhole(ctx context.Context, name, what string) (*View, error) {
 	if err := s.refuseRestricted(ctx, what); err != nil {
 		return nil, err

@@ -189,7 +189,7 @@ func TestReadsWithoutRulesAreRefused(t *testing.T) {
 	w := newRuledWorld(t, inMemory, ticketsOf(adas("1")))
 	w.freeze("january", "tickets")
 	w.freeze("february", "orders")
-	for _, path := range []string{"/search", "/1/history", "/1/diff?from=0/10", "/1/sources", "/1?as_of=0/10", "/v1/views/january/1", "/v1/views/january?status=open"} {
+	for _, path := range []string{"/1/history", "/1/diff?from=0/10", "/1/sources", "/1?as_of=0/10", "/v1/views/january/1", "/v1/views/january?status=open"} {
 		w.as("manager", path).want(t, 403)
 	}
 	w.as("manager", "/v1/views/february/1").want(t, 404)
@@ -197,7 +197,6 @@ func TestReadsWithoutRulesAreRefused(t *testing.T) {
 	// The handlers do not rely on the gate.
 	ctx, documents := access.NewContext(t.Context(), ticketUsers["manager"]), &documentRoutes{views: w.server.views}
 	for i, err := range []error{
-		errorOf((&searchRoutes{views: w.server.views}).search(ctx, &searchInput{View: "tickets"})),
 		errorOf((&sourceRoutes{views: w.server.views}).getSources(ctx, &sourcesInput{View: "tickets"})),
 		errorOf(documents.getHistory(ctx, &historyInput{View: "tickets"})),
 		errorOf(documents.getDiff(ctx, &diffInput{View: "tickets"})),
@@ -303,7 +302,7 @@ func TestRulesOnANodeThatReadsTheSinks(t *testing.T) {
 	ask(member, "/1", 200)
 	ask(member, "/2", 404)
 	ask(member, "?status=open", 200)
-	ask(member, "/search", 403)
+	ask(member, "/search", 404) // the sink in memory has no search
 	ask(t.Context(), "/1", 500)
 
 	// Such a node cannot tell whether a document that Redis lacks exists, and leaves the answer to the holder.

@@ -1,0 +1,94 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// searchSink returns the sink that answers searches. Its error is a Problem.
+func (r *viewReader) searchSink() (*SearchSink, error) {
+	if r.view.Search == nil {
+		return nil, problem(http.StatusNotFound, "view %s has no search section", r.name())
+	}
+	return r.view.Search, nil
+}
+
+// search runs a query for the caller, and returns only visible documents and fields. It does not wait: the caller sets
+// q.After and the timeout. It does not change the filters of q. Its error is a Problem.
+func (r *viewReader) search(ctx context.Context, q search.Query) (*search.Result, error) {
+	sink, err := r.searchSink()
+	if err != nil {
+		return nil, err
+	}
+	q.Restriction = r.restriction()
+	var result *search.Result
+	if q.Filters, err = r.withStoredForms(q.Filters); err == nil {
+		result, err = sink.Documents.Search(ctx, q)
+	}
+	switch {
+	case errors.Is(err, search.ErrNotPrepared):
+		r.log.Debug("restricted search refused until the view is rebuilt", "view", r.name(), "rule", r.grant.Rule())
+		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be read now", r.name()).retryAfter(5 * time.Second)
+	case err != nil:
+		return nil, sinkProblem(ctx, r.log, r.view, sink.Projector, err)
+	case r.restricted():
+		err = r.admitHits(result.Hits)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return result, nil
+}
+
+// restriction returns the grant in the form that the search engines apply. It is nil for an unrestricted caller.
+func (r *viewReader) restriction() *search.Restriction {
+	if !r.restricted() {
+		return nil
+	}
+	restriction := &search.Restriction{Visible: r.grant.Visible, Key: r.grant.Hash()}
+	for _, c := range r.grant.Conditions() {
+		restriction.Conditions = append(restriction.Conditions, search.Filter{Field: c.Field, Op: search.In, Values: c.Values})
+	}
+	return restriction
+}
+
+// withStoredForms returns a copy of filters after addStoredForms. It skips hidden fields, because an error would show
+// their type.
+func (r *viewReader) withStoredForms(filters []search.Filter) ([]search.Filter, error) {
+	converted := slices.Clone(filters)
+	for i, f := range filters {
+		if r.restricted() && !r.grant.Visible(f.Field) {
+			converted[i].Values = nil
+		}
+	}
+	err := addStoredForms(r.view.Definition, converted)
+	for i, f := range filters {
+		if converted[i].Values == nil {
+			converted[i] = f
+		}
+	}
+	return converted, err
+}
+
+// admitHits removes the hidden parts of hits. Each engine reads a document from the same snapshot as its index entries.
+// So a forbidden hit means that the engine compares differently than the grant, and the total and facets are wrong too.
+func (r *viewReader) admitHits(hits []search.Hit) error {
+	hidden := func(path string) bool { return !r.grant.Visible(path) }
+	for i := range hits {
+		hit := &hits[i]
+		if hit.Source = r.admit(hit.Source); hit.Source == nil {
+			r.log.Error("search refused: it found a document that the rule forbids", "view", r.name(), "rule", r.grant.Rule(), "id", hit.ID)
+			return problem(http.StatusInternalServerError, "view %s cannot be read", r.name())
+		}
+		maps.DeleteFunc(hit.Highlight, func(path string, _ []string) bool { return hidden(path) })
+		hit.Ignored = slices.DeleteFunc(hit.Ignored, hidden)
+		slices.Sort(hit.Ignored) // the order of Elasticsearch depends on the hidden paths
+	}
+	return nil
+}
