@@ -149,8 +149,11 @@ func (c *testCluster) steady() {
 			for _, n := range c.running() {
 				err = errors.Join(err, r.ready(n.name))
 			}
-			if terms[term] = true; err != nil || holder == "" || len(terms) > 1 {
-				return errors.Join(fmt.Errorf("node %s sees the leader %q in term %d", asked.name, holder, term), err)
+			if err != nil {
+				return fmt.Errorf("node %s, which sees the leader %q in term %d: %w", asked.name, holder, term, err)
+			}
+			if terms[term] = true; holder == "" || len(terms) > 1 {
+				return fmt.Errorf("node %s sees the leader %q in term %d", asked.name, holder, term)
 			}
 		}
 		return nil
