@@ -1,0 +1,95 @@
+"""Client for the HTTP API of Lanternist: documents, searches and live queries that reflect your own writes.
+
+Lanternist blocks, and AsyncLanternist is for asyncio. Both have the same methods:
+
+    with Lanternist("http://localhost:8080", token=key) as api:
+        api.wrote(token_of_my_write)
+        order = api.view("orders").get(42)
+"""
+
+from ._answers import (
+    Bucket,
+    Change,
+    Entry,
+    ErrorDetail,
+    Facet,
+    FieldChange,
+    History,
+    Hit,
+    Json,
+    Page,
+    SearchPage,
+    SqlArray,
+    Synced,
+)
+from ._blocking import Live, View
+from ._clients import AsyncLanternist, AsyncSession, Lanternist, Session
+from ._errors import (
+    ConflictError,
+    ForbiddenError,
+    GoneError,
+    InvalidError,
+    LanternistError,
+    NetworkError,
+    NotFoundError,
+    ProblemError,
+    ProtocolError,
+    RateLimitedError,
+    StaleError,
+    UnauthorizedError,
+    UnavailableError,
+)
+from ._filters import Condition, Exists, Filter, Id, Moment, Number, Operators, Text, Value
+from ._live import AsyncLive
+from ._reads import AsyncView
+from ._spec import ViewSpec
+from ._transport import AsyncCredential, Credential
+
+__all__ = [
+    "AsyncCredential",
+    "AsyncLanternist",
+    "AsyncLive",
+    "AsyncSession",
+    "AsyncView",
+    "Bucket",
+    "Change",
+    "Condition",
+    "ConflictError",
+    "Credential",
+    "Entry",
+    "ErrorDetail",
+    "Exists",
+    "Facet",
+    "FieldChange",
+    "Filter",
+    "ForbiddenError",
+    "GoneError",
+    "History",
+    "Hit",
+    "Id",
+    "InvalidError",
+    "Json",
+    "Lanternist",
+    "LanternistError",
+    "Live",
+    "Moment",
+    "NetworkError",
+    "NotFoundError",
+    "Number",
+    "Operators",
+    "Page",
+    "ProblemError",
+    "ProtocolError",
+    "RateLimitedError",
+    "SearchPage",
+    "Session",
+    "SqlArray",
+    "StaleError",
+    "Synced",
+    "Text",
+    "UnauthorizedError",
+    "UnavailableError",
+    "Value",
+    "View",
+    "ViewSpec",
+]

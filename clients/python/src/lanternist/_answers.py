@@ -1,0 +1,114 @@
+"""The types of answers. They have the members of the API's JSON; a test compares them with its OpenAPI document."""
+
+from decimal import Decimal
+from typing import Any, Generic, Literal
+
+from typing_extensions import NotRequired, TypeAliasType, TypedDict, TypeVar
+
+Json = TypeAliasType("Json", "bool | int | Decimal | str | list[Json] | dict[str, Json] | None")
+"""Any JSON value. A number with a fraction or an exponent is a Decimal."""
+
+T = TypeVar("T")
+SqlArray = TypeAliasType("SqlArray", "list[T | SqlArray[T] | None]", type_params=(T,))
+"""An array of Postgres, which may have nulls and any number of dimensions."""
+
+Document = TypeVar("Document", default=dict[str, Any])
+
+
+class Entry(TypedDict, Generic[Document]):
+    """A document with its id, and the journal offset that it was written with."""
+
+    id: str
+    version: int
+    document: Document
+
+
+class Page(TypedDict, Generic[Document]):
+    """A page of a lookup, ordered by id as text. The last page has no cursor."""
+
+    documents: list[Entry[Document]]
+    cursor: NotRequired[str]
+
+
+class Synced(TypedDict, Generic[Document]):
+    """The documents of some ids in their order, and the ids without a document."""
+
+    documents: list[Entry[Document]]
+    missing: list[str]
+    position: str
+
+
+class Hit(Entry[Document]):
+    """A document that a search has found."""
+
+    score: NotRequired[float]
+    highlight: NotRequired[dict[str, list[str]]]
+    not_indexed: NotRequired[list[str]]
+
+
+class Bucket(TypedDict):
+    """A value of a facet, with the number of documents that have it."""
+
+    value: Json
+    count: int
+
+
+class Facet(TypedDict):
+    """The most frequent values of a field. other is the sum of the counts of all further values."""
+
+    field: str
+    values: list[Bucket]
+    other: int
+
+
+class SearchPage(TypedDict, Generic[Document]):
+    """A page of a search. Unless exact is true, more documents than total may match."""
+
+    total: int
+    exact: bool
+    documents: list[Hit[Document]]
+    facets: NotRequired[list[Facet]]
+    cursor: NotRequired[str]
+    notes: NotRequired[list[str]]
+    took_ms: int
+
+
+FieldChange = TypedDict("FieldChange", {"path": str, "was": NotRequired[Json], "is": NotRequired[Json]})
+"""A field whose value has changed. was or is is absent if the field did not exist."""
+
+
+class Change(TypedDict, Generic[Document]):
+    """A transaction that has changed a document. Restricted callers get no details of the transaction."""
+
+    time: str
+    position: str
+    xid: NotRequired[int]
+    offset: int
+    events: NotRequired[list[str]]
+    correlation_id: NotRequired[str]
+    causation_id: NotRequired[str]
+    metadata: NotRequired[Json]
+    change: Literal["created", "updated", "deleted", "failed"]
+    fields: list[FieldChange]
+    more: NotRequired[bool]
+    document: NotRequired[Document | None]
+    error: NotRequired[str]
+
+
+class History(TypedDict, Generic[Document]):
+    """A page of the changes of a document, the newest first."""
+
+    view: str
+    id: str
+    changes: list[Change[Document]]
+    cursor: NotRequired[str]
+    end: NotRequired[str]
+    end_summary: NotRequired[str]
+
+
+class ErrorDetail(TypedDict, total=False):
+    """A wrong parameter of a request."""
+
+    message: str
+    location: str
+    value: Any

@@ -1,0 +1,157 @@
+"""Writes values, filters and lookups in the syntax of the API. Every name and value of a filter is quoted."""
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Set as AbstractSet
+from datetime import date, datetime
+from decimal import Decimal
+from enum import Enum
+from typing import Generic, TypeAlias, TypeGuard
+from uuid import UUID
+
+from typing_extensions import TypedDict, TypeVar
+
+Id: TypeAlias = str | int | UUID
+Text: TypeAlias = str | UUID | date
+Number: TypeAlias = int | float | Decimal
+Moment: TypeAlias = str | date
+Value: TypeAlias = bool | Text | Number
+
+V = TypeVar("V")
+
+
+class Exists(TypedDict):
+    """The only condition on a field whose values cannot be compared."""
+
+    exists: bool
+
+
+class _Positive(TypedDict, Generic[V], total=False):
+    eq: V
+    gt: V
+    gte: V
+    lt: V
+    lte: V
+    prefix: str
+    exists: bool
+
+
+_Keywords = TypedDict("_Keywords", {"in": "Sequence[V] | AbstractSet[V]", "not": "Condition[V]"}, total=False)
+
+
+class Operators(_Positive[V], _Keywords[V], total=False):
+    """Conditions on one field, all of which must hold."""
+
+
+Condition: TypeAlias = V | Sequence[V] | AbstractSet[V] | Operators[V]
+"""A value, several values of which the field must have one, or operators."""
+
+Filter: TypeAlias = Mapping[str, Condition[Value]]
+"""Conditions by the paths of their fields, all of which must hold."""
+
+_BOUNDS = {"gt": ">", "gte": ">=", "lt": "<", "lte": "<="}
+_OPERATORS = ("eq", "in", *_BOUNDS, "prefix", "exists", "not")
+_PARAMETERS = ("after", "cursor", "limit", "wait")  # of a lookup; no field has such a name
+_PLAIN_EXPONENT_MAX = 1000  # a Decimal with a greater exponent keeps it, instead of getting that many zeros
+
+
+def value_text(value: object, place: str) -> str:
+    """Return a value as the API reads it. place names the value in an error."""
+    if isinstance(value, Enum):
+        return value_text(value.value, place)
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, float):
+        return value_text(Decimal(str(value)), place)
+    if isinstance(value, Decimal):
+        return format(value, "f" if abs(value.adjusted()) <= _PLAIN_EXPONENT_MAX else "")
+    if isinstance(value, datetime):  # in a filter, a time without a fraction stands for its whole second
+        return value.isoformat(timespec="microseconds")
+    if isinstance(value, str | int | UUID | date):
+        return str(value)
+    raise TypeError(f"{place}: want a text, number, boolean, date or UUID, not {type(value).__name__}")
+
+
+def id_text(id: object) -> str:
+    """Return the id of a document as text."""
+    if isinstance(id, bool) or not isinstance(id, str | int | UUID):
+        raise TypeError(f"id: want a text, integer or UUID, not {type(id).__name__}")
+    return value_text(id, "id")
+
+
+def lookup_parameters(values: object) -> dict[str, str]:
+    """Return the query parameters of a lookup."""
+    if not isinstance(values, Mapping):
+        raise TypeError(f"lookup: want a mapping of fields to values, not {type(values).__name__}")
+    if not values:
+        raise ValueError("lookup: want a value for each field of a lookup that the view declares")
+    for name in _PARAMETERS:
+        if name in values:
+            raise ValueError(f"lookup: {name!r} is a parameter of the request, not a field")
+    return {name: value_text(value, f"lookup {name!r}") for name, value in values.items()}
+
+
+def names_text(names: str | Iterable[str], place: str) -> str:
+    """Return the fields of a sort or of facets as one parameter."""
+    fields = [names] if isinstance(names, str) else list(names)
+    for name in fields:
+        if "," in name:
+            raise ValueError(f"{place}: {name!r} has a comma; pass several fields as a list")
+    return ",".join(fields)
+
+
+def filter_text(filter: object) -> str:
+    """Return a filter as an expression. A str is an expression already."""
+    if isinstance(filter, str):
+        return filter
+    if not isinstance(filter, Mapping):
+        raise TypeError(f"filter: want a mapping of fields to conditions, not {type(filter).__name__}")
+    return " ".join(term for path, condition in filter.items() for term in _terms(path, condition, negated=False))
+
+
+def _terms(path: str, condition: object, *, negated: bool) -> Iterator[str]:
+    place = f"filter {path!r}"
+    if condition is None:  # to skip it would widen the result
+        raise TypeError(f'{place}: None is no condition; for a field without a value, write {{"exists": False}}')
+    if not isinstance(condition, Mapping):
+        condition = {"in" if _is_list(condition) else "eq": condition}
+    if not condition:
+        raise ValueError(f"{place}: want at least one operator")
+    if negated and len(condition) > 1:
+        raise ValueError(f'{place}: "not" takes one operator, because a filter has no "or"')
+    for operator, operand in condition.items():
+        if operator == "not":
+            yield from _terms(path, operand, negated=not negated)
+        elif operator == "in" and _is_list(operand) and not operand:
+            if not negated:  # the syntax has no empty list; no document meets both of these
+                yield f"{_quote(path)}:* -{_quote(path)}:*"
+        else:
+            absent = operator == "exists" and operand is False
+            yield ("-" if negated != absent else "") + _quote(path) + _comparison(operator, operand, place)
+
+
+def _comparison(operator: str, operand: object, place: str) -> str:
+    if operator == "eq":
+        return ":" + _quote(value_text(operand, place))
+    if operator == "prefix":
+        return ":" + _quote(value_text(operand, place)) + "*"
+    if operator in _BOUNDS:
+        return _BOUNDS[operator] + _quote(value_text(operand, place))
+    if operator == "exists":
+        if not isinstance(operand, bool):
+            raise TypeError(f'{place}: "exists" takes True or False')
+        return ":*"
+    if operator == "in":
+        if not _is_list(operand):
+            raise TypeError(f'{place}: "in" takes a list, tuple or set')
+        texts = [_quote(value_text(value, place)) for value in operand]
+        # A cursor needs the same text again, and the order of a set differs between processes.
+        return ":" + ",".join(sorted(texts) if isinstance(operand, AbstractSet) else texts)
+    raise ValueError(f"{place}: unknown operator {operator!r}; want one of {', '.join(_OPERATORS)}")
+
+
+def _is_list(value: object) -> TypeGuard[Sequence[object] | AbstractSet[object]]:
+    return isinstance(value, Sequence | AbstractSet) and not isinstance(value, str | bytes | bytearray)
+
+
+def _quote(text: str) -> str:
+    return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'

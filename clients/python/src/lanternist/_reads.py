@@ -1,0 +1,119 @@
+"""The reads of a view. The blocking View runs the same coroutines."""
+
+from collections.abc import AsyncGenerator, Iterable
+from typing import Any, Generic, cast
+
+import httpx
+from typing_extensions import Unpack
+
+from ._answers import Document, Entry, History, Hit, Page, SearchPage, Synced
+from ._caller import POSITION, Call, Caller, checked, path
+from ._filters import Id, Moment, id_text, lookup_parameters
+from ._json import decode_object
+from ._live import AsyncLive, LiveOptions, follow
+from ._spec import FieldT, FilterT, LookupT, PageQuery, Query, SortT, ViewSpec, check_options, parameters
+
+ROUTE_NAMES = frozenset({"asof", "generations", "rebuild", "retire", "rollback", "search", "sync", "verify"})
+"""The ids whose paths belong to other routes."""
+
+
+class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
+    """A view, as one session reads it. Each read reflects the writes whose tokens the session has."""
+
+    def __init__(self, caller: Caller, spec: ViewSpec[Document, LookupT, FilterT, FieldT, SortT]) -> None:
+        self._caller = caller
+        self._spec = spec
+        self.name = spec.name
+
+    async def get(self, id: Id) -> Document | None:
+        """Return a document, or None if it does not exist or is forbidden."""
+        text = id_text(id)
+        if text in ROUTE_NAMES or "/" in text or not text.strip("."):  # proxies also rewrite escaped dots and slashes
+            found = (await self.sync([text]))["documents"]
+            return found[0]["document"] if found else None
+        response = await self._caller.read(self.name, Call(path("views", self.name, text)), [text])
+        if response.status_code == 404 and POSITION in response.headers:  # an unknown view has no position
+            return None
+        return self._spec.document(decode_object(checked(response).content))
+
+    async def sync(self, ids: Iterable[Id] = ()) -> Synced[Document]:
+        """Return the documents of up to 100 ids. Without ids, only wait until the view has the session's writes."""
+        if isinstance(ids, str | bytes):
+            raise TypeError("ids: want a list of ids, not one text")
+        response = await self._caller.sync(self.name, [id_text(id) for id in ids])
+        return cast("Synced[Document]", self._answer(response, "documents"))
+
+    async def lookup(self, values: LookupT, *, limit: int | None = None, cursor: str | None = None) -> Page[Document]:
+        """Return a page of the documents that have these values in the fields of a lookup."""
+        query = lookup_parameters(values) | parameters({"limit": limit, "cursor": cursor})
+        response = await self._caller.read(self.name, Call(path("views", self.name), query))
+        return cast("Page[Document]", self._answer(response, "documents"))
+
+    async def lookup_all(self, values: LookupT, *, limit: int | None = None) -> AsyncGenerator[Entry[Document], None]:
+        """Yield all documents of a lookup. limit is the size of the pages that are read."""
+        cursor = None
+        while True:
+            page = await self.lookup(values, limit=limit, cursor=cursor)
+            for entry in page["documents"]:
+                yield entry
+            if not (cursor := page.get("cursor")):
+                return
+
+    async def search(self, **options: Unpack[PageQuery[FilterT, FieldT, SortT]]) -> SearchPage[Document]:
+        """Return a page of a search. A page with a cursor reflects the writes that the first page did."""
+        check_options("search", options, PageQuery.__optional_keys__)
+        return await self._search(parameters(options))
+
+    async def search_all(self, **options: Unpack[Query[FilterT, SortT]]) -> AsyncGenerator[Hit[Document], None]:
+        """Yield all hits of a search. size is that of the pages that are read."""
+        check_options("search_all", options, Query.__optional_keys__)
+        query = parameters(options)
+        if query.get("size") == "0":
+            raise ValueError("size: want at least 1; for the total alone, use search(size=0)")
+        while True:
+            page = await self._search(query)
+            for hit in page["documents"]:
+                yield hit
+            if not (cursor := page.get("cursor")):
+                return
+            query["cursor"] = cursor
+
+    async def history(
+        self,
+        id: Id,
+        *,
+        since: Moment | None = None,
+        until: Moment | None = None,
+        limit: int | None = None,
+        cursor: str | None = None,
+        documents: bool = False,
+    ) -> History[Document]:
+        """Return a page of the changes of a document. since and until are positions, or times with a zone."""
+        text = id_text(id)
+        query = parameters({"from": since, "to": until, "limit": limit, "cursor": cursor, "documents": documents})
+        call = Call(path("views", self.name, text, "history"), query)
+        if not cursor and self._caller.tokens.all():  # the route takes no token
+            checked(await self._caller.sync(self.name, [text]))
+        return cast("History[Document]", self._answer(await self._caller.send(call), "changes"))
+
+    def live(self, **options: Unpack[LiveOptions[LookupT, FilterT]]) -> AsyncLive[Document]:
+        """Return the results of a live query: the present one, and a new one after each change."""
+        return AsyncLive(follow(self._caller, self._spec, options))
+
+    async def _search(self, query: dict[str, str]) -> SearchPage[Document]:
+        call = Call(path("views", self.name, "search"), query)
+        # The daemon refuses a cursor with a token that is newer than the first page.
+        response = await (self._caller.send(call) if "cursor" in query else self._caller.read(self.name, call))
+        page = self._answer(response, "documents")
+        for hit in page["documents"]:
+            if "score" in hit:
+                hit["score"] = float(hit["score"])
+        return cast("SearchPage[Document]", page)
+
+    def _answer(self, response: httpx.Response, member: str) -> dict[str, Any]:
+        """Return an answer whose member is a list of objects with documents."""
+        answer = decode_object(checked(response).content, member)
+        for entry in answer[member]:
+            if "document" in entry:
+                entry["document"] = self._spec.document(entry["document"])
+        return answer

@@ -1,0 +1,73 @@
+"""The types of a view, and the options of its reads."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Generic
+
+from typing_extensions import TypedDict, TypeVar
+
+from ._answers import Document
+from ._filters import Filter, Value, filter_text, names_text, value_text
+from ._json import Numbers, convert
+
+LookupT = TypeVar("LookupT", default=Mapping[str, Value])
+FilterT = TypeVar("FilterT", default=Filter)
+FieldT = TypeVar("FieldT", bound=str, default=str)
+SortT = TypeVar("SortT", bound=str, default=str)
+
+
+@dataclass(frozen=True, eq=False)
+class ViewSpec(Generic[Document, LookupT, FilterT, FieldT, SortT]):
+    """A view's name with the types of its documents, lookups, filters, facets and sort keys.
+
+    `lanternist types --lang python` writes one for each view.
+    """
+
+    name: str
+    numbers: Numbers = field(default_factory=dict)
+
+    def document(self, decoded: Any) -> Document:
+        """Return a decoded document with the declared types of its numbers."""
+        document: Document = convert(decoded, self.numbers)
+        return document
+
+
+class Query(TypedDict, Generic[FilterT, SortT], total=False):
+    """The options of search_all. None selects the default."""
+
+    q: str | None
+    filter: FilterT | str | None
+    sort: SortT | Sequence[SortT] | None
+    size: int | None
+    highlight: bool | None
+
+
+class PageQuery(Query[FilterT, SortT], Generic[FilterT, FieldT, SortT], total=False):
+    """The options of search. None selects the default."""
+
+    facets: FieldT | Sequence[FieldT] | None
+    facet_size: int | None
+    cursor: str | None
+    single_page: bool | None
+    exact_total: bool | None
+
+
+def check_options(method: str, options: Mapping[str, object], known: frozenset[str]) -> None:
+    """Raise the TypeError that Python raises for an unknown argument."""
+    for name in options:
+        if name not in known:
+            raise TypeError(f"{method}() has no option {name!r}; want one of {', '.join(sorted(known))}")
+
+
+def parameters(options: Mapping[str, Any]) -> dict[str, str]:
+    """Return the query parameters of options. It omits those that are None or empty."""
+    texts = {name: _parameter(name, value) for name, value in options.items() if value is not None}
+    return {name: text for name, text in texts.items() if text}
+
+
+def _parameter(name: str, value: Any) -> str:
+    if name == "filter":
+        return filter_text(value)
+    if name in ("sort", "facets"):
+        return names_text(value, name)
+    return value_text(value, name)
