@@ -24,7 +24,7 @@ func Binary(t testing.TB) string {
 // FreeAddress returns a loopback address whose port was free a moment ago, and is outside the ephemeral range.
 func FreeAddress(t testing.TB) string {
 	t.Helper()
-	ports, err := freePorts(1)
+	ports, err := FreePorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
