@@ -16,7 +16,7 @@ type Access struct {
 	Keys map[string]AccessKey `yaml:"keys,omitempty"`
 	// Issuers has the issuers of the JWTs of end users, by name. Default none.
 	Issuers map[string]AccessIssuer `yaml:"issuers,omitempty"`
-	// Limits bounds each caller that has claims. Default: rate 50, burst 200, concurrent 16.
+	// Limits bounds each caller that has claims. Default: rate 50, burst 200, concurrent 16, live 20.
 	Limits AccessLimits `yaml:"limits"`
 }
 
@@ -44,6 +44,8 @@ type AccessLimits struct {
 	Burst *int `yaml:"burst,omitempty"`
 	// Concurrent is the number of requests in flight.
 	Concurrent *int `yaml:"concurrent,omitempty"`
+	// Live is the number of open live queries and tickets.
+	Live *int `yaml:"live,omitempty"`
 }
 
 // Limits of the section.
@@ -52,16 +54,20 @@ const (
 	accessIssuersMost = 32
 )
 
-func (a *Access) setDefaults() { a.Limits = a.Limits.or(AccessLimits{new(50), new(200), new(16)}) }
+func (a *Access) setDefaults() {
+	a.Limits = a.Limits.or(AccessLimits{new(50), new(200), new(16), new(access.DefaultLive)})
+}
 
 // or returns the limits, with those of defaults in place of absent ones.
 func (l AccessLimits) or(defaults AccessLimits) AccessLimits {
-	return AccessLimits{cmp.Or(l.Rate, defaults.Rate), cmp.Or(l.Burst, defaults.Burst), cmp.Or(l.Concurrent, defaults.Concurrent)}
+	return AccessLimits{
+		cmp.Or(l.Rate, defaults.Rate), cmp.Or(l.Burst, defaults.Burst), cmp.Or(l.Concurrent, defaults.Concurrent), cmp.Or(l.Live, defaults.Live),
+	}
 }
 
 func (l AccessLimits) resolve() access.Limits {
-	l = l.or(AccessLimits{new(0), new(0), new(0)})
-	return access.Limits{Rate: float64(*l.Rate), Burst: *l.Burst, Concurrent: *l.Concurrent}
+	l = l.or(AccessLimits{new(0), new(0), new(0), new(0)})
+	return access.Limits{Rate: float64(*l.Rate), Burst: *l.Burst, Concurrent: *l.Concurrent, Live: *l.Live}
 }
 
 // Resolve returns the keys and issuers of a valid section, ordered by name, and the limits of JWTs. A nil section has
@@ -108,6 +114,7 @@ func (p *parser) validateLimits(at string, l, inForce AccessLimits) {
 	p.atLeast(at+".rate", int(own.Rate), 0)
 	p.atLeast(at+".burst", own.Burst, 0)
 	p.atLeast(at+".concurrent", own.Concurrent, 0)
+	p.atLeast(at+".live", own.Live, 0)
 	if line, given := p.lines[at+".burst"]; given && own.Burst > 0 && inForce.resolve().Rate == 0 {
 		p.add(line, "%s.burst has no effect without a rate; set rate, or remove burst", at)
 	}

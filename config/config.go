@@ -224,6 +224,10 @@ type HTTP struct {
 	MaxComposing int `yaml:"max_composing"`
 	// ReadTimeout limits how long a sink may take for one answer, after the wait. Default 10s.
 	ReadTimeout Duration `yaml:"read_timeout"`
+	// MaxLive bounds the open live queries and tickets of all callers. Default 10000.
+	MaxLive int `yaml:"max_live"`
+	// LiveMemory bounds the ids, first results and unsent changes of all live queries. Default 256MiB.
+	LiveMemory Size `yaml:"live_memory"`
 }
 
 // Projectors has the settings that all projectors share, and those that differ for single ones.
@@ -348,6 +352,8 @@ func (c *Config) SetDefaults() {
 	}
 	or(&c.HTTP.MaxWait, Duration(30*time.Second))
 	or(&c.HTTP.MaxWaiters, 10000)
+	or(&c.HTTP.MaxLive, 10000)
+	or(&c.HTTP.LiveMemory, 256<<20)
 	orString(&c.HTTP.WaitFor, "sink")
 	or(&c.HTTP.ReadTimeout, Duration(10*time.Second))
 	or(&c.Projectors.MaxAttempts, 3)

@@ -391,6 +391,7 @@ func (p *parser) validate(c *Config) {
 	p.atLeast("snapshot.rate", c.Snapshot.Rate, 0)
 	p.atLeast("snapshot.range_rows", c.Snapshot.RangeRows, 1)
 	p.atLeast("http.max_waiters", c.HTTP.MaxWaiters, 1)
+	p.atLeast("http.max_live", c.HTTP.MaxLive, 1)
 	p.oneOf("http.wait_for", c.HTTP.WaitFor, "sink", "mirror")
 	p.atLeast("http.max_composing", c.HTTP.MaxComposing, 0)
 }
@@ -419,9 +420,15 @@ func (p *parser) validateAlert(a *Alert) {
 	p.atLeast("deadletters.alert.depth", a.Depth, 0)
 }
 
+// liveMemoryLeast is the smallest http.live_memory. A result of 1,000 small documents needs about that much.
+const liveMemoryLeast = 1 << 20
+
 // validateHTTP checks the section http. hasAccess means that the configuration has an access section.
 func (p *parser) validateHTTP(h *HTTP, hasAccess bool) {
 	p.validateReach(h, hasAccess)
+	if h.LiveMemory < liveMemoryLeast {
+		p.add(p.line("http.live_memory"), "http.live_memory is %v; it must be at least %v", h.LiveMemory, Size(liveMemoryLeast))
+	}
 	host, _, err := net.SplitHostPort(h.Listen)
 	if err != nil {
 		p.add(p.line("http.listen"), "http.listen: %q is not host:port, for example 127.0.0.1:8080", h.Listen)

@@ -55,6 +55,16 @@ func (a *Authority) publish(next *credentials) {
 	close(a.now.Swap(next).replaced)
 }
 
+// Notify closes the channel of Changed and keeps the credentials. Open requests are then checked against new rules.
+func (a *Authority) Notify() {
+	now := a.now.Load()
+	next := *now
+	next.replaced = make(chan struct{})
+	if a.now.CompareAndSwap(now, &next) { // otherwise another change closes the channel
+		close(now.replaced)
+	}
+}
+
 // Changed implements Changing.
 func (a *Authority) Changed() <-chan struct{} { return a.now.Load().replaced }
 

@@ -31,7 +31,11 @@ type Limits struct {
 	Rate       float64 // cost per second
 	Burst      int     // cost that can be spent at once
 	Concurrent int     // requests in flight
+	Live       int     // open live queries and tickets
 }
+
+// DefaultLive is Limits.Live of a restricted principal, unless the configuration sets another one.
+const DefaultLive = 20
 
 // Authenticator finds the principal of a credential. It is safe for concurrent use.
 type Authenticator interface {

@@ -95,7 +95,7 @@ func addSetting(o *plan.Object, name, value string) {
 }
 
 func limitsText(l access.Limits) string {
-	return fmt.Sprintf("rate %.0f, burst %d, concurrent %d", l.Rate, l.Burst, l.Concurrent)
+	return fmt.Sprintf("rate %.0f, burst %d, concurrent %d, live %d", l.Rate, l.Burst, l.Concurrent, l.Live)
 }
 
 // removalWarning returns the warning for a change that removes the access section.

@@ -105,6 +105,9 @@ func (a *nodeAccess) followRules(target *shared.Target) {
 	}
 	a.target = target
 	a.setRules(defs)
+	if a.authority != nil {
+		a.authority.Notify()
+	}
 }
 
 func (a *nodeAccess) reasonToRefuse(now *settingsState) error {

@@ -65,6 +65,17 @@ func (l *Limiter) Admit(p *access.Principal, cost int) (release func(), retryAft
 	return sync.OnceFunc(func() { l.release(c) }), 0, true
 }
 
+// Spend is like Admit for a request that does not count as in flight. It returns 0 if the request may begin, and
+// otherwise the time after which it may.
+func (l *Limiter) Spend(p *access.Principal, cost int) (retryAfter time.Duration) {
+	if p.Limits.Rate <= 0 {
+		return 0
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.spend(caller{p.Issuer, p.Name}, p.Limits, cost)
+}
+
 // spend takes cost from the caller's bucket and returns 0, or returns the time until the bucket holds enough.
 func (l *Limiter) spend(c caller, limits access.Limits, cost int) time.Duration {
 	now, perSecond, burst := l.now(), rate.Limit(limits.Rate), limits.Burst

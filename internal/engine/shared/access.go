@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/access"
 )
 
 // SectionAccess is the section of a Digest that has keys, issuers and limits.
@@ -19,9 +20,15 @@ func AccessDigest(section *config.Access) string {
 	keys, issuers, limits := section.Resolve()
 	// The values are listed, so that a release can add a field without changing the digest.
 	all := []any{limits.Rate, limits.Burst, limits.Concurrent}
+	if limits.Live != access.DefaultLive {
+		all = append(all, []any{"live", limits.Live})
+	}
 	for _, key := range keys {
 		p := key.Principal
 		all = append(all, []any{"key", p.Name, key.Hashes, p.Scopes, p.Claims, p.Expires, p.Limits.Rate, p.Limits.Burst, p.Limits.Concurrent})
+		if p.Restricted() && p.Limits.Live != limits.Live || !p.Restricted() && p.Limits.Live != 0 {
+			all = append(all, []any{"live", p.Limits.Live})
+		}
 	}
 	for _, s := range issuers {
 		all = append(all, []any{"issuer", s.Name, s.Issuer, s.Audience, s.JWKS, []byte(s.Secret), s.Require, s.Claims})
