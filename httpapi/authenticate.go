@@ -29,26 +29,25 @@ func credentialOf(r *http.Request) string {
 	return strings.TrimSpace(credential)
 }
 
-// hasToken reports whether a request has Config.Token, or no credential is needed. It compares digests in constant
+// isToken reports whether a credential is Config.Token, or no credential is needed. It compares digests in constant
 // time, so that neither the token nor its length can be guessed from how long it takes.
-func (g *gate) hasToken(r *http.Request) bool {
-	if g.cfg.Token == "" {
-		return g.cfg.Access == nil
+func (c *Config) isToken(credential string) bool {
+	if c.Token == "" {
+		return c.Access == nil
 	}
-	got, want := sha256.Sum256([]byte(credentialOf(r))), sha256.Sum256([]byte(g.cfg.Token))
+	got, want := sha256.Sum256([]byte(credential)), sha256.Sum256([]byte(c.Token))
 	return subtle.ConstantTimeCompare(got[:], want[:]) == 1
 }
 
-// authenticate returns the principal of a request, or nil and an error.
-func (g *gate) authenticate(ctx context.Context, r *http.Request) (*access.Principal, error) {
-	if g.hasToken(r) {
+// authenticate returns the principal of a credential, or nil and an error.
+func (c *Config) authenticate(ctx context.Context, credential string) (*access.Principal, error) {
+	if c.isToken(credential) {
 		return tokenPrincipal, nil
 	}
-	credential := credentialOf(r)
-	if credential == "" || g.cfg.Access == nil {
+	if credential == "" || c.Access == nil {
 		return nil, errNoCredential
 	}
-	p, err := g.cfg.Access.Authenticate(ctx, credential)
+	p, err := c.Access.Authenticate(ctx, credential)
 	switch {
 	case err != nil:
 		return nil, err
@@ -58,9 +57,17 @@ func (g *gate) authenticate(ctx context.Context, r *http.Request) (*access.Princ
 	return p, nil
 }
 
+// accessChanged returns a channel that is closed when keys, issuers or rules change. It is nil if they cannot.
+func (c *Config) accessChanged() <-chan struct{} {
+	if changing, ok := c.Access.(access.Changing); ok {
+		return changing.Changed()
+	}
+	return nil
+}
+
 // unauthenticated returns the problem for an error of authenticate. Only the log gets the details, which may name
 // issuers and hosts.
-func (g *gate) unauthenticated(err error) *Problem {
+func (c *Config) unauthenticated(err error) *Problem {
 	challenge := `Bearer realm="lanternist"`
 	var p *Problem
 	switch refusal, refused := errors.AsType[*access.Refusal](err); {
@@ -68,7 +75,7 @@ func (g *gate) unauthenticated(err error) *Problem {
 		p, challenge = problem(http.StatusUnauthorized, "%s", refusal.Reason), challenge+`, error="invalid_token"`
 	case !errors.Is(err, errNoCredential):
 		return problem(http.StatusServiceUnavailable, "the credential cannot be checked now").retryAfter(time.Second)
-	case g.cfg.Access == nil:
+	case c.Access == nil:
 		p = problem(http.StatusUnauthorized, `send "Authorization: Bearer" and the token of the configuration`)
 	default:
 		p = problem(http.StatusUnauthorized, `send "Authorization: Bearer" and a key or a JWT`)
@@ -96,11 +103,8 @@ func (g *gate) whilePermitted(r *http.Request, n need) (_ context.Context, stop 
 
 // awaitChange checks a request, and blocks until it must be checked again. It reports false if the request must end.
 func (g *gate) awaitChange(ctx context.Context, r *http.Request, n need) bool {
-	var changed <-chan struct{}
-	if changing, ok := g.cfg.Access.(access.Changing); ok {
-		changed = changing.Changed()
-	}
-	p, err := g.authenticate(ctx, r)
+	changed := g.cfg.accessChanged()
+	p, err := g.cfg.authenticate(ctx, credentialOf(r))
 	if err != nil {
 		return false
 	}

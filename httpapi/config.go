@@ -73,8 +73,12 @@ type Config struct {
 	// StreamStall is how long the client of a stream may take to read what was written. Then it is disconnected.
 	// Default 30s.
 	StreamStall time.Duration
+	// MaxLive bounds the open live queries and tickets; more are answered 503. Default 10,000.
+	MaxLive int
+	// LiveMemory bounds the ids, first results and unsent changes of all live queries, in bytes. Default 256 MiB.
+	LiveMemory int64
 	// MaxRequests bounds the requests in flight, those that wait and streams included. Default MaxWaiters + MaxStreams
-	// + 1,024.
+	// + MaxLive + 1,024.
 	MaxRequests int
 	// MaxConnections bounds the open connections; more wait in the system's queue until one is closed. Half of the
 	// files that the process may open is a good value: it leaves the other half to journal, mirror and sinks. Default:
@@ -113,7 +117,9 @@ func (c Config) withDefaults() Config {
 	def(&c.MaxStreams, 256)
 	def(&c.StreamHeartbeat, 15*time.Second)
 	def(&c.StreamStall, 30*time.Second)
-	def(&c.MaxRequests, c.MaxWaiters+c.MaxStreams+1024)
+	def(&c.MaxLive, 10_000)
+	def(&c.LiveMemory, 256<<20)
+	def(&c.MaxRequests, c.MaxWaiters+c.MaxStreams+c.MaxLive+1024)
 	def(&c.ReadTimeout, 10*time.Second)
 	def(&c.SearchAge, time.Second)
 	def(&c.PageSize, 100)
@@ -167,6 +173,7 @@ func (c Config) Validate() error {
 		"read_timeout": int64(c.ReadTimeout), "search_age": int64(c.SearchAge), "page_size": int64(c.PageSize),
 		"max_page_size": int64(c.MaxPageSize), "stop_timeout": int64(c.StopTimeout), "max_streams": int64(c.MaxStreams),
 		"stream_heartbeat": int64(c.StreamHeartbeat), "stream_stall": int64(c.StreamStall), "max_composing": int64(c.MaxComposing),
+		"max_live": int64(c.MaxLive), "live_memory": c.LiveMemory,
 	} {
 		if value < 0 {
 			errs = append(errs, fmt.Errorf("http.%s is negative", name))

@@ -104,14 +104,19 @@ func (s *documentRoutes) registerDocuments(api huma.API) {
 	huma.Register(api, op, s.getDocument)
 	lookup := get("lookup-documents", "/v1/views/{view}", "documents", "Read the documents with given values in the fields of a lookup", 404, 409, 410, 503, 504)
 	lookup.Description = "One query parameter for each field of a lookup that the view declares: ?customer_id=7. GET /v1/views lists them."
-	lookup.Parameters = []*huma.Param{{
-		Name: "lookup", In: "query", Style: "form", Explode: new(true), Required: true,
+	lookup.Parameters = []*huma.Param{lookupParameter(true)}
+	lookup.Middlewares = append(lookup.Middlewares, keepPrivate)
+	huma.Register(api, lookup, s.lookupDocuments)
+}
+
+// lookupParameter describes the parameters whose names depend on the view.
+func lookupParameter(required bool) *huma.Param {
+	return &huma.Param{
+		Name: "lookup", In: "query", Style: "form", Explode: new(true), Required: required,
 		Description: "The fields of the lookup and their values: one parameter for each field, with its name.",
 		Schema:      &huma.Schema{Type: huma.TypeObject, AdditionalProperties: &huma.Schema{Type: huma.TypeString}},
 		Example:     map[string]any{"customer_id": "7"},
-	}}
-	lookup.Middlewares = append(lookup.Middlewares, keepPrivate)
-	huma.Register(api, lookup, s.lookupDocuments)
+	}
 }
 
 func (s *documentRoutes) getDocument(ctx context.Context, in *getInput) (*getOutput, error) {
@@ -286,7 +291,7 @@ func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupIn
 	default:
 		return nil, problem(http.StatusNotFound, "view %s is not in the cache: it has no lookups; use /v1/views/%s/search", r.name(), r.name())
 	}
-	lookup, values, err := lookupOf(r.view.Definition, r.lookups(), in.query)
+	lookup, values, err := lookupOf(r.view.Definition, r.lookups(), in.query, fixedParameters)
 	if err != nil {
 		return nil, err
 	}
@@ -336,12 +341,12 @@ func decodeBase64(text string) ([]byte, error) {
 // fixedParameters are the parameters of a lookup that do not name a field.
 var fixedParameters = []string{"limit", "cursor", "after", "wait"}
 
-// lookupOf returns the declared lookup whose fields are exactly the parameters that are not in fixedParameters, and the
-// value of each field.
-func lookupOf(v *views.View, declared []views.Lookup, query url.Values) (views.Lookup, []string, error) {
+// lookupOf returns the declared lookup whose fields are exactly the parameters that are not in fixed, and the value
+// of each field.
+func lookupOf(v *views.View, declared []views.Lookup, query url.Values, fixed []string) (views.Lookup, []string, error) {
 	fields := map[string]string{}
 	for name, values := range query {
-		if slices.Contains(fixedParameters, name) {
+		if slices.Contains(fixed, name) {
 			continue
 		}
 		if len(values) != 1 || values[0] == "" {
@@ -363,7 +368,7 @@ func lookupOf(v *views.View, declared []views.Lookup, query url.Values) (views.L
 			return l, parts, convertValues(v, l, parts)
 		}
 	}
-	return views.Lookup{}, nil, noLookup(declared, fields)
+	return views.Lookup{}, nil, noLookup(declared, fields, fixed)
 }
 
 // convertValues converts the value of each field of a lookup to the form that documents have.
@@ -383,9 +388,9 @@ func convertValues(v *views.View, l views.Lookup, parts []string) error {
 }
 
 // noLookup returns the problem of fields that match no lookup. It names each field that no lookup has.
-func noLookup(declared []views.Lookup, fields map[string]string) *Problem {
+func noLookup(declared []views.Lookup, fields map[string]string, fixed []string) *Problem {
 	p := problem(http.StatusUnprocessableEntity, "the view has no lookup by %s; %s", listOf(fields), lookupsOf(declared))
-	names := slices.Clone(fixedParameters)
+	names := slices.Clone(fixed)
 	for _, l := range declared {
 		names = append(names, l.Fields...)
 	}

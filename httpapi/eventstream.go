@@ -2,10 +2,8 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"time"
 
@@ -24,10 +22,7 @@ type eventStreamInput struct {
 
 func (s *eventRoutes) registerEventStream(api huma.API) {
 	op := get("stream-events", "/v1/events/stream", "events", "Follow events as server-sent events", http.StatusGone, http.StatusServiceUnavailable)
-	op.Responses = map[string]*huma.Response{"200": {
-		Description: "The data of each event is an envelope. To continue after an event, send its id as Last-Event-ID.",
-		Content:     map[string]*huma.MediaType{"text/event-stream": {Schema: &huma.Schema{Type: huma.TypeString}}},
-	}}
+	op.Responses = sseResponses("The data of each event is an envelope. To continue after an event, send its id as Last-Event-ID.")
 	huma.Register(api, op, s.streamEvents)
 }
 
@@ -56,14 +51,7 @@ func (s *eventRoutes) streamEvents(ctx context.Context, in *eventStreamInput) (*
 	}
 	return &huma.StreamResponse{Body: func(out huma.Context) {
 		defer func() { <-s.eventStreams }()
-		out.SetHeader("Content-Type", "text/event-stream")
-		out.SetHeader("Cache-Control", "no-store")
-		out.SetHeader("X-Accel-Buffering", "no") // nginx would hold events back
-		writer, ok := out.BodyWriter().(http.ResponseWriter)
-		if !ok {
-			panic("httpapi: the body is written to something that is no response")
-		}
-		st.out, st.control = writer, http.NewResponseController(writer)
+		st.sseWriter = newSSEWriter(out, s.cfg)
 		ctx, drained := untilDrained(out.Context(), s.ending)
 		defer drained()
 		if feed.consumer != nil { // the client reconnects, and gets the events of the new configuration
@@ -100,12 +88,10 @@ func (s *eventRoutes) streamFrom(ctx context.Context, in *eventStreamInput) (fro
 // eventStream writes events to one client. Every block has an id, after which the client can resume. The id of an event
 // is its place. That of a block without data is a cursor after everything that was read.
 type eventStream struct {
-	server  *eventRoutes
-	feed    *feed
-	out     io.Writer
-	control *http.ResponseController
-	sent    domain.Cursor // the last id that was sent
-	buf     []byte
+	sseWriter
+	server *eventRoutes
+	feed   *feed
+	sent   domain.Cursor // the last id that was sent
 }
 
 // Bounds of what a stream holds in memory for its client, and how soon a client reconnects after the end of its stream.
@@ -181,36 +167,10 @@ func (st *eventStream) write(envelopes []event.Envelope) error {
 	return st.flush()
 }
 
-// oneLine puts JSON on one line, because the data of a block ends with its line. JSON has line ends only between
-// tokens.
-func oneLine(text []byte) {
-	for i, c := range text {
-		if c == '\n' || c == '\r' {
-			text[i] = ' '
-		}
-	}
-}
-
 // progress writes a block without data. It shows that the stream is alive, and from where the client can resume.
 func (st *eventStream) progress(at domain.Cursor) {
 	st.sent = at
 	st.buf = fmt.Appendf(st.buf, ": at %s\nid: %s\n\n", at, at)
-}
-
-// flush sends what was written. A client that does not read it in time is disconnected. It can resume after its last
-// id.
-func (st *eventStream) flush() error {
-	if err := st.control.SetWriteDeadline(time.Now().Add(st.server.cfg.StreamStall)); err != nil {
-		return fmt.Errorf("bound a write: %w", err)
-	}
-	_, err := st.out.Write(st.buf)
-	if st.buf = st.buf[:0]; err != nil {
-		return fmt.Errorf("write events: %w", err)
-	}
-	if err := st.control.Flush(); err != nil {
-		return fmt.Errorf("send events: %w", err)
-	}
-	return nil
 }
 
 // fail sends the client the reason why the stream ends, unless the client has disconnected or the server stops.
@@ -222,10 +182,5 @@ func (st *eventStream) fail(ctx context.Context, err error) error {
 	if !ok {
 		return err
 	}
-	text, encoding := json.Marshal(p)
-	if encoding != nil {
-		return errors.Join(err, encoding)
-	}
-	st.buf = fmt.Appendf(st.buf, "event: problem\ndata: %s\n\n", text)
-	return errors.Join(err, st.flush())
+	return errors.Join(err, st.sendProblem(p))
 }

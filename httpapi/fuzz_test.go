@@ -46,7 +46,7 @@ func FuzzParameters(f *testing.F) {
 		if err != nil {
 			return
 		}
-		lookup, parts, err := lookupOf(compiled, compiled.Cache().Lookups, values)
+		lookup, parts, err := lookupOf(compiled, compiled.Cache().Lookups, values, fixedParameters)
 		var problem *Problem
 		switch {
 		case err == nil && (len(lookup.Fields) == 0 || lookup.Value(parts...) == ""):

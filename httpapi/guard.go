@@ -47,7 +47,7 @@ func (g *gate) guard(next http.Handler) http.Handler {
 			writeProblem(w, problem(http.StatusMisdirectedRequest, "this server only accepts requests for %s; set http.token to reach it by another name", g.cfg.Listen))
 			return
 		}
-		if g.hasToken(r) { // also if the request is refused below
+		if g.cfg.isToken(credentialOf(r)) { // also if the request is refused below
 			trustConnection(r.Context())
 		}
 		if permitted && isPreflight(r) {
@@ -68,7 +68,7 @@ func (g *gate) guard(next http.Handler) http.Handler {
 // identify puts the principal into the context. It refuses a request without one, unless that is public.
 func (g *gate) identify(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		switch p, err := g.authenticate(r.Context(), r); {
+		switch p, err := g.cfg.authenticate(r.Context(), credentialOf(r)); {
 		case err == nil:
 			trustConnection(r.Context())
 			if p.Restricted() {
@@ -80,7 +80,7 @@ func (g *gate) identify(next http.Handler) http.Handler {
 		case isPublic(r):
 			next.ServeHTTP(w, r)
 		default:
-			g.refuse(w, r, g.unauthenticated(err), err.Error())
+			g.refuse(w, r, g.cfg.unauthenticated(err), err.Error())
 		}
 	})
 }
@@ -124,9 +124,9 @@ func (g *gate) withoutPrefix(next http.Handler) http.Handler {
 	})
 }
 
-// isPublic reports whether a request needs no credential.
+// isPublic reports whether a request needs no credential. The route of subscriptions checks its ticket itself.
 func isPublic(r *http.Request) bool {
-	return isProbe(r.URL.Path) || console.Serves(r.URL.EscapedPath())
+	return isProbe(r.URL.Path) || console.Serves(r.URL.EscapedPath()) || strings.HasPrefix(r.URL.Path, subscriptionsPath)
 }
 
 // isProbe reports whether a path is that of health or readiness.

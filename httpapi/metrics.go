@@ -48,6 +48,7 @@ func (s *Server) registerMetrics(registry prometheus.Registerer) error {
 		newGauge("lanternist_source_connected", "1 while changes are received from Postgres, or could be.", func() float64 { return truth(s.source.Stats().Connected) }),
 		newGauge("lanternist_source_silent_seconds", "Time since Postgres last answered.", s.sourceSilence),
 	)
+	all = append(all, s.liveQueries.collectors()...)
 	if s.node == nil { // otherwise they belong to the Port
 		all = append(all, s.metrics.requests, s.metrics.durations, newGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.NotReady(false)) == 0) }))
 	}

@@ -107,6 +107,7 @@ func (s *Server) startBackground(ctx context.Context) (stop func()) {
 	running.Go(func() { s.live.run(ctx) })
 	return func() {
 		s.mirrorReads.sinkReads.stop()
+		s.liveQueries.hubs.Close()
 		cancel()
 		s.jobs.stop()
 		running.Wait()

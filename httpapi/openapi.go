@@ -52,7 +52,7 @@ func describeAnswers(api *huma.OpenAPI, op *huma.Operation) {
 	if op.Method == http.MethodPost && hasParameter(op, "project") {
 		describeSuccess(op, http.StatusAccepted, "The events are stored, but the document cannot be returned: see problem.")
 	}
-	if isProbe(op.Path) && api.Security != nil {
+	if (isProbe(op.Path) || strings.HasPrefix(op.Path, subscriptionsPath)) && api.Security != nil {
 		op.Security = []map[string][]string{} // replaces the requirement of the whole API
 	}
 }

@@ -3,9 +3,11 @@ package httpapi
 import (
 	"cmp"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/limit"
 )
 
 // What a request takes from the rate of its principal.
@@ -25,7 +27,9 @@ func (g *gate) permit(next http.Handler) http.Handler {
 	mux := http.NewServeMux()
 	for text, patterns := range routeNeeds {
 		handler := next
-		if text != needsNothing {
+		if text == needsTicket {
+			handler = g.auditTickets(next)
+		} else if text != needsNothing {
 			handler = g.require(parseNeed(text), next)
 		}
 		for _, pattern := range patterns {
@@ -45,12 +49,16 @@ func (g *gate) require(n need, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p := access.FromContext(r.Context())
 		if p == nil {
-			g.refuse(w, r, g.unauthenticated(errNoCredential), errNoCredential.Error())
+			g.refuse(w, r, g.cfg.unauthenticated(errNoCredential), errNoCredential.Error())
 			return
 		}
 		scopes, refusal := n.check(p, r)
 		if refusal != nil {
 			g.refuse(w, r, refusal, "missing scope")
+			return
+		}
+		if isLive(r) && hasExpired(p.Expires) { // other routes tolerate a JWT for 30s more
+			g.refuse(w, r, g.cfg.unauthenticated(errExpired), errExpired.Error())
 			return
 		}
 		if isStream(r) {
@@ -62,15 +70,49 @@ func (g *gate) require(n need, next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		release, retryAfter, ok := g.limiter.Admit(p, costOf(r))
-		if !ok {
-			// The time is rounded up, because an earlier request would be refused again.
-			writeProblem(w, problem(http.StatusTooManyRequests, "the caller has exceeded its limit of requests").
-				retryAfter((retryAfter + time.Second - 1).Truncate(time.Second)))
+		release, refusal := g.admit(p, r)
+		if refusal != nil {
+			writeProblem(w, refusal)
 			return
 		}
 		defer release()
 		g.audit.serve(w, r, isAudited(scopes), next)
+	})
+}
+
+// admit applies the limits of a principal. A live query does not count as in flight, because it has its own limit.
+func (g *gate) admit(p *access.Principal, r *http.Request) (release func(), _ *Problem) {
+	if r.Pattern == liveDocumentRoute || r.Pattern == liveListRoute {
+		return func() {}, admitLive(g.limiter, p)
+	}
+	release, retryAfter, ok := g.limiter.Admit(p, costOf(r))
+	if !ok {
+		return nil, overLimit(retryAfter)
+	}
+	return release, nil
+}
+
+// admitLive takes the cost of a live query from the rate of a principal.
+func admitLive(limiter *limit.Limiter, p *access.Principal) *Problem {
+	if retryAfter := limiter.Spend(p, costSearch); retryAfter > 0 {
+		return overLimit(retryAfter)
+	}
+	return nil
+}
+
+// overLimit rounds the time up, because an earlier request would be refused again.
+func overLimit(retryAfter time.Duration) *Problem {
+	return problem(http.StatusTooManyRequests, "the caller has exceeded its limit of requests").
+		retryAfter((retryAfter + time.Second - 1).Truncate(time.Second))
+}
+
+// auditTickets audits the tickets that next refuses.
+func (g *gate) auditTickets(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		answer := &statusRecorder{ResponseWriter: w, status: http.StatusOK}
+		if next.ServeHTTP(answer, r); answer.status == http.StatusUnauthorized && !g.isFromNode(r) {
+			g.audit.refused(r, subscriptionRoute, answer.status, "the ticket is not valid")
+		}
 	})
 }
 
@@ -96,6 +138,9 @@ func (g *gate) isFromNode(r *http.Request) bool {
 func isStream(r *http.Request) bool {
 	return r.Pattern == eventStreamRoute || r.Pattern == statusStreamRoute
 }
+
+// isLive reports whether a request opens a live query with a credential, or asks for a ticket.
+func isLive(r *http.Request) bool { return slices.Contains(liveRoutePatterns, r.Pattern) }
 
 func costOf(r *http.Request) int {
 	switch {

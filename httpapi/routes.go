@@ -42,7 +42,7 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 	for _, register := range []func(huma.API){
 		s.registerViews,
 		documents.registerDocuments, documents.registerSync,
-		searches.registerSearch,
+		searches.registerSearch, s.liveQueries.register,
 		changed.registerRebuild, changed.registerProjectors, events.registerReplay, changed.registerVerify, changed.registerRollback, changed.registerRetire,
 		(&asofRoutes{asof: parts.AsOf, cfg: s.cfg, jobs: s.jobs, log: s.log, views: s.views}).registerAsOf,
 		documents.registerHistory,
@@ -73,7 +73,9 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 	if s.node != nil {
 		return s.handlers.adopt(mux), nil
 	}
-	return newGate(s.cfg, s.log, s.metrics, nil).guard(mux), nil
+	g := newGate(s.cfg, s.log, s.metrics, nil)
+	g.limiter = s.liveQueries.limiter // a caller has one rate, with and without tickets
+	return g.guard(mux), nil
 }
 
 func apiConfig(cfg *Config) huma.Config {

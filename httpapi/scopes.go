@@ -13,6 +13,7 @@ const (
 	needsNothing    = "nothing"
 	needsCredential = "credential" // any principal
 	needsClaims     = "claims"     // a restricted principal; the handler applies the rules
+	needsTicket     = "ticket"     // the handler checks it
 	needsNode       = "node"       // Config.Token; the node also checks the sender
 )
 
@@ -26,7 +27,13 @@ const (
 	stepDownRoute     = "POST /v1/cluster/step-down"
 	eventStreamRoute  = "GET /v1/events/stream"
 	statusStreamRoute = "GET /v1/status/stream"
+	liveDocumentRoute = "GET /v1/live/{view}/{id}"
+	liveListRoute     = "GET /v1/live/{view}"
+	subscriptionRoute = "GET " + subscriptionsPath + "{view}"
 )
+
+// liveRoutePatterns are the routes of live queries that need a credential.
+var liveRoutePatterns = []string{liveDocumentRoute, liveListRoute, "POST /v1/live/{view}/{id}", "POST /v1/live/{view}"}
 
 // routeNeeds has every route, by what a caller needs for it. "and" binds tighter than "or". The first alternative that
 // the caller has decides whether the call is audited. A name in braces comes from the request, and * is any name.
@@ -39,9 +46,10 @@ var routeNeeds = map[string][]string{
 	},
 
 	"read:* or inspect or operate or claims": {"GET /v1/views"},
-	"read:{view} or claims": {
+	"read:{view} or claims": append([]string{
 		documentRoute, "GET /v1/views/{view}", "POST /v1/views/{view}/sync", searchRoute, historyRoute, diffRoute,
-	},
+	}, liveRoutePatterns...),
+	needsTicket: {subscriptionRoute},
 
 	"events:{consumer} or inspect": {"GET /v1/events", eventStreamRoute},
 	"queue:{queue}": {

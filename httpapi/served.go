@@ -17,6 +17,7 @@ type servedViews struct {
 	mu      sync.Mutex              // held while the list is replaced
 	list    atomic.Pointer[[]*View] // is replaced, and never modified
 	objects func() Objects          // has the projectors of events; may be nil
+	changed chan struct{}           // closed when the list is replaced; nil while no caller waits for that
 
 	rules   func(view string) *rules.Set // Config.Rules
 	log     *slog.Logger
@@ -47,7 +48,7 @@ func (s *servedViews) put(v *View) error {
 	} else {
 		list = append(list, v)
 	}
-	s.list.Store(&list)
+	s.replace(list)
 	return nil
 }
 
@@ -56,7 +57,26 @@ func (s *servedViews) drop(name string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	list := slices.DeleteFunc(slices.Clone(s.all()), func(v *View) bool { return v.name() == name })
+	s.replace(list)
+}
+
+// replace publishes a list. The caller holds mu.
+func (s *servedViews) replace(list []*View) {
 	s.list.Store(&list)
+	if s.changed != nil {
+		close(s.changed)
+		s.changed = nil
+	}
+}
+
+// nextChange returns a channel that is closed when a view is added, replaced or removed.
+func (s *servedViews) nextChange() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.changed == nil {
+		s.changed = make(chan struct{})
+	}
+	return s.changed
 }
 
 // get returns the view of a name, or nil.

@@ -127,6 +127,7 @@ type Server struct {
 	jobs         *jobs
 	watch        watch
 	live         *statusFeed
+	liveQueries  *liveRoutes
 	personal     func(*row.Schema) []string
 	archiver     Archiver
 	changes      *changeRoutes
@@ -178,6 +179,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		cfg: &cfg, log: log, mirror: parts.Mirror, wait: s.wait, sinkReads: newSinkReads(log),
 		slots: make(chan struct{}, cfg.MaxComposing), attempts: s.metrics.composed,
 	}
+	s.liveQueries = newLiveRoutes(s)
 	for _, v := range parts.Views {
 		if err := s.PutView(v); err != nil {
 			return nil, err

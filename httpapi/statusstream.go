@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
-	"github.com/danielgtaylor/huma/v2/adapters/humago"
 )
 
 // The rates are sampled every second, and kept for ten minutes.
@@ -106,11 +105,8 @@ func (f *statusFeed) publish(samples []rateSample) {
 
 func (f *statusFeed) register(api huma.API) {
 	op := get("stream-status", "/v1/status/stream", "operation", "Follow the status as server-sent events", http.StatusServiceUnavailable)
-	op.Responses = map[string]*huma.Response{"200": {
-		Description: `Every second {"status": …, "rates": [{"time", "events", "documents", "lag_seconds"}]}. The status is that of /v1/status. ` +
-			"The first message has the rates of the last ten minutes, later ones those that are new.",
-		Content: map[string]*huma.MediaType{"text/event-stream": {Schema: &huma.Schema{Type: huma.TypeString}}},
-	}}
+	op.Responses = sseResponses(`Every second {"status": …, "rates": [{"time", "events", "documents", "lag_seconds"}]}. The status is that of /v1/status. ` +
+		"The first message has the rates of the last ten minutes, later ones those that are new.")
 	huma.Register(api, op, f.open)
 }
 
@@ -123,18 +119,15 @@ func (f *statusFeed) open(context.Context, *struct{}) (*huma.StreamResponse, err
 	}
 	return &huma.StreamResponse{Body: func(out huma.Context) {
 		defer func() { <-s.eventStreams }()
-		out.SetHeader("Content-Type", "text/event-stream")
-		out.SetHeader("Cache-Control", "no-store")
-		out.SetHeader("X-Accel-Buffering", "no") // nginx would hold messages back
+		w := newSSEWriter(out, s.cfg)
 		ctx, drained := untilDrained(out.Context(), s.ending)
 		defer drained()
-		_, w := humago.Unwrap(out)
-		s.log.Debug("stream of the status ended", "error", f.stream(ctx, w))
+		s.log.Debug("stream of the status ended", "error", f.stream(ctx, &w))
 	}}, nil
 }
 
 // stream sends frames until ctx ends or the client stops reading. A slow client skips statuses, but no rates.
-func (f *statusFeed) stream(ctx context.Context, w http.ResponseWriter) error {
+func (f *statusFeed) stream(ctx context.Context, w *sseWriter) error {
 	var sent time.Time
 	for {
 		frame := f.frame.Load()
@@ -156,7 +149,7 @@ func (f *statusFeed) stream(ctx context.Context, w http.ResponseWriter) error {
 	}
 }
 
-func (f *statusFeed) send(w http.ResponseWriter, frame *statusFrame, samples []rateSample) error {
+func (f *statusFeed) send(w *sseWriter, frame *statusFrame, samples []rateSample) error {
 	status, err := frame.status()
 	if err != nil {
 		return fmt.Errorf("encode the status: %w", err)
@@ -165,12 +158,6 @@ func (f *statusFeed) send(w http.ResponseWriter, frame *statusFrame, samples []r
 	if err != nil {
 		return fmt.Errorf("encode the rates: %w", err)
 	}
-	control := http.NewResponseController(w)
-	if err := control.SetWriteDeadline(time.Now().Add(f.server.cfg.StreamStall)); err != nil {
-		return fmt.Errorf("bound a write: %w", err)
-	}
-	if _, err := fmt.Fprintf(w, "data: {\"status\":%s,\"rates\":%s}\n\n", status, rates); err != nil {
-		return fmt.Errorf("write the status: %w", err)
-	}
-	return control.Flush()
+	w.buf = fmt.Appendf(w.buf, "data: {\"status\":%s,\"rates\":%s}\n\n", status, rates)
+	return w.flush()
 }

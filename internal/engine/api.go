@@ -79,10 +79,12 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 
 // apiConfig returns the configuration of the API.
 func apiConfig(c *config.Config, version string, a *accessControl) httpapi.Config {
+	connections, live := places(openFiles(), c.HTTP.MaxLive, c.Cluster != nil)
 	return httpapi.Config{
 		Listen: c.HTTP.Listen, Token: c.HTTP.Token.Reveal(), TLSCert: c.Path(c.HTTP.TLSCert), TLSKey: c.Path(c.HTTP.TLSKey),
 		Prefix: c.HTTP.Prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), Version: version,
-		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: maxConnections(openFiles()),
+		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: connections,
+		MaxLive: live, LiveMemory: int64(c.HTTP.LiveMemory),
 		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.authenticator(), Rules: a.rulesOf,
 	}
 }

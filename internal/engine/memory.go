@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lanternist/lanternist/config"
@@ -49,8 +50,33 @@ func boundMemory(c *config.Config) {
 		startPacing()
 	}
 	if limit == "" {
+		limitGoal.Store(goMemory(c))
 		debug.SetMemoryLimit(goMemory(c))
+		startFollowingStreams()
 	}
+}
+
+// limitGoal is the memory limit without streams.
+var limitGoal atomic.Int64
+
+// startFollowingStreams adapts the memory limit after each collection.
+var startFollowingStreams = sync.OnceFunc(func() { followStreams(0) })
+
+// followStreams raises the memory limit by what open streams need, if that is not the present room. Their memory stays
+// in use, so with a fixed limit the collector would run all the time.
+func followStreams(present int64) {
+	room := streamRoom(runtime.NumGoroutine())
+	if room != present {
+		debug.SetMemoryLimit(limitGoal.Load() + room)
+	}
+	runtime.AddCleanup(new(*byte), followStreams, room) // the next collection frees the pointer
+}
+
+// streamRoom returns the memory of the requests that a number of goroutines serves. It changes in steps, because each
+// change stops all goroutines.
+func streamRoom(goroutines int) int64 {
+	const step, each = 1024, 16 << 10
+	return int64(goroutines / step * step * each)
 }
 
 // startPacing sets the collector's percentage now, and again after each collection.

@@ -32,6 +32,7 @@ type Options struct {
 // source it opens everything again, with the changes that were applied meanwhile.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
 	boundMemory(cfg)
+	logLoweredLive(cfg, log)
 	if o.access, err = newAccessControl(cfg, log); err != nil {
 		return badinput.Mark(err)
 	}

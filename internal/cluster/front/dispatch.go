@@ -21,6 +21,10 @@ const (
 // dispatch answers a request, or has another node answer it. It holds the request while no node can.
 func (f *Front) dispatch(w http.ResponseWriter, r *http.Request, to destination) {
 	if r.Header.Get(originHeader) != "" && !f.IsFromNode(r) { // a node that has just started sends it again
+		if r.Pattern == subscriptionRoute {
+			f.refuseTicket(w, r)
+			return
+		}
 		refuseForwarded(w, fmt.Sprintf("node %s does not know the sender of the header %s", f.peers.self, originHeader))
 		return
 	}
@@ -33,6 +37,10 @@ func (f *Front) dispatch(w http.ResponseWriter, r *http.Request, to destination)
 	}
 	s := f.state.Load()
 	if q.plain && f.readSinks(q, s) || f.try(q, s) {
+		return
+	}
+	if r.Pattern == subscriptionRoute { // it is not held: only the former holder had its ticket
+		f.giveUp(q, http.StatusServiceUnavailable, q.why)
 		return
 	}
 	select {
@@ -140,6 +148,8 @@ func (f *Front) giveUp(q *request, status int, why string) {
 	switch {
 	case q.origin != "":
 		refuseForwarded(q.w, why)
+	case q.r.Pattern == subscriptionRoute:
+		f.refuseTicket(q.w, q.next(q.r.Context()))
 	case q.r.Pattern == statusRoute:
 		f.serveStatusWithoutLeader(q.w, why)
 	case q.write:
@@ -204,6 +214,9 @@ var (
 // watch returns a context that ends a grace period after the duty has moved, or the Front has begun to close. It also
 // ends when the request's wait is over and the holder is not alive.
 func (f *Front) watch(ctx context.Context, q *request, duty string, h holder, grace time.Duration) (_ context.Context, stop func()) {
+	if q.isLive() {
+		return f.watchLive(ctx, duty, h)
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	done := make(chan struct{})
 	go func() {

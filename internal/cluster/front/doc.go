@@ -9,6 +9,7 @@
 //   - A request is forwarded once: a node refuses a forwarded request for a duty that it does not hold.
 //   - A write is sent again only if no byte of it was sent, or if the other node has refused it without running it.
 //   - A read is held until its wait ends, and is repeated when the duty moves.
+//   - The answer to a ticket that no holder accepts is the same for every view and every state of the cluster.
 //   - Held requests, their bodies and every wait for another node are bounded.
 //
 // The answers come from package httpapi. Package cluster decides which node holds a duty.

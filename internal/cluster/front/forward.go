@@ -40,7 +40,8 @@ const (
 	answerSlack = 2 * time.Second
 	// bufferedBytes is how much of an answer is read before the client gets any. Until then, a read can be repeated.
 	bufferedBytes = 64 << 10
-	chunkBytes    = 16 << 10
+	// chunkBytes is what each forwarded stream keeps while it waits.
+	chunkBytes = 4 << 10
 )
 
 var errLate = errors.New("it has not answered in time")
@@ -53,6 +54,15 @@ func refuseForwarded(w http.ResponseWriter, why string) {
 
 // forward sends a request to another node, and reports whether the client has got an answer.
 func (f *Front) forward(q *request, duty string, h holder) bool {
+	if q.isLive() {
+		select {
+		case f.relayed <- struct{}{}:
+			defer func() { <-f.relayed }()
+		default:
+			f.giveUp(q, http.StatusServiceUnavailable, fmt.Sprintf("%d live queries are forwarded already", cap(f.relayed)))
+			return true
+		}
+	}
 	ctx, cancel := context.WithCancelCause(q.r.Context())
 	defer cancel(nil)
 	late := time.AfterFunc(f.patience(q), func() { cancel(errLate) })
@@ -155,6 +165,11 @@ func (f *Front) relay(q *request, h holder, res *http.Response, begin []byte) bo
 		f.metrics.forwarded(outcomeRefused)
 		q.why = detailOf(res.StatusCode, begin)
 		return false
+	case res.StatusCode == http.StatusUnauthorized && q.r.Pattern == subscriptionRoute: // the holder has refused the ticket
+		q.w.Header().Set("Connection", "close") // as in this node's own refusal
+	case res.StatusCode == http.StatusOK && q.asksForTicket():
+		res.Header.Del("Content-Length")
+		begin = withPrefix(begin, f.cfg.Prefix)
 	case res.StatusCode == http.StatusUnauthorized && f.cfg.Access != nil:
 		return f.misconfigured(q, fmt.Sprintf("node %s refuses a credential that node %s has accepted: "+
 			"unless it has just expired, give all nodes the same http.token and the same section access", h.name, f.peers.self))

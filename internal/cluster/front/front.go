@@ -74,6 +74,8 @@ type Front struct {
 	peers   *peers
 	metrics *metrics
 	held    chan struct{} // has an element for each request that is held
+	relayed chan struct{} // has an element for each live query that is forwarded
+	tenures tenures
 
 	updating sync.Mutex // held while state is replaced
 	state    atomic.Pointer[state]
@@ -102,6 +104,7 @@ func Listen(ctx context.Context, cfg httpapi.Config, o Options, log *slog.Logger
 	}
 	f.cfg = f.port.Config()
 	f.held, f.mux = make(chan struct{}, f.cfg.MaxWaiters), f.routes()
+	f.relayed = make(chan struct{}, f.cfg.MaxLive)
 	f.readRoster()
 	f.running.Go(f.followRoster)
 	f.running.Go(func() {

@@ -44,7 +44,7 @@ func (f *Front) newRequest(w http.ResponseWriter, r *http.Request, to destinatio
 	if q.origin == f.peers.self { // a node that asks itself is a client
 		q.origin = ""
 	}
-	q.write = r.Method != http.MethodGet && r.Method != http.MethodHead && r.Pattern != syncRoute && r.Pattern != previewRoute
+	q.write = r.Method != http.MethodGet && r.Method != http.MethodHead && r.Pattern != syncRoute && r.Pattern != previewRoute && !q.asksForTicket()
 	q.plain = to == toSinks && malformed == nil && !query.Has("after") &&
 		(r.Pattern != documentRoute || !slices.ContainsFunc([]string{"min_version", "min_row_version", "as_of"}, query.Has))
 	if !q.readBody() {

@@ -26,6 +26,12 @@ const (
 	statusRoute   = "GET /v1/status"
 	syncRoute     = "POST /v1/views/{view}/sync"
 	previewRoute  = "POST /v1/preview"
+
+	liveDocumentRoute   = "GET /v1/live/{view}/{id}"
+	liveListRoute       = "GET /v1/live/{view}"
+	documentTicketRoute = "POST /v1/live/{view}/{id}"
+	listTicketRoute     = "POST /v1/live/{view}"
+	subscriptionRoute   = "GET " + subscriptionsPath + "{view}"
 )
 
 // destinations has every route of the API. A test compares it with the OpenAPI document.
@@ -33,6 +39,7 @@ var destinations = map[destination][]string{
 	toSelf:  {"GET /healthz", "GET /readyz", "GET /v1/cluster", "GET /v1/whoami"},
 	toSinks: {documentRoute, "GET /v1/views/{view}", "GET /v1/views/{view}/search"},
 	toView: {
+		liveDocumentRoute, liveListRoute, documentTicketRoute, listTicketRoute, subscriptionRoute,
 		syncRoute, "GET /v1/views/{view}/{id}/sources", "GET /v1/views/{view}/generations",
 		"GET /v1/views/{view}/rebuild", "POST /v1/views/{view}/rebuild",
 		"GET /v1/views/{view}/rollback", "POST /v1/views/{view}/rollback",

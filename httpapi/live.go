@@ -1,0 +1,214 @@
+package httpapi
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
+
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/limit"
+	"github.com/lanternist/lanternist/internal/live"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/mirror"
+)
+
+// subscriptionsPath begins the URL of a ticket.
+const subscriptionsPath = "/v1/subscriptions/"
+
+// liveRoutes answers live queries, and issues their tickets.
+type liveRoutes struct {
+	cfg     *Config
+	journal *journal.Journal
+	log     *slog.Logger
+	mirror  *mirror.Mirror
+	views   *servedViews
+	wait    *waiter
+	hubs    *live.Hubs
+	places  *livePlaces
+	limiter *limit.Limiter // of the streams that tickets open
+	metrics *liveMetrics
+}
+
+func newLiveRoutes(s *Server) *liveRoutes {
+	hubs := live.New(live.Config{Memory: s.cfg.LiveMemory, Subscriptions: 2 * s.cfg.MaxLive}) // a ticket's streams may overlap
+	context.AfterFunc(s.ending, hubs.Close)
+	return &liveRoutes{
+		cfg: s.cfg, journal: s.journal, log: s.log, mirror: s.mirror, views: s.views, wait: s.wait,
+		hubs: hubs, places: newLivePlaces(s.cfg.MaxLive), limiter: limit.New(), metrics: newLiveMetrics(),
+	}
+}
+
+type liveDocumentInput struct {
+	View string `path:"view" doc:"Name of the view."`
+	ID   string `path:"id" doc:"Id of the document. It need not exist yet."`
+	Last string `header:"Last-Event-ID" doc:"The id of the last event current. The stream then omits the documents that have not changed since. A request for a ticket ignores it."`
+	Freshness
+	request *liveRequest
+}
+
+// Resolve keeps the credential, which a stream checks again.
+func (in *liveDocumentInput) Resolve(ctx huma.Context) []error {
+	in.request = newLiveRequest(ctx, in.View, in.ID, in.Freshness)
+	return nil
+}
+
+type liveListInput struct {
+	View   string `path:"view" doc:"Name of the view."`
+	Filter string `query:"filter" format:"filter" doc:"Conditions as in a search, without now and nested lists. Not together with a lookup." example:"status:paid total>=100"`
+	Last   string `header:"Last-Event-ID" doc:"The id of the last event current. The stream then omits the documents that have not changed since. A request for a ticket ignores it."`
+	Freshness
+	request *liveRequest
+}
+
+// Resolve keeps the whole query, because the names of the parameters depend on the view.
+func (in *liveListInput) Resolve(ctx huma.Context) []error {
+	in.request = newLiveRequest(ctx, in.View, "", in.Freshness)
+	return nil
+}
+
+// newLiveRequest copies its texts, so that a ticket does not keep the memory of the whole request.
+func newLiveRequest(ctx huma.Context, view, id string, f Freshness) *liveRequest {
+	r, _ := humago.Unwrap(ctx)
+	query := r.URL.Query()
+	query.Del("after")
+	query.Del("wait")
+	return &liveRequest{
+		view: strings.Clone(view), id: strings.Clone(id), query: query.Encode(), credential: strings.Clone(credentialOf(r)),
+		fresh: Freshness{After: strings.Clone(f.After), Wait: strings.Clone(f.Wait)},
+	}
+}
+
+type subscriptionInput struct {
+	View   string `path:"view" doc:"Name of the view."`
+	Ticket string `query:"ticket" required:"true" doc:"As in the url that a POST to the live query has returned."`
+	Last   string `header:"Last-Event-ID" doc:"The id of the last event current. EventSource sends it automatically."`
+}
+
+type ticketOutput struct {
+	CacheControl string `header:"Cache-Control" hidden:"true"`
+	Body         ticketBody
+}
+
+type ticketBody struct {
+	URL     string    `json:"url" doc:"A GET of this path opens the live query without a credential. It begins with http.prefix."`
+	Expires time.Time `json:"expires" doc:"When the ticket and its stream end: with the credential, and at most after 15 minutes."`
+}
+
+const (
+	liveEventsDoc = `Events: start {"ids"} lists the result, put {"id", "version", "document"} and remove {"id"} change it, and current {"position"} ends a batch. ` +
+		"Apply changes only at current. The event problem has a problem document, and ends the stream."
+	liveListDoc = "Select documents by the fields of a lookup, or by filter. With neither, a view with a search section gives all visible documents. " +
+		"A result has at most 1,000 documents."
+	ticketDoc = "Returns a URL for EventSource, which cannot send a credential. The parameters are those of the GET."
+)
+
+func (s *liveRoutes) register(api huma.API) {
+	follow := func(id, path, summary string) huma.Operation {
+		op := get(id, path, "live", summary, 401, 409, 410, 503, 504)
+		op.Responses, op.Middlewares = sseResponses(liveEventsDoc), huma.Middlewares{keepPrivate}
+		return op
+	}
+	ticket := func(id, path, summary string) huma.Operation {
+		op := get(id, path, "live", summary, 410, 503)
+		op.Method, op.Description = http.MethodPost, ticketDoc
+		return op
+	}
+	huma.Register(api, follow("follow-document", "/v1/live/{view}/{id}", "Follow a document as server-sent events"),
+		func(ctx context.Context, in *liveDocumentInput) (*huma.StreamResponse, error) {
+			return s.follow(ctx, in.request, in.Last)
+		})
+	huma.Register(api, ticket("create-document-ticket", "/v1/live/{view}/{id}", "Get a ticket that follows a document"),
+		func(ctx context.Context, in *liveDocumentInput) (*ticketOutput, error) {
+			return s.issueTicket(ctx, in.request)
+		})
+
+	list := follow("follow-documents", "/v1/live/{view}", "Follow the documents of a lookup or a filter as server-sent events")
+	list.Description, list.Parameters = liveListDoc, []*huma.Param{lookupParameter(false)}
+	huma.Register(api, list, func(ctx context.Context, in *liveListInput) (*huma.StreamResponse, error) {
+		return s.follow(ctx, in.request, in.Last)
+	})
+	list = ticket("create-documents-ticket", "/v1/live/{view}", "Get a ticket that follows the documents of a lookup or a filter")
+	list.Parameters = []*huma.Param{lookupParameter(false)}
+	huma.Register(api, list, func(ctx context.Context, in *liveListInput) (*ticketOutput, error) {
+		return s.issueTicket(ctx, in.request)
+	})
+
+	huma.Register(api, follow("follow-ticket", subscriptionsPath+"{view}", "Follow the live query of a ticket as server-sent events"), s.followTicket)
+}
+
+// follow opens a live query for the principal of ctx.
+func (s *liveRoutes) follow(ctx context.Context, request *liveRequest, lastEvent string) (*huma.StreamResponse, error) {
+	st := &liveStream{routes: s, request: request}
+	p, reader, err := st.authorize(ctx)
+	if err != nil {
+		return nil, err
+	}
+	leave, refusal := s.places.enter(p)
+	if refusal != nil {
+		return nil, refusal
+	}
+	st.leave = leave
+	return st.open(ctx, reader, lastEvent)
+}
+
+// followTicket opens the live query of a ticket for the caller that has asked for it.
+func (s *liveRoutes) followTicket(ctx context.Context, in *subscriptionInput) (*huma.StreamResponse, error) {
+	t := s.places.find(in.Ticket)
+	if t == nil || t.request.view != in.View {
+		return nil, s.cfg.unauthenticated(errTicket)
+	}
+	st := &liveStream{routes: s, request: t.request, ticketExpires: t.expires}
+	p, reader, err := st.authorize(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if refusal := admitLive(s.limiter, p); refusal != nil {
+		return nil, refusal
+	}
+	if st.replaced, st.leave = s.places.use(t); st.replaced == nil {
+		return nil, s.cfg.unauthenticated(errTicket)
+	}
+	return st.open(ctx, reader, in.Last)
+}
+
+// The refusals of a live query that ask the client for a new credential.
+var (
+	errTicket  = &access.Refusal{Reason: "the ticket is not known or has expired; request a new one"}
+	errExpired = &access.Refusal{Reason: "the credential has expired"}
+)
+
+// issueTicket checks a live query as far as that needs no sink, and returns its ticket.
+func (s *liveRoutes) issueTicket(ctx context.Context, request *liveRequest) (*ticketOutput, error) {
+	return readView(ctx, s.views, request.view, func(r *viewReader) (*ticketOutput, error) {
+		if _, err := s.check(ctx, r, request); err != nil {
+			return nil, err
+		}
+		text, expires, refusal := s.places.issue(access.FromContext(ctx), request)
+		if refusal != nil {
+			return nil, refusal
+		}
+		target := s.cfg.Prefix + subscriptionsPath + url.PathEscape(request.view) + "?ticket=" + text
+		return &ticketOutput{CacheControl: "no-store", Body: ticketBody{URL: target, Expires: expires.UTC().Truncate(time.Second)}}, nil
+	})
+}
+
+// check returns the query of a request. Its error is a Problem.
+func (s *liveRoutes) check(ctx context.Context, r *viewReader, request *liveRequest) (*liveQuery, error) {
+	q, err := newLiveQuery(r, request)
+	if err != nil {
+		return nil, sinkProblem(ctx, s.log, r.view, r.projector(), err)
+	}
+	if _, err := s.cfg.waitTime(request.fresh.Wait); err != nil {
+		return nil, err
+	}
+	if request.fresh.After != "" {
+		_, err = s.cfg.token(request.fresh.After)
+	}
+	return q, err
+}

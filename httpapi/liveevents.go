@@ -1,0 +1,115 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/live"
+)
+
+// When a client reconnects.
+const (
+	// retrySpread is the time over which the clients of a daemon that has failed come back.
+	retrySpread = 10 * time.Second
+	// retryLeast is the shortest pause after an end that the daemon has chosen.
+	retryLeast = 100 * time.Millisecond
+	// retryEach is what each open stream adds to the spread after such an end. It may concern all of them.
+	retryEach = time.Millisecond
+)
+
+// liveWriteBytes is the size from which a batch is sent in parts.
+const liveWriteBytes = 32 << 10
+
+// liveBuffers has *[]byte. A stream has a buffer only while it writes.
+var liveBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// sendBatch sends st.batch. It asks mustEnd before each write, so that a client gets nothing after its access has ended.
+func (st *liveStream) sendBatch(ctx context.Context) *liveEnd {
+	batch, pooled := st.batch, liveBuffers.Get().(*[]byte)
+	st.batch, st.buf = live.Batch{}, (*pooled)[:0]
+	defer func() {
+		if cap(st.buf) <= 2*liveWriteBytes {
+			*pooled = st.buf
+			liveBuffers.Put(pooled)
+		}
+		st.buf = nil
+		st.subscription.Sent()
+	}()
+	if batch.IDs != nil {
+		st.buf = appendRetry(st.buf, time.Second, retrySpread)
+		st.buf = append(appendJSON(append(st.buf, "event: start\ndata: {\"ids\":"...), batch.IDs), "}\n\n"...)
+	}
+	for _, id := range batch.Removes {
+		st.buf = append(appendJSON(append(st.buf, "event: remove\ndata: {\"id\":"...), id), "}\n\n"...)
+	}
+	for _, doc := range batch.Puts {
+		if len(st.buf) >= liveWriteBytes {
+			if end := st.sendPart(ctx); end != nil {
+				return end
+			}
+		}
+		st.buf = appendPut(st.buf, doc)
+	}
+	st.buf = fmt.Appendf(st.buf, "event: current\nid: %d.%s\ndata: {\"position\":%q}\n\n", uint64(batch.Position.Offset), st.hash, st.routes.cfg.tokenAt(batch.Position.LSN))
+	end := st.sendPart(ctx)
+	if end == nil {
+		st.routes.metrics.puts.Add(float64(len(batch.Puts)))
+		st.routes.metrics.removes.Add(float64(len(batch.Removes)))
+	}
+	return end
+}
+
+// sendPart sends the buffer, unless the stream must end.
+func (st *liveStream) sendPart(ctx context.Context) *liveEnd {
+	if end := st.mustEnd(ctx); end != nil {
+		return end
+	}
+	err := st.flush()
+	if err == nil {
+		return nil
+	}
+	end := &liveEnd{reason: endClient, broken: true}
+	if ended := st.subscription.Context(); ended.Err() != nil {
+		end.reason = st.endOf(context.Cause(ended)).reason
+	} else if errors.Is(err, os.ErrDeadlineExceeded) {
+		end.reason = endSlow
+	}
+	return end
+}
+
+// sendEnd sends the last block of a stream. Without a problem, it shortens the client's pause if few streams are open.
+func (st *liveStream) sendEnd(end *liveEnd) error {
+	st.stall = lastWriteTimeout
+	if end.problem == nil {
+		st.buf = appendRetry(st.buf, retryLeast, min(time.Second+time.Duration(st.routes.places.count())*retryEach, retrySpread))
+		return st.flush()
+	}
+	p, _ := errors.AsType[*Problem](st.query.reader.conceal(end.problem)) // it returns a Problem
+	st.buf = appendRetry(st.buf, time.Second, retrySpread)
+	return st.sendProblem(p)
+}
+
+// appendRetry appends a block that sets a random pause before the client reconnects.
+func appendRetry(buf []byte, least, most time.Duration) []byte {
+	return fmt.Appendf(buf, "retry: %d\n\n", (least + rand.N(most-least)).Milliseconds())
+}
+
+func appendPut(buf []byte, doc live.Document) []byte {
+	buf = appendJSON(append(buf, "event: put\ndata: {\"id\":"...), doc.ID)
+	buf = strconv.AppendUint(append(buf, `,"version":`...), uint64(doc.Version), 10)
+	buf = append(append(buf, `,"document":`...), doc.Body...)
+	oneLine(buf[len(buf)-len(doc.Body):])
+	return append(buf, "}\n\n"...)
+}
+
+func appendJSON[T string | []string](buf []byte, texts T) []byte {
+	encoded, _ := json.Marshal(texts) // it cannot fail for texts
+	return append(buf, encoded...)
+}

@@ -1,0 +1,150 @@
+package httpapi
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/live"
+	"github.com/lanternist/lanternist/mirror"
+)
+
+// authorize checks the credential against the present keys and rules, and returns the caller's reader of the view. It
+// records when they must be checked again. Its error is a Problem.
+func (st *liveStream) authorize(ctx context.Context) (*access.Principal, *viewReader, error) {
+	s := st.routes
+	st.accessChanged, st.viewsChanged = s.cfg.accessChanged(), s.views.nextChange() // first, so that no change is missed
+	p, err := s.cfg.authenticate(ctx, st.request.credential)
+	if err == nil && hasExpired(p.Expires) {
+		err = errExpired
+	}
+	if err != nil {
+		return nil, nil, s.cfg.unauthenticated(err)
+	}
+	st.expires = earliest(p.Expires, st.ticketExpires)
+	reader, err := s.views.open(access.NewContext(ctx, p), st.request.view)
+	return p, reader, err
+}
+
+// open reads the first result before it answers, so that the status can report an error. The stream has its place.
+func (st *liveStream) open(ctx context.Context, reader *viewReader, lastEvent string) (*huma.StreamResponse, error) {
+	opened := false
+	defer func() {
+		if !opened { // also after a panic
+			st.close()
+		}
+	}()
+	var err error
+	if st.query, err = st.routes.check(ctx, reader, st.request); err == nil {
+		err = st.begin(ctx, lastEvent)
+	}
+	if err != nil {
+		return nil, reader.conceal(err)
+	}
+	opened = true
+	return &huma.StreamResponse{Body: st.serve}, nil
+}
+
+// close frees the subscription and the place.
+func (st *liveStream) close() {
+	if st.subscription != nil {
+		st.subscription.Close()
+	}
+	st.leave()
+}
+
+// begin subscribes, and reads the first result. Its error is a Problem.
+func (st *liveStream) begin(ctx context.Context, lastEvent string) error {
+	s, q := st.routes, st.query
+	wait, err := s.cfg.waitTime(q.fresh.Wait)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait+s.cfg.ReadTimeout)
+	defer cancel()
+	if q.projector.Status().Generation == 0 {
+		return notBuilt(q.reader.view, q.projector)
+	}
+	if _, err := s.wait.reach(ctx, q.projector, q.fresh, 0); err != nil {
+		return err
+	}
+	if st.subscription, err = s.hubs.Subscribe(q.projector, q.subscription()); err != nil {
+		return s.notBegun(ctx, q, err)
+	}
+	sum := sha256.Sum256([]byte(st.subscription.Generation() + "\x00" + q.key()))
+	st.hash = hex.EncodeToString(sum[:8])
+	since := resumedAt(lastEvent, st.hash)
+	if present, _ := s.mirror.Progress(); s.views.node == nil && since > max(present.Offset, s.journal.Head().Offset) {
+		since = 0 // only another node can have been further
+	}
+	if st.batch, err = st.subscription.Begin(ctx, since, st.readFirst); err != nil {
+		return s.notBegun(ctx, q, err)
+	}
+	return nil
+}
+
+// readFirst implements live.Read.
+func (st *liveStream) readFirst(ctx context.Context, after mirror.Progress, add func(live.Document) error) error {
+	s, q := st.routes, st.query
+	if after.Offset == 0 { // the watermark does not know its offset: show all that was written
+		after.Offset = s.journal.Head().Offset
+	}
+	return q.read(ctx, after.Offset, add)
+}
+
+// notBegun returns the Problem of a live query without a first result.
+func (s *liveRoutes) notBegun(ctx context.Context, q *liveQuery, err error) error {
+	if ctx.Err() == nil || !errors.Is(err, context.DeadlineExceeded) {
+		if _, p := s.hubEnd(q, err); p != nil {
+			return p
+		}
+		return sinkProblem(ctx, s.log, q.reader.view, q.projector, err)
+	}
+	return problem(http.StatusGatewayTimeout, "the first result of view %s was not read in time: the view is behind, or its sink is slow", q.view).
+		retryAfter(time.Second)
+}
+
+// hubEnd returns the reason and the problem for an error of package live, and nil for any other error.
+func (s *liveRoutes) hubEnd(q *liveQuery, err error) (reason string, _ *Problem) {
+	unavailable := func(why error) *Problem {
+		return problem(http.StatusServiceUnavailable, "%v", why).retryAfter(time.Second)
+	}
+	switch {
+	case errors.Is(err, live.ErrTooLarge):
+		return endTooLarge, problem(http.StatusUnprocessableEntity, "%v; narrow it with a lookup or filter=", live.ErrTooLarge)
+	case errors.Is(err, live.ErrTooBroad):
+		return endOverload, problem(http.StatusTooManyRequests, "%v; add a condition such as status:paid", live.ErrTooBroad).retryAfter(retrySpread)
+	case errors.Is(err, live.ErrBacklog):
+		return endSlow, unavailable(err)
+	case errors.Is(err, live.ErrMemory):
+		return endMemory, unavailable(fmt.Errorf("%w; see http.live_memory", err))
+	case errors.Is(err, live.ErrOverrun), errors.Is(err, live.ErrTooMany):
+		return endOverload, unavailable(err)
+	case errors.Is(err, live.ErrInterrupted):
+		s.log.Debug("live query interrupted", "view", q.view, "error", err) // it may name hosts
+		return endView, unavailable(fmt.Errorf("view %s cannot be followed now; see: lanternist status", q.view))
+	case errors.Is(err, live.ErrClosed):
+		return endStopping, unavailable(errEnding)
+	}
+	return endError, nil
+}
+
+// resumedAt returns the offset of an event id, or 0 unless the id has this hash.
+func resumedAt(id, hash string) event.Offset {
+	text, own := strings.CutSuffix(id, "."+hash)
+	offset, err := strconv.ParseUint(text, 10, 64)
+	if !own || err != nil {
+		return 0
+	}
+	return event.Offset(offset)
+}

@@ -1,0 +1,194 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+
+	"github.com/lanternist/lanternist/internal/live"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+)
+
+// lastWriteTimeout bounds the writes to a client after its subscription has ended.
+const lastWriteTimeout = time.Second
+
+// liveStream is one open live query. The goroutine of its request does all its work.
+type liveStream struct {
+	sseWriter
+	routes  *liveRoutes
+	request *liveRequest
+	query   *liveQuery
+	leave   func() // frees its place
+
+	subscription *live.Subscription
+	batch        live.Batch // the next one to send
+	hash         string     // ends each event id
+
+	ticketExpires time.Time       // zero without a ticket
+	replaced      <-chan struct{} // closed when another stream uses the ticket; nil without a ticket
+
+	// authorize sets the rest.
+	expires       time.Time // of the credential or the ticket; zero: never
+	accessChanged <-chan struct{}
+	viewsChanged  <-chan struct{}
+}
+
+// liveEnd is why a stream ends.
+type liveEnd struct {
+	reason  string   // the label of the metric
+	problem *Problem // nil if the client should simply reconnect
+	broken  bool     // nothing more can be written
+}
+
+// serve sends the stream.
+func (st *liveStream) serve(out huma.Context) {
+	defer st.close()
+	st.sseWriter = newSSEWriter(out, st.routes.cfg)
+	if out.Method() == http.MethodHead {
+		out.SetStatus(http.StatusOK)
+		return
+	}
+	stop := st.boundLastWrite()
+	end := st.run(out.Context())
+	stop()
+	st.subscription.Close()
+	st.routes.metrics.ends.WithLabelValues(end.reason).Inc()
+	if end.broken {
+		return
+	}
+	if err := st.sendEnd(end); err != nil {
+		st.routes.log.Debug("end of a live query not sent", "view", st.request.view, "error", err)
+	}
+}
+
+// boundLastWrite interrupts a blocked write soon after the subscription ends, because its memory is then given away.
+func (st *liveStream) boundLastWrite() (stop func()) {
+	done := make(chan struct{})
+	forget := context.AfterFunc(st.subscription.Context(), func() {
+		defer close(done)
+		_ = st.control.SetWriteDeadline(time.Now().Add(lastWriteTimeout)) // if it fails, the connection is closed
+	})
+	return func() {
+		if !forget() {
+			<-done // the response must not be used after its handler
+		}
+	}
+}
+
+// run sends the first batch, and then the later ones and the heartbeats.
+func (st *liveStream) run(ctx context.Context) *liveEnd {
+	heartbeat := st.routes.cfg.StreamHeartbeat
+	timer := time.NewTimer(heartbeat)
+	defer timer.Stop()
+	for {
+		if end := st.sendBatch(ctx); end != nil {
+			return end
+		}
+		if end := st.awaitBatch(ctx, timer, time.Now().Add(heartbeat)); end != nil {
+			return end
+		}
+	}
+}
+
+// awaitBatch blocks until the result has changed, or a heartbeat is due. An earlier empty batch would reveal the time of
+// a hidden change.
+func (st *liveStream) awaitBatch(ctx context.Context, timer *time.Timer, due time.Time) *liveEnd {
+	for {
+		timer.Reset(time.Until(earliest(due, st.expires)))
+		select {
+		case <-st.subscription.Ready():
+		case <-timer.C:
+		case <-st.accessChanged:
+		case <-st.viewsChanged:
+		case <-st.replaced:
+		case <-ctx.Done():
+		}
+		if end := st.mustEnd(ctx); end != nil {
+			return end
+		}
+		var err error
+		if st.batch, err = st.subscription.Take(); err != nil {
+			return st.endOf(err)
+		}
+		if !st.batch.Empty() || hasExpired(due) {
+			return nil
+		}
+	}
+}
+
+// mustEnd returns nil if the client may get more events. It does not block, except to fetch an issuer's keys.
+func (st *liveStream) mustEnd(ctx context.Context) *liveEnd {
+	s := st.routes
+	switch {
+	case ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.Canceled): // the node has ended it
+		return &liveEnd{reason: endView}
+	case ctx.Err() != nil:
+		return &liveEnd{reason: endClient, broken: true}
+	case isClosed(st.replaced):
+		return &liveEnd{reason: endReplaced}
+	case hasExpired(st.ticketExpires):
+		return &liveEnd{reason: endExpired, problem: s.cfg.unauthenticated(errTicket)}
+	case hasExpired(st.expires):
+		return &liveEnd{reason: endExpired, problem: s.cfg.unauthenticated(errExpired)}
+	}
+	for isClosed(st.accessChanged) || isClosed(st.viewsChanged) {
+		if end := st.recheck(ctx); end != nil && !sabotage.Off(sabotage.LiveGrant) {
+			return end
+		}
+	}
+	if ended := st.subscription.Context(); ended.Err() != nil {
+		return st.endOf(context.Cause(ended))
+	}
+	return nil
+}
+
+// recheck checks the request as if it were new. It returns nil if the request still means the same query.
+func (st *liveStream) recheck(ctx context.Context) *liveEnd {
+	s := st.routes
+	_, reader, err := st.authorize(ctx)
+	exists := s.views.own(st.request.view) != nil
+	if !exists && s.views.node != nil { // the view has moved, or the leader knows that it was removed
+		return &liveEnd{reason: endView}
+	}
+	var now *liveQuery
+	if err == nil {
+		now, err = s.check(ctx, reader, st.request)
+	}
+	refusal, _ := errors.AsType[*Problem](err)
+	switch {
+	case !exists:
+		return &liveEnd{reason: endView, problem: refusal}
+	case err != nil:
+		return &liveEnd{reason: endAccess, problem: refusal}
+	case now.projector != st.query.projector || !now.definition.Same(st.query.definition):
+		return &liveEnd{reason: endView}
+	case now.key() != st.query.key():
+		return &liveEnd{reason: endAccess}
+	}
+	return nil
+}
+
+// endOf returns the end for the reason of the subscription. A rebuild or a stop is no problem of the stream.
+func (st *liveStream) endOf(err error) *liveEnd {
+	reason, p := st.routes.hubEnd(st.query, err)
+	switch reason {
+	case endView, endStopping:
+		p = nil
+	case endError:
+		st.routes.log.Error("live query failed", "view", st.request.view, "error", err)
+		p = problem(http.StatusInternalServerError, "the live query has failed; see the log")
+	}
+	return &liveEnd{reason: reason, problem: p}
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
