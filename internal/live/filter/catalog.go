@@ -109,6 +109,8 @@ func (f *field) describe(m, derived object) {
 	switch option := inexactOption(compared, derived); {
 	case !converts(f.class, f.typ):
 		f.obstacle = fmt.Sprintf("the engines compare its values as %s in different ways; give it another type with \"as\", or %s", f.typ, fixSecondField)
+	case slices.Contains(compoundClasses, f.class):
+		f.obstacle = "it can be a list or an object, which the engines index in different ways; compute a text, number or boolean with cel, such as string(…)"
 	case m["index"] == false || m["doc_values"] == false:
 		f.obstacle = "it is not indexed for filters; give it a type with \"as\", or " + fixSecondField
 	case option != "":
@@ -117,6 +119,9 @@ func (f *field) describe(m, derived object) {
 		f.obstacle = "its mapping replaces the formats of dates; write \"as: date\" instead"
 	}
 }
+
+// compoundClasses are the classes whose JSON may not be a scalar. Of a list, Postgres indexes only the last element.
+var compoundClasses = []row.Class{row.JSON, row.Point, row.Vector, row.HStore, row.Geometry}
 
 // converts reports whether all engines read the values of a class as a type in the same way.
 func converts(class row.Class, typ string) bool {

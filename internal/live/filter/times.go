@@ -10,6 +10,9 @@ import (
 	"github.com/lanternist/lanternist/projectors/search"
 )
 
+// zoneSecondsMax is the greatest offset of a zone that Elasticsearch accepts.
+const zoneSecondsMax = 18 * 3600
+
 // Infinite times lie beyond every period of a filter.
 var (
 	negativeInfinity = time.Date(-10_000_000, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -43,6 +46,9 @@ func periodOf(value string, engine Engine) (period.Period, error) {
 		return period.Period{}, fmt.Errorf("%.64q is outside the years 0001 to 9999, the limits in a live query", value)
 	}
 	p, err := period.ParseDate(value)
+	if _, zone := p.From.Zone(); max(zone, -zone) > zoneSecondsMax {
+		return p, fmt.Errorf("the zone of %.64q is more than 18 hours from UTC", value)
+	}
 	if engine == Elasticsearch && p.To.Sub(p.From) < time.Millisecond {
 		p.From = p.From.Truncate(time.Millisecond)
 		p.To = p.From.Add(time.Millisecond)
