@@ -43,6 +43,7 @@ func RunSearch(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
 	t.Run("highlights", e.highlights)
 	t.Run("refused", e.refused)
 	t.Run("missing values", func(t *testing.T) { open(t, Shop(t)).missingLast(t) })
+	t.Run("agreement", func(t *testing.T) { agreement(t, open) })
 }
 
 // shopDocuments returns ten orders. Order n was placed on day n of January 2026, or in 2025 for odd numbers, has the

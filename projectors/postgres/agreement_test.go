@@ -1,0 +1,23 @@
+package postgres
+
+import (
+	"context"
+	"testing"
+
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/views"
+)
+
+func TestLiveLookupsAgree(t *testing.T) {
+	storetest.RunLookups(t, func(t *testing.T, view *views.View) (projectors.Store, storetest.Lookup) {
+		s := testClient(t, nil).Store(view)
+		return s, func(ctx context.Context, lookup, value string, limit int) (ids []string, err error) {
+			page, err := s.Documents().Lookup(ctx, lookup, value, "", limit)
+			for _, doc := range page.Documents {
+				ids = append(ids, doc.ID)
+			}
+			return ids, err
+		}
+	})
+}

@@ -1,0 +1,173 @@
+package storetest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/live/filter"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/views"
+)
+
+// agreement checks that the filters of live queries and the conditions of rules select what an engine finds.
+func agreement(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
+	o := newOddThings(t)
+	e := open(t, o.view)
+	o.fill(t, e.Store)
+	t.Run("filters", func(t *testing.T) { o.filters(t, e) })
+	t.Run("rules", func(t *testing.T) { o.rules(t, e) })
+}
+
+func (o *oddThings) filters(t *testing.T, e Engine) {
+	engine := filter.Postgres
+	if _, ok := e.Searcher.(*search.Store); ok {
+		engine = filter.Elasticsearch
+	}
+	paths := slices.Sorted(maps.Keys(oddPaths))
+	for _, c := range o.columns {
+		paths = append(paths, c.name)
+	}
+	compared := 0
+	for range o.rounds {
+		filters := make([]search.Filter, pick(o.random, []int{1, 1, 1, 2, 3}))
+		for i := range filters {
+			filters[i] = o.condition(pick(o.random, paths))
+		}
+		f, err := filter.Compile(o.view, engine, filters, nil)
+		if errors.Is(err, search.ErrBadQuery) {
+			continue
+		}
+		must(t, err)
+		compared++
+		o.wantSelected(t, filters, filters[0].Field, f.Matches, e.found(t, filters))
+		o.wantEqualities(t, filters, f)
+	}
+	if compared < o.rounds/2 {
+		t.Errorf("only %d of %d filters were accepted", compared, o.rounds)
+	}
+}
+
+// condition returns a random condition on a field. It may not fit the field's type.
+func (o *oddThings) condition(path string) search.Filter {
+	ops := []search.Op{search.In, search.In, search.In, search.Gt, search.Gte, search.Lt, search.Lte, search.Exists, search.Prefix}
+	f := search.Filter{Field: path, Op: pick(o.random, ops), Not: o.random.IntN(4) == 0}
+	if f.Op != search.Exists {
+		f.Values = []string{pick(o.random, o.asked(path))}
+	}
+	for f.Op == search.In && o.random.IntN(2) == 0 {
+		f.Values = append(f.Values, pick(o.random, o.asked(path)))
+	}
+	return f
+}
+
+func (o *oddThings) rules(t *testing.T, e Engine) {
+	paths := []string{"word", "note", "mail", "mood", "uid", "flag", "small", "big", "tags", "counts", "owners", "parent.mail", "children.mood", "children.counts"}
+	compared := 0
+	for range o.rounds / 5 {
+		var rows []string
+		claims := map[string]any{}
+		for i, at := range o.random.Perm(len(paths))[:1+o.random.IntN(2)] {
+			asked := o.asked(paths[at])
+			claims[fmt.Sprint("c", i)] = []any{pick(o.random, asked), pick(o.random, asked), pick(o.random, asked)}
+			rows = append(rows, fmt.Sprintf("%s: user.c%d", paths[at], i))
+		}
+		defs, err := views.Parse("things.yaml", fmt.Appendf(nil, "%saccess: [{rule: r, rows: {%s}, fields: all}]", things, strings.Join(rows, ", ")))
+		must(t, err)
+		grant, ok := rules.New(defs[0].Rules()).Grant(o.view, claims)
+		if !ok { // a claim has no value
+			continue
+		}
+		var filters []search.Filter
+		for _, c := range grant.Conditions() {
+			filters = append(filters, search.Filter{Field: c.Field, Values: c.Values})
+		}
+		compared++
+		o.wantSelected(t, filters, filters[0].Field, grant.Matches, e.found(t, filters))
+	}
+	if compared < o.rounds/20 {
+		t.Errorf("only %d rules have applied", compared)
+	}
+}
+
+// found returns the ids that a search finds.
+func (e Engine) found(t *testing.T, filters []search.Filter) (ids []string) {
+	t.Helper()
+	result, err := e.Searcher.Search(t.Context(), search.Query{Filters: slices.Clone(filters), Size: thingsCount, SinglePage: true})
+	if err != nil {
+		t.Fatalf("%.80q: %v", filters, err)
+	}
+	for _, hit := range result.Hits {
+		ids = append(ids, hit.ID)
+	}
+	return ids
+}
+
+// wantSelected checks that exactly the found documents match. A failure shows the values at a path.
+func (o *oddThings) wantSelected(t *testing.T, query any, path string, matches func([]byte) bool, found []string) {
+	t.Helper()
+	for _, doc := range o.docs {
+		if want := slices.Contains(found, doc.ID); matches(doc.Body) != want {
+			t.Errorf("%.80q: document %s with %.60q: the sink finds it: %t", query, doc.ID, valuesAt(doc, strings.TrimSuffix(path, ".keyword")), want)
+			return
+		}
+	}
+}
+
+// wantEqualities checks that the hub, which indexes a subscription by an equality, offers it every matching document.
+func (o *oddThings) wantEqualities(t *testing.T, query any, f *filter.Filter) {
+	t.Helper()
+	for _, doc := range o.docs {
+		for _, e := range f.Equalities() {
+			has := func(value string) bool { return slices.Contains(e.Values, value) }
+			if f.Matches(doc.Body) && !slices.ContainsFunc(valuesAt(doc, e.Field), has) {
+				t.Errorf("%.80q: document %s matches, but its %s has none of %.60q", query, doc.ID, e.Field, e.Values)
+			}
+		}
+	}
+}
+
+func valuesAt(doc views.Document, path string) (values []string) {
+	filter.Values(doc.Body, path, func(value []byte) { values = append(values, string(value)) })
+	return values
+}
+
+// Lookup is the method of a sink that reads a page of a lookup. It returns the ids of the page.
+type Lookup func(ctx context.Context, lookup, value string, limit int) (ids []string, err error)
+
+// RunLookups checks that the filter of a live lookup selects what the sink finds. open returns an empty store.
+func RunLookups(t *testing.T, open func(t *testing.T, view *views.View) (projectors.Store, Lookup)) {
+	o := newOddThings(t)
+	store, lookUp := open(t, o.view)
+	o.fill(t, store)
+	hits := 0
+	for range o.rounds {
+		lookup, like := pick(o.random, o.view.Cache().Lookups), pick(o.random, o.docs)
+		values := make([]string, len(lookup.Fields))
+		for i, path := range lookup.Fields {
+			choices := valuesAt(like, path)
+			if len(choices) == 0 || o.random.IntN(4) == 0 {
+				choices = o.asked(path)
+			}
+			values[i] = cmp.Or(pick(o.random, choices), "x") // the API refuses an empty value
+		}
+		f, err := filter.OfLookup(o.view, lookup, values)
+		must(t, err)
+		found, err := lookUp(t.Context(), lookup.Name(), lookup.Value(values...), thingsCount)
+		must(t, err)
+		hits += len(found)
+		query := slices.Concat(lookup.Fields, values)
+		o.wantSelected(t, query, lookup.Fields[0], f.Matches, found)
+		o.wantEqualities(t, query, f)
+	}
+	if hits < o.rounds {
+		t.Errorf("%d lookups have found only %d documents", o.rounds, hits)
+	}
+}
