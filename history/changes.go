@@ -103,12 +103,13 @@ func (w *walk) changes(ctx context.Context, after Document, from event.Offset, l
 		if err != nil {
 			return err
 		}
+		full := len(page.Changes) == limit || bytes > w.cfg.Page
 		switch {
 		case at == 0:
 			return io.EOF
 		case at <= from:
 			return nil
-		case len(page.Changes) == limit, bytes > w.cfg.Page:
+		case full && w.admit == nil:
 			page.Next = at
 			return nil
 		}
@@ -125,6 +126,10 @@ func (w *walk) changes(ctx context.Context, after Document, from event.Offset, l
 			return err
 		}
 		if !before.same(&after) {
+			if full { // only now is it known that another visible change follows
+				page.Next = page.Changes[len(page.Changes)-1].Offset - 1
+				return nil
+			}
 			page.Changes = append(page.Changes, Change{Transaction: tx.Transaction, Offset: tx.offset, Types: tx.types, Before: before, After: after})
 			bytes += len(before.Body) + len(after.Body)
 		}

@@ -21,6 +21,8 @@ var (
 	ErrTooFar = errors.New("too much has changed since")
 	// ErrOrder means that a range ends before it begins.
 	ErrOrder = errors.New("the range ends before it begins")
+	// ErrBusy means that a request of a restricted service has waited too long for others.
+	ErrBusy = errors.New("too many requests for earlier states")
 )
 
 // Config bounds the work for one request. Zero fields have their defaults.
@@ -56,12 +58,18 @@ type Service struct {
 	journal *journal.Journal
 	mirror  *mirror.Mirror
 	walks   chan struct{}
+
+	admit           func(body []byte) []byte // nil unless the service is restricted
+	restrictedWalks chan struct{}            // the share of walks that restricted services may use
 }
 
 // New makes a service. It does no I/O.
 func New(cfg Config, moments Moments, j *journal.Journal, m *mirror.Mirror) *Service {
 	cfg = cfg.withDefaults()
-	return &Service{cfg: cfg, moments: moments, journal: j, mirror: m, walks: make(chan struct{}, cfg.Walks)}
+	return &Service{
+		cfg: cfg, moments: moments, journal: j, mirror: m,
+		walks: make(chan struct{}, cfg.Walks), restrictedWalks: make(chan struct{}, max(1, cfg.Walks-1)),
+	}
 }
 
 // place is a moment with its place in the journal.

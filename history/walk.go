@@ -24,7 +24,8 @@ type walk struct {
 	key      []byte
 	past     *mirror.Past
 	composer *views.Composer
-	reads    *views.Reads // of the document that was composed last
+	reads    *views.Reads             // of the document that was composed last
+	admit    func(body []byte) []byte // nil unless the service is restricted
 
 	sequence uint64         // of the oldest batch that was read
 	parts    []journal.Part // that are undone next, the last one first
@@ -48,14 +49,12 @@ func (s *Service) begin(ctx context.Context, v *views.View, id string) (w *walk,
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrID, err)
 	}
-	select {
-	case s.walks <- struct{}{}:
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
+	if err := s.acquire(ctx); err != nil {
+		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			<-s.walks
+			s.release()
 		}
 	}()
 	snapshot, err := s.mirror.Snapshot(ctx)
@@ -67,10 +66,10 @@ func (s *Service) begin(ctx context.Context, v *views.View, id string) (w *walk,
 		return nil, errors.Join(err, snapshot.Close())
 	}
 	w = &walk{
-		cfg: &s.cfg, journal: s.journal, view: v, key: key, past: past, composer: v.Composer(), reads: v.Reads(),
+		cfg: &s.cfg, journal: s.journal, view: v, key: key, past: past, composer: v.Composer(), reads: v.Reads(), admit: s.admit,
 		sequence: past.Progress().Offset.Sequence() + 1, began: time.Now(),
 		release: func() error {
-			<-s.walks
+			s.release()
 			return snapshot.Close()
 		},
 	}
@@ -212,6 +211,9 @@ func (w *walk) compose() (Document, error) {
 	d := Document{ID: doc.ID, Body: slices.Clone(doc.Body)}
 	if errors.Is(err, views.ErrEvaluate) || errors.Is(err, views.ErrTooLarge) {
 		d.Failure, err = err.Error(), nil
+	}
+	if w.admit != nil {
+		d = d.admitted(w.admit)
 	}
 	return d, err
 }
