@@ -45,9 +45,9 @@ type DocumentHistory struct {
 type DocumentChange struct {
 	Time     time.Time    `json:"time" doc:"When the transaction committed, by the source's clock."`
 	Position string       `json:"position" doc:"Where the transaction ended. With this position as as_of=, the document after the change is returned."`
-	XID      uint32       `json:"xid" doc:"The transaction's id."`
+	XID      uint32       `json:"xid,omitempty" doc:"The transaction's id. Absent for a caller with claims, as are events, correlation_id, causation_id, metadata and error."`
 	Offset   event.Offset `json:"offset" doc:"Journal offset of the transaction's first event."`
-	Events   []string     `json:"events" doc:"Types of the transaction's events that changed rows of the document."`
+	Events   []string     `json:"events,omitzero" doc:"Types of the transaction's events that changed rows of the document."`
 	// The transaction has set these with lanternist.context.
 	CorrelationID string          `json:"correlation_id,omitempty"`
 	CausationID   string          `json:"causation_id,omitempty"`
@@ -91,23 +91,26 @@ type DocumentDiff struct {
 const fieldChangesMax = 1000
 
 func (s *documentRoutes) registerHistory(api huma.API) {
-	huma.Register(api, get("get-history", "/v1/views/{view}/{id}/history", "documents", "List the changes of a document", 404, 409, 410, 501, 503), s.getHistory)
-	huma.Register(api, get("get-diff", "/v1/views/{view}/{id}/diff", "documents", "Compare a document at two moments", 404, 409, 410, 501, 503), s.getDiff)
+	changes := get("get-history", "/v1/views/{view}/{id}/history", "documents", "List the changes of a document", 404, 409, 410, 501, 503)
+	changes.Middlewares = append(changes.Middlewares, keepPrivate)
+	huma.Register(api, changes, s.getHistory)
+	diff := get("get-diff", "/v1/views/{view}/{id}/diff", "documents", "Compare a document at two moments", 404, 409, 410, 501, 503)
+	diff.Middlewares = append(diff.Middlewares, keepPrivate)
+	huma.Register(api, diff, s.getDiff)
 }
 
-// viewWithPast returns a view whose documents can be read as of earlier moments. Its error is a Problem.
-func (s *documentRoutes) viewWithPast(ctx context.Context, name string) (*View, error) {
-	v, err := s.views.openWhole(ctx, name, "read earlier states of a document")
-	if err != nil {
-		return nil, err
-	}
-	if f := v.frozen(); f != nil {
-		return nil, f.refusal("read as of another moment")
-	}
-	if s.history == nil {
-		return nil, problem(http.StatusNotImplemented, "this server cannot read documents as of earlier moments")
-	}
-	return v, nil
+// readPast is readView for the earlier states of one document. It calls read only if the caller may read them.
+func readPast[T any](ctx context.Context, s *documentRoutes, view, id string, read func(*viewReader, *history.Service) (*T, error)) (*T, error) {
+	return readView(ctx, s.views, view, func(r *viewReader) (*T, error) {
+		past, err := r.past(s.history, func() error {
+			_, err := s.getPresentDocument(ctx, r, &getInput{ID: id})
+			return err
+		})
+		if err != nil {
+			return nil, err
+		}
+		return read(r, past)
+	})
 }
 
 // moment parses a moment. It returns nil for an empty text.
@@ -124,10 +127,11 @@ func moment(name, text string) (*asof.Moment, error) {
 
 // getPastDocument answers as_of=.
 func (s *documentRoutes) getPastDocument(ctx context.Context, in *getInput) (*getOutput, error) {
-	v, err := s.viewWithPast(ctx, in.View)
-	if err != nil {
-		return nil, err
-	}
+	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*getOutput, error) { return s.documentAsOf(ctx, r, h, in) })
+}
+
+func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *history.Service, in *getInput) (*getOutput, error) {
+	v := r.view
 	if in.After != "" || in.MinVersion != "" || in.MinRow != 0 {
 		return nil, badQuery("as_of", in.AsOf, "after=, min_version= and min_row_version= cannot be used together with as_of=")
 	}
@@ -135,9 +139,9 @@ func (s *documentRoutes) getPastDocument(ctx context.Context, in *getInput) (*ge
 	if err != nil {
 		return nil, err
 	}
-	past, err := s.history.At(ctx, v.Definition, in.ID, *m)
+	past, err := h.At(ctx, v.Definition, in.ID, *m)
 	if err != nil {
-		return nil, s.historyProblem(ctx, v, "as_of", in.AsOf, err)
+		return nil, s.historyProblem(ctx, r, "as_of", in.AsOf, err)
 	}
 	pos := position{lsn: past.LSN, epoch: s.cfg.Epoch, offset: past.Offset, at: past.CommitTime, asOf: m.String()}
 	if m.LSN == 0 {
@@ -150,7 +154,7 @@ func (s *documentRoutes) getPastDocument(ctx context.Context, in *getInput) (*ge
 		return nil, problem(http.StatusNotFound, "as of %s view %s had no document %q", m, v.name(), in.ID).at(pos)
 	}
 	out := &getOutput{
-		Status: http.StatusOK, ContentType: "application/json", ETag: etag(v, document{Version: past.Offset, Definition: v.Definition.Hash()}),
+		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(document{Version: past.Offset, Definition: v.Definition.Hash()}),
 		Version: strconv.FormatUint(uint64(past.Offset), 10), PositionHeaders: pos.headers(), Body: past.Body,
 	}
 	if matches(in.IfNoneMatch, out.ETag) {
@@ -160,44 +164,53 @@ func (s *documentRoutes) getPastDocument(ctx context.Context, in *getInput) (*ge
 }
 
 func (s *documentRoutes) getHistory(ctx context.Context, in *historyInput) (*historyOutput, error) {
-	v, err := s.viewWithPast(ctx, in.View)
+	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*historyOutput, error) { return s.listChanges(ctx, r, h, in) })
+}
+
+func (s *documentRoutes) listChanges(ctx context.Context, r *viewReader, h *history.Service, in *historyInput) (*historyOutput, error) {
+	v := r.view
+	span, err := s.rangeOf(in)
 	if err != nil {
 		return nil, err
 	}
-	var r history.Range
-	if r.Limit, err = s.cfg.pageSize(in.Limit); err != nil {
-		return nil, err
-	}
-	if r.From, err = moment("from", in.From); err != nil {
-		return nil, err
-	}
-	if r.To, err = moment("to", in.To); err != nil {
-		return nil, err
-	}
-	if in.Cursor != "" {
-		until, err := strconv.ParseUint(in.Cursor, 10, 63)
-		if err != nil || until == 0 {
-			return nil, badQuery("cursor", in.Cursor, "not a cursor of a history")
-		}
-		r.Until = event.Offset(until)
-	}
-	page, err := s.history.Changes(ctx, v.Definition, in.ID, r)
+	page, err := h.Changes(ctx, v.Definition, in.ID, span)
 	if err != nil {
-		return nil, s.historyProblem(ctx, v, "to", in.To, err)
+		return nil, s.historyProblem(ctx, r, "to", in.To, err)
 	}
-	if len(page.Changes) == 0 && page.Next == 0 && r == (history.Range{Limit: r.Limit}) {
+	if len(page.Changes) == 0 && page.Next == 0 && span == (history.Range{Limit: span.Limit}) && !r.restricted() {
 		if err := s.unknownDocument(ctx, v, in.ID, page.End); err != nil {
 			return nil, err
 		}
 	}
-	out := &historyOutput{Body: DocumentHistory{View: v.name(), ID: in.ID, Changes: []DocumentChange{}, End: page.End, EndSummary: page.EndSummary}}
+	body := DocumentHistory{View: v.name(), ID: in.ID, Changes: []DocumentChange{}, End: page.End, EndSummary: page.EndSummary}
 	for i := range page.Changes {
-		out.Body.Changes = append(out.Body.Changes, s.documentChange(&page.Changes[i], in.Documents))
+		body.Changes = append(body.Changes, s.documentChange(&page.Changes[i], in.Documents))
 	}
 	if page.Next != 0 {
-		out.Body.Cursor = strconv.FormatUint(uint64(page.Next), 10)
+		body.Cursor = strconv.FormatUint(uint64(page.Next), 10)
 	}
-	return out, nil
+	return &historyOutput{Body: r.shownHistory(body)}, nil
+}
+
+// rangeOf returns the changes that a request asks for. Its error is a Problem.
+func (s *documentRoutes) rangeOf(in *historyInput) (r history.Range, err error) {
+	if r.Limit, err = s.cfg.pageSize(in.Limit); err != nil {
+		return r, err
+	}
+	if r.From, err = moment("from", in.From); err != nil {
+		return r, err
+	}
+	if r.To, err = moment("to", in.To); err != nil {
+		return r, err
+	}
+	if in.Cursor != "" {
+		until, err := strconv.ParseUint(in.Cursor, 10, 63)
+		if err != nil || until == 0 {
+			return r, badQuery("cursor", in.Cursor, "not a cursor of a history")
+		}
+		r.Until = event.Offset(until)
+	}
+	return r, nil
 }
 
 // unknownDocument returns the problem of a document that does not exist and has no known change. It returns nil if the
@@ -216,7 +229,7 @@ func (s *documentRoutes) unknownDocument(ctx context.Context, v *View, id, end s
 
 func (s *documentRoutes) documentChange(c *history.Change, document bool) DocumentChange {
 	d := DocumentChange{
-		Time: c.CommitTime.UTC(), Position: s.cfg.tokenAt(c.EndLSN), XID: c.XID, Offset: c.Offset, Events: c.Types,
+		Time: c.CommitTime.UTC(), Position: s.cfg.tokenAt(c.EndLSN), XID: c.XID, Offset: c.Offset, Events: append([]string{}, c.Types...),
 		Change: "updated", Error: c.After.Failure,
 	}
 	if c.Context != nil {
@@ -239,10 +252,11 @@ func (s *documentRoutes) documentChange(c *history.Change, document bool) Docume
 }
 
 func (s *documentRoutes) getDiff(ctx context.Context, in *diffInput) (*diffOutput, error) {
-	v, err := s.viewWithPast(ctx, in.View)
-	if err != nil {
-		return nil, err
-	}
+	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*diffOutput, error) { return s.compareStates(ctx, r, h, in) })
+}
+
+func (s *documentRoutes) compareStates(ctx context.Context, r *viewReader, h *history.Service, in *diffInput) (*diffOutput, error) {
+	v := r.view
 	from, err := moment("from", in.From)
 	if err != nil {
 		return nil, err
@@ -254,9 +268,9 @@ func (s *documentRoutes) getDiff(ctx context.Context, in *diffInput) (*diffOutpu
 	if err != nil {
 		return nil, err
 	}
-	was, is, err := s.history.Between(ctx, v.Definition, in.ID, *from, to)
+	was, is, err := h.Between(ctx, v.Definition, in.ID, *from, to)
 	if err != nil {
-		return nil, s.historyProblem(ctx, v, "from", in.From, err)
+		return nil, s.historyProblem(ctx, r, "from", in.From, err)
 	}
 	for _, past := range []*history.Past{was, is} {
 		if past.Failure != "" {
@@ -297,10 +311,13 @@ func fieldChanges(was, is []byte) (changes []FieldChange, more bool) {
 }
 
 // historyProblem returns the problem of a past that cannot be read. name and value are the parameter that asked for it.
-func (s *documentRoutes) historyProblem(ctx context.Context, v *View, name, value string, err error) error {
+func (s *documentRoutes) historyProblem(ctx context.Context, r *viewReader, name, value string, err error) error {
+	v, err := r.view, r.concealPast(err)
 	switch {
 	case ctx.Err() != nil:
 		return problem(statusClientGone, "the client has gone")
+	case errors.Is(err, history.ErrBusy):
+		return problem(http.StatusServiceUnavailable, "%v", err).retryAfter(5 * time.Second)
 	case errors.Is(err, history.ErrID):
 		return problem(http.StatusNotFound, "view %s has no document with such an id: %v", v.name(), err)
 	case errors.Is(err, asof.ErrUnavailable), errors.Is(err, history.ErrTooFar):

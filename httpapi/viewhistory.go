@@ -1,0 +1,71 @@
+package httpapi
+
+import (
+	"errors"
+	"net/http"
+
+	"github.com/lanternist/lanternist/asof"
+	"github.com/lanternist/lanternist/history"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+)
+
+// past returns the service from which the caller may read the earlier states of one document. For a restricted caller,
+// every state passes admit. Its error is a Problem.
+//
+// readPresent reads the document as it is now. A restricted caller gets its error, so the past of a forbidden document
+// is answered like a read of a missing one.
+func (r *viewReader) past(service *history.Service, readPresent func() error) (*history.Service, error) {
+	checked := r.restricted() && !sabotage.Off(sabotage.RuleHistory)
+	switch f := r.view.frozen(); {
+	case checked && !r.grant.History():
+		return nil, problem(http.StatusForbidden, "the caller's rule for view %s lacks history: true, so it grants no earlier states", r.name())
+	case f != nil:
+		return nil, f.refusal("read as of another moment")
+	case service == nil:
+		return nil, problem(http.StatusNotImplemented, "this server cannot read documents as of earlier moments")
+	}
+	if checked {
+		if err := readPresent(); err != nil {
+			return nil, err
+		}
+	}
+	if !r.restricted() || sabotage.Off(sabotage.RuleStates) {
+		return service, nil
+	}
+	return service.Restricted(r.admit), nil
+}
+
+// shownHistory returns what the caller may see of a page. A transaction also changes other documents, so a restricted
+// caller gets only its time and its place. The reason why a history ends names tables, and may depend on hidden fields.
+func (r *viewReader) shownHistory(page DocumentHistory) DocumentHistory {
+	if !r.restricted() {
+		return page
+	}
+	shown := DocumentHistory{View: page.View, ID: page.ID, Changes: make([]DocumentChange, len(page.Changes)), Cursor: page.Cursor}
+	for i, c := range page.Changes {
+		shown.Changes[i] = DocumentChange{
+			Time: c.Time, Position: c.Position, Offset: c.Offset, Change: c.Change, Fields: c.Fields, More: c.More, Document: c.Document,
+		}
+	}
+	if page.End != "" {
+		shown.End, shown.EndSummary = "older changes are not known", "Older changes are not known."
+	}
+	return shown
+}
+
+// concealPast returns an error of package history without its details, if the caller is restricted. These name tables
+// and commands, and count the events of others. conceal handles the errors that remain.
+func (r *viewReader) concealPast(err error) error {
+	if !r.restricted() || sabotage.Off(sabotage.RuleErrors) {
+		return err
+	}
+	if errors.Is(err, history.ErrTooFar) {
+		return asof.ErrUnavailable
+	}
+	for _, bare := range []error{history.ErrID, history.ErrOrder, asof.ErrUnavailable, asof.ErrFuture} {
+		if errors.Is(err, bare) {
+			return bare
+		}
+	}
+	return err
+}
