@@ -22,7 +22,7 @@ from: orders
 fields: [id, tenant, margin]
 cache: {}
 access:
-  - {rule: manager, when: "'manager' in user.roles", rows: all, fields: all}
+  - {rule: manager, when: "'manager' in user.roles", rows: all, fields: all, history: true}
   - {rule: member, rows: {tenant: user.tenant}, fields: [id, tenant]}
 `
 
@@ -125,6 +125,7 @@ hidden   margin
 `},
 		{accessExplainCmd{Claims: `{"roles": ["manager"]}`}, resultVisible, `
 manager  applies: all documents
+history  visible: the earlier states that meet the rule
 `},
 		{accessExplainCmd{TokenFile: tokenFile(t, map[string]any{"tenant": ""})}, resultForbidden, `
 user.roles  absent: no such key: roles

@@ -71,6 +71,9 @@ func (e *explanation) decide() (result string) {
 	if hidden := grant.Hidden(e.view.Fields()); len(hidden) > 0 {
 		e.add("hidden", strings.Join(hidden, ", "))
 	}
+	if grant.History() {
+		e.add("history", "visible: the earlier states that meet the rule")
+	}
 	if e.id == "" {
 		return resultVisible
 	}

@@ -71,7 +71,11 @@ func (c *historyCmd) Run(a *app) error {
 
 func (c *historyCmd) print(w io.Writer, h *httpapi.DocumentHistory) {
 	for _, change := range h.Changes {
-		fmt.Fprint(w, escape.Sprintf("%s  %s by %s  (transaction %d, %s)\n", change.Time.Format(time.RFC3339Nano), change.Change, strings.Join(change.Events, ", "), change.XID, change.Position))
+		cause := fmt.Sprintf(" by %s  (transaction %d, ", strings.Join(change.Events, ", "), change.XID)
+		if change.Events == nil { // a key with claims gets neither
+			cause = "  ("
+		}
+		fmt.Fprint(w, escape.Sprintf("%s  %s%s%s)\n", change.Time.Format(time.RFC3339Nano), change.Change, cause, change.Position))
 		if change.CorrelationID != "" || change.Metadata != nil {
 			fmt.Fprint(w, escape.Sprintf("    said of itself: %s\n", strings.TrimSpace(strings.Join([]string{change.CorrelationID, string(change.Metadata)}, " "))))
 		}
