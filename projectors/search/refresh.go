@@ -67,6 +67,18 @@ func (v *visibility) move(index string) {
 	}
 }
 
+// wrote records that a write with a version has ended. A repair has a version that an earlier refresh has already
+// shown, so that version needs another refresh.
+func (v *visibility) wrote(version event.Offset) {
+	before := max(version, 1) - 1
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.shown = min(v.shown, before)
+	if v.running != nil {
+		v.running.upTo = min(v.running.upTo, before)
+	}
+}
+
 // moves returns a number that changes when a move of the alias begins or ends.
 func (v *visibility) moves() int {
 	v.mu.Lock()

@@ -126,3 +126,14 @@ func TestFailedRefreshIsNotTakenForDone(t *testing.T) {
 		t.Errorf("%d documents, %d refreshes", r.Total, faults.calls.Load())
 	}
 }
+
+func TestRefreshShowsARepair(t *testing.T) {
+	s := newStore(client(t), "orders", orderFields(), &views.SearchOptions{Settings: map[string]any{"refresh_interval": "-1"}})
+	g := live(t, s, 1)
+	for i, id := range []string{"1", "2"} {
+		put(t, g, 5, doc(id, `{}`))
+		if total := found(t, s, Query{After: 5, NoHits: true}).Total; total != int64(i+1) {
+			t.Errorf("after document %s, the index shows %d", id, total)
+		}
+	}
+}

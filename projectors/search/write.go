@@ -51,6 +51,9 @@ func (g *Generation) Write(ctx context.Context, version event.Offset, docs []vie
 	if g.term != 0 {
 		g.store.repeats.record(time.Now(), g, version, docs)
 	}
+	if len(docs) > 0 && docs[0].ID != checkpointID {
+		defer g.store.visible.wrote(version)
+	}
 	w := g.newWrite(version, docs)
 	if err := w.run(ctx); err != nil {
 		return nil, fmt.Errorf("write %d documents to %s: %w", len(docs), g.names.index, err)
