@@ -78,6 +78,9 @@ func RulesOutline(rules []Rule) []Line {
 		} else {
 			o.add(prefix+"fields", "["+strings.Join(r.Fields, ", ")+"]")
 		}
+		if r.History {
+			o.add(prefix+"history", "true")
+		}
 	}
 	return o.lines
 }
