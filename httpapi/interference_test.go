@@ -87,6 +87,7 @@ func visibleTickets(random *rand.Rand) tickets {
 	for _, i := range random.Perm(ticketIDs)[:ticketIDs/3] {
 		t := adas(strconv.Itoa(i))
 		t.Status, t.Revision = oneOf(random, "open", "done"), 1+random.IntN(3)
+		t.Note += randomWords(random)
 		rows[t.ID] = t
 	}
 	return rows
@@ -100,6 +101,7 @@ func withHidden(random *rand.Rand, visible tickets) tickets {
 		if !own {
 			t = foreign(strconv.Itoa(i))
 			t.Status, t.Revision = oneOf(random, "open", "done", marker), 1+random.IntN(5)
+			t.Note += randomWords(random)
 			if random.IntN(2) == 0 {
 				t.Tenant, t.Owner = "acme", marker
 			}
@@ -107,7 +109,7 @@ func withHidden(random *rand.Rand, visible tickets) tickets {
 				t = failed(t, oneOf(random, views.ErrEvaluate, views.ErrTooLarge))
 			}
 		}
-		if t.Secret += strings.Repeat("!", random.IntN(3)); own || random.IntN(3) > 0 {
+		if t.Secret += randomWords(random); own || random.IntN(3) > 0 {
 			rows[t.ID] = t
 		}
 	}
@@ -174,6 +176,9 @@ func TestNonInterference(t *testing.T) {
 				t.Errorf("the answers by status: %v", statuses)
 			}
 			one.wantExactly(visible)
+			if one.server.views.own("tickets").Search != nil {
+				wantSameSearches(t, random, one, two, visible)
+			}
 		})
 	}
 }

@@ -28,6 +28,13 @@ func TestSabotageOfReads(t *testing.T) {
 		{Off: sabotage.RuleETag, Test: "TestETagFollowsTheGrant"},
 		{Off: sabotage.RulePrivate, Test: "TestRestrictedAnswersArePrivate"},
 		{Off: sabotage.RuleErrors, Test: "TestRestrictedFailuresHaveFixedTexts", Sign: marker},
+		{Off: sabotage.RuleFilter, Test: "TestRestrictedSearchKeepsToVisibleFields", Sign: "totals"},
+		{Off: sabotage.RuleQuery, Test: "TestRestrictedSearchKeepsToVisibleFields", Sign: "facets=secret"},
+		{Off: sabotage.RuleWords, Test: "TestRestrictedSearchKeepsToVisibleFields", Sign: "totals"},
+		{Off: sabotage.RuleWords, Folder: "../projectors/search", Test: "TestRestrictedSuite/leaks", Sign: "zeb*"},
+		{Off: sabotage.RuleHistory, Test: "TestPastNeedsPermission"},
+		{Off: sabotage.RuleStates, Test: "TestNonInterferenceOfThePast"},
+		{Off: sabotage.RuleErrors, Test: "TestRestrictedPastHasFixedTexts"},
 	}
 	for _, off := range sabotage.OfReads {
 		if !slices.ContainsFunc(all, func(s faults.Sabotage) bool { return s.Off == off }) {

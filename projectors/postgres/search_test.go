@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
@@ -11,6 +12,13 @@ import (
 
 func TestSearch(t *testing.T) {
 	storetest.RunSearch(t, func(t *testing.T, view *views.View) storetest.Engine {
+		s := testClient(t, nil).Store(view)
+		return storetest.Engine{Store: s, Searcher: s.Searcher()}
+	})
+}
+
+func TestRestrictedSuite(t *testing.T) {
+	restrictedtest.Run(t, func(t *testing.T, view *views.View) storetest.Engine {
 		s := testClient(t, nil).Store(view)
 		return storetest.Engine{Store: s, Searcher: s.Searcher()}
 	})

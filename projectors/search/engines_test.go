@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
@@ -57,5 +58,6 @@ func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.
 	t.Run("fences", func(t *testing.T) { storetest.RunFences(t, processesOf(open)) })
 	t.Run("fenced requests", func(t *testing.T) { search.CheckFencedRequests(t, open(t, storetest.View(t))) })
 	t.Run("search", func(t *testing.T) { storetest.RunSearch(t, engineOf(open)) })
+	t.Run("restricted", func(t *testing.T) { restrictedtest.Run(t, engineOf(open)) })
 	t.Run("differences", func(t *testing.T) { storetest.RunDifferences(t, engine, engineOf(open)) })
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
@@ -57,6 +58,8 @@ func processesOf(open func(*testing.T, *views.View) *search.Store) func(*testing
 func TestFences(t *testing.T) { storetest.RunFences(t, processesOf(open)) }
 
 func TestSearchSuite(t *testing.T) { storetest.RunSearch(t, engineOf(open)) }
+
+func TestRestrictedSuite(t *testing.T) { restrictedtest.Run(t, engineOf(open)) }
 
 func engineOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) storetest.Engine {
 	return func(t *testing.T, view *views.View) storetest.Engine {

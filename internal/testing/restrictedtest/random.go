@@ -1,0 +1,145 @@
+package restrictedtest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// unusable has hidden, misspelled and unknown names, and objects.
+var unusable = []string{
+	"secret", "secre", "secret.keyword", "tenant", "owner", "code", "email", "customer.email", "customer", "items", "items.supplier",
+	"attributes", "attributes.color", "raw", "raw.a", "_ignored", "_id", "_lanternist.id", "titel",
+}
+
+func randomQuery(t *testing.T, random *rand.Rand) search.Query {
+	t.Helper()
+	field := func() string {
+		if random.IntN(25) == 0 {
+			return oneOf(random, unusable...)
+		}
+		return oneOf(random, "id", "status", "title", "note.keyword", "total", "placed_at", "customer.name", "items.sku", "items.qty")
+	}
+	q := search.Query{Size: 4 + random.IntN(20), FacetSize: 1 + random.IntN(4), Highlight: random.IntN(2) == 0, NoHits: random.IntN(10) == 0}
+	for range random.IntN(3) {
+		a, b := oneOf(random, vocabulary...), oneOf(random, vocabulary...)
+		q.Text += oneOf(random, a, a, a, "-"+a, a[:2]+"*", `"`+a+" "+b+`"`, "("+a+" | "+b+")", a+"-"+b, "€", "open") + " "
+	}
+	for range random.IntN(3) {
+		filters, err := search.ParseFilters(oneOf(random, "", "", "-") + oneOf(random, "status:open,paid", "status:s*", "total>1", "placed_at<=2026-01-03",
+			"items.sku:a", "items.qty>0", "title:red", `status:"x","secret:1"`, field()+":*"))
+		must(t, err)
+		q.Filters = append(q.Filters, filters...)
+	}
+	for range random.IntN(3) {
+		q.Sort = append(q.Sort, search.Sort{Field: oneOf(random, field(), field(), field(), "_score"), Descending: random.IntN(2) == 0})
+	}
+	for range random.IntN(3) {
+		q.Facets = append(q.Facets, field())
+	}
+	// Elasticsearch refuses two keys for one field or for the score.
+	q.Sort = slices.CompactFunc(q.Sort, func(a, b search.Sort) bool { return a.Field == b.Field })
+	return q
+}
+
+// randomSearches sends the same searches to two stores that differ only in hidden data. A third store has only the
+// visible data, and answers them without a restriction.
+func randomSearches(t *testing.T, open Open) {
+	random := seeded(t)
+	var visible []order
+	for _, id := range random.Perm(orderIDs)[:orderIDs/4] {
+		visible = append(visible, randomOrder(random, id))
+	}
+	one, two := newShop(t, open, definition+accessSection, amongOthers(random, visible)), newShop(t, open, definition+accessSection, amongOthers(random, visible))
+	alone := newShop(t, open, definition, visible)
+	found := 0
+	for range number(t, "LANTERNIST_SEARCHES", 60) {
+		q := randomQuery(t, random)
+		what := fmt.Sprintf("%+v", q)
+		got, pages := one.observe(t, q)
+		other, _ := two.observe(t, q)
+		if wantSame(t, what, got, other); strings.Contains(got, marker) {
+			t.Errorf("%s shows hidden data: %s", what, got)
+		}
+		switch {
+		case pages != nil:
+			found += len(idsOf(pages...))
+			alone.wantEqual(t, q, pages)
+			one.wantFiltered(t, q, pages)
+		case !slices.ContainsFunc(unusable, func(name string) bool { return strings.Contains(got, `"`+name+`"`) }):
+			t.Errorf("%s is refused: %s", what, got)
+		}
+		if t.Failed() {
+			return
+		}
+	}
+	if found == 0 {
+		t.Error("no search has found a document")
+	}
+}
+
+// everything returns the unrestricted result of a query as one page, with complete facets.
+func (s *shop) everything(t *testing.T, q search.Query) *search.Result {
+	t.Helper()
+	q.Size, q.SinglePage, q.FacetSize = orderIDs, true, orderIDs
+	if byFields(q) {
+		q.Sort = append(slices.Clone(q.Sort), search.Sort{Field: "id"})
+	}
+	result, err := s.Searcher.Search(t.Context(), q)
+	must(t, err)
+	return result
+}
+
+// byFields reports whether only fields decide the order.
+func byFields(q search.Query) bool {
+	return len(q.Sort) > 0 && !slices.ContainsFunc(q.Sort, func(s search.Sort) bool { return s.Field == "_score" })
+}
+
+func sorted(ids []string) []string { return slices.Sorted(slices.Values(ids)) }
+
+// wantEqual compares the pages of a restricted search with the unrestricted search of a store without hidden data.
+func (s *shop) wantEqual(t *testing.T, q search.Query, pages []*search.Result) {
+	t.Helper()
+	what, all := fmt.Sprintf("%+v", q), s.everything(t, q)
+	wantSame(t, what+": ids", sorted(idsOf(pages...)), sorted(idsOf(all)))
+	for _, page := range pages {
+		wantSame(t, what+": total", page.Total, all.Total)
+		for i, facet := range page.Facets {
+			want := all.Facets[i]
+			for _, b := range want.Buckets[min(q.FacetSize, len(want.Buckets)):] {
+				want.Other += b.Count
+			}
+			want.Buckets = want.Buckets[:min(q.FacetSize, len(want.Buckets))]
+			wantSame(t, what+": facet", string(encode(t, facet)), string(encode(t, want)))
+		}
+		for _, hit := range page.Hits {
+			if i := slices.IndexFunc(all.Hits, func(other search.Hit) bool { return other.ID == hit.ID }); i >= 0 {
+				wantSame(t, what+": document", string(hit.Source), string(s.grant.Project(all.Hits[i].Source)))
+				if len(q.Filters) == 0 { // after a filter on a nested list, Elasticsearch marks each word of a phrase alone
+					wantSame(t, what+": highlight", hit.Highlight, all.Hits[i].Highlight)
+				}
+			}
+		}
+	}
+}
+
+// wantFiltered compares the pages of a restricted search with the unrestricted search of the same store, filtered by
+// the grant. That search would also find words in hidden fields, so queries with words are left out.
+func (s *shop) wantFiltered(t *testing.T, q search.Query, pages []*search.Result) {
+	t.Helper()
+	if q.Text != "" || q.NoHits {
+		return
+	}
+	all := s.everything(t, q)
+	all.Hits = slices.DeleteFunc(all.Hits, func(hit search.Hit) bool { return !s.grant.Matches(hit.Source) })
+	wantSame(t, fmt.Sprintf("%+v: filtered", q), sorted(idsOf(pages...)), sorted(idsOf(all)))
+	if byFields(q) {
+		q.Sort = append(slices.Clone(q.Sort), search.Sort{Field: "id"})
+		_, pages = s.observe(t, q)
+		wantSame(t, fmt.Sprintf("%+v: order", q), idsOf(pages...), idsOf(all))
+	}
+}
