@@ -23,8 +23,8 @@ func (w *worker) noteParked(id string) {
 		w.parked = append(w.parked, views.Document{ID: id})
 	} else {
 		w.follower.withdrawn.Store(false)
-		w.follower.endIfUncertain() // the sink may keep a state that observers did not get
 	}
+	w.follower.endIfUncertain() // the sink may keep a state that observers did not get
 }
 
 // withdraw deletes what the sink has of some documents from before a version. Their letters stay. The deletions have the
