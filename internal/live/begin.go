@@ -12,7 +12,7 @@ import (
 // and need not read from one snapshot. It calls add for each document, with the visible body and the sink's version.
 // add keeps the body.
 //
-// Read returns nil only if it has added the whole result. It returns an error of add, and may return ErrTooLarge itself.
+// Read returns nil only if it has added the whole result. It returns any error of add, and may return ErrTooLarge.
 type Read func(ctx context.Context, after mirror.Progress, add func(Document) error) error
 
 // readMax is the number of documents that a Read may add. Changes during the read may still bring their number down

@@ -1,0 +1,19 @@
+package live
+
+import (
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+)
+
+// TestSabotageOfLiveResults checks for each safeguard of this package that tests fail without it.
+func TestSabotageOfLiveResults(t *testing.T) {
+	faults.WantFailures(t,
+		faults.Sabotage{Off: sabotage.LiveWait, Test: "TestFirstReadWaitsForTheRunningRound"},
+		faults.Sabotage{Off: sabotage.LiveWait, Test: "TestModel"},
+		faults.Sabotage{Off: sabotage.LiveMembers, Test: "TestModel"},
+		faults.Sabotage{Off: sabotage.LiveVisible, Test: "TestHiddenChangesWakeNobody"},
+		faults.Sabotage{Off: sabotage.LiveBacklog, Test: "TestSlowClientIsDisconnected"},
+	)
+}
