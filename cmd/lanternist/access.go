@@ -50,9 +50,11 @@ func (c *accessExplainCmd) Run(a *app) error {
 	if e.claims, e.absent, err = c.user(a.ctx, cfg); err != nil {
 		return err
 	}
-	if e.view, err = compileWithSource(a.ctx, cfg, def); err != nil {
+	compiled, err := compileWithSource(a.ctx, cfg, def)
+	if err != nil {
 		return err
 	}
+	e.view = compiled[0]
 	if c.ID != "" {
 		if e.document, err = previewDocument(a.ctx, cfg, def, c.ID); err != nil {
 			return err
@@ -84,8 +86,8 @@ func definitionNamed(cfg *config.Config, name string) (*views.Definition, error)
 	return nil, fmt.Errorf("no file declares a view %q; see views in %s", name, cfg.File)
 }
 
-// compileWithSource compiles a view with the tables that the source has now, and with those of folds.
-func compileWithSource(ctx context.Context, cfg *config.Config, def *views.Definition) (*views.View, error) {
+// compileWithSource compiles views with the tables that the source has now, and with those of folds.
+func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.Definition) ([]*views.View, error) {
 	tables, err := sourceTables(ctx, cfg)
 	if err != nil {
 		return nil, badInput(fmt.Errorf("read the tables of the source: %w; see: lanternist check", err))
@@ -98,11 +100,11 @@ func compileWithSource(ctx context.Context, cfg *config.Config, def *views.Defin
 	if err != nil {
 		return nil, badInput(err)
 	}
-	compiled, err := views.CompileContext(ctx, []*views.Definition{def}, slices.Concat(tables, folds.Definitions(declared)))
+	compiled, err := views.CompileContext(ctx, defs, slices.Concat(tables, folds.Definitions(declared)))
 	if err != nil {
 		return nil, badInput(err)
 	}
-	return compiled[0], nil
+	return compiled, nil
 }
 
 func sourceTables(ctx context.Context, cfg *config.Config) ([]*row.Schema, error) {

@@ -27,6 +27,7 @@ var commandTasks = []struct {
 		[]string{"demo", "init", "check", "config", "migrations", "version"}},
 	{"Run", "[running](running.md), [monitoring](monitoring.md)", []string{"run", "status", "step-down", "apply", "remove"}},
 	{"Control access", "[keys](guides/keys.md), [end users](guides/end-users.md), [access rules](access.md)", []string{"keys", "access"}},
+	{"Write a client", "[TypeScript](typescript.md), [Python](python.md)", []string{"types"}},
 	{"Rebuild and repair views", "[changing views](changing-views.md), [verify and replay](verify-and-replay.md), [dead letters](dead-letters.md)",
 		[]string{"rebuild", "verify", "replay", "deadletters"}},
 	{"Follow changes of tables and event types", "[table changes](table-changes.md), [contracts](contracts.md)", []string{"schemas"}},

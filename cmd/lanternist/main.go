@@ -42,6 +42,7 @@ type commands struct {
 	History      historyCmd      `cmd:"" help:"Show what changed a document: when, by which events, and which fields."`
 	Diff         diffCmd         `cmd:"" help:"Show the differences of a document between two moments."`
 	Access       accessCmd       `cmd:"" help:"Test the access rules of a view."`
+	Types        typesCmd        `cmd:"" help:"Print the types of documents for the TypeScript or Python client. It reads the files, and the types of columns from the source."`
 	Schemas      schemasCmd      `cmd:"" help:"List table definitions and event types, show their versions, acknowledge changes."`
 	Deadletters  deadlettersCmd  `cmd:"" help:"List, try again or discard documents that a sink refused."`
 	Erase        eraseCmd        `cmd:"" help:"Erase what is stored about a subject, such as a customer."`

@@ -1,0 +1,102 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/cli/typegen"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/views"
+)
+
+type typesCmd struct {
+	configFlag
+	Views []string `arg:"" optional:"" name:"view" help:"The views. Default: all, or all that have the rule."`
+	Lang  string   `required:"" help:"The language." enum:"ts,python" placeholder:"LANGUAGE"`
+	Rule  string   `help:"Print only what this access rule shows to end users." placeholder:"NAME"`
+}
+
+// typeWriters has the function for each value of --lang.
+var typeWriters = map[string]func(typegen.Model) []byte{
+	"ts":     typegen.TypeScript,
+	"python": typegen.Python,
+}
+
+// Run prints nothing unless all chosen views compile.
+func (c *typesCmd) Run(a *app) error {
+	cfg, err := c.load()
+	if err != nil {
+		return err
+	}
+	defs, err := c.definitions(cfg)
+	if err != nil {
+		return badInput(err)
+	}
+	compiled, err := compileWithSource(a.ctx, cfg, defs...)
+	if err != nil {
+		return err
+	}
+	model := typegen.Model{Rule: c.Rule}
+	for i, view := range compiled {
+		model.Views = append(model.Views, typegen.Describe(view, ruleNamed(defs[i], c.Rule)))
+	}
+	_, err = a.stdout.Write(typeWriters[c.Lang](model))
+	return err
+}
+
+// definitions returns the views that the arguments and the rule choose, sorted by name.
+func (c *typesCmd) definitions(cfg *config.Config) ([]*views.Definition, error) {
+	defs, err := engine.ParseViews(cfg)
+	if err != nil {
+		return nil, err
+	}
+	if len(defs) == 0 {
+		return nil, fmt.Errorf("no file declares a view; see views in %s", cfg.File)
+	}
+	for _, name := range c.Views {
+		def, err := definitionNamed(cfg, name)
+		if err != nil {
+			return nil, err
+		}
+		if c.Rule != "" && ruleNamed(def, c.Rule) == nil {
+			return nil, unknownRule("view "+name+" has no rule", c.Rule, def)
+		}
+	}
+	chosen := slices.DeleteFunc(slices.Clone(defs), func(def *views.Definition) bool {
+		return len(c.Views) > 0 && !slices.Contains(c.Views, def.Name) || c.Rule != "" && ruleNamed(def, c.Rule) == nil
+	})
+	if len(chosen) == 0 {
+		return nil, unknownRule("no view has a rule", c.Rule, defs...)
+	}
+	slices.SortStableFunc(chosen, func(a, b *views.Definition) int { return cmp.Compare(a.Name, b.Name) })
+	return chosen, nil
+}
+
+// ruleNamed returns a rule of a view, or nil.
+func ruleNamed(def *views.Definition, name string) *views.Rule {
+	rules := def.Rules()
+	if i := slices.IndexFunc(rules, func(r views.Rule) bool { return r.Name == name }); i >= 0 {
+		return &rules[i]
+	}
+	return nil
+}
+
+// unknownRule returns an error that lists the rules of some views.
+func unknownRule(problem, rule string, defs ...*views.Definition) error {
+	var names []string
+	for _, def := range defs {
+		for _, r := range def.Rules() {
+			names = append(names, r.Name)
+		}
+	}
+	if len(names) == 0 {
+		return fmt.Errorf("%s %q; add an access section, or leave out --rule", problem, rule)
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	return fmt.Errorf("%s %q; the rules are: %s%s", problem, rule, strings.Join(names, ", "), suggest.Hint(rule, names))
+}
