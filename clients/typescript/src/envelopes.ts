@@ -1,0 +1,117 @@
+// The bodies of answers, with the names that the API uses. A test compares them with the daemon's OpenAPI document.
+
+/** Any JSON value. A number that would be rounded is a string of digits. */
+export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
+
+/** An offset of the journal. Beyond Number.MAX_SAFE_INTEGER, it is a string of digits. */
+export type Offset = number | `${bigint}`;
+
+/** A document in a list. */
+export interface Entry<D> {
+  id: string;
+  /** The offset with which the document was written. */
+  version: Offset;
+  document: D;
+}
+
+/** A page of a lookup, ordered by id as text. */
+export interface LookupPage<D> {
+  documents: Entry<D>[];
+  /** Gets the next page. Absent on the last one. */
+  cursor?: string;
+}
+
+/** The answer of sync. */
+export interface Synced<D> {
+  /** In the order of the ids. */
+  documents: Entry<D>[];
+  /** The ids without a document. */
+  missing: string[];
+  /** A token for the state that the answer reflects. */
+  position: string;
+}
+
+/** A page of a search. */
+export interface SearchPage<D> {
+  total: number;
+  /** False if the count has stopped, so that more than total documents may match. */
+  exact: boolean;
+  documents: Hit<D>[];
+  facets?: Facet[];
+  /** Gets the next page. Absent on the last one. */
+  cursor?: string;
+  /** Warnings about probable mistakes in the query. */
+  notes?: string[];
+  took_ms: number;
+}
+
+/** A document that a search has found. */
+export interface Hit<D> extends Entry<D> {
+  /** Present if the results are ordered by relevance. */
+  score?: number;
+  /** Fragments by field. Matches are in `<em>`, and all other text is escaped for HTML. */
+  highlight?: Record<string, string[]>;
+  /** Fields with a value that cannot be searched. */
+  not_indexed?: string[];
+}
+
+/** The most frequent values of a field. */
+export interface Facet {
+  field: string;
+  values: { value: string | number | boolean; count: number }[];
+  /** The sum of the counts of the values that are not listed. */
+  other: number;
+}
+
+/** A page of the changes of a document, newest first. */
+export interface HistoryPage<D> {
+  view: string;
+  id: string;
+  changes: Change<D>[];
+  /** Gets the next page. Absent on the last one. */
+  cursor?: string;
+  /** Why older changes are not known. */
+  end?: string;
+  end_summary?: string;
+}
+
+/** A transaction that changed a document. End users do not get its id, events, context or error. */
+export interface Change<D> {
+  time: string;
+  position: string;
+  xid?: number;
+  offset: Offset;
+  events?: string[];
+  correlation_id?: string;
+  causation_id?: string;
+  metadata?: Json;
+  change: "created" | "updated" | "deleted" | "failed";
+  fields: { path: string; was?: Json; is?: Json }[];
+  /** More fields differ than are listed. */
+  more?: boolean;
+  /** With the option documents: the document after the change, or null. */
+  document?: D | null;
+  error?: string;
+}
+
+/** The body of an error (RFC 9457). */
+export interface Problem {
+  type?: string;
+  title?: string;
+  status?: number;
+  detail?: string;
+  instance?: string;
+  errors?: ProblemDetail[];
+  /** The token that the answer had to reflect. */
+  wanted?: string;
+  /** The position that the view has reached. */
+  reached?: string;
+}
+
+/** One wrong parameter. */
+export interface ProblemDetail {
+  /** Such as "query.filter". */
+  location?: string;
+  message?: string;
+  value?: Json;
+}

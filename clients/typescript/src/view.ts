@@ -1,0 +1,165 @@
+import type { Entry, HistoryPage, Hit, LookupPage, SearchPage, Synced } from "./envelopes.js";
+import { ProblemError } from "./errors.js";
+import { filterText } from "./filter.js";
+import { follow, type LiveListener, type LiveOptions } from "./live.js";
+import type { HistoryOptions, Id, IfSearched, LiveQuery, LookupOptions, LookupValues, ReadOptions, SearchQuery, ViewTypes } from "./queries.js";
+import type { Tokens } from "./tokens.js";
+import type { Call, Transport } from "./transport.js";
+import { fitsUrl, idText, lookupQuery, type Query, segment, textOf } from "./url.js";
+import { duration } from "./wait.js";
+
+/** The token that sync takes if there is no write to wait for. */
+const noToken = "0/0";
+
+/** The reads of one view. `Lanternist.view` returns it. */
+export class View<T extends ViewTypes> {
+  readonly #name: string;
+  readonly #transport: Transport;
+  readonly #tokens: Tokens;
+  readonly #waitMs: number | undefined;
+
+  constructor(name: string, transport: Transport, tokens: Tokens, waitMs: number | undefined) {
+    this.#name = segment(name, "view");
+    this.#transport = transport;
+    this.#tokens = tokens;
+    this.#waitMs = waitMs;
+  }
+
+  /** Returns a document, or null if it does not exist or the caller may not read it. An unknown view is an error. */
+  async get(id: Id, options: ReadOptions = {}): Promise<T["document"] | null> {
+    const text = idText(id);
+    if (!fitsUrl(text)) return (await this.sync([text], options)).documents[0]?.document ?? null;
+    try {
+      return await this.#read(`/${segment(text, "id")}`, {}, options);
+    } catch (error) {
+      if (!(error instanceof ProblemError) || error.status !== 404 || error.position === undefined) throw error;
+      this.#tokens.saw(error.position);
+      return null;
+    }
+  }
+
+  /** Returns up to 100 documents. Without ids, it only waits until the view's sink reflects the client's writes. */
+  async sync(ids: readonly Id[] = [], options: ReadOptions = {}): Promise<Synced<T["document"]>> {
+    const texts = ids.map(idText);
+    return this.#withToken(options, (after) => this.#sync(after ?? noToken, texts, options));
+  }
+
+  /** Returns a page of the documents that have these values in the fields of a lookup. */
+  async lookup(values: LookupValues<T["lookups"]>, options: LookupOptions = {}): Promise<LookupPage<T["document"]>> {
+    const fields = lookupQuery(values, ["limit", "cursor", "after", "wait"]);
+    return this.#read("", { ...fields, limit: options.limit, cursor: options.cursor }, options);
+  }
+
+  /** Yields the documents of all pages of a lookup. */
+  lookupAll(values: LookupValues<T["lookups"]>, options: LookupOptions = {}): AsyncGenerator<Entry<T["document"]>, void> {
+    return allPages(options.cursor, (cursor) => this.lookup(values, { ...options, cursor }));
+  }
+
+  /** Returns a page of a search. */
+  async search(query: IfSearched<T["search"], SearchQuery<T["search"]>>, options: ReadOptions = {}): Promise<SearchPage<T["document"]>> {
+    const parameters = searchParameters(query);
+    if (!parameters.cursor) return this.#read("/search", parameters, options);
+    // A later page continues the first one, and the daemon would refuse a newer token.
+    return this.#json({ path: `/v1/views/${this.#name}/search`, query: parameters, signal: options.signal });
+  }
+
+  /** Yields the documents of all pages of a search. */
+  searchAll(query: IfSearched<T["search"], SearchQuery<T["search"]>>, options: ReadOptions = {}): AsyncGenerator<Hit<T["document"]>, void> {
+    return allPages(query.cursor, (cursor) => this.search({ ...query, cursor }, options));
+  }
+
+  /** Returns a page of the changes of a document, newest first. */
+  async history(id: T["history"] extends false ? never : Id, options: HistoryOptions = {}): Promise<HistoryPage<T["document"]>> {
+    const path = `/v1/views/${this.#name}/${segment(idText(id), "id")}/history`;
+    const moment = (name: "from" | "to") => (options[name] === undefined ? undefined : textOf(options[name], name));
+    const query = { from: moment("from"), to: moment("to"), limit: options.limit, cursor: options.cursor, documents: options.documents };
+    // The route takes no token.
+    if (!options.cursor) await this.#withToken(options, async (after) => after && this.#sync(after, [], options));
+    return this.#json({ path, query, signal: options.signal });
+  }
+
+  /** Calls the listener with the result of a query, and again after each change. It returns a function that stops this. */
+  live(query: LiveQuery<T>, listener: LiveListener<T["document"]>, options: LiveOptions = {}): () => void {
+    const { path, parameters } = liveTarget(query);
+    const open = (stream: NonNullable<Call["stream"]>, signal: AbortSignal) =>
+      this.#withToken({ signal }, (after) =>
+        this.#transport.send({ path: `/v1/live/${this.#name}${path}`, query: { ...parameters, ...this.#freshness(after, {}) }, stream, signal }),
+      );
+    return follow(open, this.#tokens, listener, options);
+  }
+
+  #read<R>(path: string, query: Query, options: ReadOptions): Promise<R> {
+    return this.#withToken(options, (after) =>
+      this.#json<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...this.#freshness(after, options) }, signal: options.signal }),
+    );
+  }
+
+  async #withToken<R>(options: ReadOptions, read: (after: string | undefined) => Promise<R>): Promise<R> {
+    duration("waitMs", options.waitMs);
+    await this.#tokens.resolve((xid) => this.#sync(xid, [], options), options.signal);
+    return this.#tokens.withNewest(read);
+  }
+
+  #sync(token: string, ids: string[], options: ReadOptions): Promise<Synced<T["document"]>> {
+    const body = { token, ids: ids.length > 0 ? ids : undefined, wait: this.#freshness(token, options).wait };
+    return this.#json({ path: `/v1/views/${this.#name}/sync`, body, signal: options.signal });
+  }
+
+  #freshness(after: string | undefined, options: ReadOptions): Query {
+    const waitMs = options.waitMs ?? this.#waitMs;
+    return { after, wait: after === undefined || waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms` };
+  }
+
+  async #json<R>(call: Call): Promise<R> {
+    const { body, position } = await this.#transport.json<R>(call);
+    this.#tokens.saw(position);
+    return body;
+  }
+}
+
+async function* allPages<E>(
+  cursor: string | undefined,
+  read: (cursor: string | undefined) => Promise<{ documents: E[]; cursor?: string }>,
+): AsyncGenerator<E, void> {
+  do {
+    const page = await read(cursor);
+    yield* page.documents;
+    cursor = page.cursor;
+  } while (cursor);
+}
+
+function searchParameters<S>(query: SearchQuery<S>): Query {
+  const { q, filter, sort, facets, facetSize, size, cursor, singlePage, highlight, exactTotal, ...rest } = query;
+  const [unknown] = Object.keys(rest);
+  if (unknown !== undefined) throw new TypeError(`search: unknown member "${unknown}"`);
+  return {
+    q: q || undefined,
+    filter: filter === undefined ? undefined : filterText(filter) || undefined,
+    sort: pathList("sort", sort),
+    facets: pathList("facets", facets),
+    facet_size: facetSize,
+    size,
+    cursor,
+    single_page: singlePage,
+    highlight,
+    exact_total: exactTotal,
+  };
+}
+
+function pathList(name: string, paths: readonly string[] | undefined): string | undefined {
+  if (paths !== undefined && !Array.isArray(paths)) throw new TypeError(`${name}: want a list of paths`);
+  if (paths?.some((path: string) => path.includes(","))) throw new TypeError(`${name}: a path cannot contain a comma; pass a list of paths`);
+  return paths?.join(",") || undefined;
+}
+
+function liveTarget(query: { id?: unknown; lookup?: unknown; filter?: unknown }): { path: string; parameters: Query } {
+  switch (Object.keys(query).join()) {
+    case "id":
+      return { path: `/${segment(idText(query.id), "id")}`, parameters: {} };
+    case "lookup":
+      return { path: "", parameters: lookupQuery(query.lookup, ["filter", "after", "wait"]) };
+    case "filter":
+      return { path: "", parameters: { filter: filterText(query.filter) || undefined } };
+  }
+  throw new TypeError("live: want exactly one of id, lookup and filter");
+}

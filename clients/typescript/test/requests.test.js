@@ -1,0 +1,114 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ConnectionError, Lanternist, ProblemError } from "../dist/index.js";
+import { answer, deferred, problem, scripted, settle } from "./helpers.js";
+
+const credentials = (requests) => requests.map((r) => r.headers.get("Authorization"));
+
+test("options are checked, and errors show no secret", async () => {
+  for (const url of ["", "localhost:8080", "/api", "ftp://a.invalid", "http://u:secret@a.invalid", "http://a.invalid/?secret", undefined]) {
+    assert.throws(() => new Lanternist({ url }), (e) => e instanceof TypeError && !e.message.includes("secret"));
+  }
+  for (const ms of [-1, NaN, Infinity, "2s"]) assert.throws(() => scripted([], { waitMs: ms }), RangeError);
+  await assert.rejects(scripted([], { token: "secret\nx" }).orders.get(1), (e) => e instanceof TypeError && !e.message.includes("secret"));
+});
+
+test("ids reach the daemon unchanged", async () => {
+  const { orders, requests } = scripted(() => answer({ documents: [] }), { url: "http://daemon.invalid/prefix//" });
+  for (const id of ["a b+c", "%2E", "?#&=", "1:2", "é😀", "...", "history", 7, 9007199254740993n]) {
+    await orders.get(id);
+    const [, route, segment] = /^(.*)\/([^/]*)$/.exec(requests.at(-1).path);
+    assert.deepEqual([route, decodeURIComponent(segment)], ["/prefix/v1/views/orders", String(id)]);
+  }
+  for (const id of ["", ".", "..", "/", "a/../b", "a\\b", "search", "sync", "rebuild", "x".repeat(513)]) {
+    assert.equal(await orders.get(id), null);
+    assert.deepEqual(requests.at(-1).body.ids, [id]);
+  }
+  await assert.rejects(orders.get(2 ** 53), RangeError);
+  await assert.rejects(orders.get(undefined), TypeError);
+  await assert.rejects(orders.history(".."), TypeError);
+});
+
+test("a missing document is null, and a missing view is an error", async () => {
+  const { api, orders } = scripted([problem(404, {}, { "Lanternist-Position": "0/9@7-1" }), problem(404)]);
+  assert.equal(await orders.get(1), null);
+  assert.equal(api.position, "0/9@7-1");
+  await assert.rejects(orders.get(1), { name: "ProblemError", status: 404, detail: "problem 404" });
+});
+
+test("parameters of searches and lookups", async () => {
+  const { orders, requests } = scripted([answer({}, ""), answer({ documents: [1], cursor: "c" }, ""), answer({ documents: [2] })]);
+  await orders.search({ q: "a+b &\ud800", filter: { a: 1 }, sort: ["-a", "b"], facets: ["c"], facetSize: 2, size: 0, singlePage: true, highlight: true, exactTotal: false });
+  assert.deepEqual(requests[0].query, {
+    q: "a+b &\ufffd", filter: '"a":"1"', sort: "-a,b", facets: "c", facet_size: "2", size: "0", single_page: "true", highlight: "true", exact_total: "false",
+  });
+  const found = [];
+  for await (const entry of orders.lookupAll({ "a&b": "c=d" }, { limit: 1 })) found.push(entry);
+  assert.deepEqual(found, [1, 2]);
+  assert.deepEqual(requests[2].query, { "a&b": "c=d", limit: "1", cursor: "c" });
+  for (const query of [{ filters: {} }, { sort: "a" }, { sort: ["a,b"] }]) await assert.rejects(orders.search(query), TypeError);
+  for (const values of [{}, { a: undefined }, { a: null }, { after: "0/0" }]) await assert.rejects(orders.lookup(values), TypeError);
+});
+
+test("a 401 gets one new credential", async () => {
+  const token = ({ refresh }) => (refresh ? "new" : "old");
+  const { orders, requests } = scripted([problem(401), answer({}), problem(401), problem(401)], { token });
+  await orders.get(1);
+  await assert.rejects(orders.get(1), { status: 401 });
+  assert.deepEqual(credentials(requests), ["Bearer old", "Bearer new", "Bearer old", "Bearer new"]);
+  await assert.rejects(scripted([problem(401)], { token: "fixed" }).orders.get(1), { status: 401 });
+});
+
+test("concurrent requests share a refresh", async () => {
+  const renewed = deferred();
+  let refreshes = 0;
+  const token = ({ refresh }) => (refresh ? (refreshes++, renewed.promise) : "old");
+  const { orders } = scripted((r) => (r.headers.get("Authorization") === "Bearer new" ? answer({}) : problem(401)), { token });
+  const reads = Promise.all([orders.get(1), orders.get(2), orders.get(3)]);
+  await settle();
+  renewed.resolve("new");
+  await reads;
+  assert.equal(refreshes, 1);
+});
+
+test("Retry-After is honoured up to retryMs", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const { orders, requests } = scripted((r) => problem(r.path.endsWith("1") ? 429 : 503, {}, { "Retry-After": "2" }));
+  for (const id of [1, 2]) {
+    requests.length = 0;
+    const failed = assert.rejects(orders.get(id), { retryAfterMs: 2000 });
+    for (const [ms, sent] of [[0, 1], [1999, 1], [1, 2], [2000, 3]]) {
+      t.mock.timers.tick(ms);
+      await settle();
+      assert.equal(requests.length, sent);
+    }
+    await failed;
+  }
+  for (const headers of [{}, { "Retry-After": "soon" }, { "Retry-After": "Fri, 01 Jan 2100 00:00:00 GMT" }]) {
+    await assert.rejects(scripted([problem(503, {}, headers)]).orders.get(1), { status: 503 });
+  }
+});
+
+test("a signal ends every wait", async () => {
+  const never = () => deferred().promise;
+  const waits = [scripted([never]), scripted([], { token: never }), scripted([problem(429, {}, { "Retry-After": "900" })], { retryMs: 1e6 })];
+  for (const { orders } of waits) {
+    const controller = new AbortController();
+    const failed = assert.rejects(orders.get(1, { signal: controller.signal }), (e) => e === "reason");
+    await settle();
+    controller.abort("reason");
+    await failed;
+  }
+  const { orders, requests } = scripted([]);
+  await assert.rejects(orders.get(1, { signal: AbortSignal.abort() }), { name: "AbortError" });
+  assert.equal(requests.length, 0);
+});
+
+test("answers that are not from the daemon", async () => {
+  const cause = new Error("refused");
+  await assert.rejects(scripted([() => Promise.reject(cause)]).orders.get(1), (e) => e instanceof ConnectionError && e.cause === cause);
+  for (const body of ["<html>", "", "null"]) await assert.rejects(scripted([new Response(body)]).orders.get(1), ConnectionError);
+  for (const body of ["<html>Bad Gateway", "", "null", '{"detail":7}', '{"detail":"x","errors":[null]}']) {
+    await assert.rejects(scripted([new Response(body, { status: 502 })]).orders.get(1), (e) => e instanceof ProblemError && e.status === 502);
+  }
+});
