@@ -136,7 +136,7 @@ fields:
     fields: {word: , big: {as: byte}, small: {as: keyword}, flag: {as: keyword}, amount: {as: keyword}, mail: {as: keyword}}
   children: {many: public.things, on: {parent_id: id}, fields: {mood: , big: {as: double}, at: , counts: }}
   owners: {many: public.things, on: {parent_id: id}, value: uid}
-search: {mappings: {parent.word: {type: keyword, ignore_above: 2}, note: {analyzer: english}}}
+search: {mappings: {parent.word: {type: keyword, ignore_above: 2}, note: {analyzer: stop}}}
 cache:
   lookups: [word, mail, uid, flag, big, real, amount, price, cash, day, local, at, clock, positive, parent.mail, [word, mood], [mail, flag, amount]]
 `
