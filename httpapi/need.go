@@ -89,10 +89,6 @@ func categoryOf(stream string) string {
 // checkParameters returns the problem of a parameter that needs more than its route, or nil.
 func checkParameters(p *access.Principal, r *http.Request) *Problem {
 	switch r.Pattern {
-	case documentRoute:
-		if p.Restricted() && len(parameter(r, "as_of")) > 0 {
-			return forbiddenToUsers()
-		}
 	case appendRoute:
 		for _, view := range parameter(r, "project") {
 			if scope := access.Read.Of(view); !p.Has(scope) {
