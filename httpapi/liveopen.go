@@ -90,6 +90,9 @@ func (st *liveStream) begin(ctx context.Context, lastEvent string) error {
 	if st.batch, err = st.subscription.Begin(ctx, since, st.readFirst); err != nil {
 		return s.notBegun(ctx, q, err)
 	}
+	if !q.projector.Definition().View.Same(q.definition) { // a promotion came between the check and the registration
+		return s.notBegun(ctx, q, live.ErrInterrupted)
+	}
 	return nil
 }
 
