@@ -24,7 +24,7 @@ func TestAccess(t *testing.T) {
 	c, err := parseAccess(`http: {listen: "0.0.0.0:8080"}
 access:
   keys:
-    mailer: {sha256: [HASH1], scopes: ["queue:mail", monitor], limits: {concurrent: 2}}
+    mailer: {sha256: [HASH1], scopes: ["queue:mail", monitor], limits: {concurrent: 2, live: 3}}
     acme:
       sha256: [HASH2]
       claims: {tenant: 9007199254740993, roles: [a, 1], plan: {paid: true}}
@@ -39,17 +39,17 @@ access:
 	keys, issuers, limits := c.Access.Resolve()
 	want := []access.Key{
 		{Hashes: []access.Hash{access.HashOf("two")}, Principal: &access.Principal{
-			Name: "acme", Expires: time.Date(2030, 6, 30, 0, 0, 0, 0, time.UTC), Limits: access.Limits{Burst: 70, Concurrent: 16},
+			Name: "acme", Expires: time.Date(2030, 6, 30, 0, 0, 0, 0, time.UTC), Limits: access.Limits{Burst: 70, Concurrent: 16, Live: 20},
 			Claims: map[string]any{"tenant": int64(9007199254740993), "roles": []any{"a", int64(1)}, "plan": map[string]any{"paid": true}},
 		}},
 		{Hashes: []access.Hash{access.HashOf("one")}, Principal: &access.Principal{
-			Name: "mailer", Scopes: []access.Scope{"queue:mail", access.Monitor}, Limits: access.Limits{Concurrent: 2},
+			Name: "mailer", Scopes: []access.Scope{"queue:mail", access.Monitor}, Limits: access.Limits{Concurrent: 2, Live: 3},
 		}},
 	}
 	if !reflect.DeepEqual(keys, want) {
 		t.Errorf("the keys are %+v and %+v", keys[0].Principal, keys[1].Principal)
 	}
-	if len(issuers) != 1 || issuers[0].Secret != issuerSecret || limits != (access.Limits{Rate: 50, Burst: 70, Concurrent: 16}) {
+	if len(issuers) != 1 || issuers[0].Secret != issuerSecret || limits != (access.Limits{Rate: 50, Burst: 70, Concurrent: 16, Live: 20}) {
 		t.Errorf("the issuers are %+v with %+v", issuers, limits)
 	}
 	masked, err := c.Masked()
@@ -84,6 +84,8 @@ func TestAccessProblems(t *testing.T) {
 		{"access:", "5: access has no value; write access: {}"},
 		{"access: {}\nhttp: {cors: ['*']}", `6: http.cors[0]: "*" and the section access exclude each other`},
 		{"access: {}\ncluster: {node: a}\njournal: {url: 'postgres://localhost/db'}", "5: access in a cluster needs a token"},
+		{"access: {limits: {live: -1}}", "5: access.limits.live is -1"},
+		{"http: {live_memory: 1KiB}", "5: http.live_memory is 1KiB; it must be at least 1MiB"},
 		{"access: {limits: {rate: -1}}", "5: access.limits.rate is -1"},
 		{"access: {keys: {token: {sha256: [HASH1], scopes: [read]}}}", `5: access.keys: the name "token" is reserved`},
 		{"access: {keys: {A.b: {sha256: [HASH1], scopes: [read]}}}", `5: access.keys: "A.b" is not a valid name`},

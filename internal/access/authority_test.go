@@ -60,6 +60,7 @@ func TestAuthority(t *testing.T) {
 				old: "mailer", next: "mailer", expired: "401 the key has expired", expiring: "guest", "a.b.c": "user", "": unknown, NewKey(): unknown,
 			},
 		},
+		{"notified", a.Notify, map[string]string{next: "mailer", "a.b.c": "user"}},
 		{"suspended", func() { a.Suspend(errors.New("outdated")) }, map[string]string{next: "503 outdated", "a.b.c": "503 outdated"}},
 		{
 			"rotated", func() { a.Replace([]Key{key("mailer", time.Time{}, next)}, nil) },
