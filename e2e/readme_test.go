@@ -119,6 +119,7 @@ func (r *readmeRun) do(line string) {
 	case strings.HasPrefix(line, "lanternist demo"):
 		demo := r.open("demo", "lanternist demo --customers 200 --products 100 --orders 1000 --rate 5 --listen "+r.demo)
 		demo.await("Traffic is on")
+		demo.await("Example page, with the live orders of two customers: http://127.0.0.1:")
 	case strings.HasPrefix(line, "curl -N "): // it never ends
 		stream := r.open("stream", line)
 		stream.await("data:")

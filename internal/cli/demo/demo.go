@@ -116,22 +116,30 @@ func (c *demonstration) deploy(ctx context.Context, dir, database string) (s *Su
 	return s, err
 }
 
-// createShop creates the shop's database and fills it.
-func (c *demonstration) createShop(ctx context.Context, server string) (string, error) {
+// createDatabase creates a database on the server of a URL, and returns its URL.
+func createDatabase(ctx context.Context, server, name string) (string, error) {
 	admin, err := pgx.Connect(ctx, server)
 	if err != nil {
 		return "", fmt.Errorf("connect to Postgres: %w", err)
 	}
 	defer admin.Close(context.WithoutCancel(ctx))
-	if _, err := admin.Exec(ctx, "CREATE DATABASE shop"); err != nil {
+	if _, err := admin.Exec(ctx, "CREATE DATABASE "+name); err != nil {
 		return "", fmt.Errorf("create database: %w", err)
 	}
 	u, err := url.Parse(server)
 	if err != nil {
 		return "", fmt.Errorf("connect to Postgres: %w", err)
 	}
-	u.Path = "/shop"
-	database := u.String()
+	u.Path = "/" + name
+	return u.String(), nil
+}
+
+// createShop creates the shop's database and fills it.
+func (c *demonstration) createShop(ctx context.Context, server string) (string, error) {
+	database, err := createDatabase(ctx, server, "shop")
+	if err != nil {
+		return "", err
+	}
 	conn, err := pgx.Connect(ctx, database)
 	if err != nil {
 		return "", fmt.Errorf("connect to the shop: %w", err)
@@ -211,7 +219,13 @@ func (c *demonstration) perform(ctx context.Context, n deployment) (*Summary, er
 		return nil, err
 	}
 	say("%s rows loaded and %d views built in Postgres after %s.", output.Thousands(rows), len(shop.Views()), output.Duration(time.Since(began)))
-	c.printURLs()
+	var page string
+	if !c.Once {
+		var stop func()
+		page, stop = c.startPage(ctx)
+		defer stop()
+	}
+	c.printURLs(page)
 	say("Redis and Elasticsearch are starting, and join when they are up.")
 	services.start(ctx, n)
 
@@ -275,11 +289,14 @@ func (c *demonstration) trafficFor(ctx context.Context, n deployment, traffic *s
 	return errors.Join(err, ctx.Err())
 }
 
-func (c *demonstration) printURLs() {
+// printURLs prints what the user can try. page is the URL of the example page, or empty.
+func (c *demonstration) printURLs(page string) {
 	base := "http://" + c.Listen
+	fmt.Fprintf(c.Out, "\nConsole: %s/ui/\n", base)
+	if page != "" {
+		fmt.Fprintf(c.Out, "Example page, with the live orders of two customers: %s\n", page)
+	}
 	fmt.Fprintf(c.Out, `
-Console: %[1]s/ui/
-
 Try:
   curl %[1]s/v1/views/order_summary/43
   curl '%[1]s/v1/views/order_summary?customer_id=33'
