@@ -22,8 +22,12 @@ type chromium struct {
 	reader            *bufio.Reader
 	session           string
 	lastID            int
-	console           []string // messages, exceptions, failed requests and violations of the security policy
+	console           []string      // messages, exceptions, failed requests and violations of the security policy
+	streamed          []streamEvent // what EventSource has received, after Network.enable
 }
+
+// streamEvent is a server-sent event, as the browser has received it.
+type streamEvent struct{ RequestID, EventName, Data string }
 
 func findChromium(t *testing.T) string {
 	program, err := exec.LookPath("chromium")
@@ -76,7 +80,7 @@ func startChromium(t *testing.T, program string) *chromium {
 
 type object = map[string]any
 
-// call sends a command and decodes its result. It records the console's messages that arrive before the answer.
+// call sends a command and decodes its result. It records the messages and events that arrive before the answer.
 func (c *chromium) call(method string, params object, result any) error {
 	c.lastID++
 	command := object{"id": c.lastID, "method": method, "params": params}
@@ -103,6 +107,12 @@ func (c *chromium) call(method string, params object, result any) error {
 		switch {
 		case m.Method == "Runtime.consoleAPICalled", m.Method == "Runtime.exceptionThrown", m.Method == "Log.entryAdded":
 			c.console = append(c.console, string(m.Params))
+		case m.Method == "Network.eventSourceMessageReceived":
+			var e streamEvent
+			if err := json.Unmarshal(m.Params, &e); err != nil {
+				return err
+			}
+			c.streamed = append(c.streamed, e)
 		case m.ID != c.lastID:
 		case m.Error != nil:
 			return fmt.Errorf("%s: %s", method, m.Error)
