@@ -1,5 +1,5 @@
 import { isObject } from "./json.js";
-import type { Value } from "./queries.js";
+import type { Inherited, Value } from "./queries.js";
 import { textOf } from "./url.js";
 
 type Bounds<K> = K extends "boolean" | "exists" ? unknown : { gt?: Value<K>; gte?: Value<K>; lt?: Value<K>; lte?: Value<K> };
@@ -11,7 +11,7 @@ type Positive<K> = Value<K> | readonly Value<K>[] | Operators<K>;
 export type Condition<K> = Value<K> | readonly Value<K>[] | (Operators<K> & { not?: Positive<K> });
 
 /** Conditions by path. S has the kind of each path. */
-export type Filter<S> = { readonly [P in keyof S]?: Condition<S[P]> };
+export type Filter<S> = { readonly [P in keyof S]?: Condition<S[P]> | Inherited<P> };
 
 const bounds = new Map([["gt", ">"], ["gte", ">="], ["lt", "<"], ["lte", "<="]]);
 

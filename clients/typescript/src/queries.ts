@@ -29,7 +29,7 @@ export type Id = string | number | bigint;
 export type Value<K> = K extends "text"
   ? string
   : K extends "number"
-    ? number | bigint | `${number}` | `${bigint}` | "NaN" | "Infinity" | "-Infinity"
+    ? number | bigint | string
     : K extends "boolean"
       ? boolean
       : K extends "date"
@@ -38,11 +38,14 @@ export type Value<K> = K extends "text"
           ? string | number | bigint | boolean | Date
           : never;
 
+/** What every object inherits under a name such as "constructor". An optional member of that name must allow it. */
+export type Inherited<P> = P extends keyof typeof Object.prototype ? (typeof Object.prototype)[P] : never;
+
 type AllKeys<L> = L extends unknown ? keyof L : never;
 
 /** A value for each field of exactly one lookup. */
 export type LookupValues<L, All = L> = L extends unknown
-  ? { [P in keyof L]: Value<L[P]> } & { [P in Exclude<AllKeys<All>, keyof L>]?: never }
+  ? { [P in keyof L]: Value<L[P]> } & { [P in Exclude<AllKeys<All>, keyof L>]?: Inherited<P> }
   : never;
 
 /** The paths that sorts and facets can name. */

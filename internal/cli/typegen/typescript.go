@@ -15,7 +15,7 @@ type tsHelper struct{ name, comment, declaration string }
 var tsHelpers = []tsHelper{
 	{"Int64", "An integer. Beyond Number.MAX_SAFE_INTEGER, it is a string of digits.", "Int64 = number | `${bigint}`"},
 	{"Float", "A binary floating-point number.", `Float = number | "NaN" | "Infinity" | "-Infinity"`},
-	{"Decimal", "A decimal. If a number would round it, it is a string of digits.", "Decimal = number | `${number}` | \"NaN\" | \"Infinity\" | \"-Infinity\""},
+	{"Decimal", `A decimal. It is a string if a number would round it, and for "NaN", "Infinity" and "-Infinity".`, "Decimal = number | string"},
 	{"Json", "Any JSON value. A number that would be rounded is a string of digits.", "Json = string | number | boolean | null | Json[] | { [key: string]: Json }"},
 	{"SqlArray", "An array of Postgres, which may have nulls and any number of dimensions.", "SqlArray<T> = (T | null | SqlArray<T>)[]"},
 }
