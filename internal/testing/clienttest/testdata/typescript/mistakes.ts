@@ -1,0 +1,69 @@
+// Checks what the generated types accept and refuse. It is only compiled.
+import { Lanternist } from "@lanternist/client";
+import type { Int64, Kinds, Mixed, Views as AllViews } from "./all.js";
+import type { Views } from "./customer.js";
+
+declare const api: Lanternist<Views>;
+const orders = api.view("orders");
+const order = (await orders.get(1))!;
+
+// @ts-expect-error the view has no such rule
+api.view("customers");
+// @ts-expect-error hidden
+order.margin;
+// @ts-expect-error hidden in a join
+order.customer?.email;
+// @ts-expect-error hidden in a list
+order.items[0]?.cost;
+// @ts-expect-error a join may be null
+order.customer.name;
+// @ts-expect-error a bigint may be a string
+order.serial + 1;
+// @ts-expect-error a lookup by a hidden field
+orders.lookup({ margin: 1 });
+// @ts-expect-error a part of a lookup
+orders.lookup({ status: "paid" });
+// @ts-expect-error a value of another kind
+orders.lookup({ customer_id: true });
+// @ts-expect-error a filter by a hidden field
+orders.search({ filter: { margin: { gt: 1 } } });
+// @ts-expect-error a field that is not indexed
+orders.search({ filter: { extra: "x" } });
+// @ts-expect-error a number has no prefix
+orders.search({ filter: { total: { prefix: "1" } } });
+// @ts-expect-error a boolean has no order
+orders.search({ filter: { gift: { gt: false } } });
+// @ts-expect-error a wrong operator
+orders.search({ filter: { status: { like: "p" } } });
+// @ts-expect-error a wrong name
+orders.search({ sort: ["-totl"] });
+// @ts-expect-error a facet of a hidden field
+orders.search({ facets: ["items.cost"] });
+// @ts-expect-error two kinds of live query at once
+orders.live({ id: 1, filter: {} }, () => {});
+// @ts-expect-error hidden in a live result
+orders.live({ id: 1 }, (list) => list[0]?.document.margin);
+
+declare const all: Lanternist<AllViews>;
+// @ts-expect-error the view cannot be searched
+all.view("customers").search({});
+// @ts-expect-error the view has no lookups
+all.view("customers").lookup({ id: 1 });
+// @ts-expect-error fields of two lookups
+all.view("orders").lookup({ customer_id: 1, margin: 1 });
+
+// The types are not wider than they must be.
+declare const kinds: Kinds;
+declare const mixed: Mixed;
+export const narrow: [number, string, number, number | null, number | "NaN" | null, string[], string[], Int64] = [
+  kinds.id, kinds.name, kinds.count, kinds.number, kinds.price, kinds.path, kinds.names, order.serial,
+];
+export const key: string = (await all.view("groups").get("1:b"))!.name;
+export const shared: string | undefined = mixed.up?.name;
+
+// Values of documents are valid in queries, and a client without types takes any name.
+orders.search({ filter: { total: { gte: order.total }, serial: order.serial, placed_at: { lt: new Date() } } });
+const untyped = new Lanternist({ url: "http://127.0.0.1:8080" }).view("any");
+untyped.search({ filter: { a: [1, "b"], c: { not: { prefix: "d" } } }, sort: ["-e"], facets: ["f"] });
+untyped.lookup({ a: 1, b: "c" });
+untyped.history(1);
