@@ -104,6 +104,8 @@ func TestAccessDigest(t *testing.T) {
 		{"admin]", "admin], limits: {rate: 1}"}, {`scopes: ["queue:mail", admin]`, "claims: {}"}, {`scopes: ["queue:mail", admin]`, "claims: {a: 1}"},
 		{"FIRST", "SECOND"}, {"issuer: shop", "issuer: other"}, {"audience: api", "audience: other"}, {"api,", "api, require: 'jwt.a == 1',"},
 		{"jwt.oid", "jwt.sub"}, {"  issuers:", "  limits: {rate: 1}\n  issuers:"},
+		{"admin]", "admin], limits: {live: 20}"}, {"  issuers:", "  limits: {live: 0}\n  issuers:"},
+		{`scopes: ["queue:mail", admin]`, "claims: {}, limits: {live: 0}"},
 	} {
 		digest := shared.AccessDigest(accessConfig(t, pair[:]...).Access)
 		if other, same := seen[digest]; same {
@@ -157,8 +159,14 @@ func TestNodeFollowsAccessOfCluster(t *testing.T) {
 		if _, err := control.authority.Authenticate(t.Context(), "one"); err == nil {
 			t.Error("the revoked key is valid")
 		}
+		changed := control.authority.Changed()
 		s.update(func(next *settingsState) { next.stored = stored(rotated, viewWithRules+"unknown: setting\n") })
 		want("with a view file of a later version", "two", nil, false)
+		select {
+		case <-changed:
+		default:
+			t.Error("open streams do not learn that only the rules have changed")
+		}
 	})
 }
 
