@@ -93,7 +93,7 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         query = parameters({"from": since, "to": until, "limit": limit, "cursor": cursor, "documents": documents})
         call = Call(path("views", self.name, text, "history"), query)
         if not cursor and self._caller.tokens.all():  # the route takes no token
-            checked(await self._caller.sync(self.name, [text]))
+            checked(await self._caller.sync(self.name, ()))
         return cast("History[Document]", self._answer(await self._caller.send(call), "changes"))
 
     def live(self, **options: Unpack[LiveOptions[LookupT, FilterT]]) -> AsyncLive[Document]:
