@@ -124,10 +124,30 @@ func (w *pyWriter) lookups(v *View, document string) string {
 		for j, p := range parameters {
 			parts, members[j] = append(parts, p.Name), pyMember{p.Name, pyValues[parameterKind(p.Kind)]}
 		}
+		for _, name := range furtherFields(parameters, v.Lookups) {
+			members = append(members, pyMember{name, "typing_extensions.NotRequired[typing.NoReturn]"})
+		}
 		types[i] = w.names.take(parts...)
 		w.body.WriteString(pyTypedDict(types[i], members, true))
 	}
 	return w.alias(document, "lookup", strings.Join(types, " | "))
+}
+
+// furtherFields returns the other fields of the lookups that have all fields of this one. Its type must forbid them.
+// Otherwise the longer lookups are its subtypes, and mypy removes them from the union.
+func furtherFields(lookup []Parameter, all [][]Parameter) (fields []string) {
+	for _, other := range all {
+		further := slices.DeleteFunc(slices.Clone(other), func(p Parameter) bool { return slices.Contains(lookup, p) })
+		if len(other)-len(further) != len(lookup) {
+			continue
+		}
+		for _, p := range further {
+			if !slices.Contains(fields, p.Name) {
+				fields = append(fields, p.Name)
+			}
+		}
+	}
+	return fields
 }
 
 // search adds the types of filters, of the fields of facets, and of sort keys, and returns their names. A TypedDict
