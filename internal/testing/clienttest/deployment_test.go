@@ -41,7 +41,11 @@ func deploy(t *testing.T) *deployment {
 	config := filepath.Join(d.dir, "lanternist.yaml")
 	writeFile(t, config, readFile(t, "testdata/lanternist.yaml"))
 	d.db.Exec(readFile(t, "testdata/schema.sql"))
-	address := devstack.FreeAddress(t)
+	ports, err := devstack.FreePorts(1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := fmt.Sprint("127.0.0.1:", ports[0])
 	d.url = "http://" + address
 	d.env = []string{
 		"LANTERNIST_URL=" + d.url, "LANTERNIST_TOKEN=" + rand.Text(), "LANTERNIST_CONFIG=" + config,

@@ -20,13 +20,3 @@ func Binary(t testing.TB) string {
 	}
 	return file
 }
-
-// FreeAddress returns a loopback address whose port was free a moment ago, and is outside the ephemeral range.
-func FreeAddress(t testing.TB) string {
-	t.Helper()
-	ports, err := FreePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return loopback(ports[0])
-}

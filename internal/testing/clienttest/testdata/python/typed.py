@@ -1,0 +1,56 @@
+"""Is only type-checked. mypy --strict reports each "type: ignore" whose line has no such error."""
+
+from decimal import Decimal
+from typing import Any
+
+import all_views
+from typing_extensions import assert_type
+from views import ORDERS, Orders
+
+import lanternist
+
+
+def right(api: lanternist.Lanternist) -> None:
+    orders = api.view(ORDERS)
+    assert_type(orders.get(1), Orders | None)
+    order = orders.lookup({"customer_id": 1, "status": "paid"})["documents"][0]["document"]
+    assert_type(order["total"], Decimal)
+    assert_type(order["serial"], int)
+    assert_type(order["weight"], float | None)
+    assert_type(order["items"][0]["price"], Decimal)
+    for hit in orders.search_all(filter={"total": {"gte": 1, "not": [2, 3]}, "status": ["a"]}, sort=["-total", "id"]):
+        assert_type(hit["document"], Orders)
+    assert_type(next(orders.live(filter={"items.sku": {"in": {"A"}}})), dict[str, Orders])
+    api.view(all_views.ORDERS).lookup({"margin": Decimal(1)})
+
+
+def untyped(api: lanternist.Lanternist) -> None:
+    orders = api.view("orders")
+    assert_type(orders.get(1), dict[str, Any] | None)
+    orders.search(filter={"a": {"gte": 1}, "b": [1, "c"]}, sort="-a", facets=["b"])
+    orders.lookup({"a": 1})
+
+
+async def awaited(api: lanternist.AsyncLanternist) -> None:
+    orders = api.session("key").view(ORDERS)
+    assert_type(await orders.get(1), Orders | None)
+    async for result in orders.live(lookup={"customer_id": 1}):
+        assert_type(result, dict[str, Orders])
+    await orders.search(sort="margin")  # type: ignore[arg-type]
+
+
+def wrong(api: lanternist.Lanternist, order: Orders) -> None:
+    orders = api.view(ORDERS)
+    order["margin"]  # type: ignore[typeddict-item]
+    order["items"][0]["cost"]  # type: ignore[typeddict-item]
+    orders.lookup({"margin": 1})  # type: ignore[arg-type]
+    orders.lookup({"status": "paid"})  # type: ignore[arg-type]
+    orders.lookup({"customer_id": "one"})  # type: ignore[typeddict-item]
+    orders.search(filter={"margin": 1})  # type: ignore[arg-type]
+    orders.search(filter={"total": {"ge": 1}})  # type: ignore[arg-type]
+    orders.search(filter={"gift": "yes"})  # type: ignore[arg-type]
+    orders.search(sort="-margin")  # type: ignore[arg-type]
+    orders.search(facets=["stauts"])  # type: ignore[list-item]
+    orders.search(filters={})  # type: ignore[call-arg]
+    orders.live(filter={"customer.email": "a"})  # type: ignore[arg-type]
+    api.view(all_views.CUSTOMERS).search(sort="id")  # type: ignore[arg-type]
