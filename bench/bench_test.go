@@ -21,7 +21,9 @@ func TestBenchmark(t *testing.T) {
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", cluster.URL())
 	t.Setenv("LANTERNIST_REDIS_URL", space.URL())
 	var stdout, stderr bytes.Buffer
-	others := slices.DeleteFunc(workloadNames(), func(name string) bool { return name == lineRelays || slices.Contains(clusterWorkloads, name) })
+	others := slices.DeleteFunc(workloadNames(), func(name string) bool {
+		return slices.Contains([]string{lineRelays, lineAccess, lineLive}, name) || slices.Contains(clusterWorkloads, name)
+	})
 	args := strings.Fields("-only " + strings.Join(others, ",") + " -changes 2000 -rows 1000 -load-rows 3000 -orders 200 -transaction-rows 3000 -traffic 100ms -views 4 -json")
 	if code := realMain(t.Context(), args, &stdout, &stderr); code != 0 {
 		t.Fatalf("exit code %d\n%s", code, stderr.String())
@@ -62,9 +64,21 @@ var clusterWorkloads = []string{"state", "failover", "failover-jetstream", "node
 func TestCluster(t *testing.T) {
 	defer func(counts []int, views int) { nodeCounts, nodeViews, failoverSection = counts, views, "" }(nodeCounts, nodeViews)
 	nodeCounts, nodeViews, failoverSection = []int{1, 3}, 3, "timeout: 1s"
+	wantOnRedis(t, "-only "+strings.Join(clusterWorkloads, ",")+" -failovers 1",
+		"state folder, state postgres of folder, state 500/s folder, state 500/s postgres of folder, failover killed, failover stopped, "+
+			"failover cut off, jetstream killed, jetstream stream leader, nodes 1, nodes 3 of one node")
+}
+
+// TestEndUsers runs the workloads of end users with small numbers. They check every document that they get.
+func TestEndUsers(t *testing.T) {
+	wantOnRedis(t, "-only access,live -users 20", "open read, read with a rule of open, one subscriber, subscribe, all subscribers of one subscriber")
+}
+
+// wantOnRedis runs workloads that need only Postgres and Redis, and checks their lines.
+func wantOnRedis(t *testing.T, flags, want string) {
 	t.Setenv("LANTERNIST_REDIS_URL", devstack.Redis(t).URL())
 	var stdout, stderr bytes.Buffer
-	args := strings.Fields("-only " + strings.Join(clusterWorkloads, ",") + " -changes 400 -rows 100 -traffic 100ms -failovers 1 -json")
+	args := strings.Fields(flags + " -changes 400 -rows 100 -traffic 100ms -json")
 	if binary := os.Getenv("LANTERNIST_E2E_BINARY"); binary != "" {
 		args = append(args, "-daemon", binary)
 	}
@@ -85,8 +99,6 @@ func TestCluster(t *testing.T) {
 			t.Errorf("%s: rate %v, latency %v", l.Name, l.Rate, l.Latency)
 		}
 	}
-	want := "state folder, state postgres of folder, state 500/s folder, state 500/s postgres of folder, failover killed, failover stopped, " +
-		"failover cut off, jetstream killed, jetstream stream leader, nodes 1, nodes 3 of one node"
 	if strings.Join(got, ", ") != want {
 		t.Errorf("lines %s, want %s", got, want)
 	}

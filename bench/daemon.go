@@ -40,6 +40,7 @@ type daemon struct {
 	// begins is the text in the log at which the time of measurements begins. Default: streamStarted.
 	begins string
 	env    []string // further variables of the environment
+	key    string   // that reads its status; "" if it needs none
 
 	cmd     *exec.Cmd
 	log     *logLines
@@ -279,7 +280,7 @@ func (d *daemon) until(ctx context.Context, done func(status) bool) (status, err
 	defer tick.Stop()
 	for {
 		var s status
-		body, code, err := get(ctx, d.base+"/v1/status")
+		body, code, err := exchangeAs(ctx, d.key, http.MethodGet, d.base+"/v1/status", nil)
 		if err == nil && code == http.StatusOK {
 			if err := json.Unmarshal(body, &s); err != nil {
 				return s, fmt.Errorf("status of the daemon: %w", err)
@@ -354,11 +355,19 @@ var client = &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}
 
 // exchange performs a request and reads the answer.
 func exchange(ctx context.Context, method, url string, body io.Reader) (_ []byte, code int, err error) {
+	return exchangeAs(ctx, "", method, url, body)
+}
+
+// exchangeAs is exchange with a credential, unless that is empty.
+func exchangeAs(ctx context.Context, credential, method, url string, body io.Reader) (_ []byte, code int, err error) {
 	req, err := http.NewRequestWithContext(ctx, method, url, body)
 	if err != nil {
 		return nil, 0, err
 	}
 	req.Header.Set("Content-Type", "application/json")
+	if credential != "" {
+		req.Header.Set("Authorization", "Bearer "+credential)
+	}
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, 0, err

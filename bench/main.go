@@ -30,6 +30,7 @@ type options struct {
 	orders          int
 	transactionRows int
 	views           int
+	users           int
 	failovers       int
 	nodeCPU         float64
 	traffic         time.Duration
@@ -104,6 +105,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.IntVar(&o.orders, "orders", 100_000, "joined documents: orders with customer, items and products")
 	f.IntVar(&o.transactionRows, "transaction-rows", 500_000, "rows of the transaction of the workload of that name")
 	f.IntVar(&o.views, "views", 200, "views of the workload many-views, on half as many tables more")
+	f.IntVar(&o.users, "users", 10_000, "end users of the workloads access and live, each with a JWT and 20 documents")
 	f.IntVar(&o.failovers, "failovers", 30, "how often the workloads failover and failover-jetstream cause each fault")
 	f.Float64Var(&o.nodeCPU, "node-cpu", 0.25, "share of a processor that each node of the workload nodes gets")
 	f.DurationVar(&o.traffic, "traffic", 10*time.Second, "how long each stretch of traffic at a steady rate lasts")
@@ -150,6 +152,9 @@ func (o options) validate(rest []string) error {
 	}
 	if o.views < 2 {
 		errs = append(errs, fmt.Errorf("-views %d: want at least 2", o.views))
+	}
+	if o.users < stalledEvery {
+		errs = append(errs, fmt.Errorf("-users %d: want at least %d", o.users, stalledEvery))
 	}
 	if o.failovers < 1 {
 		errs = append(errs, fmt.Errorf("-failovers %d: want at least 1", o.failovers))

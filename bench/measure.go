@@ -135,6 +135,8 @@ type round struct {
 
 	ordersRaw bool // their raw writes were measured
 
+	users *endUsers // nil until their table is filled
+
 	stretches int // phases of traffic so far; the number makes the values of each phase unique
 }
 

@@ -24,6 +24,7 @@ func TestOptions(t *testing.T) {
 		"-changes 0":                      "-changes 0: want",
 		"-changes 2000 -rows 101":         "-rows 101: the backlog deletes 100 rows",
 		"-runs 0":                         "-runs 0",
+		"-users 9":                        "-users 9: want at least 10",
 		"-views 1":                        "-views 1: want",
 		"-only journal,kafka -changes 1":  `no workload "kafka"`,
 		"-changes 1 -only kafka":          "-changes 1: want",
