@@ -26,6 +26,7 @@
 //	LANTERNIST_E2E_RELEASE           absolute path of the daemon of release 5451cac; default: it is built from git
 //	LANTERNIST_E2E_ROUNDS            rounds of write and read; the default depends on the test
 //	LANTERNIST_E2E_SEED              repeat a run with the seed that it printed
+//	LANTERNIST_LIVE_FOR              how long TestLiveModel repeats its steps; default: each runs once
 //	LANTERNIST_RELAYS_FOR            how long rounds of generated changes begin for relays and queues; default 1m
 //	LANTERNIST_RELAYS_ROUND          the seed of the only such round
 //	LANTERNIST_TABLE_CHANGES         names of the table changes to test, separated by commas; default: all

@@ -76,16 +76,16 @@ func TestKeys(t *testing.T) {
 	in.withCredential(metrics).want(t, 0, "queue.work", "status")
 	in.withCredential(metrics).want(t, 1, "admin", "apply")
 
-	// Rules and the secret of an issuer change without a rebuild.
+	// The first rule of a view in Postgres causes one rebuild. The secret of an issuer changes without one.
 	user := jwttest.Signed(t, secret, "shop", map[string]any{"owner": 7})
 	check(t, in.answersWith(http.StatusNotFound, user, read))
 	in.put("job", jobView+"access: [{rule: owner, rows: {owner: user.owner}, fields: all}]\n")
-	operator.want(t, 0, "+ rules.job", "apply")
+	operator.want(t, 0, "+ rules.job", "apply", "--wait")
 	check(t, in.answersWith(http.StatusOK, user, read))
 	in.write("secret", []byte(secret+"2"))
 	operator.want(t, 0, "secret: a hidden part has changed", "apply")
 	check(t, in.answersWith(http.StatusUnauthorized, user, read))
-	if now := operator.status().generations(); now["job.postgres"] != generations["job.postgres"] {
+	if now := operator.status().generations(); now["job.postgres"] != generations["job.postgres"]+1 {
 		t.Errorf("the generations are %v, and were %v", now, generations)
 	}
 

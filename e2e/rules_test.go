@@ -144,7 +144,8 @@ func TestRules(t *testing.T) {
 	in := startInvoices(t, nil)
 	in.wantRead(in.acme, "/1", `200 {"id":1,"status":"open","note":"a note"}`)
 	in.wantRead(in.zenith, "/1", "404")
-	in.wantRead(in.acme, "/search", "403")
+	in.wantRead(in.acme, "/search", "404")    // the view has no search section
+	in.wantRead(in.acme, "/1/history", "403") // the rule lacks history: true
 
 	after := in.after(`UPDATE invoices SET tenant = 'zenith' WHERE id = 2`)
 	in.wantRead(in.zenith, "/2"+after+"&wait_for=mirror", `200 {"id":2,`)
