@@ -71,7 +71,7 @@ func (r *viewReader) fillPage(read func(after string, limit int) (cache.Page, er
 				continue
 			}
 			if n := len(page.Documents); n == limit || n > 0 && bytes+len(doc.Body) > cache.PageBytes {
-				page.Next = page.Documents[n-1].ID
+				page.EndAt(page.Documents[n-1].ID)
 				return page, nil
 			}
 			page.Documents, bytes = append(page.Documents, doc), bytes+len(doc.Body)

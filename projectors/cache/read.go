@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -172,6 +173,10 @@ type Page struct {
 	Next      string     // where the next page begins; "" on the last page
 }
 
+// EndAt makes the next page begin after an id. The empty id cannot be Next, so a text stands for it that sorts before
+// all other ids.
+func (p *Page) EndAt(id string) { p.Next = cmp.Or(id, "\x00") }
+
 // PageBytes bounds the documents of a page, in bytes; a page has at least one.
 const PageBytes = 4 << 20
 
@@ -256,7 +261,7 @@ func (s *Store) page(ctx context.Context, p *pointer, index int, want string, an
 		page.Documents = append(page.Documents, Document{ID: id, Version: v.version, Body: []byte(v.body)})
 	}
 	if answer[0] == int64(1) {
-		page.Next = last
+		page.EndAt(last)
 	}
 	return page, stale.run(ctx, s, p, p.record.Lookups[index], want)
 }

@@ -153,9 +153,13 @@ func (d Documents) Lookup(ctx context.Context, lookup, value, after string, limi
 			return fmt.Errorf("%w: %q", cache.ErrNoLookup, lookup)
 		}
 		page = cache.Page{}
+		follows := ">"
+		if after == "" {
+			follows = ">=" // an id can be empty
+		}
 		rows, err := s.client.pool.Query(ctx, fmt.Sprintf(`SELECT %s, t._id, t._version, t._doc FROM (SELECT) AS one LEFT JOIN
-			(SELECT * FROM %s WHERE %s = $2 AND _id > $3 ORDER BY _id LIMIT $4) AS t ON true ORDER BY t._id`,
-			s.client.stillLive(1), s.client.table(r.table), lookupColumn(index)), r.identity, lookupKey(value), storable(after), limit+1)
+			(SELECT * FROM %s WHERE %s = $2 AND _id %s $3 ORDER BY _id LIMIT $4) AS t ON true ORDER BY t._id`,
+			s.client.stillLive(1), s.client.table(r.table), lookupColumn(index), follows), r.identity, lookupKey(value), storable(after), limit+1)
 		if err != nil {
 			return err
 		}
@@ -176,7 +180,7 @@ func (d Documents) Lookup(ctx context.Context, lookup, value, after string, limi
 				break // the page is empty
 			}
 			if n := len(page.Documents); n == limit || n > 0 && bytes+len(body) > cache.PageBytes {
-				page.Next = page.Documents[n-1].ID
+				page.EndAt(page.Documents[n-1].ID)
 				break
 			}
 			bytes += len(body)
