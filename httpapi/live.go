@@ -86,7 +86,7 @@ func newLiveRequest(ctx huma.Context, view, id string, f Freshness) *liveRequest
 
 type subscriptionInput struct {
 	View   string `path:"view" doc:"Name of the view."`
-	Ticket string `query:"ticket" required:"true" doc:"As in the url that a POST to the live query has returned."`
+	Ticket string `query:"ticket" required:"true" minLength:"1" doc:"As in the url that a POST to the live query has returned."`
 	Last   string `header:"Last-Event-ID" doc:"The id of the last event current. EventSource sends it automatically."`
 }
 

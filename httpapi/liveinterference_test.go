@@ -105,7 +105,7 @@ func (q *modelQuery) advance(visible tickets) string {
 	next := map[string]string{}
 	for id, row := range visible {
 		if q.selects(row) {
-			next[id] = row.Status + map[string]string{"member": strconv.Itoa(row.Revision)}[q.caller]
+			next[id] = row.Status + map[string]string{"member": row.Note + strconv.Itoa(row.Revision)}[q.caller]
 		}
 	}
 	var events []string
