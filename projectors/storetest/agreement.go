@@ -1,6 +1,7 @@
 package storetest
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -30,6 +31,7 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 	engine := filter.Postgres
 	if _, ok := e.Searcher.(*search.Store); ok {
 		engine = filter.Elasticsearch
+		o.dropUnindexedYears(t, e)
 	}
 	paths := slices.Sorted(maps.Keys(oddPaths))
 	for _, c := range o.columns {
@@ -53,6 +55,18 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 	if compared < o.rounds/2 {
 		t.Errorf("only %d of %d filters were accepted", compared, o.rounds)
 	}
+}
+
+// dropUnindexedYears leaves out the documents with a year BC if the server indexes none, as OpenSearch 3 does. A Filter
+// does not know the release of the server, and compares such years.
+func (o *oddThings) dropUnindexedYears(t *testing.T, e Engine) {
+	for _, path := range []string{"day", "local", "at"} {
+		if len(e.found(t, []search.Filter{{Field: path, Op: search.Lt, Values: []string{"0001-01-01"}}})) > 0 {
+			return
+		}
+	}
+	t.Log("the server does not index years BC, so documents with one are not compared")
+	o.docs = slices.DeleteFunc(o.docs, func(doc views.Document) bool { return bytes.Contains(doc.Body, []byte(` BC"`)) })
 }
 
 // condition returns a random condition on a field. It may not fit the field's type.

@@ -5,7 +5,8 @@
 // conditions for every engine, so a view can move to another one. Package storetest compares it with the engines.
 //
 // The engines differ for rare values: long texts, parts of a millisecond, more than 16 digits, infinity and U+0000.
-// There a Filter follows the engine that it was compiled for.
+// There a Filter follows the engine that it was compiled for. One difference remains: OpenSearch 3 does not index
+// years BC, and a Filter compares them.
 package filter
 
 import (
