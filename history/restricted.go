@@ -2,11 +2,18 @@ package history
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"time"
+
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Restricted returns the service for a reader who may see only some documents and fields. admit returns the visible
 // part of a document, or nil if the reader may not see it.
+//
+// The document must be visible at the mirror's present; otherwise every method returns ErrID.
 //
 // Every state passes admit before it is compared or returned. A forbidden state counts as absent, and so does one that
 // cannot be composed. A transaction that changes nothing visible is no change. The size of a page and its Next depend
@@ -26,6 +33,22 @@ func (d *Document) admitted(admit func(body []byte) []byte) Document {
 		return Document{ID: d.ID}
 	}
 	return Document{ID: d.ID, Body: admit(d.Body)}
+}
+
+// checkPresent returns ErrID unless a restricted reader may see the document now. A document whose rows are not all known
+// is not visible, because another error would show that it exists.
+func (w *walk) checkPresent() error {
+	if w.admit == nil {
+		return nil
+	}
+	switch d, err := w.compose(); {
+	case errors.Is(err, mirror.ErrNotKnown), errors.Is(err, views.ErrMisfit), errors.Is(err, views.ErrIncomplete):
+		return fmt.Errorf("%w: %s", ErrID, err.Error())
+	case err == nil && d.Body == nil:
+		return fmt.Errorf("%w: the document is not visible now", ErrID)
+	default:
+		return err
+	}
 }
 
 // acquire blocks until a walk may begin. Unless it returns an error, release must be called.

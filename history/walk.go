@@ -75,6 +75,9 @@ func (s *Service) begin(ctx context.Context, v *views.View, id string) (w *walk,
 	}
 	w.composer.Note(w.reads)
 	w.composer.SetContext(ctx)
+	if err := w.checkPresent(); err != nil {
+		return nil, errors.Join(err, snapshot.Close())
+	}
 	return w, nil
 }
 

@@ -100,12 +100,9 @@ func (s *documentRoutes) registerHistory(api huma.API) {
 }
 
 // readPast is readView for the earlier states of one document. It calls read only if the caller may read them.
-func readPast[T any](ctx context.Context, s *documentRoutes, view, id string, read func(*viewReader, *history.Service) (*T, error)) (*T, error) {
+func readPast[T any](ctx context.Context, s *documentRoutes, view string, read func(*viewReader, *history.Service) (*T, error)) (*T, error) {
 	return readView(ctx, s.views, view, func(r *viewReader) (*T, error) {
-		past, err := r.past(s.history, func() error {
-			_, err := s.getPresentDocument(ctx, r, &getInput{ID: id})
-			return err
-		})
+		past, err := r.past(s.history)
 		if err != nil {
 			return nil, err
 		}
@@ -127,7 +124,7 @@ func moment(name, text string) (*asof.Moment, error) {
 
 // getPastDocument answers as_of=.
 func (s *documentRoutes) getPastDocument(ctx context.Context, in *getInput) (*getOutput, error) {
-	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*getOutput, error) { return s.documentAsOf(ctx, r, h, in) })
+	return readPast(ctx, s, in.View, func(r *viewReader, h *history.Service) (*getOutput, error) { return s.documentAsOf(ctx, r, h, in) })
 }
 
 func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *history.Service, in *getInput) (*getOutput, error) {
@@ -141,7 +138,7 @@ func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *his
 	}
 	past, err := h.At(ctx, v.Definition, in.ID, *m)
 	if err != nil {
-		return nil, s.historyProblem(ctx, r, "as_of", in.AsOf, err)
+		return nil, s.historyProblem(ctx, r, in.ID, "as_of", in.AsOf, err)
 	}
 	pos := position{lsn: past.LSN, epoch: s.cfg.Epoch, offset: past.Offset, at: past.CommitTime, asOf: m.String()}
 	if m.LSN == 0 {
@@ -164,7 +161,7 @@ func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *his
 }
 
 func (s *documentRoutes) getHistory(ctx context.Context, in *historyInput) (*historyOutput, error) {
-	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*historyOutput, error) { return s.listChanges(ctx, r, h, in) })
+	return readPast(ctx, s, in.View, func(r *viewReader, h *history.Service) (*historyOutput, error) { return s.listChanges(ctx, r, h, in) })
 }
 
 func (s *documentRoutes) listChanges(ctx context.Context, r *viewReader, h *history.Service, in *historyInput) (*historyOutput, error) {
@@ -175,7 +172,7 @@ func (s *documentRoutes) listChanges(ctx context.Context, r *viewReader, h *hist
 	}
 	page, err := h.Changes(ctx, v.Definition, in.ID, span)
 	if err != nil {
-		return nil, s.historyProblem(ctx, r, "to", in.To, err)
+		return nil, s.historyProblem(ctx, r, in.ID, "to", in.To, err)
 	}
 	if len(page.Changes) == 0 && page.Next == 0 && span == (history.Range{Limit: span.Limit}) && !r.restricted() {
 		if err := s.unknownDocument(ctx, v, in.ID, page.End); err != nil {
@@ -252,7 +249,7 @@ func (s *documentRoutes) documentChange(c *history.Change, document bool) Docume
 }
 
 func (s *documentRoutes) getDiff(ctx context.Context, in *diffInput) (*diffOutput, error) {
-	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*diffOutput, error) { return s.compareStates(ctx, r, h, in) })
+	return readPast(ctx, s, in.View, func(r *viewReader, h *history.Service) (*diffOutput, error) { return s.compareStates(ctx, r, h, in) })
 }
 
 func (s *documentRoutes) compareStates(ctx context.Context, r *viewReader, h *history.Service, in *diffInput) (*diffOutput, error) {
@@ -270,7 +267,7 @@ func (s *documentRoutes) compareStates(ctx context.Context, r *viewReader, h *hi
 	}
 	was, is, err := h.Between(ctx, v.Definition, in.ID, *from, to)
 	if err != nil {
-		return nil, s.historyProblem(ctx, r, "from", in.From, err)
+		return nil, s.historyProblem(ctx, r, in.ID, "from", in.From, err)
 	}
 	for _, past := range []*history.Past{was, is} {
 		if past.Failure != "" {
@@ -311,13 +308,15 @@ func fieldChanges(was, is []byte) (changes []FieldChange, more bool) {
 }
 
 // historyProblem returns the problem of a past that cannot be read. name and value are the parameter that asked for it.
-func (s *documentRoutes) historyProblem(ctx context.Context, r *viewReader, name, value string, err error) error {
+func (s *documentRoutes) historyProblem(ctx context.Context, r *viewReader, id, name, value string, err error) error {
 	v, err := r.view, r.concealPast(err)
 	switch {
 	case ctx.Err() != nil:
 		return problem(statusClientGone, "the client has gone")
 	case errors.Is(err, history.ErrBusy):
 		return problem(http.StatusServiceUnavailable, "%v", err).retryAfter(5 * time.Second)
+	case errors.Is(err, history.ErrID) && r.restricted():
+		return problem(http.StatusNotFound, "view %s has no document %q", v.name(), id)
 	case errors.Is(err, history.ErrID):
 		return problem(http.StatusNotFound, "view %s has no document with such an id: %v", v.name(), err)
 	case errors.Is(err, asof.ErrUnavailable), errors.Is(err, history.ErrTooFar):

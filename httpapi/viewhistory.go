@@ -10,24 +10,16 @@ import (
 )
 
 // past returns the service from which the caller may read the earlier states of one document. For a restricted caller,
-// every state passes admit. Its error is a Problem.
-//
-// readPresent reads the document as it is now. A restricted caller gets its error, so the past of a forbidden document
-// is answered like a read of a missing one.
-func (r *viewReader) past(service *history.Service, readPresent func() error) (*history.Service, error) {
-	checked := r.restricted() && !sabotage.Off(sabotage.RuleHistory)
+// every state passes admit, and the document must be visible now. The mirror decides that, because a node of a cluster
+// cannot tell from Redis that a document is missing. Its error is a Problem.
+func (r *viewReader) past(service *history.Service) (*history.Service, error) {
 	switch f := r.view.frozen(); {
-	case checked && !r.grant.History():
+	case r.restricted() && !r.grant.History() && !sabotage.Off(sabotage.RuleHistory):
 		return nil, problem(http.StatusForbidden, "the caller's rule for view %s lacks history: true, so it grants no earlier states", r.name())
 	case f != nil:
 		return nil, f.refusal("read as of another moment")
 	case service == nil:
 		return nil, problem(http.StatusNotImplemented, "this server cannot read documents as of earlier moments")
-	}
-	if checked {
-		if err := readPresent(); err != nil {
-			return nil, err
-		}
 	}
 	if !r.restricted() || sabotage.Off(sabotage.RuleStates) {
 		return service, nil
@@ -62,7 +54,7 @@ func (r *viewReader) concealPast(err error) error {
 	if errors.Is(err, history.ErrTooFar) {
 		return asof.ErrUnavailable
 	}
-	for _, bare := range []error{history.ErrID, history.ErrOrder, asof.ErrUnavailable, asof.ErrFuture} {
+	for _, bare := range []error{history.ErrOrder, asof.ErrUnavailable, asof.ErrFuture} {
 		if errors.Is(err, bare) {
 			return bare
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
 	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -266,10 +267,13 @@ func TestPastNeedsPermission(t *testing.T) {
 		w.as("reader", "/2"+read).want(t, 200)
 
 		// Ticket 2 was Ada's.
-		for _, id := range []string{"/2", "/9"} {
-			wantSame(t, id+read, w.as("member", id+read).want(t, 404).observed(), w.as("member", id).observed())
-		}
+		forbidden, missing := w.as("member", "/2"+read).want(t, 404), w.as("member", "/9"+read)
+		wantSame(t, read, forbidden.observed(), strings.Replace(missing.observed(), `\"9\"`, `\"2\"`, 1))
+		wantSame(t, read, string(forbidden.body), string(w.as("member", "/2").body))
 	}
+	w.down.Store(new(cache.ErrUnavailable)) // as on a node that does not hold the view
+	w.as("member", "/1/history").want(t, 200)
+	w.as("member", "/2/history").want(t, 404)
 	w.as("member", "/1/sources").want(t, 403)
 
 	const path = "/1?as_of=0/201"
