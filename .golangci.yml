@@ -97,6 +97,7 @@ linters:
             - '!${config-path}/**test/*.go'
           deny:
             - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
@@ -110,6 +111,7 @@ linters:
             - '!${config-path}/**test/*.go'
           deny:
             - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
@@ -124,6 +126,7 @@ linters:
             - '!${config-path}/**test/*.go'
           deny:
             - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
@@ -137,11 +140,12 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
         readers:
           files:
-            - '${config-path}/{domain,folds,audit,asof,history,verify}/**'
+            - '${config-path}/{domain,folds,audit,asof,history,internal/access/live,verify}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
             - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/e2e, desc: programs is a higher layer; see ARCHITECTURE.md}
@@ -167,6 +171,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see ARCHITECTURE.md}
@@ -176,6 +181,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
@@ -199,6 +205,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/docs, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/domain, desc: readers is a higher layer; see ARCHITECTURE.md}
@@ -208,6 +215,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/folds, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
@@ -228,6 +236,7 @@ linters:
             - '${config-path}/{row,event,internal/expr,internal/access,internal/text,internal/cloud,internal/tracing,internal/testing,internal/base,backoff,suggest}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
+            - '!${config-path}/internal/access/live/**'
             - '!${config-path}/internal/access/rules/**'
           deny:
             - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
@@ -235,6 +244,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/bench, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/cdc, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/client, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/clients, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/cmd, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/config, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/consumers, desc: data is a higher layer; see ARCHITECTURE.md}
@@ -252,6 +262,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/identity, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/ingest, desc: data is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster, desc: data is a higher layer; see ARCHITECTURE.md}

@@ -13,7 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/limit"
-	"github.com/lanternist/lanternist/internal/live"
+	"github.com/lanternist/lanternist/internal/access/live"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/live"
+	"github.com/lanternist/lanternist/internal/access/live"
 )
 
 // When a client reconnects.

@@ -15,7 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/live"
+	"github.com/lanternist/lanternist/internal/access/live"
 	"github.com/lanternist/lanternist/mirror"
 )
 

@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/internal/live"
-	"github.com/lanternist/lanternist/internal/live/filter"
+	"github.com/lanternist/lanternist/internal/access/live"
+	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"

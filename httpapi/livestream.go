@@ -8,7 +8,7 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
-	"github.com/lanternist/lanternist/internal/live"
+	"github.com/lanternist/lanternist/internal/access/live"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 

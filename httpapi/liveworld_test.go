@@ -21,8 +21,8 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/internal/access/rules"
-	"github.com/lanternist/lanternist/internal/live/filter"
 	"github.com/lanternist/lanternist/internal/testing/accesstest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/livetest"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/live/filter"
+	"github.com/lanternist/lanternist/internal/access/live/filter"
 )
 
 // group is a set of subscriptions. Most groups have one, which needs no map. Hubs.mu guards it.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/lanternist/lanternist/internal/live/filter"
+	"github.com/lanternist/lanternist/internal/access/live/filter"
 )
 
 func equal(field string, values ...string) filter.Equality {
