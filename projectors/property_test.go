@@ -92,14 +92,17 @@ func testNoDocumentIsOlder(t *testing.T, view *views.View, documents func(*rowSe
 				}
 			}
 		}
-		n := 0
-		// Each cycle has a gap without faults, long enough for an operation of several calls that can only be repeated
-		// as a whole.
-		faults := append(rapid.SliceOfN(rapid.IntRange(0, 7), 20, 20).Draw(rt, "faults"), 7, 7, 7, 7, 7, 7, 7, 7)
+		// Each cycle ends with a gap without faults. The gap grows, because a stalled round is repeated as a whole, and
+		// would never end if it had more calls than a fixed gap.
+		faults := rapid.SliceOfN(rapid.IntRange(0, 7), 20, 20).Draw(rt, "faults")
+		n, gap := 0, 8
 		fault := func(kind int, text, operation string) error {
 			sink.mu.Lock()
 			defer sink.mu.Unlock()
-			if n++; faults[n%len(faults)] == kind {
+			if n++; n == len(faults)+gap {
+				n, gap = 0, gap+1
+			}
+			if n < len(faults) && faults[n] == kind {
 				return fmt.Errorf("%s: %s", operation, text)
 			}
 			return nil
