@@ -2,10 +2,13 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -33,6 +36,8 @@ type liveRoutes struct {
 	places  *livePlaces
 	limiter *limit.Limiter // of the streams that tickets open
 	metrics *liveMetrics
+
+	detached sync.WaitGroup // the goroutines of streams whose handlers have returned
 }
 
 func newLiveRoutes(s *Server) *liveRoutes {
@@ -174,7 +179,26 @@ func (s *liveRoutes) followTicket(ctx context.Context, in *subscriptionInput) (*
 	if st.replaced, st.leave = s.places.use(t); st.replaced == nil {
 		return nil, s.cfg.unauthenticated(errTicket)
 	}
-	return st.open(ctx, reader, in.Last)
+	answer, err := st.open(ctx, reader, in.Last)
+	if p, ok := errors.AsType[*Problem](err); ok && slices.Contains(lastingStatuses, p.Status) {
+		return s.problemStream(p), nil
+	}
+	return answer, err
+}
+
+// lastingStatuses are the problems of a first result that the next ticket would have, too.
+var lastingStatuses = []int{http.StatusConflict, http.StatusGone, http.StatusUnprocessableEntity}
+
+// problemStream returns a stream whose only event is a problem. EventSource does not show the status of an HTTP error,
+// so a page would request tickets for ever.
+func (s *liveRoutes) problemStream(p *Problem) *huma.StreamResponse {
+	return &huma.StreamResponse{Body: func(out huma.Context) {
+		w := newSSEWriter(out, s.cfg)
+		w.buf = appendRetry(w.buf, time.Second, retrySpread)
+		if err := w.sendProblem(p); err != nil {
+			s.log.Debug("problem of a live query not sent", "error", err)
+		}
+	}}
 }
 
 // The refusals of a live query that ask the client for a new credential.

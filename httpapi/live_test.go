@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"strconv"
 	"strings"
 	"sync"
@@ -149,7 +150,29 @@ func TestLiveResultHasALimit(t *testing.T) {
 	for i, c := range clients {
 		c.want("problem 422; end")
 		w.ask(http.MethodGet, "member", paths[i]).want(t, 422)
+		w.follow("", w.ticketFor("member", paths[i])).want("problem 422; end")
 	}
+}
+
+// The other tests use HTTP/1.1, where a stream takes its connection from the server.
+func TestLiveOverHTTP2(t *testing.T) {
+	t.Parallel()
+	w := newLiveWorld(t, followedInMemory)
+	w.write(adas("1"))
+	server := httptest.NewUnstartedServer(w.server.Handler())
+	server.EnableHTTP2 = true
+	server.StartTLS()
+	t.Cleanup(server.Close)
+	plain, streams := w.http, w.streams
+	w.http, w.streams = server, server.Client().Transport
+	c := w.follow("member", "?status=open")
+	w.http, w.streams = plain, streams
+	wantSame(t, "the protocol", c.Proto, "HTTP/2.0")
+	c.want("start [1]; put 1")
+	w.write(adas("2"), foreign("3"))
+	c.want("put 2")
+	w.apply(t, ticketRules, func(callers ticketCallers) { delete(callers, "member") })
+	c.want("problem 401; end")
 }
 
 func TestLiveFramingSurvivesLineEnds(t *testing.T) {

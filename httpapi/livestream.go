@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
+	"github.com/danielgtaylor/huma/v2/adapters/humago"
 
 	"github.com/lanternist/lanternist/internal/access/live"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
@@ -15,7 +16,7 @@ import (
 // lastWriteTimeout bounds the writes to a client after its subscription has ended.
 const lastWriteTimeout = time.Second
 
-// liveStream is one open live query. The goroutine of its request does all its work.
+// liveStream is one open live query. One goroutine at a time does all its work.
 type liveStream struct {
 	sseWriter
 	routes  *liveRoutes
@@ -43,16 +44,25 @@ type liveEnd struct {
 	broken  bool     // nothing more can be written
 }
 
-// serve sends the stream.
+// serve answers the request with the stream.
 func (st *liveStream) serve(out huma.Context) {
-	defer st.close()
 	st.sseWriter = newSSEWriter(out, st.routes.cfg)
-	if out.Method() == http.MethodHead {
+	r, w := humago.Unwrap(out)
+	if r.Method != http.MethodHead && st.detach(w, r) {
+		return
+	}
+	defer st.close()
+	if r.Method == http.MethodHead {
 		out.SetStatus(http.StatusOK)
 		return
 	}
+	st.send(out.Context())
+}
+
+// send sends all events, and the reason of their end.
+func (st *liveStream) send(ctx context.Context) {
 	stop := st.boundLastWrite()
-	end := st.run(out.Context())
+	end := st.run(ctx)
 	stop()
 	st.subscription.Close()
 	st.routes.metrics.ends.WithLabelValues(end.reason).Inc()

@@ -108,6 +108,7 @@ func (s *Server) startBackground(ctx context.Context) (stop func()) {
 	return func() {
 		s.mirrorReads.sinkReads.stop()
 		s.liveQueries.hubs.Close()
+		s.liveQueries.detached.Wait()
 		cancel()
 		s.jobs.stop()
 		running.Wait()

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"time"
 
@@ -21,10 +22,16 @@ func sseResponses(description string) map[string]*huma.Response {
 
 // sseWriter sends server-sent events to one client. Its user appends blocks to buf, and calls flush.
 type sseWriter struct {
-	out     http.ResponseWriter
-	control *http.ResponseController
+	out     io.Writer
+	control writeControl
 	stall   time.Duration
 	buf     []byte
+}
+
+// writeControl is what an sseWriter needs of an *http.ResponseController.
+type writeControl interface {
+	SetWriteDeadline(time.Time) error
+	Flush() error
 }
 
 // newSSEWriter sets the headers of a stream.

@@ -65,18 +65,20 @@ var startFollowingStreams = sync.OnceFunc(func() { followStreams(0) })
 // followStreams raises the memory limit by what open streams need, if that is not the present room. Their memory stays
 // in use, so with a fixed limit the collector would run all the time.
 func followStreams(present int64) {
-	room := streamRoom(runtime.NumGoroutine())
+	stacks := []metrics.Sample{{Name: "/memory/classes/heap/stacks:bytes"}}
+	metrics.Read(stacks)
+	room := streamRoom(stacks[0].Value.Uint64())
 	if room != present {
 		debug.SetMemoryLimit(limitGoal.Load() + room)
 	}
 	runtime.AddCleanup(new(*byte), followStreams, room) // the next collection frees the pointer
 }
 
-// streamRoom returns the memory of the requests that a number of goroutines serves. It changes in steps, because each
-// change stops all goroutines.
-func streamRoom(goroutines int) int64 {
-	const step, each = 1024, 16 << 10
-	return int64(goroutines / step * step * each)
+// streamRoom returns the memory of the streams whose goroutines have some bytes of stacks. Their objects need about as
+// much again, and so does the collector. It changes in steps, because each change stops all goroutines.
+func streamRoom(stacks uint64) int64 {
+	const step = 16 << 20
+	return int64(3 * (stacks / step * step))
 }
 
 // startPacing sets the collector's percentage now, and again after each collection.
