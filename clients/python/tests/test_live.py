@@ -40,7 +40,7 @@ class LiveTest(Scripted):
         text += current(3) + put("9", "unfinished") + event("problem", status=422, detail="too large")
         for chunks in ([text], [bytes([byte]) for byte in text]):
             api = self.client(Stream(*chunks))
-            want = [A1, {"10": {"n": 3}, "9": {"n": "\u2028"}}]
+            want = [A1, {"10": {"n": 3}, "9": {"n": "\u2028"}}, {}]
             self.assertEqual(repr(self.collect(api, lanternist.InvalidError)), repr(want))
             self.assertEqual(api.position, "0/3@7-1")
 
@@ -51,14 +51,14 @@ class LiveTest(Scripted):
             Stream(event("start", ids=["a"]), current(5), event("problem", status=503, detail="promoted")),
             problem(422),
         )
-        self.assertEqual(self.collect(api, lanternist.InvalidError), [A1, {**A1, "b": {"n": 2}}, A1])
+        self.assertEqual(self.collect(api, lanternist.InvalidError), [A1, {**A1, "b": {"n": 2}}, A1, {}])
         self.assertEqual(self.sent("Last-Event-ID"), [None, "2.hash", "4.hash", "5.hash"])
         self.assertEqual(self.sent_tokens(), [None, "0/2@7-1", "0/4@7-1", "0/5@7-1"])
         self.assertEqual((self.sleeps, self.requests[0].extensions["timeout"]["read"]), ([4, 4, 4], 45))
 
     def test_begins_again_if_a_listed_document_is_missing(self) -> None:
         api = self.client(Stream(FIRST), Stream(event("start", ids=["a", "b"]), current(2)), problem(422))
-        self.assertEqual(self.collect(api, lanternist.InvalidError), [A1])
+        self.assertEqual(self.collect(api, lanternist.InvalidError), [A1, {}])
         self.assertEqual(self.sent("Last-Event-ID"), [None, "1.hash", None])
 
     def test_backs_off_and_gives_up(self) -> None:

@@ -44,6 +44,8 @@ export class LiveResult<D> {
       if (!ids?.has(id)) changed = this.#documents.delete(id);
     }
     for (const [id, entry] of this.#changes) {
+      // A resumed stream can repeat a document. Its version cannot show that, because a repair keeps the version.
+      if (ids && entry && JSON.stringify(entry.document) === JSON.stringify(this.#documents.get(id)?.document)) continue;
       if (entry) this.#documents.set(id, entry);
       if (entry ?? this.#documents.delete(id)) changed = true;
     }

@@ -170,3 +170,12 @@ test("a wrong query throws at once", () => {
     assert.throws(() => orders.live(query, () => undefined), TypeError);
   }
 });
+
+test("a document that a new connection repeats is no change", async (t) => {
+  const first = connection(start("a") + put("a") + current("1"));
+  const f = await follow(t, [first.reply, connection(start("a") + put("a") + current("2")).reply]);
+  await first.close();
+  await f.reconnect();
+  assert.equal(f.connects, 2);
+  assert.deepEqual(f.shown, ["a0"]);
+});

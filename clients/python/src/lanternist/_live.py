@@ -22,7 +22,7 @@ _SILENCE = 45.0  # seconds; the daemon sends an event at least every 15
 _BACKOFF_MIN = 0.5
 _BACKOFF_MAX = 30.0
 _DELAY_MAX = 60.0  # bounds the times that the server asks for
-_ACCESS_ENDED = (401, 403, 404)
+_ACCESS_ENDED = (401, 403, 404, 422)  # 422: a field of the query may have become hidden
 
 
 class LiveOptions(TypedDict, Generic[LookupT, FilterT], total=False):
