@@ -40,6 +40,12 @@ func (c *compiler) ruleField(r *ruleDef, path word) *Field {
 	fix := suggestion(path.text, pathsOf(c.made.fields))
 	if declares(c.def.fields, path.text) {
 		fix = "; remove hidden from it: the fields of a rule can hide it from end users"
+	} else if path.text == "all" && fix == "" {
+		fix = "; to grant every field, write fields: all without brackets"
+	} else if parent, ok := strings.CutSuffix(path.text, ".*"); ok {
+		fix = fmt.Sprintf("; write %s, which includes everything below it", parent)
+	} else if parent, ok := strings.CutSuffix(path.text, ".keyword"); ok && isLeaf(fieldAt(c.made.fields, parent)) {
+		fix = fmt.Sprintf("; write %s, which includes its exact form", parent)
 	} else if above, _, nested := cutPath(path.text); nested && isLeaf(fieldAt(c.made.fields, above)) {
 		fix = fmt.Sprintf("; a rule cannot name a part of %q, so give that part its own field with cel", above)
 	} else if fix == "" {

@@ -16,7 +16,7 @@ search:
 access:
   - rule: names
     rows: {staus: user.a, owner: user.id, tenant: user.tenant}
-    fields: [id, customer.nmae, note.gift]
+    fields: [id, customer.nmae, note.gift, all, customer.*, status.keyword]
   - rule: types
     rows: {total: user.a, note: user.a, customer: user.a}
     fields: all
