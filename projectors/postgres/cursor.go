@@ -64,7 +64,7 @@ func (q *request) decodeCursor(text string) error {
 	case c.After == nil: // of Elasticsearch, which served the view before
 		return fmt.Errorf("%w: the view is served by another sink now", search.ErrCursorExpired)
 	case string(c.Query) != string(q.fingerprint()) || len(c.After) != len(q.keys()) || c.After[len(c.After)-1] == nil:
-		return fmt.Errorf("%w: cursor belongs to another query: repeat q, filter and sort of the first page", search.ErrBadQuery)
+		return fmt.Errorf("%w: cursor belongs to another query: repeat q, filter and sort of the first page; if your rights have changed, begin with the first page", search.ErrBadQuery)
 	}
 	if len(c.Long) >= len(c.After) || slices.ContainsFunc(c.Long, func(i int) bool { return i < 0 || i >= len(q.sorts) || c.After[i] == nil || q.sorts[i].column == nil }) {
 		return fmt.Errorf("%w: cursor is not one that was returned here", search.ErrBadQuery)

@@ -28,7 +28,7 @@ const cursorBytesMax = 64 << 10
 
 var (
 	errForeignCursor = fmt.Errorf("%w: cursor is not one that was returned here", ErrBadQuery)
-	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, filter and sort of the first page", ErrBadQuery)
+	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, filter and sort of the first page; if your rights have changed, begin with the first page", ErrBadQuery)
 )
 
 func (c cursor) encode() (string, error) {
