@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // small is a shop that loads quickly, but has enough rows for all relations.
@@ -63,6 +64,10 @@ func (in *installation) startTraffic(seed uint64, rate int) *traffic {
 			return
 		}
 		stopped = true
+		defer cancel()
+		if !in.t.Failed() {
+			devstack.Eventually(in.t, readyWithin, tr.begun)
+		}
 		cancel()
 		if err := <-ended; err != nil && !errors.Is(err, context.Canceled) {
 			in.t.Errorf("traffic: %v", err)
@@ -70,12 +75,17 @@ func (in *installation) startTraffic(seed uint64, rate int) *traffic {
 		pool.Close()
 		c := tr.Counts()
 		in.t.Logf("traffic: %d/s at most, %d transactions committed, %d rolled back, %d conflicts", rate, c.Committed, c.RolledBack, c.Conflicts)
-		if c.Committed == 0 {
-			in.t.Error("there was no traffic")
-		}
 	}
 	in.t.Cleanup(tr.stop)
 	return tr
+}
+
+// begun returns an error until a transaction has committed.
+func (tr *traffic) begun() error {
+	if tr.Counts().Committed == 0 {
+		return errors.New("there was no traffic")
+	}
+	return nil
 }
 
 const (
