@@ -93,6 +93,14 @@ type subscriptionInput struct {
 	View   string `path:"view" doc:"Name of the view."`
 	Ticket string `query:"ticket" required:"true" minLength:"1" doc:"As in the url that a POST to the live query has returned."`
 	Last   string `header:"Last-Event-ID" doc:"The id of the last event current. EventSource sends it automatically."`
+
+	head bool // the method is HEAD
+}
+
+// Resolve implements huma.Resolver.
+func (in *subscriptionInput) Resolve(ctx huma.Context) []error {
+	in.head = ctx.Method() == http.MethodHead
+	return nil
 }
 
 type ticketOutput struct {
@@ -175,6 +183,12 @@ func (s *liveRoutes) followTicket(ctx context.Context, in *subscriptionInput) (*
 	}
 	if refusal := admitLive(s.limiter, p); refusal != nil {
 		return nil, refusal
+	}
+	if in.head { // it must not end the ticket's stream
+		return &huma.StreamResponse{Body: func(out huma.Context) {
+			newSSEWriter(out, s.cfg)
+			out.SetStatus(http.StatusOK)
+		}}, nil
 	}
 	if st.replaced, st.leave = s.places.use(t); st.replaced == nil {
 		return nil, s.cfg.unauthenticated(errTicket)

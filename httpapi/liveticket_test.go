@@ -30,6 +30,13 @@ func TestTicketOpensOnlyItsQuery(t *testing.T) {
 	wantSame(t, "the origin", first.Header.Get("Access-Control-Allow-Origin"), page)
 	second := w.follow("admin", body.URL).want("start [1]; put 1") // a credential adds nothing
 	first.want("end")
+	wantSame(t, "Vary", strings.Join(issued.Header.Values("Vary"), ", "), "Origin, Authorization")
+	head, err := http.NewRequestWithContext(t.Context(), http.MethodHead, w.http.URL+liveTarget(body.URL), nil)
+	must(t, err)
+	headers, err := w.streams.RoundTrip(head)
+	must(t, err)
+	must(t, headers.Body.Close())
+	wantSame(t, "HEAD", headers.Status+" "+headers.Header.Get("Content-Type"), "200 OK "+sseContentType)
 	w.write(adas("4"))
 	if second.want("put 4"); strings.Contains(second.text.String(), marker) {
 		t.Errorf("the stream has %s", &second.text)
