@@ -56,6 +56,10 @@ class LiveTest(Scripted):
         self.assertEqual(self.sent_tokens(), [None, "0/2@7-1", "0/4@7-1", "0/5@7-1"])
         self.assertEqual((self.sleeps, self.requests[0].extensions["timeout"]["read"]), ([4, 4, 4], 45))
 
+    def test_does_not_repeat_a_result_after_reconnecting(self) -> None:
+        api = self.client(Stream(FIRST), Stream(FIRST), problem(422))
+        self.assertEqual(self.collect(api, lanternist.InvalidError), [A1, {}])
+
     def test_begins_again_if_a_listed_document_is_missing(self) -> None:
         api = self.client(Stream(FIRST), Stream(event("start", ids=["a", "b"]), current(2)), problem(422))
         self.assertEqual(self.collect(api, lanternist.InvalidError), [A1, {}])

@@ -119,6 +119,8 @@ class _Result(Generic[Document]):
             return None
         merged = {**kept, **changes}
         self.documents = {id: document for id in sorted(merged) if (document := merged[id]) is not None}
+        if ids is not None and self.documents == old:  # a reconnection has sent the same documents again
+            return None
         return dict(self.documents)
 
 
