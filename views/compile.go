@@ -114,10 +114,7 @@ func (c *compiler) view() *View {
 		return v
 	}
 	v.fields = v.root.describe("")
-	if c.def.postgres != nil {
-		c.postgres(c.def.postgres)
-	}
-	c.rules()
+	c.sections()
 	if len(*c.problems) > 0 {
 		return v
 	}
@@ -125,6 +122,20 @@ func (c *compiler) view() *View {
 	v.byRow, v.filtered = len(v.objects) == 1, v.where != nil || c.def.group != nil && c.def.group.where != nil
 	c.finish(v)
 	return v
+}
+
+// sections compiles the sections that name fields of the whole document.
+func (c *compiler) sections() {
+	if c.def.postgres != nil {
+		c.postgres(c.def.postgres)
+	}
+	if c.def.text != nil {
+		c.text(c.def.text)
+	}
+	if c.def.embedding != nil {
+		c.embedding(c.def.embedding)
+	}
+	c.rules()
 }
 
 // tableRoot compiles the fields of a view that has one document for each row of a table.

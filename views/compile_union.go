@@ -41,10 +41,7 @@ func (c *compiler) unionView(v *View) {
 		v.cache = &CacheOptions{TTL: c.def.cache.ttl}
 		c.unionLookups(v)
 	}
-	if c.def.postgres != nil {
-		c.postgres(c.def.postgres)
-	}
-	c.rules()
+	c.sections()
 	if len(*c.problems) > 0 {
 		return
 	}

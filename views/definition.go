@@ -24,6 +24,10 @@ type Definition struct {
 	access   *word     // the key of the access section; may be nil
 	rules    *rulesDef // nil unless that section has rules
 
+	text      *textDef      // may be nil
+	embedding *embeddingDef // may be nil
+	tuning    Tuning
+
 	group   *groupDef   // nil unless the view has group_by
 	union   []branchDef // if there are branches, from, fields and where are empty
 	schemas *schemasDef // nil unless the view has schemas
@@ -58,13 +62,13 @@ type schemasDef struct {
 	field word // the field that shows the schema's name, or ""
 }
 
-// Source is Text without the rules. Generations store it, so an edit of the rules changes nothing in them. A view that
-// can be searched has "access: prepared" in their place; see View.Prepared.
+// Source is Text without the rules and the Tuning. Generations store it, so an edit of these changes nothing in them. A
+// view that can be searched has "access: prepared" in place of the rules; see View.Prepared.
 func (d *Definition) Source() string {
 	if d.node == nil {
 		return ""
 	}
-	n := withoutKey(d.node, "access")
+	n := withoutTuning(withoutKey(d.node, "access"))
 	if d.prepared() {
 		n = withPrepared(n)
 	}

@@ -52,6 +52,12 @@ func hashOf(v *View, def *Definition) string {
 	if v.postgres != nil {
 		h.json("postgres", v.postgres)
 	}
+	if v.text != nil {
+		h.json("text", v.text)
+	}
+	if v.embedding != nil {
+		h.json("embedding", v.embedding)
+	}
 	if v.prepared {
 		h.add("access", accessPrepared)
 	}

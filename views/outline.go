@@ -53,6 +53,12 @@ func outlineOf(v *View, def *Definition) []Line {
 			o.add("postgres.indexes."+strings.Join(index, "+"), "yes")
 		}
 	}
+	if v.text != nil {
+		o.text(v.text)
+	}
+	if v.embedding != nil {
+		o.embedding(v.embedding)
+	}
 	if v.prepared {
 		o.add("access", "indexed for the searches of end users")
 	}

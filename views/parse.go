@@ -52,7 +52,7 @@ func (p *parser) fail(n *yaml.Node, format string, args ...any) {
 
 var viewKeys = []string{
 	"view", "from", "fields", "where", "version", "group_by", "rows", "union", "schemas", "search", "cache", "postgres",
-	"access",
+	"access", "text", "embedding",
 }
 
 // view reads one view.
@@ -84,6 +84,10 @@ func (p *parser) view(n *yaml.Node) *Definition {
 			def.postgres = p.postgres(value)
 		case "access":
 			p.access(def, key, value)
+		case "text":
+			p.textSection(def, key, value)
+		case "embedding":
+			p.embeddingSection(def, key, value)
 		}
 	})
 	if n.Kind != yaml.MappingNode {

@@ -14,7 +14,8 @@ import (
 // of the rules, so that a stored definition compiles to the same hash.
 const accessPrepared = "prepared"
 
-// preparedField is the object in which Elasticsearch stores the id of each document of a prepared view.
+// preparedField is the object in which Elasticsearch stores the id of each document of a prepared view, and the terms of
+// a view with a text section.
 const preparedField = "_lanternist"
 
 // Prepared reports whether the sinks store what the searches of end users need. That is so if the view can be searched

@@ -92,11 +92,7 @@ func (v *View) RuleType(path string) *row.Type {
 	if !isLeaf(f) {
 		return nil
 	}
-	t := &f.Type
-	for t.Class == row.Array && t.Elem != nil {
-		t = t.Elem
-	}
-	switch t.Class {
+	switch t := elementType(&f.Type); t.Class {
 	case row.String, row.Enum, row.Int, row.Bool, row.UUID:
 		return t
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -38,6 +40,9 @@ type View struct {
 	byRow    bool
 	filtered bool
 	prepared bool
+
+	text      *terms.Settings
+	embedding *embedding.Settings
 
 	// A union composes nothing itself. Its objects are those of all branches, and its lookups only have their types.
 	union    *union // nil for any other view
@@ -127,4 +132,6 @@ type Document struct {
 	Body []byte // JSON, one line; nil when the document does not exist: its root row is gone or where excludes it
 	// Lookups has the value of each declared lookup; "" when it is null, or when Body is nil.
 	Lookups []string
+	// Vector is set by the projector, for a view with an embedding section.
+	Vector embedding.Vector
 }

@@ -4,7 +4,6 @@ import (
 	"iter"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/clipperhouse/uax29/v2/words"
 
@@ -31,51 +30,21 @@ func (a analyzer) words(text string) iter.Seq[analysis.Word] {
 			firstFormatWords(text, yield)
 			return
 		}
-		runEnd := -1 // of the last run of an unspaced script
-		for word := range analysis.Words(text) {
-			if !analysis.IsUnspaced(word.Text) {
-				word.Text = stem.TrimApostrophes(a.language, word.Text)
-				if !yield(word) {
-					return
-				}
-				continue
-			}
-			if word.From == runEnd { // a long run was cut here, and the pair across the cut belongs to it
-				_, size := utf8.DecodeLastRuneInString(text[:runEnd])
-				word.From -= size
-			}
-			runEnd = word.To
-			if !pairs(text, word.From, word.To, yield) {
+		for word := range analysis.Paired(text) {
+			word.Text = stem.TrimApostrophes(a.language, word.Text)
+			if !yield(word) {
 				return
 			}
 		}
 	}
 }
 
-// pairs visits the overlapping pairs of characters in a run of Thai or a similar script, or its only character. These
-// scripts have no spaces between words, so any part of a run must find it. pairs reports false if yield does.
-func pairs(text string, from, to int, yield func(analysis.Word) bool) bool {
-	for {
-		_, first := utf8.DecodeRuneInString(text[from:to])
-		_, second := utf8.DecodeRuneInString(text[from+first : to])
-		end := from + first + second
-		if !yield(analysis.Word{Text: text[from:end], From: from, To: end}) {
-			return false
-		}
-		if end == to {
-			return true
-		}
-		from += first
-	}
-}
-
-// characters returns the characters of a pair, which are stored too, so that each finds the run. It returns nil for
-// any other word.
+// characters returns analysis.Characters, which the first format does not store.
 func (a analyzer) characters(word string) []string {
-	if a.format == firstFormat || !analysis.IsUnspaced(word) {
+	if a.format == firstFormat {
 		return nil
 	}
-	return strings.Split(word, "")
+	return analysis.Characters(word)
 }
 
 // firstFormatWords visits the words that the first format stores: the segments between Unicode's word boundaries that

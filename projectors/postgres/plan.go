@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/text/highlight"
 	"github.com/lanternist/lanternist/projectors/search"
 )
 
@@ -170,7 +171,7 @@ func (q *request) highlights(source json.RawMessage) map[string][]string {
 	found := map[string][]string{}
 	scan(source, newFieldTree(q.marked), func(i int, value string, _ bool) {
 		path := q.marked[i].Path
-		if more := q.text.fragments(value); len(more) > 0 && len(found[path]) < fragmentsMax {
+		if more := q.text.fragments(value); len(more) > 0 && len(found[path]) < highlight.FragmentsMax {
 			found[path] = append(found[path], more...)
 		}
 	})

@@ -1,0 +1,71 @@
+package highlight
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/internal/text/terms"
+)
+
+// Marker highlights the words of a query in the documents of a view with a text section. It is safe for concurrent use.
+type Marker struct {
+	analyzer terms.Analyzer
+	paths    []string
+	finder   *jsonscan.Paths
+	terms    []string
+	inexact  []*match.Node
+}
+
+// NewMarker returns a marker of the fields in a scope.
+func NewMarker(query *match.Query, scope match.Scope) *Marker {
+	m := &Marker{analyzer: scope.Settings.Analyzer(), terms: query.Terms(), inexact: query.Inexact()}
+	for _, i := range scope.Fields {
+		m.paths = append(m.paths, scope.Settings.Fields[i].Path)
+	}
+	m.finder = jsonscan.NewPaths(m.paths)
+	return m
+}
+
+// Mark returns the fragments of a document by field, or nil if nothing matches.
+func (m *Marker) Mark(document []byte) map[string][]string {
+	found := map[string][]string{}
+	m.finder.Each(document, func(field int, value []byte) {
+		path := m.paths[field]
+		if len(found[path]) >= FragmentsMax {
+			return
+		}
+		if more := m.fragments(string(jsonscan.Text(value))); len(more) > 0 {
+			found[path] = append(found[path], more[:min(len(more), FragmentsMax-len(found[path]))]...)
+		}
+	})
+	if len(found) == 0 {
+		return nil
+	}
+	return found
+}
+
+func (m *Marker) fragments(text string) []string {
+	var matches []Span
+	for word := range m.analyzer.Words(Beginning(text)) {
+		if m.matches(word) {
+			matches = append(matches, Span{word.From, word.To})
+		}
+	}
+	return Fragments(text, matches)
+}
+
+func (m *Marker) matches(word terms.Word) bool {
+	wanted := func(term string) bool { return slices.Contains(m.terms, term) }
+	if wanted(word.Term) || slices.ContainsFunc(analysis.Characters(word.Spelling), wanted) {
+		return true
+	}
+	return slices.ContainsFunc(m.inexact, func(leaf *match.Node) bool {
+		if leaf.Kind == match.Prefix {
+			return strings.HasPrefix(word.Spelling, leaf.Words[0])
+		}
+		return match.Mistakes(leaf.Words[0], word.Spelling) <= leaf.Distance
+	})
+}

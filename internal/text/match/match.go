@@ -1,0 +1,106 @@
+// Package match has the form in which every engine gets the words of a search in a view with a text section. It is made
+// from q or from text.
+//
+// The score of a document is the sum of BM25 over the query's terms, and of constants for its prefixes. A reader that
+// must not learn about other documents gets a score without statistics; see Scope.
+package match
+
+import (
+	"iter"
+	"slices"
+)
+
+// Kind is the kind of a node.
+type Kind uint8
+
+// The kinds of nodes.
+const (
+	Terms   Kind = iota // the terms in their order; with a Distance, near each other
+	Prefix              // a spelling that begins with the one word
+	Similar             // a spelling that differs from the one word by at most Distance mistakes
+	All                 // every document
+	Not
+	And
+	Or
+)
+
+// Node is a condition on the words of a document. The nil node matches nothing.
+type Node struct {
+	Kind     Kind
+	Words    []string
+	Distance int
+	Operands []*Node // one of Not, two or more of And and Or
+}
+
+// Term returns the node of terms that follow each other.
+func Term(terms ...string) *Node { return &Node{Kind: Terms, Words: terms} }
+
+// Beginning returns the node of a word that may be incomplete. Its term counts, too: "lamps" also finds "lamp".
+func Beginning(spelling, term string) *Node {
+	return Join(Or, Term(term), &Node{Kind: Prefix, Words: []string{spelling}})
+}
+
+// Join returns And or Or of the nodes that are not nil, or the only such node.
+func Join(kind Kind, nodes ...*Node) *Node {
+	switch nodes = slices.DeleteFunc(slices.Clone(nodes), func(n *Node) bool { return n == nil }); len(nodes) {
+	case 0:
+		return nil
+	case 1:
+		return nodes[0]
+	}
+	return &Node{Kind: kind, Operands: nodes}
+}
+
+// Leaves returns the nodes that have words.
+func (n *Node) Leaves() iter.Seq[*Node] {
+	return func(yield func(*Node) bool) { n.visit(yield) }
+}
+
+func (n *Node) visit(yield func(*Node) bool) bool {
+	if n == nil {
+		return true
+	}
+	if n.Kind <= Similar {
+		return yield(n)
+	}
+	return !slices.ContainsFunc(n.Operands, func(operand *Node) bool { return !operand.visit(yield) })
+}
+
+// Query is what is searched for, and what counts for scores and highlights.
+type Query struct {
+	Match *Node
+	// Parts has one node for each wanted word or phrase, with its alternatives. None has Not or All.
+	Parts []*Node
+}
+
+// Terms returns the distinct terms of the parts.
+func (q *Query) Terms() (terms []string) {
+	for leaf := range Join(Or, q.Parts...).Leaves() {
+		for _, term := range leaf.Words {
+			if leaf.Kind == Terms && !slices.Contains(terms, term) {
+				terms = append(terms, term)
+			}
+		}
+	}
+	return terms
+}
+
+// Inexact returns the leaves of the parts that compare spellings.
+func (q *Query) Inexact() (leaves []*Node) {
+	for leaf := range Join(Or, q.Parts...).Leaves() {
+		if leaf.Kind != Terms {
+			leaves = append(leaves, leaf)
+		}
+	}
+	return leaves
+}
+
+// Parameters of the score, the same in every engine.
+const (
+	// K1 and B are those of BM25.
+	K1, B = 1.2, 0.75
+	// InexactScore is added for each leaf of Query.Inexact that a document matches.
+	InexactScore = 1
+	// WeightedScore is added, too, if a field with a higher weight matches it.
+	WeightedScore = 2
+)

@@ -1,0 +1,87 @@
+package typed
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/internal/text/terms"
+)
+
+// Synonyms has groups of words and phrases that mean the same. It is safe for concurrent use.
+type Synonyms struct {
+	groups [][]string
+	tables sync.Map // of *synonymTable, by language
+}
+
+// NewSynonyms returns the synonyms of a view.
+func NewSynonyms(groups [][]string) *Synonyms { return &Synonyms{groups: groups} }
+
+// synonymTable has the synonyms as one language analyzes them.
+type synonymTable struct {
+	alternatives map[string][]*match.Node // by keyOf
+	wordsMax     int                      // of an entry
+	spellings    []string                 // of the entries that are one word
+}
+
+// in returns the table of a language. s may be nil.
+func (s *Synonyms) in(analyzer terms.Analyzer) *synonymTable {
+	if s == nil {
+		return &synonymTable{}
+	}
+	table, known := s.tables.Load(analyzer.Language())
+	if !known {
+		table, _ = s.tables.LoadOrStore(analyzer.Language(), newSynonymTable(s.groups, analyzer))
+	}
+	return table.(*synonymTable)
+}
+
+func newSynonymTable(groups [][]string, analyzer terms.Analyzer) *synonymTable {
+	t := &synonymTable{alternatives: map[string][]*match.Node{}}
+	for _, group := range groups {
+		var entries [][]string
+		for _, text := range group {
+			if list := analyzer.Terms(text); len(list) > 0 {
+				entries, t.wordsMax = append(entries, list), max(t.wordsMax, len(list))
+			}
+			if words := slices.Collect(analyzer.Words(text)); len(words) == 1 {
+				t.spellings = append(t.spellings, words[0].Spelling)
+			}
+		}
+		for _, entry := range entries {
+			t.add(entry, entries)
+		}
+	}
+	return t
+}
+
+// add enters the alternatives of an entry. They are not expanded again, so two groups with a common word stay apart.
+func (t *synonymTable) add(entry []string, group [][]string) {
+	key := strings.Join(entry, " ")
+	for _, other := range group {
+		known := func(n *match.Node) bool { return slices.Equal(n.Words, other) }
+		if !slices.Equal(other, entry) && !slices.ContainsFunc(t.alternatives[key], known) {
+			t.alternatives[key] = append(t.alternatives[key], match.Term(other...))
+		}
+	}
+}
+
+// longest returns the number of words in the longest entry that a list begins with, and its alternatives. Without
+// such an entry, the number is 1.
+func (t *synonymTable) longest(words []word) (int, []*match.Node) {
+	for n := min(t.wordsMax, len(words)); n > 0; n-- {
+		if alternatives := t.alternatives[keyOf(words[:n])]; alternatives != nil {
+			return n, alternatives
+		}
+	}
+	return 1, nil
+}
+
+func keyOf(words []word) string {
+	list := make([]string, len(words))
+	for i, w := range words {
+		list[i] = w.Term
+	}
+	return strings.Join(list, " ")
+}

@@ -1,0 +1,230 @@
+package views
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/internal/base/yamlfile"
+	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/row"
+)
+
+// textDef is the text section.
+type textDef struct {
+	line     int
+	language string
+	fields   []weightDef // nil: all texts and keywords
+}
+
+type weightDef struct {
+	path   word
+	weight int
+}
+
+// Text returns how the words of documents are analyzed; nil if the view has no text section.
+func (v *View) Text() *terms.Settings { return v.text }
+
+// textSection reads the text section. Empty means defaults.
+func (p *parser) textSection(def *Definition, key, n *yaml.Node) {
+	def.text = &textDef{line: key.Line}
+	if yamlfile.IsNull(n) {
+		return
+	}
+	p.Pairs(n, "text", []string{"language", "fields", "synonyms", "shared_statistics"}, func(key, value *yaml.Node) {
+		switch key.Value {
+		case "language":
+			def.text.language = p.language(value)
+		case "fields":
+			def.text.fields = p.weights(value)
+		case "synonyms":
+			def.tuning.Synonyms = p.synonyms(value)
+		case "shared_statistics":
+			def.tuning.SharedStatistics = p.boolean(value, "text.shared_statistics")
+		}
+	})
+}
+
+// weights reads a mapping of fields to their weights, or a list of fields.
+func (p *parser) weights(n *yaml.Node) (list []weightDef) {
+	if n.Kind != yaml.MappingNode {
+		for _, path := range p.words(n, "text.fields") {
+			if !slices.ContainsFunc(list, func(w weightDef) bool { return w.path.text == path.text }) && path.text != "" {
+				list = append(list, weightDef{path, 1})
+			}
+		}
+		return list
+	}
+	if len(n.Content) == 0 {
+		p.fail(n, "text.fields is empty; leave it out to search all texts and keywords")
+	}
+	p.Pairs(n, "text.fields", nil, func(key, value *yaml.Node) {
+		weight := 1
+		if !yamlfile.IsNull(value) {
+			weight = p.whole(value, "text.fields: the weight of "+quoteName(key.Value), terms.WeightMax)
+		}
+		list = append(list, weightDef{word{key.Value, key.Line}, weight})
+	})
+	return list
+}
+
+// whole reads a whole number from 1 to most.
+func (p *parser) whole(n *yaml.Node, what string, most int) int {
+	number, err := strconv.Atoi(n.Value)
+	if n.Kind != yaml.ScalarNode || err != nil || number < 1 || number > most {
+		p.fail(n, "%s must be a whole number from 1 to %d", what, most)
+		return 1
+	}
+	return number
+}
+
+// text compiles the text section.
+func (c *compiler) text(def *textDef) {
+	if !c.def.searched() {
+		c.failf(def.line, "text has no effect in a view that cannot be searched; add search: {}, or remove it")
+		return
+	}
+	if own := c.def.postgres; own != nil && own.language != "" {
+		c.failf(def.line, "text and postgres.language both decide how words are found; move the language to text.language")
+	}
+	settings := &terms.Settings{Language: def.language}
+	for _, w := range def.fields {
+		if c.searchable(w.path) {
+			settings.Fields = append(settings.Fields, terms.Field{Path: w.path.text, Weight: w.weight})
+		}
+	}
+	if def.fields == nil {
+		if settings.Fields = c.textFields(nil, c.made.fields); len(settings.Fields) == 0 {
+			c.failf(def.line, "text: the document has no text or keyword; name the searched fields in text.fields")
+		}
+	}
+	slices.SortStableFunc(settings.Fields, func(a, b terms.Field) int { return b.Weight - a.Weight })
+	for _, f := range settings.Fields {
+		c.refuseAnalyzers(def.line, f.Path)
+	}
+	c.reserveName(def.line, "text")
+	c.made.text = settings
+}
+
+// reserveName reports a field with the name under which Elasticsearch stores what a section needs.
+func (c *compiler) reserveName(line int, section string) {
+	if c.def.search != nil && fieldAt(c.made.fields, preparedField) != nil {
+		c.failf(line, "%s: the search index needs the name of field %q; give the field another one", section, preparedField)
+	}
+}
+
+// searchable reports whether text.fields can name a path. If not, that is a problem.
+func (c *compiler) searchable(path word) bool {
+	f := c.scalarField("text.fields", path)
+	if f == nil {
+		return false
+	}
+	if t := elementType(&f.Type); !c.hasWords(f) && t.Class != row.Int && t.Class != row.String {
+		c.failf(path.line, "text.fields: %q is of the type %s, which has no words; convert it with cel, or leave it out", path.text, t.Name)
+		return false
+	}
+	return true
+}
+
+// scalarField returns the field at a path, unless it is an object. After a problem it returns nil.
+func (c *compiler) scalarField(section string, path word) *Field {
+	f := fieldAt(c.made.fields, path.text)
+	switch {
+	case f == nil:
+		c.failf(path.line, "%s: the document has no field %q%s", section, path.text,
+			suggestion(path.text, fieldPaths(scalarPaths(nil, c.made.fields, false))))
+	case len(f.Children) > 0:
+		c.failf(path.line, "%s: %q is an object; name a field of it, such as %s", section, path.text, f.Children[0].Path)
+	default:
+		return f
+	}
+	return nil
+}
+
+// textFields adds the fields that are indexed as texts or keywords.
+func (c *compiler) textFields(list []terms.Field, fields []Field) []terms.Field {
+	for i := range fields {
+		f := &fields[i]
+		mapping := c.mappingOf(f.Path)
+		switch {
+		case mapping["enabled"] == false || mapping["index"] == false:
+		case len(f.Children) > 0:
+			if as := c.indexedAs(f); as == "" || as == "object" || as == "nested" {
+				list = c.textFields(list, f.Children)
+			}
+		case c.hasWords(f):
+			list = append(list, terms.Field{Path: f.Path, Weight: 1})
+		}
+	}
+	return list
+}
+
+var (
+	// wordTypes are the types of Elasticsearch that have words.
+	wordTypes = []string{"string", "text", "match_only_text", "search_as_you_type", "keyword", "constant_keyword", "wildcard"}
+	// wordlessClasses are the classes of columns that are indexed as another type, or not at all.
+	wordlessClasses = []row.Class{
+		row.Bool, row.Int, row.Float, row.Numeric, row.Money, row.Date, row.Timestamp, row.TimestampTZ,
+		row.JSON, row.Point, row.Vector, row.HStore, row.Geometry, row.Bytea,
+	}
+)
+
+// hasWords reports whether a scalar is indexed as a text or a keyword.
+func (c *compiler) hasWords(f *Field) bool {
+	if as := c.indexedAs(f); as != "" {
+		return slices.Contains(wordTypes, as)
+	}
+	return !slices.Contains(wordlessClasses, elementType(&f.Type).Class)
+}
+
+// indexedAs returns the type that a mapping or as gives a field, or "".
+func (c *compiler) indexedAs(f *Field) string {
+	if as, ok := c.mappingOf(f.Path)["type"].(string); ok {
+		return as
+	}
+	return f.As
+}
+
+// elementType returns the type of one value of an array, and any other type itself.
+func elementType(t *row.Type) *row.Type {
+	for t.Class == row.Array && t.Elem != nil {
+		t = t.Elem
+	}
+	return t
+}
+
+// mappingOf returns the options that search.mappings has for a path.
+func (c *compiler) mappingOf(path string) map[string]any {
+	options := map[string]any{}
+	if c.def.search != nil {
+		for _, entry := range mappingsAt(c.def.search.options.Mappings, path) {
+			maps.Copy(options, entry)
+		}
+	}
+	return options
+}
+
+// refuseAnalyzers reports the options of a searched field that the text section would make ineffective.
+func (c *compiler) refuseAnalyzers(line int, path string) {
+	for _, option := range []string{"analyzer", "search_analyzer", "search_quote_analyzer"} {
+		if c.mappingOf(path)[option] != nil {
+			c.failf(line, "text: searches would ignore the %s in the mapping of %q; remove it, or the text section", option, path)
+		}
+	}
+}
+
+// text adds the text section. Weights stand on one line, because their order is part of the hash.
+func (o *outliner) text(settings *terms.Settings) {
+	o.add("text", "yes")
+	if settings.Language != "" {
+		o.add("text.language", settings.Language)
+	}
+	fields := make([]string, len(settings.Fields))
+	for i, f := range settings.Fields {
+		fields[i] = f.Path + ": " + strconv.Itoa(f.Weight)
+	}
+	o.add("text.fields", strings.Join(fields, ", "))
+}
