@@ -25,7 +25,10 @@ type Database struct {
 // DatabaseOption selects the server in which a database is created.
 type DatabaseOption func(*databaseConfig)
 
-type databaseConfig struct{ version, encoding string }
+type databaseConfig struct {
+	version, encoding string
+	vectors           bool
+}
 
 // Version selects a major version of Postgres, "14" to "18". Default: the version on this machine.
 func Version(major string) DatabaseOption {
@@ -38,6 +41,11 @@ func Encoding(name string) DatabaseOption {
 	return func(c *databaseConfig) { c.encoding = name }
 }
 
+// WithVectors selects a server on which `CREATE EXTENSION vector` works. See [PostgresOptions].
+func WithVectors() DatabaseOption {
+	return func(c *databaseConfig) { c.vectors = true }
+}
+
 // Postgres creates a database in the shared server, with a superuser, wal_level=logical, fsync off and collation C.
 // When the test ends, the connections to it, its replication slots and the database itself are removed. Slots and roles
 // belong to the whole server, so their names should begin with Name.
@@ -48,14 +56,14 @@ func Postgres(t testing.TB, opts ...DatabaseOption) *Database {
 		opt(&c)
 	}
 	variable := "LANTERNIST_POSTGRES_URL"
-	if c.version != "" {
+	if c.version != "" || c.vectors {
 		variable = ""
 	}
 	var clauses []string
 	if c.encoding != "" {
 		clauses = []string{"TEMPLATE template0 LOCALE 'C' ENCODING '" + c.encoding + "'"}
 	}
-	d := newDatabase(t, sharedService(t, request{Service: "postgres", Version: c.version}, variable), clauses...)
+	d := newDatabase(t, sharedService(t, request{Service: "postgres", Version: c.version, Vectors: c.vectors}, variable), clauses...)
 	d.dropAtCleanup()
 	return d
 }

@@ -25,6 +25,7 @@ type ElasticsearchOptions struct {
 	// one can upgrade from. The node starts with a copy of it. Default: it starts empty.
 	Data string
 	// Release selects another server than the default one: "elasticsearch-9", "opensearch-2" or "opensearch-3".
+	// The last one has the kNN plugin, for `engine: lucene` only.
 	Release string
 	// Heap of the server in the JVM's notation. Default: 512m.
 	Heap string

@@ -21,11 +21,14 @@ import (
 // PostgresOptions select the Postgres of a stack.
 type PostgresOptions struct {
 	// URL of a server to use instead of starting one, as a superuser. Default: LANTERNIST_POSTGRES_URL
-	// when Version, Settings and Data are empty.
+	// when the other options are not set.
 	URL string
 	// Version is the major version, "14" to "18". Default: the newest one whose server binaries are on this
 	// machine, else 17. With Data it is the version of the data.
 	Version string
+	// Vectors selects Postgres 18 with pgvector 0.8, which micromamba installs from conda-forge. The extension is not
+	// created in any database. Default: a server that may lack pgvector.
+	Vectors bool
 	// Data is the data folder of a server that was stopped in order and has the superuser "postgres". The server
 	// starts with a copy of it. Default: a new folder.
 	Data string
@@ -49,7 +52,7 @@ var postgresSettings = map[string]string{
 
 func newPostgres(ctx context.Context, h *host, opts PostgresOptions) (server, error) {
 	variable := ""
-	if opts.Version == "" && len(opts.Settings) == 0 && opts.Data == "" {
+	if opts.Version == "" && len(opts.Settings) == 0 && opts.Data == "" && !opts.Vectors {
 		variable = "LANTERNIST_POSTGRES_URL"
 	}
 	if url := givenURL(opts.URL, variable); url != "" {
@@ -61,11 +64,14 @@ func newPostgres(ctx context.Context, h *host, opts PostgresOptions) (server, er
 			return nil, fmt.Errorf("postgres: %w", err)
 		}
 	}
-	bin, err := postgresBinaries(ctx, h, opts.Version)
+	name, binaries := "postgres", postgresBinaries
+	if opts.Vectors {
+		name, binaries = "postgres-vectors", vectorBinaries
+	}
+	bin, err := binaries(ctx, h, opts.Version)
 	if err != nil {
 		return nil, fmt.Errorf("postgres %s: %w", opts.Version, err)
 	}
-	name := "postgres"
 	if opts.Version != "" {
 		name += "-" + opts.Version
 	}

@@ -16,6 +16,8 @@ import (
 const (
 	oldestPostgres   = 14 // the oldest version whose pgoutput has streaming and logical messages
 	fallbackPostgres = "17"
+	vectorPostgres   = "18" // the version that is installed together with pgvector
+	pgvectorVersion  = "0.8"
 )
 
 // embeddedReleases are releases of embedded-postgres-binaries, by major version. The project
@@ -73,6 +75,19 @@ func postgresBinaries(ctx context.Context, h *host, version string) (string, err
 		return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return filepath.Join(dir, "bin"), nil
+}
+
+// vectorBinaries returns the folder that has initdb and postgres of a server with pgvector.
+func vectorBinaries(ctx context.Context, h *host, version string) (string, error) {
+	if version != "" && version != vectorPostgres {
+		return "", fmt.Errorf("only version %s has pgvector; leave the version out", vectorPostgres)
+	}
+	c, err := openCache(h.progress)
+	if err != nil {
+		return "", err
+	}
+	dir, err := condaPackage(ctx, h, c, "pgvector", pgvectorVersion, "postgresql="+vectorPostgres)
+	return filepath.Join(dir, "bin"), err
 }
 
 func embeddedArtifact(c *cache, repository, release string) artifact {

@@ -53,25 +53,6 @@ func newRabbitMQ(ctx context.Context, h *host, c *cache) (*daemon, error) {
 	})
 }
 
-// condaPackage returns the folder of a program from conda-forge with everything that it needs.
-func condaPackage(ctx context.Context, h *host, c *cache, name, version string) (string, error) {
-	micromamba, err := exec.LookPath("micromamba")
-	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
-	file := name + "-" + version
-	dir, err := c.folder(file, func(dir string) error {
-		h.progress("installing " + file + " with micromamba (once)")
-		cmd := exec.Command(micromamba, "create", "-y", "-q", "--no-rc", "--always-copy", "-c", "conda-forge", "-p", dir,
-			"--relocate-prefix", filepath.Join(c.dir, file+".unpacked"), name+"="+version)
-		return h.run(ctx, cmd)
-	})
-	if err != nil {
-		return "", fmt.Errorf("%w: %w", ErrUnavailable, err)
-	}
-	return dir, nil
-}
-
 type rabbitMQ struct{ installed, dir, password string }
 
 func (r rabbitMQ) path(name string) string { return filepath.Join(r.dir, name) }

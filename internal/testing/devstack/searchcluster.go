@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -40,6 +41,27 @@ func (c *SearchCluster) URL() string { return c.base }
 // Prefix returns the beginning of the names of the test's indices, aliases and templates: a lower-case word and a
 // hyphen.
 func (c *SearchCluster) Prefix() string { return c.prefix }
+
+// HasKNN reports whether the cluster at a base URL can search for vectors. Elasticsearch can, and OpenSearch can with
+// its kNN plugin. Of the releases that a stack starts, only "opensearch-2" cannot.
+func HasKNN(t testing.TB, base string) bool {
+	t.Helper()
+	var info struct {
+		Nodes map[string]struct {
+			Flavor  string `json:"build_flavor"` // only Elasticsearch has one
+			Plugins []struct{ Name string }
+		}
+	}
+	if err := (&SearchCluster{base: base}).call(t.Context(), http.MethodGet, "/_nodes/plugins", &info); err != nil {
+		t.Fatalf("list the plugins of the cluster: %v", err)
+	}
+	for _, node := range info.Nodes {
+		if node.Flavor != "" || slices.Contains(node.Plugins, struct{ Name string }{knnPlugin}) {
+			return true
+		}
+	}
+	return false
+}
 
 func (c *SearchCluster) deleteIndices(ctx context.Context) error {
 	var indices []struct{ Index string }

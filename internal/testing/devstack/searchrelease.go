@@ -19,6 +19,17 @@ type searchRelease struct {
 	java     int // the oldest version that runs it
 }
 
+// knnPlugins are the plugins that search for vectors, by release. Elasticsearch needs none, and Maven has none for
+// OpenSearch 2. The archive lacks the native libraries, so only fields with `engine: lucene` work.
+var knnPlugins = map[string]searchRelease{
+	"opensearch-3": {
+		artifact: "org.opensearch.plugin:" + knnPlugin, product: knnPlugin, version: "3.6.0.0",
+		sha256: "ac392ca28a39b3bf290648a422ef30cb149dda2963a9d7feb26060e932341c9a",
+	},
+}
+
+const knnPlugin = "opensearch-knn"
+
 // searchReleases are the releases that ElasticsearchOptions.Release names, besides the default one.
 var searchReleases = map[string]searchRelease{
 	"elasticsearch-9": {"org.elasticsearch.distribution.integ-test-zip:elasticsearch", "elasticsearch", "9.2.0", "bf44938a0490ba2a303d39c9cb64b38963dd08c812ce93e10816e878585bcb6b", 21},
@@ -43,14 +54,41 @@ func findRelease(ctx context.Context, h *host, name string) (distribution, error
 	if err != nil {
 		return distribution{}, err
 	}
-	folder := r.product + "-" + r.version
-	dir, err := c.unpacked(ctx, artifact{file: "engine-" + folder + ".zip", sha256: r.sha256, fetch: func(ctx context.Context, path string) error {
-		return r.copy(ctx, h, path)
-	}}, unpackZip)
+	var dir string
+	if plugin, has := knnPlugins[name]; has {
+		dir, err = c.folder("engine-"+r.folder()+"-knn", func(dir string) error {
+			if err := r.unpack(ctx, h, c, dir); err != nil {
+				return err
+			}
+			return plugin.unpack(ctx, h, c, filepath.Join(dir, r.folder(), "plugins", plugin.product))
+		})
+	} else {
+		dir, err = c.unpacked(ctx, r.archive(h), unpackZip)
+	}
 	if err != nil {
 		return distribution{}, fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
-	return distribution{home: filepath.Join(dir, folder), java: java, product: r.product}, nil
+	return distribution{home: filepath.Join(dir, r.folder()), java: java, product: r.product}, nil
+}
+
+func (r searchRelease) folder() string { return r.product + "-" + r.version }
+
+func (r searchRelease) archive(h *host) artifact {
+	return artifact{file: "engine-" + r.folder() + ".zip", sha256: r.sha256, fetch: func(ctx context.Context, path string) error {
+		return r.copy(ctx, h, path)
+	}}
+}
+
+// unpack writes the contents of the release's archive to dir.
+func (r searchRelease) unpack(ctx context.Context, h *host, c *cache, dir string) error {
+	archive, err := c.archive(ctx, r.archive(h))
+	if err != nil {
+		return err
+	}
+	if err := unpackZip(archive, dir); err != nil {
+		return fmt.Errorf("unpack %s: %w", r.folder(), err)
+	}
+	return nil
 }
 
 // copy makes Maven copy the release to path.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -62,6 +63,27 @@ func TestPostgresVersions(t *testing.T) {
 	}
 }
 
+func TestPostgresWithVectors(t *testing.T) {
+	t.Setenv("LANTERNIST_POSTGRES_URL", "postgres://ignored.invalid")
+	db := devstack.Postgres(t, devstack.WithVectors())
+	db.Exec("CREATE EXTENSION vector", "SELECT pg_create_logical_replication_slot('"+db.Name()+"', 'pgoutput')")
+	var version string
+	var distance float64
+	err := db.Conn(t.Context()).QueryRow(t.Context(),
+		"SELECT extversion, '[0,3]'::vector <-> '[4,0]' FROM pg_extension WHERE extname = 'vector'").Scan(&version, &distance)
+	if err != nil || !strings.HasPrefix(version, "0.8.") || distance != 5 {
+		t.Errorf("pgvector has version %q and computes the distance %v (error %v), want 0.8 and 5", version, distance, err)
+	}
+}
+
+func TestPostgresWithVectorsNamesMicromamba(t *testing.T) {
+	t.Setenv("PATH", t.TempDir())
+	_, err := devstack.Start(t.Context(), devstack.Options{Postgres: &devstack.PostgresOptions{Vectors: true}})
+	if !errors.Is(err, devstack.ErrUnavailable) || !strings.Contains(err.Error(), "install micromamba") {
+		t.Errorf("got %v, want ErrUnavailable with the advice to install micromamba", err)
+	}
+}
+
 func TestPostgresServerHasItsOwnSettingsAndSurvivesAKill(t *testing.T) {
 	t.Parallel()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_level": "replica"}})
@@ -102,6 +124,12 @@ func TestRedisKeysAreDeleted(t *testing.T) {
 	keys, err := redisClient(t, devstack.Redis(t).URL()).Keys(t.Context(), prefix+"*").Result()
 	if err != nil || len(keys) != 0 {
 		t.Fatalf("%d keys are left, error %v", len(keys), err)
+	}
+}
+
+func TestElasticsearchHasKNN(t *testing.T) {
+	if !devstack.HasKNN(t, devstack.Elasticsearch(t).URL()) {
+		t.Error("the default release is reported to lack kNN")
 	}
 }
 

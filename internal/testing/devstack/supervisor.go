@@ -35,6 +35,7 @@ type supervision struct {
 type request struct {
 	Service string // postgres, elasticsearch, redis
 	Version string // of postgres
+	Vectors bool   // of postgres
 }
 
 // answer is a line of progress, or the last line, which has the result.
@@ -188,7 +189,9 @@ func (v *supervisor) start(ctx context.Context, req request) (server, error) {
 	switch req.Service {
 	case "postgres":
 		// Data of tests need not survive a crash of the machine.
-		return newPostgres(ctx, v.host, PostgresOptions{Version: req.Version, Settings: map[string]string{"fsync": "off"}})
+		return newPostgres(ctx, v.host, PostgresOptions{
+			Version: req.Version, Vectors: req.Vectors, Settings: map[string]string{"fsync": "off"},
+		})
 	case "elasticsearch":
 		return newElasticsearch(ctx, v.host, ElasticsearchOptions{})
 	case "redis":
