@@ -51,6 +51,15 @@ func openCache(progress func(string)) (*cache, error) {
 	return &cache{dir: dir, client: client, progress: progress}, nil
 }
 
+// CacheDir returns the folder that keeps downloads for all stacks of this user. Tools may keep their own files in it.
+func CacheDir() (string, error) {
+	c, err := openCache(func(string) {})
+	if err != nil {
+		return "", err
+	}
+	return c.dir, nil
+}
+
 // unpacked returns the folder with the contents of a. It downloads and unpacks the archive if that is missing.
 func (c *cache) unpacked(ctx context.Context, a artifact, unpack func(archive, dir string) error) (string, error) {
 	return c.folder(a.file, func(dir string) error {

@@ -4,7 +4,7 @@
 // [Start] gives the caller its own stack. The test functions ([Postgres], [Elasticsearch], [Redis]) share one stack
 // among all packages of a `go test ./...`. A small supervisor process starts each kind of server when the first test
 // needs it, and every test gets its own database, index prefix or key prefix. Tests that stop a server or need their
-// own settings use [PrivateStack] and [PostgresServer]. [Kafka] and [RabbitMQ] start a server for one test.
+// own settings use [PrivateStack] and [PostgresServer]. [Kafka], [RabbitMQ] and [Model] start a server for one test.
 //
 // Invariants:
 //   - No server outlives its owner, however the owner ends. A private stack's servers are children of the

@@ -25,6 +25,7 @@ type Options struct {
 	Redis         *RedisOptions
 	Kafka         bool
 	RabbitMQ      bool
+	Model         bool // a real embedding model; see [Model]
 
 	// Dir is the folder in which the stack creates its own folder. If this process is root, the user nobody must be
 	// able to reach it. Default: a folder under the system's temporary folder.
@@ -52,6 +53,7 @@ type Stack struct {
 	redis         server
 	kafka         server
 	rabbitMQ      server
+	model         server
 }
 
 // Start starts the services of opts at the same time, and returns when all answer. After an error nothing is left
@@ -86,7 +88,7 @@ func Start(ctx context.Context, opts Options) (*Stack, error) {
 		wanted bool
 		into   *server
 		start  func(context.Context, *host, *cache) (*daemon, error)
-	}{{opts.Kafka, &s.kafka, newOwnKafka}, {opts.RabbitMQ, &s.rabbitMQ, newRabbitMQ}} {
+	}{{opts.Kafka, &s.kafka, newOwnKafka}, {opts.RabbitMQ, &s.rabbitMQ, newRabbitMQ}, {opts.Model, &s.model, newModel}} {
 		if own.wanted {
 			add(own.into, func(ctx context.Context) (server, error) { return startOwn(ctx, h, own.start) })
 		}
@@ -130,6 +132,9 @@ func (s *Stack) Kafka() string { return urlOf(s.kafka) }
 
 // RabbitMQ returns the URL of the server with a user that may do everything. It returns "" if the stack has no RabbitMQ.
 func (s *Stack) RabbitMQ() string { return urlOf(s.rabbitMQ) }
+
+// Model returns the base URL of the embedding model's API. It returns "" if the stack has no model.
+func (s *Stack) Model() string { return urlOf(s.model) }
 
 // Dir returns the stack's own folder. Close removes it.
 func (s *Stack) Dir() string { return s.host.dir.path }

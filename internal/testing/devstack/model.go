@@ -1,0 +1,117 @@
+package devstack
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/sha256"
+	_ "embed"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// The embedding model that [Model] and [Options.Model] serve. It refuses texts of more than 512 tokens.
+const (
+	ModelName       = "sentence-transformers/all-MiniLM-L6-v2"
+	ModelDimensions = 384
+)
+
+const llamaVersion = "9222"
+
+// modelConverter writes a model of Hugging Face in the format of llama.cpp.
+//
+//go:embed model.py
+var modelConverter string
+
+var converterPackages = []string{"gguf==0.19.0", "huggingface_hub==2.8.0", "safetensors==0.8.0"}
+
+// Model starts a real embedding model for one test. Its URL is the base of an API in OpenAI's format. The first call
+// downloads about 330 MB: llama.cpp with micromamba, and the model with Python.
+func Model(t testing.TB) *OwnServer { return ownServer(t, "embedding model", newModel) }
+
+func newModel(ctx context.Context, h *host, c *cache) (*daemon, error) {
+	installed, err := condaPackage(ctx, h, c, "llama.cpp", llamaVersion, "llama.cpp=*=cpu*")
+	if err != nil {
+		return nil, err
+	}
+	file, err := modelFile(ctx, h, c)
+	if err != nil {
+		return nil, fmt.Errorf("%w: fetch %s: %w", ErrUnavailable, ModelName, err)
+	}
+	dir, err := h.subdir("model")
+	if err != nil {
+		return nil, err
+	}
+	alias := rand.Text() // distinguishes our server from another one on the same port
+	return startDaemon(ctx, h, daemonSpec{
+		name:  "model",
+		ports: 1,
+		command: func(ports []int) *exec.Cmd {
+			cmd := exec.Command(filepath.Join(installed, "bin", "llama-server"), "--model", file, "--alias", alias, "--embeddings",
+				"--host", "127.0.0.1", "--port", strconv.Itoa(ports[0]), "--threads", "1", "--parallel", "1",
+				"--ctx-size", "512", "--batch-size", "512", "--ubatch-size", "512", "--cache-ram", "0")
+			cmd.Dir, cmd.Env = dir, append(serviceEnv(dir), "OMP_NUM_THREADS=1")
+			return cmd
+		},
+		ready:       func(ctx context.Context, ports []int, _ int) error { return modelReady(ctx, ports, alias) },
+		url:         modelURL,
+		stopSignal:  syscall.SIGTERM,
+		endSignal:   syscall.SIGKILL,
+		deathSignal: syscall.SIGKILL,
+		readyWithin: 3 * time.Minute,
+		stopWithin:  10 * time.Second,
+	})
+}
+
+// modelFile returns the path of the converted model. It downloads and converts the model if that is missing.
+func modelFile(ctx context.Context, h *host, c *cache) (string, error) {
+	const name = "model.gguf"
+	sum := sha256.Sum256([]byte(ModelName + modelConverter))
+	dir, err := c.folder(fmt.Sprintf("model-%x", sum[:4]), func(dir string) error {
+		h.progress("downloading and converting " + ModelName + " with Python (once)")
+		environment := filepath.Join(dir, "python")
+		python := filepath.Join(environment, "bin", "python")
+		for _, command := range [][]string{
+			{"python3", "-m", "venv", environment},
+			append([]string{python, "-m", "pip", "install", "-q", "--no-compile"}, converterPackages...),
+			{python, "-c", modelConverter, ModelName, filepath.Join(dir, name)},
+		} {
+			if err := h.run(ctx, exec.Command(command[0], command[1:]...)); err != nil {
+				return err
+			}
+		}
+		return os.RemoveAll(environment)
+	})
+	return filepath.Join(dir, name), err
+}
+
+func modelURL(ports []int) string { return "http://" + loopback(ports[0]) + "/v1" }
+
+// modelReady lists the server's models. The server answers 503 until it has loaded its model.
+func modelReady(ctx context.Context, ports []int, alias string) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, modelURL(ports)+"/models", nil)
+	if err != nil {
+		return err
+	}
+	resp, err := plainHTTP.Do(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	list, err := io.ReadAll(io.LimitReader(resp.Body, 64<<10))
+	if err != nil {
+		return err
+	}
+	if resp.StatusCode != http.StatusOK || !strings.Contains(string(list), alias) {
+		return fmt.Errorf("the model is not listed: %s: %s", resp.Status, list)
+	}
+	return nil
+}
