@@ -1,0 +1,164 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+const (
+	pollInterval = 500 * time.Millisecond
+	// reportInterval is the time between two lines about vectors that are still computed.
+	reportInterval = 30 * time.Second
+	// stallMax is how long a view may stay in the same unwanted state.
+	stallMax = 3 * time.Minute
+)
+
+// daemon is a running daemon.
+type daemon struct {
+	base    string // URL of the API
+	logFile string
+	cmd     *exec.Cmd
+	ended   chan struct{}
+}
+
+// startDaemon writes the configuration and the views into a new folder, and starts a daemon there.
+func startDaemon(ctx context.Context, binary, dir, config string, views map[string]string) (*daemon, error) {
+	ports, err := devstack.FreePorts(1)
+	if err != nil {
+		return nil, err
+	}
+	address, file := fmt.Sprintf("127.0.0.1:%d", ports[0]), filepath.Join(dir, "lanternist.yaml")
+	errs := []error{
+		os.MkdirAll(filepath.Join(dir, "views"), 0o700),
+		os.WriteFile(file, fmt.Appendf(nil, "%shttp: {listen: %q}\nviews: [views/*.yaml]\n", config, address), 0o600),
+	}
+	for name, text := range views {
+		errs = append(errs, os.WriteFile(filepath.Join(dir, "views", name+".yaml"), []byte(text), 0o600))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return nil, fmt.Errorf("configure the daemon: %w", err)
+	}
+	d := &daemon{base: "http://" + address, logFile: filepath.Join(dir, "log"), ended: make(chan struct{})}
+	log, err := os.Create(d.logFile)
+	if err != nil {
+		return nil, err
+	}
+	defer log.Close()
+	d.cmd = exec.CommandContext(ctx, binary, "run", "--config", file)
+	d.cmd.Stdout, d.cmd.Stderr = log, log
+	if err := d.cmd.Start(); err != nil {
+		return nil, fmt.Errorf("start the daemon: %w", err)
+	}
+	go func() {
+		_ = d.cmd.Wait() // ProcessState has the result
+		close(d.ended)
+	}()
+	return d, nil
+}
+
+// stop kills the daemon, whose data is not used again.
+func (d *daemon) stop() {
+	_ = d.cmd.Process.Kill() // it may have ended
+	<-d.ended
+}
+
+// logEnd returns the end of the daemon's log.
+func (d *daemon) logEnd() string {
+	text, err := os.ReadFile(d.logFile)
+	if err != nil {
+		return err.Error()
+	}
+	return "the daemon's log ends:\n" + string(text[max(0, len(text)-3000):])
+}
+
+// answer is the part of a search's answer that is used here.
+type answer struct {
+	Documents []struct{ ID string }
+	Matched   string
+	Pending   int
+	Notes     json.RawMessage
+}
+
+// await repeats a search until it succeeds and has the given number of pending documents.
+func (d *daemon) await(ctx context.Context, view string, query url.Values, pending int, progress io.Writer) error {
+	tick := time.NewTicker(pollInterval)
+	defer tick.Stop()
+	last, changed, reported := "", time.Now(), time.Now()
+	for {
+		a, err := search(ctx, d.base+"/v1/views/"+view+"/search?"+query.Encode())
+		if err == nil {
+			if err = a.check(view, pending); err == nil {
+				return nil
+			}
+			if err.Error() != last {
+				last, changed = err.Error(), time.Now()
+			}
+		}
+		if time.Since(changed) > stallMax {
+			return fmt.Errorf("no progress for %s: %w", stallMax, err)
+		}
+		if time.Since(reported) > reportInterval {
+			reported = time.Now()
+			fmt.Fprintf(progress, "waiting for view %s: %v\n", view, err)
+		}
+		select {
+		case <-tick.C:
+		case <-d.ended:
+			return fmt.Errorf("the daemon has ended: %s", d.cmd.ProcessState)
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// check returns an error if an answer by meaning lacks other vectors than intended. Its score would then be misleading.
+func (a answer) check(view string, pending int) error {
+	switch {
+	case view != viewMeaning:
+	case a.Matched != "hybrid":
+		return fmt.Errorf("the answer used words alone: %s", a.Notes)
+	case a.Pending != pending:
+		return fmt.Errorf("%d documents wait for their vector, want %d", a.Pending, pending)
+	}
+	return nil
+}
+
+func search(ctx context.Context, url string) (a answer, err error) {
+	body, err := fetch(ctx, http.MethodGet, url, nil)
+	if err == nil {
+		err = json.Unmarshal(body, &a)
+	}
+	return a, err
+}
+
+// fetch returns the body of an answer with status 200. Any other status is an error.
+func fetch(ctx context.Context, method, url string, body io.Reader) ([]byte, error) {
+	req, err := http.NewRequestWithContext(ctx, method, url, body)
+	if err != nil {
+		return nil, err
+	}
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	text, err := io.ReadAll(resp.Body)
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("%s: %s", resp.Status, text)
+	}
+	return text, err
+}
