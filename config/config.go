@@ -30,6 +30,8 @@ type Config struct {
 	Redis *Redis `yaml:"redis"`
 	// Postgres holds views in tables: those with a postgres section, and all whose own sink is not configured.
 	Postgres *Postgres `yaml:"postgres"`
+	// Embedders has, by name, the services that compute vectors for views with an embedding section. Default none.
+	Embedders map[string]Embedder `yaml:"embedders,omitempty"`
 	// HTTP is the query API.
 	HTTP HTTP `yaml:"http"`
 	// Access has the keys and the issuers of JWTs that the API accepts. Default: only HTTP.Token.
@@ -305,6 +307,7 @@ type Log struct {
 func (c *Config) SetDefaults() {
 	c.Processes.setDefaults()
 	c.Telemetry.setDefaults()
+	c.setEmbedderDefaults()
 	orString(&c.Source.Slot, "lanternist")
 	orString(&c.Source.Publication, "lanternist")
 	if c.Source.Create == nil {

@@ -366,6 +366,7 @@ func (p *parser) validate(c *Config) {
 	if c.Archive != nil {
 		p.validateArchive(c.Archive)
 	}
+	p.validateEmbedders(c.Embedders)
 	p.validateViews(c)
 	if c.DeadLetters.Alert != nil {
 		p.validateAlert(c.DeadLetters.Alert)

@@ -45,6 +45,13 @@ func (c *Config) withHiddenEndpoints() *Config {
 		hide(&service.URL)
 		shown.Processes.Services[name] = service
 	}
+	shown.Embedders = maps.Clone(c.Embedders)
+	for name, e := range shown.Embedders {
+		if hide(&e.URL); !e.Key.IsZero() {
+			e.Key = NewSecret("hidden") // also a value that looks like a URL
+		}
+		shown.Embedders[name] = e
+	}
 	hide(&shown.Telemetry.Traces.URL)
 	if c.Access != nil {
 		shown.Access = new(*c.Access)

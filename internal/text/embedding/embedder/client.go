@@ -1,0 +1,237 @@
+package embedder
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/base/retryafter"
+	"github.com/lanternist/lanternist/internal/text/embedding"
+)
+
+const (
+	// requestTimeout limits one request.
+	requestTimeout = 2 * time.Minute
+	// retryAfterMax limits how long Retry-After holds back requests for documents.
+	retryAfterMax = 5 * time.Minute
+	// answerBytes limits an answer, for each text. It has room for 8,192 numbers, each on an indented line.
+	answerBytes = 320 << 10
+	// messageBytes is how much of the service's message an error repeats.
+	messageBytes = 300
+)
+
+// errBusy is wrapped by the error of a request that the service has asked to send later.
+var errBusy = errors.New("it is busy")
+
+// httpClient follows no redirect, which would send texts to a host that is not configured.
+var httpClient = &http.Client{
+	Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 16, IdleConnTimeout: time.Minute},
+	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+}
+
+// client sends the requests of one embedder. It is safe for concurrent use.
+type client struct {
+	name   string
+	cfg    Config
+	limits *limits
+	// shortened has the sized models that return the wanted length only if a request names it. Others get no
+	// dimensions, which some services refuse.
+	shortened sync.Map
+}
+
+type sized struct {
+	model      string
+	dimensions int
+}
+
+func newClient(name string, cfg Config) *client {
+	return &client{name: name, cfg: cfg, limits: newLimits(cfg)}
+}
+
+type request struct {
+	Model      string   `json:"model"`
+	Input      []string `json:"input"`
+	Encoding   string   `json:"encoding_format"`
+	Dimensions int      `json:"dimensions,omitempty"`
+}
+
+// lengthError means that a vector has another length than the configured one.
+type lengthError struct{ got, want int }
+
+func (e *lengthError) Error() string {
+	return fmt.Sprintf("its vectors have %d dimensions, not %d", e.got, e.want)
+}
+
+// embed returns the vectors of some texts, in their order.
+func (c caller) embed(ctx context.Context, texts []string) ([][]float32, error) {
+	s := c.settings
+	body, key := request{Model: s.Model, Input: texts, Encoding: "float"}, sized{s.Model, s.Dimensions}
+	if _, ok := c.shortened.Load(key); ok {
+		body.Dimensions = s.Dimensions
+	}
+	vectors, err := c.send(ctx, body)
+	if wrong, ok := errors.AsType[*lengthError](err); ok && wrong.got > wrong.want && body.Dimensions == 0 {
+		body.Dimensions = s.Dimensions
+		if shorter, again := c.send(ctx, body); again == nil { // otherwise the first error explains more
+			c.shortened.Store(key, true)
+			return shorter, nil
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("embedder %s: %w", c.name, err)
+	}
+	return vectors, nil
+}
+
+func (c caller) send(ctx context.Context, body request) ([][]float32, error) {
+	leave, err := c.limits.enter(ctx, c.query)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	response, err := c.post(ctx, body)
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		err = withURL.Err
+	}
+	if err != nil {
+		return nil, err
+	}
+	defer response.Body.Close()
+	limit := len(body.Input) * answerBytes
+	answer, err := io.ReadAll(io.LimitReader(response.Body, int64(limit)+1))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("read its answer: %w", err)
+	case response.StatusCode != http.StatusOK:
+		return nil, c.failure(response, answer, !c.cfg.Personal || slices.Equal(body.Input, []string{embedding.Probe}))
+	case len(answer) > limit:
+		return nil, fmt.Errorf("its answer has more than %d bytes", limit)
+	}
+	return parseVectors(answer, len(body.Input), c.settings.Dimensions)
+}
+
+func (c *client) post(ctx context.Context, body request) (*http.Response, error) {
+	base, err := url.Parse(c.cfg.URL)
+	if err != nil {
+		return nil, err
+	}
+	text, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, base.JoinPath("embeddings").String(), bytes.NewReader(text))
+	if err != nil {
+		return nil, err
+	}
+	r.Header.Set("Content-Type", "application/json")
+	if c.cfg.Key != "" {
+		r.Header.Set("Authorization", "Bearer "+c.cfg.Key)
+	}
+	return httpClient.Do(r)
+}
+
+// failure returns the error of an answer with another status than 200. quote adds the service's message.
+func (c *client) failure(response *http.Response, answer []byte, quote bool) error {
+	status := response.StatusCode
+	wait := retryafter.Parse(response.Header, time.Now(), retryAfterMax)
+	c.limits.pause(wait)
+	text := fmt.Sprintf("answered %d", status)
+	switch message := c.message(answer); {
+	case status == http.StatusUnauthorized || status == http.StatusForbidden: // the message may have a part of the key
+		text += fmt.Sprintf("; check embedders.%s.key", c.name)
+	case quote && message != "":
+		text += ": " + message
+	case status == http.StatusNotFound || status/100 == 3:
+		text += fmt.Sprintf("; check embedders.%s.url, which usually ends in /v1", c.name)
+	}
+	if status == http.StatusTooManyRequests || wait > 0 {
+		return fmt.Errorf("%w: %s", errBusy, text)
+	}
+	return errors.New(text)
+}
+
+// message returns the beginning of the message in an answer, without the key. It returns "" for an answer that is not
+// JSON, such as the page of a proxy, which may repeat the URL.
+func (c *client) message(answer []byte) string {
+	var body struct {
+		Error   any    `json:"error"`
+		Message string `json:"message"`
+	}
+	if json.Unmarshal(answer, &body) != nil {
+		return ""
+	}
+	if object, ok := body.Error.(map[string]any); ok {
+		body.Error = object["message"]
+	}
+	if text, ok := body.Error.(string); ok {
+		body.Message = text
+	}
+	if c.cfg.Key != "" {
+		body.Message = strings.ReplaceAll(body.Message, c.cfg.Key, "****")
+	}
+	return embedding.Cut(strings.Join(strings.Fields(body.Message), " "), messageBytes)
+}
+
+// parseVectors reads and checks the vectors of an answer.
+func parseVectors(answer []byte, texts, dimensions int) ([][]float32, error) {
+	var body struct {
+		Data []struct {
+			Index     *int     `json:"index"`
+			Embedding []number `json:"embedding"`
+		} `json:"data"`
+	}
+	if err := json.Unmarshal(answer, &body); err != nil {
+		return nil, fmt.Errorf("its answer is not in OpenAI's format: %w", err)
+	}
+	if len(body.Data) != texts {
+		return nil, fmt.Errorf("its answer has %d vectors for %d texts", len(body.Data), texts)
+	}
+	vectors := make([][]float32, texts)
+	for at, item := range body.Data {
+		if item.Index != nil {
+			at = *item.Index
+		}
+		if at < 0 || at >= texts || vectors[at] != nil {
+			return nil, fmt.Errorf("its answer has the index %d twice, or for no text", at)
+		}
+		if len(item.Embedding) != dimensions {
+			return nil, &lengthError{len(item.Embedding), dimensions}
+		}
+		squares := float32(0) // as the engines compute it
+		vectors[at] = make([]float32, dimensions)
+		for i, value := range item.Embedding {
+			vectors[at][i] = float32(value)
+			squares += float32(value * value)
+		}
+		if squares == 0 || math.IsInf(float64(squares), 0) {
+			return nil, errors.New("its answer has a vector whose length is zero or infinite")
+		}
+	}
+	return vectors, nil
+}
+
+// number is a finite float32. It refuses null, which services write for NaN.
+type number float32
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (n *number) UnmarshalJSON(text []byte) error {
+	value, err := strconv.ParseFloat(string(text), 32)
+	if err != nil {
+		return errors.New("a vector has a value that is not a finite number")
+	}
+	*n = number(value)
+	return nil
+}
