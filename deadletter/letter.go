@@ -15,6 +15,9 @@ import (
 // Waiting is the class of events that were not refused, but wait behind a refused one of the same key.
 const Waiting = "waiting"
 
+// Unembedded is the class of documents whose text an embedder has refused. The sink has them, without a vector.
+const Unembedded = "unembedded"
+
 // Letter is one document, or event, that a sink refused for good.
 type Letter struct {
 	// ID names the letter. Park derives it from the projector, the offset, the generation and the document, so
@@ -40,7 +43,7 @@ type Letter struct {
 	Tables []uint32 `json:"tables,omitempty"`
 
 	Reason   string    `json:"reason"`   // as the sink has given it, at most ReasonMaxBytes
-	Class    string    `json:"class"`    // of the error, as package projectors names it; or Waiting
+	Class    string    `json:"class"`    // of the error, as package projectors names it; or Waiting or Unembedded
 	Attempts int       `json:"attempts"` // since it was parked first, of older versions of the document, too
 	Time     time.Time `json:"time"`     // when it, or an older version of the document, was parked first; microseconds
 	Last     time.Time `json:"last"`     // when it was refused last

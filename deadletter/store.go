@@ -243,13 +243,15 @@ func (s *Store) Discard(ctx context.Context, id string) (bool, error) {
 }
 
 // Parked returns the newest parked version of a document, and reports whether there is one. It
-// costs as much as Resolve.
+// costs as much as Resolve. A letter of the class Unembedded does not count, because the sink has that version.
 func (s *Store) Parked(ctx context.Context, projector, documentID string) (newest event.Offset, parked bool, err error) {
 	if !s.may(projector, documentID) {
 		return 0, false, nil
 	}
 	err = s.lettersOf(ctx, projector, documentID, func(entry) bool { return true }, func(l Letter) error {
-		newest, parked = max(newest, l.Offset), true
+		if l.Class != Unembedded {
+			newest, parked = max(newest, l.Offset), true
+		}
 		return nil
 	})
 	if err != nil {

@@ -16,6 +16,7 @@ var dataFree = regexp.MustCompile(`^(?:` + strings.Join([]string{
 	`(?:[^\s:'"]+\.ya?ml|stored definition):\d+: `,
 	`(?:field|where of|merge of) [\w.]+: `,
 	`where: `,
+	`the document has no vector: embedder [\w-]+: (?:answered \d{3})?`,
 	`document too large(?:: (?:its rows have |it is made of )?more than \d+ bytes(?: of rows)?)?`, // stored letters may have the older text
 	`elasticsearch refused the document: `,
 	`elasticsearch had no room for the document: `,

@@ -114,6 +114,9 @@ func (gs *generationSet) create(ctx context.Context, def *definition) (*follower
 		return nil, err
 	}
 	gs.status.change.stepDone()
+	if def.View.Embedding() != nil {
+		gs.compiled.keep(def) // for EmbeddingHashes
+	}
 	gs.inventory.put(info)
 	gs.log.Info("generation created", "generation", info.Number)
 	// The journal keeps everything from a position at or before the snapshot, which fill takes later.

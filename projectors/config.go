@@ -62,6 +62,9 @@ type Config struct {
 	Restricted func() bool
 	// Tracer receives a span for each traced transaction that affects the live generation. Default none.
 	Tracer Tracer
+	// Vectors gives documents their vectors, if the view has an embedding section and the generation is a VectorHolder.
+	// Fill ignores it. Default none: documents have no vectors.
+	Vectors *Vectors
 
 	// PieceDocuments is how many documents one Write has at most. Default 1,000.
 	PieceDocuments int

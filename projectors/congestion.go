@@ -85,16 +85,16 @@ type Pressured interface {
 }
 
 // delays has the delays of a runner's live generation: of its rounds and of its writes.
-type delays struct{ lag, write delay }
+type delays struct{ lag, write averagedDelay }
 
-// delay has two moving averages of a duration. now has all values; usual has only those measured while no generation
+// averagedDelay has two moving averages of a duration. now has all values; usual only those measured while no generation
 // was being filled.
-type delay struct{ usual, now atomic.Int64 }
+type averagedDelay struct{ usual, now atomic.Int64 }
 
 // delayWeight sets the share of a new value in an average to 1/8, as in the smoothed round-trip time of TCP (RFC 6298).
 const delayWeight = 8
 
-func (d *delay) add(took time.Duration, undisturbed bool) {
+func (d *averagedDelay) add(took time.Duration, undisturbed bool) {
 	average(&d.now, took)
 	if undisturbed {
 		average(&d.usual, took)
@@ -111,7 +111,7 @@ func average(a *atomic.Int64, v time.Duration) {
 }
 
 // late reports whether a duration exceeds both allowed and lateFactor times its usual value.
-func (d *delay) late(now, allowed time.Duration) bool {
+func (d *averagedDelay) late(now, allowed time.Duration) bool {
 	return now > max(allowed, lateFactor*time.Duration(d.usual.Load()))
 }
 

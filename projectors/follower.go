@@ -24,8 +24,9 @@ type follower struct {
 	generation Generation
 	info       Info
 	letters    letterbox
-	live       bool // readers see the generation
-	served     bool // readers have seen it
+	live       bool             // readers see the generation
+	served     bool             // readers have seen it
+	vectors    *followerVectors // nil if the generation has none
 	pool       *pool
 	saver      *saver
 	stopSaver  func() // nil while the follower rests
@@ -49,7 +50,7 @@ type follower struct {
 func (gs *generationSet) newFollower(def *definition, g Generation, info Info, cp Checkpoint) *follower {
 	f := &follower{
 		set: gs, def: def, generation: g, info: info, live: info.Live, served: info.Live || cp.Served, letters: gs.letterbox(info.Number, !info.Live),
-		position: cp.Offset, round: cp.Round, mark: cp.promise(), next: cp.Offset.Sequence(),
+		position: cp.Offset, round: cp.Round, mark: cp.promise(), next: cp.Offset.Sequence(), vectors: gs.vectorsOf(def.View, g),
 	}
 	if f.next == 0 { // at the journal's beginning
 		f.next = gs.journal.First()
@@ -112,6 +113,7 @@ func (f *follower) stopSaving() {
 // stop ends the follower, and the journal no longer keeps anything for it. With save it first saves the last
 // checkpoint, which takes at most Config.StopTimeout, even if the context has ended.
 func (f *follower) stop(ctx context.Context, save bool) {
+	f.stopPasses()
 	f.stopSaving()
 	f.pool.resetRetries()
 	if save && !f.set.cfg.Circuit.works(f.set.cfg.Name) {

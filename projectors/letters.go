@@ -2,6 +2,7 @@ package projectors
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/lanternist/lanternist/deadletter"
@@ -31,6 +32,9 @@ func (b letterbox) park(ctx context.Context, from *views.View, d views.Document,
 	letter := deadletter.Letter{
 		Projector: b.name, View: b.set.wanted.Load().View.Name(), Generation: b.generation, DocumentID: d.ID,
 		Offset: version, Payload: d.Body, Reason: reason.Error(), Class: Class(reason).String(), Attempts: attempts,
+	}
+	if _, ok := errors.AsType[textError](reason); ok {
+		letter.Class = deadletter.Unembedded
 	}
 	for _, table := range from.Schemas() {
 		letter.Tables = append(letter.Tables, table.OID)

@@ -70,6 +70,9 @@ func (c *Collector) Describe(out chan<- *prometheus.Desc) {
 	for _, m := range metrics {
 		out <- m.desc
 	}
+	for _, m := range vectorMetrics {
+		out <- m.desc
+	}
 	out <- parkedDesc
 	out <- stateDesc
 	out <- writeDesc
@@ -86,6 +89,7 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 	for _, r := range c.runners() {
 		s := r.Status()
 		s.collect(out)
+		s.collectVectors(out)
 		out <- prometheus.MustNewConstMetric(parkedDesc, prometheus.CounterValue, float64(r.counters.parked.Load()), s.Projector, s.Sink)
 		for _, reason := range s.Paused {
 			out <- prometheus.MustNewConstMetric(pausedDesc, prometheus.GaugeValue, 1, s.Projector, s.Sink, reason)

@@ -24,6 +24,7 @@ type projector struct {
 	repetitions repetitions
 	status      state
 	watermark   Watermark
+	vectors     vectorState
 	observers   observers
 	counters    counters
 	delays      delays
@@ -38,6 +39,7 @@ func newProjector(cfg Config, m *mirror.Mirror, j *journal.Journal, letters *dea
 	log = log.With("projector", cfg.Name)
 	return &projector{
 		cfg: cfg.withDefaults(), mirror: m, journal: j, journalID: j.Identity(), letters: letters, log: log,
+		vectors:     vectorState{marked: make(chan struct{}, 1), failures: map[*vectorPass]error{}},
 		repetitions: repetitions{log: log}, status: state{changed: cfg.Changed, change: changeProgress{projector: cfg.Name}},
 	}
 }

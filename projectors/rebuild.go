@@ -51,6 +51,7 @@ type switchRequest struct {
 	done     chan error // has room for one; nil if there is no request
 
 	allowMissing bool // see AllowMissing
+	beside       bool // the live generation is followed meanwhile
 }
 
 func (v switchRequest) why() string {
@@ -96,7 +97,12 @@ func (v switchRequest) make(ctx context.Context, gs *generationSet) (*follower, 
 	if err != nil {
 		return nil, err
 	}
-	if err = gs.checkComplete(ctx, f, v); err == nil {
+	if err = gs.checkComplete(ctx, f, v); err == nil && v.beside && !v.back {
+		if err = f.embedBeforePromotion(ctx); err == nil && f.vectors != nil {
+			err = gs.checkComplete(ctx, f, v) // more documents may have been parked
+		}
+	}
+	if err == nil {
 		err = gs.prepare(ctx, f)
 	}
 	if err != nil {
@@ -255,6 +261,7 @@ func (r *Runner) replace(ctx context.Context, request switchRequest) error {
 	r.building.Lock()
 	defer r.building.Unlock()
 	defer r.status.change.end()
+	request.beside = true
 	next, err := request.make(ctx, r.generations)
 	if err != nil {
 		return err
@@ -316,6 +323,7 @@ func (r *Runner) takeOver(ctx context.Context, live *follower, at context.Contex
 	// The sink must have a checkpoint which says that readers have seen the live generation. After the promotion,
 	// nothing else distinguishes it from a half-built one.
 	r.status.change.enter(StepSavingLive)
+	live.stopPasses()
 	live.stopSaving()
 	err := live.saver.last(nextAt)
 	r.status.change.stepDone()

@@ -21,8 +21,9 @@ type Overwriter interface {
 
 // refreshRequest is a request of Refresh to the live follower.
 type refreshRequest struct {
-	ids  []string
-	done chan error // has room for one
+	ids   []string
+	fresh map[string]freshVector // from a vectorPass; may be nil
+	done  chan error             // has room for one
 }
 
 // Refresh composes and writes the documents with these ids again, in a round of the live generation, as if an event had
@@ -40,11 +41,20 @@ func (r *Runner) askRefresh(ctx context.Context, ids []string) error {
 	if live.ctx == nil {
 		return ErrNotRunning
 	}
-	q := refreshRequest{ids: ids, done: make(chan error, 1)}
+	return r.sendRefreshWhile(ctx, live.ctx, refreshRequest{ids: ids, done: make(chan error, 1)})
+}
+
+// sendRefresh passes a request to the live follower, and returns its answer.
+func (r *Runner) sendRefresh(ctx context.Context, q refreshRequest) error {
+	return r.sendRefreshWhile(ctx, ctx, q)
+}
+
+// sendRefreshWhile is sendRefresh, but gives up if following ends before the follower has taken the request.
+func (r *Runner) sendRefreshWhile(ctx, following context.Context, q refreshRequest) error {
 	select {
 	case r.refreshes <- q:
-	case <-live.ctx.Done():
-		return context.Cause(live.ctx)
+	case <-following.Done():
+		return context.Cause(following)
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -58,6 +68,10 @@ func (r *Runner) askRefresh(ctx context.Context, ids []string) error {
 
 // refresh runs a round that writes the requested documents, and sends the result to Refresh.
 func (f *follower) refresh(ctx context.Context, q refreshRequest) error {
+	if q.fresh != nil {
+		f.vectors.fresh = q.fresh
+		defer func() { f.vectors.fresh = nil }()
+	}
 	f.refreshIDs = q.ids
 	err := f.runRound(ctx)
 	f.refreshIDs = nil

@@ -350,6 +350,7 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 	watch := time.NewTicker(watchEvery)
 	defer watch.Stop()
 	for {
+		r.startPasses(ctx, f)
 		if err := f.withdrawLive(at); err != nil {
 			return f, err
 		}

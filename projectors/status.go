@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -58,6 +59,8 @@ type Status struct {
 	Parked int            `json:"parked"`          // dead letters there are now
 	Build  *BuildProgress `json:"build,omitempty"` // of the rebuild or rollback that is running, if any
 
+	Vectors *VectorStatus `json:"vectors,omitempty"` // absent unless the live generation has vectors
+
 	// Generations are those that the sink holds, in ascending order of number. Empty until the sink was asked.
 	Generations []GenerationStatus `json:"generations,omitempty"`
 
@@ -66,7 +69,7 @@ type Status struct {
 	Pending string `json:"pending,omitempty"`
 	// Refused is the error that prevented the promotion after the last change. It is nil if nothing was refused.
 	Refused *MissingError `json:"refused,omitempty"`
-	// Warnings say where the SQL view in Postgres differs from the documents, and what to do about it.
+	// Warnings say where the SQL view in Postgres differs from the documents, or why vectors wait.
 	Warnings []string `json:"warnings,omitempty"`
 	// Paused says why the projector is paused, each reason with file and line of the view; empty when it is not.
 	Paused []string `json:"paused,omitempty"`
@@ -93,7 +96,10 @@ func (r *Runner) Status() Status {
 		Generations: r.generations.generationStatuses(),
 	}
 	s.Pending, s.Refused = r.generations.pending(), r.generations.refused.Load()
-	s.Warnings = r.warnings()
+	s.Warnings, s.Vectors = r.warnings(), r.vectorStatus()
+	if s.Vectors != nil && s.Vectors.Error != "" {
+		s.Warnings = append(slices.Clip(s.Warnings), "vectors wait: "+s.Vectors.Error)
+	}
 	r.lag(&s)
 	r.counters.fill(&s)
 	state, err := r.status.get()

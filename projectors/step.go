@@ -22,7 +22,7 @@ const (
 type Step string
 
 // The steps, in the order in which they are taken. Only a rebuild takes the first three and StepVerifying, only a
-// rollback StepOpening.
+// rollback StepOpening. Kind.Steps does not list StepEmbedding, which few rebuilds take.
 const (
 	StepCreating         Step = "creating"                   // the new generation in the sink, which no reader sees
 	StepFilling          Step = "filling"                    // the new generation, from one snapshot of the mirror
@@ -30,6 +30,7 @@ const (
 	StepOpening          Step = "opening"                    // the older generation and its checkpoint
 	StepCatchingUp       Step = "catching up"                // with what was committed since
 	StepVerifying        Step = "verifying"                  // a sample of its documents against the mirror
+	StepEmbedding        Step = "embedding"                  // the texts, if the live generation has vectors of another embedding hash
 	StepPreparing        Step = "preparing the promotion"    // does what is possible before the live follower stops
 	StepHandingOver      Step = "handing over"               // to the runner's loop, which then catches up with the rest
 	StepSavingLive       Step = "saving the live checkpoint" // of the generation that is still live, for a later rollback

@@ -77,7 +77,7 @@ func (b letterbox) deletions(ctx context.Context, after string) (deletions []vie
 	err = b.set.repeat(ctx, "list dead letters", func() error {
 		deletions, last = nil, ""
 		return b.set.letters.List(ctx, next, func(l deadletter.Letter) error {
-			if last = l.ID; l.Generation == b.generation && l.Class != deadletter.Damaged {
+			if last = l.ID; l.Generation == b.generation && l.Class != deadletter.Damaged && l.Class != deadletter.Unembedded {
 				deletions = append(deletions, views.Document{ID: l.DocumentID})
 			}
 			return nil

@@ -36,6 +36,7 @@ type worker struct {
 	attempts     map[string]int    // refusals so far, by document id, of the documents being written
 	rejection    error             // what nothingTaken returned for the last offer
 	parked       []views.Document  // deletions of the parked documents that are not withdrawn yet
+	unembedded   map[string]bool   // ids of the documents being written whose texts were parked
 	withdrawing  bool              // the documents being written are such deletions
 }
 
@@ -137,9 +138,9 @@ func (w *worker) compose(ctx context.Context, snapshot *mirror.Snapshot, version
 	}
 	if err == nil {
 		w.documents = append(w.documents, document)
-		w.bytes += len(document.Body)
+		w.bytes += len(document.Body) + w.follower.vectors.size()
 		w.largestBytes = max(w.largestBytes, w.bytes)
-		w.projector.documentSizes.note(len(document.Body))
+		w.projector.documentSizes.note(len(document.Body) + w.follower.vectors.size())
 		return nil
 	}
 	id := w.follower.def.View.ID(key)
@@ -171,7 +172,7 @@ func (w *worker) flush(ctx context.Context, version event.Offset) error {
 	}
 	err := w.await(ctx)
 	if err == nil {
-		err = w.write(ctx, version, w.documents)
+		err = w.writeWithVectors(ctx, version)
 	}
 	if err == nil {
 		if err = w.withdraw(ctx, version, w.parked); err == nil {
@@ -324,7 +325,7 @@ func (w *worker) settle(ctx context.Context, version event.Offset, documents []v
 	var reason error
 	for i, d := range documents {
 		err, refused := failed[i]
-		if !refused && w.withdrawing {
+		if !refused && (w.withdrawing || w.unembedded[d.ID]) {
 			continue
 		}
 		if !refused {

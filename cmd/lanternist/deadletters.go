@@ -32,7 +32,7 @@ type letterFilter struct {
 	Projector string    `help:"Only those of this projector." placeholder:"NAME"`
 	View      string    `help:"Only those of this view." placeholder:"NAME"`
 	Document  string    `help:"Only those of this document or event." placeholder:"ID"`
-	Class     string    `help:"Only those of this class: permanent, waiting, or damaged." placeholder:"CLASS"`
+	Class     string    `help:"Only those of this class: permanent, unembedded, waiting, or damaged." placeholder:"CLASS"`
 	Reason    string    `help:"Only those with this text in the reason." placeholder:"TEXT"`
 	Since     time.Time `help:"Only those since this time: 2026-01-31T12:00:00Z." placeholder:"TIME"`
 	Until     time.Time `help:"Only those up to this time." placeholder:"TIME"`

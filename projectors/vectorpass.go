@@ -1,0 +1,319 @@
+package projectors
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
+	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
+	"github.com/lanternist/lanternist/mirror"
+)
+
+const (
+	// passPage is how many pending documents are embedded and then written together.
+	passPage = 256
+	// passEvery is the least time between the beginnings of two passes, each of which queries the sink.
+	passEvery = 100 * time.Millisecond
+)
+
+// vectorPass gives the pending documents of a generation their vectors. It only reads the parts of the follower that do
+// not change, so it may run in another goroutine.
+type vectorPass struct {
+	*followerVectors
+	set     *generationSet
+	def     *definition
+	letters letterbox
+	// write runs a round of the follower with the request.
+	write func(context.Context, refreshRequest) error
+	// wait blocks before a failed step is repeated.
+	wait func(context.Context, time.Duration) error
+	done int64 // documents
+}
+
+func (f *follower) newPass(write func(context.Context, refreshRequest) error) *vectorPass {
+	return &vectorPass{followerVectors: f.vectors, set: f.set, def: f.def, letters: f.letters, write: write, wait: delay.For}
+}
+
+// startPasses keeps the vectors of the live generation current until stopPasses. It may be called again meanwhile.
+func (r *Runner) startPasses(ctx context.Context, f *follower) {
+	v := f.vectors
+	if v == nil || v.stop != nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	pass := f.newPass(r.sendRefresh)
+	running.Go(func() { pass.follow(ctx) })
+	v.stop = func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+// stopPasses ends the passes, and withdraws the vector watermark, which is only valid for this generation.
+func (f *follower) stopPasses() {
+	if v := f.vectors; v != nil && v.stop != nil {
+		v.stop()
+		v.stop = nil
+		f.set.vectors.watermark.reset(mirror.Progress{})
+	}
+}
+
+// follow runs a pass at once, and then whenever a document was marked. It moves the vector watermark, until ctx ends.
+func (p *vectorPass) follow(ctx context.Context) {
+	state := &p.set.vectors
+	p.marked.Store(true)
+	state.fallBehind()
+	for {
+		mark, changed := p.set.watermark.Progress() // before the flag, which every write up to it has set
+		began := time.Now()
+		if !p.marked.Swap(false) {
+			state.watermark.advance(mark)
+			select {
+			case <-changed:
+			case <-state.marked:
+			case <-ctx.Done():
+				return
+			}
+			continue
+		}
+		if p.run(ctx) != nil { // it fails only when ctx has ended
+			return
+		}
+		state.watermark.advance(mark)
+		state.passed(began, p.marked.Load)
+		if p.marked.Load() && delay.For(ctx, passEvery-time.Since(began)) != nil {
+			return
+		}
+	}
+}
+
+// embedBeforePromotion gives a new generation its vectors while the live one serves searches, if the two have different
+// embedding hashes. The second pass covers the texts that changed during the first.
+func (f *follower) embedBeforePromotion(ctx context.Context) error {
+	gs := f.set
+	live := gs.served.Load().View.Embedding()
+	if f.vectors == nil || live == nil || live.Hash() == f.vectors.space.Hash {
+		return nil
+	}
+	gs.status.change.enter(StepEmbedding)
+	total := int64(0)
+	if now := gs.status.change.progress(); now != nil {
+		total = now.Total
+	}
+	gs.status.change.count(0, total)
+	ctx, fail := context.WithCancelCause(f.start(ctx))
+	defer f.stopSaving()
+	defer fail(nil)
+	pass := f.newPass(nil)
+	pass.write = func(ctx context.Context, q refreshRequest) error {
+		if err := f.refresh(ctx, q); err != nil {
+			fail(err)
+		}
+		gs.status.change.count(pass.done, max(pass.done, total))
+		return <-q.done
+	}
+	pass.wait = func(ctx context.Context, d time.Duration) error {
+		if err := f.catchUp(ctx); err != nil { // so the journal need not keep what comes during an outage
+			return err
+		}
+		return delay.For(ctx, d)
+	}
+	for range 2 {
+		if err := pass.run(ctx); err != nil {
+			return fmt.Errorf("embed generation %d: %w", f.info.Number, err)
+		}
+		if err := f.catchUp(ctx); err != nil {
+			return fmt.Errorf("embed generation %d: catch up: %w", f.info.Number, err)
+		}
+	}
+	gs.status.change.stepDone()
+	return nil
+}
+
+// run visits each pending document once, and makes searches see the results. It repeats every step that fails.
+func (p *vectorPass) run(ctx context.Context) error {
+	if err := p.repeat(ctx, p.expectModel); err != nil {
+		return err
+	}
+	for after, more := "", true; more; {
+		var ids []string
+		err := p.repeat(ctx, func() (err error) {
+			if ids, err = p.holder.Pending(ctx, after, passPage); err != nil {
+				return fmt.Errorf("list pending documents: %w", err)
+			}
+			return p.page(ctx, ids)
+		})
+		if err != nil {
+			return err
+		}
+		if more = len(ids) == passPage; more {
+			after = ids[len(ids)-1]
+		}
+	}
+	return p.repeat(ctx, func() error { return p.holder.ShowWrites(ctx) })
+}
+
+// repeat calls do until it succeeds. Status shows its error, but the state of the runner does not change.
+func (p *vectorPass) repeat(ctx context.Context, do func() error) error {
+	state, waits := &p.set.vectors, backoff.New(p.set.cfg.Backoff)
+	defer state.setFailure(p, nil)
+	for {
+		err := do()
+		switch {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case err == nil && waits.Attempts() > 0:
+			p.set.log.Info("vectors are computed again", "attempts", waits.Attempts()+1)
+			return nil
+		case err == nil:
+			return nil
+		case waits.Attempts() == 0:
+			p.set.log.Warn("vectors wait, retrying", "error", err)
+		}
+		state.setFailure(p, err)
+		if err := p.wait(ctx, waits.Next()); err != nil {
+			return err
+		}
+	}
+}
+
+// expectModel makes the embedder compare its model with the one that has computed the stored vectors.
+func (p *vectorPass) expectModel() error {
+	reference, err := p.Store.Reference(p.space)
+	if reference != nil {
+		p.Embedders.Expect(p.settings, reference)
+	}
+	return err
+}
+
+// page gives some pending documents their vectors.
+func (p *vectorPass) page(ctx context.Context, pending []string) error {
+	if len(pending) == 0 {
+		return nil
+	}
+	faultpoint.Hit(p.set.cfg.Name, "vectors", "listed")
+	ids, texts, err := p.compose(ctx, pending)
+	if err != nil || len(ids) == 0 {
+		return err
+	}
+	fresh, err := p.results(ctx, ids, texts)
+	if err != nil {
+		return err
+	}
+	faultpoint.Hit(p.set.cfg.Name, "vectors", "embedded")
+	p.done += int64(len(ids))
+	if err := p.write(ctx, refreshRequest{ids: ids, fresh: fresh, done: make(chan error, 1)}); err != nil {
+		return fmt.Errorf("write %d documents with their vectors: %w", len(ids), err)
+	}
+	faultpoint.Hit(p.set.cfg.Name, "vectors", "written")
+	return nil
+}
+
+// compose returns the present texts of some documents. It leaves out dead letters, which cannot be written.
+func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts []string, err error) {
+	snapshot, err := p.set.mirror.Snapshot(ctx)
+	if err != nil {
+		return nil, nil, fmt.Errorf("take a snapshot: %w", err)
+	}
+	defer func() { err = errors.Join(err, snapshot.Close()) }()
+	if err := p.set.stillLoaded(p.def); err != nil {
+		return nil, nil, err
+	}
+	// After a crash, the sink can have later versions than the mirror, and would ignore the writes.
+	if head := p.set.firstHead.Load(); head != nil && snapshot.Progress().Offset < *head {
+		return nil, nil, ErrMirrorNotReady
+	}
+	composer := p.def.View.Composer()
+	composer.SetContext(ctx)
+	for _, id := range pending {
+		_, parked, err := p.set.letters.Parked(ctx, p.letters.name, id)
+		if err != nil {
+			return nil, nil, err
+		}
+		if parked {
+			continue
+		}
+		text := "" // the follower deletes a document without a key, and parks one that cannot be composed
+		if key, err := p.def.View.Key(id); err == nil {
+			d, err := composer.Compose(snapshot, key)
+			if err == nil {
+				text = p.text(d)
+			} else if Class(err) != Permanent {
+				return nil, nil, fmt.Errorf("compose %s: %w", id, err)
+			}
+		}
+		composer.Reset()
+		ids, texts = append(ids, id), append(texts, text)
+	}
+	return ids, texts, nil
+}
+
+// results returns a vector or a refusal for each text, by id. It embeds only the texts that the store lacks.
+func (p *vectorPass) results(ctx context.Context, ids, texts []string) (map[string]freshVector, error) {
+	done, err := p.Store.TakeTurn(ctx, p.space) // the runner of another sink may need the same texts
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	fresh := make(map[string]freshVector, len(ids))
+	var missing []string
+	for i, id := range ids {
+		if texts[i] == "" {
+			continue
+		}
+		v := freshVector{digest: vectorstore.DigestOf(texts[i])}
+		if v.Values, err = p.Store.Find(p.space, id, v.digest); err != nil {
+			return nil, err
+		}
+		if fresh[id] = v; v.Values == nil && !slices.Contains(missing, texts[i]) {
+			missing = append(missing, texts[i])
+		}
+	}
+	if len(missing) == 0 {
+		return fresh, nil
+	}
+	results, err := p.embed(ctx, missing)
+	if err != nil {
+		return nil, err
+	}
+	for i, id := range ids {
+		if at := slices.Index(missing, texts[i]); at >= 0 {
+			fresh[id] = freshVector{results[at], fresh[id].digest}
+		}
+	}
+	return fresh, nil
+}
+
+// embed calls the embedder. The store remembers the vectors, also those that came before an error.
+func (p *vectorPass) embed(ctx context.Context, texts []string) ([]embedder.Result, error) {
+	probed, err := p.Embedders.Probe(ctx, p.settings)
+	if err != nil {
+		return nil, err
+	}
+	reference, err := p.Store.Reference(p.space)
+	if err == nil && reference == nil {
+		err = p.Store.SetReference(p.space, probed)
+	}
+	if err != nil {
+		return nil, err
+	}
+	results, err := p.Embedders.Documents(ctx, p.settings, texts)
+	if errors.Is(err, embedder.ErrChanged) { // any of the vectors may be of the other model
+		return nil, err
+	}
+	for i, r := range results {
+		if r.Values != nil {
+			p.Store.Remember(p.space, vectorstore.DigestOf(texts[i]), r.Values)
+			p.set.vectors.embedded.Add(1)
+		}
+	}
+	return results, err
+}

@@ -1,0 +1,152 @@
+package projectors
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
+	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
+	"github.com/lanternist/lanternist/views"
+)
+
+// Vectors has what the runners of a process need to keep the vectors of documents current.
+//
+// A document is written with the vector of its present text, or without one and marked as pending. So no write waits for
+// an embedder. The marks in the sink are the work queue of a vectorPass.
+type Vectors struct {
+	Store     *vectorstore.Store
+	Embedders *embedder.Set
+}
+
+// followerVectors is the part of a follower whose generation has vectors.
+type followerVectors struct {
+	Vectors
+	holder   VectorHolder
+	settings *embedding.Settings
+	template *embedding.Template
+	space    vectorstore.Space
+
+	// marked is set after a document was written as pending, and before the watermark passes that write.
+	marked atomic.Bool
+	// fresh has the results that the running round writes, by document id. It is set between rounds.
+	fresh map[string]freshVector
+	stop  func() // ends the passes; nil unless they run
+}
+
+// freshVector is the embedder's result for a text.
+type freshVector struct {
+	embedder.Result
+	digest vectorstore.Digest
+}
+
+// vectorsOf returns the vectors of a generation, or nil if it has none.
+func (p *projector) vectorsOf(view *views.View, g Generation) *followerVectors {
+	settings := view.Embedding()
+	holder, ok := g.(VectorHolder)
+	if settings == nil || !ok || p.cfg.Vectors == nil {
+		return nil
+	}
+	return &followerVectors{
+		Vectors: *p.cfg.Vectors, holder: holder, settings: settings, template: settings.Template(),
+		space: vectorstore.Space{View: view.Name(), Hash: settings.Hash()},
+	}
+}
+
+// text returns the text of a document, or "" if it needs no vector.
+func (v *followerVectors) text(d views.Document) string {
+	if d.Body == nil {
+		return ""
+	}
+	return v.template.Text(d.Body)
+}
+
+// size returns the bytes of one vector. v may be nil.
+func (v *followerVectors) size() int {
+	if v == nil {
+		return 0
+	}
+	return 4 * v.settings.Dimensions
+}
+
+// writeWithVectors is write for the composed documents, after it has set their vectors.
+func (w *worker) writeWithVectors(ctx context.Context, version event.Offset) error {
+	v := w.follower.vectors
+	if v == nil {
+		return w.write(ctx, version, w.documents)
+	}
+	entries := make([]vectorstore.Entry, len(w.documents))
+	for i, d := range w.documents {
+		entries[i] = vectorstore.Entry{ID: d.ID, Digest: vectorstore.DigestOf(v.text(d))}
+		if fresh := v.fresh[d.ID]; fresh.digest == entries[i].Digest {
+			entries[i].Values = fresh.Values
+		}
+	}
+	if err := w.projector.repeat(ctx, "look up vectors", func() error { return v.Store.Update(v.space, version, entries) }); err != nil {
+		return err
+	}
+	if len(v.fresh) > 0 {
+		faultpoint.Hit(w.projector.cfg.Name, "vectors", "stored")
+	}
+	pending := false
+	defer func() {
+		if w.unembedded = nil; pending {
+			v.marked.Store(true)
+		}
+		if pending && w.follower.live {
+			w.projector.vectors.fallBehind()
+		}
+	}()
+	for i, e := range entries {
+		d, fresh := &w.documents[i], v.fresh[e.ID]
+		switch {
+		case e.Values != nil || e.Digest == vectorstore.Digest{}:
+			d.Vector = embedding.Vector{Values: e.Values}
+		case fresh.digest == e.Digest && fresh.Refusal != nil:
+			if err := w.parkText(ctx, d.ID, version, fresh.Refusal); err != nil {
+				return err
+			}
+		default:
+			d.Vector, pending = embedding.Vector{Pending: true}, true
+		}
+	}
+	return w.write(ctx, version, w.documents)
+}
+
+// parkText stores the dead letter of a refused text. The write that follows clears the document's mark, and leaves the
+// letter. Any later write resolves the letter and marks the document again.
+func (w *worker) parkText(ctx context.Context, id string, version event.Offset, refusal error) error {
+	if w.unembedded == nil {
+		w.unembedded = map[string]bool{}
+	}
+	w.unembedded[id] = true
+	reason := textError{fmt.Errorf("the document has no vector: %w", refusal)}
+	return w.follower.letters.park(ctx, w.follower.def.View, views.Document{ID: id}, version, reason, 1)
+}
+
+// textError is the reason of a dead letter of the class deadletter.Unembedded.
+type textError struct{ error }
+
+// EmbeddingHashes returns the embedding hashes whose vectors the runner may still write: those of the configured
+// definition and of the generations that it can continue. It reports false while these are not known. It does no I/O.
+func (r *Runner) EmbeddingHashes() (hashes []string, known bool) {
+	gs := r.generations
+	defs, held := []*definition{gs.wanted.Load(), gs.served.Load()}, gs.inventory.list()
+	for _, g := range held {
+		found := gs.knownDefinition(g.info)
+		if found.def != nil {
+			defs = append(defs, found.def)
+		} else if found.refusal == "" {
+			return nil, false
+		}
+	}
+	for _, def := range defs {
+		if s := def.View.Embedding(); s != nil {
+			hashes = append(hashes, s.Hash())
+		}
+	}
+	return hashes, len(held) > 0
+}
