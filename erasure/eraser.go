@@ -19,6 +19,8 @@ type Eraser interface {
 type Store struct {
 	Name string // as the report names it
 	Eraser
+	// Optional leaves the store out of a report in which it has neither counts nor anything left.
+	Optional bool
 }
 
 // Found is what a store has about a subject.

@@ -73,6 +73,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 		return nil, &httpapi.RefusedError{Problems: problems}
 	}
 	p.Restart = append(p.Restart, t.restart...)
+	p.Access = append(p.Access, embedderChanges(n.state.get().config, t.config)...)
 	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
 	p.Warnings = append(p.Warnings, t.warnings...)
 	if n.options.access.authority != nil && t.sinks.Access == nil {
@@ -175,6 +176,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	add(err)
 	add(CheckOverrides(cfg, compiled))
 	add(n.host.past.checkNames(compiled))
+	add(n.checkNeededEmbedders(ctx, cfg, compiled))
 	if len(problems) > 0 {
 		return nil, problems
 	}

@@ -82,12 +82,14 @@ func (d *designer) CompileContext(ctx context.Context, text string) (*views.View
 	if len(defs) > 1 {
 		return nil, views.Problems{{File: draftFile, Line: defs[1].Line, Text: "a second view is declared here; send one view at a time"}}
 	}
+	inForce := cmp.Or(d.host.state.get().config, d.host.cfg)
+	useModels(inForce, defs)
 	compiled, compiling := views.CompileContext(ctx, defs, d.Tables())
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	if len(compiled) > 0 {
-		compiling = d.host.Sinks.Names().MissingSinks(compiled[0], d.host.cfg.File)
+		compiling = errors.Join(d.host.Sinks.Names().MissingSinks(compiled[0], d.host.cfg.File), checkEmbeddings(inForce, d.host.Registry, compiled))
 	}
 	var problems views.Problems
 	for _, err := range []error{parsing, compiling} {

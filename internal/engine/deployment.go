@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -57,6 +58,9 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		}
 	}
 	d := &Deployment{cfg: cfg, log: log, options: o, disks: on, state: &stateStore{}}
+	if o.embedders == nil {
+		d.options.embedders = newEmbedders(func() *config.Config { return cmp.Or(d.state.get().config, cfg) })
+	}
 	if d.contracts, err = LoadContracts(cfg); err != nil {
 		return nil, badinput.Mark(err)
 	}
@@ -130,7 +134,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	lineage := d.source.Lineage()
 	d.host = &host{
 		Stores: d.Stores, cfg: d.cfg, log: d.log, version: d.options.Version, contracts: d.contracts, state: d.state,
-		source: lineage.Source, epoch: lineage.Epoch, deployments: lineage.Deployments,
+		source: lineage.Source, epoch: lineage.Epoch, deployments: lineage.Deployments, embedders: d.options.embedders,
 	}
 	r := newReconciler(d.cfg, d.Stores, d.state, d.source, d.log)
 	d.reconciler, r.host = r, d.host
@@ -157,7 +161,8 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		d.log.Warn("settings name projectors that the cluster does not run", "error", unknown)
 		unknown = nil
 	}
-	if err := errors.Join(unknown, CheckPrivacy(d.cfg, now.tables.usable(), d.Registry)); err != nil {
+	embeddings := checkEmbeddings(d.cfg, d.Registry, now.wantedViews())
+	if err := errors.Join(unknown, embeddings, CheckPrivacy(d.cfg, now.tables.usable(), d.Registry)); err != nil {
 		return badinput.Mark(err)
 	}
 	if err := checkFrozen(ctx, d.host); err != nil {
@@ -199,7 +204,7 @@ func (d *Deployment) createProjectors(ctx context.Context) (err error) {
 	}
 	d.host.tracer = newTracer(d.host)
 	runners := d.reconciler.runners
-	runners.lineage, runners.tracer = d.source.Lineage(), d.host.tracer
+	runners.lineage, runners.tracer, runners.vectors = d.source.Lineage(), d.host.tracer, d.host.vectors().forProjectors()
 	d.options.access.restrict(runners)
 	_, err = runners.create(ctx, false)
 	return err

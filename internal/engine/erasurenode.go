@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/erasing"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/privacy"
 )
 
 // nodeErasures connects the roles of a node with the erasures of its cluster. It is nil without a privacy section, and
@@ -41,14 +42,14 @@ func (e *nodeErasures) holdsBack() bool { return e != nil && e.node.HoldsBack() 
 
 // openFollower returns the job that repeats erasures on a follower. It blocks until its context ends. The stores must
 // keep their journal and their mirror until then.
-func (e *nodeErasures) openFollower(ctx context.Context, s *stores.Stores) (job func(context.Context) error, err error) {
+func (e *nodeErasures) openFollower(ctx context.Context, local localVectors) (job func(context.Context) error, err error) {
 	if e == nil {
 		return func(ctx context.Context) error {
 			<-ctx.Done()
 			return context.Cause(ctx)
 		}, nil
 	}
-	role, err := e.open(ctx, s)
+	role, err := e.open(ctx, local)
 	if err != nil {
 		return nil, err
 	}
@@ -61,11 +62,18 @@ func (e *nodeErasures) openFollower(ctx context.Context, s *stores.Stores) (job 
 	return role.Run, nil
 }
 
-func (e *nodeErasures) open(ctx context.Context, s *stores.Stores) (*erasing.Role, error) {
+func (e *nodeErasures) open(ctx context.Context, local localVectors) (*erasing.Role, error) {
+	s := local.stores
 	return e.node.Open(ctx, erasing.Parts{
 		Control: s.Control, Journal: s.Journal, Mirror: s.Mirror, MirrorDir: e.cfg.Path(e.cfg.Mirror.Dir),
 		Personal: func(oid uint32) bool { return slices.ContainsFunc(s.Registry.Versions(oid), personalTables(s)) },
-		Forget:   func(ctx context.Context) error { return e.forget(ctx, s) },
+		Forget: func(ctx context.Context) error {
+			if err := e.forget(ctx, s); err != nil {
+				return err
+			}
+			_, err := local.Erase(ctx, privacy.Subject{})
+			return err
+		},
 	})
 }
 
@@ -85,11 +93,11 @@ func (e *nodeErasures) forget(ctx context.Context, s *stores.Stores) error {
 }
 
 // lead adds the steps of a cluster to the parts of the leader's erasures, and returns the jobs that they need.
-func (e *nodeErasures) lead(ctx context.Context, s *stores.Stores, parts *erasure.Parts) (jobs []func(context.Context) error, err error) {
+func (e *nodeErasures) lead(ctx context.Context, local localVectors, parts *erasure.Parts) (jobs []func(context.Context) error, err error) {
 	if e == nil {
 		return nil, nil
 	}
-	role, err := e.open(ctx, s)
+	role, err := e.open(ctx, local)
 	if err != nil {
 		return nil, err
 	}

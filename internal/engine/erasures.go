@@ -36,7 +36,7 @@ func openErasures(ctx context.Context, h *host) (service, error) {
 		Rules: h.Sealing.Rules, Keys: h.Sealing.Keys, Control: h.Control, Journal: h.Journal, Schemas: h.Registry, Mirror: h.Mirror,
 		Between: timing.between, Arrive: timing.arrive, Stores: erasedStores(h),
 	}
-	jobs, err := h.erasures.lead(ctx, h.Stores, &steps)
+	jobs, err := h.erasures.lead(ctx, h.vectors(), &steps)
 	if err != nil {
 		return service{}, err
 	}
@@ -54,6 +54,7 @@ const lettersStore = "dead letters"
 func erasedStores(h *host) []erasure.Store {
 	tables := func() []*row.Schema { return h.state.get().tables.usable() }
 	all := []erasure.Store{{Name: "mirror", Eraser: erasure.Mirror{Mirror: h.Mirror, Sealer: h.Sealing.Sealer, Tables: tables}}}
+	all = append(all, erasure.Store{Name: "vectors", Eraser: h.vectors(), Optional: true})
 	if h.past.keeper != nil {
 		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.keeper, Rules: h.Sealing.Rules}})
 	}
@@ -75,9 +76,14 @@ func erasedStores(h *host) []erasure.Store {
 
 // personalLetters returns a function that reports whether a dead letter may repeat personal data.
 func personalLetters(s *stores.Stores) func(*deadletter.Letter) bool {
+	return erasure.FromTables(s.Registry, mayBePersonal(s))
+}
+
+// mayBePersonal is personalTables, and also true for folds. A fold may repeat personal data of its events without being
+// named in the rules.
+func mayBePersonal(s *stores.Stores) func(*row.Schema) bool {
 	personal := personalTables(s)
-	// A fold may repeat personal data of its events without being named in the rules.
-	return erasure.FromTables(s.Registry, func(t *row.Schema) bool { return personal(t) || t.Namespace == domain.FoldNamespace })
+	return func(t *row.Schema) bool { return personal(t) || t.Namespace == domain.FoldNamespace }
 }
 
 // personalTables returns a function that reports whether a table has personal columns, or does not fit its rules.

@@ -209,7 +209,10 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 	if err != nil {
 		return err
 	}
-	erase, err := f.erasures.openFollower(ctx, s.Stores)
+	vectors := localVectors{cfg: cfg, stores: s.Stores, state: s.views.state, embedders: f.embedders, log: f.log}
+	s.views.runners.vectors = vectors.forProjectors()
+	tidy := func(ctx context.Context) error { return vectors.tidy(ctx, f.settings.deploys) }
+	erase, err := f.erasures.openFollower(ctx, vectors)
 	if err != nil {
 		return err
 	}
@@ -217,7 +220,7 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 	defer f.open.Store(nil)
 	f.log.Info("following", "leader", f.member.Roster().Duty(cluster.Source).Node)
 	g, ctx := errgroup.WithContext(ctx)
-	for _, run := range []func(context.Context) error{s.capture.Run, s.indexes.run, s.views.run, erase, s.Mirror.RunSummaries, keepMemory} {
+	for _, run := range []func(context.Context) error{s.capture.Run, s.indexes.run, s.views.run, erase, tidy, s.Mirror.RunSummaries, keepMemory} {
 		g.Go(func() error { return run(ctx) })
 	}
 	return g.Wait()

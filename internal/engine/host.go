@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 	"github.com/lanternist/lanternist/internal/tracing"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -25,6 +26,7 @@ type host struct {
 	version   string // of the program
 	contracts *contracts.Registry
 	state     *stateStore
+	embedders *embedder.Set
 
 	source      event.Source // that events name
 	epoch       string       // of the source's history

@@ -22,6 +22,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinkreader"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -41,6 +42,8 @@ type nodeParts struct {
 	peers    *peers
 	evictor  *evictor
 	erasures *nodeErasures // nil without a privacy section
+
+	embedders *embedder.Set
 
 	sinkReader atomic.Pointer[sinkreader.Reader] // nil if none is open
 }
@@ -108,6 +111,8 @@ func (n *node) open(ctx context.Context, cfg *config.Config) (err error) {
 		return badinput.Mark(err)
 	}
 	n.onClose(n.settings.access.close)
+	n.embedders = newEmbedders(func() *config.Config { return n.settings.get().cfg })
+	n.options.embedders = n.embedders
 	n.settings.replacing = n.options.Adopt
 	entrance, err := listenForStartup(ctx, cfg, n.log, n.options)
 	if err != nil {

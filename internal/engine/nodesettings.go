@@ -59,6 +59,12 @@ func newNodeSettings(cfg *config.Config, a *accessControl, log *slog.Logger) (*n
 
 func (s *nodeSettings) get() *settingsState { return s.now.Load() }
 
+// deploys reports whether the cluster may have a view.
+func (s *nodeSettings) deploys(view string) bool {
+	target := s.get().stored.Target
+	return target == nil || slices.Contains(target.Names(), view)
+}
+
 // update replaces the state by a changed copy. change may be called more than once.
 func (s *nodeSettings) update(change func(next *settingsState)) {
 	for {
@@ -173,6 +179,7 @@ func reloadNode(running *config.Config, a *accessControl) (*config.Config, share
 // affectsFollower reports whether a follower must be opened again after its settings have changed.
 func affectsFollower(was, now shared.Digest) bool {
 	return slices.ContainsFunc(was.Differences(now), func(section string) bool {
-		return section != shared.SectionAccess && !strings.HasPrefix(section, "events.consumers.") && !strings.HasPrefix(section, "processes.services.")
+		return section != shared.SectionAccess && !strings.HasPrefix(section, "events.consumers.") &&
+			!strings.HasPrefix(section, "processes.services.") && !strings.HasPrefix(section, "embedders.")
 	})
 }

@@ -45,6 +45,7 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 		if err != nil {
 			problems = append(problems, err.Error())
 		}
+		useModels(c, some)
 		defs = append(defs, some...)
 	}
 	if len(problems) > 0 {
@@ -54,12 +55,20 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 }
 
 // CompileViews compiles the definitions with the tables, and checks that the configuration has the sinks of each view.
-// It also refuses groups whose keys are personal.
+// It also refuses groups whose keys are personal, and embedders that must not receive a view's texts.
 func CompileViews(c *config.Config, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
-	return compileFor(c, sinks.Configured(c), nil, defs, catalog)
+	compiled, err := compileFor(c, sinks.Configured(c), nil, defs, catalog)
+	if err == nil {
+		err = checkEmbeddings(c, nil, compiled)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return compiled, nil
 }
 
-// compileFor is CompileViews with the given sinks. versions finds personal columns that were renamed, and may be nil.
+// compileFor is CompileViews with the given sinks, and without the embedders. versions finds personal columns that were
+// renamed, and may be nil.
 func compileFor(c *config.Config, names sinks.Names, versions privacy.Versions, defs []*views.Definition, catalog []*row.Schema) ([]*views.View, error) {
 	compiled, err := views.Compile(defs, catalog)
 	if err != nil {

@@ -35,7 +35,8 @@ type runners struct {
 	// These are set before the first projector is created.
 	lineage capture.Lineage
 	tracer  *tracing.Tracer // nil if traces are off
-	access  *accessControl  // nil: no view has rules
+	vectors *projectors.Vectors
+	access  *accessControl // nil: no view has rules
 	// serving makes the API read a view from its present projectors. It is set before any of them runs.
 	serving func(view string)
 }
@@ -97,6 +98,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments,
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
+		Vectors:      rs.vectors,
 		Lease:        p.duty.asLease(),
 		Compile:      rs.definitions.compileFor(def),
 		AllowMissing: func() bool { return rs.state.get().view(name).allowMissing },

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 )
 
 // Options has the settings that are not in the configuration.
@@ -24,8 +25,9 @@ type Options struct {
 	// while another node leads.
 	Adopt bool
 
-	leader *leadership    // set for the leader of a cluster
-	access *accessControl // of the process; if it is nil, a deployment makes its own
+	leader    *leadership    // set for the leader of a cluster
+	access    *accessControl // of the process; if it is nil, a deployment makes its own
+	embedders *embedder.Set  // of a node; if it is nil, a deployment makes its own
 }
 
 // Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion or an upgrade of the

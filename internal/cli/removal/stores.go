@@ -155,6 +155,7 @@ func (r *Remover) lookJournal(ctx context.Context) {
 	for _, copies := range []string{"asof", "verify", "checkpoint"} {
 		r.lookFolders(mirror+"-"+copies, "a copy of the mirror")
 	}
+	r.lookFolders(mirror+"-vectors", "the vector store")
 	if r.cfg.Privacy == nil {
 		return
 	}

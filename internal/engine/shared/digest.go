@@ -54,6 +54,9 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 			lines[section] = append(lines[section], s.Name+"="+s.Value)
 		}
 	}
+	for name, e := range cfg.Embedders {
+		lines["embedders."+name] = []string{fmt.Sprintf("%q %d %t %d %d %d", e.Model, e.Dimensions, e.Personal, e.Batch, e.Concurrency, e.RequestsPerMinute)}
+	}
 	var errs [4]error
 	lines["events.rules"], errs[0] = hashFiles(cfg.RuleFiles())
 	lines["events.folds"], errs[1] = hashFiles(cfg.FoldFiles())

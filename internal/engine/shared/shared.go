@@ -73,7 +73,7 @@ type stored[T any] struct {
 }
 
 func put[T *Target | Digest](key string, value T) control.Op {
-	text, _ := json.Marshal(stored[T]{Format, value}) // both types have only strings and booleans
+	text, _ := json.Marshal(stored[T]{Format, value}) // both types have only strings, integers and booleans
 	return control.Op{Key: key, Value: text}
 }
 

@@ -20,8 +20,15 @@ type Target struct {
 	Tables    []string          `json:"tables"` // as in source.tables
 	Files     []File            `json:"files"`
 	Placement map[string]string `json:"placement,omitempty"` // the preferred node, by view
+	Models    map[string]Model  `json:"models,omitempty"`    // by embedder
 	// KeepData means that the apply which stored the target keeps the documents of removed views.
 	KeepData bool `json:"keep_data,omitempty"`
+}
+
+// Model is the part of an embedder that belongs to the definitions of its views.
+type Model struct {
+	Name       string `json:"name"`
+	Dimensions int    `json:"dimensions"`
 }
 
 // File is a file that declares views.
@@ -37,6 +44,12 @@ func TargetOf(cfg *config.Config) (*Target, error) {
 		return nil, err
 	}
 	t, size := &Target{Tables: cfg.Source.Tables}, 0
+	if len(cfg.Embedders) > 0 {
+		t.Models = map[string]Model{}
+	}
+	for name, e := range cfg.Embedders {
+		t.Models[name] = Model{e.Model, e.Dimensions}
+	}
 	if cfg.Cluster != nil {
 		t.Placement = cfg.Cluster.Views
 	}
@@ -63,6 +76,12 @@ func (t *Target) Definitions() (defs []*views.Definition, err error) {
 		some, err := views.Parse(f.Name, []byte(f.Text))
 		defs, errs = append(defs, some...), append(errs, err)
 	}
+	for _, def := range defs {
+		name, _ := def.Embedder()
+		if m, ok := t.Models[name]; ok {
+			def.UseModel(m.Name, m.Dimensions)
+		}
+	}
 	return defs, errors.Join(errs...)
 }
 
@@ -71,7 +90,8 @@ func (t *Target) Equal(other *Target) bool {
 	if t == nil || other == nil {
 		return t == other
 	}
-	return slices.Equal(t.Tables, other.Tables) && slices.Equal(t.Files, other.Files) && maps.Equal(t.Placement, other.Placement)
+	return slices.Equal(t.Tables, other.Tables) && slices.Equal(t.Files, other.Files) && maps.Equal(t.Placement, other.Placement) &&
+		maps.Equal(t.Models, other.Models)
 }
 
 // Differences names the settings and the views that differ between two targets. A view with errors counts as missing.

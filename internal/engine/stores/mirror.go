@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 
+	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -15,6 +17,8 @@ func openMirror(_ context.Context, s *Stores) error {
 		}
 		return s.Mirror.Close()
 	})
+	s.Vectors = vectorstore.New(filepath.Clean(s.cfg.Path(s.cfg.Mirror.Dir))+"-vectors", s.disks.mirror, s.log)
+	s.OnClose(s.Vectors.Close)
 	return openMirrorFolder(s)
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/schemas"
@@ -34,6 +35,7 @@ type Stores struct {
 	Journal   *journal.Journal
 	Archiving Archiving
 	Mirror    *mirror.Mirror
+	Vectors   *vectorstore.Store // opened with the mirror
 	Sinks     sinks.Set
 
 	cfg     *config.Config
