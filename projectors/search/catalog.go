@@ -6,7 +6,11 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/views"
 )
 
 // kind is the kind of a field's values, by which queries are checked.
@@ -31,6 +35,8 @@ type field struct {
 	text  bool   // it is analyzed: can be highlighted
 	keyed bool   // it is a path in a flattened object
 	half  bool   // it is a half_float
+	point bool   // it is a geo_point
+	many  bool   // a document can have several values
 	bits  int    // of a kindInteger
 	place
 }
@@ -49,6 +55,9 @@ type catalog struct {
 	objects map[string]bool
 	dynamic bool     // Elasticsearch may know fields that we do not
 	whole   *catalog // with the hidden fields; nil unless the reader is restricted
+
+	text      *terms.Settings     // nil without a text section
+	embedding *embedding.Settings // nil without an embedding section
 }
 
 func newCatalog(props properties, dynamic bool) *catalog {
@@ -56,6 +65,22 @@ func newCatalog(props properties, dynamic bool) *catalog {
 	c.add("", place{}, props)
 	c.paths = slices.Sorted(maps.Keys(c.fields))
 	return c
+}
+
+// markLists sets field.many. inList reports that the fields belong to an object in a list.
+func (c *catalog) markLists(fields []views.Field, inList bool) {
+	for i := range fields {
+		described := &fields[i]
+		many := inList || described.Many
+		if f := c.fields[described.Path]; f != nil { // an array of two numbers is one place
+			f.many = many || described.Type.Class == row.Array && !(f.point && holdsNumbers(&described.Type))
+		}
+		c.markLists(described.Children, many)
+	}
+}
+
+func holdsNumbers(array *row.Type) bool {
+	return array.Elem != nil && (array.Elem.Class == row.Float || array.Elem.Class == row.Numeric)
 }
 
 // add enters the fields of an object.
@@ -134,7 +159,7 @@ func (f *field) describe(typ string) {
 	case "ip":
 		f.kind = kindIP
 	case "geo_point", "geo_shape", "dense_vector", "sparse_vector":
-		f.kind, f.exact = kindAny, "" // the API can only test whether they exist
+		f.kind, f.exact, f.point = kindAny, "", typ == "geo_point" // filters can only test whether they exist
 	default:
 		f.kind = kindAny
 	}

@@ -28,7 +28,7 @@ const cursorBytesMax = 64 << 10
 
 var (
 	errForeignCursor = fmt.Errorf("%w: cursor is not one that was returned here", ErrBadQuery)
-	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, filter and sort of the first page; if your rights have changed, begin with the first page", ErrBadQuery)
+	errOtherQuery    = fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", ErrBadQuery)
 )
 
 func (c cursor) encode() (string, error) {
@@ -83,18 +83,7 @@ func decodeCursor(text string, p *plan) (cursor, error) {
 
 // fingerprint returns a hash of everything in the query that determines the hits and their order.
 func (p *plan) fingerprint() []byte {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%q\n", strings.TrimSpace(p.query.Text))
-	for _, f := range p.query.Filters {
-		fmt.Fprintf(&b, "%q %d %t %q\n", f.Field, f.Op, f.Not, f.Values)
-	}
-	for _, s := range p.query.Sort {
-		fmt.Fprintf(&b, "%q %t\n", s.Field, s.Descending)
-	}
-	if r := p.query.Restriction; r != nil {
-		fmt.Fprintf(&b, "restricted %q\n", r.Key)
-	}
-	sum := sha256.Sum256([]byte(b.String()))
+	sum := sha256.Sum256([]byte(p.query.Fingerprint()))
 	return sum[:12]
 }
 

@@ -4,6 +4,9 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/internal/text/terms"
 )
 
 // Fields are the searchable fields of a view in another sink, which answers the same queries.
@@ -19,6 +22,8 @@ type FieldType struct {
 	NoWords bool
 	// NoValues reports that filters, sorts and facets cannot use the field's values.
 	NoValues bool
+	// Many reports that a document can have several values.
+	Many bool
 }
 
 // NewFields returns the fields of a view. A text also has its exact value beside it, as ".keyword".
@@ -29,7 +34,7 @@ func NewFields(list []FieldType) *Fields {
 			c.objects[of.Path] = true
 			continue
 		}
-		f := &field{path: of.Path}
+		f := &field{path: of.Path, many: of.Many}
 		f.describe(of.Type)
 		f.words = f.words && !of.NoWords
 		switch {
@@ -50,6 +55,13 @@ func NewFields(list []FieldType) *Fields {
 	return &Fields{c}
 }
 
+// WithSections returns the fields of a view with a text or an embedding section. Both may be nil.
+func (f *Fields) WithSections(text *terms.Settings, vectors *embedding.Settings) *Fields {
+	c := *f.catalog
+	c.text, c.embedding = text, vectors
+	return &Fields{&c}
+}
+
 // Check returns the query with defaults for what it leaves out, or an error that lists all its problems and wraps
 // ErrBadQuery. The conditions of its Restriction keep only the values that their fields can hold; the error is
 // ErrNotPrepared if a field cannot be compared.
@@ -62,7 +74,7 @@ func (f *Fields) Check(q Query) (Query, error) {
 		p.query.Filters[i] = planned.Filter // with values in their usual form
 	}
 	if q.Restriction != nil {
-		p.query.Restriction = &Restriction{Visible: q.Restriction.Visible, Key: q.Restriction.Key}
+		p.query.Restriction = &Restriction{Visible: q.Restriction.Visible, Key: q.Restriction.Key, SharedStatistics: q.Restriction.SharedStatistics}
 		for _, planned := range p.granted {
 			p.query.Restriction.Conditions = append(p.query.Restriction.Conditions, planned.Filter)
 		}

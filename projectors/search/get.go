@@ -26,5 +26,5 @@ func (s *Store) getBy(ctx context.Context, id string, get func(ctx context.Conte
 	if !doc.Found {
 		return Hit{}, false, nil
 	}
-	return Hit{ID: doc.ID, Version: doc.Version, Source: withoutID(doc.Source, doc.ID), Definition: s.definition(doc.Index)}, true, nil
+	return Hit{ID: doc.ID, Version: doc.Version, Source: asComposed(doc.Source, doc.ID), Definition: s.definition(doc.Index)}, true, nil
 }

@@ -133,6 +133,9 @@ func geometryType(t *row.Type) string {
 	return "geo_shape"
 }
 
+// IsPoint reports whether a column is indexed as a geo_point unless the view gives it another type.
+func IsPoint(t *row.Type) bool { return t.Class == row.Geometry && geometryType(t) == "geo_point" }
+
 // namedMapping returns the mapping of a type by name, with the options that it needs to accept as many values of the
 // class as possible. Names other than "string" (a text with a keyword beside it) and "none" (stored, not indexed) are
 // Elasticsearch's.

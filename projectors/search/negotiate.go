@@ -26,7 +26,7 @@ var (
 // without that default. own has the settings that the user has chosen: they are never changed, so their refusal is
 // returned.
 func negotiate(index object, own map[string]any, send func(index object) error) error {
-	const attemptsMax = 5 // one more than there are kinds of refusals
+	const attemptsMax = 6 // one more than there are kinds of refusals
 	for attempt := 1; ; attempt++ {
 		err := send(index)
 		status, ok := errors.AsType[*statusError](err)
@@ -58,6 +58,9 @@ func withoutRefused(index object, own map[string]any, reason string) object {
 		for name := range strings.SplitSeq(match[1], ",") {
 			restore(settings, own, strings.TrimSpace(name))
 		}
+	}
+	if strings.Contains(reason, "["+sourceVectorsSetting+"]") || strings.Contains(reason, "["+sourceVectorsSettingOpenSearch+"]") {
+		restore(settings, own, sourceVectorsSetting) // an older server does not know it
 	}
 	if mappings, ok := index["mappings"].(object); ok && refusedLenience.MatchString(reason) {
 		index["mappings"] = withoutOptional(mappings)

@@ -144,6 +144,10 @@ func (p *product) search(body map[string]any) map[string]any {
 		delete(highlight, "max_analyzed_offset")
 		body["highlight"] = highlight
 	}
+	if knn, ok := body["knn"].(object); ok {
+		delete(body, "knn")
+		body["query"] = object{"knn": object{vectorField: object{"vector": knn["query_vector"], "k": knn["k"], "filter": knn["filter"]}}}
+	}
 	if keys, ok := body["sort"].([]any); ok && !p.shardDoc {
 		last, isKey := keys[len(keys)-1].(object)
 		if _, byPlace := last["_shard_doc"]; isKey && byPlace {
@@ -163,6 +167,10 @@ func (p *product) index(body map[string]any) map[string]any {
 	if vectors {
 		settings := maps.Clone(body["settings"].(map[string]any))
 		settings["index.knn"] = true
+		if value, ok := settings[sourceVectorsSetting]; ok {
+			delete(settings, sourceVectorsSetting)
+			settings[sourceVectorsSettingOpenSearch] = value
+		}
 		body["settings"] = settings
 	}
 	return body
@@ -179,7 +187,10 @@ func (p *product) properties(all properties, vectors *bool) properties {
 		case "flattened":
 			m = map[string]any{"type": "flat_object"}
 		case "dense_vector":
-			m = map[string]any{"type": "knn_vector", "dimension": m["dims"]}
+			own := m["similarity"] == ownCosine
+			if m = (map[string]any{"type": "knn_vector", "dimension": m["dims"]}); own { // the default engine needs a native library
+				m["method"] = object{"name": "hnsw", "engine": "lucene", "space_type": "cosinesimil"}
+			}
 			*vectors = true
 		}
 		if below, ok := m["properties"].(properties); ok {

@@ -12,7 +12,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/textquery"
+	"github.com/lanternist/lanternist/internal/text/typed"
 )
 
 // Query is what a reader asks of the live generation. The zero value asks for the first documents in no special order.
@@ -49,7 +51,32 @@ type Query struct {
 	After event.Offset
 	// Restriction limits the search to some documents and fields. Default: nil, all of them.
 	Restriction *Restriction
+
+	// Stats are numbers outside lists that are summed over everything that matches. They count as facets.
+	Stats []string
+	// Ranges count the matching documents between bounds. They count as facets.
+	Ranges []Ranges
+	// Near is the place for DistanceField and for a greatest distance. Default: nil, none.
+	Near *Near
+	// Numbered asks for the page that begins after Offset hits, which must end within WindowMax. Like SinglePage it has
+	// no cursor, but equal hits keep their order from one request to the next. Default: false.
+	Numbered bool
+	Offset   int
+
+	// The API sets the following for the steps of a search for typed text. They need a text section.
+
+	// Typed replaces Text.
+	Typed *typed.Input
+	// Meaning makes the step typed.AnyWord set Result.Vectors and Hit.NoVector.
+	Meaning bool
+	// Nearest asks for a list by vectors instead of words.
+	Nearest *Nearest
+	// List, unless it is nil, has the documents that match and their scores. Typed then only decides the highlights.
+	List []Ranked
 }
+
+// WindowMax is how many hits numbered pages reach.
+const WindowMax = 10_000
 
 // Limits of a query.
 const (
@@ -69,7 +96,13 @@ type plan struct {
 	filters []plannedFilter
 	sorts   []plannedSort
 	facets  []*field
+	stats   []*field
+	ranges  []*field
+	place   *field   // of query.Near
 	notes   []string // see Result.Notes
+
+	words *match.Query // nil unless the view has a text section and the query a text
+	scope match.Scope
 }
 
 type plannedFilter struct {
@@ -79,11 +112,14 @@ type plannedFilter struct {
 
 type plannedSort struct {
 	Sort
-	field *field // nil: relevance
+	field *field // nil: relevance; plan.place: the distance
 }
 
 // plan checks a query against the fields that its reader may use, and names every problem of it at once.
 func (c *catalog) plan(q Query) (*plan, error) {
+	if err := c.checkEmbedding(q.Nearest); err != nil {
+		return nil, err
+	}
 	if q.Restriction == nil {
 		return c.planVisible(q)
 	}
@@ -117,8 +153,7 @@ func (c *catalog) planVisible(q Query) (*plan, error) {
 		add("a page after the first has documents: leave out size=0 or the cursor")
 	}
 	limit(&p.query.FacetSize, "facet size", facetSizeDefault, facetSizeMax)
-	text, textProblems := c.planText(q.Text)
-	p.text, problems = text, append(problems, textProblems...)
+	problems = slices.Concat(problems, p.planWindow(), p.planWords())
 	if len(q.Filters) > filtersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
 		add("at most %d filters, %d sort fields and %d facets are used", filtersMax, sortsMax, facetsMax)
 	}
@@ -132,16 +167,7 @@ func (c *catalog) planVisible(q Query) (*plan, error) {
 			p.notes = append(p.notes, c.notes(&planned)...)
 		}
 	}
-	for _, s := range q.Sort {
-		planned := plannedSort{Sort: s}
-		if s.Field != scoreField {
-			var err error
-			if planned.field, err = c.documentField(s.Field, "sorted by"); err != nil {
-				add("sort: %v", err)
-			}
-		}
-		p.sorts = append(p.sorts, planned)
-	}
+	problems = append(problems, p.planOrder()...)
 	for _, name := range q.Facets {
 		f, err := c.documentField(name, "counted")
 		if err != nil {
@@ -149,10 +175,51 @@ func (c *catalog) planVisible(q Query) (*plan, error) {
 		}
 		p.facets = append(p.facets, f)
 	}
-	if len(problems) > 0 {
+	if problems = append(problems, p.planSummaries()...); len(problems) > 0 {
 		return nil, fmt.Errorf("%w: %s", ErrBadQuery, strings.Join(problems, "; "))
 	}
 	return p, nil
+}
+
+// planWindow shortens a numbered page that would end beyond WindowMax, and returns its problems.
+func (p *plan) planWindow() []string {
+	switch q := &p.query; {
+	case !q.Numbered:
+		q.Offset = 0
+	case q.Cursor != "":
+		return []string{"page and cursor exclude each other: leave out one of them"}
+	case q.Offset < 0 || q.Offset >= WindowMax:
+		return []string{fmt.Sprintf("numbered pages reach the first %d documents: add a filter, or continue with cursors", WindowMax)}
+	default:
+		q.SinglePage, q.Size = true, min(q.Size, WindowMax-q.Offset)
+	}
+	return nil
+}
+
+// planOrder finds the fields of the place and of the sort keys, and returns their problems.
+func (p *plan) planOrder() (problems []string) {
+	if near := p.query.Near; near != nil {
+		var err error
+		if p.place, err = p.fields.placeField(near); err != nil {
+			problems = append(problems, "near: "+err.Error())
+		}
+	}
+	for _, s := range p.query.Sort {
+		planned := plannedSort{Sort: s}
+		var err error
+		switch {
+		case s.Field == scoreField:
+		case s.Field == DistanceField && (p.query.Near != nil || p.fields.find(s.Field) == nil): // a view may have such a field
+			planned.field, err = p.place, p.query.checkDistanceSort(s)
+		default:
+			planned.field, err = p.fields.documentField(s.Field, "sorted by")
+		}
+		if err != nil {
+			problems = append(problems, "sort: "+err.Error())
+		}
+		p.sorts = append(p.sorts, planned)
+	}
+	return problems
 }
 
 // field returns the field with a path. If there is none, the error suggests what was probably meant.

@@ -18,7 +18,12 @@ func (p *plan) queryBody(c *catalog) object {
 		boolean["filter"] = filters
 		boolean["must_not"] = not
 	}
-	if strings.TrimSpace(p.query.Text) != "" {
+	switch {
+	case p.query.List != nil:
+		boolean["must"] = listClause(p.query.List)
+	case p.words != nil:
+		boolean["must"] = p.wordsClause()
+	case strings.TrimSpace(p.query.Text) != "":
 		boolean["must"] = textClause(c.words(), p.text)
 	}
 	if len(boolean) == 0 {
@@ -45,6 +50,10 @@ func textClause(fields []string, text *textquery.Node) object {
 // filterClauses returns the conditions that must hold and those that must not. Positive conditions on the same nested
 // list are combined, so that one element must meet them all.
 func (p *plan) filterClauses() (must, not []object) {
+	must, not = []object{}, []object{}
+	if near := p.query.Near; near != nil && near.Within > 0 {
+		must = append(must, near.withinClause())
+	}
 	together := map[string][]object{}
 	for _, f := range p.filters {
 		clause, nest := f.clause(), f.field.nest
@@ -72,13 +81,21 @@ func nestedClause(nest string, clause object) object {
 
 // clause returns the condition without its nesting.
 func (f *plannedFilter) clause() object {
-	if f.field.kind != kindDate || f.Op == Exists || !strings.Contains(f.field.exact, "*") {
+	if f.Op == Exists {
 		return f.comparison()
+	}
+	return f.field.ofThisField(f.comparison())
+}
+
+// ofThisField returns a comparison that no other field can meet.
+func (f *field) ofThisField(comparison object) object {
+	if f.kind != kindDate || !strings.Contains(f.exact, "*") {
+		return comparison
 	}
 	// Elasticsearch replaces a range that has all dates of a shard by "exists", which reads the name as a pattern.
 	// distance_feature matches the documents that have this very field.
-	hasValue := object{"distance_feature": object{"field": f.field.exact, "origin": "now", "pivot": "1d"}}
-	return object{"bool": object{"filter": []object{f.comparison(), hasValue}}}
+	hasValue := object{"distance_feature": object{"field": f.exact, "origin": "now", "pivot": "1d"}}
+	return object{"bool": object{"filter": []object{comparison, hasValue}}}
 }
 
 // comparison returns the query for the operator.
@@ -126,8 +143,8 @@ func (f *field) rangeClause(comparison, value string) object {
 	return object{"range": object{f.exact: bounds}}
 }
 
-// sortBody returns the sort clause. tiebreak adds the order of the point in time, which makes it total.
-func (p *plan) sortBody(tiebreak bool) []any {
+// sortBody returns the keys of the sort clause, without one that makes the order total.
+func (p *plan) sortBody() []any {
 	var keys []any
 	for _, s := range p.sorts {
 		if s.field == nil {
@@ -136,6 +153,10 @@ func (p *plan) sortBody(tiebreak bool) []any {
 				order = "asc"
 			}
 			keys = append(keys, object{scoreField: object{"order": order}})
+			continue
+		}
+		if s.field == p.place {
+			keys = append(keys, p.query.Near.sortKey())
 			continue
 		}
 		order := object{"order": "asc", "missing": "_last"}
@@ -150,10 +171,31 @@ func (p *plan) sortBody(tiebreak bool) []any {
 			keys = append(keys, object{s.field.exact: missingAfterExtreme(s.Descending)})
 		}
 	}
-	if len(keys) == 0 && strings.TrimSpace(p.query.Text) != "" {
+	if len(keys) == 0 && (strings.TrimSpace(p.query.Text) != "" || p.query.Typed != nil) {
 		keys = append(keys, object{scoreField: object{"order": "desc"}})
 	}
-	if tiebreak {
+	return keys
+}
+
+// byID returns the sort key of the id. It has the direction of the first field, as in Postgres.
+func (s *Store) byID(p *plan) object {
+	if len(p.sorts) > 0 && p.sorts[0].field != nil && p.sorts[0].Descending {
+		return object{s.idField: object{"order": "desc"}}
+	}
+	return object{s.idField: object{"order": "asc"}}
+}
+
+// totalOrder returns the sort clause of a search without a restriction. Where several pages may be read, it ends with a
+// key that no two documents share.
+func (s *Store) totalOrder(p *plan) []any {
+	keys := p.sortBody()
+	switch {
+	case s.terms != nil && (len(keys) > 0 || p.query.Numbered):
+		keys = append(keys, s.byID(p))
+	case p.query.Numbered:
+		keys = append(keys, object{"_doc": object{"order": "asc"}})
+	}
+	if !p.query.SinglePage {
 		keys = append(keys, object{"_shard_doc": object{"order": "asc"}})
 	}
 	return keys

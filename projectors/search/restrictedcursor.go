@@ -85,13 +85,13 @@ func (s *Store) sortValues(ctx context.Context, p *plan, c restrictedCursor) (js
 func (p *plan) fitsSort(list json.RawMessage) bool {
 	var nullable []bool // for each key of sortBody
 	for _, s := range p.sorts {
-		nullable = append(nullable, s.field != nil && (s.field.kind == kindString || s.field.kind == kindIP || s.field.kind == kindAny))
+		nullable = append(nullable, s.field != nil && s.field != p.place && (s.field.kind == kindString || s.field.kind == kindIP || s.field.kind == kindAny))
 		if s.field != nil && s.field.kind == kindInteger {
 			nullable = append(nullable, false)
 		}
 	}
 	var values []any
-	if json.Unmarshal(list, &values) != nil || len(values) != len(p.sortBody(false))+1 {
+	if json.Unmarshal(list, &values) != nil || len(values) != len(p.sortBody())+1 {
 		return false
 	}
 	for i, value := range values {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 )
 
@@ -13,9 +12,6 @@ const exactShardSize = 20_000
 
 // restrictedPage answers a query that has a Restriction.
 func (s *Store) restrictedPage(ctx context.Context, p *plan) (*Result, error) {
-	if s.ruled == nil || slices.ContainsFunc(p.granted, func(f plannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }) {
-		return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
-	}
 	body := s.restrictedBody(p)
 	var from restrictedCursor
 	if p.query.Cursor != "" {
@@ -47,14 +43,10 @@ func (s *Store) restrictedPage(ctx context.Context, p *plan) (*Result, error) {
 // restrictedBody returns the request for a first page, without its facets. If a cursor is wanted, it asks for one more
 // document than the page has. It has a sort even without hits; see idField.
 func (s *Store) restrictedBody(p *plan) object {
-	byID := object{"order": "asc"}
-	if len(p.sorts) > 0 && p.sorts[0].field != nil && p.sorts[0].Descending { // as in Postgres
-		byID["order"] = "desc"
-	}
 	body := object{
 		"size":         p.query.Size,
 		"query":        s.restrictedQuery(p),
-		"sort":         append(p.sortBody(false), object{s.idField(): byID}),
+		"sort":         append(p.sortBody(), s.byID(p)),
 		"track_scores": p.scored(),
 		"version":      true,
 		"timeout":      duration(s.client.cfg.Timeout),
@@ -65,7 +57,10 @@ func (s *Store) restrictedBody(p *plan) object {
 	if p.query.ExactTotal {
 		body["track_total_hits"] = true
 	}
-	if p.query.Highlight && p.text != nil && !p.query.NoHits {
+	if p.query.Numbered {
+		body["from"] = p.query.Offset
+	}
+	if p.query.Highlight && p.text != nil && !p.query.NoHits && s.terms == nil {
 		highlight := p.highlightBody(p.fields)
 		highlight["highlight_query"] = textClause(p.fields.words(), p.text)
 		body["highlight"] = highlight
@@ -74,16 +69,12 @@ func (s *Store) restrictedBody(p *plan) object {
 }
 
 // restrictedQuery returns the query clause. BM25 would compute scores from the words of all documents, so it is used
-// only if the view names a default similarity.
+// only if the view names a default similarity. With a text section, match.Scope decides.
 func (s *Store) restrictedQuery(p *plan) object {
-	filters := []object{}
-	for i := range p.granted {
-		filters = append(filters, p.granted[i].clause())
+	if _, chosen := s.index.own["index.similarity.default.type"]; chosen || s.terms != nil {
+		return p.granting(p.queryBody(p.fields))
 	}
-	if _, chosen := s.index.own["index.similarity.default.type"]; chosen {
-		return object{"bool": object{"filter": filters, "must": p.queryBody(p.fields)}}
-	}
-	return object{"bool": object{"filter": append(filters, p.queryBody(p.fields)), "should": p.countingClauses()}}
+	return p.granting(object{"bool": object{"filter": p.queryBody(p.fields), "should": p.countingClauses()}})
 }
 
 // countingClauses returns clauses that add 1 to the score for each field and each wanted word, phrase or prefix in it.
@@ -104,18 +95,15 @@ func (p *plan) countingClauses() []object {
 // searchWithExactFacets adds the facets to a request, and sends it. Each shard returns only its most frequent values, so
 // an index with several shards may need a second request.
 func (s *Store) searchWithExactFacets(ctx context.Context, p *plan, body object) (*searchAnswer, error) {
-	if len(p.facets) > 0 {
-		body["aggs"] = p.facetsBody()
-	}
+	p.addAggregations(body)
 	answer, err := s.searchRestricted(ctx, body)
 	if err != nil || answer.inexactFacet(p) < 0 {
 		return answer, err
 	}
-	facets := object{}
+	facets, _ := body["aggs"].(object)
 	for i, f := range p.facets {
 		facets[facetName(i)] = object{"terms": object{"field": f.exact, "size": p.query.FacetSize, "shard_size": exactShardSize}}
 	}
-	body["aggs"] = facets
 	if answer, err = s.searchRestricted(ctx, body); err != nil {
 		return nil, err
 	}
@@ -147,7 +135,7 @@ func (s *Store) searchRestricted(ctx context.Context, body object) (*searchAnswe
 		case strings.Contains(reason, "No mapping found for ["):
 			return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
 		case maxClauses.MatchString(reason):
-			return nil, fmt.Errorf("%w: q has too many words for this search engine; use fewer", ErrBadQuery)
+			return nil, fmt.Errorf("%w: q or text has too many words for this search engine; use fewer", ErrBadQuery)
 		case errors.Is(err, ErrBadQuery):
 			return nil, errRefused
 		}

@@ -20,6 +20,9 @@ type Restriction struct {
 	Visible func(path string) bool
 	// Key identifies the restriction. A cursor is refused under another key.
 	Key string
+	// SharedStatistics lets scores, corrections and nearest vectors depend on hidden documents, in a view with a text
+	// section whose searched fields are all visible.
+	SharedStatistics bool
 }
 
 // ErrNotPrepared is wrapped if the live generation cannot answer a query under its Restriction. It was built before the
@@ -28,7 +31,7 @@ var ErrNotPrepared = errors.New("the live generation was not built for this rest
 
 // restricted returns the catalog of the visible fields.
 func (c *catalog) restricted(visible func(path string) bool) *catalog {
-	r := &catalog{fields: map[string]*field{}, objects: map[string]bool{}, whole: c}
+	r := &catalog{fields: map[string]*field{}, objects: map[string]bool{}, whole: c, text: c.text, embedding: c.embedding}
 	named := func(path string) bool { return visible(path) || sabotage.Off(sabotage.RuleQuery) }
 	for _, path := range c.paths {
 		if !named(path) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/text/highlight"
 )
 
 // Hit is one document found.
@@ -20,6 +21,8 @@ type Hit struct {
 	// Definition is the hash of the definition that the document was composed by; "" if it is unknown. Only Get and
 	// GetShared set it.
 	Definition string
+	// NoVector reports that the document has no vector. Only Query.Meaning sets it.
+	NoVector bool
 }
 
 // Bucket is one value of a facet.
@@ -44,6 +47,14 @@ type Result struct {
 	Cursor string        // for the next page; "" when this is the last, or the only one asked for
 	Took   time.Duration // in Elasticsearch
 	Notes  []string      // hints for parts of the query that may have been meant otherwise
+
+	Stats  []Stats       // in the order of Query.Stats
+	Ranges []RangeCounts // in the order of Query.Ranges
+	// RankingCut reports that only a part of the matches was ranked. The pages then have only that part.
+	RankingCut bool
+
+	Corrections map[string]string // of the step typed.Correct
+	Vectors     *Vectors          // see Query.Meaning
 }
 
 // searchAnswer is the part of Elasticsearch's answer that is read here.
@@ -73,9 +84,10 @@ type answerHit struct {
 	Highlight map[string][]string `json:"highlight"`
 	Ignored   []string            `json:"_ignored"`
 	Sort      json.RawMessage     `json:"sort"`
+	Fields    map[string][]any    `json:"fields"`
 }
 
-// answerFacet is a terms aggregation.
+// answerFacet is an aggregation: terms, filters or stats.
 type answerFacet struct {
 	Buckets []struct {
 		Key   json.RawMessage `json:"key"`
@@ -85,6 +97,11 @@ type answerFacet struct {
 	Other int64 `json:"sum_other_doc_count"`
 	// ErrorBound is 0 if the counts are exact.
 	ErrorBound int64 `json:"doc_count_error_upper_bound"`
+
+	Count int64        `json:"count"`
+	Min   answerNumber `json:"min"`
+	Max   answerNumber `json:"max"`
+	Sum   answerNumber `json:"sum"`
 }
 
 func facetName(i int) string { return "f" + strconv.Itoa(i) }
@@ -97,9 +114,15 @@ func (a *searchAnswer) result(p *plan) (*Result, error) {
 	}
 	scored := p.scored()
 	for i, hit := range a.Hits.Hits {
-		r.Hits[i] = Hit{ID: hit.ID, Version: hit.Version, Source: withoutID(hit.Source, hit.ID), Highlight: hit.Highlight, Ignored: hit.Ignored}
+		r.Hits[i] = Hit{ID: hit.ID, Version: hit.Version, Source: asComposed(hit.Source, hit.ID), Highlight: hit.Highlight, Ignored: hit.Ignored}
 		if scored {
 			r.Hits[i].Score = hit.Score
+		}
+	}
+	if p.words != nil && p.query.Highlight {
+		marker := highlight.NewMarker(p.words, p.scope)
+		for i := range r.Hits {
+			r.Hits[i].Highlight = marker.Mark(r.Hits[i].Source)
 		}
 	}
 	for i, f := range p.facets {
@@ -109,7 +132,7 @@ func (a *searchAnswer) result(p *plan) (*Result, error) {
 		}
 		r.Facets = append(r.Facets, agg.facet(p.query.Facets[i], f.kind))
 	}
-	return r, nil
+	return r, a.readSummaries(p, r)
 }
 
 func (a answerFacet) facet(name string, k kind) Facet {

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
+	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -21,7 +23,7 @@ func (s *Store) Search(ctx context.Context, q Query) (result *Result, err error)
 }
 
 func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
-	if q.Cursor != "" && q.Restriction == nil {
+	if q.Cursor != "" && q.Restriction == nil && q.Step() == typed.AllWords {
 		owner, err := s.ofCursor(s, q.Cursor)
 		if err != nil {
 			return nil, err
@@ -44,11 +46,7 @@ func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
 		if err := s.Refresh(ctx, q.After); err != nil {
 			return nil, err
 		}
-		page := reader.firstPage
-		if q.Restriction != nil {
-			page = reader.restrictedPage
-		}
-		result, err := page(ctx, p)
+		result, err := reader.answer(ctx, p)
 		if moves == s.visible.moves() || (q.After == 0 && reader.alone()) {
 			return result, err
 		}
@@ -64,12 +62,28 @@ func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
 	}
 }
 
+// answer searches the live generation.
+func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
+	inexact := func(f plannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }
+	switch q := &p.query; {
+	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(p.granted, inexact)):
+		return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
+	case q.Nearest != nil:
+		return s.nearest(ctx, p)
+	case q.Step() == typed.Correct:
+		return s.corrections(ctx, p)
+	case q.Step() == typed.AnyWord:
+		return s.anyWord(ctx, p)
+	case q.Restriction != nil:
+		return s.restrictedPage(ctx, p)
+	}
+	return s.firstPage(ctx, p)
+}
+
 // firstPage searches the live generation, pinned by a point in time when there may be more pages.
 func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
 	body := s.pageBody(p)
-	if len(p.facets) > 0 {
-		body["aggs"] = p.facetsBody()
-	}
+	p.addAggregations(body)
 	if p.query.ExactTotal {
 		body["track_total_hits"] = true
 	}
@@ -102,9 +116,7 @@ func (s *Store) nextPage(ctx context.Context, p *plan) (*Result, error) {
 		return nil, err
 	}
 	body := s.pageBody(p)
-	if len(p.facets) > 0 {
-		body["aggs"] = p.facetsBody()
-	}
+	p.addAggregations(body)
 	body["search_after"] = from.After
 	body["track_total_hits"] = false
 	return s.page(ctx, p, body, from)
@@ -118,11 +130,14 @@ func (s *Store) pageBody(p *plan) object {
 		"version": true,
 		"timeout": duration(s.client.cfg.Timeout),
 	}
-	if keys := p.sortBody(!p.query.SinglePage); len(keys) > 0 && !p.query.NoHits {
+	if keys := s.totalOrder(p); len(keys) > 0 && !p.query.NoHits {
 		body["sort"] = keys
 		body["track_scores"] = p.scored()
 	}
-	if p.query.Highlight && p.query.Text != "" && !p.query.NoHits {
+	if p.query.Numbered {
+		body["from"] = p.query.Offset
+	}
+	if p.query.Highlight && p.query.Text != "" && !p.query.NoHits && s.terms == nil {
 		body["highlight"] = p.highlightBody(s.fields)
 	}
 	return body
@@ -135,7 +150,7 @@ func (p *plan) scored() bool {
 			return true
 		}
 	}
-	return len(p.sorts) == 0 && p.query.Text != ""
+	return len(p.sorts) == 0 && (p.query.Text != "" || p.query.Typed != nil)
 }
 
 // page searches in the point in time of at, and closes it after the last page.
@@ -201,6 +216,9 @@ func (s *Store) search(ctx context.Context, path string, body object) (*searchAn
 func (s *Store) send(ctx context.Context, path string, body object) (*searchAnswer, error) {
 	var answer searchAnswer
 	whole := params("allow_partial_search_results", "false")
+	if _, numbered := body["from"]; numbered { // copies of a shard differ in their scores and in their order
+		whole.Set("preference", "pages")
+	}
 	err := s.client.do(ctx, call{method: http.MethodPost, path: path, body: body, query: whole}, &answer)
 	if err == nil {
 		err = answer.Shards.complete(answer.TimedOut)

@@ -29,6 +29,11 @@ type Store struct {
 	ruled    *views.View // nil unless it is prepared for restricted searches
 	nameFail error       // the view's name cannot be an index name
 
+	// idField orders documents by their ids; "" if they do not have idMember. Its name has the hash of the definition. So an
+	// index of another definition refuses the sort, also if another process has just promoted it.
+	idField string
+	terms   *termsWriter // nil without a text section
+
 	hash string // of the definition; "" if it is unknown
 	*sharedState
 
@@ -52,6 +57,7 @@ func newStore(c *Client, view string, fields []views.Field, options *views.Searc
 		index:  index,
 		fields: newCatalog(index.properties, options.Dynamic == "true" || options.Dynamic == "runtime"),
 	}
+	s.fields.markLists(fields, false)
 	s.sharedState = newHome(newVisibility(c, s.names.alias))
 	if !validIndexName.MatchString(view) {
 		s.nameFail = projectors.Fatalf("rename the view",

@@ -40,6 +40,9 @@ func (c *catalog) planText(text string) (query *textquery.Node, problems []strin
 	}
 	query = textquery.Parse(text)
 	size, fields := measure(query), len(c.words())
+	if c.text != nil {
+		fields = 1 // all have their terms in one
+	}
 	perField := max(1, clausesMax/max(1, fields))
 	if c.whole != nil {
 		perField = max(1, perField/2) // see countingClauses
@@ -115,7 +118,7 @@ func (s *Store) tooManyClauses(err error) error {
 	}
 	clauses, parseErr := strconv.Atoi(limit[1])
 	fields := len(s.fields.words())
-	if parseErr != nil || fields == 0 {
+	if parseErr != nil || fields == 0 || s.fields.text != nil {
 		return err
 	}
 	return fmt.Errorf("%w: q has too many words: Elasticsearch looks for at most %d in the %d fields of this view that have words", ErrBadQuery, max(1, clauses/fields), fields)

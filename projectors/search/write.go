@@ -32,10 +32,11 @@ const (
 // write is one Write under way: its documents are cut into chunks, which a few workers send.
 type write struct {
 	client    *Client
-	path      string      // of the bulk request
-	creates   bool        // whether the request may create the index
-	storesIDs bool        // see idMember
-	fenced    *Generation // nil unless it is written under a term
+	path      string       // of the bulk request
+	creates   bool         // whether the request may create the index
+	storesIDs bool         // see idMember
+	terms     *termsWriter // may be nil
+	fenced    *Generation  // nil unless it is written under a term
 	docs      []views.Document
 	tail      []byte
 	mu        sync.Mutex
@@ -152,7 +153,7 @@ func (w *write) fill(c *chunk) {
 			w.failures = append(w.failures, projectors.Failure{Index: w.next, Err: err})
 			continue
 		}
-		size += sizeOf(d)
+		size += sizeOf(d) + w.terms.size(d)
 		if size > target && len(c.index) > 0 {
 			return
 		}
@@ -269,7 +270,7 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 	for _, i := range c.index {
 		d := &w.docs[i]
 		if c.body = appendDocument(c.body, d, w.tail); w.storesIDs && d.Body != nil {
-			c.body = withID(c.body, d.ID)
+			c.body = withMembers(c.body, d, w.terms)
 		}
 	}
 	guarded := w.needsGuard(c)

@@ -22,9 +22,7 @@ type Marker struct {
 // NewMarker returns a marker of the fields in a scope.
 func NewMarker(query *match.Query, scope match.Scope) *Marker {
 	m := &Marker{analyzer: scope.Settings.Analyzer(), terms: query.Terms(), inexact: query.Inexact()}
-	for _, i := range scope.Fields {
-		m.paths = append(m.paths, scope.Settings.Fields[i].Path)
-	}
+	m.paths = scope.Visible().Paths()
 	m.finder = jsonscan.NewPaths(m.paths)
 	return m
 }

@@ -28,6 +28,15 @@ func NewScope(settings *terms.Settings, visible func(path string) bool, shared b
 // IsWhole reports whether all searched fields are visible.
 func (s Scope) IsWhole() bool { return len(s.Fields) == len(s.Settings.Fields) }
 
+// Visible returns the settings without the hidden fields.
+func (s Scope) Visible() *terms.Settings {
+	visible := &terms.Settings{Language: s.Settings.Language}
+	for _, field := range s.Fields {
+		visible.Fields = append(visible.Fields, s.Settings.Fields[field])
+	}
+	return visible
+}
+
 // Marks returns the beginnings of the tokens to search: one for each visible field, or "" for the tokens of all fields.
 func (s Scope) Marks() []string {
 	if s.IsWhole() {

@@ -1,0 +1,121 @@
+package search
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// granting returns a clause that also has the conditions of the query's restriction.
+func (p *plan) granting(clause object) object {
+	filters := []object{}
+	for i := range p.granted {
+		filters = append(filters, p.granted[i].clause())
+	}
+	return object{"bool": object{"filter": filters, "must": clause}}
+}
+
+// searchFor sends a request to the live generation on behalf of a query.
+func (s *Store) searchFor(ctx context.Context, p *plan, body object) (*searchAnswer, error) {
+	body["timeout"] = duration(s.client.cfg.Timeout)
+	if p.query.Restriction != nil {
+		return s.searchRestricted(ctx, body)
+	}
+	return s.search(ctx, "/"+s.names.alias+"/_search", body)
+}
+
+func (s *Store) byScoreAndID() []any {
+	return []any{object{scoreField: object{"order": "desc"}}, object{s.idField: object{"order": "asc"}}}
+}
+
+// listBody returns the parts that the requests of both lists have in common.
+func (s *Store) listBody() object {
+	return object{"size": ListSize, "_source": false, "track_total_hits": false, "track_scores": true, "sort": s.byScoreAndID()}
+}
+
+func (a *searchAnswer) list() *Result {
+	r := &Result{Hits: make([]Hit, len(a.Hits.Hits))}
+	for i, hit := range a.Hits.Hits {
+		r.Hits[i] = Hit{ID: hit.ID, Score: hit.Score}
+	}
+	return r
+}
+
+// anyWord answers the step typed.AnyWord.
+func (s *Store) anyWord(ctx context.Context, p *plan) (*Result, error) {
+	body := s.listBody()
+	filters, not := p.filterClauses()
+	body["query"] = p.granting(object{"bool": object{"filter": filters, "must_not": not, "must": object{"bool": object{
+		"should": append(p.scoreClauses(), object{"match_none": object{}}),
+		"filter": matchClause(p.words.Match, p.scope.Marks()),
+	}}}})
+	if p.query.Meaning {
+		body["docvalue_fields"] = []string{stateField}
+	}
+	answer, err := s.searchFor(ctx, p, body)
+	if err != nil {
+		return nil, err
+	}
+	result := answer.list()
+	if !p.query.Meaning {
+		return result, nil
+	}
+	for i, hit := range answer.Hits.Hits {
+		result.Hits[i].NoVector = !slices.Contains(hit.Fields[stateField], statePresent)
+	}
+	pending, err := s.count(ctx, p, p.granting(inState(statePending)))
+	result.Vectors = &Vectors{Settings: p.fields.embedding, Pending: pending}
+	return result, err
+}
+
+func inState(state string) object { return object{"term": object{stateField: state}} }
+
+func (s *Store) count(ctx context.Context, p *plan, clause object) (int64, error) {
+	answer, err := s.searchFor(ctx, p, object{"size": 0, "track_total_hits": true, "query": clause})
+	if err != nil {
+		return 0, err
+	}
+	if answer.Hits.Total == nil {
+		return 0, fmt.Errorf("search %s: the answer has no total", s.view)
+	}
+	return answer.Hits.Total.Value, nil
+}
+
+const (
+	// nearestCandidates is how many neighbours each shard collects in its graph.
+	nearestCandidates = 3 * ListSize
+	// exactVectorsMax is the most candidates that a server accepts. It compares every vector if fewer pass the filter.
+	exactVectorsMax = 10_000
+)
+
+// nearest answers Query.Nearest. The graph of vectors has the documents of all readers, so a private search must not
+// depend on it.
+func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
+	filters, not := p.filterClauses()
+	selected := p.granting(object{"bool": object{"filter": append(filters, inState(statePresent)), "must_not": not}})
+	candidates := nearestCandidates
+	if p.scope.Private {
+		n, err := s.count(ctx, p, selected)
+		if err != nil {
+			return nil, err
+		}
+		if candidates = exactVectorsMax; n > exactVectorsMax {
+			return nil, fmt.Errorf("%w: meaning: this caller can compare at most %d documents; add a filter, or set text.shared_statistics in the view",
+				ErrBadQuery, exactVectorsMax)
+		}
+	}
+	body := s.listBody()
+	body["knn"] = object{"field": vectorField, "query_vector": p.query.Nearest.Vector, "k": candidates, "num_candidates": candidates, "filter": selected}
+	answer, err := s.searchFor(ctx, p, body)
+	if err != nil {
+		return nil, err
+	}
+	result := answer.list()
+	for _, hit := range result.Hits {
+		if hit.Score == nil {
+			return nil, fmt.Errorf("search %s: a hit has no score", s.view)
+		}
+		*hit.Score = 2**hit.Score - 1 // Lucene maps the cosine to the range from 0 to 1
+	}
+	return result, nil
+}

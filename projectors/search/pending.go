@@ -1,0 +1,46 @@
+package search
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	"github.com/lanternist/lanternist/projectors"
+)
+
+var _ projectors.VectorHolder = (*Generation)(nil)
+
+// Pending implements projectors.VectorHolder. The index is refreshed first.
+func (g *Generation) Pending(ctx context.Context, after string, limit int) ([]string, error) {
+	if g.store.fields.embedding == nil {
+		return nil, nil
+	}
+	if err := g.ShowWrites(ctx); err != nil {
+		return nil, err
+	}
+	body := object{
+		"size": min(limit, WindowMax), "_source": false, "track_total_hits": false, "query": inState(statePending),
+		"sort": []any{object{g.store.idField: object{"order": "asc"}}}, "search_after": []string{after},
+	}
+	var answer searchAnswer
+	err := g.store.client.do(ctx, call{method: http.MethodPost, path: "/" + g.names.writer + "/_search", body: body}, &answer)
+	if err == nil {
+		err = answer.Shards.complete(answer.TimedOut)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list pending documents of %s: %w", g.names.index, g.explain(ctx, classify(err)))
+	}
+	ids := make([]string, len(answer.Hits.Hits))
+	for i, hit := range answer.Hits.Hits {
+		ids[i] = hit.ID
+	}
+	return ids, nil
+}
+
+// ShowWrites implements projectors.VectorHolder.
+func (g *Generation) ShowWrites(ctx context.Context) error {
+	if err := g.store.client.refresh(ctx, g.names.index); err != nil {
+		return fmt.Errorf("refresh %s: %w", g.names.index, g.explain(ctx, classify(err)))
+	}
+	return nil
+}

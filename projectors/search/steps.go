@@ -1,0 +1,140 @@
+package search
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/internal/text/textquery"
+	"github.com/lanternist/lanternist/internal/text/typed"
+)
+
+// A search for typed text takes several requests, which the API sends; see package searchbox. Each has the whole query,
+// so that the first reports all its problems.
+
+// ListSize is how many documents the steps typed.AnyWord and Query.Nearest return at most. Their hits have only ID,
+// Score and NoVector, and are ordered by score and then by id.
+const ListSize = 100
+
+// Ranked is an entry of Query.List.
+type Ranked struct {
+	ID    string
+	Score float64 // not negative
+}
+
+// Nearest asks for the documents with the most similar vectors. The score of a hit is the cosine similarity.
+type Nearest struct {
+	Vector []float32
+	// Embedding is the hash of the settings by which Vector was computed.
+	Embedding string
+}
+
+// ErrOtherEmbedding is wrapped if the live generation does not have the embedding of Query.Nearest.
+var ErrOtherEmbedding = errors.New("the live generation has vectors of another embedding")
+
+// Vectors describes the vectors of the live generation.
+type Vectors struct {
+	Settings *embedding.Settings
+	Pending  int64 // visible documents that wait for their vector, whatever the filters are
+}
+
+// Words returns what a query searches for in a generation with a text section, and where. The match.Query is nil if the
+// query has no text.
+func (q *Query) Words(settings *terms.Settings) (*match.Query, match.Scope, error) {
+	scope := match.NewScope(settings, nil, false)
+	if r := q.Restriction; r != nil {
+		visible := func(path string) bool { return r.Visible(path) || sabotage.Off(sabotage.RuleWords) }
+		scope = match.NewScope(settings, visible, r.SharedStatistics)
+	}
+	switch {
+	case q.Typed == nil && strings.TrimSpace(q.Text) == "":
+		return nil, scope, nil
+	case len(scope.Fields) == 0:
+		return nil, scope, errors.New("the view has no text to search in")
+	case q.Typed == nil:
+		return match.FromSyntax(textquery.Parse(q.Text), settings.Analyzer()), scope, nil
+	}
+	words, err := q.Typed.Query(settings.Analyzer())
+	return words, scope, err
+}
+
+// Step returns the step of Typed, or typed.AllWords for any other query.
+func (q *Query) Step() typed.Step {
+	if q.Typed == nil {
+		return typed.AllWords
+	}
+	return q.Typed.Step
+}
+
+// planWords reads the text of a query, and returns its problems.
+func (p *plan) planWords() (problems []string) {
+	q, c := &p.query, p.fields
+	if p.text, problems = c.planText(q.Text); len(problems) > 0 {
+		return problems
+	}
+	switch {
+	case q.Typed != nil && strings.TrimSpace(q.Text) != "":
+		return []string{"q and text exclude each other: use text for what a person typed, and q for operators"}
+	case q.Typed != nil && c.text == nil:
+		return []string{"text needs a text section in the view: add one and wait until the view is built, or use q"}
+	case c.text == nil:
+		return nil
+	}
+	var err error
+	if p.words, p.scope, err = q.Words(c.text); err != nil {
+		problems = append(problems, err.Error())
+	}
+	if q.Meaning {
+		problems = append(problems, p.meaningProblems()...)
+	}
+	return problems
+}
+
+func (p *plan) meaningProblems() []string {
+	if p.fields.embedding == nil {
+		return []string{"meaning needs an embedding section in the view: add one and wait until the view is built, or leave meaning out"}
+	}
+	for _, path := range p.fields.embedding.Template().Paths() {
+		if r := p.query.Restriction; r != nil && !r.Visible(path) && !sabotage.Off(sabotage.RuleWords) {
+			return []string{"meaning is not available to this caller, because the vectors are made from fields that it cannot see"}
+		}
+	}
+	return nil
+}
+
+// checkEmbedding returns ErrOtherEmbedding unless the query's vector can be compared with those of the generation.
+func (c *catalog) checkEmbedding(nearest *Nearest) error {
+	if nearest != nil && (c.embedding == nil || c.embedding.Hash() != nearest.Embedding) {
+		return fmt.Errorf("search by meaning: %w", ErrOtherEmbedding)
+	}
+	return nil
+}
+
+// Fingerprint returns a text that differs between queries with other hits, or with another order of them.
+func (q *Query) Fingerprint() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "%q\n", strings.TrimSpace(q.Text))
+	for _, f := range q.Filters {
+		fmt.Fprintf(&b, "%q %d %t %q\n", f.Field, f.Op, f.Not, f.Values)
+	}
+	for _, s := range q.Sort {
+		fmt.Fprintf(&b, "%q %t\n", s.Field, s.Descending)
+	}
+	if r := q.Restriction; r != nil {
+		fmt.Fprintf(&b, "restricted %q\n", r.Key)
+		if r.SharedStatistics {
+			b.WriteString("shared\n")
+		}
+	}
+	if q.Typed != nil {
+		fmt.Fprintf(&b, "text %q %t\n", q.Typed.Text, q.Typed.Prefix)
+	}
+	if q.Near != nil {
+		fmt.Fprintf(&b, "near %#v\n", *q.Near)
+	}
+	return b.String()
+}

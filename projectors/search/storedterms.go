@@ -1,0 +1,178 @@
+package search
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"sync"
+
+	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+// Each document of a view with a text section has its terms and its vector in a member before the id, which reads also
+// remove. The member ends with the number of its format.
+const (
+	termsMember = idObject + ".search"
+	termsStart  = `"` + termsMember + `":`
+	termsEnd    = `"format":1}`
+
+	termsField     = termsMember + ".terms"     // each value of each field, as often as the field weighs
+	spellingsField = termsMember + ".spellings" // with their marks
+	perFieldField  = termsMember + ".fields"    // terms and spellings with terms.FieldMark; only in a prepared view
+	vectorField    = termsMember + ".vector"
+	stateField     = termsMember + ".state" // of the vector; missing if the document needs none
+)
+
+// Values of stateField.
+const (
+	statePending = "pending"
+	statePresent = "present"
+)
+
+// termsWriter adds the member to documents. It is safe for concurrent use.
+type termsWriter struct {
+	settings  *terms.Settings
+	embedding *embedding.Settings // may be nil
+	perField  bool
+	readers   sync.Pool
+}
+
+func newTermsWriter(view *views.View) *termsWriter {
+	w := &termsWriter{settings: view.Text(), embedding: view.Embedding(), perField: view.Prepared()}
+	w.readers.New = func() any { return &termsReader{Reader: terms.NewReader(w.settings), seen: map[*terms.Forms]bool{}} }
+	return w
+}
+
+// termsReader is the state of one call of appendMember.
+type termsReader struct {
+	*terms.Reader
+	seen map[*terms.Forms]bool
+	text []byte
+}
+
+// mapping returns the mapping of the member. The analyzer whitespace is part of every server.
+func (w *termsWriter) mapping() object {
+	props := properties{
+		"terms":     object{"type": "text", "analyzer": "whitespace", "similarity": "BM25"},
+		"spellings": object{"type": "text", "analyzer": "whitespace", "norms": false, "index_options": "docs"},
+		"format":    object{"type": "byte", "index": false, "doc_values": false},
+	}
+	if w.perField {
+		props["fields"] = object{"type": "text", "analyzer": "whitespace", "norms": false}
+	}
+	if w.embedding != nil {
+		props["state"] = object{"type": "keyword"}
+		props["vector"] = object{ // not quantized, because that would depend on other documents
+			"type": "dense_vector", "dims": w.embedding.Dimensions, "index": true, "similarity": ownCosine,
+			"index_options": object{"type": "hnsw", "m": 16, "ef_construction": 100},
+		}
+	}
+	return object{"properties": props}
+}
+
+// size estimates the bytes that the member adds to a document. w may be nil.
+func (w *termsWriter) size(d *views.Document) int {
+	if w == nil {
+		return 0
+	}
+	return 2*len(d.Body) + 12*len(d.Vector.Values)
+}
+
+// appendMember appends the member of a document, and a comma.
+func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
+	r, _ := w.readers.Get().(*termsReader)
+	defer w.readers.Put(r)
+	values := r.Read(d.Body)
+	dst = append(dst, termsStart+`{"terms":[`...)
+	for _, v := range values {
+		r.join("", v, func(f *terms.Forms) string { return f.Term })
+		for range w.settings.Fields[v.Field].Weight {
+			dst = r.appendElement(dst)
+		}
+	}
+	dst = row.AppendJSONString(append(dst, `],"spellings":`...), w.spellings(r, values))
+	if w.perField {
+		dst = append(dst, `,"fields":[`...)
+		for _, v := range values {
+			r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Term })
+			dst = r.appendElement(dst)
+			r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Spelled })
+			dst = r.appendElement(dst)
+		}
+		dst = append(dst, ']')
+	}
+	switch {
+	case w.embedding == nil:
+	case d.Vector.Values != nil:
+		dst = embedding.AppendValues(append(dst, `,"state":"`+statePresent+`","vector":`...), d.Vector.Values)
+	case d.Vector.Pending:
+		dst = append(dst, `,"state":"`+statePending+`"`...)
+	}
+	return append(dst, ","+termsEnd+","...)
+}
+
+// spellings returns the distinct spellings with their marks. The fields with higher weights come first in values.
+func (w *termsWriter) spellings(r *termsReader, values []terms.Value) []byte {
+	r.text = r.text[:0]
+	for _, v := range values {
+		for _, forms := range v.Words {
+			if r.seen[forms] {
+				continue
+			}
+			r.seen[forms] = true
+			if r.text = append(append(r.text, forms.Spelled...), ' '); w.settings.IsWeighted(v.Field) {
+				r.text = append(append(r.text, forms.Weighted...), ' ')
+			}
+		}
+	}
+	clear(r.seen)
+	return r.text
+}
+
+// join sets the text to one form of each word.
+func (r *termsReader) join(mark string, v terms.Value, form func(*terms.Forms) string) {
+	r.text = r.text[:0]
+	for _, forms := range v.Words {
+		r.text = append(append(append(r.text, mark...), form(forms)...), ' ')
+	}
+}
+
+// appendElement appends the text to an open JSON array.
+func (r *termsReader) appendElement(dst []byte) []byte {
+	if dst[len(dst)-1] != '[' {
+		dst = append(dst, ',')
+	}
+	return row.AppendJSONString(dst, r.text)
+}
+
+// withoutTerms returns a document without the member, after the id was removed. It may change source.
+func withoutTerms(source json.RawMessage) json.RawMessage {
+	if !bytes.HasSuffix(source, []byte(termsEnd+"}")) {
+		return source
+	}
+	at := bytes.LastIndex(source, []byte(termsStart))
+	if at < 0 {
+		return source
+	}
+	value := source[at+len(termsStart):]
+	if s := jsonscan.New(value); len(s.Value()) != len(value)-1 { // the name is a key inside a json field
+		return source
+	}
+	return slices.Clip(append(bytes.TrimSuffix(source[:at], []byte(",")), '}'))
+}
+
+// similarity marks the mapping of vectorField for the translation to OpenSearch.
+type similarity string
+
+const ownCosine similarity = "cosine"
+
+// Newer servers take vectors out of the source unless these settings are false. They would encode the document again,
+// and round its numbers.
+const (
+	sourceVectorsSetting           = "index.mapping.exclude_source_vectors"
+	sourceVectorsSettingOpenSearch = "index.knn.derived_source.enabled"
+)
