@@ -46,6 +46,7 @@ type column struct {
 const (
 	asNone      = "none"
 	asFlattened = "flattened"
+	asPlace     = "geo_point"
 )
 
 // SQL types of columns. Only format 1 has smallint and integer.
@@ -61,6 +62,7 @@ const (
 	sqlTimestamp   = "timestamp without time zone"
 	sqlTimestampTZ = "timestamp with time zone"
 	sqlInet        = "inet"
+	sqlPoint       = "point"
 )
 
 // declaration returns the column's type in CREATE TABLE. Text is compared by bytes, whatever the database's locale is.
@@ -108,6 +110,12 @@ func (l *layout) deriveColumns(fields []views.Field, own mappings, around column
 		}
 		if as == asFlattened {
 			l.Columns = append(l.Columns, column{Path: f.Path, Type: sqlText, List: true, Nest: c.Nest, As: as, Packed: true, Hidden: true})
+		}
+		if !c.List && isPlace(as, &f.Type) && l.places() < placesMax {
+			l.Columns = append(l.Columns, column{Path: f.Path, Type: sqlPoint, As: asPlace, Hidden: true})
+			if len(f.Children) == 0 && typeAs(f.As, &f.Type) == "" {
+				continue
+			}
 		}
 		if len(f.Children) > 0 {
 			switch as {
@@ -170,7 +178,7 @@ func (l *layout) placeColumns() {
 	room := tableColumnsMax - len(l.Lookups)
 	for _, indexed := range []bool{true, false} {
 		for i := range l.Columns {
-			if c := &l.Columns[i]; c.Indexed == indexed && !c.Packed {
+			if c := &l.Columns[i]; (c.Indexed || c.Type == sqlPoint) == indexed && !c.Packed {
 				c.Packed = room <= 0
 				room--
 			}
@@ -188,7 +196,9 @@ func (l *layout) placeColumns() {
 		if c.Packed {
 			continue
 		}
-		c.Name = columnName(c.Path, taken)
+		if c.Name = "_place" + strconv.Itoa(i); c.Type != sqlPoint { // it takes no name of the SQL view
+			c.Name = columnName(c.Path, taken)
+		}
 		if facets < facetFieldsMax && !c.List && !c.Text && !c.NoValues && c.As != asNone && (c.Type == sqlText || c.Type == sqlBool) {
 			c.Facet = true
 			facets++
@@ -247,7 +257,7 @@ func typeAs(as string, t *row.Type) string {
 	case "ip":
 		return sqlInet
 	}
-	return "" // none, flattened, places, vectors
+	return "" // none, flattened, places, shapes, vectors
 }
 
 // sqlType returns the SQL type of a column of the source. Enums, domains and types of extensions are text, because

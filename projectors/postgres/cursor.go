@@ -22,6 +22,8 @@ type cursor struct {
 	Exact bool   `json:"e"`
 	// Orders has the ordering of each sort key. The cursors of older versions have none.
 	Orders []string `json:"o,omitempty"`
+	// Statistics are those of the first page; nil if its order needs none.
+	Statistics *statistics `json:"s,omitempty"`
 }
 
 // cursorValueBytesMax is the size of the longest sort value that a cursor contains, as JSON.
@@ -64,7 +66,7 @@ func (q *request) decodeCursor(text string) error {
 	case c.After == nil: // of Elasticsearch, which served the view before
 		return fmt.Errorf("%w: the view is served by another sink now", search.ErrCursorExpired)
 	case string(c.Query) != string(q.fingerprint()) || len(c.After) != len(q.keys()) || c.After[len(c.After)-1] == nil:
-		return fmt.Errorf("%w: cursor belongs to another query: repeat q, filter and sort of the first page; if your rights have changed, begin with the first page", search.ErrBadQuery)
+		return fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", search.ErrBadQuery)
 	}
 	if len(c.Long) >= len(c.After) || slices.ContainsFunc(c.Long, func(i int) bool { return i < 0 || i >= len(q.sorts) || c.After[i] == nil || q.sorts[i].column == nil }) {
 		return fmt.Errorf("%w: cursor is not one that was returned here", search.ErrBadQuery)
@@ -94,19 +96,14 @@ func (q *request) completeCursor(ctx context.Context, c *Client, r *record) erro
 	after := q.from.After
 	for _, i := range q.from.Long {
 		var st statement
-		where := []string{"t._id = " + st.arg(*after[len(after)-1])}
-		for j := range q.granted {
-			text, err := q.granted[j].sql(&st, r, q.now)
-			if err != nil {
-				return err
-			}
-			where = append(where, text)
+		where, err := q.conditionsSQL(&st, r, q.granted)
+		if err != nil {
+			return err
 		}
+		where = append(where, "t._id = "+st.arg(*after[len(after)-1]))
 		sql := fmt.Sprintf("SELECT (SELECT %s::text FROM %s AS t WHERE %s)", q.sorts[i].expression(&st), c.table(r.table), strings.Join(where, " AND "))
 		var value *string
-		if err := c.pool.QueryRow(ctx, sql, st.args...).Scan(&value); refusesData(err) {
-			return q.refused(err)
-		} else if err != nil {
+		if err := c.pool.QueryRow(ctx, sql, st.args...).Scan(&value); err != nil {
 			return err
 		}
 		if value == nil || valueHash(*value) != *after[i] {
@@ -119,17 +116,6 @@ func (q *request) completeCursor(ctx context.Context, c *Client, r *record) erro
 
 // fingerprint returns a hash of everything in the query that determines the matching documents and their order.
 func (q *request) fingerprint() []byte {
-	var b strings.Builder
-	fmt.Fprintf(&b, "%q\n", strings.TrimSpace(q.query.Text))
-	for _, f := range q.query.Filters {
-		fmt.Fprintf(&b, "%q %d %t %q\n", f.Field, f.Op, f.Not, f.Values)
-	}
-	for _, s := range q.query.Sort {
-		fmt.Fprintf(&b, "%q %t\n", s.Field, s.Descending)
-	}
-	if r := q.query.Restriction; r != nil {
-		fmt.Fprintf(&b, "restricted %q\n", r.Key)
-	}
-	sum := sha256.Sum256([]byte(b.String()))
+	sum := sha256.Sum256([]byte(q.query.Fingerprint()))
 	return sum[:12]
 }

@@ -2,7 +2,7 @@
 // searches, and applications can query the same documents with SQL.
 //
 // A Client is a pool of connections to one schema. A Store is one view in it (projectors.Store). Each generation has a
-// table of its own, and a SQL view with the view's name shows the live one.
+// table of its own, beside one for its dictionary and one for its vectors. A SQL view with the view's name shows the live one.
 //
 // Invariants:
 //   - A document is replaced only by one of the same or a newer version. A deletion leaves a row without a document, so

@@ -22,13 +22,17 @@ type encoder struct {
 	extractor *extractor
 	indexes   []fieldIndex
 	lists     []array
-	arguments []any // points to lists
-	next      int   // the list of the next value of a row
+	arguments []any  // points to lists
+	vector    []byte // text of the last vector
+	next      int    // the list of the next value of a row
 }
 
 func newEncoder(r *record) *encoder {
 	names, _ := r.writtenColumns()
 	e := &encoder{record: r, extractor: newExtractor(r), indexes: r.fieldIndexes(), lists: make([]array, len(names))}
+	if r.Embedding != nil {
+		e.lists = append(e.lists, array{}, array{}) // see addVector
+	}
 	for i := range e.lists {
 		e.arguments = append(e.arguments, &e.lists[i])
 	}
@@ -43,6 +47,9 @@ func (l *layout) writtenColumns() (names, types []string) {
 	if l.Searched {
 		add("_words", "tsvector")
 		add("_ignored", "text[]")
+	}
+	if l.hasDictionary() {
+		add("_length", sqlInteger)
 	}
 	if l.hasFieldWords() {
 		add(fieldWordsColumn, "tsvector")
@@ -101,6 +108,9 @@ func (e *encoder) add(doc *views.Document, stored extent) error {
 	for _, value := range doc.Lookups {
 		e.list().addUnless(value == "", lookupKey(value))
 	}
+	if e.record.Embedding != nil {
+		e.addVector(doc.Vector)
+	}
 	return nil
 }
 
@@ -113,6 +123,9 @@ func (e *encoder) addSearched(doc *views.Document, stored extent) error {
 		e.list().addNull()
 	} else {
 		e.list().add(arrayLiteral(row.ignored))
+	}
+	if e.record.hasDictionary() {
+		e.list().add(strconv.Itoa(row.length))
 	}
 	if e.record.hasFieldWords() {
 		e.list().addBytes(row.fieldWords)

@@ -17,6 +17,7 @@ const (
 	codeUndefinedTable     = "42P01"
 	codeUndefinedColumn    = "42703"
 	codeUndefinedSchema    = "3F000"
+	codeUndefinedFile      = "58P01"
 	codeDenied             = "42501"
 	codeUniqueViolation    = "23505"
 	codeLockNotAvailable   = "55P03"

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -14,6 +15,8 @@ type rowValues struct {
 	packed     packedValues
 	words      []byte   // a tsvector, in binary form
 	fieldWords []byte   // likewise
+	length     int      // number of words
+	searched   []string // paths of the fields of the text section that have words
 	ignored    []string // paths of fields with a value that is not indexed
 }
 
@@ -29,8 +32,9 @@ type columnValue struct {
 type extractor struct {
 	record     *record
 	tree       *fieldTree
-	words      *wordList   // nil when the view is not searched
-	fieldWords *fieldWords // nil unless the table has them
+	words      *wordList     // nil when the view is not searched
+	fieldWords *fieldWords   // nil unless the table has them
+	terms      *terms.Reader // nil without a text section
 	lists      [][]string
 	row        rowValues // of the last document
 }
@@ -44,6 +48,9 @@ func newExtractor(r *record) *extractor {
 	if r.hasFieldWords() {
 		e.fieldWords = r.newFieldWords()
 	}
+	if r.Text != nil {
+		e.terms = terms.NewReader(r.Text)
+	}
 	return e
 }
 
@@ -51,19 +58,22 @@ func newExtractor(r *record) *extractor {
 func (e *extractor) extract(doc *views.Document) *rowValues {
 	row := &e.row
 	clear(row.columns)
-	row.ignored, row.packed = nil, packedValues{}
+	row.ignored, row.searched, row.packed = nil, row.searched[:0], packedValues{}
 	for i := range e.lists {
 		e.lists[i] = e.lists[i][:0]
 	}
-	s := scanner{json: jsonscan.New(doc.Body), found: e.add, flat: e.addFlattened, element: row.packed.endElement}
+	s := scanner{json: jsonscan.New(doc.Body), found: e.add, whole: e.addWhole, element: row.packed.endElement}
 	s.value(e.tree)
 	for i, list := range e.lists {
 		if len(list) > 0 {
 			row.columns[i].text = arrayLiteral(list)
 		}
 	}
+	if e.terms != nil {
+		e.addTerms(doc.Body)
+	}
 	if e.words != nil {
-		row.words = e.words.appendVector(row.words[:0])
+		row.words, row.length = e.words.appendVector(row.words[:0]), e.words.length
 		e.words.reset()
 	}
 	if e.fieldWords != nil {
@@ -106,6 +116,15 @@ func (e *extractor) add(i int, value string, _ bool) {
 		e.lists[i] = append(e.lists[i], value)
 	default:
 		cell.text = value
+	}
+}
+
+// addWhole enters the JSON of a place or of a flattened object, for the column with index i.
+func (e *extractor) addWhole(i int, value []byte) {
+	if e.record.Columns[i].Type == sqlPoint {
+		e.addPlace(i, value)
+	} else {
+		e.addFlattened(i, value)
 	}
 }
 
@@ -152,6 +171,10 @@ func (r *rowValues) reduce(columns []column, stored extent) {
 	clear(r.columns)
 	r.packed = packedValues{}
 	if stored == withoutWords {
+		for _, path := range r.searched {
+			r.ignore(path)
+		}
+		r.length = 0
 		r.words = append(r.words[:0], 0, 0, 0, 0) // a tsvector of no words
 		r.fieldWords = append(r.fieldWords[:0], r.words...)
 	}

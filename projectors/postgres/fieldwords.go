@@ -1,6 +1,6 @@
 package postgres
 
-import "strconv"
+import "github.com/lanternist/lanternist/internal/text/terms"
 
 // _words has the words of all fields together. A reader that must not see some of them searches _field_words instead.
 // There, each word begins with the number of its column, as in "3:lamp", and each column counts its own positions. So a
@@ -14,16 +14,13 @@ const (
 const fieldLexemesMax = 8192
 
 // hasFieldWords reports whether the table has the column _field_words.
-func (l *layout) hasFieldWords() bool { return l.Format >= fieldWordsFormat }
+func (l *layout) hasFieldWords() bool { return l.Format == fieldWordsFormat || l.HasFieldWords }
 
 // isPrepared returns views.View.Prepared, which the interface View lacks.
 func isPrepared(view View) bool {
 	v, ok := view.(interface{ Prepared() bool })
 	return ok && v.Prepared()
 }
-
-// fieldPrefix returns the beginning of the words of the column with index i.
-func fieldPrefix(i int) string { return strconv.Itoa(i) + ":" }
 
 // fieldWords collects the words of a document for _field_words.
 type fieldWords struct {
@@ -32,13 +29,22 @@ type fieldWords struct {
 }
 
 func (r *record) newFieldWords() *fieldWords {
-	return &fieldWords{wordList: r.newWords(), ends: make([]int, len(r.Columns))}
+	fields := len(r.Columns)
+	if r.Text != nil {
+		fields = len(r.Text.Fields)
+	}
+	return &fieldWords{wordList: r.newWords(), ends: make([]int, fields)}
 }
 
 // add is wordList.addValue for the column with index i.
 func (w *fieldWords) add(i int, c *column, value string) bool {
-	w.prefix, w.at = fieldPrefix(i), w.ends[i]
-	whole := w.addValue(c, value)
+	return w.inField(i, func() bool { return w.addValue(c, value) })
+}
+
+// inField calls add to enter words of the column with index i, or of that field of the text section.
+func (w *fieldWords) inField(i int, add func() bool) bool {
+	w.prefix, w.at = terms.FieldMark(i), w.ends[i]
+	whole := add()
 	w.ends[i] = w.at
 	return whole
 }

@@ -39,6 +39,11 @@ type generation struct {
 	highest, awaited atomic.Uint64
 
 	tombstones tombstones
+
+	// changed is how many documents this process has written since the dictionary was filled. uncounted is set unless the
+	// dictionary is known to have all writes.
+	changed   atomic.Int64
+	uncounted atomic.Bool
 }
 
 var (
@@ -50,6 +55,7 @@ var (
 func (c *Client) opened(s *Store, r *record) *generation {
 	g := &generation{store: s, record: r, number: r.Number, table: c.table(r.table), writes: make([]atomic.Int64, cap(c.writers))}
 	g.term = s.term.Load()
+	g.uncounted.Store(true)
 	g.insert, g.upsert = g.writeStatements()
 	g.encoders.New = func() any { return newEncoder(r) }
 	c.mu.Lock()
@@ -218,8 +224,12 @@ func (g *generation) forget(ctx context.Context) error {
 	if g.tombstones.before == 0 {
 		return nil
 	}
-	done, err := g.store.client.pool.Exec(ctx, `DELETE FROM `+g.table+` WHERE _id = ANY (ARRAY(SELECT _id FROM `+g.table+
-		` WHERE _deleted < $1 ORDER BY _deleted LIMIT $2 FOR UPDATE SKIP LOCKED))`+g.whileTermHolds(), int64(g.tombstones.before), forgetMax)
+	sql := `DELETE FROM ` + g.table + ` WHERE _id = ANY (ARRAY(SELECT _id FROM ` + g.table +
+		` WHERE _deleted < $1 ORDER BY _deleted LIMIT $2 FOR UPDATE SKIP LOCKED))` + g.whileTermHolds()
+	if g.Embedding != nil {
+		sql = `WITH gone AS (` + sql + ` RETURNING _id) DELETE FROM ` + g.store.client.vectors(g.record) + ` WHERE _id IN (SELECT _id FROM gone)`
+	}
+	done, err := g.store.client.pool.Exec(ctx, sql, int64(g.tombstones.before), forgetMax)
 	if err == nil && done.RowsAffected() < forgetMax {
 		g.tombstones.before = 0
 	}

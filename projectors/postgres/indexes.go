@@ -91,6 +91,11 @@ func (l *layout) indexes() []string {
 	for _, x := range l.fieldIndexes() {
 		list = append(list, l.defineIndex(x))
 	}
+	for i := range l.Columns {
+		if c := &l.Columns[i]; c.Type == sqlPoint {
+			list = append(list, "USING gist ("+quote(c.Name)+")")
+		}
+	}
 	if l.HasLong {
 		list = append(list, "(_id) WHERE _long") // is preferred to the primary key
 	}

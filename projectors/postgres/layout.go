@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/stem"
+	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -12,9 +14,11 @@ import (
 // read and written by it, until the view is rebuilt.
 const (
 	firstFormat  = 1
-	recordFormat = 2 // of new generations
+	recordFormat = 2 // of new generations that are not searched
 	// fieldWordsFormat is recordFormat with the column _field_words. Only prepared views have it; see fieldwords.go.
 	fieldWordsFormat = 3
+	// rankedFormat is that of new generations that are searched. It adds _length, places and the dictionary.
+	rankedFormat = 4
 )
 
 // layout is the shape of a generation's table.
@@ -37,6 +41,17 @@ type layout struct {
 	// HasLong reports that the table has the column _long; see indexes.go.
 	HasLong bool `json:"has_long,omitempty"`
 
+	// Formats 1 to 3 have none of the following.
+
+	// HasFieldWords reports that the table has the column _field_words.
+	HasFieldWords bool `json:"has_field_words,omitempty"`
+	// Text is nil without a text section; see terms.go.
+	Text *terms.Settings `json:"text,omitempty"`
+	// Embedding is nil without an embedding section; see vectors.go.
+	Embedding *embedding.Settings `json:"embedding,omitempty"`
+	// VectorSchema is the schema of pgvector, if there are vectors.
+	VectorSchema string `json:"vector_schema,omitempty"`
+
 	definition string // hash of the view that the layout was derived from; "" for a stored layout
 }
 
@@ -50,16 +65,19 @@ func layoutOf(view View) layout {
 	if !l.Searched {
 		return l
 	}
-	if isPrepared(view) {
-		l.Format = fieldWordsFormat
-	}
+	l.Format, l.HasFieldWords = rankedFormat, isPrepared(view)
+	l.Text, l.Embedding = sectionsOf(view)
 	l.deriveColumns(view.Fields(), mappingsOf(view.Search()), column{})
 	var indexes [][]string
 	if own := view.Postgres(); own != nil {
 		l.Language, indexes = own.Language, own.Indexes
 	}
+	if l.Text != nil {
+		l.Language = l.Text.Language
+	}
 	for i := range l.Columns {
 		c := &l.Columns[i]
+		c.Words = c.Words && l.Text == nil
 		c.Indexed = slices.ContainsFunc(indexes, func(paths []string) bool { return slices.Contains(paths, c.Path) })
 	}
 	l.placeColumns()
@@ -80,7 +98,7 @@ func (l *layout) addIndexes(indexes [][]string) {
 		for _, path := range paths {
 			i := slices.IndexFunc(l.Columns, func(c column) bool { return c.Path == path })
 			switch {
-			case i < 0 || l.Columns[i].Packed:
+			case i < 0 || l.Columns[i].Packed || l.Columns[i].Type == sqlPoint: // a place always has an index
 			case l.Columns[i].List:
 				l.Indexes = append(l.Indexes, []string{l.Columns[i].Name})
 			case len(names) < indexColumnsMax:
@@ -107,9 +125,9 @@ func (r *record) findStem() (err error) {
 
 // checkFormat returns an error if this version cannot read the generation.
 func (r *record) checkFormat(view string) error {
-	if r.Format < firstFormat || r.Format > fieldWordsFormat {
+	if r.Format < firstFormat || r.Format > rankedFormat {
 		return projectors.Fatalf(hintRebuild, "generation %d of %s has format %d, and this version reads formats %d to %d",
-			r.Number, view, r.Format, firstFormat, fieldWordsFormat)
+			r.Number, view, r.Format, firstFormat, rankedFormat)
 	}
 	return nil
 }

@@ -12,10 +12,22 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Maintain repairs the SQL view of the live generation: it creates a missing one, and gives columns their types once
-// nothing depends on it. It does nothing if owned returns an error for the generation. While nothing is wrong, it only
-// reads one row of the catalog.
+// Maintain repairs the SQL view of the live generation, and keeps its dictionary current. It does nothing if owned
+// returns an error for the generation.
 func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) error) error {
+	repairErr := s.repairSQLView(ctx, owned)
+	if err := s.keepDictionary(ctx, owned); err != nil {
+		if code(err) != "" && !isMissing(err) { // the runner reports a server that is down, and a lost generation
+			s.client.log.Warn("dictionary not filled; ranking and corrections use the old one", "view", s.view, "error", err)
+		}
+		return errors.Join(repairErr, fmt.Errorf("fill dictionary of %s: %w", s.view, classify(err)))
+	}
+	return repairErr
+}
+
+// repairSQLView creates a missing SQL view, and gives columns their types once nothing depends on it. While nothing is
+// wrong, it only reads one row of the catalog.
+func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.Info) error) error {
 	ctx, cancel := s.client.bounded(ctx)
 	defer cancel()
 	var isView *bool

@@ -39,6 +39,15 @@ func tableName(view string, number int) string {
 	return "_" + fit(view, nameBytesMax-1-len(suffix)) + suffix
 }
 
+// Endings of the names of a generation's other tables.
+const (
+	dictionarySuffix = "_words"
+	vectorsSuffix    = "_vectors"
+)
+
+// sideTable returns the name of another table of a generation: "_order_summary_7_words".
+func sideTable(table, suffix string) string { return fit(table, nameBytesMax-len(suffix)) + suffix }
+
 // indexName returns the name of the nth index of a table.
 func indexName(table string, n int) string {
 	suffix := fmt.Sprintf("_i%d", n)

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -71,7 +72,13 @@ func isBelow(path, object string) bool {
 
 // check returns a query with its defaults, or all its problems. current is the layout that a new generation would get.
 func (r *record) check(query search.Query, current *layout) (search.Query, error) {
-	named := slices.Clone(query.Facets)
+	named := slices.Concat(query.Facets, query.Stats)
+	for _, ranges := range query.Ranges {
+		named = append(named, ranges.Field)
+	}
+	if query.Near != nil {
+		named = append(named, query.Near.Field)
+	}
 	for _, f := range query.Filters {
 		named = append(named, f.Field)
 	}
@@ -79,7 +86,7 @@ func (r *record) check(query search.Query, current *layout) (search.Query, error
 		named = append(named, s.Field)
 	}
 	unindexed := r.Unindexed
-	if r.Format == firstFormat && r.Hash == current.definition {
+	if r.Format < rankedFormat && r.Hash == current.definition {
 		unindexed = current.Unindexed
 		for _, path := range named {
 			_, stored := r.column(path)
@@ -91,7 +98,7 @@ func (r *record) check(query search.Query, current *layout) (search.Query, error
 	types := make([]search.FieldType, len(r.Columns))
 	for i := range r.Columns {
 		c := &r.Columns[i]
-		types[i] = search.FieldType{Path: c.Path, Type: c.searchType(), NoWords: !c.Words, NoValues: c.NoValues}
+		types[i] = search.FieldType{Path: c.Path, Type: c.searchType(), NoWords: !c.Words, NoValues: c.NoValues, Many: c.List}
 	}
 	for _, path := range named {
 		if slices.ContainsFunc(unindexed, func(field string) bool { return path == field || isBelow(path, field) }) {
@@ -99,7 +106,7 @@ func (r *record) check(query search.Query, current *layout) (search.Query, error
 		}
 	}
 	query.Filters = slices.Clone(query.Filters)
-	return search.NewFields(types).Check(query)
+	return search.NewFields(types).WithSections(r.Text, r.Embedding).Check(query)
 }
 
 // plan finds the columns of a query. current is the layout that a new generation would get.
@@ -115,13 +122,8 @@ func (r *record) plan(query search.Query, current *layout, now time.Time) (*requ
 		return nil, err
 	}
 	q := &request{query: query, now: now}
-	if strings.TrimSpace(query.Text) != "" {
-		if q.text, err = r.textQuery(query.Text, query.Restriction); err != nil {
-			return nil, err
-		}
-		if query.Highlight {
-			q.marked = slices.DeleteFunc(slices.Clone(r.Columns), func(c column) bool { return !c.Text || !c.Words })
-		}
+	if err := q.planText(r); err != nil {
+		return nil, err
 	}
 	for _, f := range query.Filters {
 		c, err := r.column(f.Field)
@@ -130,20 +132,54 @@ func (r *record) plan(query search.Query, current *layout, now time.Time) (*requ
 		}
 		q.conditions = append(q.conditions, condition{Filter: f, column: c})
 	}
-	if err := errors.Join(q.restrict(r), q.planSorts(r)); err != nil {
+	if err := errors.Join(q.restrict(r), q.planColumns(r), q.planSorts(r)); err != nil {
 		return nil, err
-	}
-	for _, name := range query.Facets {
-		c, err := r.column(name)
-		if err != nil {
-			return nil, err
-		}
-		q.facets = append(q.facets, c)
 	}
 	if query.Cursor != "" {
 		return q, q.decodeCursor(query.Cursor)
 	}
 	return q, nil
+}
+
+// planText translates q or the typed text.
+func (q *request) planText(r *record) (err error) {
+	if err := refuseInexact(q.query.Text); err != nil {
+		return err
+	}
+	if r.Text != nil {
+		q.text, err = r.termsQuery(&q.query)
+		return err
+	}
+	if strings.TrimSpace(q.query.Text) == "" {
+		return nil
+	}
+	if q.query.Highlight {
+		q.marked = slices.DeleteFunc(slices.Clone(r.Columns), func(c column) bool { return !c.Text || !c.Words })
+	}
+	q.text, err = r.textQuery(q.query.Text, q.query.Restriction)
+	return err
+}
+
+// planColumns finds the columns of facets, statistics, ranges and the place.
+func (q *request) planColumns(r *record) (err error) {
+	find := func(name string) *column {
+		c, missing := r.column(name)
+		err = cmp.Or(err, missing)
+		return c
+	}
+	for _, name := range q.query.Facets {
+		q.facets = append(q.facets, find(name))
+	}
+	for _, name := range q.query.Stats {
+		q.stats = append(q.stats, find(name))
+	}
+	for _, ranges := range q.query.Ranges {
+		q.ranges = append(q.ranges, find(ranges.Field))
+	}
+	if q.query.Near != nil {
+		q.place = find(q.query.Near.Field)
+	}
+	return err
 }
 
 // planSorts finds the keys of the order.
@@ -155,6 +191,8 @@ func (q *request) planSorts(r *record) (err error) {
 			if q.text == nil {
 				continue // all are equally good
 			}
+		} else if s.Field == search.DistanceField && q.place != nil {
+			key.column, key.near = q.place, q.query.Near
 		} else if key.column, err = r.column(s.Field); err != nil {
 			return err
 		}
@@ -168,6 +206,9 @@ func (q *request) planSorts(r *record) (err error) {
 
 // highlights returns fragments of the texts of a document, by field, in which the matches are marked.
 func (q *request) highlights(source json.RawMessage) map[string][]string {
+	if q.text.marker != nil {
+		return q.text.marker.Mark(source)
+	}
 	found := map[string][]string{}
 	scan(source, newFieldTree(q.marked), func(i int, value string, _ bool) {
 		path := q.marked[i].Path

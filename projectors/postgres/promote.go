@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
@@ -9,13 +10,31 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Prepare implements projectors.Preparer. It vacuums and analyzes the table, because without statistics and visible
-// pages the first searches would be slow.
+// Prepare implements projectors.Preparer. It vacuums and analyzes the tables, because without statistics and visible
+// pages the first searches would be slow. It also fills the dictionary.
 func (s *Store) Prepare(ctx context.Context, number int) error {
-	if err := s.client.pool.vacuum(ctx, s.client.table(tableName(s.view, number))); err != nil {
+	if err := s.prepare(ctx, number); err != nil {
 		return fmt.Errorf("prepare promotion of generation %d of %s: %w", number, s.view, classify(orLost(err)))
 	}
 	return nil
+}
+
+func (s *Store) prepare(ctx context.Context, number int) error {
+	c := s.client
+	if err := c.pool.vacuum(ctx, c.table(tableName(s.view, number))); err != nil {
+		return err
+	}
+	r, err := s.record(ctx, c.pool, number)
+	if errors.Is(err, projectors.ErrNoGeneration) {
+		return fmt.Errorf("%w: %w", projectors.ErrLost, err)
+	}
+	if err == nil && r.Embedding != nil {
+		err = c.pool.vacuum(ctx, c.vectors(r))
+	}
+	if err != nil || !r.hasDictionary() {
+		return err
+	}
+	return s.fillDictionary(ctx, r)
 }
 
 // Promote implements projectors.Store. It returns projectors.ErrBlocked while a transaction that has read the SQL view

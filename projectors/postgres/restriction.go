@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
@@ -40,7 +41,11 @@ func (q *request) restrict(r *record) error {
 		q.granted = append(q.granted, condition{Filter: f, column: c})
 	}
 	q.conditions = slices.Concat(q.granted, q.conditions)
-	if _, all := r.searchedColumns(restriction); !all && r.hasFieldWords() {
+	_, all := r.searchedColumns(restriction)
+	if r.Text != nil {
+		all = match.NewScope(r.Text, restriction.Visible, false).IsWhole()
+	}
+	if !all && r.hasFieldWords() {
 		q.reindex = newExtractor(r)
 		q.reindex.words = nil
 	}

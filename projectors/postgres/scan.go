@@ -10,17 +10,17 @@ import (
 // fieldTree finds the column of each field while a document is read once from left to right.
 type fieldTree struct {
 	column   int    // index; -1 for an object, or a field without a column
-	flat     int    // index of the column that stores the values of a flattened object; -1 for other fields
+	whole    int    // index of the column that stores a place, or the values of a flattened object; -1 for other fields
 	nest     string // the path, if the field is a nested list
 	children map[string]*fieldTree
 }
 
 func newFieldTree(columns []column) *fieldTree {
-	root := &fieldTree{column: -1, flat: -1}
+	root := &fieldTree{column: -1, whole: -1}
 	for i := range columns {
 		c := &columns[i]
-		if c.As == asFlattened {
-			root.at(c.Path).flat = i
+		if c.As == asFlattened || c.Type == sqlPoint {
+			root.at(c.Path).whole = i
 		} else {
 			root.at(c.Path).column = i
 		}
@@ -38,7 +38,7 @@ func (t *fieldTree) at(path string) *fieldTree {
 			t.children = map[string]*fieldTree{}
 		}
 		if t.children[name] == nil {
-			t.children[name] = &fieldTree{column: -1, flat: -1}
+			t.children[name] = &fieldTree{column: -1, whole: -1}
 		}
 		t = t.children[name]
 	}
@@ -51,8 +51,8 @@ type scanner struct {
 	// found is called for each scalar that has a column. Of a string it gets the value, of anything else the JSON text.
 	// null is left out.
 	found func(column int, value string, quoted bool)
-	// flat is called with the JSON of each flattened object. It may be nil.
-	flat func(column int, object []byte)
+	// whole is called with the JSON of each place and each flattened object. It may be nil.
+	whole func(column int, value []byte)
 	// element is called after each element of a nested list. It may be nil.
 	element func(nest string)
 }
@@ -71,8 +71,8 @@ func (s *scanner) value(tree *fieldTree) {
 	}
 	before := s.json
 	s.members(tree)
-	if tree.flat >= 0 && s.flat != nil {
-		s.flat(tree.flat, before.Value())
+	if tree.whole >= 0 && s.whole != nil {
+		s.whole(tree.whole, before.Value())
 	}
 }
 

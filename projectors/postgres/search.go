@@ -3,150 +3,20 @@ package postgres
 import (
 	"context"
 	"fmt"
-	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors/search"
 )
-
-// request is a search whose names were found among the columns of the live generation.
-type request struct {
-	query      search.Query
-	text       *textQuery // nil when nothing is searched for
-	conditions []condition
-	granted    []condition // those of them that the restriction has added
-	reindex    *extractor  // see notIndexed; may be nil
-	sorts      []sortKey
-	facets     []*column
-	marked     []column // texts whose matches are highlighted
-	from       *cursor  // nil on the first page
-	now        time.Time
-}
-
-// totalMax is how far matches are counted unless the reader asks for the exact number.
-const totalMax = 10_000
-
-// The parts of an answer. Facets follow.
-const (
-	partLive = iota
-	partPage
-	partTotal
-	partFacets
-)
-
-// sql returns the statement of a search. One statement has one snapshot, so that page, total and facets belong
-// together. Its rows are described by searchRow.
-func (q *request) sql(c *Client, r *record) (string, []any, error) {
-	var st statement
-	where, err := q.where(&st, r)
-	if err != nil {
-		return "", nil, err
-	}
-	base := c.documents(r)
-	if q.text != nil && !slices.ContainsFunc(q.conditions, func(c condition) bool { return c.column.Indexed || isTimeType(c.column.Type) }) {
-		base = c.undivided(r) // the index of words has all rows
-	}
-	base.where = strings.Join(append([]string{base.where}, where...), " AND ")
-	with := ""
-	if q.text != nil {
-		// The matches are read and ranked once, and then used by each part.
-		with = fmt.Sprintf("WITH m AS MATERIALIZED (SELECT %s, pg_catalog.ts_rank(t.%s, %s) AS _score FROM %s)\n",
-			strings.Join(q.used(), ", "), q.text.vector, st.typed(q.text.query, "tsquery"), base.sql())
-		base = matches{"m AS t", "true"}
-	}
-	st.args = append(st.args, r.identity)
-	parts := []string{
-		fmt.Sprintf("SELECT %d AS part, (%s)::int::bigint AS n, NULL::json AS value, NULL::text AS id, NULL::text[] AS ignored, "+
-			"NULL::text[] AS after", partLive, c.stillLive(len(st.args))),
-		fmt.Sprintf(`SELECT * FROM (SELECT %d, d._version, d._doc, d._id, d._ignored, p.after FROM (%s) AS p JOIN %s AS d ON d._id = p._id ORDER BY p.n) AS page`,
-			partPage, q.page(&st, base), c.table(r.table)),
-	}
-	if q.from == nil {
-		limit := ""
-		if !q.query.ExactTotal {
-			limit = fmt.Sprintf(" LIMIT %d", totalMax+1)
-		}
-		parts = append(parts, fmt.Sprintf("SELECT %d, pg_catalog.count(*), NULL, NULL, NULL, NULL FROM (SELECT FROM %s%s) AS counted", partTotal, base.sql(), limit))
-	}
-	for i, facet := range q.facets {
-		parts = append(parts, fmt.Sprintf(`SELECT %d, f.n, NULL, NULL, NULL, ARRAY[%s, f.total::text] FROM
-  (SELECT c.value, c.n, pg_catalog.sum(c.n) OVER () AS total FROM (%s) AS c WHERE c.value IS NOT NULL ORDER BY c.n DESC, c.value LIMIT %d) AS f`,
-			partFacets+i, sendable("f.value", facet.Type), facetSQL(&st, facet, base), q.query.FacetSize))
-	}
-	return with + strings.Join(parts, "\nUNION ALL\n"), st.args, nil
-}
-
-// matches has the rows that a search selects: a table t and a condition.
-type matches struct{ from, where string }
-
-func (m matches) sql() string { return m.from + " WHERE " + m.where }
-
-// facetSQL counts the documents that have each value. An element of a list counts once for each document.
-func facetSQL(st *statement, c *column, base matches) string {
-	if !c.many() {
-		return fmt.Sprintf("SELECT %s AS value, pg_catalog.count(*) AS n FROM %s GROUP BY 1", c.ordered("t."+quote(c.Name)), base.sql())
-	}
-	from, value := c.each(st)
-	if c.Type != sqlText { // the texts of the elements are distinct, but 1.0 is 1
-		from, value = fmt.Sprintf("LATERAL (SELECT DISTINCT %s FROM %s) AS u(v)", c.ordered(value), from), "u.v"
-	}
-	return fmt.Sprintf("SELECT %s AS value, pg_catalog.count(*) AS n FROM %s, %s WHERE %s GROUP BY 1", value, base.from, from, base.where)
-}
-
-// where returns the conditions of all parts.
-func (q *request) where(st *statement, r *record) (list []string, err error) {
-	if q.text != nil {
-		list = append(list, "t."+q.text.vector+" @@ "+st.typed(q.text.query, "tsquery"))
-	}
-	for i := range q.conditions {
-		text, err := q.conditions[i].sql(st, r, q.now)
-		if err != nil {
-			return nil, fmt.Errorf("%w: filter: %w", search.ErrBadQuery, err)
-		}
-		list = append(list, text)
-	}
-	same, err := q.sameElement(st, r)
-	if err != nil {
-		return nil, fmt.Errorf("%w: filter: %w", search.ErrBadQuery, err)
-	}
-	return append(list, same...), nil
-}
-
-// used returns the columns that the parts read.
-func (q *request) used() []string {
-	list := []string{"t._id"}
-	add := func(c *column) {
-		if c == nil {
-			return
-		}
-		name := "t._packed"
-		if !c.Packed {
-			name = "t." + quote(c.Name)
-		}
-		if !slices.Contains(list, name) {
-			list = append(list, name)
-		}
-	}
-	for _, key := range q.sorts {
-		add(key.column)
-	}
-	for _, facet := range q.facets {
-		add(facet)
-	}
-	return list
-}
 
 // searchRow is one row of the answer.
 type searchRow struct {
 	part int
 	n    int64 // a count; of a document its version
-	// values are written by sendable. They are the sort values of a document, or a value of a facet and the number of
-	// all values.
+	// values are written by sendable. They are the sort values of a document, or those of summaryParts.
 	values []*string
 
 	// Of a document:
@@ -181,30 +51,11 @@ func (d Searcher) Search(ctx context.Context, query search.Query) (result *searc
 	err = d.store.read(ctx, "search", func(ctx context.Context, r *record) error {
 		q, err := r.plan(query, &d.store.layout, began)
 		if err != nil {
-			return err
+			return d.store.unlessMoved(ctx, r, err)
 		}
-		if err := q.completeCursor(ctx, d.store.client, r); err != nil {
-			return err
-		}
-		sql, args, err := q.sql(d.store.client, r)
-		if err != nil {
-			return err
-		}
-		rows, err := d.store.client.pool.Query(ctx, sql, args...)
-		if err != nil {
-			return err
-		}
-		answer, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (one searchRow, err error) {
-			err = row.Scan(&one.part, &one.n, &one.body, &one.id, &one.ignored, &one.values)
-			return one, err
-		})
-		if refusesData(err) {
+		if result, err = q.answer(ctx, d.store.client, r); refusesData(err) {
 			return q.refused(err)
 		}
-		if err != nil {
-			return err
-		}
-		result, err = q.result(answer)
 		return err
 	})
 	if err != nil {
@@ -214,12 +65,55 @@ func (d Searcher) Search(ctx context.Context, query search.Query) (result *searc
 	return result, nil
 }
 
+// unlessMoved returns errMoved in place of the refusal of a query if the generation is no longer live. Another process may
+// have promoted one that accepts the query.
+func (s *Store) unlessMoved(ctx context.Context, r *record, refusal error) error {
+	var live bool
+	if err := s.client.pool.QueryRow(ctx, `SELECT `+s.client.stillLive(1), r.identity).Scan(&live); err == nil && !live {
+		return errMoved
+	}
+	return refusal
+}
+
+// answer runs the statements of a query.
+func (q *request) answer(ctx context.Context, c *Client, r *record) (*search.Result, error) {
+	switch {
+	case q.query.Nearest != nil:
+		return q.nearest(ctx, c, r)
+	case q.query.Step() == typed.Correct:
+		found, err := q.query.Typed.Correct(ctx, r.Text.Analyzer(), visibleWords{c, r, q})
+		return &search.Result{Corrections: found}, err
+	}
+	if err := q.loadStatistics(ctx, c, r); err != nil {
+		return nil, err
+	}
+	if q.query.Step() == typed.AnyWord {
+		return q.anyWord(ctx, c, r)
+	}
+	if err := q.completeCursor(ctx, c, r); err != nil {
+		return nil, err
+	}
+	sql, args, err := q.sql(c, r)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := c.pool.Query(ctx, sql, args...)
+	if err != nil {
+		return nil, err
+	}
+	answer, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (one searchRow, err error) {
+		err = row.Scan(&one.part, &one.n, &one.body, &one.id, &one.ignored, &one.values)
+		return one, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return q.result(answer)
+}
+
 // result reads the rows of an answer.
 func (q *request) result(rows []searchRow) (*search.Result, error) {
-	result := &search.Result{Hits: []search.Hit{}}
-	for _, facet := range q.query.Facets {
-		result.Facets = append(result.Facets, search.Facet{Field: facet, Buckets: []search.Bucket{}})
-	}
+	result := q.emptyResult()
 	if q.from != nil {
 		result.Total, result.Exact = q.from.Total, q.from.Exact
 	}
@@ -251,36 +145,19 @@ func (q *request) result(rows []searchRow) (*search.Result, error) {
 				result.Total, result.Exact = totalMax, false
 			}
 		default:
-			if err := addBucket(&result.Facets[row.part-partFacets], q.facets[row.part-partFacets], row); err != nil {
+			if err := q.addSummary(result, row); err != nil {
 				return nil, err
 			}
 		}
 	}
+	result.RankingCut = q.scored() && q.cutsRanking() && !result.Exact
 	if more && last != nil && !q.query.SinglePage {
-		next := cursor{After: last, Query: q.fingerprint(), Total: result.Total, Exact: result.Exact, Orders: q.orderings()}
+		next := cursor{After: last, Query: q.fingerprint(), Total: result.Total, Exact: result.Exact, Orders: q.orderings(), Statistics: q.usedStatistics()}
 		var err error
 		result.Cursor, err = next.encode()
 		return result, err
 	}
 	return result, nil
-}
-
-// addBucket reads one value of a facet, and how many values there are in all.
-func addBucket(facet *search.Facet, c *column, row *searchRow) error {
-	value, err := facetValue(*row.values[0], c.Type)
-	if err != nil {
-		return fmt.Errorf("read facet: %w", err)
-	}
-	total, err := strconv.ParseInt(*row.values[1], 10, 64)
-	if err != nil {
-		return fmt.Errorf("read facet: %w", err)
-	}
-	facet.Buckets = append(facet.Buckets, search.Bucket{Value: value, Count: row.n})
-	if len(facet.Buckets) == 1 {
-		facet.Other = total
-	}
-	facet.Other -= row.n
-	return nil
 }
 
 // hit reads a document of the page, and its sort values as a cursor has them.

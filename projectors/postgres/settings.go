@@ -18,6 +18,8 @@ var fixedSettings = []string{
 	"quote_all_identifiers = off",
 	// A search concatenates two ordered parts, which parallel workers would mix.
 	"max_parallel_workers_per_gather = 0", "jit = off",
+	// The pages of a search that ranks only its first matches must get the same ones.
+	"synchronize_seqscans = off",
 }
 
 // fixSettings returns the statements that apply the settings to the session, or with local to the transaction.

@@ -3,6 +3,8 @@ package postgres
 import (
 	"fmt"
 	"strings"
+
+	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // sortKey is one key of the order. Documents without a value come last in either direction.
@@ -10,6 +12,7 @@ type sortKey struct {
 	column     *column // nil: relevance
 	id         bool    // the document's id, which makes the order total
 	descending bool
+	near       *search.Near // if it is set, the key is the distance of the column's place
 }
 
 // expression returns the SQL expression to sort by. For a list, that is the least value, or the greatest one in
@@ -20,6 +23,8 @@ func (k sortKey) expression(st *statement) string {
 		return "t._id"
 	case k.column == nil:
 		return "t._score"
+	case k.near != nil:
+		return distance(st, k.column, k.near)
 	case !k.column.many():
 		return k.column.ordered("t." + quote(k.column.Name))
 	}
@@ -47,6 +52,8 @@ func (k sortKey) sqlType() string {
 		return sqlText
 	case k.column == nil:
 		return sqlReal
+	case k.near != nil:
+		return sqlFloat
 	}
 	return k.column.Type
 }
@@ -93,10 +100,10 @@ func (q *request) page(st *statement, base matches) string {
 		values[i] = sendable(key.expression(st), key.sqlType())
 	}
 	selected := fmt.Sprintf("SELECT t._id, ARRAY[%s] AS after FROM %s", strings.Join(values, ", "), base.sql())
-	limit := fmt.Sprintf(" LIMIT %d", q.query.Size+1)
+	limit := fmt.Sprintf(" LIMIT %d", q.query.Offset+q.query.Size+1)
 	// An index has nulls at one end. So the documents with a value are read first, in the order of an index, and the
 	// others only if the page has room. Postgres does not run parts with LIMIT in parallel, so they keep their order.
-	if c := keys[0].column; len(keys) == 2 && c != nil && !c.many() && !c.Narrow && c.Type != sqlInet {
+	if c := keys[0].column; len(keys) == 2 && c != nil && !c.many() && !c.Narrow && c.Type != sqlInet && c != q.place {
 		name, direction := "t."+quote(c.Name), ""
 		if keys[0].descending {
 			direction = " DESC"
@@ -111,7 +118,7 @@ func (q *request) page(st *statement, base matches) string {
 	} else {
 		selected += " AND " + q.after(st, keys) + " ORDER BY " + order(st, keys) + limit
 	}
-	return "SELECT chosen._id, chosen.after, pg_catalog.row_number() OVER () AS n FROM (" + selected + ") AS chosen"
+	return fmt.Sprintf("SELECT chosen._id, chosen.after, pg_catalog.row_number() OVER () AS n FROM (%s) AS chosen OFFSET %d", selected, q.query.Offset)
 }
 
 // afterValue returns the condition that a document with a value comes after the cursor's place.

@@ -150,6 +150,12 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	if err := s.client.prepareSchema(ctx); err != nil {
 		return nil, fmt.Errorf("create generation %d of %s: %w", info.Number, s.view, classify(err))
 	}
+	if r.Embedding != nil {
+		var err error
+		if r.VectorSchema, err = s.client.vectorSchema(ctx); err != nil {
+			return nil, fmt.Errorf("create generation %d of %s: %w", info.Number, s.view, err)
+		}
+	}
 	err := s.exclusively(ctx, dropWait, []string{s.view, r.table}, func(tx *pgx.Conn) error {
 		if err := s.makeRoom(ctx, tx, info.Number); err != nil {
 			return err
@@ -197,7 +203,9 @@ func (s *Store) makeRoom(ctx context.Context, tx *pgx.Conn, number int) error {
 
 func (s *Store) dropTables(ctx context.Context, tx *pgx.Conn, tables []string) error {
 	for _, table := range tables {
-		if _, err := tx.Exec(ctx, `DROP TABLE IF EXISTS `+s.client.table(table)); err != nil {
+		// In the order in which a count of the words locks them.
+		all := []string{s.client.table(sideTable(table, dictionarySuffix)), s.client.table(table), s.client.table(sideTable(table, vectorsSuffix))}
+		if _, err := tx.Exec(ctx, `DROP TABLE IF EXISTS `+strings.Join(all, ", ")); err != nil {
 			return err
 		}
 	}

@@ -5,12 +5,15 @@ import (
 	"strings"
 )
 
-// createTable returns the statement that creates a generation's table and its indexes.
+// createTable returns the statement that creates a generation's tables and their indexes.
 func (c *Client) createTable(r *record) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "CREATE TABLE %s (\n  _id text COLLATE \"C\" PRIMARY KEY,\n  _version bigint NOT NULL,\n  _deleted bigint,\n  _doc json", c.table(r.table))
 	if r.Searched {
 		b.WriteString(",\n  _words tsvector,\n  _ignored text[]")
+	}
+	if r.hasDictionary() {
+		b.WriteString(",\n  _length integer")
 	}
 	if r.hasFieldWords() {
 		b.WriteString(",\n  " + fieldWordsColumn + " tsvector")
@@ -35,6 +38,12 @@ func (c *Client) createTable(r *record) string {
 		"  autovacuum_vacuum_insert_scale_factor = 0.02, autovacuum_analyze_scale_factor = 0.02);\n")
 	for i, definition := range r.indexes() {
 		fmt.Fprintf(&b, "CREATE INDEX %s ON %s %s;\n", quote(indexName(r.table, i+1)), c.table(r.table), definition)
+	}
+	if r.hasDictionary() {
+		fmt.Fprintf(&b, "CREATE TABLE %s (word text COLLATE \"C\" PRIMARY KEY, documents bigint NOT NULL);\n", c.dictionary(r))
+	}
+	if r.Embedding != nil {
+		b.WriteString(c.createVectors(r))
 	}
 	return b.String()
 }

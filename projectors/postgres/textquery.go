@@ -2,10 +2,14 @@ package postgres
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/internal/text/highlight"
+	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/textquery"
 	"github.com/lanternist/lanternist/projectors/search"
 )
@@ -15,6 +19,16 @@ type textQuery struct {
 	query  string   // of type tsquery; "" matches nothing
 	vector string   // the column that it is compared with
 	notes  []string // see search.Result.Notes
+	// ranking is nil if ts_rank scores the documents: in older formats, and where statistics would reveal hidden ones.
+	ranking *ranking
+
+	// With a text section:
+
+	parts  []*match.Node
+	scope  match.Scope
+	marker *highlight.Marker // nil unless highlights are wanted
+
+	// Without one:
 
 	analyzer analyzer
 	keywords bool // some of the searched columns are keywords
@@ -31,15 +45,20 @@ const matchAll = "!'no lexeme'"
 
 const noteEmoji = "q: this view was built without emoji, so they are ignored; run lanternist rebuild to find them"
 
-// textQuery translates q. restriction may be nil. Its error wraps search.ErrBadQuery or search.ErrNotPrepared.
-func (r *record) textQuery(text string, restriction *search.Restriction) (*textQuery, error) {
-	tree := textquery.Parse(text)
-	for leaf := range tree.Leaves() {
+// refuseInexact returns an error if q has a word or a phrase with ~.
+func refuseInexact(text string) error {
+	for leaf := range textquery.Parse(text).Leaves() {
 		if leaf.Distance > 0 {
-			return nil, fmt.Errorf(`%w: q: Postgres cannot search for words that are similar to or near %.64q: `+
+			return fmt.Errorf(`%w: q: Postgres cannot search for words that are similar to or near %.64q: `+
 				`remove the ~, or write \~ for the character itself`, search.ErrBadQuery, leaf.Text)
 		}
 	}
+	return nil
+}
+
+// textQuery translates q for a generation without a text section. restriction may be nil. Its error wraps search.ErrBadQuery or search.ErrNotPrepared.
+func (r *record) textQuery(text string, restriction *search.Restriction) (*textQuery, error) {
+	tree := textquery.Parse(text)
 	q := &textQuery{analyzer: r.analyzer(), words: map[string]bool{}, vector: wordsColumn, fields: []string{""}}
 	searched, all := r.searchedColumns(restriction)
 	q.keywords = slices.ContainsFunc(searched, func(i int) bool { return !r.Columns[i].Text })
@@ -49,7 +68,7 @@ func (r *record) textQuery(text string, restriction *search.Restriction) (*textQ
 		}
 		q.vector, q.fields = fieldWordsColumn, nil
 		for _, i := range searched {
-			q.fields = append(q.fields, fieldPrefix(i))
+			q.fields = append(q.fields, terms.FieldMark(i))
 		}
 	}
 	if tree != nil {
@@ -57,6 +76,12 @@ func (r *record) textQuery(text string, restriction *search.Restriction) (*textQ
 	}
 	if !all && q.lexemes > fieldLexemesMax {
 		return nil, fmt.Errorf("%w: q is too long for the %d fields of this view that have words; shorten it", search.ErrBadQuery, len(q.fields))
+	}
+	if r.hasDictionary() && restriction == nil {
+		q.ranking = &ranking{vector: wordsColumn, terms: slices.Sorted(maps.Keys(q.words))}
+		for _, prefix := range q.prefixes {
+			q.ranking.bonuses = append(q.ranking.bonuses, []bonus{{quoteLexeme(prefix) + ":*", match.InexactScore}})
+		}
 	}
 	if r.Format == firstFormat && analysis.HasEmoji(text) {
 		q.notes = []string{noteEmoji}

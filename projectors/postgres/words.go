@@ -21,6 +21,7 @@ type wordList struct {
 	entries  []wordEntry    // in the order in which they were found; entries behind them are reused
 	known    map[string]int // indexes of entries
 	at       int            // position of the last word
+	length   int            // how many words were added
 	bytes    int
 	prefix   string // of each word that is added
 }
@@ -42,6 +43,7 @@ func (l *wordList) addValue(c *column, value string) bool {
 	for word := range l.analyzer.words(value) {
 		n++
 		l.at++
+		l.length++
 		e := l.entry(l.analyzer.lexeme(word.Text))
 		if e == nil {
 			stored = false
@@ -132,7 +134,7 @@ func (l *wordList) reset() {
 	}
 	clear(l.known)
 	l.entries = l.entries[:0]
-	l.at, l.bytes = 0, 0
+	l.at, l.length, l.bytes = 0, 0, 0
 }
 
 // cut shortens a text to at most size bytes, at a character.

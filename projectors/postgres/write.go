@@ -41,7 +41,7 @@ func (g *generation) writeStatements() (insert, upsert string) {
 	begin := fmt.Sprintf(`WITH counted AS (UPDATE %s SET writes = writes + 1 WHERE identity = $1 AND slot = $2 AND writes >= $3%s RETURNING writes),
 written AS (INSERT INTO %s AS t (_version, _deleted, %s) SELECT $4::bigint, CASE WHEN d.v1 IS NULL THEN $4::bigint END, %s FROM (SELECT %s) AS d WHERE EXISTS (SELECT FROM counted)`,
 		g.store.client.table(writersTable), g.slotHasTerm(), g.table, strings.Join(names, ", "), strings.Join(values, ", "), strings.Join(arrays, ", "))
-	const end = `) SELECT writes FROM counted`
+	end := g.writeVectors(len(names)+5) + ` SELECT writes FROM counted`
 	return begin + end, begin + `
 ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = excluded._deleted, ` + strings.Join(updates, ", ") + ` WHERE t._version <= excluded._version` + end
 }
@@ -67,6 +67,8 @@ func (g *generation) Write(ctx context.Context, version event.Offset, docs []vie
 	if err := g.write(ctx, &b, order); err != nil {
 		return nil, fmt.Errorf("write %d documents of %s: %w", len(order), g.store.view, classify(err))
 	}
+	g.changed.Add(int64(len(order)))
+	g.uncounted.Store(true)
 	return b.failures, nil
 }
 

@@ -1,0 +1,117 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// selectedFirst is how many documents the rarest words of a text should select before the others are left out.
+const selectedFirst = 1000
+
+// anyWord answers the step typed.AnyWord. It selects documents by the rarest words, and scores them with all. It adds
+// more frequent words while the list is not full.
+func (q *request) anyWord(ctx context.Context, c *Client, r *record) (*search.Result, error) {
+	parts, counts := q.rarestFirst()
+	result := &search.Result{}
+	for used, wanted := 0, int64(selectedFirst); used < len(parts) && len(result.Hits) < search.ListSize; wanted *= 2 {
+		used = enoughParts(counts, used, wanted)
+		q.text.query = tsquery(match.Join(match.Or, parts[:used]...), q.text.scope.Marks())
+		hits, ranked, err := q.bestMatches(ctx, c, r)
+		if err != nil {
+			return nil, err
+		}
+		result.Hits, result.RankingCut = bestOf(append(result.Hits, hits...)), q.cutsRanking() && ranked > rankedMax
+	}
+	if !q.query.Meaning {
+		return result, nil
+	}
+	return result, q.describeVectors(ctx, c, r, result)
+}
+
+// rarestFirst returns the parts of the text, and about how many documents have each. Without statistics, all are 0.
+func (q *request) rarestFirst() (parts []*match.Node, counts []int64) {
+	count := func(part *match.Node) (n int64) {
+		for leaf := range part.Leaves() {
+			if n += q.text.ranking.documents[leaf.Words[0]]; leaf.Kind != match.Terms && !q.text.scope.Private {
+				n += selectedFirst // the dictionary does not count prefixes
+			}
+		}
+		return n
+	}
+	parts = slices.SortedStableFunc(slices.Values(q.text.parts), func(a, b *match.Node) int { return cmp.Compare(count(a), count(b)) })
+	for _, part := range parts {
+		counts = append(counts, count(part))
+	}
+	return parts, counts
+}
+
+// enoughParts returns how many parts select the wanted number of documents; that is more than used. It adds no further part
+// with which the matches would be too many to rank, because the rarer ones could then be left out.
+func enoughParts(counts []int64, used int, wanted int64) int {
+	var sum int64
+	for n, count := range counts {
+		if n > used && (sum >= wanted || sum+count > rankedMax) {
+			return n
+		}
+		sum += count
+	}
+	return len(counts)
+}
+
+// bestOf returns the best distinct hits in their order.
+func bestOf(hits []search.Hit) []search.Hit {
+	slices.SortFunc(hits, func(a, b search.Hit) int { return cmp.Or(cmp.Compare(*b.Score, *a.Score), strings.Compare(a.ID, b.ID)) })
+	seen := map[string]bool{}
+	hits = slices.DeleteFunc(hits, func(hit search.Hit) bool {
+		repeated := seen[hit.ID]
+		seen[hit.ID] = true
+		return repeated
+	})
+	return hits[:min(len(hits), search.ListSize)]
+}
+
+// bestMatches returns the best matches of the text, and how many were ranked.
+func (q *request) bestMatches(ctx context.Context, c *Client, r *record) (hits []search.Hit, ranked int64, err error) {
+	var st statement
+	base, err := q.matching(&st, c, r, q.cutsRanking())
+	if err != nil {
+		return nil, 0, err
+	}
+	if q.cutsRanking() {
+		base = base.first(rankedMax + 1)
+	}
+	return c.readList(ctx, c.pool, r, &st, fmt.Sprintf(`SELECT t._id, %s AS score, pg_catalog.count(*) OVER () AS n FROM %s ORDER BY 2 DESC, 1 LIMIT %d`,
+		q.score(&st), base.sql(), search.ListSize))
+}
+
+// readList runs a query of ids, scores and a number. It returns errMoved if the generation is no longer live.
+func (c *Client) readList(ctx context.Context, from querier, r *record, st *statement, query string) (hits []search.Hit, n int64, err error) {
+	st.args = append(st.args, r.identity)
+	rows, err := from.Query(ctx, fmt.Sprintf(`SELECT %s, l._id, l.score::float8, coalesce(l.n, 0) FROM (SELECT) AS one LEFT JOIN (%s) AS l ON true`,
+		c.stillLive(len(st.args)), query), st.args...)
+	if err != nil {
+		return nil, 0, err
+	}
+	var live bool
+	var id *string
+	var score *float64
+	_, err = pgx.ForEachRow(rows, []any{&live, &id, &score, &n}, func() error {
+		if !live {
+			return errMoved
+		}
+		if id != nil && score != nil && !math.IsNaN(*score) {
+			hits = append(hits, search.Hit{ID: *id, Score: new(*score)})
+		}
+		return nil
+	})
+	return bestOf(hits), n, err
+}

@@ -1,0 +1,193 @@
+package postgres
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// request is a search whose names were found among the columns of the live generation.
+type request struct {
+	query      search.Query
+	text       *textQuery // nil when nothing is searched for
+	conditions []condition
+	granted    []condition // those of them that the restriction has added
+	reindex    *extractor  // see notIndexed; may be nil
+	sorts      []sortKey
+	facets     []*column
+	stats      []*column
+	ranges     []*column
+	place      *column  // of query.Near
+	marked     []column // texts whose matches are highlighted
+	from       *cursor  // nil on the first page
+	now        time.Time
+}
+
+// totalMax is how far matches are counted unless the reader asks for the exact number.
+const totalMax = 10_000
+
+// The parts of an answer. Facets, statistics and ranges follow.
+const (
+	partLive = iota
+	partPage
+	partTotal
+	partFacets
+)
+
+// scored reports whether a page is ordered by relevance.
+func (q *request) scored() bool {
+	return !q.query.NoHits && slices.ContainsFunc(q.sorts, func(key sortKey) bool { return key.column == nil })
+}
+
+// cutsRanking reports whether only the first rankedMax matches are ranked. Which those are depends on the places of all
+// documents in the table, so a private search ranks all.
+func (q *request) cutsRanking() bool {
+	exact := q.query.ExactTotal
+	if q.from != nil {
+		exact = q.from.Exact
+	}
+	return q.query.Typed != nil && q.query.List == nil && !exact && !q.text.scope.Private
+}
+
+// sql returns the statement of a search. One statement has one snapshot, so that page, total and facets belong
+// together. Its rows are described by searchRow.
+func (q *request) sql(c *Client, r *record) (string, []any, error) {
+	var st statement
+	with, paged, summed, err := q.sources(&st, c, r)
+	if err != nil {
+		return "", nil, err
+	}
+	st.args = append(st.args, r.identity)
+	parts := []string{
+		fmt.Sprintf("SELECT %d AS part, (%s)::int::bigint AS n, NULL::json AS value, NULL::text AS id, NULL::text[] AS ignored, "+
+			"NULL::text[] AS after", partLive, c.stillLive(len(st.args))),
+		fmt.Sprintf(`SELECT * FROM (SELECT %d, d._version, d._doc, d._id, d._ignored, p.after FROM (%s) AS p JOIN %s AS d ON d._id = p._id ORDER BY p.n) AS page`,
+			partPage, q.page(&st, paged), c.table(r.table)),
+	}
+	if q.from == nil {
+		limit := ""
+		if !q.query.ExactTotal {
+			limit = fmt.Sprintf(" LIMIT %d", totalMax+1)
+		}
+		parts = append(parts, fmt.Sprintf("SELECT %d, pg_catalog.count(*), NULL, NULL, NULL, NULL FROM (SELECT FROM %s%s) AS counted", partTotal, paged.sql(), limit))
+	}
+	summaries, err := q.summaryParts(&st, summed)
+	return with + strings.Join(append(parts, summaries...), "\nUNION ALL\n"), st.args, err
+}
+
+// sources returns the rows of the page and the total, those of the summaries, and the WITH clause that both need. The
+// matches of a text are read and ranked once, and then used by each part.
+func (q *request) sources(st *statement, c *Client, r *record) (with string, paged, summed matches, err error) {
+	cut := q.scored() && q.cutsRanking()
+	base, err := q.matching(st, c, r, cut)
+	if err != nil || q.text == nil || !q.scored() && !q.query.HasSummaries() {
+		return "", base, base, err
+	}
+	m, used := matches{"m AS t", "true"}, strings.Join(q.used(), ", ")
+	keep := func(name, columns string, rows matches) string {
+		return fmt.Sprintf("%s AS MATERIALIZED (SELECT %s FROM %s)\n", name, columns, rows.sql())
+	}
+	switch {
+	case !q.scored():
+		return "WITH " + keep("m", used, base), m, m, nil
+	case !cut:
+		return "WITH " + keep("m", used+", "+q.score(st)+" AS _score", base), m, m, nil
+	}
+	with = "WITH " + keep("ranked", used+", "+q.score(st)+" AS _score", base.first(rankedMax+1))
+	if q.query.HasSummaries() {
+		with += ", " + keep("m", used, base)
+	}
+	return with, matches{"ranked AS t", "true"}, m, nil
+}
+
+// matches has the rows that a search selects: a table t and a condition.
+type matches struct{ from, where string }
+
+func (m matches) sql() string { return m.from + " WHERE " + m.where }
+
+// first returns any n of the rows. They stay the same while the table does.
+func (m matches) first(n int) matches {
+	return matches{fmt.Sprintf("(SELECT * FROM %s LIMIT %d) AS t", m.sql(), n), "true"}
+}
+
+// matching returns the documents that meet all conditions. byIndex hides the words from the planner, which then uses
+// their index. For a few rows of a frequent word it would read the table, even if the text as a whole matches none.
+func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (matches, error) {
+	base := c.documents(r)
+	if q.text != nil && !slices.ContainsFunc(q.conditions, func(c condition) bool { return c.column.Indexed || isTimeType(c.column.Type) }) {
+		base = c.undivided(r) // the index of words has all rows
+	}
+	list := []string{base.where}
+	switch {
+	case q.query.List != nil:
+		ids := make([]string, len(q.query.List))
+		for i, entry := range q.query.List {
+			ids[i] = entry.ID
+		}
+		list = append(list, "t._id = ANY ("+st.list(ids, sqlText)+")")
+	case q.text != nil && byIndex:
+		list = append(list, "t."+q.text.vector+" @@ "+once(st.typed(q.text.query, "tsquery")))
+	case q.text != nil:
+		list = append(list, "t."+q.text.vector+" @@ "+st.typed(q.text.query, "tsquery"))
+	}
+	if near := q.query.Near; near != nil && near.Within > 0 {
+		list = append(list, within(st, q.place, near))
+	}
+	filters, err := q.conditionsSQL(st, r, q.conditions)
+	if err != nil {
+		return base, err
+	}
+	same, err := q.sameElement(st, r)
+	if err != nil {
+		return base, fmt.Errorf("%w: filter: %w", search.ErrBadQuery, err)
+	}
+	base.where = strings.Join(slices.Concat(list, filters, same), " AND ")
+	return base, nil
+}
+
+// visible returns the documents that the reader may see.
+func (q *request) visible(st *statement, c *Client, r *record) (matches, error) {
+	base := c.undivided(r)
+	if slices.ContainsFunc(q.granted, func(c condition) bool { return c.column.Indexed }) {
+		base = c.documents(r)
+	}
+	granted, err := q.conditionsSQL(st, r, q.granted)
+	base.where = strings.Join(append(granted, base.where), " AND ")
+	return base, err
+}
+
+func (q *request) conditionsSQL(st *statement, r *record, conditions []condition) (list []string, err error) {
+	for i := range conditions {
+		text, err := conditions[i].sql(st, r, q.now)
+		if err != nil {
+			return nil, fmt.Errorf("%w: filter: %w", search.ErrBadQuery, err)
+		}
+		list = append(list, text)
+	}
+	return list, nil
+}
+
+// used returns the columns that the parts read.
+func (q *request) used() []string {
+	list := []string{"t._id"}
+	columns := slices.Concat(q.facets, q.stats, q.ranges)
+	for _, key := range q.sorts {
+		columns = append(columns, key.column)
+	}
+	for _, c := range columns {
+		if c == nil {
+			continue
+		}
+		name := "t._packed"
+		if !c.Packed {
+			name = "t." + quote(c.Name)
+		}
+		if !slices.Contains(list, name) {
+			list = append(list, name)
+		}
+	}
+	return list
+}

@@ -1,0 +1,151 @@
+package postgres
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// summaryParts returns the parts of a search statement for facets, statistics and ranges, in this order.
+func (q *request) summaryParts(st *statement, base matches) (parts []string, err error) {
+	add := func(count, values, from string) {
+		parts = append(parts, fmt.Sprintf("SELECT %d, %s, NULL, NULL, NULL, ARRAY[%s] FROM %s", partFacets+len(parts), count, values, from))
+	}
+	for _, facet := range q.facets {
+		add("f.n", sendable("f.value", facet.Type)+", f.total::text", fmt.Sprintf(`(SELECT c.value, c.n, pg_catalog.sum(c.n) OVER () AS total
+  FROM (%s) AS c WHERE c.value IS NOT NULL ORDER BY c.n DESC, c.value LIMIT %d) AS f`, facetSQL(st, facet, base), q.query.FacetSize))
+	}
+	for _, c := range q.stats {
+		values := sendable("pg_catalog.min(s.v)", c.Type) + ", " + sendable("pg_catalog.max(s.v)", c.Type) + ", pg_catalog.sum(s.v::numeric)::text"
+		add("pg_catalog.count(*)", values, finiteValues(st, c, base))
+	}
+	for i, c := range q.ranges {
+		counts, err := q.rangeCounts(st, c, q.query.Ranges[i].Bounds)
+		if err != nil {
+			return nil, fmt.Errorf("%w: ranges: %w", search.ErrBadQuery, err)
+		}
+		add("0", strings.Join(counts, ", "), base.sql())
+	}
+	return parts, nil
+}
+
+// facetSQL counts the documents that have each value. An element of a list counts once for each document.
+func facetSQL(st *statement, c *column, base matches) string {
+	if !c.many() {
+		return fmt.Sprintf("SELECT %s AS value, pg_catalog.count(*) AS n FROM %s GROUP BY 1", c.ordered("t."+quote(c.Name)), base.sql())
+	}
+	from, value := c.each(st)
+	if c.Type != sqlText { // the texts of the elements are distinct, but 1.0 is 1
+		from, value = fmt.Sprintf("LATERAL (SELECT DISTINCT %s FROM %s) AS u(v)", c.ordered(value), from), "u.v"
+	}
+	return fmt.Sprintf("SELECT %s AS value, pg_catalog.count(*) AS n FROM %s, %s WHERE %s GROUP BY 1", value, base.from, from, base.where)
+}
+
+// finiteValues returns a FROM item s with the values v that a float64 can hold.
+func finiteValues(st *statement, c *column, base matches) string {
+	condition := "s.v IS NOT NULL"
+	if c.hasNaN() {
+		condition = fmt.Sprintf("s.v BETWEEN -%s AND %[1]s", inputText(math.MaxFloat64))
+	}
+	return fmt.Sprintf("(SELECT %s FROM %s) AS s (v) WHERE %s", sortKey{column: c}.expression(st), base.sql(), condition)
+}
+
+// rangeCounts returns an aggregate for each range. The bounds are compared as those of filters are.
+func (q *request) rangeCounts(st *statement, c *column, bounds []string) (counts []string, err error) {
+	from, value := "", "t."+quote(c.Name)
+	if c.many() {
+		from, value = c.each(st)
+	}
+	for i := range len(bounds) + 1 {
+		var between []string
+		for j, op := range []search.Op{search.Gte, search.Lt} {
+			if at := i - 1 + j; at >= 0 && at < len(bounds) {
+				one := condition{Filter: search.Filter{Field: c.Path, Op: op, Values: bounds[at : at+1]}, column: c}
+				text, err := one.compare(st, value, q.now)
+				if err != nil {
+					return nil, err
+				}
+				between = append(between, "("+text+")")
+			}
+		}
+		holds := strings.Join(between, " AND ")
+		if c.many() {
+			holds = fmt.Sprintf("EXISTS (SELECT FROM %s WHERE %s)", from, holds)
+		}
+		counts = append(counts, "(pg_catalog.count(*) FILTER (WHERE "+holds+"))::text")
+	}
+	return counts, nil
+}
+
+// emptyResult returns a result that has each facet, statistic and list of ranges, but no values.
+func (q *request) emptyResult() *search.Result {
+	result := &search.Result{Hits: []search.Hit{}}
+	for _, name := range q.query.Facets {
+		result.Facets = append(result.Facets, search.Facet{Field: name, Buckets: []search.Bucket{}})
+	}
+	for _, name := range q.query.Stats {
+		result.Stats = append(result.Stats, search.Stats{Field: name})
+	}
+	for _, asked := range q.query.Ranges {
+		result.Ranges = append(result.Ranges, search.RangeCounts{Ranges: asked})
+	}
+	return result
+}
+
+// addSummary reads a row of one of summaryParts.
+func (q *request) addSummary(result *search.Result, row *searchRow) error {
+	i := row.part - partFacets
+	if i < len(q.facets) {
+		return addBucket(&result.Facets[i], q.facets[i], row)
+	}
+	if i -= len(q.facets); i < len(q.stats) {
+		return readStats(&result.Stats[i], q.stats[i], row)
+	}
+	counts := &result.Ranges[i-len(q.stats)].Counts
+	for _, text := range row.values {
+		n, err := strconv.ParseInt(*text, 10, 64)
+		if err != nil {
+			return fmt.Errorf("read ranges: %w", err)
+		}
+		*counts = append(*counts, n)
+	}
+	return nil
+}
+
+// addBucket reads one value of a facet, and how many values there are in all.
+func addBucket(facet *search.Facet, c *column, row *searchRow) error {
+	value, err := facetValue(*row.values[0], c.Type)
+	if err != nil {
+		return fmt.Errorf("read facet: %w", err)
+	}
+	total, err := strconv.ParseInt(*row.values[1], 10, 64)
+	if err != nil {
+		return fmt.Errorf("read facet: %w", err)
+	}
+	facet.Buckets = append(facet.Buckets, search.Bucket{Value: value, Count: row.n})
+	if len(facet.Buckets) == 1 {
+		facet.Other = total
+	}
+	facet.Other -= row.n
+	return nil
+}
+
+func readStats(stats *search.Stats, c *column, row *searchRow) error {
+	if stats.Count = row.n; row.n == 0 {
+		return nil
+	}
+	for i, into := range []*float64{&stats.Min, &stats.Max, &stats.Sum} {
+		value, err := receive(*row.values[i], []string{c.Type, c.Type, sqlNumeric}[i])
+		if err == nil {
+			*into, err = strconv.ParseFloat(inputText(value), 64)
+		}
+		if err != nil && !errors.Is(err, strconv.ErrRange) { // such a sum is infinite
+			return fmt.Errorf("read statistics: %w", err)
+		}
+	}
+	return nil
+}
