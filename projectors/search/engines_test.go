@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
+	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
@@ -59,5 +60,9 @@ func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.
 	t.Run("fenced requests", func(t *testing.T) { search.CheckFencedRequests(t, open(t, storetest.View(t))) })
 	t.Run("search", func(t *testing.T) { storetest.RunSearch(t, engineOf(open)) })
 	t.Run("restricted", func(t *testing.T) { restrictedtest.Run(t, engineOf(open)) })
+	t.Run("search box", func(t *testing.T) { searchboxtest.Run(t, engineOf(open)) })
+	if engine != "opensearch-2" { // no kNN plugin is published for it
+		t.Run("meaning", func(t *testing.T) { searchboxtest.RunMeaning(t, engineOf(open)) })
+	}
 	t.Run("differences", func(t *testing.T) { storetest.RunDifferences(t, engine, engineOf(open)) })
 }

@@ -1,0 +1,153 @@
+package searchbox
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/text/typed"
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// list has the documents of a search that has only its best matches.
+type list struct {
+	entries    []search.Ranked // not nil
+	rankingCut bool
+}
+
+func wordList(best *search.Result) list {
+	l := list{entries: make([]search.Ranked, len(best.Hits)), rankingCut: best.RankingCut}
+	for i, hit := range best.Hits {
+		l.entries[i] = search.Ranked{ID: hit.ID, Score: scoreOf(hit)}
+	}
+	return l
+}
+
+func scoreOf(hit search.Hit) float64 {
+	if hit.Score == nil {
+		return 0
+	}
+	return *hit.Score
+}
+
+// pageOfList returns the page after offset documents of a list. Total, facets and sort refer to the list.
+func (s *steps) pageOfList(ctx context.Context, l list, matched Matched, offset int) (*Answer, error) {
+	q := s.query(typed.AllWords)
+	q.List, q.Numbered, q.Offset = l.entries, true, offset
+	result, err := s.Engine(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	result.RankingCut = l.rankingCut
+	if end := offset + len(result.Hits); len(result.Hits) > 0 && int64(end) < result.Total && !s.SinglePage && !s.Numbered {
+		result.Cursor = s.encode(cursor{Matched: matched, Offset: end})
+	}
+	return &Answer{Result: result, Matched: matched}, nil
+}
+
+// ErrNoVector is wrapped if a search needs the vector of its text, and the embedder has not returned it in time.
+var ErrNoVector = errors.New("the embedder has not answered")
+
+const (
+	// embedTimeout is how long a search waits for the vector of its text.
+	embedTimeout = time.Second
+	// promotionsMax is how often a search begins again because a generation with another model has become live.
+	promotionsMax = 3
+)
+
+const noteWordsAlone = "meaning: the embedder has not answered, so this answer uses words alone"
+
+// byMeaning answers a first page with Share above 0.
+func (s *steps) byMeaning(ctx context.Context) (*Answer, error) {
+	l, pending, err := s.mixedList(ctx)
+	var answer *Answer
+	switch failed := err; {
+	case err == nil:
+		answer, err = s.pageOfList(ctx, l, Hybrid, s.Offset)
+	case errors.Is(err, ErrNoVector) && s.Share < 1:
+		if answer, err = s.byWords(ctx); err == nil {
+			answer.Notes, answer.EmbedderError = append(answer.Notes, noteWordsAlone), failed
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	answer.Pending = &pending
+	return answer, nil
+}
+
+// mixedList returns the list by words and vectors. The number of pending documents is also valid with ErrNoVector.
+func (s *steps) mixedList(ctx context.Context) (l list, pending int64, err error) {
+	if err := s.correct(ctx); err != nil {
+		return l, 0, err
+	}
+	for attempt := 0; ; attempt++ {
+		words, err := s.Engine(ctx, s.query(typed.AnyWord))
+		if err != nil {
+			return l, 0, err
+		}
+		nearest, err := s.nearest(ctx, words.Vectors)
+		if !errors.Is(err, search.ErrOtherEmbedding) || attempt == promotionsMax {
+			return list{entries: mix(words.Hits, nearest, s.Share), rankingCut: words.RankingCut}, words.Vectors.Pending, err
+		}
+	}
+}
+
+// nearest returns the documents whose vectors are most similar to that of the text.
+func (s *steps) nearest(ctx context.Context, vectors *search.Vectors) ([]search.Hit, error) {
+	if s.Embed == nil {
+		return nil, ErrNoVector
+	}
+	bounded, cancel := context.WithTimeout(ctx, embedTimeout)
+	defer cancel()
+	vector, err := s.Embed(bounded, vectors.Settings, vectors.Settings.QueryOf(s.Typed.Text))
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoVector, err)
+	}
+	q := s.query(typed.AllWords)
+	q.Nearest = &search.Nearest{Vector: vector, Embedding: vectors.Settings.Hash()}
+	result, err := s.Engine(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	least := s.Tuning.MinSimilarity
+	return slices.DeleteFunc(result.Hits, func(hit search.Hit) bool { return least > 0 && scoreOf(hit) < least }), nil
+}
+
+// mix scales the scores of each list to the range from 0 to 1, and adds them by share. A document without a vector gets its
+// score of words for both parts, so that it is not lost while it waits.
+func mix(words, nearest []search.Hit, share float64) []search.Ranked {
+	scores := map[string]float64{}
+	for i, score := range scaled(nearest) {
+		scores[nearest[i].ID] = share * score
+	}
+	for i, score := range scaled(words) {
+		switch hit := words[i]; {
+		case hit.NoVector:
+			scores[hit.ID] = score
+		case share < 1:
+			scores[hit.ID] += (1 - share) * score
+		}
+	}
+	entries := make([]search.Ranked, 0, len(scores))
+	for id, score := range scores {
+		entries = append(entries, search.Ranked{ID: id, Score: score})
+	}
+	slices.SortFunc(entries, func(a, b search.Ranked) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.ID, b.ID)) })
+	return entries
+}
+
+// scaled maps the scores of hits in descending order to the range from 0 to 1. Equal scores all become 1.
+func scaled(hits []search.Hit) []float64 {
+	scores := make([]float64, len(hits))
+	for i, hit := range hits {
+		best, worst := scoreOf(hits[0]), scoreOf(hits[len(hits)-1])
+		if scores[i] = 1; best > worst {
+			scores[i] = (scoreOf(hit) - worst) / (best - worst)
+		}
+	}
+	return scores
+}

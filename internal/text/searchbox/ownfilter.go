@@ -1,0 +1,73 @@
+package searchbox
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// sameField reports whether two names have the same values. A text has its exact value beside it.
+func sameField(a, b string) bool {
+	return strings.TrimSuffix(a, ".keyword") == strings.TrimSuffix(b, ".keyword")
+}
+
+// summariesOf returns a request for the summaries of one field, without the filters on it.
+func (r Request) summariesOf(field string) Request {
+	other := func(name string) bool { return !sameField(name, field) }
+	r.Facets = slices.DeleteFunc(slices.Clone(r.Facets), other)
+	r.Stats = slices.DeleteFunc(slices.Clone(r.Stats), other)
+	r.Ranges = slices.DeleteFunc(slices.Clone(r.Ranges), func(x search.Ranges) bool { return other(x.Field) })
+	r.Filters = slices.DeleteFunc(slices.Clone(r.Filters), func(f search.Filter) bool { return !other(f.Field) })
+	r.NoHits, r.Cursor, r.Sort, r.Numbered, r.Offset, r.ExactTotal = true, "", nil, false, 0, false
+	return r
+}
+
+func (r Request) checkOwnFilters() error {
+	const fieldsMax = 16
+	if len(r.IgnoreOwnFilter) > fieldsMax {
+		return fmt.Errorf("%w: ignore_own_filter names %d fields, at most %d are allowed", search.ErrBadQuery, len(r.IgnoreOwnFilter), fieldsMax)
+	}
+	var unused []string
+	for _, field := range r.IgnoreOwnFilter {
+		if own := r.summariesOf(field); !own.HasSummaries() {
+			unused = append(unused, fmt.Sprintf("%.64q", field))
+		}
+	}
+	if len(unused) > 0 {
+		return fmt.Errorf("%w: ignore_own_filter: facets, stats and ranges do not have %s; add it there, or leave it out", search.ErrBadQuery, strings.Join(unused, ", "))
+	}
+	return nil
+}
+
+// ignoreOwnFilters replaces summaries of an answer. It needs one more search for each field that has a filter.
+func (b *Box) ignoreOwnFilters(ctx context.Context, r Request, answer *Answer) error {
+	for i, field := range r.IgnoreOwnFilter {
+		own := r.summariesOf(field)
+		if len(own.Filters) == len(r.Filters) || slices.ContainsFunc(r.IgnoreOwnFilter[:i], func(name string) bool { return sameField(name, field) }) {
+			continue
+		}
+		if answer.Matched != Hybrid {
+			own.Share = 0 // the embedder has not answered
+		}
+		wider, err := b.find(ctx, own)
+		if err != nil {
+			return err
+		}
+		replace(answer.Facets, wider.Facets, func(f search.Facet) bool { return sameField(f.Field, field) })
+		replace(answer.Stats, wider.Stats, func(s search.Stats) bool { return sameField(s.Field, field) })
+		replace(answer.Ranges, wider.Ranges, func(c search.RangeCounts) bool { return sameField(c.Field, field) })
+	}
+	return nil
+}
+
+// replace sets the chosen entries of a list to the given ones, in their order.
+func replace[T any](list, by []T, chosen func(T) bool) {
+	for i := range list {
+		if chosen(list[i]) {
+			list[i], by = by[0], by[1:]
+		}
+	}
+}

@@ -1,0 +1,168 @@
+// Package searchbox answers a search with as many requests to an engine as it needs. The steps are the same for every
+// engine. For typed text they are, until one finds a document:
+//
+//  1. the documents that have all words;
+//  2. the same with corrections of the words that no document has;
+//  3. the best documents that have any word, as a ranked list.
+//
+// A search by meaning always has a ranked list, which it mixes from the best documents by words and by vectors.
+package searchbox
+
+import (
+	"context"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/base/geo"
+	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/internal/text/typed"
+	"github.com/lanternist/lanternist/projectors/search"
+)
+
+// Box searches one view.
+type Box struct {
+	// Engine answers one request.
+	Engine func(ctx context.Context, q search.Query) (*search.Result, error)
+	// Embed returns the vector of a text. If it is nil, no embedder is available.
+	Embed  func(ctx context.Context, settings *embedding.Settings, text string) ([]float32, error)
+	Tuning Tuning
+}
+
+// Request is a search.
+type Request struct {
+	search.Query
+	// Share is the share of the vectors in the score, from 0 to 1. Above 0 it needs Typed.
+	Share float64
+	// IgnoreOwnFilter has the fields whose facets, statistics and ranges do not apply the filters on the same field.
+	IgnoreOwnFilter []string
+}
+
+// Matched is how the documents of an answer match a typed text.
+type Matched string
+
+// The values of Matched.
+const (
+	All    Matched = "all"
+	Some   Matched = "some"
+	Hybrid Matched = "hybrid"
+)
+
+// Answer is a page of a search.
+type Answer struct {
+	*search.Result
+	Matched Matched // "" without typed text
+	Pending *int64  // documents that wait for their vector; nil unless Share is above 0
+	// EmbedderError is why the answer uses words alone, or nil.
+	EmbedderError error
+}
+
+// Search answers a request. Its errors are those of Engine, or wrap search.ErrBadQuery or ErrNoVector.
+func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
+	if err := r.checkOwnFilters(); err != nil {
+		return nil, err
+	}
+	if r.Restriction != nil {
+		r.Restriction = new(*r.Restriction)
+		r.Restriction.SharedStatistics = b.Tuning.SharedStatistics
+	}
+	began := time.Now()
+	answer, err := b.find(ctx, r)
+	if err == nil {
+		err = b.ignoreOwnFilters(ctx, r, answer)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if r.Typed != nil || len(r.IgnoreOwnFilter) > 0 {
+		answer.Took = time.Since(began)
+	}
+	return answer, nil
+}
+
+// Distance returns how many metres a document is from a place, or nil if it has none. The engines store places with
+// different precision, so the distance is computed from the document.
+func Distance(near *search.Near, document []byte) *float64 {
+	place, ok := geo.FromJSON(jsonscan.At(document, near.Field))
+	if !ok {
+		return nil
+	}
+	return new(geo.Distance(geo.Point{Lat: near.Lat, Lon: near.Lon}, place))
+}
+
+func (b *Box) find(ctx context.Context, r Request) (*Answer, error) {
+	if r.Typed == nil {
+		result, err := b.Engine(ctx, r.Query)
+		return &Answer{Result: result}, err
+	}
+	s := &steps{Box: b, Request: r}
+	if r.Cursor != "" {
+		return s.nextPage(ctx)
+	}
+	if r.Share > 0 {
+		return s.byMeaning(ctx)
+	}
+	return s.byWords(ctx)
+}
+
+// steps is a search for typed text.
+type steps struct {
+	*Box
+	Request
+	corrections map[string]string
+	corrected   bool // corrections were looked for
+}
+
+// query returns the query of a step.
+func (s *steps) query(step typed.Step) search.Query {
+	q, input := s.Query, *s.Typed
+	input.Step, input.Corrections, input.Synonyms = step, s.corrections, s.Tuning.synonyms
+	q.Typed, q.Cursor, q.Meaning = &input, "", s.Share > 0
+	return q
+}
+
+// correct finds the corrections, once.
+func (s *steps) correct(ctx context.Context) error {
+	if s.corrected {
+		return nil
+	}
+	result, err := s.Engine(ctx, s.query(typed.Correct))
+	if err == nil {
+		s.corrections, s.corrected = result.Corrections, true
+	}
+	return err
+}
+
+// byWords answers a first page. If a document has all words, each word exists, so no correction is looked for.
+func (s *steps) byWords(ctx context.Context) (*Answer, error) {
+	answer, err := s.allWords(ctx, "")
+	if err != nil || answer.Total > 0 {
+		return answer, err
+	}
+	if !s.corrected {
+		if err := s.correct(ctx); err != nil {
+			return nil, err
+		}
+		if len(s.corrections) > 0 {
+			return s.byWords(ctx)
+		}
+	}
+	best, err := s.Engine(ctx, s.query(typed.AnyWord))
+	if err != nil || len(best.Hits) == 0 {
+		return answer, err
+	}
+	return s.pageOfList(ctx, wordList(best), Some, s.Offset)
+}
+
+// allWords returns a page of the documents with all words. inner is the engine's cursor, or "".
+func (s *steps) allWords(ctx context.Context, inner string) (*Answer, error) {
+	q := s.query(typed.AllWords)
+	q.Cursor = inner
+	result, err := s.Engine(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	if result.Cursor != "" {
+		result.Cursor = s.encode(cursor{Matched: All, Corrected: len(s.corrections) > 0, Inner: result.Cursor})
+	}
+	return &Answer{Result: result, Matched: All}, nil
+}
