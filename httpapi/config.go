@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -14,6 +15,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/internal/text/searchbox"
 )
 
 // Config configures how the API listens, which clients it answers, and its limits. Zero fields have their defaults.
@@ -29,6 +32,10 @@ type Config struct {
 	// Rules returns the current rules of a view, or nil. It is called for each read of a restricted caller. Default: no
 	// view has rules.
 	Rules func(view string) *rules.Set
+	// Tuning returns the current synonyms and other settings of a view's searches. Default: no view has any.
+	Tuning func(view string) searchbox.Tuning
+	// Embed returns the vector of a searched text. Default: searches by meaning use words alone.
+	Embed func(ctx context.Context, settings *embedding.Settings, text string) ([]float32, error)
 	// TLSCert and TLSKey are PEM files; both or none. New connections get their present content. Default: none, plain HTTP.
 	TLSCert, TLSKey string
 

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access/live"
 	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -171,7 +172,8 @@ func (q *liveQuery) selectByFilter(text string) error {
 		return err
 	}
 	q.read = func(ctx context.Context, at event.Offset, add func(live.Document) error) error {
-		result, err := r.search(ctx, search.Query{Filters: filters, Size: live.MaxDocuments, SinglePage: true, After: at})
+		q := search.Query{Filters: filters, Size: live.MaxDocuments, SinglePage: true, After: at}
+		result, err := r.search(ctx, searchbox.Request{Query: q}, searchbox.Box{})
 		if err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -279,6 +280,11 @@ func parseValue(text string, schema *huma.Schema) (any, error) {
 			return n, nil
 		}
 		return nil, errors.New("want a whole number")
+	case huma.TypeNumber:
+		if n, err := strconv.ParseFloat(text, 64); err == nil && !math.IsNaN(n) {
+			return n, nil
+		}
+		return nil, errors.New("want a number, such as 0.5")
 	}
 	if check := textFormats[schema.Format].check; check != nil {
 		return text, check(text)

@@ -114,6 +114,8 @@ type viewEntry struct {
 	YAML       string        `json:"yaml,omitempty" doc:"The same definition for people: a null is left out, as in id:."`
 	Personal   []string      `json:"personal,omitempty" doc:"The paths of the fields that may show personal data."`
 	Searchable bool          `json:"searchable,omitempty" doc:"The view answers searches."`
+	Text       bool          `json:"text,omitempty" doc:"The view has a text section, so searches take text."`
+	Meaning    bool          `json:"meaning,omitempty" doc:"The view has an embedding section, so searches take meaning."`
 	AsOf       *FrozenStatus `json:"as_of,omitempty" doc:"Details of the moment, if the view is as of a moment."`
 }
 
@@ -139,6 +141,7 @@ func (s *Server) registerViews(api huma.API) {
 func entryOf(v *View) viewEntry {
 	e := viewEntry{Name: v.name(), Hash: v.Definition.Hash(), Root: v.Definition.Root().QualifiedName(), Fields: []fieldEntry{}}
 	e.Definition, e.Searchable = v.Definition.Source(), v.Search != nil
+	e.Text, e.Meaning = v.Definition.Text() != nil, v.Definition.Embedding() != nil
 	e.Branches = v.Definition.Branches()
 	e.YAML = yamlfile.Readable(e.Definition)
 	e.Sinks = slices.Sorted(maps.Keys(v.projectors()))

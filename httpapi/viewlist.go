@@ -61,7 +61,7 @@ func (s *Server) grantedEntries(p *access.Principal, all []viewEntry) []viewEntr
 			continue
 		}
 		entry := viewEntry{Name: e.Name, Hash: v.Definition.Hash(), Sinks: []string{}, Fields: appendFields([]fieldEntry{}, grant.Fields(v.Definition.Fields()))}
-		entry.Searchable = v.Search != nil
+		entry.Searchable, entry.Text, entry.Meaning = v.Search != nil, e.Text, e.Meaning
 		for _, l := range (&viewReader{view: v, grant: grant}).lookups() {
 			entry.Lookups = append(entry.Lookups, l.Fields)
 		}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/projectors/search"
 )
 
@@ -21,20 +22,25 @@ func (r *viewReader) searchSink() (*SearchSink, error) {
 
 // search runs a query for the caller, and returns only visible documents and fields. It does not wait: the caller sets
 // q.After and the timeout. It does not change the filters of q. Its error is a Problem.
-func (r *viewReader) search(ctx context.Context, q search.Query) (*search.Result, error) {
+func (r *viewReader) search(ctx context.Context, q searchbox.Request, box searchbox.Box) (*searchbox.Answer, error) {
 	sink, err := r.searchSink()
 	if err != nil {
 		return nil, err
 	}
 	q.Restriction = r.restriction()
-	var result *search.Result
+	box.Engine = sink.Documents.Search
+	var result *searchbox.Answer
 	if q.Filters, err = r.withStoredForms(q.Filters); err == nil {
-		result, err = sink.Documents.Search(ctx, q)
+		result, err = box.Search(ctx, q)
 	}
 	switch {
 	case errors.Is(err, search.ErrNotPrepared):
 		r.log.Debug("restricted search refused until the view is rebuilt", "view", r.name(), "rule", r.grant.Rule())
 		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be read now", r.name()).retryAfter(5 * time.Second)
+	case errors.Is(err, searchbox.ErrNoVector), errors.Is(err, search.ErrOtherEmbedding):
+		r.log.Debug("search by meaning refused", "view", r.name(), "error", err)
+		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be searched by meaning now, because its embedder has not answered; "+
+			"a first page with meaning below 1 falls back to words", r.name()).retryAfter(time.Second)
 	case err != nil:
 		return nil, sinkProblem(ctx, r.log, r.view, sink.Projector, err)
 	case r.restricted():
@@ -42,6 +48,9 @@ func (r *viewReader) search(ctx context.Context, q search.Query) (*search.Result
 	}
 	if err != nil {
 		return nil, err
+	}
+	if result.EmbedderError != nil {
+		r.log.Debug("search by meaning used words alone", "view", r.name(), "error", result.EmbedderError)
 	}
 	return result, nil
 }

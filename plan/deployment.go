@@ -20,6 +20,8 @@ type Deployment struct {
 	Objects []Object `json:"objects,omitzero"`
 	// Access has the keys, issuers, limits and rules in force. It is not recorded.
 	Access []Object `json:"access,omitempty" doc:"Keys, issuers, limits and the rules of views, such as key.mailer or rules.orders."`
+	// Searches has the settings of views that concern only queries. It is not recorded.
+	Searches []Object `json:"searches,omitempty" doc:"Synonyms and other settings of the searches of views, such as search.products."`
 	// Settings are all but the tables and the files of views. Secrets are masked.
 	Settings []Setting `json:"settings,omitempty"`
 }

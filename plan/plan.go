@@ -27,6 +27,8 @@ type Plan struct {
 	Objects []ObjectChange `json:"objects,omitempty"`
 	// Access are the keys, issuers, limits and rules. They change first, and together.
 	Access []ObjectChange `json:"access,omitempty" doc:"Changed keys, issuers, limits and rules. They are in force when the change has started."`
+	// Searches are the settings of views that concern only queries. They change with Access, and build nothing.
+	Searches []ObjectChange `json:"searches,omitempty" doc:"Changed synonyms and other settings of searches. They are in force when the change has started."`
 	// Restart lists the settings that differ and cannot change while the daemon runs. Other changes do not wait for a
 	// restart.
 	Restart []SettingChange `json:"restart"`
@@ -93,7 +95,7 @@ type Options struct {
 
 // Empty reports whether there is nothing to do. Settings that wait for a restart are not counted.
 func (p *Plan) Empty() bool {
-	return len(p.Tables) == 0 && len(p.Indexes) == 0 && len(p.Views) == 0 && len(p.Objects) == 0 && len(p.Access) == 0
+	return len(p.Tables) == 0 && len(p.Indexes) == 0 && len(p.Views) == 0 && len(p.Objects) == 0 && len(p.Access) == 0 && len(p.Searches) == 0
 }
 
 // New returns the plan that leads from what is deployed to what is wanted.

@@ -40,6 +40,7 @@ func (p *Plan) Text() string {
 	})
 	objectSection(&b, "Consumers and processes", p.Objects)
 	objectSection(&b, "Access", p.Access)
+	objectSection(&b, "Searches", p.Searches)
 	section(&b, "Settings that need a restart", len(p.Restart), func(row func(cells ...string)) {
 		for _, s := range p.Restart {
 			if s.Configured == s.Deployed {

@@ -180,11 +180,11 @@ func whatIsLeft(steps []httpapi.Step) string {
 	return "The daemon keeps trying to change " + strings.Join(retried, ", ") + ". Anything else is carried out by the next apply, or start"
 }
 
-// changesOnlyAccess reports whether a plan is complete as soon as the daemon has accepted it.
-func changesOnlyAccess(p *plan.Plan) bool {
+// isImmediate reports whether a plan is complete as soon as the daemon has accepted it.
+func isImmediate(p *plan.Plan) bool {
 	rest := *p
-	rest.Access = nil
-	return len(p.Access) > 0 && rest.Empty()
+	rest.Access, rest.Searches = nil, nil
+	return !p.Empty() && rest.Empty()
 }
 
 // printResult prints the result, or that the daemon continues. It returns an error if a part failed.
@@ -215,7 +215,7 @@ func (c *applyCmd) printResult(a *app, answer applyAnswer) error {
 		if !answer.Plan.Empty() || len(answer.Plan.Restart) == 0 {
 			fmt.Fprintf(a.stdout, "\nDone, in %s.\n", output.Duration(answer.Finished.Sub(answer.Started)))
 		}
-	case changesOnlyAccess(answer.Plan):
+	case isImmediate(answer.Plan):
 		fmt.Fprintln(a.stdout, "\nThe change is in force.")
 	case !answer.Plan.Empty():
 		again := "lanternist apply --wait"

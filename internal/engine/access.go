@@ -20,6 +20,7 @@ type accessControl struct {
 	log       *slog.Logger
 	authority *access.Authority // nil if the process has started without an access section
 	rules     atomic.Pointer[ruleSets]
+	tunings   atomic.Pointer[tunings]
 	running   atomic.Pointer[stateStore] // has the projectors of the process; nil before the first are created
 
 	mu      sync.Mutex
@@ -53,6 +54,7 @@ func declaredRules(defs []*views.Definition) map[string][]views.Rule {
 func newAccessControl(cfg *config.Config, log *slog.Logger) (*accessControl, error) {
 	a := &accessControl{log: log}
 	a.rules.Store(&ruleSets{})
+	a.tunings.Store(&tunings{})
 	if cfg.Access != nil {
 		a.authority = access.NewAuthority()
 	}
@@ -99,9 +101,10 @@ func (a *accessControl) setCallers(section *config.Access) error {
 	return nil
 }
 
-// setRules replaces the rules by those of some views. It wakes the projectors of a view that gets its first rule, so
-// that they withdraw the outdated documents of their dead letters.
+// setRules replaces the rules and tunings by those of some views. It wakes the projectors of a view that gets its first
+// rule, so that they withdraw the outdated documents of their dead letters.
 func (a *accessControl) setRules(defs []*views.Definition) {
+	a.tunings.Store(new(tuningsOf(defs)))
 	next := ruleSetsOf(defs)
 	was, running := *a.rules.Swap(&next), a.running.Load()
 	for view := range next {

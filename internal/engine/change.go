@@ -54,7 +54,7 @@ func (n *Daemon) Deployed() *plan.Deployment {
 		inForce.Access = &config.Access{}
 	}
 	deployed.Settings, _ = settings(inForce) // it has succeeded before
-	deployed.Access = n.options.access.describe()
+	deployed.Access, deployed.Searches = n.options.access.describe(), n.options.access.tunings.Load().describe()
 	return deployed
 }
 
@@ -183,7 +183,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
-		wanted.Objects, wanted.Access = describeDefinitions(objects), DescribeAccess(cfg, defs)
+		wanted.Objects, wanted.Access, wanted.Searches = describeDefinitions(objects), DescribeAccess(cfg, defs), DescribeSearches(defs)
 		wanted.Settings, err = settings(cfg)
 		add(err)
 	}

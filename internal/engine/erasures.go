@@ -67,7 +67,7 @@ func erasedStores(h *host) []erasure.Store {
 	}
 	all = append(all,
 		erasure.Store{Name: lettersStore, Eraser: letters},
-		erasure.Store{Name: "views", Eraser: keptViews{control: h.Control, sealer: h.Sealing.Sealer, frozen: h.past.views, state: h.state}})
+		erasure.Store{Name: "views", Eraser: keptViews{control: h.Control, sealer: h.Sealing.Sealer, frozen: h.past.views, state: h.state, mirror: h.Mirror}})
 	if h.audit != nil {
 		all = append(all, erasure.Store{Name: "audit index", Eraser: h.audit.index})
 	}
@@ -164,6 +164,7 @@ type keptViews struct {
 	sealer  *privacy.Sealer
 	frozen  *asof.Service
 	state   *stateStore
+	mirror  *mirror.Mirror
 }
 
 // Find implements erasure.Eraser.
@@ -209,7 +210,13 @@ func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found
 
 // Erase implements erasure.Eraser.
 func (k keptViews) Erase(ctx context.Context, who privacy.Subject) (erasure.Found, error) {
-	return k.Find(ctx, who)
+	left, err := k.fillDictionaries(ctx)
+	if err != nil {
+		return erasure.Found{}, err
+	}
+	found, err := k.Find(ctx, who)
+	found.Left = append(found.Left, left...)
+	return found, err
 }
 
 // personal reports whether a view reads a table with personal columns.

@@ -28,8 +28,10 @@ func saveView(cfg *config.Config, view, text string, replace bool) (string, erro
 		}
 	case !replace:
 		return "", fs.ErrExist
-	case len(defs[i].Rules()) > 0 && !hasRules(text): // the API shows definitions without their rules
+	case hasRules(defs[i]) && !declares(text, hasRules): // the API shows definitions without their rules
 		return "", refuseSave("view %s has access rules, which would be lost; add its access section to the text, or edit the file yourself", view)
+	case isTuned(defs[i]) && !declares(text, isTuned): // and without these
+		return "", refuseSave("view %s has synonyms, shared_statistics or min_similarity, which would be lost; add them to the text, or edit the file yourself", view)
 	default:
 		file = defs[i].File
 	}
@@ -40,10 +42,12 @@ func saveView(cfg *config.Config, view, text string, replace bool) (string, erro
 	return shown, replaceFile(file, text)
 }
 
-// hasRules reports whether the text of one view has access rules.
-func hasRules(text string) bool {
+func hasRules(def *views.Definition) bool { return len(def.Rules()) > 0 }
+
+// declares reports whether a text has one view, which has a property.
+func declares(text string, has func(*views.Definition) bool) bool {
 	defs, err := views.Parse(draftFile, []byte(text))
-	return err == nil && len(defs) == 1 && len(defs[0].Rules()) > 0
+	return err == nil && len(defs) == 1 && has(defs[0])
 }
 
 // newViewFile returns a path for a new view that views.files matches.

@@ -92,7 +92,7 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 	if err != nil {
 		return nil, "", err
 	}
-	wanted.Access = engine.DescribeAccess(cfg, defs)
+	wanted.Access, wanted.Searches = engine.DescribeAccess(cfg, defs), engine.DescribeSearches(defs)
 	deployed, against, err := whatIsDeployed(ctx, cfg, daemon)
 	if err != nil {
 		return nil, "", err

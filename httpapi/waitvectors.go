@@ -1,0 +1,30 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+
+	"github.com/lanternist/lanternist/mirror"
+)
+
+// vectorProjector is a Projector that also keeps the vectors of its documents current.
+type vectorProjector interface {
+	Projector
+	// VectorWatermark is like Watermark. Each text that last changed before it has its vector, or is a dead letter.
+	VectorWatermark() (mirror.Progress, <-chan struct{})
+}
+
+// byVectors is a projector that is as far as its vectors are.
+type byVectors struct{ vectorProjector }
+
+func (p byVectors) Watermark() (mirror.Progress, <-chan struct{}) { return p.VectorWatermark() }
+
+// reachVectors waits until the vectors reflect the token of a request. The documents then do, too. Its error is a Problem.
+func (w *waiter) reachVectors(ctx context.Context, p Projector, f Freshness) error {
+	keeper, ok := p.(vectorProjector)
+	if !ok {
+		return problem(http.StatusUnprocessableEntity, "vectors=wait: the vectors of this view do not follow the source; leave it out")
+	}
+	_, err := w.reach(ctx, byVectors{keeper}, f, 0)
+	return err
+}
