@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -49,6 +50,7 @@ type memoryGeneration struct {
 type memoryDocument struct {
 	version event.Offset
 	body    []byte // nil when deleted
+	vector  embedding.Vector
 }
 
 func newMemory() *memory { return &memory{generations: map[int]*memoryGeneration{}} }
@@ -179,7 +181,7 @@ func (g *memoryGeneration) Write(_ context.Context, version event.Offset, docume
 			if old, ok := g.documents[d.ID]; ok && old.version > version {
 				continue
 			}
-			g.documents[d.ID] = memoryDocument{version: version, body: bytes.Clone(d.Body)}
+			g.documents[d.ID] = memoryDocument{version: version, body: bytes.Clone(d.Body), vector: d.Vector}
 		}
 		return nil
 	})

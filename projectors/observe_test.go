@@ -54,7 +54,7 @@ func (o *replica) Wrote(id string, body []byte, version, replaces event.Offset) 
 	o.writes++
 	o.highest = max(o.highest, version)
 	if old := o.documents[id]; old.version <= replaces {
-		o.documents[id] = memoryDocument{max(version, old.version), append([]byte(nil), body...)}
+		o.documents[id] = memoryDocument{version: max(version, old.version), body: append([]byte(nil), body...)}
 	}
 }
 
