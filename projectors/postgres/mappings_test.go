@@ -68,7 +68,7 @@ search:
 	}
 	want := []string{
 		`Postgres ignores normalizer, null_value in the mapping of "code"`, `Postgres ignores type in the mapping of "extra.a"`,
-		`Postgres ignores type in the mapping of "place"`, "Postgres ignores search.dynamic", `postgres.indexes names "extra", which has no column`,
+		"Postgres ignores search.dynamic", `postgres.indexes names "extra", which has no column`,
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -184,6 +184,9 @@ func (q *request) planColumns(r *record) (err error) {
 
 // planSorts finds the keys of the order.
 func (q *request) planSorts(r *record) (err error) {
+	if q.query.NoHits {
+		return nil
+	}
 	for _, s := range q.query.Sort {
 		key := sortKey{descending: s.Descending}
 		if s.Field == "_score" {

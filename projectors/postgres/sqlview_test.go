@@ -272,7 +272,7 @@ func TestAllTablesAreTruncated(t *testing.T) {
 	truncate()
 	v.build(`{"id":4}`)
 	v.want("SELECT * FROM public.report", "4")
-	v.want(`SELECT tablename::text FROM pg_tables WHERE tablename LIKE '\_t\_%'`, "_t_1")
+	v.want(`SELECT tablename::text FROM pg_tables WHERE tablename LIKE '\_t\_%' ORDER BY 1`, "_t_1\n_t_1_words")
 
 	truncate()
 	v.db.Exec("DROP VIEW public.report")

@@ -39,7 +39,7 @@ const (
 
 // scored reports whether a page is ordered by relevance.
 func (q *request) scored() bool {
-	return !q.query.NoHits && slices.ContainsFunc(q.sorts, func(key sortKey) bool { return key.column == nil })
+	return slices.ContainsFunc(q.sorts, func(key sortKey) bool { return key.column == nil })
 }
 
 // cutsRanking reports whether only the first rankedMax matches are ranked. Which those are depends on the places of all

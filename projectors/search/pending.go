@@ -19,7 +19,7 @@ func (g *Generation) Pending(ctx context.Context, after string, limit int) ([]st
 		return nil, err
 	}
 	body := object{
-		"size": min(limit, WindowMax), "_source": false, "track_total_hits": false, "query": inState(statePending),
+		"size": limit, "_source": false, "track_total_hits": false, "query": inState(statePending),
 		"sort": []any{object{g.store.idField: object{"order": "asc"}}}, "search_after": []string{after},
 	}
 	var answer searchAnswer
