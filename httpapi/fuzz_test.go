@@ -55,7 +55,7 @@ func FuzzParameters(f *testing.F) {
 			t.Fatalf("%q: %v", query, err)
 		}
 		in := searchInput{Text: values.Get("q"), Filter: values.Get("filter"), Sort: values.Get("sort"), Facets: values["facets"]}
-		if _, err := in.query(); err != nil && !errors.Is(err, search.ErrBadQuery) {
+		if _, err := in.request(); err != nil && !errors.Is(err, search.ErrBadQuery) {
 			t.Fatalf("%q: %v", query, err)
 		}
 		if token, err := ParseToken(values.Get("after")); err == nil && token.LSN == 0 && token.XID == 0 && values.Get("after") == "" {

@@ -148,9 +148,8 @@ func randomRead(random *rand.Rand) func(*ruledWorld) reply {
 	return func(w *ruledWorld) reply { return w.as(caller, path+"?"+query.Encode(), headers...) }
 }
 
-// TestNonInterference sends the same requests to two servers whose data differ only in what the callers may not see.
-// The answers must be equal, and must not have the marker of the hidden data.
-func TestNonInterference(t *testing.T) {
+// seedOf returns LANTERNIST_SEED or a random seed, and logs it.
+func seedOf(t *testing.T) uint64 {
 	seed := rand.Uint64()
 	if text := os.Getenv("LANTERNIST_SEED"); text != "" {
 		var err error
@@ -158,6 +157,13 @@ func TestNonInterference(t *testing.T) {
 		must(t, err)
 	}
 	t.Logf("LANTERNIST_SEED=%d", seed)
+	return seed
+}
+
+// TestNonInterference sends the same requests to two servers whose data differ only in what the callers may not see.
+// The answers must be equal, and must not have the marker of the hidden data.
+func TestNonInterference(t *testing.T) {
+	seed := seedOf(t)
 	for name, sink := range map[string]ticketSink{"memory": inMemory, "redis": inRedis, "postgres": inPostgres, "elasticsearch": inElasticsearch} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
@@ -120,6 +121,11 @@ func ticketsOf(list ...ticket) tickets {
 func (t ticket) document(v *views.View) views.Document {
 	body, _ := json.Marshal(t) // texts and a number
 	doc := views.Document{ID: t.ID, Body: body}
+	if settings := v.Embedding(); settings != nil && t.Revision == 1 {
+		doc.Vector.Pending = true
+	} else if settings != nil {
+		doc.Vector.Values = embedtest.Vector(settings.Template().Text(body), settings.Dimensions)
+	}
 	values := map[string]string{"tenant": t.Tenant, "status": t.Status, "secret": t.Secret, "batch": "b1"}
 	for _, l := range v.Cache().Lookups {
 		var parts []string

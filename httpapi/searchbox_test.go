@@ -1,0 +1,112 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"math/rand/v2"
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/embedtest"
+	"github.com/lanternist/lanternist/internal/text/embedding"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/projectors/postgres"
+)
+
+const ticketDimensions = 16
+
+// withMeaning returns a sink whose view has the sections text and embedding.
+func withMeaning(sink ticketSink) ticketSink {
+	return func(w *ruledWorld) *View {
+		w.view, _ = compileTickets(w.t, ticketsYAML+ticketRules+"text: {fields: {note: 2, secret: 3, status: 1}}\n"+
+			"embedding: {embedder: e, model: m, dimensions: 16, document: '{note}'}\n")
+		w.server.cfg.Embed = func(_ context.Context, _ *embedding.Settings, text string) ([]float32, error) {
+			if strings.Contains(text, "unanswered") {
+				return nil, errors.New(marker)
+			}
+			return embedtest.Vector(text, ticketDimensions), nil
+		}
+		return sink(w)
+	}
+}
+
+func inPostgresWithVectors(w *ruledWorld) *View {
+	client, err := postgres.NewClient(postgres.Config{URL: devstack.Postgres(w.t, devstack.WithVectors()).URL()}, quiet)
+	must(w.t, err)
+	w.t.Cleanup(func() { must(w.t, client.Close()) })
+	store := client.Store(w.view)
+	w.fill(store)
+	return &View{Definition: w.view, Postgres: w, Search: &SearchSink{Documents: store.Searcher(), Projector: w}}
+}
+
+// TestNonInterferenceOfText is TestNonInterference for text and meaning.
+func TestNonInterferenceOfText(t *testing.T) {
+	seed := seedOf(t)
+	for name, sink := range map[string]ticketSink{"postgres": inPostgresWithVectors, "elasticsearch": inElasticsearch} {
+		t.Run(name, func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 0))
+			visible := visibleTickets(random)
+			one, two := newRuledWorld(t, withMeaning(sink), withHidden(random, visible)), newRuledWorld(t, withMeaning(sink), withHidden(random, visible))
+			found := 0
+			for range 30 {
+				caller, query := oneOf(random, "member", "member", "member", "guest"), url.Values{
+					"text":   {randomWords(random) + oneOf(random, " note", " markr", " mark", " opeen", " unanswered")},
+					"prefix": {oneOf(random, "true", "false")}, "meaning": {oneOf(random, "0", "0.5")},
+					"highlight": {"true"}, "facets": {"status"}, "size": {"9"},
+				}
+				a, ids := one.searchAs(caller, query)
+				b, _ := two.searchAs(caller, query)
+				if found += len(ids); a != b || strings.Contains(a, marker) || strings.Contains(a, `"status":5`) {
+					t.Fatalf("%s searches %s:\none %s\ntwo %s", caller, query.Encode(), a, b)
+				}
+			}
+			if found == 0 {
+				t.Error("no search has found a document")
+			}
+		})
+	}
+}
+
+// slowVectors is a projector whose vectors are behind its documents.
+type slowVectors struct{ *ruledWorld }
+
+func (slowVectors) VectorWatermark() (mirror.Progress, <-chan struct{}) {
+	return mirror.Progress{LSN: 0x8}, nil
+}
+
+func TestSearchBoxParameters(t *testing.T) {
+	w := newRuledWorld(t, withMeaning(func(w *ruledWorld) *View {
+		v := inPostgresWithVectors(w)
+		v.Search.Projector = slowVectors{w}
+		v.Postgres = v.Search.Projector
+		return v
+	}), ticketsOf(adas("1"), adas("2"), adas("3")))
+	for query, want := range map[string]string{
+		"text=note&page=2&size=2":                             `{"total":3,"exact":true,"matched":"all","documents":[{"id":"3"`,
+		"text=note&page=9":                                    `"documents":[],"took_ms"`,
+		"text=+&prefix&meaning=0.5&size=0":                    `{"total":3,"exact":true,"documents":[]`,
+		"text=note&meaning=0.5&size=0":                        `"matched":"hybrid","pending":0`,
+		"text=unanswered+note&meaning=0.5":                    `uses words alone`,
+		"text=unanswered&meaning=1":                           `"status":503`,
+		"stats=revision&size=0":                               `"stats":[{"field":"revision","count":3,"min":3,"max":3,"sum":9,"avg":3}]`,
+		"stats=revision&filter=status:none":                   `"stats":[{"field":"revision","count":0,"sum":0}]`,
+		"ranges=revision:3,4&ranges=%22revision%22:9":         `[{"to":"3","count":0},{"from":"3","to":"4","count":3},{"from":"4","count":0}]},{"field":"revision"`,
+		"text=note&meaning=1&after=0/8&vectors=wait":          `"matched":"hybrid"`,
+		"text=note&meaning=1&after=0/10":                      `"matched":"hybrid"`,
+		"text=note&meaning=1&after=0/10&vectors=wait&wait=0s": `"status":504`,
+		"text=note&vectors=wait":                              "needs a token in after, and meaning above 0",
+		"q=note&prefix=true":                                  "apply to text, and not to q",
+		"meaning=NaN":                                         "want a number",
+		"meaning=1.5":                                         `"status":422`,
+		"page=0":                                              `"status":422`,
+		"page=9223372036854775807&size=1000":                  "reach the first 10000 documents",
+		"ranges=revision&within=5km":                          `within needs a place: add near=FIELD:LATITUDE,LONGITUDE; ranges: \"revision\" is not a field with its bounds`,
+		"near=place:91,0":                                     "a latitude from -90 to 90",
+	} {
+		if got := string(w.as("admin", "/search?"+query).body); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s\nwant %s", query, got, want)
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package terms
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"unicode"
+	"unicode/utf8"
+)
+
+// Indexes store these forms. A change of one needs a new format.
+func TestWords(t *testing.T) {
+	for _, c := range [][3]string{
+		{"", "Café CAFE\u0301 ｃａｆｅ", "cafe cafe cafe"},
+		{"", "Straße ẞ Øre Łódź Æther œuvre İstanbul ılık", "strasse ss ore lodz aether oeuvre istanbul ilik"},
+		{"", "ΟΔΟΣ οδός", "οδοσ οδοσ"},
+		{"", "йод ёлка が か\u3099 한국", "йод елка が が 한국"},
+		{"", "ﬁne Schiff\u00adfahrt 10\u202f000 ❤\ufe0f", "fine schifffahrt 10000 ❤"},
+		{"", "don’t l'été", "don't l'ete"},
+		{"", "ไทย", "ไท ทย"},
+		{"english", "Running women’s shoes", "running/run women shoes/shoe"},
+		{"french", "L’été qu'il", "ete il"},
+		{"italian", "dell'università", "universita/univers"},
+	} {
+		var got []string
+		for word := range (&Settings{Language: c[0]}).Analyzer().Words(c[1]) {
+			if got = append(got, word.Spelling); word.Term != word.Spelling {
+				got[len(got)-1] += "/" + word.Term
+			}
+		}
+		if strings.Join(got, " ") != c[2] {
+			t.Errorf("%s %q: got %q, want %q", c[0], c[1], got, c[2])
+		}
+	}
+}
+
+func TestReaderOrdersValuesByField(t *testing.T) {
+	r := NewReader(&Settings{Fields: []Field{{"name", 3}, {"items.sku", 1}}})
+	const document = `{"items":[{"sku":["a b",null]},{"sku":7},{"name":"no"}],"other":{"name":"no"},"name":"Lamp \u00e9 ไทย"}`
+	for range 2 {
+		var got []string
+		for _, value := range r.Read([]byte(document)) {
+			text := fmt.Sprint(value.Field)
+			for _, forms := range value.Words {
+				text += forms.Spelled
+			}
+			got = append(got, text)
+		}
+		if want := "0=lamp=e=ไท=ทย 0=ไ=ท=ย 1=a=b 1=7"; strings.Join(got, " ") != want {
+			t.Errorf("got %q, want %s", got, want)
+		}
+	}
+}
+
+// FuzzWords checks what the engines rely on: a token is one short text that cannot be taken for a marked one.
+func FuzzWords(f *testing.F) {
+	for _, text := range []string{"ﷺ ™ ½ ¨a a\u200db", strings.Repeat("é", 300), strings.Repeat("ﷺ", 100), "a\xffb \x00", "'s ’ l' ゛"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		for word := range (&Settings{Language: "french"}).Analyzer().Words(text) {
+			for _, token := range []string{word.Spelling, word.Term} {
+				if token == "" || len(token) > spellingBytesMax+8 || !utf8.ValidString(token) || strings.ContainsFunc(token, unicode.IsSpace) || strings.ContainsAny(token[:1], "=+\x00") {
+					t.Errorf("%q has the token %q", text, token)
+				}
+			}
+		}
+	})
+}

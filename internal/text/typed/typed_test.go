@@ -1,0 +1,72 @@
+package typed
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/internal/text/terms"
+)
+
+func show(n *match.Node) string {
+	if n == nil {
+		return ""
+	}
+	var parts []string
+	for _, operand := range n.Operands {
+		parts = append(parts, show(operand))
+	}
+	if n.Kind == match.And || n.Kind == match.Or {
+		return "(" + strings.Join(parts, map[match.Kind]string{match.And: " & ", match.Or: " | "}[n.Kind]) + ")"
+	}
+	return strings.Join(n.Words, "_") + map[match.Kind]string{match.Prefix: "*"}[n.Kind]
+}
+
+func TestQuery(t *testing.T) {
+	synonyms := NewSynonyms([][]string{{"sofa", "Couches"}, {"tv", "television set"}, {"tv", "telly"}, {"television", "broadcast"}})
+	for text, want := range map[string]string{
+		"red red lamps":   "(red & lamp)",
+		"couch":           "(couch | sofa)",
+		"tv":              "(tv | televis_set | telli)",
+		"telly":           "(telli | tv)",
+		"television sets": "((televis & set) | tv)",
+		"television":      "(televis | broadcast)",
+		"red lam*":        "(red & (lam | lam*))",
+		"red l*":          "red",
+		"red 京*":          "(red & 京)",
+		"red lam *":       "(red & lam)",
+		"sofaa":           "(sofa | couch)",
+		"-":               "",
+	} {
+		in := Input{Synonyms: synonyms, Corrections: map[string]string{"sofaa": "sofa"}}
+		in.Text, in.Prefix = strings.CutSuffix(text, "*")
+		q, err := in.Query((&terms.Settings{Language: "english"}).Analyzer())
+		if err != nil || show(q.Match) != want {
+			t.Errorf("%q: got %s, %v; want %s", text, show(q.Match), err, want)
+		}
+	}
+}
+
+func TestTooManySynonyms(t *testing.T) {
+	var in Input
+	var groups [][]string
+	for i := range 60 {
+		in.Text += fmt.Sprint(" w", i)
+		groups = append(groups, []string{fmt.Sprint("w", i), "a b c d e f g h"})
+	}
+	in.Synonyms = NewSynonyms(groups)
+	if _, err := in.Query((&terms.Settings{}).Analyzer()); err == nil {
+		t.Error("the query is accepted")
+	}
+}
+
+func TestBestCandidates(t *testing.T) {
+	got := Typo{Spelling: "refrigarator", Mistakes: 2}.Best([]Candidate{
+		{"refrigerators", 900}, {"refrigerator", 5}, {"refrigaratro", 7}, {"defrigarator", 999}, {"refrigarator2", 999}, {"refrig", 999},
+	})
+	if want := []Candidate{{"refrigaratro", 7}, {"refrigerator", 5}, {"refrigerators", 900}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
