@@ -50,6 +50,7 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	cfg := apiConfig(n.cfg, n.options.Version, n.options.access)
 	lineage := n.source.Lineage()
 	cfg.Listener, cfg.Epoch, cfg.Deployment = listener, lineage.Epoch, lineage.Deployment
+	cfg.Embed = n.options.embedders.Query
 	served := &servedViews{log: n.log, stores: n.stores, state: n.state}
 	check := verifier{
 		cfg: n.cfg, log: n.log, stores: n.stores, state: n.state, source: n.source, ask: n.capture.Reader.RequestPosition,

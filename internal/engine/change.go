@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -73,7 +74,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 		return nil, &httpapi.RefusedError{Problems: problems}
 	}
 	p.Restart = append(p.Restart, t.restart...)
-	p.Access = append(p.Access, embedderChanges(n.state.get().config, t.config)...)
+	p.Searches = append(p.Searches, embedderChanges(n.state.get().config, t.config)...)
 	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
 	p.Warnings = append(p.Warnings, t.warnings...)
 	if n.options.access.authority != nil && t.sinks.Access == nil {
@@ -176,7 +177,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	add(err)
 	add(CheckOverrides(cfg, compiled))
 	add(n.host.past.checkNames(compiled))
-	add(n.checkNeededEmbedders(ctx, cfg, compiled))
+	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, compiled), n.checkServedTexts(cfg, compiled)))
 	if len(problems) > 0 {
 		return nil, problems
 	}

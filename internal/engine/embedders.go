@@ -129,6 +129,26 @@ func (n *Daemon) checkNeededEmbedders(ctx context.Context, next *config.Config, 
 	return errors.Join(errs...)
 }
 
+// checkServedTexts refuses to take personal: true from an embedder while a live generation sends it personal data.
+func (n *Daemon) checkServedTexts(next *config.Config, staying []*views.View) error {
+	now := n.state.get()
+	var errs []error
+	for _, v := range staying {
+		for _, p := range now.view(v.Name()).projectors {
+			live := p.view()
+			if len(personalPaths(n.cfg, n.stores.Registry, live)) == 0 {
+				continue
+			}
+			name := live.Embedding().Embedder
+			if e, ok := next.Embedders[name]; ok && !e.Personal && now.config.Embedders[name].Personal {
+				errs = append(errs, fmt.Errorf("embedders.%s: the live generation of %s sends it personal data; "+
+					"change the view first, and remove personal: true afterwards", name, p.Name()))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
 // storedEmbedder returns the embedder of a generation's definition, or "". A generation whose definition cannot be read
 // is not continued, and needs none.
 func storedEmbedder(definition string) string {

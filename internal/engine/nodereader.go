@@ -34,9 +34,9 @@ func (r *nodeReader) update(ctx context.Context) error {
 	if r.stop != nil && !affectsReader(r.opened, now.digest) {
 		return nil
 	}
-	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{
-		Control: r.settings.store, API: startupConfig(now.cfg, r.version, r.settings.access.accessControl), Positions: r.front.Positions,
-	}, r.log)
+	api := startupConfig(now.cfg, r.version, r.settings.access.accessControl)
+	api.Embed = r.embedders.Query
+	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{Control: r.settings.store, API: api, Positions: r.front.Positions}, r.log)
 	if err != nil {
 		return err
 	}

@@ -191,7 +191,7 @@ func (h *viewHost) newAPI(ctx context.Context) (*httpapi.Server, error) {
 		return nil, err
 	}
 	cfg := apiConfig(s.cfg, h.version, h.settings.access.accessControl)
-	cfg.Epoch, cfg.Deployment = lineage.Epoch, lineage.Deployment
+	cfg.Epoch, cfg.Deployment, cfg.Embed = lineage.Epoch, lineage.Deployment, h.embedders.Query
 	check := verifier{cfg: s.cfg, log: h.log, stores: s.Stores, state: h.state, source: source, folds: s.capture.Folds, ask: s.capture.RequestPosition}
 	api, err := httpapi.New(cfg, httpapi.Parts{
 		Node: h.front, Source: s.capture, Journal: s.Journal, Mirror: s.Mirror, Letters: s.Letters, Metrics: registry, Sinks: s.Sinks.Statuses,
