@@ -33,7 +33,7 @@ type daemon struct {
 }
 
 // startDaemon writes the configuration and the views into a new folder, and starts a daemon there.
-func startDaemon(ctx context.Context, binary, dir, config string, views map[string]string) (*daemon, error) {
+func startDaemon(ctx context.Context, binary, dir, config string, views map[string]string, env ...string) (*daemon, error) {
 	ports, err := devstack.FreePorts(1)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func startDaemon(ctx context.Context, binary, dir, config string, views map[stri
 	}
 	defer log.Close()
 	d.cmd = exec.CommandContext(ctx, binary, "run", "--config", file)
-	d.cmd.Stdout, d.cmd.Stderr = log, log
+	d.cmd.Env, d.cmd.Stdout, d.cmd.Stderr = append(os.Environ(), env...), log, log
 	if err := d.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start the daemon: %w", err)
 	}

@@ -94,7 +94,12 @@ func (s *session) measureEngine(ctx context.Context, engine string) (_ map[strin
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, closeSink()) }()
-	config := fmt.Sprintf("source: {url: %q, slot: %s, tables: [public.papers]}\n%s\n", source.Config().ConnString(), name, sink)
+	config := fmt.Sprintf("source: {url: \"${SOURCE_URL}\", slot: %s, tables: [public.papers]}\n", name)
+	if engine == postgres {
+		config += "postgres: {url: \"${SINK_URL}\"}\n"
+	} else {
+		config += "elasticsearch: {url: \"${SINK_URL}\"}\n"
+	}
 	if !s.words {
 		config += embedders(s.modelURL)
 		defer s.embedder.stopped.Store(false)
@@ -103,7 +108,8 @@ func (s *session) measureEngine(ctx context.Context, engine string) (_ map[strin
 	for _, m := range s.methodsOf(engine) {
 		views[m.view] = definition(m.view, engine)
 	}
-	d, err := startDaemon(ctx, s.daemon, filepath.Join(s.dir, name), config, views)
+	d, err := startDaemon(ctx, s.daemon, filepath.Join(s.dir, name), config, views,
+		"SOURCE_URL="+source.Config().ConnString(), "SINK_URL="+sink)
 	if err != nil {
 		return nil, err
 	}
@@ -120,8 +126,8 @@ func (s *session) measureEngine(ctx context.Context, engine string) (_ map[strin
 	return all, nil
 }
 
-// startSink returns the section of the configuration for an engine, and the function that stops its server.
-func (s *session) startSink(ctx context.Context, engine string) (section string, stop func() error, err error) {
+// startSink returns the URL of an engine, and the function that stops its server.
+func (s *session) startSink(ctx context.Context, engine string) (address string, stop func() error, err error) {
 	if engine == postgres {
 		conn, err := s.createDatabase(ctx, "views")
 		if err != nil {
@@ -131,7 +137,11 @@ func (s *session) startSink(ctx context.Context, engine string) (section string,
 		if !s.words {
 			_, err = conn.Exec(ctx, "CREATE EXTENSION vector")
 		}
-		return fmt.Sprintf("postgres: {url: %q}", conn.Config().ConnString()), func() error { return nil }, err
+		return conn.Config().ConnString(), func() error { return nil }, err
+	}
+	// The daemon would leave its indices in a cluster that the variable names.
+	if err := os.Unsetenv("LANTERNIST_ELASTICSEARCH_URL"); err != nil {
+		return "", nil, err
 	}
 	server := &devstack.ElasticsearchOptions{}
 	if engine != "elasticsearch" {
@@ -141,7 +151,7 @@ func (s *session) startSink(ctx context.Context, engine string) (section string,
 	if err != nil {
 		return "", nil, fmt.Errorf("start the server: %w", err)
 	}
-	return fmt.Sprintf("elasticsearch: {url: %q, prefix: %s-}", stack.Elasticsearch(), filepath.Base(s.dir)), stack.Close, nil
+	return stack.Elasticsearch(), stack.Close, nil
 }
 
 // measureMethod waits until the method's view is in the state that the method needs, and scores it.
