@@ -16,32 +16,40 @@ var loaded = itemsOf("loaded", loadTable)
 // measureLoadSink measures the daemon from its first start until every document of the table is in its sink and the
 // view can be read.
 func measureLoadSink(sink string) func(context.Context, *round) ([]sample, error) {
-	name := "load-" + sink
-	return func(ctx context.Context, r *round) (_ []sample, err error) {
-		d, err := r.install(ctx, sink, name, loaded)
+	return func(ctx context.Context, r *round) ([]sample, error) {
+		s, err := r.loadView(ctx, sink, "load-"+sink, loaded)
 		if err != nil {
 			return nil, err
 		}
-		began := time.Now()
-		if err := d.start(ctx); err != nil {
-			return nil, err
-		}
-		defer func() { err = errors.Join(err, d.stop()) }()
-		s, err := d.until(ctx, func(s status) bool { return s.Ready })
-		if err != nil {
-			return nil, err
-		}
-		p := phase{Seconds: time.Since(began).Seconds(), Operations: r.options.loadRows}
-		if p.usage, err = usageOf(d.cmd.Process.Pid); err != nil {
-			return nil, err
-		}
-		if n := s.Projectors[0].Documents; n < r.options.loadRows {
-			return nil, fmt.Errorf("%d documents were written, the table has %d rows", n, r.options.loadRows)
-		}
-		out := p.sample(name, "documents, from the daemon's start until the view can be read")
-		out.Sink, out.Documents, out.Apart = sink, s.Projectors[0].Documents, true
-		return []sample{out}, p.checkMemory()
+		return []sample{s}, nil
 	}
+}
+
+// loadView measures the first load of a view whose table has -load-rows rows. name is that of the installation.
+func (r *round) loadView(ctx context.Context, sink, name string, what subject) (out sample, err error) {
+	d, err := r.install(ctx, sink, name, what)
+	if err != nil {
+		return out, err
+	}
+	began := time.Now()
+	if err := d.start(ctx); err != nil {
+		return out, err
+	}
+	defer func() { err = errors.Join(err, d.stop()) }()
+	s, err := d.until(ctx, func(s status) bool { return s.Ready })
+	if err != nil {
+		return out, err
+	}
+	p := phase{Seconds: time.Since(began).Seconds(), Operations: r.options.loadRows}
+	if p.usage, err = usageOf(d.cmd.Process.Pid); err != nil {
+		return out, err
+	}
+	if n := s.Projectors[0].Documents; n < r.options.loadRows {
+		return out, fmt.Errorf("%d documents were written, the table has %d rows", n, r.options.loadRows)
+	}
+	out = p.sample(name, "documents, from the daemon's start until the view can be read")
+	out.Sink, out.Documents, out.Apart = sink, s.Projectors[0].Documents, true
+	return out, p.checkMemory()
 }
 
 // checkMemory returns an error if a load used more memory than loadMemory.

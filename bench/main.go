@@ -101,7 +101,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.SetOutput(stderr)
 	f.IntVar(&o.changes, "changes", 200_000, "changes in the backlog, in transactions of ten")
 	f.IntVar(&o.rows, "rows", 100_000, "rows of the table before the backlog; more than a twentieth of -changes")
-	f.IntVar(&o.loadRows, "load-rows", 500_000, "rows of the table that the workload load loads")
+	f.IntVar(&o.loadRows, "load-rows", 500_000, "rows of the tables that are loaded, and that search-postgres and text search")
 	f.IntVar(&o.orders, "orders", 100_000, "joined documents: orders with customer, items and products")
 	f.IntVar(&o.transactionRows, "transaction-rows", 500_000, "rows of the transaction of the workload of that name")
 	f.IntVar(&o.views, "views", 200, "views of the workload many-views, on half as many tables more")

@@ -127,8 +127,9 @@ type round struct {
 	database *database
 	backlog  backlog
 
-	loadTable bool   // the table exists
-	viewsURL  string // of the database for views in Postgres; "" if it does not exist
+	loadTable    bool   // the table exists
+	catalogTable bool   // the table exists
+	viewsURL     string // of the database for views in Postgres; "" if it does not exist
 
 	ordersFilled  bool
 	ordersDaemons map[string]*ordersDaemon // by sink

@@ -43,9 +43,11 @@ var workloads = []workload{
 	{name: "many-views", needs: []string{sinkElasticsearch}, fill: fillManyViews, measure: measureManyViews},
 	// The following workloads write to the same log, which later readers of the backlog would have to read, too.
 	{name: "postgres", prepare: prepareDaemon(sinkPostgres), measure: measureDaemon(sinkPostgres)},
-	{name: "raw-postgres", measure: measureRawPostgres},
 	{name: "load-postgres", fill: fillLoad, measure: measureLoadSink(sinkPostgres)},
+	{name: "raw-postgres", fill: fillLoad, measure: measureRawPostgres},
 	{name: "search-postgres", fill: fillLoad, measure: measureSearchPostgres},
+	{name: "load-text", needs: []string{sinkElasticsearch}, fill: fillCatalog, measure: measureLoadText},
+	{name: "text", needs: []string{sinkElasticsearch}, fill: fillCatalog, measure: measureText},
 	// Workloads that make their own changes are last, because a later reader of the backlog would have to read
 	// these changes.
 	{name: "state", needs: []string{sinkRedis}, prepare: prepareState, measure: measureState},
@@ -59,6 +61,7 @@ var workloads = []workload{
 	{name: "compose", fill: fillOrders, measure: measureCompose},
 	{name: "joined", needs: []string{sinkElasticsearch}, fill: fillOrders, measure: measureJoined},
 	{name: "rebuild", needs: []string{sinkElasticsearch}, fill: fillOrders, measure: measureRebuild},
+	{name: "vectors", needs: []string{sinkElasticsearch}, measure: measureVectors},
 	{name: "groups", fill: fillSales, measure: measureGroups},
 	{name: "growth", measure: measureGrowth},
 	{name: lineLargeParent, needs: []string{sinkRedis}, measure: measureLargeParent},
