@@ -110,6 +110,9 @@ func (r *ranking) sql(st *statement) string {
 	return "(" + strings.Join(sum, " + ") + ")::real"
 }
 
+// fewTerms is the number of terms up to which it is faster to look for each one separately.
+const fewTerms = 3
+
 // bm25 returns the sum over the terms. setweight and ts_filter find them without unpacking the other words.
 func (r *ranking) bm25(st *statement) string {
 	weights := make([]string, len(r.terms))
@@ -119,9 +122,21 @@ func (r *ranking) bm25(st *statement) string {
 	saturation := fmt.Sprint(match.K1) + "::float8"
 	if r.statistics.Length > 0 {
 		perWord := st.typed(inputText(match.K1*match.B/float64(r.statistics.Length)), sqlFloat)
-		saturation = fmt.Sprintf("%v::float8 + %s * t._length", match.K1*(1-match.B), once(perWord))
+		saturation = fmt.Sprintf("(%v::float8 + %s * t._length)", match.K1*(1-match.B), once(perWord))
 	}
-	return fmt.Sprintf(`coalesce((SELECT pg_catalog.sum(%s[pg_catalog.array_position(%s, u.lexeme)] * pg_catalog.cardinality(u.positions) /
-  (pg_catalog.cardinality(u.positions) + %s)) FROM pg_catalog.unnest(pg_catalog.ts_filter(pg_catalog.setweight(t._words, 'A', %[2]s), '{a}')) AS u), 0)`,
-		once(st.list(weights, sqlFloat)), st.list(r.terms, sqlText), saturation)
+	only := func(terms []string) string {
+		return "pg_catalog.ts_filter(pg_catalog.setweight(t._words, 'A', " + st.list(terms, sqlText) + "), '{a}')"
+	}
+	if len(r.terms) > fewTerms {
+		return fmt.Sprintf(`coalesce((SELECT pg_catalog.sum(%s[pg_catalog.array_position(%s, u.lexeme)] * pg_catalog.cardinality(u.positions) /
+  (pg_catalog.cardinality(u.positions) + %s)) FROM pg_catalog.unnest(%s) AS u), 0)`,
+			once(st.list(weights, sqlFloat)), st.list(r.terms, sqlText), saturation, only(r.terms))
+	}
+	// unnest takes most of the time. The size of the binary form has the number of positions, too; see appendVector.
+	sum := make([]string, len(r.terms))
+	for i, term := range r.terms {
+		times := fmt.Sprintf("greatest(0, (pg_catalog.octet_length(pg_catalog.tsvectorsend(%s)) - %d) / 2)", only(r.terms[i:i+1]), 4+len(term)+1+2)
+		sum[i] = fmt.Sprintf("%s * (1 - %s / (%s + %[2]s))", once(st.typed(weights[i], sqlFloat)), saturation, times)
+	}
+	return strings.Join(sum, " + ")
 }

@@ -22,6 +22,9 @@ var fixedSettings = []string{
 	"synchronize_seqscans = off",
 }
 
+// workMemMin has room for a bitmap of 2 GB of pages. With less, most of a search for a frequent word is spent shrinking it.
+const workMemMin = "16MB"
+
 // fixSettings returns the statements that apply the settings to the session, or with local to the transaction.
 func fixSettings(local bool, application string) string {
 	set := "SET "
@@ -31,8 +34,9 @@ func fixSettings(local bool, application string) string {
 	// Text is not converted; see encoding.go. Some versions of Postgres lack the two timeouts.
 	return set + strings.Join(fixedSettings, "; "+set) + "; " + set + "application_name = " + literal(application) + fmt.Sprintf(`;
 SELECT set_config('client_encoding', current_setting('server_encoding'), %[1]t);
+SELECT set_config('work_mem', '%[2]s', %[1]t) WHERE pg_size_bytes(current_setting('work_mem')) < pg_size_bytes('%[2]s');
 SELECT set_config(name, '0', %[1]t) FROM unnest(ARRAY['transaction_timeout', 'idle_session_timeout']) AS name
-  WHERE current_setting(name, true) <> '0'`, local)
+  WHERE current_setting(name, true) <> '0'`, local, workMemMin)
 }
 
 // configureSession returns the statements that are sent once on a direct connection.
