@@ -74,8 +74,8 @@ func (x fieldIndex) fits(id string, values []columnValue) bool {
 	return !x.limited || size <= indexEntryBytesMax
 }
 
-// indexes returns the definitions of a table's indexes, after the primary key. _deleted is the version of a deletion,
-// and null for a document. An index that depended on _version or _doc would be written to by every update.
+// indexes returns the definitions of a table's indexes, after the primary key and without those of words. _deleted is the
+// version of a deletion, and null for a document. An index on _version or _doc would be written to by every update.
 func (l *layout) indexes() []string {
 	list := []string{"(_deleted) WHERE _deleted IS NOT NULL"} // for their removal
 	for i := range l.Lookups {
@@ -83,10 +83,6 @@ func (l *layout) indexes() []string {
 	}
 	if !l.Searched {
 		return list
-	}
-	list = append(list, "USING gin (_words)")
-	if l.hasFieldWords() {
-		list = append(list, "USING gin ("+fieldWordsColumn+")")
 	}
 	for _, x := range l.fieldIndexes() {
 		list = append(list, l.defineIndex(x))

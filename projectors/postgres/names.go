@@ -54,5 +54,8 @@ func indexName(table string, n int) string {
 	return fit(table, nameBytesMax-len(suffix)) + suffix
 }
 
+// wordIndexName returns the name of the index of a column with words.
+func wordIndexName(table, column string) string { return sideTable(table, "_i"+column) }
+
 // quote writes names as one SQL identifier with its schema.
 func quote(names ...string) string { return pgx.Identifier(names).Sanitize() }

@@ -11,7 +11,7 @@ import (
 )
 
 // Prepare implements projectors.Preparer. It vacuums and analyzes the tables, because without statistics and visible
-// pages the first searches would be slow. It also fills the dictionary.
+// pages the first searches would be slow. It also fills the dictionary, and indexes the words.
 func (s *Store) Prepare(ctx context.Context, number int) error {
 	if err := s.prepare(ctx, number); err != nil {
 		return fmt.Errorf("prepare promotion of generation %d of %s: %w", number, s.view, classify(orLost(err)))
@@ -34,13 +34,58 @@ func (s *Store) prepare(ctx context.Context, number int) error {
 	if err != nil || !r.hasDictionary() {
 		return err
 	}
-	return s.fillDictionary(ctx, r)
+	if err := s.fillDictionary(ctx, r); err != nil {
+		return err
+	}
+	return c.indexWords(ctx, r)
+}
+
+// indexWords creates the indexes of words, unless they exist. That is several times faster than adding to them while the
+// generation is filled, and concurrent writes would fill their pending lists faster than one of them empties these.
+func (c *Client) indexWords(ctx context.Context, r *record) error {
+	if has, err := c.hasWordIndexes(ctx, r); has || err != nil {
+		return err
+	}
+	return c.pool.transact(ctx, func(tx *pgx.Conn) error {
+		create := func(column string) string {
+			return fmt.Sprintf("CREATE INDEX IF NOT EXISTS %s ON %s USING gin (%s);", quote(wordIndexName(r.table, column)), c.table(r.table), column)
+		}
+		sql := create(wordsColumn)
+		if r.hasFieldWords() {
+			sql += create(fieldWordsColumn)
+		}
+		_, err := tx.Exec(ctx, sql)
+		return err
+	})
+}
+
+func (c *Client) hasWordIndexes(ctx context.Context, r *record) (has bool, err error) {
+	err = c.pool.QueryRow(ctx, `SELECT to_regclass($1) IS NOT NULL`, c.table(wordIndexName(r.table, wordsColumn))).Scan(&has)
+	return has, err
+}
+
+// prepareOnce prepares a searched generation for which Prepare was never called.
+func (s *Store) prepareOnce(ctx context.Context, number int) error {
+	r, err := s.record(ctx, s.client.pool, number)
+	if errors.Is(err, projectors.ErrNoGeneration) {
+		return nil // promote reports it, after it has compared the term
+	}
+	if err != nil || !r.hasDictionary() {
+		return classify(err)
+	}
+	if has, err := s.client.hasWordIndexes(ctx, r); has || err != nil {
+		return classify(err)
+	}
+	return classify(orLost(s.prepare(ctx, number)))
 }
 
 // Promote implements projectors.Store. It returns projectors.ErrBlocked while a transaction that has read the SQL view
 // stays open.
 func (s *Store) Promote(ctx context.Context, number int) error {
-	err := s.exclusively(ctx, promoteWait, []string{s.view}, func(tx *pgx.Conn) error { return s.promote(ctx, tx, number) })
+	err := s.prepareOnce(ctx, number)
+	if err == nil {
+		err = s.exclusively(ctx, promoteWait, []string{s.view}, func(tx *pgx.Conn) error { return s.promote(ctx, tx, number) })
+	}
 	s.live.Store(nil)
 	if err != nil {
 		s.distrust()
