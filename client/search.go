@@ -11,27 +11,71 @@ import (
 
 // Query is a search. docs/search.md describes the syntax of its fields.
 type Query struct {
-	Text   string   // words; "" is everything
-	Filter string   // conditions: "status:paid total>=100"
-	Sort   string   // fields: "-placed_at,id"
-	Facets []string // fields whose most frequent values are counted
-	Size   int      // documents of a page; 0 is the daemon's default
+	Text string // the parameter q: words and operators; "" is everything
+	// Typed is the parameter text: what a person has typed, without operators. It needs a view with a text section,
+	// and excludes Text.
+	Typed   string
+	Prefix  bool    // the last word of Typed may be incomplete
+	Meaning float64 // the share of the vector score, from 0 to 1; see also WaitForVectors
+
+	Filter string  // conditions: "status:paid total>=100"
+	Near   *Place  // from which the distance of each hit is measured
+	Within float64 // the greatest distance from Near, in metres; 0 is any
+	Sort   string  // fields: "-placed_at,id"; also "_score" and "_distance"
+
+	Facets          []string // fields whose most frequent values are counted
+	Stats           []string // fields whose numbers are summarized
+	Ranges          []Bounds // fields whose documents are counted by range
+	IgnoreOwnFilter []string // fields of Facets, Stats or Ranges that are counted without the conditions on themselves
+
+	Size       int  // documents of a page; 0 is the daemon's default
+	Page       int  // the number of the page, from 1; it excludes Cursor
+	Highlight  bool // return the fragments in which the words were found
+	ExactTotal bool // count and rank all matches, however many
+	SinglePage bool // no further page is needed, so the answer has no cursor
 }
+
+// Place is a point on the earth, in degrees, with the field that it is compared with.
+type Place struct {
+	Field               string
+	Latitude, Longitude float64
+}
+
+// Bounds divides the values of a field into ranges.
+type Bounds struct {
+	Field  string
+	Values []string // numbers or dates, in ascending order
+}
+
+// WaitForVectors makes a search also wait for the vectors of the writes that After names. It needs After and
+// Query.Meaning.
+func WaitForVectors() Option { return set("vectors", "wait") }
 
 // Result is a page of what was found.
 type Result struct {
-	Total     int64   `json:"total"`
-	Exact     bool    `json:"exact"` // else there are at least Total
-	Documents []Hit   `json:"documents"`
-	Facets    []Facet `json:"facets"`
-	Cursor    string  `json:"cursor"` // see Page
-	Position  string  `json:"-"`      // see Read
+	Total int64 `json:"total"`
+	Exact bool  `json:"exact"` // else there are at least Total
+	// Matched is set with Query.Typed. It is "all" if the hits have all words, "some" if no document has them all,
+	// and "hybrid" if the hits were also found by meaning.
+	Matched    string   `json:"matched"`
+	RankingCut bool     `json:"ranking_cut"` // only a part of the matches was ranked; see Query.ExactTotal
+	Pending    int64    `json:"pending"`     // with Query.Meaning: the view's documents that wait for their vector
+	Documents  []Hit    `json:"documents"`
+	Facets     []Facet  `json:"facets"`
+	Stats      []Stats  `json:"stats"`
+	Ranges     []Ranges `json:"ranges"`
+	Notes      []string `json:"notes"`  // warnings, such as about probable mistakes in the query
+	Cursor     string   `json:"cursor"` // see Page
+	Position   string   `json:"-"`      // see Read
 }
 
 // Hit is a document that was found.
 type Hit struct {
 	Document
-	Score float64 `json:"score"` // relevance, when documents are ordered by it
+	Score    float64  `json:"score"`    // relevance, when documents are ordered by it
+	Distance *float64 `json:"distance"` // from Query.Near, in metres; nil if the document has no place
+	// Highlight has fragments by field. Matches are in <em>, and all other text is escaped for HTML.
+	Highlight map[string][]string `json:"highlight"`
 }
 
 // Facet is the most frequent values of a field.
@@ -44,17 +88,34 @@ type Facet struct {
 	Other int64 `json:"other"` // occurrences of other values
 }
 
+// Stats summarizes the finite numbers of a field. Min, Max and Avg are nil if Count is 0. Sum and Avg are nil if the sum
+// is too large for a float64.
+type Stats struct {
+	Field string   `json:"field"`
+	Count int64    `json:"count"` // of the documents that have a number
+	Min   *float64 `json:"min"`
+	Max   *float64 `json:"max"`
+	Sum   *float64 `json:"sum"`
+	Avg   *float64 `json:"avg"`
+}
+
+// Ranges has the ranges of one field, in ascending order.
+type Ranges struct {
+	Field  string  `json:"field"`
+	Ranges []Range `json:"ranges"`
+}
+
+// Range counts the documents with a value from From to below To. The first range has no From, and the last no To.
+type Range struct {
+	From  string `json:"from"`
+	To    string `json:"to"`
+	Count int64  `json:"count"`
+}
+
 // Search searches a view.
 func (c *Client) Search(ctx context.Context, view string, q Query, options ...Option) (*Result, error) {
 	query := queryOf(options)
-	for name, value := range map[string]string{"q": q.Text, "filter": q.Filter, "sort": q.Sort, "facets": strings.Join(q.Facets, ",")} {
-		if value != "" {
-			query.Set(name, value)
-		}
-	}
-	if q.Size > 0 {
-		query.Set("size", strconv.Itoa(q.Size))
-	}
+	q.addTo(query)
 	r := &Result{}
 	header, err := c.call(ctx, http.MethodGet, "/v1/views/"+url.PathEscape(view)+"/search", query, nil, r)
 	if err != nil {
@@ -63,3 +124,43 @@ func (c *Client) Search(ctx context.Context, view string, q Query, options ...Op
 	r.Position = header.Get("Lanternist-Position")
 	return r, nil
 }
+
+// addTo sets the parameters of the fields that are not zero.
+func (q *Query) addTo(query url.Values) {
+	for name, value := range map[string]string{
+		"q": q.Text, "text": q.Typed, "filter": q.Filter, "sort": q.Sort, "facets": strings.Join(q.Facets, ","),
+		"stats": strings.Join(q.Stats, ","), "ignore_own_filter": strings.Join(q.IgnoreOwnFilter, ","),
+	} {
+		if value != "" {
+			query.Set(name, value)
+		}
+	}
+	for _, bounds := range q.Ranges {
+		query.Add("ranges", `"`+pathEscaper.Replace(bounds.Field)+`":`+strings.Join(bounds.Values, ","))
+	}
+	for name, on := range map[string]bool{"prefix": q.Prefix, "highlight": q.Highlight, "exact_total": q.ExactTotal, "single_page": q.SinglePage} {
+		if on {
+			query.Set(name, "true")
+		}
+	}
+	if q.Meaning != 0 {
+		query.Set("meaning", decimal(q.Meaning))
+	}
+	if q.Near != nil {
+		query.Set("near", q.Near.Field+":"+decimal(q.Near.Latitude)+","+decimal(q.Near.Longitude))
+	}
+	if q.Within != 0 {
+		query.Set("within", decimal(q.Within)+"m")
+	}
+	if q.Size > 0 {
+		query.Set("size", strconv.Itoa(q.Size))
+	}
+	if q.Page != 0 {
+		query.Set("page", strconv.Itoa(q.Page))
+	}
+}
+
+// pathEscaper escapes a path for use between quotes.
+var pathEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
+
+func decimal(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) }
