@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -18,7 +19,10 @@ type generatedRequest struct {
 	text            textQuery
 	filters         []modelFilter
 	sorts           []generatedSort
-	facets          []leaf
+	facets, stats   []leaf
+	ranges          []generatedRanges
+	ignoreOwn       bool // facets, stats and ranges ignore their own filters
+	numbered        bool // pages are read by their numbers
 	size, facetSize int
 }
 
@@ -51,6 +55,8 @@ func newRequest(r *rand.Rand, s *generatedSchema, docs []modelDocument) *generat
 	for _, i := range r.Perm(len(exact))[:min(len(exact), r.IntN(3))] {
 		q.facets = append(q.facets, exact[i])
 	}
+	q.addCounts(r, exact, docs)
+	q.numbered = r.IntN(4) == 0 && (q.text.text == "" || len(q.sorts) > 0) // scores can change between pages
 	return q
 }
 
@@ -146,6 +152,18 @@ func (q *generatedRequest) parameters() url.Values {
 	for _, l := range q.facets {
 		p.Add("facets", l.name())
 	}
+	for _, l := range q.stats {
+		p.Add("stats", l.name())
+	}
+	for _, g := range q.ranges {
+		p.Add("ranges", g.String())
+	}
+	if q.ignoreOwn {
+		p["ignore_own_filter"] = q.counted()
+	}
+	if q.numbered {
+		p.Set("page", "1")
+	}
 	return p
 }
 
@@ -153,9 +171,11 @@ func (q *generatedRequest) parameters() url.Values {
 type searchResult struct {
 	Total     int
 	Cursor    string
+	Matched   string
 	Documents []struct {
 		ID       string
 		Document map[string]any
+		Distance *float64
 	}
 	Facets []struct {
 		Values []struct {
@@ -164,6 +184,8 @@ type searchResult struct {
 		}
 		Other int
 	}
+	Stats  []resultStats
+	Ranges []struct{ Ranges []struct{ Count int } }
 }
 
 func (r *searchResult) ids() []string {
@@ -177,11 +199,11 @@ func (r *searchResult) ids() []string {
 // pagesMax ends a search whose cursors never end.
 const pagesMax = 100
 
-// searchPages sends a search to the generated view and follows its cursors.
-func (in *installation) searchPages(token string, parameters url.Values) (*searchResult, error) {
+// searchPages sends a search to a view and follows its cursors. With the parameter page, it reads numbered pages instead.
+func (in *installation) searchPages(view, token string, parameters url.Values) (*searchResult, error) {
 	var all *searchResult
 	for n := range pagesMax {
-		a, err := in.readAfter("/v1/views/generated/search", token, parameters)
+		a, err := in.readAfter("/v1/views/"+view+"/search", token, parameters)
 		if err != nil {
 			return nil, err
 		}
@@ -197,11 +219,19 @@ func (in *installation) searchPages(token string, parameters url.Values) (*searc
 		} else {
 			all.Documents = append(all.Documents, page.Documents...)
 		}
-		if page.Cursor == "" {
+		switch numbered := parameters.Has("page"); {
+		case page.Total != all.Total:
+			return nil, fmt.Errorf("page %d has the total %d, and the first has %d", n+1, page.Total, all.Total)
+		case numbered && len(page.Documents) > 0:
+			parameters.Set("page", strconv.Itoa(n+2))
+		case numbered || page.Cursor == "":
 			return all, nil
+		default:
+			parameters.Set("cursor", page.Cursor)
 		}
-		parameters.Set("cursor", page.Cursor)
-		parameters.Del("facets")
+		for _, name := range []string{"facets", "stats", "ranges", "ignore_own_filter"} {
+			parameters.Del(name)
+		}
 	}
 	return nil, fmt.Errorf("more than %d pages", pagesMax)
 }
@@ -209,16 +239,25 @@ func (in *installation) searchPages(token string, parameters url.Values) (*searc
 // judge returns the first difference between an engine's result and that of the evaluator.
 func (m engineModel) judge(s *generatedSchema, docs []modelDocument, q *generatedRequest, got *searchResult) error {
 	ids := got.ids()
-	docs = slices.DeleteFunc(slices.Clone(docs), func(doc modelDocument) bool {
-		asked := *q
-		if m.mayMiss(s, q.text.text, doc) {
-			asked.text.matches = func([]searchedValue) bool { return slices.Contains(ids, doc.id) }
+	matching := func(q generatedRequest) []modelDocument {
+		return slices.DeleteFunc(slices.Clone(docs), func(doc modelDocument) bool {
+			asked := q
+			if m.mayMiss(s, q.text.text, doc) {
+				asked.text.matches = func([]searchedValue) bool { return slices.Contains(ids, doc.id) }
+			}
+			return !m.matches(s, &asked, doc)
+		})
+	}
+	found := matching(*q)
+	counted := func(l leaf) []modelDocument {
+		if !q.ignoreOwn {
+			return found
 		}
-		return !m.matches(s, &asked, doc)
-	})
+		return matching(q.withoutFilters(l))
+	}
 	var want []string
 	keys := map[string][]*modelValue{}
-	for _, doc := range docs {
+	for _, doc := range found {
 		want, keys[doc.id] = append(want, doc.id), m.sortValues(q, doc)
 	}
 	if slices.Sort(want); !slices.Equal(slices.Sorted(slices.Values(ids)), want) || got.Total != len(want) {
@@ -233,7 +272,7 @@ func (m engineModel) judge(s *generatedSchema, docs []modelDocument, q *generate
 		return fmt.Errorf("%d facets, want %d", len(got.Facets), len(q.facets))
 	}
 	for i, l := range q.facets {
-		buckets, other := m.facet(l, q.facetSize, docs)
+		buckets, other := m.facet(l, q.facetSize, counted(l))
 		facet := got.Facets[i]
 		for j, b := range facet.Values[:min(len(facet.Values), len(buckets))] {
 			if v, ok := m.value(l, fmt.Sprint(b.Value)); !ok || v.compare(buckets[j].value) != 0 || b.Count != buckets[j].count {
@@ -244,7 +283,7 @@ func (m engineModel) judge(s *generatedSchema, docs []modelDocument, q *generate
 			return fmt.Errorf("facet %s: %d values and %d others, want %d and %d", l.name(), len(facet.Values), facet.Other, len(buckets), other)
 		}
 	}
-	return nil
+	return errors.Join(m.judgeStats(q, got, counted), m.judgeRanges(q, got, counted))
 }
 
 // describe returns the request and the types of its fields, for a report.
@@ -265,6 +304,13 @@ func (q *generatedRequest) describe() string {
 	for _, l := range q.facets {
 		field("facets="+l.name(), l)
 	}
+	for _, l := range q.stats {
+		field("stats="+l.name(), l)
+	}
+	for _, g := range q.ranges {
+		field("ranges="+g.String(), g.leaf)
+	}
+	fmt.Fprintf(&b, "\n  ignore_own_filter: %t, numbered pages: %t", q.ignoreOwn, q.numbered)
 	return b.String()
 }
 
@@ -286,6 +332,18 @@ func (q *generatedRequest) smaller() (list []*generatedRequest) {
 	}
 	for i := range q.facets {
 		add(func(less *generatedRequest) { less.facets = slices.Delete(slices.Clone(q.facets), i, i+1) })
+	}
+	if len(q.stats) > 0 {
+		add(func(less *generatedRequest) { less.stats = nil })
+	}
+	if len(q.ranges) > 0 {
+		add(func(less *generatedRequest) { less.ranges = nil })
+	}
+	if q.ignoreOwn {
+		add(func(less *generatedRequest) { less.ignoreOwn = false })
+	}
+	if q.numbered {
+		add(func(less *generatedRequest) { less.numbered = false })
 	}
 	return list
 }

@@ -47,8 +47,10 @@ func TestDifferencesAreListed(t *testing.T) {
 }
 
 // TestEnginesAgree generates tables, views, rows, servers and requests. It runs each request on Postgres, on Elasticsearch
-// and on an evaluator. It starts rounds for a minute, or for LANTERNIST_ENGINES_FOR. The name of a round is its seed. The
-// first is 1, or with LANTERNIST_E2E_SEED a random one, and LANTERNIST_ENGINES_ROUND=SEED repeats one round alone.
+// and on an evaluator. For the searches of a catalogue, with text and places, the evaluator is SQL on the source.
+//
+// It starts rounds for a minute, or for LANTERNIST_ENGINES_FOR. The name of a round is its seed. The first is 1, or with
+// LANTERNIST_E2E_SEED a random one, and LANTERNIST_ENGINES_ROUND=SEED repeats one round alone.
 func TestEnginesAgree(t *testing.T) {
 	t.Parallel()
 	if testing.Short() {
@@ -95,8 +97,11 @@ func generatedRound(t *testing.T, r *rand.Rand) (requests int) {
 	}()
 	daemons := []*daemon{w.postgres.start(), w.search.start()}
 	for _, d := range daemons {
-		if d.log.find(readyWithin, "level=ERROR", "msg=retrying", "generation promoted"); !strings.Contains(d.log.text(), "generation promoted") {
-			t.Fatalf("%s has not built the view", w.nameOf(d.in))
+		for _, view := range []string{"generated", "catalogue"} {
+			promoted := `"generation promoted" projector=` + view
+			if d.log.find(readyWithin, "level=ERROR", "msg=retrying", promoted); !strings.Contains(d.log.text(), promoted) {
+				t.Fatalf("%s has not built the view %s", w.nameOf(d.in), view)
+			}
 		}
 		d.ready()
 	}
@@ -110,6 +115,7 @@ func generatedRound(t *testing.T, r *rand.Rand) (requests int) {
 				w.search.want(t, 0, "", "apply", "--wait")
 			}
 			w.changeRows()
+			w.catalogue.change()
 		}
 		token := w.token()
 		for _, d := range daemons {
@@ -117,7 +123,7 @@ func generatedRound(t *testing.T, r *rand.Rand) (requests int) {
 		}
 		docs := w.documents(token)
 		w.compareSQLView(docs)
-		requests += w.compareSearches(token, docs)
+		requests += w.compareSearches(token, docs) + w.catalogue.compareSearches(token)
 	}
 	for _, d := range daemons {
 		d.nothingParked()
@@ -134,7 +140,7 @@ func (w *generatedWorld) documents(token string) []modelDocument {
 	check(w.t, err)
 	var lists [2][]modelDocument
 	for i, in := range []*installation{w.postgres, w.search} {
-		all, err := in.searchPages(token, url.Values{"size": {"1000"}})
+		all, err := in.searchPages("generated", token, url.Values{"size": {"1000"}})
 		check(w.t, err)
 		if got := slices.Sorted(slices.Values(all.ids())); !slices.Equal(got, ids) {
 			_, letters, _ := in.run("deadletters")
@@ -178,7 +184,7 @@ func (w *generatedWorld) compareSearches(token string, docs []modelDocument) (re
 // and returns 1.
 func (w *generatedWorld) compareSearch(in *installation, m engineModel, token string, docs []modelDocument, q *generatedRequest) int {
 	try := func(q *generatedRequest) error {
-		got, err := in.searchPages(token, q.parameters())
+		got, err := in.searchPages("generated", token, q.parameters())
 		if err != nil {
 			return err
 		}
@@ -203,7 +209,7 @@ func (w *generatedWorld) compareSearch(in *installation, m engineModel, token st
 func (w *generatedWorld) compareTyped(token, text string, docs []modelDocument) int {
 	var found [2]string
 	for i, in := range []*installation{w.postgres, w.search} {
-		if got, err := in.searchPages(token, url.Values{"q": {text}, "size": {"7"}}); err != nil {
+		if got, err := in.searchPages("generated", token, url.Values{"q": {text}, "size": {"7"}}); err != nil {
 			w.t.Errorf("%s: q=%s: %v", w.nameOf(in), text, err)
 		} else {
 			ids := slices.DeleteFunc(got.ids(), func(id string) bool {

@@ -27,12 +27,13 @@ var hostileSettings = slices.Concat(oddSettings, []string{
 	"statement_timeout = '2s'", "lock_timeout = '1ms'", "idle_in_transaction_session_timeout = '100ms'", "idle_session_timeout = '1s'",
 })
 
-// generatedWorld is a database with generated tables, and two deployments of the same view: one on Postgres alone, and one
+// generatedWorld is a database with generated tables, and two deployments of the same views: one on Postgres alone, and one
 // on Elasticsearch.
 type generatedWorld struct {
 	t            *testing.T
 	random       *rand.Rand
 	schema       *generatedSchema
+	catalogue    *generatedCatalogue
 	source, sink *pgx.Conn // opened before the settings were changed
 	latin1       bool      // the encoding of the source
 	postgres     *installation
@@ -61,6 +62,7 @@ func newGeneratedWorld(t *testing.T, r *rand.Rand) *generatedWorld {
 	for id := range generatedRows / 2 {
 		w.insertRoot(id)
 	}
+	w.catalogue = newCatalogue(w)
 	sinkURL, pooler := sink.URL(), oneOf(r, "", "", "session", "transaction")
 	if pooler != "" {
 		sinkURL = devstack.PgBouncer(t, sinkURL, pooler)
@@ -105,6 +107,9 @@ views: [views/*.yaml]
 func (w *generatedWorld) writeViews() {
 	w.postgres.write("views/generated.yaml", w.schema.view(true))
 	w.search.write("views/generated.yaml", w.schema.view(false))
+	for _, in := range []*installation{w.postgres, w.search} {
+		in.write("views/catalogue.yaml", w.catalogue.view())
+	}
 }
 
 func (w *generatedWorld) exec(sql string, args ...any) {
