@@ -3,6 +3,7 @@ import inspect
 import json
 import math
 import pickle
+from datetime import date
 from decimal import Decimal
 from typing import Any
 
@@ -121,6 +122,48 @@ class AnswerTest(Scripted):
         self.assertRaises(ValueError, orders.search, sort="a,b")
         self.assertRaises(ValueError, orders.search, q="x" * 70_000)
         self.assertRaises(ValueError, list, orders.search_all(size=0))
+
+
+class SearchTest(Scripted):
+    def test_parameters(self) -> None:
+        orders = self.client(answer({"documents": [{"distance": 7}]}, None), answer()).view("orders")
+        page = orders.search(
+            text="red so",
+            prefix=True,
+            meaning=0.5,
+            near=("place", 1e-7, -10),
+            within=1500,
+            sort="_distance",
+            stats=["a", "b"],
+            ranges={"a": [0, Decimal("0.10")], "at": [date(2026, 1, 5)]},
+            ignore_own_filter="a",
+            page=2,
+        )
+        self.assertEqual(repr(page["documents"]), "[{'distance': 7.0}]")
+        orders.search(text="", within="5km", stats=[], ranges={})
+        sent = ["&".join(map("=".join, request.url.params.multi_items())) for request in self.requests]
+        want = (
+            "text=red so&prefix=true&meaning=0.5&near=place:0.0000001,-10&within=1500m&sort=_distance&stats=a,b"
+            '&ranges="a":0,0.10&ranges="at":2026-01-05&ignore_own_filter=a&page=2'
+        )
+        self.assertEqual(sent, [want, "within=5km"])
+
+    def test_wrong_options_send_nothing(self) -> None:
+        orders: Any = self.client().view("orders")
+        for ranges in ("a:1", {"a": "1"}, {"a": {1}}, {"a": [None]}):
+            self.assertRaisesRegex(TypeError, "ranges", orders.search, ranges=ranges)
+        for bounds in ((), ("1,5",)):
+            self.assertRaisesRegex(ValueError, "ranges", orders.search, ranges={"a": bounds})
+        for near in ("abc", (1, 2), ("place", 1, None)):
+            self.assertRaisesRegex(TypeError, "near", orders.search, near=near)
+        self.assertRaisesRegex(TypeError, "page", list, orders.search_all(page=2))
+
+    def test_sends_vectors_only_with_a_token(self) -> None:
+        orders = self.client(answer(), answer({"documents": [], "cursor": "c"}), answer()).view("orders")
+        orders.search(text="a", meaning=1, vectors="wait")
+        list(orders.search_all(text="a", meaning=1, vectors="wait"))
+        self.assertEqual(self.sent_tokens(), [None, "0/10@7-1", None])
+        self.assertEqual([request.url.params.get("vectors") for request in self.requests], [None, "wait", None])
 
 
 class AsyncTest(Scripted):

@@ -36,8 +36,16 @@ export interface SearchPage<D> {
   total: number;
   /** False if the count has stopped, so that more than total documents may match. */
   exact: boolean;
+  /** With text: the hits have all words, or only some because no document has all, or were also found by meaning. */
+  matched?: "all" | "some" | "hybrid";
+  /** Only a part of the matches was ranked. exactTotal ranks all. */
+  ranking_cut?: boolean;
+  /** With meaning: how many documents of the view wait for their vector. */
+  pending?: number;
   documents: Hit<D>[];
   facets?: Facet[];
+  stats?: Stats[];
+  ranges?: Ranges[];
   /** Gets the next page. Absent on the last one. */
   cursor?: string;
   /** Warnings about probable mistakes in the query. */
@@ -49,6 +57,8 @@ export interface SearchPage<D> {
 export interface Hit<D> extends Entry<D> {
   /** Present if the results are ordered by relevance. */
   score?: number;
+  /** With near: the distance in metres. Absent if the document has no place. */
+  distance?: number;
   /** Fragments by field. Matches are in `<em>`, and all other text is escaped for HTML. */
   highlight?: Record<string, string[]>;
   /** Fields with a value that cannot be searched. */
@@ -61,6 +71,25 @@ export interface Facet {
   values: { value: string | number | boolean; count: number }[];
   /** The sum of the counts of the values that are not listed. */
   other: number;
+}
+
+/** A summary of the finite numbers of a field, as doubles. */
+export interface Stats {
+  field: string;
+  /** How many documents have a number. With 0, min, max and avg are absent. */
+  count: number;
+  min?: number;
+  max?: number;
+  /** Absent if it is too large for a double, as is avg. */
+  sum?: number;
+  avg?: number;
+}
+
+/** The ranges of a field, in ascending order. */
+export interface Ranges {
+  field: string;
+  /** Each counts the documents from `from` to below `to`. The first has no `from`, and the last no `to`. */
+  ranges: { from?: string; to?: string; count: number }[];
 }
 
 /** A page of the changes of a document, newest first. */

@@ -26,7 +26,7 @@ export function filterText(filter: unknown): string {
 }
 
 /** Reports whether a value is an object that has its content in its members, unlike a Date, a Map or a Set. */
-function isPlain(value: unknown): value is Record<string, unknown> {
+export function isPlain(value: unknown): value is Record<string, unknown> {
   return isObject(value) && Object.prototype.toString.call(value) === "[object Object]";
 }
 
@@ -66,6 +66,7 @@ function operatorOf(path: string, operator: string, operand: unknown, negated: b
   return [field(negated) + bound + value(operand)];
 }
 
-function quote(text: string): string {
+/** Returns a path or a value in quotes. */
+export function quote(text: string): string {
   return `"${text.replace(/["\\]/g, "\\$&")}"`;
 }

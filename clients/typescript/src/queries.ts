@@ -51,6 +51,9 @@ export type LookupValues<L, All = L> = L extends unknown
 /** The paths that sorts and facets can name. */
 export type ExactPath<S> = keyof { [P in keyof S as S[P] extends "exists" ? never : P]: true } & string;
 
+/** The paths whose values are of one of the kinds K, or of an unknown kind. */
+export type PathOf<S, K extends Kind> = keyof { [P in keyof S as S[P] extends K | "any" ? P : never]: true } & string;
+
 /** T, if the view can be searched. */
 export type IfSearched<S, T> = [S] extends [never] ? never : T;
 
@@ -86,25 +89,45 @@ export interface HistoryOptions extends ReadOptions {
 
 /** A search. S has the kind of each path. */
 export interface SearchQuery<S> {
-  /** Words to search for. It may be what a user has typed. */
+  /** Words to search for, with operators. It may be what a user has typed. */
   q?: string | undefined;
+  /** What a user has typed, without operators. It needs a view with a text section, and excludes q. */
+  text?: string | undefined;
+  /** The last word of text may be incomplete. */
+  prefix?: boolean | undefined;
+  /** The share of the vector score, from 0 to 1. It needs text, and a view with an embedding section. Default: 0. */
+  meaning?: number | undefined;
+  /** Also wait for the vectors of the client's writes. It needs meaning. */
+  vectors?: "wait" | undefined;
   /** Conditions that must all hold. A list allows several on one path. */
   filter?: Filter<S> | readonly Filter<S>[] | undefined;
-  /** Paths, with "-" for descending order. "_score" is relevance. */
-  sort?: readonly (ExactPath<S> | `-${ExactPath<S>}` | "_score")[] | undefined;
+  /** A geo_point field, and the place from which the distance of each hit is measured, in degrees. */
+  near?: { path: PathOf<S, "exists">; lat: number; lon: number } | undefined;
+  /** The greatest distance from near: metres, or a text such as "5km". */
+  within?: number | string | undefined;
+  /** Paths, with "-" for descending order. "_score" is relevance, and "_distance" the distance from near. */
+  sort?: readonly (ExactPath<S> | `-${ExactPath<S>}` | "_score" | "_distance")[] | undefined;
   /** Paths whose most frequent values are counted. */
   facets?: readonly ExactPath<S>[] | undefined;
   /** The most values of each facet. Default: 10. */
   facetSize?: number | undefined;
+  /** Paths whose numbers are summarized. */
+  stats?: readonly PathOf<S, "number">[] | undefined;
+  /** Ascending bounds by path. The documents below, between and above them are counted. */
+  ranges?: { readonly [P in keyof S]?: (S[P] extends "number" | "date" | "any" ? readonly Value<S[P]>[] : never) | Inherited<P> } | undefined;
+  /** Paths of facets, stats or ranges that are counted without the conditions on themselves. */
+  ignoreOwnFilter?: readonly ExactPath<S>[] | undefined;
   /** The most documents of a page. With 0, the answer has only the total and the facets. Default: 20. */
   size?: number | undefined;
-  /** The cursor of the previous page. q, filter and sort must stay the same. */
+  /** The number of the page, from 1. It excludes cursor. */
+  page?: number | undefined;
+  /** The cursor of the previous page. The words, filter, near, within and sort must stay the same. */
   cursor?: string | undefined;
   /** No further page is needed, so the answer has no cursor. */
   singlePage?: boolean | undefined;
-  /** Return the fragments in which q was found. */
+  /** Return the fragments in which q or text was found. */
   highlight?: boolean | undefined;
-  /** Count beyond 10,000 matches. */
+  /** Count and rank beyond 10,000 matches. */
   exactTotal?: boolean | undefined;
 }
 

@@ -1,11 +1,11 @@
 import { isObject } from "./json.js";
 
-/** Query parameters. Those that are undefined are left out. */
-export type Query = Record<string, string | number | boolean | undefined>;
+/** Query parameters. Those that are undefined are left out, and a list repeats its name. */
+export type Query = Record<string, string | number | boolean | string[] | undefined>;
 
 /** Returns the query with its "?", or "". */
 export function queryText(query: Query): string {
-  const pairs = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [`${escape(name)}=${escape(String(value))}`]));
+  const pairs = Object.entries(query).flatMap(([name, value]) => (value === undefined ? [] : [value].flat()).map((one) => `${escape(name)}=${escape(String(one))}`));
   return pairs.length > 0 ? `?${pairs.join("&")}` : "";
 }
 

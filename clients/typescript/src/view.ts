@@ -3,6 +3,7 @@ import { ProblemError } from "./errors.js";
 import { filterText } from "./filter.js";
 import { follow, type LiveListener, type LiveOptions } from "./live.js";
 import type { HistoryOptions, Id, IfSearched, LiveQuery, LookupOptions, LookupValues, ReadOptions, SearchQuery, ViewTypes } from "./queries.js";
+import { searchParameters, withNumericStats } from "./search.js";
 import type { Tokens } from "./tokens.js";
 import type { Call, Transport } from "./transport.js";
 import { fitsUrl, idText, lookupQuery, type Query, segment, textOf } from "./url.js";
@@ -57,15 +58,16 @@ export class View<T extends ViewTypes> {
 
   /** Returns a page of a search. */
   async search(query: IfSearched<T["search"], SearchQuery<T["search"]>>, options: ReadOptions = {}): Promise<SearchPage<T["document"]>> {
-    const parameters = searchParameters(query);
-    if (!parameters.cursor) return this.#read("/search", parameters, options);
+    const { vectors, ...parameters } = searchParameters(query);
+    if (!parameters.cursor) return withNumericStats(await this.#read("/search", parameters, options, { vectors }));
     // A later page continues the first one, and the daemon would refuse a newer token.
-    return this.#json({ path: `/v1/views/${this.#name}/search`, query: parameters, signal: options.signal });
+    return withNumericStats(await this.#json({ path: `/v1/views/${this.#name}/search`, query: parameters, signal: options.signal }));
   }
 
   /** Yields the documents of all pages of a search. */
-  searchAll(query: IfSearched<T["search"], SearchQuery<T["search"]>>, options: ReadOptions = {}): AsyncGenerator<Hit<T["document"]>, void> {
-    return allPages(query.cursor, (cursor) => this.search({ ...query, cursor }, options));
+  async *searchAll(query: IfSearched<T["search"], SearchQuery<T["search"]>>, options: ReadOptions = {}): AsyncGenerator<Hit<T["document"]>, void> {
+    if (query.page !== undefined) throw new TypeError("searchAll: page selects one page; leave it out, or call search");
+    yield* allPages(query.cursor, (cursor) => this.search({ ...query, cursor }, options));
   }
 
   /** Returns a page of the changes of a document, newest first. */
@@ -88,10 +90,12 @@ export class View<T extends ViewTypes> {
     return follow(open, this.#tokens, listener, options);
   }
 
-  #read<R>(path: string, query: Query, options: ReadOptions): Promise<R> {
-    return this.#withToken(options, (after) =>
-      this.#json<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...this.#freshness(after, options) }, signal: options.signal }),
-    );
+  /** Reads with the client's token. besideToken has the parameters that the daemon refuses without a token. */
+  #read<R>(path: string, query: Query, options: ReadOptions, besideToken: Query = {}): Promise<R> {
+    return this.#withToken(options, (after) => {
+      const freshness = after === undefined ? {} : { ...this.#freshness(after, options), ...besideToken };
+      return this.#json<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...freshness }, signal: options.signal });
+    });
   }
 
   async #withToken<R>(options: ReadOptions, read: (after: string | undefined) => Promise<R>): Promise<R> {
@@ -126,30 +130,6 @@ async function* allPages<E>(
     yield* page.documents;
     cursor = page.cursor;
   } while (cursor);
-}
-
-function searchParameters<S>(query: SearchQuery<S>): Query {
-  const { q, filter, sort, facets, facetSize, size, cursor, singlePage, highlight, exactTotal, ...rest } = query;
-  const [unknown] = Object.keys(rest);
-  if (unknown !== undefined) throw new TypeError(`search: unknown member "${unknown}"`);
-  return {
-    q: q || undefined,
-    filter: filter === undefined ? undefined : filterText(filter) || undefined,
-    sort: pathList("sort", sort),
-    facets: pathList("facets", facets),
-    facet_size: facetSize,
-    size,
-    cursor,
-    single_page: singlePage,
-    highlight,
-    exact_total: exactTotal,
-  };
-}
-
-function pathList(name: string, paths: readonly string[] | undefined): string | undefined {
-  if (paths !== undefined && !Array.isArray(paths)) throw new TypeError(`${name}: want a list of paths`);
-  if (paths?.some((path: string) => path.includes(","))) throw new TypeError(`${name}: a path cannot contain a comma; pass a list of paths`);
-  return paths?.join(",") || undefined;
 }
 
 function liveTarget(query: { id?: unknown; lookup?: unknown; filter?: unknown }): { path: string; parameters: Query } {

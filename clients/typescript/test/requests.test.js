@@ -50,6 +50,33 @@ test("parameters of searches and lookups", async () => {
   for (const values of [{}, { a: undefined }, { a: null }, { after: "0/0" }]) await assert.rejects(orders.lookup(values), TypeError);
 });
 
+test("parameters of a shop's search", async () => {
+  const { orders, requests } = scripted([answer({}, ""), answer({}, "")]);
+  await orders.search({
+    text: "red so", prefix: true, meaning: 0.5, near: { path: "place", lat: 0, lon: -10.75 }, within: 1500, sort: ["_distance"],
+    stats: ["a", "b"], ranges: { a: [0, "0.10", 9007199254740993n], at: [new Date(0)] }, ignoreOwnFilter: ["a", "at"], page: 2,
+  });
+  assert.deepEqual([...requests[0].url.searchParams].map((pair) => pair.join("=")), [
+    "text=red so", "prefix=true", "meaning=0.5", "near=place:0,-10.75", "within=1500m", "sort=_distance", "stats=a,b",
+    'ranges="a":0,0.10,9007199254740993', 'ranges="at":1970-01-01T00:00:00.000Z', "ignore_own_filter=a,at", "page=2",
+  ]);
+  await orders.search({ text: "", within: "5km", stats: [], ranges: {} });
+  assert.deepEqual(requests[1].query, { within: "5km" });
+  const wrong = [
+    { stats: "a" }, { ranges: "a:1" }, { ranges: { a: [] } }, { ranges: { a: [null] } }, { ranges: { a: ["1,5"] } },
+    { near: "place:1,2" }, { near: { path: "place", lat: 1 } }, { near: { path: "place", lat: NaN, lon: 1 } },
+  ];
+  for (const query of wrong) await assert.rejects(orders.search(query), TypeError);
+  await assert.rejects(orders.searchAll({ page: 2 }).next(), TypeError);
+  assert.equal(requests.length, 2);
+});
+
+test("vectors is sent only with a token", async () => {
+  const { orders, requests } = scripted(() => answer({}));
+  for (const cursor of [undefined, undefined, "c"]) await orders.search({ text: "a", meaning: 1, vectors: "wait", cursor });
+  assert.deepEqual(requests.map((r) => [r.query.after, r.query.vectors]), [[undefined, undefined], ["0/10@7-1", "wait"], [undefined, undefined]]);
+});
+
 test("a 401 gets one new credential", async () => {
   const token = ({ refresh }) => (refresh ? "new" : "old");
   const { orders, requests } = scripted([problem(401), answer({}), problem(401), problem(401)], { token });

@@ -42,6 +42,7 @@ class Hit(Entry[Document]):
     """A document that a search has found."""
 
     score: NotRequired[float]
+    distance: NotRequired[float]
     highlight: NotRequired[dict[str, list[str]]]
     not_indexed: NotRequired[list[str]]
 
@@ -61,13 +62,43 @@ class Facet(TypedDict):
     other: int
 
 
+class Stats(TypedDict):
+    """A summary of the finite numbers of a field.
+
+    If count is 0, min, max and avg are absent. If the sum is too large for a float, sum and avg are absent.
+    """
+
+    field: str
+    count: int
+    min: NotRequired[float]
+    max: NotRequired[float]
+    sum: NotRequired[float]
+    avg: NotRequired[float]
+
+
+Range = TypedDict("Range", {"from": NotRequired[str], "to": NotRequired[str], "count": int})
+"""The number of documents with a value of at least from, and below to. The first has no from, and the last no to."""
+
+
+class Ranges(TypedDict):
+    """The ranges of a field, in ascending order."""
+
+    field: str
+    ranges: list[Range]
+
+
 class SearchPage(TypedDict, Generic[Document]):
     """A page of a search. Unless exact is true, more documents than total may match."""
 
     total: int
     exact: bool
+    matched: NotRequired[Literal["all", "some", "hybrid"]]
+    ranking_cut: NotRequired[bool]
+    pending: NotRequired[int]
     documents: list[Hit[Document]]
     facets: NotRequired[list[Facet]]
+    stats: NotRequired[list[Stats]]
+    ranges: NotRequired[list[Ranges]]
     cursor: NotRequired[str]
     notes: NotRequired[list[str]]
     took_ms: int

@@ -66,10 +66,11 @@ class Call:
     """A request without its credential. It is a POST if it has a body. No call changes anything."""
 
     path: str
-    query: Mapping[str, str] = field(default_factory=dict)
+    query: Mapping[str, str | list[str]] = field(default_factory=dict)  # a list repeats its name
     body: Mapping[str, Any] | None = None
     headers: Mapping[str, str] = field(default_factory=dict)
     silence: float | None = None  # makes the answer a stream, which may be silent for this many seconds
+    beside_token: Mapping[str, str | list[str]] = field(default_factory=dict)  # parameters that need a token
 
 
 @dataclass(frozen=True)
@@ -89,7 +90,9 @@ class Caller:
         """Send a call so that its answer reflects the session's tokens. ids are those that it reads."""
 
         def with_token(token: str | None) -> Call:
-            return call if token is None else replace(call, query={**call.query, "after": token, **self._wait()})
+            if token is None:
+                return call
+            return replace(call, query={**call.query, "after": token, **self._wait(), **call.beside_token})
 
         await self._resolve(view, ids)
         return await self._send_with_position(with_token)

@@ -91,12 +91,36 @@ def lookup_parameters(values: object) -> dict[str, str]:
 
 
 def names_text(names: str | Iterable[str], place: str) -> str:
-    """Return the fields of a sort or of facets as one parameter."""
+    """Return the fields of an option such as sort or facets as one parameter."""
     fields = [names] if isinstance(names, str) else list(names)
     for name in fields:
         if "," in name:
             raise ValueError(f"{place}: {name!r} has a comma; pass several fields as a list")
     return ",".join(fields)
+
+
+def ranges_texts(ranges: object) -> list[str]:
+    """Return one value of the parameter ranges for each field."""
+    if not isinstance(ranges, Mapping):
+        raise TypeError(f"ranges: want a mapping of fields to their bounds, not {type(ranges).__name__}")
+    return [f"{_quote(path)}:{_bounds_text(bounds, f'ranges {path!r}')}" for path, bounds in ranges.items()]
+
+
+def _bounds_text(bounds: object, place: str) -> str:
+    if not _is_list(bounds) or isinstance(bounds, AbstractSet):
+        raise TypeError(f"{place}: want a list of ascending bounds, not {type(bounds).__name__}")
+    texts = [value_text(bound, place) for bound in bounds]
+    if not texts or any("," in text for text in texts):
+        raise ValueError(f"{place}: want at least one bound, and no comma in a bound")
+    return ",".join(texts)
+
+
+def near_text(near: object) -> str:
+    """Return the parameter near."""
+    match near:
+        case (str(path), int() | float() | Decimal() as latitude, int() | float() | Decimal() as longitude):
+            return f"{path}:{value_text(latitude, 'near')},{value_text(longitude, 'near')}"
+    raise TypeError('near: want a field, a latitude and a longitude, such as ("place", 59.91, 10.75)')
 
 
 def filter_text(filter: object) -> str:

@@ -16,6 +16,8 @@ from ._spec import FieldT, FilterT, LookupT, PageQuery, Query, SortT, ViewSpec, 
 ROUTE_NAMES = frozenset({"asof", "generations", "rebuild", "retire", "rollback", "search", "sync", "verify"})
 """The ids whose paths belong to other routes."""
 
+_FLOATS = frozenset({"score", "distance", "min", "max", "sum", "avg"})  # of hits and of statistics
+
 
 class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
     """A view, as one session reads it. Each read reflects the writes whose tokens the session has."""
@@ -100,14 +102,16 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         """Return the results of a live query: the present one, and a new one after each change."""
         return AsyncLive(follow(self._caller, self._spec, options))
 
-    async def _search(self, query: dict[str, str]) -> SearchPage[Document]:
-        call = Call(path("views", self.name, "search"), query)
+    async def _search(self, query: dict[str, str | list[str]]) -> SearchPage[Document]:
+        query = dict(query)
+        beside_token = {"vectors": query.pop("vectors")} if "vectors" in query else {}
+        call = Call(path("views", self.name, "search"), query, beside_token=beside_token)
         # The daemon refuses a cursor with a token that is newer than the first page.
         response = await (self._caller.send(call) if "cursor" in query else self._caller.read(self.name, call))
         page = self._answer(response, "documents")
-        for hit in page["documents"]:
-            if "score" in hit:
-                hit["score"] = float(hit["score"])
+        for entry in (*page["documents"], *page.get("stats", ())):
+            for name in entry.keys() & _FLOATS:
+                entry[name] = float(entry[name])
         return cast("SearchPage[Document]", page)
 
     def _answer(self, response: httpx.Response, member: str) -> dict[str, Any]:

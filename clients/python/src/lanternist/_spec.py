@@ -2,12 +2,12 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Generic
+from typing import Any, Generic, Literal
 
 from typing_extensions import TypedDict, TypeVar
 
 from ._answers import Document
-from ._filters import Filter, Value, filter_text, names_text, value_text
+from ._filters import Filter, Moment, Number, Value, filter_text, names_text, near_text, ranges_texts, value_text
 from ._json import Numbers, convert
 
 LookupT = TypeVar("LookupT", default=Mapping[str, Value])
@@ -36,10 +36,17 @@ class Query(TypedDict, Generic[FilterT, SortT], total=False):
     """The options of search_all. None selects the default."""
 
     q: str | None
+    text: str | None
+    prefix: bool | None
+    meaning: float | None
+    vectors: Literal["wait"] | None
     filter: FilterT | str | None
-    sort: SortT | Sequence[SortT] | None
+    near: tuple[str, Number, Number] | None  # field, latitude, longitude
+    within: Number | str | None  # metres, or a text such as "5km"
+    sort: SortT | Literal["_distance"] | Sequence[SortT | Literal["_distance"]] | None
     size: int | None
     highlight: bool | None
+    exact_total: bool | None
 
 
 class PageQuery(Query[FilterT, SortT], Generic[FilterT, FieldT, SortT], total=False):
@@ -47,9 +54,12 @@ class PageQuery(Query[FilterT, SortT], Generic[FilterT, FieldT, SortT], total=Fa
 
     facets: FieldT | Sequence[FieldT] | None
     facet_size: int | None
+    stats: FieldT | Sequence[FieldT] | None
+    ranges: Mapping[FieldT, Sequence[Number | Moment]] | None
+    ignore_own_filter: FieldT | Sequence[FieldT] | None
+    page: int | None
     cursor: str | None
     single_page: bool | None
-    exact_total: bool | None
 
 
 def check_options(method: str, options: Mapping[str, object], known: frozenset[str]) -> None:
@@ -59,15 +69,21 @@ def check_options(method: str, options: Mapping[str, object], known: frozenset[s
             raise TypeError(f"{method}() has no option {name!r}; want one of {', '.join(sorted(known))}")
 
 
-def parameters(options: Mapping[str, Any]) -> dict[str, str]:
+def parameters(options: Mapping[str, Any]) -> dict[str, str | list[str]]:
     """Return the query parameters of options. It omits those that are None or empty."""
     texts = {name: _parameter(name, value) for name, value in options.items() if value is not None}
     return {name: text for name, text in texts.items() if text}
 
 
-def _parameter(name: str, value: Any) -> str:
+def _parameter(name: str, value: Any) -> str | list[str]:
     if name == "filter":
         return filter_text(value)
-    if name in ("sort", "facets"):
+    if name in ("sort", "facets", "stats", "ignore_own_filter"):
         return names_text(value, name)
+    if name == "ranges":
+        return ranges_texts(value)
+    if name == "near":
+        return near_text(value)
+    if name == "within" and not isinstance(value, str):
+        return value_text(value, name) + "m"
     return value_text(value, name)

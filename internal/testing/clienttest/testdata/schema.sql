@@ -42,3 +42,10 @@ SELECT unnest(ARRAY['.', '..', '/', 'a/b', 'a/../b', 'a/history', 'search', 'syn
                     'generations', 'verify', 'asof', 'history', 'a b+c', '%2F', '?#&=', 'a:b', 'é😀', '']), 4;
 
 INSERT INTO order_items VALUES (1, '1', 'LAMP', 39.90, 7.77), (2, '1', 'BULB', 5, 7.77), (3, '2', 'DESK', 570, 7.77);
+
+-- The places are longitude and latitude: two in Oslo, and one in Bergen.
+CREATE TABLE products (id integer PRIMARY KEY, name text NOT NULL, brand text NOT NULL, price numeric(30, 2), added date, place point);
+
+INSERT INTO products VALUES
+    (1, 'Leather sofa', 'Oakline', 900, '2025-03-01', '(10.75,59.91)'), (2, 'Linen sofa', 'Brightly', 450.50, '2026-01-05', '(10.75,59.92)'),
+    (3, 'Café table', 'Oakline', 1e18, '2026-01-06', '(5.32,60.39)'), (4, 'Desk lamp', 'Brightly', NULL, NULL, NULL);

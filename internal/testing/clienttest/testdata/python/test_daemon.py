@@ -90,6 +90,32 @@ class DaemonTest(unittest.TestCase):
                 self.assertEqual(ids(self.orders.search(filter=conditions, sort="id")), want)
                 self.assertEqual(list(next(self.orders.live(filter=conditions, reconnects=0))), want)
 
+    def test_search_of_a_shop(self) -> None:
+        products = self.api.session(os.environ["LANTERNIST_TOKEN"]).view(all_views.PRODUCTS)
+        found = products.search(text="lether couch", highlight=True)
+        self.assertEqual((found["matched"], found["total"]), ("all", 1))
+        self.assertEqual(found["documents"][0]["highlight"], {"name": ["<em>Leather</em> <em>sofa</em>"]})
+        self.assertEqual(products.search(text="sofa table")["matched"], "some")
+        self.assertEqual([hit["id"] for hit in products.search_all(text="cafe ta", prefix=True)], ["3"])
+        found = products.search(
+            filter={"brand": "Oakline"},
+            facets="brand",
+            stats="price",
+            ranges={"price": [1000], "added": [datetime(2026, 1, 1, tzinfo=timezone.utc)]},
+            ignore_own_filter="brand",
+            sort="id",
+            size=1,
+            page=2,
+        )
+        self.assertTrue(conforms(found, lanternist.SearchPage[all_views.Products]), found)
+        self.assertEqual([hit["id"] for hit in found["documents"]], ["3"])
+        self.assertEqual([bucket["count"] for bucket in found["facets"][0]["values"]], [2, 2])
+        self.assertEqual((found["stats"][0]["min"], found["stats"][0]["max"]), (900, 1e18))
+        self.assertEqual(found["ranges"][0]["ranges"], [{"to": "1000", "count": 1}, {"from": "1000", "count": 1}])
+        self.assertEqual([one["count"] for one in found["ranges"][1]["ranges"]], [1, 1])
+        hits = products.search_all(near=("place", 59.92, 10.75), within=5000, sort="_distance", size=1)
+        self.assertEqual([(hit["id"], round(hit["distance"])) for hit in hits], [("2", 0), ("1", 1112)])
+
     def test_pages_continue_after_a_write(self) -> None:
         hits, entries = self.orders.search_all(sort="-id", size=1), self.orders.lookup_all({"customer_id": 1}, limit=1)
         self.assertEqual((next(hits)["id"], next(entries)["id"]), ("4", "1"))

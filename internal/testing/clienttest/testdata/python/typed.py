@@ -22,6 +22,8 @@ def right(api: lanternist.Lanternist) -> None:
         assert_type(hit["document"], Orders)
     assert_type(next(orders.live(filter={"items.sku": {"in": {"A"}}})), dict[str, Orders])
     api.view(all_views.ORDERS).lookup({"margin": Decimal(1)})
+    page = orders.search(stats="total", ranges={"total": [0, 1.5], "placed_at": ["2026"]}, sort=["_distance", "id"])
+    assert_type(page["stats"][0]["sum"], float)
 
 
 def untyped(api: lanternist.Lanternist) -> None:
@@ -51,6 +53,9 @@ def wrong(api: lanternist.Lanternist, order: Orders) -> None:
     orders.search(filter={"gift": "yes"})  # type: ignore[arg-type]
     orders.search(sort="-margin")  # type: ignore[arg-type]
     orders.search(facets=["stauts"])  # type: ignore[list-item]
+    orders.search(stats="margin")  # type: ignore[arg-type]
+    orders.search(ranges={"margin": [1]})  # type: ignore[dict-item]
+    orders.search_all(page=2)  # type: ignore[call-arg]
     orders.search(filters={})  # type: ignore[call-arg]
     orders.live(filter={"customer.email": "a"})  # type: ignore[arg-type]
     api.view(all_views.CUSTOMERS).search(sort="id")  # type: ignore[arg-type]

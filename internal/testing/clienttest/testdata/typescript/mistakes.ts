@@ -39,6 +39,14 @@ orders.search({ filter: { status: { like: "p" } } });
 orders.search({ sort: ["-totl"] });
 // @ts-expect-error a facet of a hidden field
 orders.search({ facets: ["items.cost"] });
+// @ts-expect-error statistics of a text
+orders.search({ stats: ["note"] });
+// @ts-expect-error ranges of a boolean
+orders.search({ ranges: { gift: [true] } });
+// @ts-expect-error ranges of a hidden field
+orders.search({ ranges: { margin: [1] } });
+// @ts-expect-error a number is no place
+orders.search({ near: { path: "total", lat: 0, lon: 0 } });
 // @ts-expect-error two kinds of live query at once
 orders.live({ id: 1, filter: {} }, () => {});
 // @ts-expect-error hidden in a live result
@@ -65,5 +73,6 @@ export const shared: string | undefined = mixed.up?.name;
 orders.search({ filter: { total: { gte: order.total }, serial: order.serial, placed_at: { lt: new Date() } } });
 const untyped = new Lanternist({ url: "http://127.0.0.1:8080" }).view("any");
 untyped.search({ filter: { a: [1, "b"], c: { not: { prefix: "d" } } }, sort: ["-e"], facets: ["f"] });
+untyped.search({ stats: ["a"], ranges: { b: [1, "2"] }, near: { path: "c", lat: 0, lon: 0 }, ignoreOwnFilter: ["a"] });
 untyped.lookup({ a: 1, b: "c" });
 untyped.history(1);

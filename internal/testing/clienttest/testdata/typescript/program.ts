@@ -117,6 +117,24 @@ test("search", async () => {
   deepEqual([page.documents[0]?.highlight, page.facets?.[0]?.values], [{ note: ["brass <em>desk</em> lamp"] }, [{ value: "paid", count: 1 }]]);
 });
 
+test("the search of a shop", async () => {
+  const products = admin.view("products");
+  const typed = await products.search({ text: "lether couch", highlight: true });
+  deepEqual([typed.matched, typed.documents.map((hit) => hit.highlight)], ["all", [{ name: ["<em>Leather</em> <em>sofa</em>"] }]]);
+  equal((await products.search({ text: "sofa table" })).matched, "some");
+  deepEqual(idsOf(await collect(products.searchAll({ text: "cafe ta", prefix: true }))), ["3"]);
+  const page = await products.search({
+    filter: { brand: "Oakline" }, facets: ["brand"], stats: ["price"], ranges: { price: [1000], added: [new Date("2026-01-01")] },
+    ignoreOwnFilter: ["brand"], sort: ["id"], size: 1, page: 2,
+  });
+  deepEqual([idsOf(page.documents), page.facets?.[0]?.values.map((v) => v.count)], [["3"], [2, 2]]);
+  deepEqual([page.stats?.[0]?.min, page.stats?.[0]?.max], [900, 1e18]);
+  deepEqual(page.ranges?.[0]?.ranges, [{ to: "1000", count: 1 }, { from: "1000", count: 1 }]);
+  deepEqual(page.ranges?.[1]?.ranges.map((range) => range.count), [1, 1]);
+  const hits = await collect(products.searchAll({ near: { path: "place", lat: 59.92, lon: 10.75 }, within: 5000, sort: ["_distance"], size: 1 }));
+  deepEqual(hits.map((hit) => [hit.id, Math.round(hit.distance ?? NaN)]), [["2", 0], ["1", 1112]]);
+});
+
 test("fields with awkward names, and extreme values", async () => {
   const found = await admin.view("views").search({ filter: { 'a "b" \\ */ é😀\u2028': "a", "`${x}`.a": "1", ["__proto__"]: 1 } });
   deepEqual(idsOf(found.documents), ["1"]);
