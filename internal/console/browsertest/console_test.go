@@ -14,14 +14,15 @@ func TestConsole(t *testing.T) {
 		t.Skip("needs real services; run without -short")
 	}
 	program := findChromium(t)
-	d := deploy(t, shop.Size{Customers: 80, Products: 60, Orders: 200})
+	d := deployWith(t, shop.Size{Customers: 80, Products: 60, Orders: 200}, furnitureTable, map[string]string{"showroom": showroomView})
 	browser := startChromium(t, program)
 	for _, screen := range []struct {
 		name string
 		task func(*user)
 	}{
 		{"checks", findDefects}, {"token", requireToken}, {"scopes", hideScreens}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
-		{"search", searchOrders}, {"events", followEvents}, {"schemas", compareSchemas}, {"relays", sendAgain},
+		{"search", searchOrders}, {"search by text", searchShowroom},
+		{"events", followEvents}, {"schemas", compareSchemas}, {"relays", sendAgain},
 		{"processes", resumeInstance}, {"designer", designView}, {"designer API", refuseDefinitions},
 		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups},
 		{"pipeline", findOutage}, {"paused view", resumeView},

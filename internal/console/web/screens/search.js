@@ -66,9 +66,25 @@ function columnsOf(view, fields, hits) {
   ];
 }
 
+/** Returns the parameters for the words in the address. With a text section, they are what a person has typed. */
+function wordsOf(view, { q, meaning }) {
+  if (!q) return {};
+  return view.text ? { text: q, meaning: view.meaning ? meaning : null, highlight: true } : { q, highlight: true };
+}
+
+/** Returns the daemon's notes, and those about how the hits were found. */
+function notesOf({ notes = [], matched, total, ranking_cut, pending }) {
+  return [
+    ...notes,
+    matched === "some" && total > 0 && "No document has all words. These are the best that have some of them.",
+    ranking_cut && "Only a part of the matches was ranked. Add a word or a filter to rank all.",
+    pending > 0 && `Not yet found by meaning: ${count(pending, "document")}.`,
+  ].filter(Boolean);
+}
+
 function Results({ view, params }) {
-  const asked = { q: params.get("q"), filter: params.get("filter"), sort: params.get("sort") };
-  const kept = { columns: params.getAll("columns"), facets: params.getAll("facets") };
+  const asked = Object.fromEntries(["q", "meaning", "filter", "sort"].map((name) => [name, params.get(name)]));
+  const kept = Object.fromEntries(["columns", "facets", "pick"].map((name) => [name, params.getAll(name)]));
   const size = Number(params.get("size")) || pageSize;
   const plainFields = view.fields.filter((f) => f.type !== "object");
   const countable = plainFields.filter((f) => !f.type.startsWith("json") && !isPersonal(f.path, view.personal));
@@ -76,16 +92,26 @@ function Results({ view, params }) {
   const scalars = scalarsOf(view);
   const columns = chosen(kept.columns, plainFields, scalars.filter((f) => !/(^|\.)id$/.test(f.path)).slice(0, 5));
   const facets = chosen(kept.facets, countable, scalars.filter((f) => f.keyword && countable.includes(f)).slice(0, 3));
+  const picks = picksOf(kept.pick, countable);
+  const picked = [...picks.keys()];
+  const search = {
+    ...wordsOf(view, asked),
+    filter: [asked.filter, ...[...picks].map(conditionOf)].filter(Boolean).join(" "),
+    sort: asked.sort,
+    facets: [...new Set([...facets.map((f) => f.path), ...picked])],
+    ignore_own_filter: picked,
+  };
   // Each refresh would open a cursor and push those of applications out, so the screen reads one growing page.
-  const options = { facets: facets.map((f) => f.path), highlight: asked.q ? true : null, size, single_page: true };
-  const at = path`/v1/views/${view.name}/search` + query({ ...asked, ...options });
+  const at = path`/v1/views/${view.name}/search` + query({ ...search, size, single_page: true });
   const result = useResource(at, { every: 10000, keep: true });
   const href = (changes) => link(["search", view.name], { ...asked, ...kept, ...changes });
-  const narrow = (condition) => href({ filter: `${asked.filter ?? ""} ${condition}`.trim() });
+  const toggle = (pick) =>
+    href({ pick: kept.pick.includes(pick) ? kept.pick.filter((other) => other !== pick) : [...kept.pick, pick] });
   const choose = (name) => (paths) => location.replace(href({ [name]: paths.length ? paths : noField }));
-  const useful = (data) => data.facets?.filter((facet) => kept.facets.length || groups(facet)) ?? [];
+  const useful = (data) => data.facets?.filter((f) => kept.facets.length || picks.has(f.field) || groups(f)) ?? [];
+  const facet = (f) => html`<${Facet} key=${f.field} ...${f} picked=${picks.get(f.field)} toggle=${toggle} />`;
   const content = (data) => html`
-    <${Notes} notes=${data.notes} />
+    <${Notes} notes=${notesOf(data)} />
     <div class="columns ${useful(data).length ? "with-aside" : ""}">
       <${Card} title="${data.exact ? "" : "More than "}${count(data.total, "document")}" aside="${data.took_ms} ms">
         <${Table} columns=${columnsOf(view, columns, data.documents)} rows=${data.documents} keyOf=${(hit) => hit.id}
@@ -96,11 +122,12 @@ function Results({ view, params }) {
           <a class="button" href=${href({ size: Math.min(2 * size, largestPage) })}>Show more</a>`
         }
       <//>
-      <div class="stack">${useful(data).map((facet) => html`<${Facet} ...${facet} narrow=${narrow} />`)}</div>
+      <div class="stack">${useful(data).map(facet)}</div>
     </div>`;
   return html`
     <form class="row form" onSubmit=${submit((values) => go(["search", view.name], { ...values, ...kept }))}>
-      <${Field} label="Words" name="q" initial=${asked.q} placeholder='word "a phrase" prefix*' />
+      <${Field} label="Words" name="q" initial=${asked.q} placeholder=${view.text ? "any text" : 'word "a phrase" prefix*'} />
+      ${view.meaning && html`<${Field} label="Meaning" name="meaning" initial=${asked.meaning} placeholder="0 to 1" inputmode="decimal" />`}
       <${Field} label="Filter" name="filter" initial=${asked.filter} placeholder="field:value other>=10" />
       <${Field} label="Sort" name="sort" initial=${asked.sort} placeholder="-field" />
       <button class="primary">Search</button>
@@ -109,6 +136,7 @@ function Results({ view, params }) {
       <${Chooser} title="Columns" offered=${plainFields} chosen=${columns} choose=${choose("columns")} />
       <${Chooser} title="Facets" offered=${countable} chosen=${facets} choose=${choose("facets")} />
     </div>
+    ${picks.size > 0 && html`<p><a href=${href({ pick: [] })}>Clear the chosen values</a></p>`}
     <${Loaded} from=${result}>${content}<//>
     <${Commands} of=${[curl(at)]} />`;
 }
@@ -129,10 +157,25 @@ const groups = (facet) => facet.values?.some(({ count }) => count > 1);
 
 const quoted = (text) => (/^\w[\w.-]*$/.test(text) ? text : `"${text.replace(/["\\]/g, "\\$&")}"`);
 
-function Facet({ field, values, narrow }) {
-  const item = ({ value, count }) => html`
-    <a key=${plain(value)} href=${narrow(`${quoted(field)}:${quoted(plain(value))}`)}>
-      <span>${plain(value)}</span> <span class="muted">${number(count)}</span>
+/** Returns the chosen values of facets by field. The address has each as FIELD,VALUE. */
+function picksOf(texts, fields) {
+  const picks = new Map();
+  for (const text of texts) {
+    const field = fields.find((f) => text.startsWith(`${f.path},`))?.path;
+    if (field) picks.set(field, [...(picks.get(field) ?? []), text.slice(field.length + 1)]);
+  }
+  return picks;
+}
+
+const conditionOf = ([field, values]) => `${quoted(field)}:${values.map(quoted).join(",")}`;
+
+/** The values of a facet. A click chooses a value or drops it. A chosen value is listed even if it was not counted. */
+function Facet({ field, values, picked = [], toggle }) {
+  const counts = new Map((values ?? []).map(({ value, count }) => [plain(value), number(count)]));
+  const item = (value) => html`
+    <a key=${value} href=${toggle(`${field},${value}`)} aria-current=${picked.includes(value)}>
+      <span>${value || '""'}</span> <span class="muted">${counts.get(value)}</span>
     </a>`;
-  return html`<${Card} title=${field}><div class="list">${(values ?? []).map(item)}</div><//>`;
+  const listed = [...new Set([...counts.keys(), ...picked])];
+  return html`<${Card} title=${field}><div class="list">${listed.map(item)}</div><//>`;
 }

@@ -1,0 +1,58 @@
+package browsertest
+
+import "fmt"
+
+const furnitureTable = `CREATE TABLE showroom (id int PRIMARY KEY, name text, description text, maker text, colour text, price numeric(8, 2));
+	INSERT INTO showroom VALUES
+		(1, 'Leather sofa', 'Three seats ` + markup + ` & <em>', 'Oakline', 'brown', 900),
+		(2, 'Linen sofa', 'Two seats, with a washable cover', 'Oakline', 'green', 450),
+		(3, 'Corner sofa', 'Five seats in soft leather', 'Nordic, "Ltd"', 'brown', 1500),
+		(4, 'Sofa bed', 'Sleeps two guests', 'Brightly', 'green', 620),
+		(5, 'Café table', 'A round top of marble', 'Brightly', 'white', 120)`
+
+const showroomView = `view: showroom
+from: public.showroom
+fields: {name: , description: , maker: {as: keyword}, colour: {as: keyword}, price: }
+search: {}
+text: {language: english, fields: {name: 3, description: 1}, synonyms: [[sofa, couch]]}
+`
+
+// searchShowroom searches a view with a text section, and chooses values of its facets.
+func searchShowroom(u *user) {
+	search := func(words string) {
+		u.fill("Words", words)
+		u.press("Enter")
+	}
+	shows := func(ids string) {
+		u.Helper()
+		u.await(fmt.Sprintf(`[...document.querySelectorAll("tbody a")].map((a) => a.textContent).sort().join() === %q`, ids))
+	}
+	u.open("search/showroom", "Search")
+	search("lether couch")
+	shows("1,3")
+	u.see("tbody tr:first-child mark", "Leather", "sofa")
+	search("cafe guest")
+	shows("4,5")
+	u.see(".notice", "No document has all words")
+	search("seat")
+	u.see("td:has(mark)", "Three seats "+markup+" & <em>")
+	u.await(`!document.querySelector(".injected, td em, main .notice")`)
+
+	search("couch")
+	shows("1,2,3,4")
+	u.activate("Oakline")
+	shows("1,2")
+	u.activate("Nordic") // the facet still has the other makers
+	shows("1,2,3")
+	u.activate("brown")
+	shows("1,3")
+	u.see(`.list [aria-current="true"]`, "Oakline 1", `Nordic, "Ltd" 1`, "brown 2")
+	u.inspect("search-text")
+	u.activate("Oakline")
+	shows("3")
+	search("table")
+	u.see(".empty", "Nothing matches")
+	u.see(`.list [aria-current="true"]`, "Nordic", "brown")
+	u.activate("Clear the chosen values")
+	shows("5")
+}
