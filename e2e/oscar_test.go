@@ -41,7 +41,8 @@ type oscarWrite struct {
 	Hash, Token string
 }
 
-// TestDjangoOscar takes the first steps of a user beside a real application, whose schema we did not choose.
+// TestDjangoOscar takes the first steps of a user beside a real application, whose schema we did not choose. It also
+// builds the application's search page on the API.
 func TestDjangoOscar(t *testing.T) {
 	if os.Getenv("LANTERNIST_OSCAR") != "1" {
 		t.Skip("installs django-oscar from PyPI and runs its migrations, which takes minutes: set LANTERNIST_OSCAR=1")
@@ -65,6 +66,8 @@ func TestDjangoOscar(t *testing.T) {
 			t.Errorf("q=%s does not find only product %d: %v, %s", word, book.ID, err, a.body)
 		}
 	}
+
+	s.compareSearchPages()
 
 	s.orm("user", "after", streamed)
 	s.orm("drop", "auth", "user", "first_name")

@@ -13,6 +13,7 @@ from django.db import connection, migrations
 from django.db.migrations.loader import MigrationLoader
 from oscar.apps.catalogue.models import Product, ProductClass
 from oscar.apps.partner.models import Partner, StockRecord
+from searches import catalogue
 
 
 def user(name, last_name):
@@ -46,7 +47,8 @@ def password(name):
     return {"id": row.id, "hash": row.password}
 
 
-result = {"user": user, "product": product, "drop": drop, "password": password}[sys.argv[1]](*sys.argv[2:])
+commands = {"user": user, "product": product, "drop": drop, "password": password, "catalogue": catalogue}
+result = commands[sys.argv[1]](*sys.argv[2:])
 with connection.cursor() as cursor:
     cursor.execute("SELECT pg_current_wal_flush_lsn()::text")
     print(json.dumps(result | {"token": cursor.fetchone()[0]}))
