@@ -140,7 +140,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
         readers:
           files:
-            - '${config-path}/{domain,folds,audit,asof,history,internal/access/live,verify}/**'
+            - '${config-path}/{domain,folds,audit,asof,history,internal/access/live,internal/text/searchbox,verify}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -191,6 +191,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/verify, desc: readers is a higher layer; see ARCHITECTURE.md}
         data:
@@ -226,6 +227,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/plan, desc: views is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/projectors, desc: views is a higher layer; see ARCHITECTURE.md}
@@ -238,6 +240,7 @@ linters:
             - '!${config-path}/**test/*.go'
             - '!${config-path}/internal/access/live/**'
             - '!${config-path}/internal/access/rules/**'
+            - '!${config-path}/internal/text/searchbox/**'
           deny:
             - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/audit, desc: readers is a higher layer; see ARCHITECTURE.md}
@@ -274,6 +277,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/process, desc: delivery is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/queue, desc: delivery is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/relay, desc: delivery is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/text/searchbox, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/journal, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/migrations, desc: data is a higher layer; see ARCHITECTURE.md}
