@@ -19,9 +19,10 @@ type Eraser interface {
 type Store struct {
 	Name string // as the report names it
 	Eraser
-	// Optional leaves the store out of a report in which it has neither counts nor anything left.
-	Optional bool
 }
+
+// optional is implemented by an Eraser that is left out of a report in which it has neither counts nor anything left.
+type optional interface{ Optional() }
 
 // Found is what a store has about a subject.
 type Found struct {

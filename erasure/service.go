@@ -165,7 +165,7 @@ func (s *Service) report(ctx context.Context, r *Record, erase bool, progress Pr
 			return nil, fmt.Errorf("%s: %w", store.Name, err)
 		}
 		faultpoint.Hit("erasure", store.Name)
-		if store.Optional && len(found.Counts)+len(found.Left) == 0 {
+		if _, ok := store.Eraser.(optional); ok && len(found.Counts)+len(found.Left) == 0 {
 			continue
 		}
 		found.Store = store.Name

@@ -54,7 +54,7 @@ const lettersStore = "dead letters"
 func erasedStores(h *host) []erasure.Store {
 	tables := func() []*row.Schema { return h.state.get().tables.usable() }
 	all := []erasure.Store{{Name: "mirror", Eraser: erasure.Mirror{Mirror: h.Mirror, Sealer: h.Sealing.Sealer, Tables: tables}}}
-	all = append(all, erasure.Store{Name: "vectors", Eraser: h.vectors(), Optional: true})
+	all = append(all, erasure.Store{Name: "vectors", Eraser: h.vectors()})
 	if h.past.keeper != nil {
 		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.keeper, Rules: h.Sealing.Rules}})
 	}

@@ -99,6 +99,9 @@ func (l localVectors) inUse() (list []*views.View) {
 	return append(list, now.wantedViews()...)
 }
 
+// Optional leaves the vectors out of the report of an erasure unless there is something to say.
+func (localVectors) Optional() {}
+
 // Find implements erasure.Eraser. It names the embedders that receive personal data.
 func (l localVectors) Find(context.Context, privacy.Subject) (f erasure.Found, err error) {
 	for _, v := range l.inUse() {
