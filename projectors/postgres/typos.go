@@ -68,7 +68,7 @@ func (v visibleWords) Candidates(ctx context.Context, typos []typed.Typo) ([][]t
 	}
 	rows, err := v.client.pool.Query(ctx, with+fmt.Sprintf(`SELECT w.n, d.word, d.documents
 FROM ROWS FROM (unnest(%s), unnest(%s), unnest(%s)) WITH ORDINALITY AS w (spelling, first, slack, n), LATERAL (
-  SELECT word, documents FROM %s WHERE word >= w.first AND word < w.first || %s AND abs(octet_length(word) - octet_length(w.spelling)) <= w.slack
+  SELECT word, documents FROM %s WHERE word >= w.first AND word < w.first || %s AND abs(octet_length(word) - octet_length(w.spelling)) <= 3 * w.slack
     AND length(translate(word, w.spelling, '')) <= w.slack OFFSET 0) AS d`,
 		st.list(spellings, sqlText), st.list(firsts, sqlText), st.list(slack, sqlInteger), source, st.arg("\U0010FFFF")), st.args...)
 	if err != nil {

@@ -12,14 +12,17 @@ import (
 // the apostrophe.
 var plainLetters = map[rune]string{
 	'ß': "ss", 'æ': "ae", 'œ': "oe", 'ø': "o", 'ł': "l", 'đ': "d", 'ð': "d", 'þ': "th", 'ħ': "h", 'ŧ': "t", 'ı': "i",
-	'ŋ': "n", 'ĸ': "k", 'ə': "e", 'ς': "σ", 'ё': "е", '’': "'", '‘': "'", 'ʼ': "'",
+	'ŋ': "n", 'ĸ': "k", 'ə': "e", 'ς': "σ", 'ё': "е", '’': "'", '‘': "'", 'ʼ': "'", 'ʻ': "",
 }
 
-// fold returns a word in lower case without accents, ligatures, wide forms and invisible characters. Only Latin and
-// Greek letters lose their marks: й is not и, and が is not か.
+// fold returns a word in lower case without accents, ligatures, wide forms and invisible characters. Only Latin,
+// Greek, Arabic and Hebrew letters lose their marks: й is not и, and が is not か.
 func fold(word string) string {
 	if isASCII(word) {
 		return word
+	}
+	if first, _ := utf8.DecodeRuneInString(word); strings.ContainsRune("®™©", first) { // pasted with a brand
+		return ""
 	}
 	var kept strings.Builder
 	losesMarks := false
@@ -31,7 +34,7 @@ func fold(word string) string {
 				kept.WriteRune(r)
 			}
 		default:
-			losesMarks = unicode.In(r, unicode.Latin, unicode.Greek)
+			losesMarks = unicode.In(r, unicode.Latin, unicode.Greek, unicode.Arabic, unicode.Hebrew)
 			kept.WriteRune(unicode.ToLower(r))
 		}
 	}

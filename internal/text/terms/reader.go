@@ -53,7 +53,7 @@ func (r *Reader) Read(document []byte) []Value {
 func (r *Reader) add(field int, text string) {
 	from := len(r.words)
 	var characters []string
-	for word := range analysis.Paired(text) {
+	for word := range split(text) {
 		r.addWord(word.Text)
 		if pair := analysis.Characters(word.Text); len(pair) > 1 {
 			characters = append(characters, pair...)

@@ -6,6 +6,7 @@
 package terms
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strconv"
@@ -81,7 +82,7 @@ func (a Analyzer) Language() string { return a.language }
 // Words returns the words of a text, from left to right.
 func (a Analyzer) Words(text string) iter.Seq[Word] {
 	return func(yield func(Word) bool) {
-		for word := range analysis.Paired(text) {
+		for word := range split(text) {
 			spelling := a.spelling(word.Text)
 			if spelling != "" && !yield(Word{Spelling: spelling, Term: a.Term(spelling), From: word.From, To: word.To}) {
 				return
@@ -103,7 +104,7 @@ func (a Analyzer) Term(spelling string) string {
 	if a.stem == nil {
 		return spelling
 	}
-	return a.stem(spelling)
+	return cmp.Or(fold(a.stem(withAccents(a.language, spelling))), spelling)
 }
 
 // spelling returns the spelling of a word in lower case. It is "" if the word has only invisible characters.

@@ -2,6 +2,7 @@ package terms
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"unicode"
@@ -18,6 +19,8 @@ func TestWords(t *testing.T) {
 		{"", "ﬁne Schiff\u00adfahrt 10\u202f000 ❤\ufe0f", "fine schifffahrt 10000 ❤"},
 		{"", "don’t l'été", "don't l'ete"},
 		{"", "ไทย", "ไท ทย"},
+		{"", "Dr.Martens® 3.14 AB_1042 _x_ İ.İ team:a Hawaiʻi™", "dr martens 3.14 ab 1042 x i i team a hawaii"},
+		{"", "قَهْوَة שָׁלוֹם", "قهوة שלום"},
 		{"english", "Running women’s shoes", "running/run women shoes/shoe"},
 		{"french", "L’été qu'il", "ete il"},
 		{"italian", "dell'università", "universita/univers"},
@@ -30,6 +33,20 @@ func TestWords(t *testing.T) {
 		}
 		if strings.Join(got, " ") != c[2] {
 			t.Errorf("%s %q: got %q, want %q", c[0], c[1], got, c[2])
+		}
+	}
+}
+
+func TestAccentedFormsShareTheirTerm(t *testing.T) {
+	for language, groups := range map[string][]string{
+		"french":     {"doré dorée dorees", "plié pliée", "décoré décorées", "rangé rangées", "premier première"},
+		"spanish":    {"decoración decoraciones decoracion", "canción canciones"},
+		"portuguese": {"informação informações informacao", "ação ações", "coração corações", "confortável confortáveis", "organização organizar"},
+	} {
+		for _, group := range groups {
+			if got := (&Settings{Language: language}).Analyzer().Terms(group); len(slices.Compact(slices.Clone(got))) != 1 {
+				t.Errorf("%s: %s has the terms %q", language, group, got)
+			}
 		}
 	}
 }

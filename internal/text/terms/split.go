@@ -1,0 +1,38 @@
+package terms
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/text/analysis"
+)
+
+// split is analysis.Paired, but also splits a word such as "Dr.Martens" at its full stops, colons and underscores. A
+// number such as 3.14 stays whole.
+func split(text string) iter.Seq[analysis.Word] {
+	return func(yield func(analysis.Word) bool) {
+		for word := range analysis.Paired(text) {
+			from := word.From
+			for at := from; at < word.To; at++ {
+				if !separates(text, at) {
+					continue
+				}
+				if from < at && !yield(analysis.Word{Text: strings.ToLower(text[from:at]), From: from, To: at}) {
+					return
+				}
+				from = at + 1
+			}
+			if from > word.From {
+				word.Text, word.From = strings.ToLower(text[from:word.To]), from
+			}
+			if word.Text != "" && !yield(word) {
+				return
+			}
+		}
+	}
+}
+
+// separates reports whether a byte inside a word separates two parts of it.
+func separates(text string, at int) bool {
+	return text[at] == '_' || text[at] == ':' || text[at] == '.' && (at == 0 || text[at-1] < '0' || text[at-1] > '9')
+}
