@@ -39,7 +39,7 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be read now", r.name()).retryAfter(5 * time.Second)
 	case errors.Is(err, searchbox.ErrNoVector), errors.Is(err, search.ErrOtherEmbedding):
 		r.log.Debug("search by meaning refused", "view", r.name(), "error", err)
-		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be searched by meaning now, because its embedder has not answered; "+
+		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be searched by meaning now, because its embedder gave no vector for the text in time; "+
 			"a first page with meaning below 1 falls back to words", r.name()).retryAfter(time.Second)
 	case err != nil:
 		return nil, sinkProblem(ctx, r.log, r.view, sink.Projector, err)

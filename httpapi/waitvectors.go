@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
 
 	"github.com/lanternist/lanternist/mirror"
@@ -26,5 +27,8 @@ func (w *waiter) reachVectors(ctx context.Context, p Projector, f Freshness) err
 		return problem(http.StatusUnprocessableEntity, "vectors=wait: the vectors of this view do not follow the source; leave it out")
 	}
 	_, err := w.reach(ctx, byVectors{keeper}, f, 0)
+	if late, ok := errors.AsType[*Problem](err); ok && late.Status == http.StatusGatewayTimeout {
+		late.Detail += "; with vectors=wait, that includes its vectors: see lanternist status for errors of the embedder"
+	}
 	return err
 }

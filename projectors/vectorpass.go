@@ -309,11 +309,18 @@ func (p *vectorPass) embed(ctx context.Context, texts []string) ([]embedder.Resu
 	if errors.Is(err, embedder.ErrChanged) { // any of the vectors may be of the other model
 		return nil, err
 	}
+	shortened := 0
 	for i, r := range results {
+		if r.Shortened {
+			shortened++
+		}
 		if r.Values != nil {
 			p.Store.Remember(p.space, vectorstore.DigestOf(texts[i]), r.Values)
 			p.set.vectors.embedded.Add(1)
 		}
+	}
+	if shortened > 0 {
+		p.set.log.Warn("texts were shortened because the embedder refused them; lower embedding.max_bytes", "texts", shortened)
 	}
 	return results, err
 }

@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jackc/pglogrepl"
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/mirror"
@@ -16,7 +15,7 @@ type VectorStatus struct {
 	Embedder string `json:"embedder"`
 	Model    string `json:"model"`
 	// LSN is the vector watermark. Each text that last changed before it has its vector, or is a dead letter.
-	LSN pglogrepl.LSN `json:"lsn"`
+	LSN string `json:"lsn"`
 	// LagSeconds is the longest that a document may have waited for its vector; 0 if none waits.
 	LagSeconds float64 `json:"lag_seconds"`
 	Embedded   uint64  `json:"embedded"`        // texts, since this process started
@@ -83,7 +82,7 @@ func (r *Runner) vectorStatus() *VectorStatus {
 	}
 	state := &r.vectors
 	mark, _ := state.watermark.Progress()
-	s := &VectorStatus{Embedder: settings.Embedder, Model: settings.Model, LSN: mark.LSN, Embedded: state.embedded.Load()}
+	s := &VectorStatus{Embedder: settings.Embedder, Model: settings.Model, LSN: mark.LSN.String(), Embedded: state.embedded.Load()}
 	state.mu.Lock()
 	defer state.mu.Unlock()
 	if !state.since.IsZero() {

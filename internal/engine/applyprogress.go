@@ -173,6 +173,8 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 	}
 	if status := p.Status(); status.State == projectors.StateRetrying {
 		s.Retrying = status.Error
+	} else if status.Vectors != nil && status.Vectors.Error != "" {
+		s.Retrying = status.Vectors.Error
 	}
 }
 

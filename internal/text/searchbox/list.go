@@ -49,7 +49,7 @@ func (s *steps) pageOfList(ctx context.Context, l list, matched Matched, offset 
 }
 
 // ErrNoVector is wrapped if a search needs the vector of its text, and the embedder has not returned it in time.
-var ErrNoVector = errors.New("the embedder has not answered")
+var ErrNoVector = errors.New("the embedder gave no vector")
 
 const (
 	// embedTimeout is how long a search waits for the vector of its text.
@@ -58,7 +58,7 @@ const (
 	promotionsMax = 3
 )
 
-const noteWordsAlone = "meaning: the embedder has not answered, so this answer uses words alone"
+const noteWordsAlone = "meaning: the embedder gave no vector for the text in time, so this answer uses words alone"
 
 // byMeaning answers a first page with Share above 0.
 func (s *steps) byMeaning(ctx context.Context) (*Answer, error) {

@@ -34,6 +34,11 @@ const (
 // errBusy is wrapped by the error of a request that the service has asked to send later.
 var errBusy = errors.New("it is busy")
 
+// passingError is an answer, such as 503, that does not show that a text is too long.
+type passingError string
+
+func (e passingError) Error() string { return string(e) }
+
 // httpClient follows no redirect, which would send texts to a host that is not configured.
 var httpClient = &http.Client{
 	Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 16, IdleConnTimeout: time.Minute},
@@ -159,6 +164,9 @@ func (c *client) failure(response *http.Response, answer []byte, quote bool) err
 	}
 	if status == http.StatusTooManyRequests || wait > 0 {
 		return fmt.Errorf("%w: %s", errBusy, text)
+	}
+	if status == http.StatusRequestTimeout || status > http.StatusInternalServerError {
+		return passingError(text)
 	}
 	return errors.New(text)
 }

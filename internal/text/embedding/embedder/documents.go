@@ -10,13 +10,19 @@ import (
 	"github.com/lanternist/lanternist/internal/text/embedding"
 )
 
-// halvings is how often a refused text is cut to half of its length.
-const halvings = 3
+const (
+	// halvings is how often a refused text is cut to half of its length.
+	halvings = 3
+	// shortenedBytesMin is the least that remains of it. Every model takes more, so the length is not the reason then.
+	shortenedBytesMin = 128
+)
 
 // Result is the vector of a text, or why the embedder refuses it. The zero value means that neither is known.
 type Result struct {
 	Values  []float32
 	Refusal error
+	// Shortened reports that Values is the vector of a beginning of the text.
+	Shortened bool
 }
 
 // Documents returns a result for each text. The caller first calls Probe. An error means that the embedder does not
@@ -29,12 +35,14 @@ func (s *Set) Documents(ctx context.Context, settings *embedding.Settings, texts
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(c.cfg.Concurrency)
-	for from := 0; from < len(texts) && ctx.Err() == nil; from += c.cfg.Batch {
-		to := min(from+c.cfg.Batch, len(texts))
-		g.Go(func() error { return c.batch(ctx, texts[from:to], results[from:to]) })
+	for next := 0; next < len(texts) && ctx.Err() == nil && err == nil; {
+		now, from, to := c, next, min(next+c.cfg.Batch, len(texts))
+		g.Go(func() error { return now.batch(ctx, texts[from:to], results[from:to]) })
+		next = to
+		c, err = s.caller(settings, false) // its limits may have changed
 	}
 	stopped := context.Cause(ctx)
-	return results, cmp.Or(g.Wait(), stopped)
+	return results, cmp.Or(g.Wait(), stopped, err)
 }
 
 // batch fills the results of some texts. If the request is refused, it sends each half by itself.
@@ -51,13 +59,16 @@ func (c caller) batch(ctx context.Context, texts []string, results []Result) err
 	}
 	// The whole text is sent once more, so that a single failure does not shorten it.
 	for i := range halvings + 1 {
-		text := embedding.Cut(texts[0], len(texts[0])>>i)
-		if text == "" {
+		size := len(texts[0]) >> i
+		if _, passing := errors.AsType[passingError](refusal); i > 0 && (passing || size < shortenedBytesMin) {
 			break
 		}
-		if again, err := c.try(ctx, []string{text}, results); again == nil || err != nil {
+		again, err := c.try(ctx, []string{embedding.Cut(texts[0], size)}, results)
+		if again == nil || err != nil {
+			results[0].Shortened = err == nil && i > 0
 			return err
 		}
+		refusal = again
 	}
 	results[0].Refusal = refusal
 	return nil

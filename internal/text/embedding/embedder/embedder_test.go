@@ -33,18 +33,17 @@ func wantError(t *testing.T, err error, text string) {
 
 func TestDocuments(t *testing.T) {
 	server := embedtest.New(t, 32)
-	server.Refuse(func(text string) bool { return strings.Contains(text, "poison") || len(text) > 45 })
-	texts := []string{"a", "poison in a cup", "c", strings.Repeat("long ", 20), "e", "f", "g", "h", "i"}
+	server.Refuse(func(text string) bool { return strings.Contains(text, "poison") || len(text) > 300 })
+	texts := []string{"a", "poison in a cup", "c", strings.Repeat("long ", 200), "e", "f", "g", "h", "i"}
 	results, err := setOf(&Config{URL: server.URL()}).Documents(t.Context(), settings, texts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Its first eighth is accepted.
-	if got := results[1]; got.Refusal != nil || got.Values == nil {
-		t.Errorf("a text with an acceptable beginning: %+v", got)
+	if results[1].Refusal == nil || !results[3].Shortened || results[0].Shortened {
+		t.Errorf("only the long text is to be shortened: %+v", results[:4])
 	}
 	for i, text := range texts {
-		if i != 1 && !slices.Equal(results[i].Values, embedtest.Vector(embedding.Cut(text, 25), 32)) {
+		if i != 1 && !slices.Equal(results[i].Values, embedtest.Vector(embedding.Cut(text, 250), 32)) {
 			t.Errorf("%q has another vector, or the refusal %v", text, results[i].Refusal)
 		}
 	}
@@ -53,6 +52,21 @@ func TestDocuments(t *testing.T) {
 		if err != nil || fmt.Sprint(results[0].Refusal) != want || results[1].Values == nil {
 			t.Errorf("got %v and %+v, want the refusal %q", err, results, want)
 		}
+	}
+}
+
+func TestOverloadShortensNoText(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength > 600 {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintf(w, `{"data":[{"embedding":%s}]}`, embedding.AppendValues(nil, embedtest.Vector("a", 32)))
+	}))
+	defer server.Close()
+	results, err := setOf(&Config{URL: server.URL}).Documents(t.Context(), settings, []string{strings.Repeat("long ", 200)})
+	if err != nil || results[0].Refusal == nil {
+		t.Errorf("got %+v, %v", results, err)
 	}
 }
 
