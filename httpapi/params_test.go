@@ -114,6 +114,8 @@ func (p *describedParameter) derived() expectation {
 	switch format := p.Schema.Format; {
 	case p.Schema.Type == "integer":
 		e = expectation{valid: "5", wrong: "five"}
+	case p.Schema.Type == "number":
+		e = expectation{valid: "0.5", wrong: "0,5"}
 	case p.Schema.Type == "boolean":
 		return expectation{valid: "true", wrong: "maybe"}
 	case len(p.Schema.Enum) > 0:

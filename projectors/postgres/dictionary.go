@@ -133,7 +133,7 @@ func (s *Store) keepDictionary(ctx context.Context, owned func(live projectors.I
 	}
 	g := s.client.writing(r.identity)
 	if !r.hasDictionary() || g == nil || owned(r.Info) != nil || !g.uncounted.Swap(false) {
-		return nil //nolint:nilerr // the runner reports a generation of another deployment
+		return nil // the runner reports a generation of another deployment
 	}
 	age, outdated, err := s.client.ageOfDictionary(bounded, r)
 	if age.changed = g.changed.Load(); err == nil && outdated && age.due() {

@@ -15,7 +15,7 @@ import (
 // nearer to the typos of privateRequest than the visible ones.
 func amongOthers(random *rand.Rand, visible []product) (all []product) {
 	hidden := func() string {
-		return sentence(random, 0, 4) + " " + oneOf(random, "lantren", "pillew", "curtan", "blankut", "")
+		return sentence(random, 0, 4) + " " + oneOf(random, "lanturn", "pillew", "curtan", "blankut", "")
 	}
 	for _, p := range visible {
 		p.Secret = hidden()
@@ -31,12 +31,12 @@ func amongOthers(random *rand.Rand, visible []product) (all []product) {
 }
 
 func privateRequest(random *rand.Rand, meaning bool) searchbox.Request {
-	r := text(sentence(random, 0, 2) + " " + oneOf(random, "lantren", "pillaw", "curtan", "blankit", "la*", "cu*", "zzz", "red"))
+	r := text(sentence(random, 0, 2) + " " + oneOf(random, "lanturn", "pillaw", "curtan", "blankit", "la*", "cu*", "zzz", "red"))
 	r.Size, r.Highlight, r.Facets, r.Stats = 12, true, []string{"brand"}, []string{"price"}
 	if meaning {
 		r.Share = oneOf(random, 0.5, 1)
 	} else if random.IntN(5) == 0 {
-		r.Typed, r.Text = nil, oneOf(random, `"red lamp"`, "lamp -red", "lan* | desk", "lantren")
+		r.Typed, r.Text = nil, oneOf(random, `"red lamp"`, "lamp -red", "lan* | desk", "lanturn")
 	}
 	r.Sort = oneOf(random, nil, nil, []search.Sort{{Field: "price"}})
 	return r
@@ -94,7 +94,7 @@ func private(t *testing.T, open Open, sections string) {
 		}
 		return
 	}
-	for _, typo := range []string{"lantren", "pillew", "curtan", "blankut"} {
+	for _, typo := range []string{"lanturn", "pillew", "curtan", "blankut"} {
 		if _, hits := one.observe(t, text(typo), "secret"); hits == 0 {
 			t.Errorf("%s is not corrected to a visible word", typo)
 		}

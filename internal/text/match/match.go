@@ -97,8 +97,10 @@ func (q *Query) Inexact() (leaves []*Node) {
 
 // Parameters of the score, the same in every engine.
 const (
-	// K1 and B are those of BM25.
-	K1, B = 1.2, 0.75
+	// K1 is how soon further occurrences of a term stop counting in BM25.
+	K1 = 1.2
+	// B is how much the length of a document counts.
+	B = 0.75
 	// InexactScore is added for each leaf of Query.Inexact that a document matches.
 	InexactScore = 1
 	// WeightedScore is added, too, if a field with a higher weight matches it.

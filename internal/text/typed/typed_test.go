@@ -63,10 +63,10 @@ func TestTooManySynonyms(t *testing.T) {
 }
 
 func TestBestCandidates(t *testing.T) {
-	got := Typo{Spelling: "refrigarator", Mistakes: 2}.Best([]Candidate{
-		{"refrigerators", 900}, {"refrigerator", 5}, {"refrigaratro", 7}, {"defrigarator", 999}, {"refrigarator2", 999}, {"refrig", 999},
+	got := Typo{Spelling: "refrigorator", Mistakes: 2}.Best([]Candidate{
+		{"refrigerators", 900}, {"refrigerator", 5}, {"refrigoratro", 7}, {"defrigorator", 999}, {"refrigorator2", 999}, {"refrig", 999},
 	})
-	if want := []Candidate{{"refrigaratro", 7}, {"refrigerator", 5}, {"refrigerators", 900}}; !slices.Equal(got, want) {
+	if want := []Candidate{{"refrigoratro", 7}, {"refrigerator", 5}, {"refrigerators", 900}}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
