@@ -37,9 +37,9 @@ func (s *oscarShop) compareSearchPages() {
 	check(s.t, json.Unmarshal(s.output(s.python, "testdata/oscar/shop.py", "catalogue"), &imported))
 	// Postgres corrects a typo only after its dictionary has the new words.
 	devstack.Eventually(s.t, reachWithin, func() error {
-		got, err := s.searchPages("shop_search", imported.Token, url.Values{"text": {"lantren"}, "size": {"1000"}})
+		got, err := s.searchPages("shop_search", imported.Token, url.Values{"text": {"lanturn"}, "size": {"1000"}})
 		if err == nil && got.Total == 0 {
-			err = errors.New("lantren finds nothing")
+			err = errors.New("lanturn finds nothing")
 		}
 		return err
 	})

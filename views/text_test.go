@@ -79,7 +79,7 @@ func TestTextAndEmbeddingRefused(t *testing.T) {
 		"postgres: {language: english}\ntext: {}":                   "move the language to text.language",
 		"search: {mappings: {name: {analyzer: english}}}\ntext: {}": `would ignore the analyzer in the mapping of "name"`,
 		searched + "text: {language: klingon}":                      "language must be one of",
-		searched + "text: {fields: {namme: 2}}":                      `no field "namme"; did you mean "name"?`,
+		searched + "text: {fields: {namme: 2}}":                     `no field "namme"; did you mean "name"?`,
 		searched + "text: {fields: {name: 2.5}}":                    `the weight of "name" must be a whole number from 1 to 5`,
 		searched + "text: {fields: {name: 6}}":                      "from 1 to 5",
 		searched + "text: {fields: {}}":                             "text.fields is empty",
