@@ -17,7 +17,7 @@ import (
 func TestSynonymsAndErasure(t *testing.T) {
 	t.Parallel()
 	database := devstack.Postgres(t)
-	// One changed row of so many does not make a dictionary due.
+	// One changed row is less than a tenth of the documents, so it does not make the dictionary due.
 	database.Exec(`CREATE TABLE people (id int PRIMARY KEY, name text, trade text);
 		INSERT INTO people VALUES (1, 'Zebulon Quarrington', 'lawyer'), (2, 'Ada Marsh', 'doctor');
 		INSERT INTO people SELECT n, 'Ben Miller', 'baker' FROM generate_series(3, 2000) n`)

@@ -33,7 +33,7 @@ CREATE TABLE goods (id int PRIMARY KEY, name text NOT NULL, price int NOT NULL, 
 INSERT INTO labels SELECT i, 'label' || i FROM generate_series(0, 29) i;
 INSERT INTO goods SELECT i, 'thing' || i, i, i %% 30 FROM generate_series(1, %d) i;`
 	// A search by meaning finds only documents with the vector of its own words, because the searched field is empty.
-	// The mark ? tells queries from documents.
+	// The mark ? distinguishes queries from documents.
 	waresView = `view: good
 from: public.goods
 fields:

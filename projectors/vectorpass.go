@@ -19,7 +19,7 @@ import (
 const (
 	// passPage is how many pending documents are embedded and then written together.
 	passPage = 256
-	// passEvery is the least time between the beginnings of two passes, each of which queries the sink.
+	// passEvery is the minimum interval between the starts of two passes. Each pass queries the sink.
 	passEvery = 100 * time.Millisecond
 )
 

@@ -29,7 +29,7 @@ type vectorState struct {
 	marked    chan struct{} // has a value after a document was marked as pending
 
 	mu       sync.Mutex
-	since    time.Time // when the oldest mark that no pass has covered was set, at the earliest; zero if there is none
+	since    time.Time // the earliest time at which a pending document began to wait; zero if no document is pending
 	failures map[*vectorPass]error
 }
 

@@ -99,7 +99,7 @@ func (l localVectors) inUse() (list []*views.View) {
 	return append(list, now.wantedViews()...)
 }
 
-// Optional leaves the vectors out of the report of an erasure unless there is something to say.
+// Optional omits the vector store from the report of an erasure if it has no counts and no remaining data.
 func (localVectors) Optional() {}
 
 // Find implements erasure.Eraser. It names the embedders that receive personal data.

@@ -54,8 +54,8 @@ func (q *request) rarestFirst() (parts []*match.Node, counts []int64) {
 	return parts, counts
 }
 
-// enoughParts returns how many parts select the wanted number of documents; that is more than used. It adds no further part
-// with which the matches would be too many to rank, because the rarer ones could then be left out.
+// enoughParts returns the number of parts that select the wanted number of documents. The result exceeds used.
+// It stops before a further part would exceed rankedMax, because the limit could then drop matches of rarer words.
 func enoughParts(counts []int64, used int, wanted int64) int {
 	var sum int64
 	for n, count := range counts {

@@ -40,8 +40,8 @@ func (s *Store) prepare(ctx context.Context, number int) error {
 	return c.indexWords(ctx, r)
 }
 
-// indexWords creates the indexes of words, unless they exist. That is several times faster than adding to them while the
-// generation is filled, and concurrent writes would fill their pending lists faster than one of them empties these.
+// indexWords creates the indexes of words, unless they exist. They are not created with the table, because concurrent
+// writes can fill the pending list of a GIN index faster than Postgres empties it.
 func (c *Client) indexWords(ctx context.Context, r *record) error {
 	if has, err := c.hasWordIndexes(ctx, r); has || err != nil {
 		return err

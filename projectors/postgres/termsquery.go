@@ -12,7 +12,7 @@ import (
 // matchNone is a tsquery that no document matches.
 const matchNone = "!" + matchAll
 
-// termsQuery translates the text of a query for a generation with a text section. It returns nil if there is none.
+// termsQuery translates q or text for a generation with a text section. It returns nil if the query has neither.
 func (r *record) termsQuery(query *search.Query) (*textQuery, error) {
 	words, scope, err := query.Words(r.Text)
 	switch {

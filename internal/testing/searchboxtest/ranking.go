@@ -23,7 +23,7 @@ func sentence(random *rand.Rand, least, most int) string {
 	return strings.Join(list, " ")
 }
 
-// bm25 returns the score of each document that has at least so many of the words.
+// bm25 returns the score of each document that contains at least needed words of the query.
 func bm25(all []product, query []string, needed int) map[string]float64 {
 	bags, having, sum := make([][]string, len(all)), map[string]float64{}, 0.0
 	for i, p := range all {
