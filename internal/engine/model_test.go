@@ -51,6 +51,7 @@ type model struct {
 	generations map[string]map[int]*modelGeneration // by name of projector and number
 	meanings    map[string]modelView                // by text of the definition
 	crashes     map[string]int                      // by the operation at which a process has died
+	killedAt    string                              // if not "", only this operation has crash points
 }
 
 func newModel(t *testing.T) *model {
@@ -135,6 +136,9 @@ func (p *modelDaemon) killAt(n int) {
 
 // pass passes a crash point and reports whether the process is still alive. The caller holds model.mu.
 func (p *modelDaemon) pass(operation string) bool {
+	if only := p.model.killedAt; only != "" && only != operation {
+		return !p.dead
+	}
 	if p.points == 0 && !p.dead {
 		p.dead = true
 		p.model.crashes[operation]++

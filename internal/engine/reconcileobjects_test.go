@@ -41,17 +41,21 @@ func TestCrashAtEveryStepOfChangedConsumers(t *testing.T) {
 		t.Run(by, func(t *testing.T) {
 			m := newConsumerModel(newModel(t))
 			p := m.start(firstConsumers, -1)
-			for killAt, killed := 0, true; killed && !t.Failed(); killAt++ {
-				p, killed = m.crashWhileChanging(p, by, killAt)
-				m.mustApply(p, firstConsumers, plan.Options{})
-				m.onlyHas(p, firstConsumers)
+			// Steps run at the same time, so one count over all operations could miss a rare one.
+			for _, operation := range []string{"deployment", "capture", "streams", "queues", "existing"} {
+				m.check(p.read(func() { m.killedAt = operation }))
+				for killAt, killed := 0, true; killed && !t.Failed(); killAt++ {
+					p, killed = m.crashWhileChanging(p, by, killAt)
+					m.mustApply(p, firstConsumers, plan.Options{})
+					m.onlyHas(p, firstConsumers)
+				}
+				m.check(p.read(func() {
+					if m.crashes[operation] == 0 {
+						t.Errorf("no crash at %s: %v", operation, m.crashes)
+					}
+				}))
 			}
 			p.stop()
-			for _, operation := range []string{"deployment", "streams", "queues", "existing"} {
-				if m.crashes[operation] == 0 {
-					t.Errorf("no crash at %s: %v", operation, m.crashes)
-				}
-			}
 		})
 	}
 }
