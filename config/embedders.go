@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/text/embedding"
 )
@@ -27,6 +28,8 @@ type Embedder struct {
 	Concurrency int `yaml:"concurrency"`
 	// RequestsPerMinute limits the requests of each node. Queries come before documents. Default 0: no limit.
 	RequestsPerMinute int `yaml:"requests_per_minute"`
+	// QueryTimeout is how long a search waits for the vector of its text. Default 1s, at most 10s.
+	QueryTimeout Duration `yaml:"query_timeout"`
 	// Personal allows the embedder to receive columns that Privacy names. Default false.
 	Personal bool `yaml:"personal"`
 }
@@ -34,6 +37,7 @@ type Embedder struct {
 func (c *Config) setEmbedderDefaults() {
 	for name, e := range c.Embedders {
 		e.Batch, e.Concurrency = cmp.Or(e.Batch, 32), cmp.Or(e.Concurrency, 2)
+		e.QueryTimeout = cmp.Or(e.QueryTimeout, Duration(time.Second))
 		c.Embedders[name] = e
 	}
 }
@@ -78,4 +82,7 @@ func (p *parser) validateEmbedder(at string, e Embedder) {
 	within(".batch", e.Batch, 256)
 	within(".concurrency", e.Concurrency, 16)
 	p.atLeast(at+".requests_per_minute", e.RequestsPerMinute, 0)
+	if d := e.QueryTimeout.D(); d <= 0 || d > 10*time.Second {
+		p.add(p.line(at+".query_timeout"), "%s.query_timeout is %v; it must be above 0 and at most 10s", at, d)
+	}
 }

@@ -34,6 +34,7 @@ embedders:
 		{"384", "384, batch: 257", "batch is 257"},
 		{"384", "384, concurrency: -1", "concurrency is -1"},
 		{"384", "384, requests_per_minute: -1", "requests_per_minute is -1"},
+		{"384", "384, query_timeout: 1m", "query_timeout is 1m0s; it must be above 0 and at most 10s"},
 		{"${KEY}", "sk-1", "key holds a secret in clear text"},
 	} {
 		_, err := parse(strings.Replace(valid, test[0], test[1], 1))

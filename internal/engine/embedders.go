@@ -26,7 +26,7 @@ func newEmbedders(inForce func() *config.Config) *embedder.Set {
 		e, ok := inForce().Embedders[name]
 		return embedder.Config{
 			URL: e.URL.Reveal(), Key: e.Key.Reveal(), Batch: e.Batch, Concurrency: e.Concurrency, RequestsPerMinute: e.RequestsPerMinute,
-			Personal: e.Personal,
+			QueryTimeout: e.QueryTimeout.D(), Personal: e.Personal,
 		}, ok
 	})
 }

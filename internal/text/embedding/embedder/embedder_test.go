@@ -1,6 +1,7 @@
 package embedder
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -20,7 +21,7 @@ import (
 var settings = &embedding.Settings{Embedder: "small", Model: embedtest.Model, Dimensions: 32}
 
 func setOf(cfg *Config) *Set {
-	cfg.Batch, cfg.Concurrency = 4, 2
+	cfg.Batch, cfg.Concurrency, cfg.QueryTimeout = 4, 2, cmp.Or(cfg.QueryTimeout, time.Minute)
 	return NewSet(func(name string) (Config, bool) { return *cfg, name == "small" })
 }
 
@@ -116,6 +117,26 @@ func TestQuery(t *testing.T) {
 	}
 	_, err = set.Query(t.Context(), &embedding.Settings{Embedder: "large"}, "sofa")
 	wantError(t, err, `no embedder "large"`)
+}
+
+func TestQueryTimeout(t *testing.T) {
+	ended := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-ended }))
+	defer server.Close()
+	defer close(ended)
+	_, err := setOf(&Config{URL: server.URL, QueryTimeout: time.Millisecond}).Query(t.Context(), settings, "sofa")
+	wantError(t, err, "no answer within 1ms; raise embedders.small.query_timeout")
+}
+
+func TestNewLimitsApplyToTextsUnderWay(t *testing.T) {
+	server, lookups := embedtest.New(t, 32), 0
+	set := NewSet(func(string) (Config, bool) {
+		lookups++
+		return Config{URL: server.URL(), Batch: map[bool]int{true: 1, false: 8}[lookups == 1], Concurrency: 1}, true
+	})
+	if _, err := set.Documents(t.Context(), settings, strings.Fields("a b c d e f g h i")); err != nil || server.Requests() != 2 {
+		t.Errorf("got %v after %d requests, want one with the old size and one with the new size", err, server.Requests())
+	}
 }
 
 func TestChangedModel(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"sync"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/base/lru"
 	"github.com/lanternist/lanternist/internal/text/embedding"
@@ -26,11 +27,12 @@ const cachedQueries = 1000
 
 // Config configures one embedder.
 type Config struct {
-	URL               string // before /embeddings
-	Key               string // "" sends none
-	Batch             int    // texts in one request, at least 1
-	Concurrency       int    // requests for documents at once, at least 1
-	RequestsPerMinute int    // 0 is no limit
+	URL               string        // before /embeddings
+	Key               string        // "" sends none
+	Batch             int           // texts in one request, at least 1
+	Concurrency       int           // requests for documents at once, at least 1
+	RequestsPerMinute int           // 0 is no limit
+	QueryTimeout      time.Duration // of Query, with its probe and its wait for the rate
 	// Personal means that texts may be personal. Errors then do not repeat the service's message, which may quote one.
 	Personal bool
 }
@@ -106,6 +108,9 @@ func (s *Set) Query(ctx context.Context, settings *embedding.Settings, text stri
 	if cached {
 		return vector, nil
 	}
+	late := fmt.Errorf("no answer within %v; raise embedders.%s.query_timeout if that is normal", c.cfg.QueryTimeout, c.name)
+	ctx, cancel := context.WithTimeoutCause(ctx, c.cfg.QueryTimeout, late)
+	defer cancel()
 	if err := c.probeIfDue(ctx); err != nil {
 		return nil, err
 	}
