@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -23,37 +22,6 @@ func (c *Client) vectors(r *record) string { return c.table(sideTable(r.table, v
 
 // vectorType returns the name of pgvector's type.
 func (l *layout) vectorType() string { return quote(l.VectorSchema, "vector") }
-
-const hintVectors = "install pgvector 0.8 or later on the server of the postgres section, and run there as a superuser: CREATE EXTENSION vector"
-
-// vectorSchema returns the schema of pgvector. If the database lacks the extension, it tries to create it.
-func (c *Client) vectorSchema(ctx context.Context) (schema string, err error) {
-	var version string
-	find := func(from querier) error {
-		return from.QueryRow(ctx, `SELECT n.nspname::text, e.extversion FROM pg_extension e JOIN pg_namespace n ON n.oid = e.extnamespace
-			WHERE e.extname = 'vector'`).Scan(&schema, &version)
-	}
-	if err = find(c.pool); errors.Is(err, pgx.ErrNoRows) {
-		err = c.pool.transact(ctx, func(tx *pgx.Conn) error {
-			// Not in the schema of the views: that is dropped with the last view, and others may use the extension by then.
-			if _, err := tx.Exec(ctx, fmt.Sprintf(`SELECT pg_advisory_xact_lock(%d); CREATE EXTENSION IF NOT EXISTS vector SCHEMA public`, int64(advisoryLock))); err != nil {
-				return err
-			}
-			return find(tx)
-		})
-		if isLasting(err) || code(err) == codeUndefinedFile || code(err) == codeUndefinedSchema {
-			return "", projectors.Fatalf(hintVectors, "the embedding section needs pgvector: %w", err)
-		}
-	}
-	if err != nil {
-		return "", classify(err)
-	}
-	var major, minor int
-	if _, err := fmt.Sscanf(version, "%d.%d", &major, &minor); err != nil || major == 0 && minor < 8 {
-		return "", projectors.Fatalf("install pgvector 0.8 or later, and run: ALTER EXTENSION vector UPDATE", "the database has pgvector %s, which misses matches of filters", version)
-	}
-	return schema, nil
-}
 
 // createVectors returns the statements that create the table of vectors.
 func (c *Client) createVectors(r *record) string {
@@ -157,7 +125,7 @@ func (q *request) nearest(ctx context.Context, c *Client, r *record) (*search.Re
 		hits, err = q.nearestBy(ctx, tx, c, r, "%s + 0, t._id") // no index has this order
 		return err
 	})
-	return &search.Result{Hits: hits}, err
+	return &search.Result{Hits: bestOf(hits)}, err
 }
 
 // nearestBy reads the list in an order, in which %s stands for the distance.

@@ -78,6 +78,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 			problems = append(problems, viewWarnings(compiled)...)
 			notes = append(notes, scanNotes(compiled)...)
 			problems = append(problems, checkSearch(ctx, cfg, compiled)...)
+			problems = append(problems, checkVectors(ctx, cfg, compiled)...)
 			problems = append(problems, checkOwners(ctx, cfg, compiled)...)
 		}
 	}

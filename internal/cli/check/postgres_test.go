@@ -4,11 +4,32 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
+
+func TestEmbeddingNeedsPgvector(t *testing.T) {
+	view := storetest.Compile(t, "{view: t, from: public.t, fields: {name: }, search: {}, text: {}, embedding: {embedder: e, model: m, dimensions: 2, document: '{name}'}}",
+		&row.Schema{OID: 102, Namespace: "public", Name: "t", Key: []int{0}, Identity: 'd', Columns: []row.Column{storetest.Column("name", "text", row.String)}})
+	for _, db := range []*devstack.Database{devstack.Postgres(t), devstack.Postgres(t, devstack.WithVectors())} {
+		cfg := &config.Config{Postgres: &config.Postgres{URL: config.NewSecret(db.URL()), Schema: "views", Connections: 1}}
+		problems := checkVectors(t.Context(), cfg, []*views.View{view})
+		conn, err := pgx.Connect(t.Context(), db.URL())
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, creating := conn.Exec(t.Context(), "CREATE EXTENSION vector")
+		if (len(problems) == 0) != (creating == nil) || len(problems) > 0 && !strings.Contains(problems[0].Fix, "install pgvector") {
+			t.Errorf("got %+v on a server where CREATE EXTENSION gives %v", problems, creating)
+		}
+		conn.Close(t.Context())
+	}
+}
 
 func TestWarningsOfIndexing(t *testing.T) {
 	view := storetest.Compile(t, `
