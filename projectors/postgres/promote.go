@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -34,10 +35,10 @@ func (s *Store) prepare(ctx context.Context, number int) error {
 	if err != nil || !r.hasDictionary() {
 		return err
 	}
-	if err := s.fillDictionary(ctx, r); err != nil {
-		return err
-	}
-	return c.indexWords(ctx, r)
+	both, ctx := errgroup.WithContext(ctx) // each reads the whole table with one processor of the server
+	both.Go(func() error { return s.fillDictionary(ctx, r) })
+	both.Go(func() error { return c.indexWords(ctx, r) })
+	return both.Wait()
 }
 
 // indexWords creates the indexes of words, unless they exist. They are not created with the table, because concurrent
@@ -73,10 +74,19 @@ func (s *Store) prepareOnce(ctx context.Context, number int) error {
 	if err != nil || !r.hasDictionary() {
 		return classify(err)
 	}
-	if has, err := s.client.hasWordIndexes(ctx, r); has || err != nil {
-		return classify(err)
+	prepared, err := s.client.isPrepared(ctx, r)
+	if err == nil && !prepared {
+		err = s.prepare(ctx, number)
 	}
-	return classify(orLost(s.prepare(ctx, number)))
+	return classify(orLost(err))
+}
+
+func (c *Client) isPrepared(ctx context.Context, r *record) (bool, error) {
+	if has, err := c.hasWordIndexes(ctx, r); !has || err != nil {
+		return false, err
+	}
+	about, err := c.lookUp(ctx, r, []string{entryFilled})
+	return len(about) > 0, err
 }
 
 // Promote implements projectors.Store. It returns projectors.ErrBlocked while a transaction that has read the SQL view
