@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +12,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"golang.org/x/sync/errgroup"
+
+	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
 // Kinds of raw writes to Postgres.
@@ -20,10 +21,6 @@ const (
 	upsertNew     = "new"     // inserts into an empty table
 	upsertReplace = "replace" // upserts into a full table, so each replaces a row
 )
-
-// daemonWriters returns how many connections the daemon uses at once for the writes of one view. This is the default of
-// projectors.Config.Workers.
-func daemonWriters() int { return min(runtime.GOMAXPROCS(0), 4) }
 
 // measureRawPostgres measures a plain client that writes the rows of a view into a table with the same indexes. It
 // inserts those of the first load, and replaces as many of the backlog's as there are changes.
@@ -40,12 +37,12 @@ func measureRawPostgres(ctx context.Context, r *round) (samples []sample, err er
 			return nil, err
 		}
 		report, err := r.worker(ctx, "upsert", task{
-			Postgres: r.viewsURL, Subject: raw.what, Kind: raw.kind, Operations: raw.operations, Writers: daemonWriters(),
+			Postgres: r.viewsURL, Subject: raw.what, Kind: raw.kind, Operations: raw.operations, Writers: sinks.PostgresWorkers,
 		})
 		if err != nil {
 			return nil, err
 		}
-		samples = append(samples, report.Phases[0].rawSample(sinkPostgres, raw.kind, daemonWriters()))
+		samples = append(samples, report.Phases[0].rawSample(sinkPostgres, raw.kind, sinks.PostgresWorkers))
 	}
 	return samples, nil
 }

@@ -29,18 +29,30 @@ func fillCatalog(ctx context.Context, r *round) error {
 	return r.database.createProducts(ctx, catalogTable, r.options.loadRows)
 }
 
-// measureLoadText measures the first load of a view with a text section. Its limit is the same view without.
+func fillRowsAndCatalog(ctx context.Context, r *round) error {
+	return errors.Join(fillLoad(ctx, r), fillCatalog(ctx, r))
+}
+
+// measureLoadText measures the first load of a view with a text section. Its limit is the same view without. It loads
+// the rows of the other workloads, and products, which consist of words.
 func measureLoadText(ctx context.Context, r *round) (samples []sample, err error) {
+	plainRows, textRows := itemsOf("plain_rows", loadTable), itemsOf("text_rows", loadTable)
+	textRows.View += "text: {language: english}\n"
 	for _, sink := range searchSinks {
-		plain, err := r.loadSettled(ctx, sink, "load-plain-"+sink, plainCatalog)
-		if err != nil {
-			return nil, err
+		for _, both := range []struct {
+			name        string
+			plain, text subject
+		}{{"rows", plainRows, textRows}, {"load", plainCatalog, textCatalog}} {
+			plain, err := r.loadSettled(ctx, sink, both.name+"-plain-"+sink, both.plain)
+			if err != nil {
+				return nil, err
+			}
+			text, err := r.loadSettled(ctx, sink, both.name+"-text-"+sink, both.text)
+			if err != nil {
+				return nil, err
+			}
+			samples = append(samples, pair("plain", plain, text)...)
 		}
-		text, err := r.loadSettled(ctx, sink, "load-text-"+sink, textCatalog)
-		if err != nil {
-			return nil, err
-		}
-		samples = append(samples, pair("plain", plain, text)...)
 	}
 	return samples, nil
 }

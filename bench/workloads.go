@@ -46,7 +46,7 @@ var workloads = []workload{
 	{name: "load-postgres", fill: fillLoad, measure: measureLoadSink(sinkPostgres)},
 	{name: "raw-postgres", fill: fillLoad, measure: measureRawPostgres},
 	{name: "search-postgres", fill: fillLoad, measure: measureSearchPostgres},
-	{name: "load-text", needs: []string{sinkElasticsearch}, fill: fillCatalog, measure: measureLoadText},
+	{name: "load-text", needs: []string{sinkElasticsearch}, fill: fillRowsAndCatalog, measure: measureLoadText},
 	{name: "text", needs: []string{sinkElasticsearch}, fill: fillCatalog, measure: measureText},
 	// Workloads that make their own changes are last, because a later reader of the backlog would have to read
 	// these changes.
