@@ -134,7 +134,10 @@ func (c *generatedCatalogue) newText(prefix bool) (text string, conditions []str
 			word, _, _ := strings.Cut(w.spelling, " ")
 			typed = word[:2+r.IntN(len(word)-1)]
 			condition = fmt.Sprintf("EXISTS (SELECT FROM unnest(spellings) s WHERE s LIKE '%s%%')", typed)
-			if at := slices.IndexFunc(catalogueWords, func(w catalogueWord) bool { return w.spelling == typed }); at >= 0 {
+			found := func(w catalogueWord) bool {
+				return w.spelling == typed || w.group == "sofa" && len(typed) >= 3 && strings.HasPrefix(w.spelling, typed)
+			}
+			if at := slices.IndexFunc(catalogueWords, found); at >= 0 {
 				condition = "(" + condition + " OR " + c.has(catalogueWords[at]) + ")"
 			}
 		case r.IntN(12) == 0:

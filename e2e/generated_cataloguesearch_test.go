@@ -132,22 +132,26 @@ func catalogueColumn[T any](c *generatedCatalogue, expression, rest string) []T 
 }
 
 // where returns the condition of a search, and its value of matched. It leaves out the filter on the field own if the
-// search ignores that.
+// search ignores that. The hits then decide the step, if there are any.
 func (c *generatedCatalogue) where(q *catalogueSearch, own string) (condition, matched string) {
-	filters := "true"
+	wide, narrow := "true", "true"
 	for field, filter := range q.filters {
-		if field != own || !slices.Contains(q.parameters["ignore_own_filter"], field) {
-			filters += " AND " + filter
+		if narrow += " AND " + filter; field != own || !slices.Contains(q.parameters["ignore_own_filter"], field) {
+			wide += " AND " + filter
 		}
 	}
 	if q.words == nil {
-		return filters, ""
+		return wide, ""
 	}
-	all, some := filters+" AND "+strings.Join(q.words, " AND "), filters+" AND ("+strings.Join(q.words, " OR ")+")"
-	if len(catalogueColumn[int](c, "id", all)) == 0 && len(catalogueColumn[int](c, "id", some)) > 0 {
-		return some, "some"
+	words := map[string]string{"all": " AND " + strings.Join(q.words, " AND "), "some": " AND (" + strings.Join(q.words, " OR ") + ")"}
+	for _, filters := range []string{narrow, wide} {
+		for _, step := range []string{"all", "some"} {
+			if len(catalogueColumn[int](c, "id", filters+words[step])) > 0 {
+				return wide + words[step], step
+			}
+		}
 	}
-	return all, "all"
+	return wide + words["all"], "all"
 }
 
 func (c *generatedCatalogue) evaluate(q *catalogueSearch) *catalogueAnswer {

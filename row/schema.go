@@ -45,6 +45,14 @@ type Type struct {
 	Delim byte `json:"delim,omitempty"`
 }
 
+// Element returns the type of one value of an array, and any other type itself.
+func (t *Type) Element() *Type {
+	for t.Class == Array && t.Elem != nil {
+		t = t.Elem
+	}
+	return t
+}
+
 // Column is one column of a table.
 type Column struct {
 	Name    string `json:"name"`

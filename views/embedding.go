@@ -121,14 +121,14 @@ func (c *compiler) embedding(def *embeddingDef) {
 		c.failf(def.line, "embedding needs a text section, because a search by meaning also uses words; add text: {}")
 	}
 	if settings.Model == "" || settings.Dimensions == 0 {
-		c.failf(def.line, "embedding: the configuration has no embedder %q; add it to embedders", settings.Embedder)
+		c.failf(def.line, "embedding: the configuration has no embedder %q with a model and dimensions; see embedders", settings.Embedder)
 	}
 	for _, path := range settings.Template().Paths() {
 		f := c.scalarField("embedding.document", word{path, def.documentLine})
 		if f == nil {
 			continue
 		}
-		if t := elementType(&f.Type); slices.Contains([]row.Class{row.HStore, row.Geometry, row.Vector, row.Bytea}, t.Class) {
+		if t := f.Type.Element(); slices.Contains([]row.Class{row.HStore, row.Geometry, row.Vector, row.Bytea}, t.Class) {
 			c.failf(def.documentLine, "embedding.document: %q is of the type %s, which has no text; convert it with cel, or leave it out", path, t.Name)
 		}
 	}

@@ -63,7 +63,8 @@ func (p *parser) postgresIndexes(n *yaml.Node) (indexes [][]word) {
 // language reads the name of a language that has a stemmer.
 func (p *parser) language(n *yaml.Node) string {
 	if _, ok := stem.For(n.Value); !ok || n.Kind != yaml.ScalarNode || n.Value == "" {
-		p.fail(n, "language must be one of %s; leave it out if words are not to be stemmed", strings.Join(stem.Languages(), ", "))
+		p.fail(n, "language must be one of %s; leave it out if words are not to be stemmed%s",
+			strings.Join(stem.Languages(), ", "), suggestion(n.Value, stem.Languages()))
 		return ""
 	}
 	return n.Value

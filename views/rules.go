@@ -92,7 +92,7 @@ func (v *View) RuleType(path string) *row.Type {
 	if !isLeaf(f) {
 		return nil
 	}
-	switch t := elementType(&f.Type); t.Class {
+	switch t := f.Type.Element(); t.Class {
 	case row.String, row.Enum, row.Int, row.Bool, row.UUID:
 		return t
 	}

@@ -122,7 +122,7 @@ func (c *compiler) searchable(path word) bool {
 	if f == nil {
 		return false
 	}
-	if t := elementType(&f.Type); !c.hasWords(f) && t.Class != row.Int && t.Class != row.String {
+	if t := f.Type.Element(); !c.hasWords(f) && t.Class != row.Int && t.Class != row.String {
 		c.failf(path.line, "text.fields: %q is of the type %s, which has no words; convert it with cel, or leave it out", path.text, t.Name)
 		return false
 	}
@@ -177,7 +177,7 @@ func (c *compiler) hasWords(f *Field) bool {
 	if as := c.indexedAs(f); as != "" {
 		return slices.Contains(wordTypes, as)
 	}
-	return !slices.Contains(wordlessClasses, elementType(&f.Type).Class)
+	return !slices.Contains(wordlessClasses, f.Type.Element().Class)
 }
 
 // indexedAs returns the type that a mapping or as gives a field, or "".
@@ -186,14 +186,6 @@ func (c *compiler) indexedAs(f *Field) string {
 		return as
 	}
 	return f.As
-}
-
-// elementType returns the type of one value of an array, and any other type itself.
-func elementType(t *row.Type) *row.Type {
-	for t.Class == row.Array && t.Elem != nil {
-		t = t.Elem
-	}
-	return t
 }
 
 // mappingOf returns the options that search.mappings has for a path.

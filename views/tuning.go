@@ -1,6 +1,7 @@
 package views
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,11 +112,19 @@ func (p *parser) synonyms(n *yaml.Node) (groups [][]string) {
 }
 
 func (p *parser) synonymGroup(group *yaml.Node) (entries []string) {
-	for _, entry := range p.words(group, "a synonym") {
-		if words := analysis.Count(entry.text); entry.text != "" && (words == 0 || words > synonymWordsMax) {
-			p.Addf(entry.line, "text.synonyms: %.64q has %d words, want 1 to %d", entry.text, words, synonymWordsMax)
+	for _, entry := range yamlfile.Items(group) {
+		switch words := analysis.Count(entry.Value); {
+		case !yamlfile.IsText(entry):
+			p.fail(entry, "a synonym must be a word or a phrase; put a word such as null in quotes")
+		case words == 0 || words > synonymWordsMax:
+			p.fail(entry, "text.synonyms: %.64q has %d words, want 1 to %d", entry.Value, words, synonymWordsMax)
+		case letterWithSigns.MatchString(entry.Value):
+			p.fail(entry, "text.synonyms: signs are not part of words, so %.64q would find every %q; leave it out", entry.Value, entry.Value[:1])
 		}
-		entries = append(entries, entry.text)
+		entries = append(entries, entry.Value)
 	}
 	return entries
 }
+
+// letterWithSigns matches names such as C++ and C#.
+var letterWithSigns = regexp.MustCompile(`^[A-Za-z][+#]+$`)

@@ -128,10 +128,8 @@ func (l *layout) deriveColumns(fields []views.Field, own mappings, around column
 			l.deriveColumns(f.Children, own, c)
 			continue
 		}
-		t := &f.Type
-		for t.Class == row.Array && t.Elem != nil {
-			t, c.List = t.Elem, true
-		}
+		t := f.Type.Element()
+		c.List = c.List || t != &f.Type
 		switch c.Type = typeAs(as, t); {
 		case c.Type != "":
 			c.describe(as, t, own[f.Path])

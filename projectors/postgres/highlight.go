@@ -23,13 +23,12 @@ func (q *textQuery) matches(word string) bool {
 	return false
 }
 
-// fragments returns the fragments of a text in which the matches are marked.
-func (q *textQuery) fragments(text string) []string {
-	var found []highlight.Span
-	for word := range q.analyzer.words(highlight.Beginning(text)) {
+// spans returns the places of the matches in a text.
+func (q *textQuery) spans(text string) (found []highlight.Span) {
+	for word := range q.analyzer.words(text) {
 		if q.matches(word.Text) {
 			found = append(found, highlight.Span{From: word.From, To: word.To})
 		}
 	}
-	return highlight.Fragments(text, found)
+	return found
 }

@@ -113,5 +113,5 @@ func (c *Client) readList(ctx context.Context, from querier, r *record, st *stat
 		}
 		return nil
 	})
-	return bestOf(hits), n, err
+	return hits, n, err
 }

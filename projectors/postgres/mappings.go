@@ -47,10 +47,7 @@ func (m mappings) typeOf(f *views.Field) string {
 	if typ, ok := m[f.Path]["type"].(string); ok {
 		return typ
 	}
-	t := &f.Type
-	for t.Class == row.Array && t.Elem != nil {
-		t = t.Elem
-	}
+	t := f.Type.Element()
 	if f.As == "" && t.Class == row.HStore {
 		return asFlattened
 	}

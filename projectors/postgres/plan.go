@@ -212,15 +212,7 @@ func (q *request) highlights(source json.RawMessage) map[string][]string {
 	if q.text.marker != nil {
 		return q.text.marker.Mark(source)
 	}
-	found := map[string][]string{}
-	scan(source, newFieldTree(q.marked), func(i int, value string, _ bool) {
-		path := q.marked[i].Path
-		if more := q.text.fragments(value); len(more) > 0 && len(found[path]) < highlight.FragmentsMax {
-			found[path] = append(found[path], more...)
-		}
-	})
-	if len(found) == 0 {
-		return nil
-	}
+	var found highlight.Fields
+	scan(source, newFieldTree(q.marked), func(i int, value string, _ bool) { found.Add(q.marked[i].Path, value, q.text.spans) })
 	return found
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/text/match"
+	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors/search"
 )
@@ -17,8 +18,9 @@ const rankedMax = totalMax
 
 // ranking is a score: BM25 of some terms, and constants.
 type ranking struct {
-	vector string // the column with the words
-	terms  []string
+	vector    string // the column with the words
+	terms     []string
+	spellings map[string]string // see match.Query
 	// Of each list of bonuses, the first that matches is added.
 	bonuses [][]bonus
 
@@ -110,14 +112,25 @@ func (r *ranking) sql(st *statement) string {
 	return "(" + strings.Join(sum, " + ") + ")::real"
 }
 
+// weight returns the most that the term with index i can add to the score of the row t.
+func (r *ranking) weight(st *statement, i int) string {
+	weight := st.typed(inputText(float64(r.statistics.Rarity[i])*(match.K1+1)), sqlFloat)
+	spelling, ok := r.spellings[r.terms[i]]
+	if !ok {
+		return weight
+	}
+	return fmt.Sprintf("(%s * CASE WHEN t._words @@ %s THEN %v::float8 ELSE 1 END)",
+		once(weight), once(st.typed(quoteLexeme(terms.SpellingMark+spelling), "tsquery")), 1+match.SpellingShare)
+}
+
 // fewTerms is the number of terms up to which it is faster to look for each one separately.
 const fewTerms = 3
 
 // bm25 returns the sum over the terms. setweight and ts_filter find them without unpacking the other words.
 func (r *ranking) bm25(st *statement) string {
 	weights := make([]string, len(r.terms))
-	for i, rarity := range r.statistics.Rarity {
-		weights[i] = inputText(float64(rarity) * (match.K1 + 1))
+	for i := range weights {
+		weights[i] = r.weight(st, i)
 	}
 	saturation := fmt.Sprint(match.K1) + "::float8"
 	if r.statistics.Length > 0 {
@@ -130,13 +143,13 @@ func (r *ranking) bm25(st *statement) string {
 	if len(r.terms) > fewTerms {
 		return fmt.Sprintf(`coalesce((SELECT pg_catalog.sum(%s[pg_catalog.array_position(%s, u.lexeme)] * pg_catalog.cardinality(u.positions) /
   (pg_catalog.cardinality(u.positions) + %s)) FROM pg_catalog.unnest(%s) AS u), 0)`,
-			once(st.list(weights, sqlFloat)), st.list(r.terms, sqlText), saturation, only(r.terms))
+			"(ARRAY["+strings.Join(weights, ", ")+"])", st.list(r.terms, sqlText), saturation, only(r.terms))
 	}
 	// unnest takes most of the time. The size of the binary form has the number of positions, too; see appendVector.
 	sum := make([]string, len(r.terms))
 	for i, term := range r.terms {
 		times := fmt.Sprintf("greatest(0, (pg_catalog.octet_length(pg_catalog.tsvectorsend(%s)) - %d) / 2)", only(r.terms[i:i+1]), 4+len(term)+1+2)
-		sum[i] = fmt.Sprintf("%s * (1 - %s / (%s + %[2]s))", once(st.typed(weights[i], sqlFloat)), saturation, times)
+		sum[i] = fmt.Sprintf("%s * (1 - %s / (%s + %[2]s))", weights[i], saturation, times)
 	}
 	return strings.Join(sum, " + ")
 }

@@ -63,10 +63,7 @@ func (s *Store) shownFields(r *record) shownFields {
 // narrowIntegers adds the types of the fields that are a smallint or an integer in the source, by path.
 func narrowIntegers(types map[string]string, fields []views.Field) map[string]string {
 	for i := range fields {
-		t := &fields[i].Type
-		for t.Class == row.Array && t.Elem != nil {
-			t = t.Elem
-		}
+		t := fields[i].Type.Element()
 		if t.Class == row.Int && (t.Name == sqlSmallint || t.Name == sqlInteger) {
 			types[fields[i].Path] = t.Name
 		}

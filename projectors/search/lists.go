@@ -44,11 +44,7 @@ func (a *searchAnswer) list() *Result {
 // anyWord answers the step typed.AnyWord.
 func (s *Store) anyWord(ctx context.Context, p *plan) (*Result, error) {
 	body := s.listBody()
-	filters, not := p.filterClauses()
-	body["query"] = p.granting(object{"bool": object{"filter": filters, "must_not": not, "must": object{"bool": object{
-		"should": append(p.scoreClauses(), object{"match_none": object{}}),
-		"filter": matchClause(p.words.Match, p.scope.Marks()),
-	}}}})
+	body["query"] = p.granting(p.queryBody(s.fields))
 	if p.query.Meaning {
 		body["docvalue_fields"] = []string{stateField}
 	}

@@ -62,9 +62,7 @@ func deriveField(f *views.Field, inList bool) map[string]any {
 // or many.
 func scalarMapping(t *row.Type, as string) map[string]any {
 	list := t.Class == row.Array
-	for t.Class == row.Array && t.Elem != nil {
-		t = t.Elem
-	}
+	t = t.Element()
 	if as == "" && t.Class == row.Vector && !list { // a field has one vector
 		as = vectorType(t)
 	}

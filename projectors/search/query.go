@@ -257,6 +257,9 @@ func (c *catalog) exactField(path, what string) (*field, error) {
 	if err != nil {
 		return nil, err
 	}
+	if f.point && f.exact == "" {
+		return nil, fmt.Errorf("%q cannot be %s: it is a place; use near with within or sort=%s", path, what, DistanceField)
+	}
 	if f.exact == "" {
 		return nil, fmt.Errorf(
 			"%q cannot be %s: it is indexed for full text only, or not at all; \"as: keyword\" in the view would change that", path, what)

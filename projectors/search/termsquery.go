@@ -6,12 +6,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
+	"github.com/lanternist/lanternist/internal/text/typed"
 )
 
 // wordsClause returns the clause that finds and scores the words of a view with a text section.
 func (p *plan) wordsClause() object {
 	boolean := object{"filter": matchClause(p.words.Match, p.scope.Marks())}
-	if p.scored() && !p.query.NoHits {
+	if p.scored() && !p.query.NoHits || p.query.Step() == typed.AnyWord {
 		boolean["should"] = p.scoreClauses()
 	}
 	return object{"bool": boolean}
@@ -36,6 +37,12 @@ func (p *plan) scoreClauses() []object {
 	}
 	for _, term := range p.words.Terms() {
 		clauses = append(clauses, object{"term": object{termsField: term}})
+		if spelling, ok := p.words.Spellings[term]; ok {
+			clauses = append(clauses, object{"bool": object{
+				"filter": object{"term": object{spellingsField: terms.SpellingMark + spelling}},
+				"must":   object{"term": object{termsField: object{"value": term, "boost": match.SpellingShare}}},
+			}})
+		}
 	}
 	for _, leaf := range p.words.Inexact() {
 		clauses = append(clauses, constantScore(spellingClause(leaf, spellingsField, terms.SpellingMark, 0), match.InexactScore))

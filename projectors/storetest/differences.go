@@ -36,17 +36,12 @@ func RunDifferences(t *testing.T, engine string, open func(t *testing.T, view *v
 		}
 		return "no"
 	}
-	// Orders 1 and 6 have only the rare word "shoe". Orders 2 and 7 have both of the more frequent words.
-	ranked, err := e.Searcher.Search(t.Context(), search.Query{Text: "shoe | lamp | red", Size: 1})
-	must(t, err)
-	rareFirst := slices.ContainsFunc(ranked.Hits, func(h search.Hit) bool { return h.ID == "01" || h.ID == "06" })
 	list := [][2]string{ // question and answer
 		{"`q=shoe` finds the text `shoes` (without `language`)", yes(strings.Contains(found("shoe"), "10"))},
 		{"`q=1042` finds the text `AB-1042`", yes(found("1042") != "")},
 		{"`q=nl` finds the keyword `NL`", yes(found("nl") != "")},
 		{"`q=NL` finds the keyword `NL`", yes(found("NL") != "")},
 		{"`q=angstrom` finds the text `Ångström`", yes(found("angstrom") != "")},
-		{"A document with one rare word of `q` can rank above one with two frequent words", yes(rareFirst)},
 		{"Later pages of a cursor show a document that was written after the first page", yes(e.cursorMoves(t, g))},
 	}
 	for _, d := range list {

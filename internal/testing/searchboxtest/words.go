@@ -32,7 +32,37 @@ func words(t *testing.T, open Open) {
 	t.Run("highlights", s.highlights)
 	t.Run("documents", s.documents)
 	t.Run("refused", s.refused)
+	t.Run("own filter", s.ownFilterKeepsTheStep)
 	t.Run("changes", s.changes)
+	t.Run("forms", s.forms)
+}
+
+// forms checks that words find each other whether they are written together or apart.
+func (s *shop) forms(t *testing.T) {
+	s.put(t,
+		product{ID: 21, Name: "Wi-Fi router"}, product{ID: 22, Name: "WiFi cable 3.5mm"}, product{ID: 23, Name: "Sony WH-1000XM5"},
+		product{ID: 24, Name: "Shampoo 250 ml"}, product{ID: 25, Name: "T-Shirts", Description: "For 3-4 years, by O'Reilly"},
+		product{ID: 26, Name: "Organ stand"}, product{ID: 27, Name: "Organic tea"},
+	)
+	s.wantFound(t, map[string]string{
+		"wifi": "all 21 22", "wi-fi": "all 21 22", "wif*": "all 21 22", "wi-f*": "all 21 22", "3.5 mm": "all 22", "wh1000xm5": "all 23", "wh100*": "all 23",
+		"250ml": "all 24", "tshirt": "all 25", "34": "all", "O´Reilly": "all 25", "organic": "all 27>26", "organ": "all 26>27",
+		"organic wi-fi a1 b2": "some 21 22 26 27",
+	})
+	r := text("wifi router")
+	r.Highlight = true
+	wantSame(t, "highlight", s.find(t, r).Hits[0].Highlight, map[string][]string{"name": {"<em>Wi-Fi</em> <em>router</em>"}})
+}
+
+// ownFilterKeepsTheStep checks that a chosen value is counted, although only another one has a document with all words.
+func (s *shop) ownFilterKeepsTheStep(t *testing.T) {
+	r := filtered(t, text("lether three"), "brand:Süd")
+	r.Facets, r.IgnoreOwnFilter = []string{"brand"}, []string{"brand"}
+	answer, counts := s.find(t, r), map[string]int64{}
+	for _, bucket := range answer.Facets[0].Buckets {
+		counts[string(bucket.Value)] = bucket.Count
+	}
+	wantSame(t, "hits and counts", []any{described(answer, ""), counts}, []any{"some 2", map[string]int64{`"Nord"`: 1, `"Süd"`: 1}})
 }
 
 // described returns how an answer matched, and its ids: sorted, or in their order if want has a >.
@@ -56,17 +86,18 @@ func (s *shop) typedTexts(t *testing.T) {
 		"leather": "all 1>2", "lamp": "all 9>8", "armchair": "all 8>9", "lam*": "all 9>8",
 		// accents, case and forms
 		"cafe": "all 3", "CAFÉ": "all 3", "cafe\u0301": "all 3", "ｃａｆｅ": "all 3", "strasse oresund lodz": "all 3", "sud": "all 2 4",
-		"shoe run": "all 4", "women’s": "all 4", "ab 1042": "all 4", "AB-1042": "all 4",
+		"shoe run": "all 4", "women’s": "all 4", "ab 1042": "all 4", "AB-1042": "all 4", "ab1042": "all 4",
 		"хлеб": "all 7", "иод": "all", "مرحبا": "all 7", "北京": "all 7", "ไทย": "all 7", "ไ": "all 7", "か": "all", "🙂": "all 7",
 		// no operators
 		`"red" -sofa |`: "all 1", "lamp) OR (": "some 9>8", "!!!": "all", "\x00 \xff lamp' \\": "all 8 9",
 		// typos
 		"lether": "all 1 2", "laether couch": "all 1 2", "refrigaratr": "all 5", "keather": "all", "lmap": "all", "lethr": "all", "runnign": "all 4",
-		"1043": "all", "lether*": "all 1 2", "couhc": "all 1 2", "setee": "all 8 9",
+		"1043": "all", "lether*": "all 1 2", "couhc": "all 1 2", "setee": "all 8 9", "stoools": "all 2", "cuoches": "all 1 2",
 		// synonyms
 		"sofa": "all 1 2", "couches": "all 1 2", "red couch": "all 1", "tv": "all 5", "television set": "all 5 6", "settee": "all 8 9",
 		// prefixes
 		"runni*": "all 4", "runni": "all", "red sho*": "all 4", "red s*": "all 1 4", "red sho *": "some 1 4", "lamps*": "all 8 9", "r*": "all",
+		"couc*": "all 2>1", "sette*": "all 8 9",
 		// some words
 		"red sofa zzz": "some 1>2>4", "lether chess": "some 1 2 6",
 	})
@@ -145,6 +176,7 @@ func (s *shop) refused(t *testing.T) {
 		`"x" is not a date`:             with(func(r *searchbox.Request) { r.Ranges = []search.Ranges{{Field: "added", Bounds: []string{"x"}}} }),
 		`"price" is not a place`:        with(func(r *searchbox.Request) { r.Near = &search.Near{Field: "price"} }),
 		"_distance needs a place":       with(func(r *searchbox.Request) { r.Sort = []search.Sort{{Field: search.DistanceField}} }),
+		"it is a place; use near":       with(func(r *searchbox.Request) { r.Sort = []search.Sort{{Field: "place"}} }),
 		`do not have "brand"`:           with(func(r *searchbox.Request) { r.IgnoreOwnFilter = []string{"brand"} }),
 	} {
 		if _, err := s.try(t, r); !errors.Is(err, search.ErrBadQuery) || !strings.Contains(err.Error(), want) {

@@ -7,18 +7,33 @@ import (
 	"unicode/utf8"
 )
 
-// FragmentsMax is how many fragments a field has at most.
-const FragmentsMax = 5
-
 const (
+	fragmentsMax       = 5 // of a field
 	fragmentBytes      = 100
 	fragmentBytesSlack = 20        // that a fragment may be longer, so that it ends with a word
 	textBytesMax       = 1_000_000 // of a text that is read
 	before, behind     = "<em>", "</em>"
 )
 
-// Beginning returns the part of a text in which matches are marked.
-func Beginning(text string) string {
+// Fields has the fragments of a document by field. It is nil until a value has a match.
+type Fields map[string][]string
+
+// Add adds the fragments of one value of a field. find returns the matches in a text, ordered by their beginning.
+func (f *Fields) Add(path, text string, find func(text string) []Span) {
+	room := fragmentsMax - len((*f)[path])
+	if room == 0 {
+		return
+	}
+	if more := fragmentsOf(text, find(beginning(text)), room); len(more) > 0 {
+		if *f == nil {
+			*f = Fields{}
+		}
+		(*f)[path] = append((*f)[path], more...)
+	}
+}
+
+// beginning returns the part of a text in which matches are marked.
+func beginning(text string) string {
 	if len(text) <= textBytesMax {
 		return text
 	}
@@ -28,12 +43,12 @@ func Beginning(text string) string {
 // Span is the place of a match in a text, in bytes.
 type Span struct{ From, To int }
 
-// Fragments returns fragments of a text, escaped for HTML, with each match in <em>. The matches are in ascending order.
-func Fragments(text string, matches []Span) []string {
+// fragmentsOf returns the first fragments of a text, escaped for HTML, with each match in <em>.
+func fragmentsOf(text string, matches []Span, most int) []string {
 	found := withoutOverlaps(matches)
 	var fragments []string
 	shown := 0 // where the fragment before ends
-	for len(found) > 0 && len(fragments) < FragmentsMax {
+	for len(found) > 0 && len(fragments) < most {
 		from := max(shown, wordStart(text, max(0, found[0].From-fragmentBytes/4)))
 		end := wordEnd(text, max(found[0].To, min(len(text), from+fragmentBytes)))
 		var b strings.Builder
@@ -57,7 +72,7 @@ func Fragments(text string, matches []Span) []string {
 func withoutOverlaps(matches []Span) (joined []Span) {
 	for _, m := range matches {
 		if last := len(joined) - 1; last >= 0 && m.From < joined[last].To {
-			joined[last].To = m.To
+			joined[last].To = max(joined[last].To, m.To)
 		} else {
 			joined = append(joined, m)
 		}

@@ -1,6 +1,7 @@
 package highlight
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -29,30 +30,21 @@ func NewMarker(query *match.Query, scope match.Scope) *Marker {
 
 // Mark returns the fragments of a document by field, or nil if nothing matches.
 func (m *Marker) Mark(document []byte) map[string][]string {
-	found := map[string][]string{}
-	m.finder.Each(document, func(field int, value []byte) {
-		path := m.paths[field]
-		if len(found[path]) >= FragmentsMax {
-			return
-		}
-		if more := m.fragments(string(jsonscan.Text(value))); len(more) > 0 {
-			found[path] = append(found[path], more[:min(len(more), FragmentsMax-len(found[path]))]...)
-		}
-	})
-	if len(found) == 0 {
-		return nil
-	}
+	var found Fields
+	m.finder.Each(document, func(field int, value []byte) { found.Add(m.paths[field], string(jsonscan.Text(value)), m.spans) })
 	return found
 }
 
-func (m *Marker) fragments(text string) []string {
-	var matches []Span
-	for word := range m.analyzer.Words(Beginning(text)) {
-		if m.matches(word) {
-			matches = append(matches, Span{word.From, word.To})
+func (m *Marker) spans(text string) (found []Span) {
+	for _, words := range []iter.Seq[terms.Word]{m.analyzer.Words(text), m.analyzer.Joined(text)} {
+		for word := range words {
+			if m.matches(word) {
+				found = append(found, Span{word.From, word.To})
+			}
 		}
 	}
-	return Fragments(text, matches)
+	slices.SortStableFunc(found, func(a, b Span) int { return a.From - b.From })
+	return found
 }
 
 func (m *Marker) matches(word terms.Word) bool {

@@ -71,6 +71,8 @@ type Query struct {
 	Match *Node
 	// Parts has one node for each wanted word or phrase, with its alternatives. None has Not or All.
 	Parts []*Node
+	// Spellings has the spelling in which a term was typed. It may be nil.
+	Spellings map[string]string
 }
 
 // Terms returns the distinct terms of the parts.
@@ -101,6 +103,9 @@ const (
 	K1 = 1.2
 	// B is how much the length of a document counts.
 	B = 0.75
+	// SpellingShare of the score of a term is added if a document has its entry of Query.Spellings. So "organic" finds
+	// "Organic tea" before "Organ stand".
+	SpellingShare = 0.25
 	// InexactScore is added for each leaf of Query.Inexact that a document matches.
 	InexactScore = 1
 	// WeightedScore is added, too, if a field with a higher weight matches it.

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors/search"
 )
 
@@ -58,22 +57,15 @@ func (s *steps) nextPage(ctx context.Context) (*Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch from.Matched {
-	case All:
+	if from.Matched == All {
 		return s.allWords(ctx, from.Inner)
-	case Some:
-		best, err := s.Engine(ctx, s.query(typed.AnyWord))
-		if err != nil {
-			return nil, err
-		}
-		return s.pageOfList(ctx, wordList(best), Some, from.Offset)
 	}
-	l, pending, err := s.mixedList(ctx)
+	l, pending, err := s.listOf(ctx, from.Matched)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := s.pageOfList(ctx, l, Hybrid, from.Offset)
-	if err == nil {
+	answer, err := s.pageOfList(ctx, l, from.Matched, from.Offset)
+	if err == nil && from.Matched == Hybrid {
 		answer.Pending = &pending
 	}
 	return answer, err

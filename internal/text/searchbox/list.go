@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -33,6 +32,18 @@ func scoreOf(hit search.Hit) float64 {
 	return *hit.Score
 }
 
+// listOf computes the list of Some or of Hybrid. Only the latter counts the pending documents.
+func (s *steps) listOf(ctx context.Context, matched Matched) (l list, pending int64, err error) {
+	if matched == Hybrid {
+		return s.mixedList(ctx)
+	}
+	best, err := s.Engine(ctx, s.query(typed.AnyWord))
+	if err != nil {
+		return l, 0, err
+	}
+	return wordList(best), 0, nil
+}
+
 // pageOfList returns the page after offset documents of a list. Total, facets and sort refer to the list.
 func (s *steps) pageOfList(ctx context.Context, l list, matched Matched, offset int) (*Answer, error) {
 	q := s.query(typed.AllWords)
@@ -45,18 +56,14 @@ func (s *steps) pageOfList(ctx context.Context, l list, matched Matched, offset 
 	if end := offset + len(result.Hits); len(result.Hits) > 0 && int64(end) < result.Total && !s.SinglePage && !s.Numbered {
 		result.Cursor = s.encode(cursor{Matched: matched, Offset: end})
 	}
-	return &Answer{Result: result, Matched: matched}, nil
+	return &Answer{Result: result, Matched: matched, corrections: s.corrections, list: l.entries}, nil
 }
 
 // ErrNoVector is wrapped if a search needs the vector of its text, and the embedder has not returned it in time.
 var ErrNoVector = errors.New("the embedder gave no vector")
 
-const (
-	// embedTimeout is how long a search waits for the vector of its text.
-	embedTimeout = time.Second
-	// promotionsMax is how often a search begins again because a generation with another model has become live.
-	promotionsMax = 3
-)
+// promotionsMax is how often a search begins again because a generation with another model has become live.
+const promotionsMax = 3
 
 const noteWordsAlone = "meaning: the embedder gave no vector for the text in time, so this answer uses words alone"
 
@@ -101,9 +108,7 @@ func (s *steps) nearest(ctx context.Context, vectors *search.Vectors) ([]search.
 	if s.Embed == nil {
 		return nil, ErrNoVector
 	}
-	bounded, cancel := context.WithTimeout(ctx, embedTimeout)
-	defer cancel()
-	vector, err := s.Embed(bounded, vectors.Settings, vectors.Settings.QueryOf(s.Typed.Text))
+	vector, err := s.Embed(ctx, vectors.Settings, vectors.Settings.QueryOf(s.Typed.Text))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoVector, err)
 	}

@@ -49,10 +49,7 @@ func (b *Box) ignoreOwnFilters(ctx context.Context, r Request, answer *Answer) e
 		if len(own.Filters) == len(r.Filters) || slices.ContainsFunc(r.IgnoreOwnFilter[:i], func(name string) bool { return sameField(name, field) }) {
 			continue
 		}
-		if answer.Matched != Hybrid {
-			own.Share = 0 // the embedder has not answered
-		}
-		wider, err := b.find(ctx, own)
+		wider, err := b.widen(ctx, own, answer)
 		if err != nil {
 			return err
 		}
@@ -61,6 +58,29 @@ func (b *Box) ignoreOwnFilters(ctx context.Context, r Request, answer *Answer) e
 		replace(answer.Ranges, wider.Ranges, func(c search.RangeCounts) bool { return sameField(c.Field, field) })
 	}
 	return nil
+}
+
+// widen answers a request with fewer filters by the step that has found an answer. So the counts of the chosen values
+// stay those of the answer.
+func (b *Box) widen(ctx context.Context, r Request, found *Answer) (*Answer, error) {
+	if found.Matched != Hybrid {
+		r.Share = 0 // the embedder has not answered
+	}
+	if r.Typed == nil || found.Total == 0 {
+		return b.find(ctx, r)
+	}
+	s := &steps{Box: b, Request: r, corrections: found.corrections, corrected: true}
+	if found.Matched == All {
+		return s.allWords(ctx, "")
+	}
+	wider, _, err := s.listOf(ctx, found.Matched)
+	if err != nil {
+		return nil, err
+	}
+	wider.entries = slices.Concat(wider.entries, found.list)
+	slices.SortFunc(wider.entries, func(a, b search.Ranked) int { return strings.Compare(a.ID, b.ID) })
+	wider.entries = slices.CompactFunc(wider.entries, func(a, b search.Ranked) bool { return a.ID == b.ID })
+	return s.pageOfList(ctx, wider, found.Matched, 0)
 }
 
 // replace sets the chosen entries of a list to the given ones, in their order.

@@ -23,7 +23,7 @@ import (
 type Box struct {
 	// Engine answers one request.
 	Engine func(ctx context.Context, q search.Query) (*search.Result, error)
-	// Embed returns the vector of a text. If it is nil, no embedder is available.
+	// Embed returns the vector of a text, and limits its own time. If it is nil, no embedder is available.
 	Embed  func(ctx context.Context, settings *embedding.Settings, text string) ([]float32, error)
 	Tuning Tuning
 }
@@ -54,6 +54,9 @@ type Answer struct {
 	Pending *int64  // documents that wait for their vector; nil unless Share is above 0
 	// EmbedderError is why the answer uses words alone, or nil.
 	EmbedderError error
+
+	corrections map[string]string // that were searched for
+	list        []search.Ranked   // nil with All
 }
 
 // Search answers a request. Its errors are those of Engine, or wrap search.ErrBadQuery or ErrNoVector.
@@ -146,11 +149,11 @@ func (s *steps) byWords(ctx context.Context) (*Answer, error) {
 			return s.byWords(ctx)
 		}
 	}
-	best, err := s.Engine(ctx, s.query(typed.AnyWord))
-	if err != nil || len(best.Hits) == 0 {
+	best, _, err := s.listOf(ctx, Some)
+	if err != nil || len(best.entries) == 0 {
 		return answer, err
 	}
-	return s.pageOfList(ctx, wordList(best), Some, s.Offset)
+	return s.pageOfList(ctx, best, Some, s.Offset)
 }
 
 // allWords returns a page of the documents with all words. inner is the engine's cursor, or "".
@@ -164,5 +167,5 @@ func (s *steps) allWords(ctx context.Context, inner string) (*Answer, error) {
 	if result.Cursor != "" {
 		result.Cursor = s.encode(cursor{Matched: All, Corrected: len(s.corrections) > 0, Inner: result.Cursor})
 	}
-	return &Answer{Result: result, Matched: All}, nil
+	return &Answer{Result: result, Matched: All, corrections: s.corrections}, nil
 }

@@ -49,15 +49,22 @@ func (r *Reader) Read(document []byte) []Value {
 	return r.values
 }
 
-// add enters the words of a text. The characters of its pairs become a second value.
+// add enters the words of a text. The characters of its pairs become a second value, and each joined form another one.
 func (r *Reader) add(field int, text string) {
 	from := len(r.words)
-	var characters []string
+	var characters, joined []string
+	var c compound
 	for word := range split(text) {
 		r.addWord(word.Text)
 		if pair := analysis.Characters(word.Text); len(pair) > 1 {
 			characters = append(characters, pair...)
 		}
+		if ended, ok := c.add(text, word); ok {
+			joined = append(joined, ended.Text)
+		}
+	}
+	if ended, ok := c.end(); ok {
+		joined = append(joined, ended.Text)
 	}
 	r.endValue(field, from)
 	from = len(r.words)
@@ -65,6 +72,11 @@ func (r *Reader) add(field int, text string) {
 		r.addWord(character)
 	}
 	r.endValue(field, from)
+	for _, form := range joined {
+		from = len(r.words)
+		r.addWord(form)
+		r.endValue(field, from)
+	}
 }
 
 func (r *Reader) endValue(field, from int) {

@@ -83,12 +83,17 @@ func (a Analyzer) Language() string { return a.language }
 func (a Analyzer) Words(text string) iter.Seq[Word] {
 	return func(yield func(Word) bool) {
 		for word := range split(text) {
-			spelling := a.spelling(word.Text)
-			if spelling != "" && !yield(Word{Spelling: spelling, Term: a.Term(spelling), From: word.From, To: word.To}) {
+			if !a.visit(word, yield) {
 				return
 			}
 		}
 	}
+}
+
+// visit passes a word to yield, unless it has no spelling. It reports false if yield does.
+func (a Analyzer) visit(word analysis.Word, yield func(Word) bool) bool {
+	spelling := a.spelling(word.Text)
+	return spelling == "" || yield(Word{Spelling: spelling, Term: a.Term(spelling), From: word.From, To: word.To})
 }
 
 // Terms returns the terms of a text.

@@ -37,6 +37,24 @@ func TestWords(t *testing.T) {
 	}
 }
 
+func TestJoined(t *testing.T) {
+	for text, want := range map[string]string{
+		"Wi-Fi and T-Shirts, U.S.A.":           "wifi tshirts usa",
+		"Sony WH-1000XM5 3.5-inch 120×170 H&M": "wh1000xm5 3.5inch 120x170 hm",
+		"Cafe\u0301-Bar O´Reilly Hi–Fi":        "cafebar o'reilly hifi",
+		"3-4 1/2 2026-01-15 a - b a--b ไท-ย":   "",
+		"a/b/c/d/e f-g AB-10-42":               "fg ab10",
+	} {
+		var got []string
+		for word := range (&Settings{}).Analyzer().Joined(text) {
+			got = append(got, word.Spelling)
+		}
+		if strings.Join(got, " ") != want {
+			t.Errorf("%q: got %q, want %q", text, got, want)
+		}
+	}
+}
+
 func TestAccentedFormsShareTheirTerm(t *testing.T) {
 	for language, groups := range map[string][]string{
 		"french":     {"doré dorée dorees", "plié pliée", "décoré décorées", "rangé rangées", "premier première"},
@@ -53,7 +71,7 @@ func TestAccentedFormsShareTheirTerm(t *testing.T) {
 
 func TestReaderOrdersValuesByField(t *testing.T) {
 	r := NewReader(&Settings{Fields: []Field{{"name", 3}, {"items.sku", 1}}})
-	const document = `{"items":[{"sku":["a b",null]},{"sku":7},{"name":"no"}],"other":{"name":"no"},"name":"Lamp \u00e9 ไทย"}`
+	const document = `{"items":[{"sku":["a-b",null]},{"sku":7},{"name":"no"}],"other":{"name":"no"},"name":"Lamp \u00e9 ไทย"}`
 	for range 2 {
 		var got []string
 		for _, value := range r.Read([]byte(document)) {
@@ -63,7 +81,7 @@ func TestReaderOrdersValuesByField(t *testing.T) {
 			}
 			got = append(got, text)
 		}
-		if want := "0=lamp=e=ไท=ทย 0=ไ=ท=ย 1=a=b 1=7"; strings.Join(got, " ") != want {
+		if want := "0=lamp=e=ไท=ทย 0=ไ=ท=ย 1=a=b 1=ab 1=7"; strings.Join(got, " ") != want {
 			t.Errorf("got %q, want %s", got, want)
 		}
 	}
@@ -75,7 +93,8 @@ func FuzzWords(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		for word := range (&Settings{Language: "french"}).Analyzer().Words(text) {
+		a := (&Settings{Language: "french"}).Analyzer()
+		for _, word := range slices.AppendSeq(slices.Collect(a.Words(text)), a.Joined(text)) {
 			for _, token := range []string{word.Spelling, word.Term} {
 				if token == "" || len(token) > spellingBytesMax+8 || !utf8.ValidString(token) || strings.ContainsFunc(token, unicode.IsSpace) || strings.ContainsAny(token[:1], "=+\x00") {
 					t.Errorf("%q has the token %q", text, token)

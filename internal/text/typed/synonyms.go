@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
@@ -22,7 +23,7 @@ func NewSynonyms(groups [][]string) *Synonyms { return &Synonyms{groups: groups}
 type synonymTable struct {
 	alternatives map[string][]*match.Node // by keyOf
 	wordsMax     int                      // of an entry
-	spellings    []string                 // of the entries that are one word
+	single       []terms.Word             // the entries that are one word
 }
 
 // in returns the table of a language. s may be nil.
@@ -46,7 +47,7 @@ func newSynonymTable(groups [][]string, analyzer terms.Analyzer) *synonymTable {
 				entries, t.wordsMax = append(entries, list), max(t.wordsMax, len(list))
 			}
 			if words := slices.Collect(analyzer.Words(text)); len(words) == 1 {
-				t.spellings = append(t.spellings, words[0].Spelling)
+				t.single = append(t.single, words[0])
 			}
 		}
 		for _, entry := range entries {
@@ -76,6 +77,26 @@ func (t *synonymTable) longest(words []word) (int, []*match.Node) {
 		}
 	}
 	return 1, nil
+}
+
+const (
+	completedLettersMin = 3
+	completionsMax      = 16
+)
+
+// completions returns the synonyms of the entries that begin with an incomplete word, or nil. They add nothing to the
+// score, so documents with the typed letters come first.
+func (t *synonymTable) completions(w word) *match.Node {
+	if !w.incomplete || utf8.RuneCountInString(w.Spelling) < completedLettersMin {
+		return nil
+	}
+	var found []*match.Node
+	for _, entry := range t.single {
+		if len(found) < completionsMax && entry.Term != w.Term && strings.HasPrefix(entry.Spelling, w.Spelling) {
+			found = append(found, t.alternatives[entry.Term]...)
+		}
+	}
+	return match.Join(match.Or, found[:min(len(found), completionsMax)]...)
 }
 
 func keyOf(words []word) string {

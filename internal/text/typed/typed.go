@@ -20,6 +20,10 @@ const (
 	termsMax = 400 // with synonyms
 )
 
+// shortWordsMax is the length of the texts whose words also get other forms and prefer their own spelling. Among more
+// words, one counts too little to be worth that time.
+const shortWordsMax = 8
+
 // Step is what an engine is to do with a text.
 type Step uint8
 
@@ -45,6 +49,7 @@ type Input struct {
 type word struct {
 	terms.Word
 	incomplete bool
+	forms      []*match.Node // see addForms
 }
 
 func (in *Input) words(analyzer terms.Analyzer) (list []word) {
@@ -57,15 +62,19 @@ func (in *Input) words(analyzer terms.Analyzer) (list []word) {
 	if last, _ := utf8.DecodeLastRuneInString(in.Text); in.Prefix && len(list) > 0 && !unicode.IsSpace(last) {
 		list[len(list)-1].incomplete = true
 	}
+	if len(list) <= shortWordsMax {
+		addForms(in.Text, list, analyzer)
+	}
 	return list
 }
 
-// node returns the condition of the word itself. A single letter begins too many words to be a prefix.
+// node returns the condition of the word in any form. A single letter begins too many words to be a prefix.
 func (w word) node() *match.Node {
+	own := match.Term(w.Term)
 	if w.incomplete && utf8.RuneCountInString(w.Spelling) > 1 {
-		return match.Beginning(w.Spelling, w.Term)
+		own = match.Beginning(w.Spelling, w.Term)
 	}
-	return match.Term(w.Term)
+	return match.Join(match.Or, append([]*match.Node{own}, w.forms...)...)
 }
 
 // isFirstLetter reports whether a person has only begun to type the word. An ideograph or an emoji is a whole word.
@@ -83,7 +92,8 @@ func (in *Input) Query(analyzer terms.Analyzer) (*match.Query, error) {
 	if len(words) > wordsMax {
 		return nil, fmt.Errorf("text has %d words, at most %d are looked for", len(words), wordsMax)
 	}
-	parts := in.parts(words, analyzer)
+	table := in.Synonyms.in(analyzer)
+	parts, lastWords := partsOf(words, table)
 	size := 0
 	for leaf := range match.Join(match.Or, parts...).Leaves() {
 		size += len(leaf.Words)
@@ -91,21 +101,40 @@ func (in *Input) Query(analyzer terms.Analyzer) (*match.Query, error) {
 	if size > termsMax {
 		return nil, errTooManyTerms
 	}
-	required := parts
-	if n := len(parts); n > 1 && words[len(words)-1].isFirstLetter() && parts[n-1].Kind == match.Terms {
-		required = parts[:n-1] // the hits of the earlier words stay until the next letter
+	q := &match.Query{Parts: parts, Spellings: spellingsOf(words, analyzer)}
+	if in.Step == AnyWord || len(parts) == 0 {
+		q.Match = match.Join(match.Or, parts...)
+		return q, nil
 	}
-	if in.Step == AnyWord {
-		return &match.Query{Match: match.Join(match.Or, parts...), Parts: parts}, nil
+	required, n, last := slices.Clone(parts), len(parts), words[len(words)-1]
+	if n > 1 && last.isFirstLetter() && lastWords == 1 {
+		required = required[:n-1] // the hits of the earlier words stay until the next letter
+	} else {
+		required[n-1] = match.Join(match.Or, required[n-1], table.completions(last))
 	}
-	return &match.Query{Match: match.Join(match.And, required...), Parts: parts}, nil
+	q.Match = match.Join(match.And, required...)
+	return q, nil
+}
+
+// spellingsOf returns match.Query.Spellings. An incomplete word has a score for its spelling already.
+func spellingsOf(words []word, analyzer terms.Analyzer) map[string]string {
+	if analyzer.Language() == "" || len(words) > shortWordsMax {
+		return nil
+	}
+	spellings := map[string]string{}
+	for _, w := range words {
+		if !w.incomplete {
+			spellings[w.Term] = w.Spelling
+		}
+	}
+	return spellings
 }
 
 var errTooManyTerms = errors.New("text has too many words with synonyms; shorten it")
 
-// parts returns a node for each word, or for each phrase that has synonyms. It leaves out repeated words.
-func (in *Input) parts(words []word, analyzer terms.Analyzer) (parts []*match.Node) {
-	table := in.Synonyms.in(analyzer)
+// partsOf returns a node for each word, or for each phrase that has synonyms, and the number of words in the last node.
+// It leaves out repeated words.
+func partsOf(words []word, table *synonymTable) (parts []*match.Node, lastWords int) {
 	var seen []string
 	for len(words) > 0 {
 		n, alternatives := table.longest(words)
@@ -117,7 +146,7 @@ func (in *Input) parts(words []word, analyzer terms.Analyzer) (parts []*match.No
 			seen = append(seen, key)
 			parts = append(parts, match.Join(match.Or, append([]*match.Node{match.Join(match.And, own...)}, alternatives...)...))
 		}
-		words = words[n:]
+		words, lastWords = words[n:], n
 	}
-	return parts
+	return parts, lastWords
 }

@@ -38,6 +38,13 @@ func TestQuery(t *testing.T) {
 		"red 京*":          "(red & 京)",
 		"red lam *":       "(red & lam)",
 		"sofaa":           "(sofa | couch)",
+		"wi-fi":           "((wi | wifi) & (fi | wifi))",
+		"t-shi*":          "((t | (tshi | tshi*)) & ((shi | shi*) | (tshi | tshi*)))",
+		"3.5mm":           "(3.5mm | 3.5_mm)",
+		"256 gb":          "((256 | 256gb) & (gb | 256gb))",
+		"a1b2c":           "a1b2c",
+		"red cou*":        "(red & ((cou | cou*) | sofa))",
+		"red co*":         "(red & (co | co*))",
 		"-":               "",
 	} {
 		in := Input{Synonyms: synonyms, Corrections: map[string]string{"sofaa": "sofa"}}

@@ -26,6 +26,8 @@ const typosMax = 32
 type Typo struct {
 	Spelling string
 	Mistakes int // how many it may have
+
+	typed string // the spelling in the text; Spelling may be its stem
 }
 
 // First returns the first letter, which must be right.
@@ -82,23 +84,48 @@ func (in *Input) Correct(ctx context.Context, analyzer terms.Analyzer, index Ind
 			unknown = append(unknown, typo)
 		}
 	}
-	if len(unknown) == 0 {
-		return nil, nil
-	}
-	candidates, err := index.Candidates(ctx, unknown)
-	if err != nil {
+	corrections := map[string]string{}
+	if err := table.correct(ctx, index, unknown, corrections); err != nil {
 		return nil, err
 	}
-	corrections := map[string]string{}
-	for i, typo := range unknown {
-		for _, spelling := range table.spellings {
-			candidates[i] = append(candidates[i], Candidate{Spelling: spelling})
-		}
-		if best := typo.Best(candidates[i]); len(best) > 0 {
-			corrections[typo.Spelling] = best[0].Spelling
+	// "chiars" is too far from "chair", but its stem is not.
+	var stems []Typo
+	for _, typo := range unknown {
+		if stem, ok := typoOf(analyzer.Term(typo.Spelling)); ok && stem.Spelling != typo.Spelling && corrections[typo.Spelling] == "" {
+			stem.typed = typo.Spelling
+			stems = append(stems, stem)
 		}
 	}
-	return corrections, nil
+	return corrections, table.correct(ctx, index, stems, corrections)
+}
+
+// correct adds the corrections of some typos. The words of the synonyms are candidates, too.
+func (t *synonymTable) correct(ctx context.Context, index Index, typos []Typo, corrections map[string]string) error {
+	if len(typos) == 0 {
+		return nil
+	}
+	candidates, err := index.Candidates(ctx, typos)
+	if err != nil {
+		return err
+	}
+	for i, typo := range typos {
+		for _, entry := range t.single {
+			candidates[i] = append(candidates[i], Candidate{Spelling: entry.Spelling})
+		}
+		if best := typo.Best(candidates[i]); len(best) > 0 {
+			corrections[typo.typed] = best[0].Spelling
+		}
+	}
+	return nil
+}
+
+// typoOf reports false for a spelling that is never corrected.
+func typoOf(spelling string) (Typo, bool) {
+	typo, letters := Typo{Spelling: spelling, Mistakes: 1, typed: spelling}, utf8.RuneCountInString(spelling)
+	if letters >= twoMistakesLetters {
+		typo.Mistakes = 2
+	}
+	return typo, letters >= OneMistakeLetters && letters <= lettersMax && !strings.ContainsFunc(spelling, unicode.IsDigit)
 }
 
 // doubtful returns the words that may have a mistake, and the node of each.
@@ -107,13 +134,8 @@ func doubtful(words []word, table *synonymTable) (typos []Typo, nodes []*match.N
 		n, alternatives := table.longest(words)
 		w := words[0]
 		words = words[n:]
-		typo, letters := Typo{Spelling: w.Spelling, Mistakes: 1}, utf8.RuneCountInString(w.Spelling)
-		if letters >= twoMistakesLetters {
-			typo.Mistakes = 2
-		}
-		fits := letters >= OneMistakeLetters && letters <= lettersMax && !strings.ContainsFunc(w.Spelling, unicode.IsDigit)
-		if fits && alternatives == nil && !slices.Contains(typos, typo) {
-			typos, nodes = append(typos, typo), append(nodes, w.node())
+		if typo, ok := typoOf(w.Spelling); ok && alternatives == nil && !slices.Contains(typos, typo) {
+			typos, nodes = append(typos, typo), append(nodes, match.Join(match.Or, w.node(), table.completions(w)))
 		}
 	}
 	return typos, nodes

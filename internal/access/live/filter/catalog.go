@@ -61,10 +61,7 @@ func (c catalog) add(fields []views.Field, mapped, derived object, obstacle stri
 			c.add(f.Children, child(m, "properties"), child(d, "properties"), cmp.Or(obstacle, objectObstacle(f.Path, m)))
 			continue
 		}
-		t := &f.Type
-		for t.Class == row.Array && t.Elem != nil {
-			t = t.Elem
-		}
+		t := f.Type.Element()
 		leaf := &field{path: f.Path, class: t.Class, typ: "none", obstacle: obstacle}
 		if obstacle == "" && m["enabled"] != false {
 			leaf.describe(m, d)

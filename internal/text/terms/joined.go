@@ -1,0 +1,75 @@
+package terms
+
+import (
+	"iter"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/lanternist/lanternist/internal/text/analysis"
+)
+
+// People type "Wi-Fi" also as "wifi". So a compound, which is a few words with connectors between them, also has a
+// joined form.
+
+// connectors has the text that stands for each connector in a joined form.
+var connectors = map[string]string{
+	"-": "", "‐": "", "‑": "", "–": "", ".": "", "_": "", "/": "", "&": "", "×": "x", "´": "'", "`": "'",
+}
+
+// compoundWordsMax keeps paths and UUIDs from being joined.
+const compoundWordsMax = 4
+
+// compound is the compound that ends with the last word of a text so far.
+type compound struct {
+	analysis.Word
+	words int
+}
+
+// add enters the next word of a text. It reports true if a compound has ended before the word.
+func (c *compound) add(text string, word analysis.Word) (ended analysis.Word, ok bool) {
+	if c.words > 0 && c.To < word.From && text[c.To] != ' ' {
+		if between, is := connectors[text[c.To:word.From]]; is && joinable(c.Text, word.Text, between) {
+			if c.words++; c.words <= compoundWordsMax {
+				c.Text += between + word.Text
+			} else {
+				c.Text = word.Text
+			}
+			c.To = word.To
+			return ended, false
+		}
+	}
+	ended, ok = c.end()
+	*c = compound{word, 1}
+	return ended, ok
+}
+
+// end returns the joined form, if the last words have one.
+func (c *compound) end() (analysis.Word, bool) {
+	return c.Word, c.words > 1 && c.words <= compoundWordsMax
+}
+
+// joinable reports false for two numbers that would become another one, as in "3-4".
+func joinable(left, right, between string) bool {
+	last, _ := utf8.DecodeLastRuneInString(left)
+	first, _ := utf8.DecodeRuneInString(right)
+	return isJoinable(last) && isJoinable(first) && (between != "" || !unicode.IsDigit(last) || !unicode.IsDigit(first))
+}
+
+func isJoinable(r rune) bool {
+	return unicode.IsDigit(r) || unicode.In(r, unicode.Latin, unicode.Greek, unicode.Cyrillic, unicode.Inherited)
+}
+
+// Joined returns the joined forms of the compounds in a text, from left to right.
+func (a Analyzer) Joined(text string) iter.Seq[Word] {
+	return func(yield func(Word) bool) {
+		var c compound
+		for word := range split(text) {
+			if ended, ok := c.add(text, word); ok && !a.visit(ended, yield) {
+				return
+			}
+		}
+		if ended, ok := c.end(); ok {
+			a.visit(ended, yield)
+		}
+	}
+}
