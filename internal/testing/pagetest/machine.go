@@ -72,6 +72,10 @@ func (m *machine) startServers(t testing.TB, services []string) {
 		}
 		opts.Elasticsearch = &devstack.ElasticsearchOptions{}
 	}
+	if slices.Contains(services, "embedder") {
+		opts.Postgres.Version, opts.Postgres.Vectors = "", true
+		m.env = append(m.env, "EMBEDDER_URL="+devstack.Model(t).URL())
+	}
 	stack := devstack.PrivateStack(t, opts)
 	stack.Database(t, "postgres").Exec("CREATE DATABASE " + project)
 	for _, server := range []struct{ variable, url, usualPort string }{

@@ -106,8 +106,8 @@ func (p *Page) parseMarker() error {
 		}
 	}
 	for _, service := range p.Services {
-		if service != "redis" && service != "elasticsearch" {
-			return fmt.Errorf("unknown service %q; there are redis and elasticsearch", service)
+		if service != "redis" && service != "elasticsearch" && service != "embedder" {
+			return fmt.Errorf("unknown service %q; there are redis, elasticsearch and embedder", service)
 		}
 	}
 	return nil
