@@ -18,9 +18,9 @@ const rankedMax = totalMax
 
 // ranking is a score: BM25 of some terms, and constants.
 type ranking struct {
-	vector    string // the column with the words
-	terms     []string
-	spellings map[string]string // see match.Query
+	vector string // the column with the words
+	terms  []string
+	words  *match.Query // may be nil
 	// Of each list of bonuses, the first that matches is added.
 	bonuses [][]bonus
 
@@ -30,7 +30,7 @@ type ranking struct {
 
 type bonus struct {
 	query string // of type tsquery
-	score int
+	score float64
 }
 
 // statistics has what BM25 needs to know about all documents. A cursor carries it, so that the scores of later pages do not
@@ -105,7 +105,7 @@ func (r *ranking) sql(st *statement) string {
 	for _, choices := range r.bonuses {
 		text := "CASE"
 		for _, b := range choices {
-			text += fmt.Sprintf(" WHEN t.%s @@ %s THEN %d", r.vector, once(st.typed(b.query, "tsquery")), b.score)
+			text += fmt.Sprintf(" WHEN t.%s @@ %s THEN %v::float8", r.vector, once(st.typed(b.query, "tsquery")), b.score)
 		}
 		sum = append(sum, text+" ELSE 0 END")
 	}
@@ -114,8 +114,12 @@ func (r *ranking) sql(st *statement) string {
 
 // weight returns the most that the term with index i can add to the score of the row t.
 func (r *ranking) weight(st *statement, i int) string {
-	weight := st.typed(inputText(float64(r.statistics.Rarity[i])*(match.K1+1)), sqlFloat)
-	spelling, ok := r.spellings[r.terms[i]]
+	most, spelling, ok := float64(r.statistics.Rarity[i])*(match.K1+1), "", false
+	if r.words != nil {
+		most *= r.words.Share(r.terms[i])
+		spelling, ok = r.words.Spellings[r.terms[i]]
+	}
+	weight := st.typed(inputText(most), sqlFloat)
 	if !ok {
 		return weight
 	}

@@ -2,6 +2,8 @@ package postgres
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/lanternist/lanternist/internal/text/highlight"
 	"github.com/lanternist/lanternist/internal/text/match"
@@ -47,13 +49,20 @@ func rankingOf(words *match.Query, scope match.Scope) *ranking {
 		for _, part := range words.Parts {
 			var choices []bonus
 			for _, level := range scope.Levels() {
-				choices = append(choices, bonus{tsquery(part, level.Marks), level.Weight})
+				choices = append(choices, bonus{tsquery(part, level.Marks), float64(level.Weight)})
 			}
 			r.bonuses = append(r.bonuses, choices)
 		}
+		for _, spelling := range slices.Sorted(maps.Values(words.Spellings)) {
+			tokens := scope.SpelledInFields(spelling)
+			for i, token := range tokens {
+				tokens[i] = quoteLexeme(token)
+			}
+			r.bonuses = append(r.bonuses, []bonus{{joinLexemes(tokens, " | "), match.SpellingShare}})
+		}
 		return r
 	}
-	r := &ranking{vector: wordsColumn, terms: words.Terms(), spellings: words.Spellings}
+	r := &ranking{vector: wordsColumn, terms: words.Terms(), words: words}
 	for _, leaf := range words.Inexact() {
 		choices := []bonus{
 			{quoteLexeme(terms.WeightMark+leaf.Words[0]) + ":*", match.InexactScore + match.WeightedScore},

@@ -1,6 +1,8 @@
 package search
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -33,14 +35,20 @@ func (p *plan) scoreClauses() []object {
 			}
 			clauses = append(clauses, object{"dis_max": object{"queries": levels}})
 		}
+		for _, spelling := range slices.Sorted(maps.Values(p.words.Spellings)) {
+			clauses = append(clauses, constantScore(object{"terms": object{perFieldField: p.scope.SpelledInFields(spelling)}}, match.SpellingShare))
+		}
 		return clauses
 	}
 	for _, term := range p.words.Terms() {
-		clauses = append(clauses, object{"term": object{termsField: term}})
+		scoring := func(share float64) object {
+			return object{"term": object{termsField: object{"value": term, "boost": share * p.words.Share(term)}}}
+		}
+		clauses = append(clauses, scoring(1))
 		if spelling, ok := p.words.Spellings[term]; ok {
 			clauses = append(clauses, object{"bool": object{
 				"filter": object{"term": object{spellingsField: terms.SpellingMark + spelling}},
-				"must":   object{"term": object{termsField: object{"value": term, "boost": match.SpellingShare}}},
+				"must":   scoring(match.SpellingShare),
 			}})
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/internal/text/embedding"
@@ -67,6 +68,21 @@ func vectors(t *testing.T, open Open) {
 	wantSame(t, "without the embedder", []any{described(answer, ""), len(answer.Notes)}, []any{"all 9", 1})
 	if _, err := s.try(t, meaning("lamp", 1)); !errors.Is(err, searchbox.ErrNoVector) {
 		t.Errorf("meaning alone without the embedder: %v", err)
+	}
+	s.embedderLeavesTime(t)
+}
+
+// embedderLeavesTime checks that a slow embedder cannot use up the time of the search by words.
+func (s *shop) embedderLeavesTime(t *testing.T) {
+	end, given := time.Now().Add(time.Hour), time.Time{}
+	ctx, cancel := context.WithDeadline(t.Context(), end)
+	defer cancel()
+	s.box.Embed = func(ctx context.Context, _ *embedding.Settings, _ string) ([]float32, error) {
+		given, _ = ctx.Deadline()
+		return nil, context.DeadlineExceeded
+	}
+	if _, err := s.box.Search(ctx, meaning("lamp", 0.5)); err != nil || given.IsZero() || !given.Before(end) {
+		t.Errorf("got %v; the embedder may take until %v, and the search until %v", err, given, end)
 	}
 }
 

@@ -64,6 +64,15 @@ func (s *shop) observe(t *testing.T, r searchbox.Request, hidden string) (learnt
 	}
 }
 
+func (s *shop) typedSpellingFirst(t *testing.T) {
+	s.put(t, product{ID: 2000, Tenant: "tea", Name: "Organ stand"}, product{ID: 2001, Tenant: "tea", Name: "Organic tea"})
+	r := text("organic")
+	r.Restriction = &search.Restriction{
+		Key: "tea", Conditions: []search.Filter{{Field: "tenant", Values: []string{"tea"}}}, Visible: func(path string) bool { return path != "secret" },
+	}
+	wantSame(t, "the typed spelling", described(s.find(t, r), ">"), "all 2001>2000")
+}
+
 // private sends the same searches to two stores that differ only in hidden data.
 func private(t *testing.T, open Open, sections string) {
 	random := seeded(t)
@@ -110,4 +119,6 @@ func private(t *testing.T, open Open, sections string) {
 			t.Errorf("shared statistics: %t; the answers with %d hits are equal: %t", shared, hits, equal)
 		}
 	}
+	one.box.Tuning.SharedStatistics = false
+	one.typedSpellingFirst(t)
 }

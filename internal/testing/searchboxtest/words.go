@@ -43,11 +43,12 @@ func (s *shop) forms(t *testing.T) {
 		product{ID: 21, Name: "Wi-Fi router"}, product{ID: 22, Name: "WiFi cable 3.5mm"}, product{ID: 23, Name: "Sony WH-1000XM5"},
 		product{ID: 24, Name: "Shampoo 250 ml"}, product{ID: 25, Name: "T-Shirts", Description: "For 3-4 years, by O'Reilly"},
 		product{ID: 26, Name: "Organ stand"}, product{ID: 27, Name: "Organic tea"},
+		product{ID: 28, Name: "Paper A4"}, product{ID: 29, Name: "Sticker, a 4 pack"}, product{ID: 30, Name: "RTX4070Ti", Description: "RS-25-48"},
 	)
 	s.wantFound(t, map[string]string{
 		"wifi": "all 21 22", "wi-fi": "all 21 22", "wif*": "all 21 22", "wi-f*": "all 21 22", "3.5 mm": "all 22", "wh1000xm5": "all 23", "wh100*": "all 23",
 		"250ml": "all 24", "tshirt": "all 25", "34": "all", "O´Reilly": "all 25", "organic": "all 27>26", "organ": "all 26>27",
-		"organic wi-fi a1 b2": "some 21 22 26 27",
+		"organic wi-fi a1 b2": "some 21 22 26 27", "a4": "all 28>29", "rtx 4070 ti": "all 30", "rtx": "all 30", "rs2548": "all 30", "250m*": "all 24",
 	})
 	r := text("wifi router")
 	r.Highlight = true

@@ -38,7 +38,7 @@ func (m *Marker) Mark(document []byte) map[string][]string {
 func (m *Marker) spans(text string) (found []Span) {
 	for _, words := range []iter.Seq[terms.Word]{m.analyzer.Words(text), m.analyzer.Joined(text)} {
 		for word := range words {
-			if m.matches(word) {
+			if m.matches(word) || slices.ContainsFunc(m.analyzer.Pieces(word.Spelling), m.matches) {
 				found = append(found, Span{word.From, word.To})
 			}
 		}

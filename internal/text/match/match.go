@@ -6,6 +6,7 @@
 package match
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 )
@@ -29,11 +30,17 @@ type Node struct {
 	Kind     Kind
 	Words    []string
 	Distance int
+	Share    float64 // of its score that each term of Words adds; 0 stands for 1
 	Operands []*Node // one of Not, two or more of And and Or
 }
 
 // Term returns the node of terms that follow each other.
 func Term(terms ...string) *Node { return &Node{Kind: Terms, Words: terms} }
+
+// Alternative returns the node of a phrase that stands for one word. Its terms together count as one.
+func Alternative(terms ...string) *Node {
+	return &Node{Kind: Terms, Words: terms, Share: 1 / float64(len(terms))}
+}
 
 // Beginning returns the node of a word that may be incomplete. Its term counts, too: "lamps" also finds "lamp".
 func Beginning(spelling, term string) *Node {
@@ -87,6 +94,16 @@ func (q *Query) Terms() (terms []string) {
 	return terms
 }
 
+// Share returns the highest Node.Share of a term.
+func (q *Query) Share(term string) (share float64) {
+	for leaf := range Join(Or, q.Parts...).Leaves() {
+		if leaf.Kind == Terms && slices.Contains(leaf.Words, term) {
+			share = max(share, cmp.Or(leaf.Share, 1))
+		}
+	}
+	return share
+}
+
 // Inexact returns the leaves of the parts that compare spellings.
 func (q *Query) Inexact() (leaves []*Node) {
 	for leaf := range Join(Or, q.Parts...).Leaves() {
@@ -104,7 +121,7 @@ const (
 	// B is how much the length of a document counts.
 	B = 0.75
 	// SpellingShare of the score of a term is added if a document has its entry of Query.Spellings. So "organic" finds
-	// "Organic tea" before "Organ stand".
+	// "Organic tea" before "Organ stand". A score without statistics adds it as a constant.
 	SpellingShare = 0.25
 	// InexactScore is added for each leaf of Query.Inexact that a document matches.
 	InexactScore = 1

@@ -37,6 +37,15 @@ func (s Scope) Visible() *terms.Settings {
 	return visible
 }
 
+// SpelledInFields returns the tokens of a spelling in the visible fields.
+func (s Scope) SpelledInFields(spelling string) []string {
+	tokens := make([]string, len(s.Fields))
+	for i, field := range s.Fields {
+		tokens[i] = terms.FieldMark(field) + terms.SpellingMark + spelling
+	}
+	return tokens
+}
+
 // Marks returns the beginnings of the tokens to search: one for each visible field, or "" for the tokens of all fields.
 func (s Scope) Marks() []string {
 	if s.IsWhole() {

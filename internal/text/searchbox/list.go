@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -108,7 +109,9 @@ func (s *steps) nearest(ctx context.Context, vectors *search.Vectors) ([]search.
 	if s.Embed == nil {
 		return nil, ErrNoVector
 	}
-	vector, err := s.Embed(ctx, vectors.Settings, vectors.Settings.QueryOf(s.Typed.Text))
+	bounded, cancel := leavingTime(ctx)
+	defer cancel()
+	vector, err := s.Embed(bounded, vectors.Settings, vectors.Settings.QueryOf(s.Typed.Text))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNoVector, err)
 	}
@@ -120,6 +123,14 @@ func (s *steps) nearest(ctx context.Context, vectors *search.Vectors) ([]search.
 	}
 	least := s.Tuning.MinSimilarity
 	return slices.DeleteFunc(result.Hits, func(hit search.Hit) bool { return least > 0 && scoreOf(hit) < least }), nil
+}
+
+// leavingTime returns a context that ends a quarter earlier than ctx, so that a search by words can still follow.
+func leavingTime(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, ok := ctx.Deadline(); ok {
+		return context.WithTimeout(ctx, time.Until(deadline)*3/4)
+	}
+	return context.WithCancel(ctx)
 }
 
 // mix scales the scores of each list to the range from 0 to 1, and adds them by share. A document without a vector gets its

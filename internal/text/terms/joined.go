@@ -48,11 +48,14 @@ func (c *compound) end() (analysis.Word, bool) {
 	return c.Word, c.words > 1 && c.words <= compoundWordsMax
 }
 
-// joinable reports false for two numbers that would become another one, as in "3-4".
+// joinable reports false for two numbers that would become another one, as in "3-4". After letters, as in "RS-25-48", they
+// are parts of a name.
 func joinable(left, right, between string) bool {
 	last, _ := utf8.DecodeLastRuneInString(left)
 	first, _ := utf8.DecodeRuneInString(right)
-	return isJoinable(last) && isJoinable(first) && (between != "" || !unicode.IsDigit(last) || !unicode.IsDigit(first))
+	begin, _ := utf8.DecodeRuneInString(left)
+	numbers := between == "" && unicode.IsDigit(begin) && unicode.IsDigit(last) && unicode.IsDigit(first)
+	return isJoinable(last) && isJoinable(first) && !numbers
 }
 
 func isJoinable(r rune) bool {

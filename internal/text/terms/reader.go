@@ -13,6 +13,12 @@ type Forms struct {
 	Term     string
 	Spelled  string // SpellingMark and the spelling
 	Weighted string // WeightMark and the spelling
+
+	pieces []*Forms // see Analyzer.Pieces
+}
+
+func formsOf(w Word) *Forms {
+	return &Forms{Term: w.Term, Spelled: SpellingMark + w.Spelling, Weighted: WeightMark + w.Spelling}
 }
 
 // Value has the words of one value of a field. No phrase continues from one value to the next.
@@ -49,7 +55,8 @@ func (r *Reader) Read(document []byte) []Value {
 	return r.values
 }
 
-// add enters the words of a text. The characters of its pairs become a second value, and each joined form another one.
+// add enters the words of a text. The characters of its pairs become a second value. So do the pieces of
+// each word, and each joined form.
 func (r *Reader) add(field int, text string) {
 	from := len(r.words)
 	var characters, joined []string
@@ -67,6 +74,11 @@ func (r *Reader) add(field int, text string) {
 		joined = append(joined, ended.Text)
 	}
 	r.endValue(field, from)
+	for _, forms := range r.words[from:] {
+		if len(forms.pieces) > 0 {
+			r.values = append(r.values, Value{Field: field, Words: forms.pieces})
+		}
+	}
 	from = len(r.words)
 	for _, character := range slices.Compact(characters) {
 		r.addWord(character)
@@ -93,7 +105,10 @@ func (r *Reader) addWord(word string) {
 		}
 		word = strings.Clone(word) // or the map would keep the whole text
 		if spelling := r.analyzer.spelling(word); spelling != "" {
-			forms = &Forms{Term: r.analyzer.Term(spelling), Spelled: SpellingMark + spelling, Weighted: WeightMark + spelling}
+			forms = formsOf(Word{Spelling: spelling, Term: r.analyzer.Term(spelling)})
+			for _, piece := range r.analyzer.Pieces(spelling) {
+				forms.pieces = append(forms.pieces, formsOf(piece))
+			}
 		}
 		r.known[word] = forms
 	}

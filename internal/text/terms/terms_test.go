@@ -43,7 +43,7 @@ func TestJoined(t *testing.T) {
 		"Sony WH-1000XM5 3.5-inch 120×170 H&M": "wh1000xm5 3.5inch 120x170 hm",
 		"Cafe\u0301-Bar O´Reilly Hi–Fi":        "cafebar o'reilly hifi",
 		"3-4 1/2 2026-01-15 a - b a--b ไท-ย":   "",
-		"a/b/c/d/e f-g AB-10-42":               "fg ab10",
+		"a/b/c/d/e f-g AB-10-42":               "fg ab1042",
 	} {
 		var got []string
 		for word := range (&Settings{}).Analyzer().Joined(text) {
@@ -71,7 +71,7 @@ func TestAccentedFormsShareTheirTerm(t *testing.T) {
 
 func TestReaderOrdersValuesByField(t *testing.T) {
 	r := NewReader(&Settings{Fields: []Field{{"name", 3}, {"items.sku", 1}}})
-	const document = `{"items":[{"sku":["a-b",null]},{"sku":7},{"name":"no"}],"other":{"name":"no"},"name":"Lamp \u00e9 ไทย"}`
+	const document = `{"items":[{"sku":["a-b",null]},{"sku":7},{"sku":"2.5kg"},{"name":"no"}],"other":{"name":"no"},"name":"Lamp \u00e9 ไทย"}`
 	for range 2 {
 		var got []string
 		for _, value := range r.Read([]byte(document)) {
@@ -81,7 +81,7 @@ func TestReaderOrdersValuesByField(t *testing.T) {
 			}
 			got = append(got, text)
 		}
-		if want := "0=lamp=e=ไท=ทย 0=ไ=ท=ย 1=a=b 1=ab 1=7"; strings.Join(got, " ") != want {
+		if want := "0=lamp=e=ไท=ทย 0=ไ=ท=ย 1=a=b 1=ab 1=7 1=2.5kg 1=2.5=kg"; strings.Join(got, " ") != want {
 			t.Errorf("got %q, want %s", got, want)
 		}
 	}
@@ -94,7 +94,11 @@ func FuzzWords(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		a := (&Settings{Language: "french"}).Analyzer()
-		for _, word := range slices.AppendSeq(slices.Collect(a.Words(text)), a.Joined(text)) {
+		words := slices.AppendSeq(slices.Collect(a.Words(text)), a.Joined(text))
+		for _, word := range words {
+			words = append(words, a.Pieces(word.Spelling)...)
+		}
+		for _, word := range words {
 			for _, token := range []string{word.Spelling, word.Term} {
 				if token == "" || len(token) > spellingBytesMax+8 || !utf8.ValidString(token) || strings.ContainsFunc(token, unicode.IsSpace) || strings.ContainsAny(token[:1], "=+\x00") {
 					t.Errorf("%q has the token %q", text, token)

@@ -1,7 +1,6 @@
 package typed
 
 import (
-	"regexp"
 	"unicode"
 	"unicode/utf8"
 
@@ -10,9 +9,10 @@ import (
 )
 
 // addForms gives words the other forms in which a document may have them: joined with their neighbours, or split.
-func addForms(text string, words []word, analyzer terms.Analyzer) {
+func addForms(text string, words []word, analyzer terms.Analyzer, table *synonymTable) {
 	cover := func(joined terms.Word) {
-		form := word{Word: joined, incomplete: words[len(words)-1].incomplete && joined.To == words[len(words)-1].To}
+		form := word{Word: joined, forms: table.alternatives[joined.Term]}
+		form.incomplete = words[len(words)-1].incomplete && joined.To == words[len(words)-1].To
 		for i := range words {
 			if w := &words[i]; joined.From <= w.From && w.To <= joined.To {
 				w.forms = append(w.forms, form.node())
@@ -24,9 +24,7 @@ func addForms(text string, words []word, analyzer terms.Analyzer) {
 	}
 	for i := range words {
 		w := &words[i]
-		if pieces := piecesOf(w.Spelling, analyzer); pieces != nil {
-			w.forms = append(w.forms, match.Term(pieces...))
-		}
+		w.forms = append(w.forms, splitForm(*w, analyzer))
 		if i > 0 && isNumberAndName(text, words[i-1].Word, w.Word) {
 			spelling := words[i-1].Spelling + w.Spelling
 			cover(terms.Word{Spelling: spelling, Term: analyzer.Term(spelling), From: words[i-1].From, To: w.To})
@@ -42,19 +40,24 @@ func isNumberAndName(text string, left, right terms.Word) bool {
 		(unicode.IsDigit(last) && unicode.IsLetter(first) || unicode.IsLetter(last) && unicode.IsDigit(first))
 }
 
-var piece = regexp.MustCompile(`\d[\d.,]*|\D+`)
-
-// piecesMax keeps hashes from being split.
-const piecesMax = 4
-
-// piecesOf returns the terms of the numbers and the letters in a spelling such as "250ml", or nil if it is not split.
-func piecesOf(spelling string, analyzer terms.Analyzer) []string {
-	pieces := piece.FindAllString(spelling, piecesMax+1)
-	if len(pieces) < 2 || len(pieces) > piecesMax {
+// splitForm returns the phrase of a word's pieces, or nil. The last piece of an incomplete word is treated like a last
+// word, unless a single character precedes it: "a4" would find every "a".
+func splitForm(w word, analyzer terms.Analyzer) *match.Node {
+	pieces := analyzer.Pieces(w.Spelling)
+	if len(pieces) < 2 {
 		return nil
 	}
-	for i, text := range pieces {
-		pieces[i] = analyzer.Term(text)
+	list := make([]string, len(pieces))
+	for i, piece := range pieces {
+		list[i] = piece.Term
 	}
-	return pieces
+	last := word{Word: pieces[len(pieces)-1], incomplete: true}
+	if !w.incomplete || len(w.Spelling)-len(last.Spelling) < 2 {
+		return match.Alternative(list...)
+	}
+	first := match.Alternative(list[:len(list)-1]...)
+	if first.Share = 1 / float64(len(list)); last.isFirstLetter() {
+		return match.Join(match.Or, match.Alternative(list...), first)
+	}
+	return match.Join(match.Or, match.Alternative(list...), match.Join(match.And, first, &match.Node{Kind: match.Prefix, Words: []string{last.Spelling}}))
 }

@@ -46,8 +46,8 @@ func newSynonymTable(groups [][]string, analyzer terms.Analyzer) *synonymTable {
 			if list := analyzer.Terms(text); len(list) > 0 {
 				entries, t.wordsMax = append(entries, list), max(t.wordsMax, len(list))
 			}
-			if words := slices.Collect(analyzer.Words(text)); len(words) == 1 {
-				t.single = append(t.single, words[0])
+			if single, ok := oneWord(text, analyzer); ok {
+				entries, t.single = append(entries, []string{single.Term}), append(t.single, single)
 			}
 		}
 		for _, entry := range entries {
@@ -57,13 +57,27 @@ func newSynonymTable(groups [][]string, analyzer terms.Analyzer) *synonymTable {
 	return t
 }
 
+// oneWord returns the word of an entry, or its joined form if that covers all its words.
+func oneWord(text string, analyzer terms.Analyzer) (terms.Word, bool) {
+	words := slices.Collect(analyzer.Words(text))
+	for joined := range analyzer.Joined(text) {
+		if joined.From <= words[0].From && joined.To >= words[len(words)-1].To {
+			return joined, true
+		}
+	}
+	if len(words) != 1 {
+		return terms.Word{}, false
+	}
+	return words[0], true
+}
+
 // add enters the alternatives of an entry. They are not expanded again, so two groups with a common word stay apart.
 func (t *synonymTable) add(entry []string, group [][]string) {
 	key := strings.Join(entry, " ")
 	for _, other := range group {
 		known := func(n *match.Node) bool { return slices.Equal(n.Words, other) }
 		if !slices.Equal(other, entry) && !slices.ContainsFunc(t.alternatives[key], known) {
-			t.alternatives[key] = append(t.alternatives[key], match.Term(other...))
+			t.alternatives[key] = append(t.alternatives[key], match.Alternative(other...))
 		}
 	}
 }

@@ -63,7 +63,7 @@ func (in *Input) words(analyzer terms.Analyzer) (list []word) {
 		list[len(list)-1].incomplete = true
 	}
 	if len(list) <= shortWordsMax {
-		addForms(in.Text, list, analyzer)
+		addForms(in.Text, list, analyzer, in.Synonyms.in(analyzer))
 	}
 	return list
 }

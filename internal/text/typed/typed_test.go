@@ -25,7 +25,7 @@ func show(n *match.Node) string {
 }
 
 func TestQuery(t *testing.T) {
-	synonyms := NewSynonyms([][]string{{"sofa", "Couches"}, {"tv", "television set"}, {"tv", "telly"}, {"television", "broadcast"}})
+	synonyms := NewSynonyms([][]string{{"sofa", "Couches"}, {"tv", "television set"}, {"tv", "telly"}, {"television", "broadcast"}, {"e-bike", "pedelec"}, {"hifi", "stereo"}})
 	for text, want := range map[string]string{
 		"red red lamps":   "(red & lamp)",
 		"couch":           "(couch | sofa)",
@@ -42,6 +42,11 @@ func TestQuery(t *testing.T) {
 		"t-shi*":          "((t | (tshi | tshi*)) & ((shi | shi*) | (tshi | tshi*)))",
 		"3.5mm":           "(3.5mm | 3.5_mm)",
 		"256 gb":          "((256 | 256gb) & (gb | 256gb))",
+		"250m*":           "((250m | 250m*) | (250_m | 250))",
+		"rtx40*":          "((rtx40 | rtx40*) | (rtx_40 | (rtx & 40*)))",
+		"a4*":             "((a4 | a4*) | a_4)",
+		"pedelec":         "(pedelec | e_bike | ebik)",
+		"hi-fi":           "((hi | (hifi | stereo)) & (fi | (hifi | stereo)))",
 		"a1b2c":           "a1b2c",
 		"red cou*":        "(red & ((cou | cou*) | sofa))",
 		"red co*":         "(red & (co | co*))",

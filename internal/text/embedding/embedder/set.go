@@ -32,7 +32,7 @@ type Config struct {
 	Batch             int           // texts in one request, at least 1
 	Concurrency       int           // requests for documents at once, at least 1
 	RequestsPerMinute int           // 0 is no limit
-	QueryTimeout      time.Duration // of Query, with its probe and its wait for the rate
+	QueryTimeout      time.Duration // of each request of Query, with its wait for the rate
 	// Personal means that texts may be personal. Errors then do not repeat the service's message, which may quote one.
 	Personal bool
 }
@@ -109,11 +109,13 @@ func (s *Set) Query(ctx context.Context, settings *embedding.Settings, text stri
 		return vector, nil
 	}
 	late := fmt.Errorf("no answer within %v; raise embedders.%s.query_timeout if that is normal", c.cfg.QueryTimeout, c.name)
-	ctx, cancel := context.WithTimeoutCause(ctx, c.cfg.QueryTimeout, late)
-	defer cancel()
-	if err := c.probeIfDue(ctx); err != nil {
+	probing, stop := context.WithTimeoutCause(ctx, c.cfg.QueryTimeout, late)
+	defer stop()
+	if err := c.probeIfDue(probing); err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeoutCause(ctx, c.cfg.QueryTimeout, late)
+	defer cancel()
 	vectors, err := c.embed(ctx, []string{text})
 	if err != nil {
 		return nil, err
