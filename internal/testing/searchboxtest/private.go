@@ -66,7 +66,7 @@ func (s *shop) observe(t *testing.T, r searchbox.Request, hidden string) (learnt
 
 func (s *shop) typedSpellingFirst(t *testing.T) {
 	s.put(t, product{ID: 2000, Tenant: "tea", Name: "Organ stand"}, product{ID: 2001, Tenant: "tea", Name: "Organic tea"})
-	r := text("organic")
+	r := text("organic*")
 	r.Restriction = &search.Restriction{
 		Key: "tea", Conditions: []search.Filter{{Field: "tenant", Values: []string{"tea"}}}, Visible: func(path string) bool { return path != "secret" },
 	}

@@ -116,16 +116,14 @@ func (in *Input) Query(analyzer terms.Analyzer) (*match.Query, error) {
 	return q, nil
 }
 
-// spellingsOf returns match.Query.Spellings. An incomplete word has a score for its spelling already.
+// spellingsOf returns match.Query.Spellings.
 func spellingsOf(words []word, analyzer terms.Analyzer) map[string]string {
 	if analyzer.Language() == "" || len(words) > shortWordsMax {
 		return nil
 	}
 	spellings := map[string]string{}
 	for _, w := range words {
-		if !w.incomplete {
-			spellings[w.Term] = w.Spelling
-		}
+		spellings[w.Term] = w.Spelling
 	}
 	return spellings
 }
