@@ -145,9 +145,13 @@ func (r *ranking) bm25(st *statement) string {
 		return "pg_catalog.ts_filter(pg_catalog.setweight(t._words, 'A', " + st.list(terms, sqlText) + "), '{a}')"
 	}
 	if len(r.terms) > fewTerms {
+		list := "(ARRAY[" + strings.Join(weights, ", ") + "])"
+		if r.words == nil || r.words.Spellings == nil { // no weight depends on the row
+			list = once(list)
+		}
 		return fmt.Sprintf(`coalesce((SELECT pg_catalog.sum(%s[pg_catalog.array_position(%s, u.lexeme)] * pg_catalog.cardinality(u.positions) /
   (pg_catalog.cardinality(u.positions) + %s)) FROM pg_catalog.unnest(%s) AS u), 0)`,
-			"(ARRAY["+strings.Join(weights, ", ")+"])", st.list(r.terms, sqlText), saturation, only(r.terms))
+			list, st.list(r.terms, sqlText), saturation, only(r.terms))
 	}
 	// unnest takes most of the time. The size of the binary form has the number of positions, too; see appendVector.
 	sum := make([]string, len(r.terms))

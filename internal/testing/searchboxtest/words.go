@@ -98,7 +98,7 @@ func (s *shop) typedTexts(t *testing.T) {
 		"sofa": "all 1 2", "couches": "all 1 2", "red couch": "all 1", "tv": "all 5", "television set": "all 5 6", "settee": "all 8 9",
 		// prefixes
 		"runni*": "all 4", "runni": "all", "red sho*": "all 4", "red s*": "all 1 4", "red sho *": "some 1 4", "lamps*": "all 8 9", "r*": "all",
-		"couc*": "all 2>1", "sette*": "all 8 9",
+		"couc*": "all 2>1", "zzz couc*": "some 2>1", "sette*": "all 8 9",
 		// some words
 		"red sofa zzz": "some 1>2>4", "lether chess": "some 1 2 6",
 	})

@@ -60,15 +60,15 @@ func newSynonymTable(groups [][]string, analyzer terms.Analyzer) *synonymTable {
 // oneWord returns the word of an entry, or its joined form if that covers all its words.
 func oneWord(text string, analyzer terms.Analyzer) (terms.Word, bool) {
 	words := slices.Collect(analyzer.Words(text))
+	if len(words) == 0 {
+		return terms.Word{}, false
+	}
 	for joined := range analyzer.Joined(text) {
 		if joined.From <= words[0].From && joined.To >= words[len(words)-1].To {
 			return joined, true
 		}
 	}
-	if len(words) != 1 {
-		return terms.Word{}, false
-	}
-	return words[0], true
+	return words[0], len(words) == 1
 }
 
 // add enters the alternatives of an entry. They are not expanded again, so two groups with a common word stay apart.
@@ -96,21 +96,23 @@ func (t *synonymTable) longest(words []word) (int, []*match.Node) {
 const (
 	completedLettersMin = 3
 	completionsMax      = 16
+	completionShare     = 0.01 // so that documents with the typed letters come first
 )
 
-// completions returns the synonyms of the entries that begin with an incomplete word, or nil. They add nothing to the
-// score, so documents with the typed letters come first.
-func (t *synonymTable) completions(w word) *match.Node {
-	if !w.incomplete || utf8.RuneCountInString(w.Spelling) < completedLettersMin {
+// completions returns the synonyms of the entries that begin with an incomplete word.
+func (t *synonymTable) completions(w terms.Word) (found []*match.Node) {
+	if utf8.RuneCountInString(w.Spelling) < completedLettersMin {
 		return nil
 	}
-	var found []*match.Node
 	for _, entry := range t.single {
-		if len(found) < completionsMax && entry.Term != w.Term && strings.HasPrefix(entry.Spelling, w.Spelling) {
-			found = append(found, t.alternatives[entry.Term]...)
+		if len(found) >= completionsMax || entry.Term == w.Term || !strings.HasPrefix(entry.Spelling, w.Spelling) {
+			continue
+		}
+		for _, other := range t.alternatives[entry.Term] {
+			found = append(found, &match.Node{Kind: match.Terms, Words: other.Words, Share: completionShare})
 		}
 	}
-	return match.Join(match.Or, found[:min(len(found), completionsMax)]...)
+	return found[:min(len(found), completionsMax)]
 }
 
 func keyOf(words []word) string {

@@ -49,7 +49,7 @@ type Input struct {
 type word struct {
 	terms.Word
 	incomplete bool
-	forms      []*match.Node // see addForms
+	forms      []*match.Node // other forms and completions
 }
 
 func (in *Input) words(analyzer terms.Analyzer) (list []word) {
@@ -59,11 +59,13 @@ func (in *Input) words(analyzer terms.Analyzer) (list []word) {
 		}
 		list = append(list, word{Word: w})
 	}
+	table := in.Synonyms.in(analyzer)
 	if last, _ := utf8.DecodeLastRuneInString(in.Text); in.Prefix && len(list) > 0 && !unicode.IsSpace(last) {
-		list[len(list)-1].incomplete = true
+		w := &list[len(list)-1]
+		w.incomplete, w.forms = true, table.completions(w.Word)
 	}
 	if len(list) <= shortWordsMax {
-		addForms(in.Text, list, analyzer, in.Synonyms.in(analyzer))
+		addForms(in.Text, list, analyzer, table)
 	}
 	return list
 }
@@ -92,8 +94,7 @@ func (in *Input) Query(analyzer terms.Analyzer) (*match.Query, error) {
 	if len(words) > wordsMax {
 		return nil, fmt.Errorf("text has %d words, at most %d are looked for", len(words), wordsMax)
 	}
-	table := in.Synonyms.in(analyzer)
-	parts, lastWords := partsOf(words, table)
+	parts, lastWords := partsOf(words, in.Synonyms.in(analyzer))
 	size := 0
 	for leaf := range match.Join(match.Or, parts...).Leaves() {
 		size += len(leaf.Words)
@@ -102,17 +103,14 @@ func (in *Input) Query(analyzer terms.Analyzer) (*match.Query, error) {
 		return nil, errTooManyTerms
 	}
 	q := &match.Query{Parts: parts, Spellings: spellingsOf(words, analyzer)}
-	if in.Step == AnyWord || len(parts) == 0 {
+	switch n := len(parts); {
+	case in.Step == AnyWord:
 		q.Match = match.Join(match.Or, parts...)
-		return q, nil
+	case n > 1 && lastWords == 1 && words[len(words)-1].isFirstLetter():
+		q.Match = match.Join(match.And, parts[:n-1]...) // the hits of the earlier words stay until the next letter
+	default:
+		q.Match = match.Join(match.And, parts...)
 	}
-	required, n, last := slices.Clone(parts), len(parts), words[len(words)-1]
-	if n > 1 && last.isFirstLetter() && lastWords == 1 {
-		required = required[:n-1] // the hits of the earlier words stay until the next letter
-	} else {
-		required[n-1] = match.Join(match.Or, required[n-1], table.completions(last))
-	}
-	q.Match = match.Join(match.And, required...)
 	return q, nil
 }
 

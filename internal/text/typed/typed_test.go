@@ -61,6 +61,25 @@ func TestQuery(t *testing.T) {
 	}
 }
 
+// FuzzQuery checks that every text gives leaves which the engines can translate, also if it is a synonym.
+func FuzzQuery(f *testing.F) {
+	for _, text := range []string{"rtx4070t", "®-™ \ufe0f×\ufe0f", "1/2in 3.5 mm a´b", "ไทย1 ½x"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		in := Input{Text: text, Prefix: true, Synonyms: NewSynonyms([][]string{{text, "other"}})}
+		q, err := in.Query((&terms.Settings{Language: "french"}).Analyzer())
+		if err != nil {
+			return // a limit
+		}
+		for leaf := range q.Match.Leaves() {
+			if len(leaf.Words) == 0 || slices.Contains(leaf.Words, "") {
+				t.Errorf("%q has the leaf %q", text, leaf.Words)
+			}
+		}
+	})
+}
+
 func TestTooManySynonyms(t *testing.T) {
 	var in Input
 	var groups [][]string

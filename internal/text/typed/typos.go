@@ -135,7 +135,7 @@ func doubtful(words []word, table *synonymTable) (typos []Typo, nodes []*match.N
 		w := words[0]
 		words = words[n:]
 		if typo, ok := typoOf(w.Spelling); ok && alternatives == nil && !slices.Contains(typos, typo) {
-			typos, nodes = append(typos, typo), append(nodes, match.Join(match.Or, w.node(), table.completions(w)))
+			typos, nodes = append(typos, typo), append(nodes, w.node())
 		}
 	}
 	return typos, nodes
