@@ -41,8 +41,8 @@ func TestCrashAtEveryStepOfChangedConsumers(t *testing.T) {
 		t.Run(by, func(t *testing.T) {
 			m := newConsumerModel(newModel(t))
 			p := m.start(firstConsumers, -1)
-			// Steps run at the same time, so one count over all operations could miss a rare one.
-			for _, operation := range []string{"deployment", "capture", "streams", "queues", "existing"} {
+			// "" counts the points of all operations. Steps run at the same time, so that count can miss a rare one.
+			for _, operation := range []string{"", "deployment", "capture", "streams", "queues", "existing"} {
 				m.check(p.read(func() { m.killedAt = operation }))
 				for killAt, killed := 0, true; killed && !t.Failed(); killAt++ {
 					p, killed = m.crashWhileChanging(p, by, killAt)
@@ -50,7 +50,7 @@ func TestCrashAtEveryStepOfChangedConsumers(t *testing.T) {
 					m.onlyHas(p, firstConsumers)
 				}
 				m.check(p.read(func() {
-					if m.crashes[operation] == 0 {
+					if operation != "" && m.crashes[operation] == 0 {
 						t.Errorf("no crash at %s: %v", operation, m.crashes)
 					}
 				}))
