@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -9,6 +10,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
@@ -42,33 +45,53 @@ func situations() []situation {
 	}
 }
 
-// busySeconds commits 1,000 transactions in each of some seconds. The server does this itself, because clients do not
-// reach that rate on a machine that also runs the cluster. Only the last commit waits for the disk.
-const busySeconds = `DO $$
+// The traffic of the situation busy. Among the processes of a cluster, one session gets too little processor time for
+// this rate.
+const (
+	drillBusyRate     = 1000 // transactions per second
+	drillBusySessions = 10
+	drillBusyRows     = 200
+)
+
+// busySession commits the transactions of one session, each at its time. The server does this itself, because clients
+// do not reach the rate on a machine that also runs the cluster. Only the last commit waits for the disk.
+const busySession = `DO $$
 DECLARE
 	began timestamptz := clock_timestamp();
-	last int := %d * 1000;
+	own int := %d; sessions int := %d; rate int := %d; size int := %d; total int := %d * rate;
 BEGIN
-	FOR n IN 1..last LOOP
-		UPDATE busy SET serial = serial + 1 WHERE id = 1 + n %% 200;
-		PERFORM set_config('synchronous_commit', (n = last)::text, true);
+	FOR n IN own..total - 1 BY sessions LOOP
+		PERFORM pg_sleep_until(began + n * interval '1 s' / rate);
+		UPDATE busy SET serial = serial + 1 WHERE id = 1 + n %% size;
+		PERFORM set_config('synchronous_commit', (n + sessions >= total)::text, true);
 		COMMIT;
-		PERFORM pg_sleep_until(began + n * interval '1 ms');
 	END LOOP;
 END $$`
 
 // enterBusy adds 1,000 transactions per second to the usual traffic, from a second before the fault until five seconds
 // after its begin. That includes the take-over.
 func enterBusy(r *drill) (*node, func()) {
-	r.useTable("busy", 200)
+	r.useTable("busy", drillBusyRows)
+	t, conns := r.t, make([]*pgx.Conn, drillBusySessions)
+	for i := range conns {
+		conns[i] = r.database.Conn(t.Context())
+		t.Cleanup(func() { _ = conns[i].Close(context.Background()) }) // nothing is open in it
+	}
 	r.flows(r.nodes...)
-	leader, t := r.leader(), r.t
+	leader := r.leader()
 	commit := func(seconds int) {
 		began := time.Now()
-		if _, err := r.pool.Exec(t.Context(), fmt.Sprintf(busySeconds, seconds)); err != nil {
-			t.Error(err)
+		var sessions sync.WaitGroup
+		for i, conn := range conns {
+			sessions.Go(func() {
+				sql := fmt.Sprintf(busySession, i, drillBusySessions, drillBusyRate, drillBusyRows, seconds)
+				if _, err := conn.Exec(t.Context(), sql); err != nil {
+					t.Error(err)
+				}
+			})
 		}
-		t.Logf("%.0f transactions/s for %d s", float64(seconds*1000)/time.Since(began).Seconds(), seconds)
+		sessions.Wait()
+		t.Logf("%.0f transactions/s for %d s", float64(seconds*drillBusyRate)/time.Since(began).Seconds(), seconds)
 	}
 	commit(1)
 	var writing sync.WaitGroup
