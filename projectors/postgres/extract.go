@@ -70,7 +70,7 @@ func (e *extractor) extract(doc *views.Document) *rowValues {
 		}
 	}
 	if e.terms != nil {
-		e.addTerms(doc.Body)
+		e.addSearched(doc.Body)
 	}
 	if e.words != nil {
 		row.words, row.length = e.words.appendVector(row.words[:0]), e.words.length

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -20,7 +21,9 @@ const rankedMax = totalMax
 type ranking struct {
 	vector string // the column with the words
 	terms  []string
-	words  *match.Query // may be nil
+	// shares and spellings are those of match.Query; both may be nil.
+	shares    map[string]float64
+	spellings map[string]string
 	// Of each list of bonuses, the first that matches is added.
 	bonuses [][]bonus
 
@@ -114,12 +117,9 @@ func (r *ranking) sql(st *statement) string {
 
 // weight returns the most that the term with index i can add to the score of the row t.
 func (r *ranking) weight(st *statement, i int) string {
-	most, spelling, ok := float64(r.statistics.Rarity[i])*(match.K1+1), "", false
-	if r.words != nil {
-		most *= r.words.Share(r.terms[i])
-		spelling, ok = r.words.Spellings[r.terms[i]]
-	}
+	most := float64(r.statistics.Rarity[i]) * (match.K1 + 1) * cmp.Or(r.shares[r.terms[i]], 1)
 	weight := st.typed(inputText(most), sqlFloat)
+	spelling, ok := r.spellings[r.terms[i]]
 	if !ok {
 		return weight
 	}
@@ -146,7 +146,7 @@ func (r *ranking) bm25(st *statement) string {
 	}
 	if len(r.terms) > fewTerms {
 		list := "(ARRAY[" + strings.Join(weights, ", ") + "])"
-		if r.words == nil || r.words.Spellings == nil { // no weight depends on the row
+		if r.spellings == nil { // no weight depends on the row
 			list = once(list)
 		}
 		return fmt.Sprintf(`coalesce((SELECT pg_catalog.sum(%s[pg_catalog.array_position(%s, u.lexeme)] * pg_catalog.cardinality(u.positions) /

@@ -20,8 +20,8 @@ func sectionsOf(view View) (*terms.Settings, *embedding.Settings) {
 	return v.Text(), v.Embedding()
 }
 
-// addTerms enters the words of a document.
-func (e *extractor) addTerms(document []byte) {
+// addSearched enters the words of a document's searched fields.
+func (e *extractor) addSearched(document []byte) {
 	settings := e.record.Text
 	for _, value := range e.terms.Read(document) {
 		field, whole := settings.Fields[value.Field], true

@@ -62,7 +62,7 @@ func rankingOf(words *match.Query, scope match.Scope) *ranking {
 		}
 		return r
 	}
-	r := &ranking{vector: wordsColumn, terms: words.Terms(), words: words}
+	r := &ranking{vector: wordsColumn, terms: words.Terms(), shares: words.Shares(), spellings: words.Spellings}
 	for _, leaf := range words.Inexact() {
 		choices := []bonus{
 			{quoteLexeme(terms.WeightMark+leaf.Words[0]) + ":*", match.InexactScore + match.WeightedScore},

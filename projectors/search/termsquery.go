@@ -40,9 +40,10 @@ func (p *plan) scoreClauses() []object {
 		}
 		return clauses
 	}
+	shares := p.words.Shares()
 	for _, term := range p.words.Terms() {
 		scoring := func(share float64) object {
-			return object{"term": object{termsField: object{"value": term, "boost": share * p.words.Share(term)}}}
+			return object{"term": object{termsField: object{"value": term, "boost": share * shares[term]}}}
 		}
 		clauses = append(clauses, scoring(1))
 		if spelling, ok := p.words.Spellings[term]; ok {

@@ -73,6 +73,11 @@ func (n *Node) visit(yield func(*Node) bool) bool {
 	return !slices.ContainsFunc(n.Operands, func(operand *Node) bool { return !operand.visit(yield) })
 }
 
+// equals reports whether two leaves match the same words.
+func (n *Node) equals(other *Node) bool {
+	return n.Kind == other.Kind && n.Distance == other.Distance && slices.Equal(n.Words, other.Words)
+}
+
 // Query is what is searched for, and what counts for scores and highlights.
 type Query struct {
 	Match *Node
@@ -94,20 +99,23 @@ func (q *Query) Terms() (terms []string) {
 	return terms
 }
 
-// Share returns the highest Node.Share of a term.
-func (q *Query) Share(term string) (share float64) {
+// Shares returns the highest Node.Share of each term.
+func (q *Query) Shares() map[string]float64 {
+	shares := map[string]float64{}
 	for leaf := range Join(Or, q.Parts...).Leaves() {
-		if leaf.Kind == Terms && slices.Contains(leaf.Words, term) {
-			share = max(share, cmp.Or(leaf.Share, 1))
+		for _, term := range leaf.Words {
+			if leaf.Kind == Terms {
+				shares[term] = max(shares[term], cmp.Or(leaf.Share, 1))
+			}
 		}
 	}
-	return share
+	return shares
 }
 
-// Inexact returns the leaves of the parts that compare spellings.
+// Inexact returns the distinct leaves of the parts that compare spellings. A joined form is in each of its words' parts.
 func (q *Query) Inexact() (leaves []*Node) {
 	for leaf := range Join(Or, q.Parts...).Leaves() {
-		if leaf.Kind != Terms {
+		if leaf.Kind != Terms && !slices.ContainsFunc(leaves, leaf.equals) {
 			leaves = append(leaves, leaf)
 		}
 	}

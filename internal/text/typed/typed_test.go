@@ -61,6 +61,17 @@ func TestQuery(t *testing.T) {
 	}
 }
 
+func TestEachPrefixScoresOnce(t *testing.T) {
+	in := Input{Text: "t-shi", Prefix: true}
+	q, err := in.Query((&terms.Settings{}).Analyzer())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := show(match.Join(match.Or, q.Inexact()...)); got != "(tshi* | shi*)" {
+		t.Errorf("the prefixes are %s, want tshi* and shi*", got)
+	}
+}
+
 // FuzzQuery checks that every text gives leaves which the engines can translate, also if it is a synonym.
 func FuzzQuery(f *testing.F) {
 	for _, text := range []string{"rtx4070t", "®-™ \ufe0f×\ufe0f", "1/2in 3.5 mm a´b", "ไทย1 ½x"} {
