@@ -5,6 +5,9 @@ import (
 	"fmt"
 
 	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/mirror"
 )
 
 // errReloaded is the errCannotFollow of a generation with a table that is or was loaded again.
@@ -70,15 +73,5 @@ func (gs *generationSet) awaitMirror(ctx context.Context, cp Checkpoint) error {
 			return err
 		}
 	}
-	for {
-		progress, changed := gs.mirror.Progress()
-		if progress.Offset >= offset && progress.LSN >= lsn {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+	return delay.Until(ctx, gs.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= offset && at.LSN >= lsn })
 }

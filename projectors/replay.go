@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
@@ -182,17 +183,7 @@ func (p *replay) run(ctx context.Context) error {
 // waitForMirror waits until the mirror has every event of the range. Without them, the affected documents cannot be
 // found.
 func (p *replay) waitForMirror(ctx context.Context) error {
-	for {
-		progress, changed := p.runner.mirror.Progress()
-		if progress.Offset >= p.result.To {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+	return delay.Until(ctx, p.runner.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= p.result.To })
 }
 
 // read reads the rest of the range.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/postgres"
 )
@@ -30,7 +30,7 @@ func (k keptViews) fillDictionaries(ctx context.Context) (left []string, err err
 		} else if !yes {
 			continue
 		}
-		current := awaitOffset(waiting, r.Watermark, now.Offset)
+		current := delay.Until(waiting, r.Watermark, func(at mirror.Progress) bool { return at.Offset >= now.Offset }) == nil
 		const later = "; it is filled again within a day after the view has followed the source"
 		switch n, err := store.FillDictionaries(ctx); {
 		case err != nil:
@@ -40,19 +40,4 @@ func (k keptViews) fillDictionaries(ctx context.Context) (left []string, err err
 		}
 	}
 	return left, ctx.Err()
-}
-
-// awaitOffset reports whether a watermark reaches an offset before ctx ends.
-func awaitOffset(ctx context.Context, watermark func() (mirror.Progress, <-chan struct{}), offset event.Offset) bool {
-	for {
-		at, changed := watermark()
-		if at.Offset >= offset {
-			return true
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return false
-		}
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"cel.dev/cel-go/common/types"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/mirror"
@@ -61,17 +62,7 @@ func (r processRows) read(ctx context.Context, values []process.RowValue) (colum
 
 // await blocks until the mirror has reached an offset.
 func (r processRows) await(ctx context.Context, offset event.Offset) error {
-	for {
-		progress, changed := r.mirror.Progress()
-		if progress.Offset >= offset {
-			return nil
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-	}
+	return delay.Until(ctx, r.mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= offset })
 }
 
 // readColumn returns the JSON of a column. An erased value is null.

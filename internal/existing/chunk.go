@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/row"
@@ -124,18 +125,11 @@ func (s *Sender) chunk(r *run, i int, c cursor, at event.Offset, rows []event.Ev
 func (s *Sender) snapshot(ctx context.Context, atLeast event.Offset) (*mirror.Snapshot, bool) {
 	ctx, cancel := context.WithTimeout(ctx, snapshotWait)
 	defer cancel()
-	for {
-		progress, changed := s.parts.Mirror.Progress()
-		if progress.Offset >= atLeast {
-			snapshot, err := s.parts.Mirror.Snapshot(ctx)
-			return snapshot, err == nil // its only error is the end of ctx
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return nil, false
-		}
+	if delay.Until(ctx, s.parts.Mirror.Progress, func(at mirror.Progress) bool { return at.Offset >= atLeast }) != nil {
+		return nil, false
 	}
+	snapshot, err := s.parts.Mirror.Snapshot(ctx)
+	return snapshot, err == nil // its only error is the end of ctx
 }
 
 // scan returns the rows of one chunk as events, and moves the cursor behind them.
