@@ -50,6 +50,8 @@ type Reader interface {
 	View(name string) *httpapi.View
 	// Unreadable returns why a view cannot be read. It returns "" if it can, or if it was added and has no documents yet.
 	Unreadable(name string) string
+	// NeedsHolder reports whether a view is unreadable only because this node cannot compile its definition.
+	NeedsHolder(name string) bool
 }
 
 // Role is the role that a node's Server was made for.

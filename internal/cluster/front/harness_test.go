@@ -353,7 +353,10 @@ func into[T any](t *testing.T, r reply) (v T) {
 }
 
 // sinks is a Reader that has every document but "expired".
-type sinks struct{ unreadable string }
+type sinks struct {
+	unreadable  string
+	needsHolder bool
+}
 
 func (sinks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
@@ -372,6 +375,7 @@ func (sinks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 func (sinks) Views() ([]string, bool)    { return []string{"orders"}, true }
 func (s sinks) Unreadable(string) string { return s.unreadable }
+func (s sinks) NeedsHolder(string) bool  { return s.needsHolder }
 
 func (s sinks) View(name string) *httpapi.View {
 	if name != "orders" || s.unreadable != "" {

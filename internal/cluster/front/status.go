@@ -55,6 +55,9 @@ func (f *Front) serveStatusWithoutLeader(w http.ResponseWriter, why string) {
 
 // NotReady implements httpapi.Node. A node is ready if its own views are kept up to date, and it can read all others
 // from the sinks. For reads, one view is enough. A node that cannot read the sinks at all needs a leader.
+//
+// A view that this version compiles differently needs a live holder. A rolling upgrade waits for each node to be ready,
+// and the view is built again only after the last one.
 func (f *Front) NotReady(forReads bool) []string {
 	if f.draining.Load() {
 		return []string{"the node is stopping"}
@@ -70,6 +73,8 @@ func (f *Front) NotReady(forReads bool) []string {
 	for _, view := range s.views() {
 		if s.serves(cluster.ViewDuty(view)) {
 			own = true
+		} else if h := s.holders[cluster.ViewDuty(view)]; h.alive && !h.self && s.reader.NeedsHolder(view) {
+			readable = true
 		} else if why := s.reader.Unreadable(view); why != "" {
 			reasons = append(reasons, why)
 		} else {

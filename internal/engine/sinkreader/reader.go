@@ -152,6 +152,12 @@ func (r *Reader) Unreadable(name string) string {
 	return ""
 }
 
+// NeedsHolder reports whether a view is unreadable only because this node cannot compile the definition of its documents.
+func (r *Reader) NeedsHolder(name string) bool {
+	v := r.find(name)
+	return v != nil && v.needsHolder()
+}
+
 // Misplaced returns a message if a sink lacks a view that its holder has built, or "". The holder then writes to another
 // server or database than this node reads.
 func (r *Reader) Misplaced() string {

@@ -214,6 +214,9 @@ func (w *world) awaitUnreadable(why reason) {
 		if got := w.reader.Unreadable("orders"); !strings.HasSuffix(got, string(why)) {
 			return fmt.Errorf("the view is unreadable because of %q, want %q", got, string(why))
 		}
+		if got := w.reader.NeedsHolder("orders"); got != (why == errNotCompilable) {
+			return fmt.Errorf("NeedsHolder is %t, and the view is unreadable because of %q", got, string(why))
+		}
 		return nil
 	})
 }

@@ -133,3 +133,19 @@ func (v *view) unreadable() string {
 	}
 	return ""
 }
+
+// needsHolder implements Reader.NeedsHolder.
+func (v *view) needsHolder() (needs bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, p := range v.placements {
+		switch reason(p.unreadable()) {
+		case "":
+		case errNotCompilable:
+			needs = true
+		default:
+			return false
+		}
+	}
+	return needs
+}
