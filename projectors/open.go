@@ -67,10 +67,17 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 	if err == nil {
 		err = gs.awaitMirror(ctx, cp)
 	}
+	if err == nil {
+		err = gs.beforeRestore(ctx, cp)
+	}
 	gs.shown.Store(&generation)
 	gs.inventory.saved(live.Number, cp)
 	if cp.JournalID == gs.journalID && gs.sameHistory(live.Epoch) {
-		gs.watermark.reset(gs.promised(live, cp))
+		promise := gs.promised(live, cp)
+		if err != nil || promise.Offset > gs.journal.Head().Offset {
+			promise.Offset = 0 // a restored journal gives the same offsets to other events
+		}
+		gs.watermark.reset(promise)
 	} else {
 		gs.watermark.reset(mirror.Progress{})
 	}

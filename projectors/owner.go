@@ -8,6 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -70,6 +73,33 @@ func (p *projector) beforeGap(cp Checkpoint) error {
 		return errBuild{fmt.Sprintf("has its checkpoint at %s, before the gap in the journal at %s", cp.Offset, p.cfg.Gap)}
 	}
 	return nil
+}
+
+// beforeRestore returns an errBuild if a checkpoint is older than the last gap, although its offset is not. The journal
+// was then restored from a backup, and has grown past the checkpoint again. A gap that only the archive has is ignored.
+func (p *projector) beforeRestore(ctx context.Context, cp Checkpoint) error {
+	gap := p.cfg.Gap
+	if gap == 0 || cp.JournalID != p.journalID || cp.Offset < gap || cp.Offset > p.journal.Head().Offset {
+		return nil
+	}
+	var resumed pglogrepl.LSN
+	err := p.repeat(ctx, "read journal", func() error {
+		if gap.Sequence() < p.journal.Retained() {
+			return nil
+		}
+		batch, err := p.journal.Read(ctx, gap.Sequence())
+		if errors.Is(err, journal.ErrTrimmed) {
+			return nil
+		}
+		if err == nil && len(batch.Parts) > 0 {
+			resumed = batch.Parts[len(batch.Parts)-1].CommitLSN
+		}
+		return err
+	})
+	if err == nil && cp.LSN < resumed {
+		return errBuild{fmt.Sprintf("has its checkpoint %s at %s, before the gap at %s: the journal is an older copy", cp.Offset, cp.LSN, resumed)}
+	}
+	return err
 }
 
 // reinstate promotes the last live generation again if its alias or pointer was removed but not its documents. It

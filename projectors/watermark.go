@@ -19,7 +19,7 @@ type Watermark struct {
 }
 
 // Progress returns the watermark and a channel that is closed when it moves. The offset is 0 if it is unknown, after a
-// start in the middle of a round.
+// start in the middle of a round or on a restored journal.
 func (w *Watermark) Progress() (mirror.Progress, <-chan struct{}) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
