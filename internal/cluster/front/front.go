@@ -93,7 +93,7 @@ var _ httpapi.Node = (*Front)(nil)
 
 // Listen takes the port, and answers until Close is called. Config.Epoch is not needed.
 func Listen(ctx context.Context, cfg httpapi.Config, o Options, log *slog.Logger) (*Front, error) {
-	peers, err := newPeers(o.Member.Self(), cfg.Token, o.CAFile)
+	peers, err := newPeers(o.Member.Self(), cfg.Token, o.CAFile, log)
 	if err != nil {
 		return nil, err
 	}

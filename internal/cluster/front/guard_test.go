@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 	"github.com/lanternist/lanternist/plan"
 )
 
@@ -97,9 +98,17 @@ func TestTLS(t *testing.T) {
 	secure := func(c *httpapi.Config) { c.TLSCert, c.TLSKey = cert, key }
 	w.node("a", secure).lead()
 	w.node("b", secure).send("GET /v1/views").want(t, 503, "cluster.ca_file")
-	w.options.CAFile = cert
-	w.node("c", secure).send("GET /v1/views").want(t, 200, "orders")
-	if _, err := newPeers(cluster.Node{}, token, key); err == nil || !strings.Contains(err.Error(), "cluster.ca_file") {
+	w.options.CAFile = tlsproxy.NewAuthority(t).File
+	c := w.node("c", secure)
+	c.send("GET /v1/views").want(t, 503, "cluster.ca_file")
+	for _, content := range []string{cert, key} { // the key is no certificate, so the former one stays in use
+		text, err := os.ReadFile(content)
+		must(t, err)
+		must(t, os.WriteFile(w.options.CAFile, text, 0o600))
+		c.front.peers.transport.CloseIdleConnections()
+		c.send("GET /v1/views").want(t, 200, "orders")
+	}
+	if _, err := newPeers(cluster.Node{}, token, key, quiet); err == nil || !strings.Contains(err.Error(), "cluster.ca_file") {
 		t.Errorf("a file without a certificate: %v", err)
 	}
 }

@@ -4,14 +4,13 @@ import (
 	"context"
 	"crypto/subtle"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
-	"os"
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
@@ -33,20 +32,19 @@ type peers struct {
 	client                *http.Client
 }
 
-func newPeers(self cluster.Node, token, caFile string) (*peers, error) {
-	conf := &tls.Config{MinVersion: tls.VersionTLS12}
-	if caFile != "" {
-		pem, err := os.ReadFile(caFile)
-		if err != nil {
-			return nil, fmt.Errorf("cluster.ca_file: %w", err)
-		}
-		if conf.RootCAs = x509.NewCertPool(); !conf.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("cluster.ca_file: %s has no certificate in PEM format", caFile)
-		}
+func newPeers(self cluster.Node, token, caFile string, log *slog.Logger) (*peers, error) {
+	trusted := &authorities{file: caFile, log: log}
+	if err := trusted.load(); err != nil {
+		return nil, err
+	}
+	dialer := &net.Dialer{Timeout: connectTimeout}
+	dialTLS := func(ctx context.Context, network, address string) (net.Conn, error) {
+		secure := tls.Dialer{NetDialer: dialer, Config: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: trusted.current()}}
+		return secure.DialContext(ctx, network, address)
 	}
 	// It uses HTTP/1.1, so that a request that is abandoned closes its connection.
 	p := &peers{self: self.Name, instance: self.Instance, token: token, transport: &http.Transport{
-		DialContext: (&net.Dialer{Timeout: connectTimeout}).DialContext, TLSClientConfig: conf, TLSHandshakeTimeout: connectTimeout,
+		DialContext: dialer.DialContext, DialTLSContext: dialTLS,
 		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: idleTimeout, DisableCompression: true,
 	}}
 	// A redirect would take the token to another address.

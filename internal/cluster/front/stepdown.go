@@ -3,6 +3,7 @@ package front
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -98,10 +99,16 @@ func objection(n httpapi.NodeStatus, adopt bool) string {
 
 // awaitSuccessor blocks until a leader with a later term answers, and returns its duty.
 func (f *Front) awaitSuccessor(ctx context.Context, term uint64) (cluster.Duty, error) {
+	why := errors.New("no node has taken the duty")
 	for {
 		d, s := f.options.Member.Roster().Duty(cluster.Source), f.state.Load()
-		if h := s.holders[cluster.Source]; d.Term > term && h.alive && h.name == d.Node && f.isLeading(ctx, h) {
-			return d, nil
+		if h := s.holders[cluster.Source]; d.Term > term && h.alive && h.name == d.Node {
+			switch err := f.confirmLeader(ctx, h); {
+			case err == nil:
+				return d, nil
+			case ctx.Err() == nil:
+				why = fmt.Errorf("node %s: %w", h.name, err)
+			}
 		}
 		select {
 		case <-s.changed:
@@ -109,16 +116,22 @@ func (f *Front) awaitSuccessor(ctx context.Context, term uint64) (cluster.Duty, 
 		case <-f.closing:
 			return d, fmt.Errorf("the step-down has begun, but %w", errStopping)
 		case <-ctx.Done():
-			return d, fmt.Errorf("the step-down has begun, but no new leader answers after %v: %w", stepDownTimeout, ctx.Err())
+			return d, fmt.Errorf("the step-down has begun, but no new leader answers after %v (%w): %w", stepDownTimeout, why, ctx.Err())
 		}
 	}
 }
 
-// isLeading reports whether a node answers as the leader.
-func (f *Front) isLeading(ctx context.Context, h holder) bool {
+// confirmLeader returns an error unless a node answers as the leader.
+func (f *Front) confirmLeader(ctx context.Context, h holder) error {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	var body positionsBody
 	text, err := f.askNode(ctx, h, positionsPath)
-	return err == nil && json.Unmarshal(text, &body) == nil && body.Leading
+	if err == nil {
+		err = json.Unmarshal(text, &body)
+	}
+	if err == nil && !body.Leading {
+		return errors.New("it is still starting")
+	}
+	return err
 }
