@@ -163,6 +163,9 @@ func (c *Client) exchange(ctx context.Context, method, path string, body io.Read
 		return c.absent(fmt.Errorf("%w at %s", ErrNoDaemon, c.Base))
 	}
 	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
+			return fmt.Errorf("the certificate of the daemon at %s is not accepted: %w; renew %s and its key", c.Base, refused.Err, c.cfg.Path(c.cfg.HTTP.TLSCert))
+		}
 		return fmt.Errorf("the certificate of the daemon at %s is not accepted: %w; the daemon keeps its former certificate "+
 			"while %s and its key are no valid pair, and logs that", c.Base, refused.Err, c.cfg.Path(c.cfg.HTTP.TLSCert))
 	}
