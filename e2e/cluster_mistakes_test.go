@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	lanternist "github.com/lanternist/lanternist/client"
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -54,17 +55,20 @@ func TestClusterRestored(t *testing.T) {
 	})
 	c.database.Exec(jobsSchema)
 	a := c.nodes[0]
-	runAndStop := func(change string) {
+	runAndStop := func(change string, moves int) {
 		c.start()
 		c.database.Exec(change)
-		c.moveBooks()
+		for range moves {
+			c.moveBooks()
+		}
 		for _, n := range slices.Backward(c.nodes) {
+			n.want(t, 0, "Nothing to do", "check")
 			n.stop()
 		}
 	}
-	runAndStop("INSERT INTO jobs VALUES (1, 1)")
+	runAndStop("INSERT INTO jobs VALUES (1, 1)", 1)
 	backup := c.stateServer.Copy()
-	runAndStop("INSERT INTO jobs VALUES (2, 1)")
+	runAndStop("INSERT INTO jobs VALUES (2, 1)", 8) // more batches are lost than are added later
 	c.stateServer.Restore(backup, false)
 
 	a.want(t, 2, "mirror-ahead", "source", "accept-gap")
@@ -92,4 +96,17 @@ func TestClusterRestored(t *testing.T) {
 		t.Errorf("the queue has delivered %q, want job 1, the gap and job 3", subjects)
 	}
 	c.moveBooks()
+	var s struct {
+		Projectors []struct {
+			Projector string
+			Offset    event.Offset
+		}
+		Journal struct{ Head event.Offset }
+	}
+	check(t, a.get("/v1/status", &s))
+	for _, p := range s.Projectors {
+		if p.Offset > s.Journal.Head {
+			t.Errorf("%s claims the offset %s, and the journal ends at %s", p.Projector, p.Offset, s.Journal.Head)
+		}
+	}
 }

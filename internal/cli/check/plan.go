@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -97,7 +98,18 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 	if err != nil {
 		return nil, "", err
 	}
-	return plan.New(deployed, wanted, plan.Options{}), against, nil
+	made := plan.New(deployed, wanted, plan.Options{})
+	if isOtherNode(cfg, deployed) {
+		made.Restart = slices.DeleteFunc(made.Restart, func(s plan.SettingChange) bool { return !shared.MustBeEqual(cfg, s.Name) })
+	}
+	return made, against, nil
+}
+
+// isOtherNode reports whether the deployed settings are those of another node. The leader answers for all nodes.
+func isOtherNode(cfg *config.Config, deployed *plan.Deployment) bool {
+	return cfg.Cluster != nil && slices.ContainsFunc(deployed.Settings, func(s plan.Setting) bool {
+		return s.Name == "cluster.node" && s.Value != cfg.Cluster.Node
+	})
 }
 
 // whatIsDeployed asks the running daemon. Without one, it reads the record that the last daemon stored.

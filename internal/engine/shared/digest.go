@@ -31,6 +31,12 @@ var sectionPattern = regexp.MustCompile(`^(` + strings.Join([]string{
 // addressPattern matches the addresses in these sections that are not secrets.
 var addressPattern = regexp.MustCompile(`^events\.consumers\..+\.to\.endpoint$`)
 
+// MustBeEqual reports whether all nodes need the same value of a setting. Secrets and addresses may differ.
+func MustBeEqual(cfg *config.Config, setting string) bool {
+	_, secret := cfg.SecretDigests()[setting]
+	return sectionPattern.MatchString(setting) && !secret && !addressPattern.MatchString(setting)
+}
+
 // DigestOf returns the digest of a configuration and of its files of rules, contracts, folds and processes. Of a secret
 // or an address, it includes only that it is set; AccessDigest has the exception. It does not depend on the names of
 // folders.
