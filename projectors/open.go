@@ -74,7 +74,7 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 	gs.inventory.saved(live.Number, cp)
 	if cp.JournalID == gs.journalID && gs.sameHistory(live.Epoch) {
 		promise := gs.promised(live, cp)
-		if err != nil || promise.Offset > gs.journal.Head().Offset {
+		if err != nil {
 			promise.Offset = 0 // a restored journal gives the same offsets to other events
 		}
 		gs.watermark.reset(promise)
@@ -242,18 +242,23 @@ func (p *projector) follows(ctx context.Context, cp Checkpoint) error {
 
 // holds does the part of follows that needs no reading. It does not know whether the journal still has its beginning.
 func (p *projector) holds(cp Checkpoint) error {
-	head := p.journal.Head()
-	switch {
-	case cp.JournalID != p.journalID:
+	if cp.JournalID != p.journalID {
 		return errBuild{fmt.Sprintf("has a checkpoint of journal %s, this is journal %s", cp.JournalID, p.journalID)}
-	case cp.Offset > head.Offset || cp.Round > head.Offset:
-		return errBuild{fmt.Sprintf("has its checkpoint %s beyond the journal's end %s: the journal is an older copy", max(cp.Offset, cp.Round), head.Offset)}
-	case cp.Offset == 0:
-		return nil
+	}
+	if err := p.beyondEnd(cp); err != nil || cp.Offset == 0 {
+		return err
 	}
 	// While the archive does not answer, nothing is reported as missing; reading waits for it.
 	if gone, ok := errors.AsType[*journal.TrimmedError](p.journal.Retains(cp.Offset)); ok {
 		return errBuild{fmt.Sprintf("has its checkpoint at %s, the journal begins at batch %d: what came between is gone, so it can only be built anew", cp.Offset, gone.First)}
+	}
+	return nil
+}
+
+// beyondEnd returns an errBuild if the journal ends before a checkpoint.
+func (p *projector) beyondEnd(cp Checkpoint) error {
+	if at, head := max(cp.Offset, cp.Round), p.journal.Head().Offset; at > head {
+		return errBuild{fmt.Sprintf("has its checkpoint %s beyond the journal's end %s: the journal is an older copy", at, head)}
 	}
 	return nil
 }

@@ -75,12 +75,16 @@ func (p *projector) beforeGap(cp Checkpoint) error {
 	return nil
 }
 
-// beforeRestore returns an errBuild if a checkpoint is older than the last gap, although its offset is not. The journal
-// was then restored from a backup, and has grown past the checkpoint again. A gap that only the archive has is ignored.
+// beforeRestore returns an errBuild if the journal was restored from a backup that is older than a checkpoint. Such a
+// checkpoint is beyond the journal's end. Once the journal has passed it again, its LSN is before the last gap and its
+// offset is not. A gap that only the archive has is ignored.
 func (p *projector) beforeRestore(ctx context.Context, cp Checkpoint) error {
-	gap := p.cfg.Gap
-	if gap == 0 || cp.JournalID != p.journalID || cp.Offset < gap || cp.Offset > p.journal.Head().Offset {
+	if cp.JournalID != p.journalID {
 		return nil
+	}
+	gap := p.cfg.Gap
+	if err := p.beyondEnd(cp); err != nil || gap == 0 || cp.Offset < gap {
+		return err
 	}
 	var resumed pglogrepl.LSN
 	err := p.repeat(ctx, "read journal", func() error {
