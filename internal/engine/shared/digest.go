@@ -31,10 +31,15 @@ var sectionPattern = regexp.MustCompile(`^(` + strings.Join([]string{
 // addressPattern matches the addresses in these sections that are not secrets.
 var addressPattern = regexp.MustCompile(`^events\.consumers\..+\.to\.endpoint$`)
 
-// MustBeEqual reports whether all nodes need the same value of a setting. Secrets and addresses may differ.
+// isSecretOrAddress reports whether a setting may differ between nodes although its section must be equal.
+func isSecretOrAddress(secrets map[string]string, setting string) bool {
+	_, secret := secrets[setting]
+	return secret || addressPattern.MatchString(setting)
+}
+
+// MustBeEqual reports whether all nodes need the same value of a setting.
 func MustBeEqual(cfg *config.Config, setting string) bool {
-	_, secret := cfg.SecretDigests()[setting]
-	return sectionPattern.MatchString(setting) && !secret && !addressPattern.MatchString(setting)
+	return sectionPattern.MatchString(setting) && !isSecretOrAddress(cfg.SecretDigests(), setting)
 }
 
 // DigestOf returns the digest of a configuration and of its files of rules, contracts, folds and processes. Of a secret
@@ -51,7 +56,7 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 		if section == "" {
 			continue
 		}
-		if _, secret := secrets[s.Name]; secret || addressPattern.MatchString(s.Name) {
+		if isSecretOrAddress(secrets, s.Name) {
 			s.Value = "set"
 		}
 		// Of a zero value only its mapping counts. So a release can add a setting without changing the digest.
