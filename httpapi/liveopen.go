@@ -32,6 +32,7 @@ func (st *liveStream) authorize(ctx context.Context) (*access.Principal, *viewRe
 		return nil, nil, s.cfg.unauthenticated(err)
 	}
 	st.expires = earliest(p.Expires, st.ticketExpires)
+	st.hasJWT, st.verified = p.Issuer != "", time.Now()
 	reader, err := s.views.open(access.NewContext(ctx, p), st.request.view)
 	return p, reader, err
 }

@@ -33,6 +33,8 @@ type liveStream struct {
 
 	// authorize sets the rest.
 	expires       time.Time // of the credential or the ticket; zero: never
+	hasJWT        bool
+	verified      time.Time // when the credential was last verified
 	accessChanged <-chan struct{}
 	viewsChanged  <-chan struct{}
 }
@@ -152,7 +154,7 @@ func (st *liveStream) mustEnd(ctx context.Context) *liveEnd {
 	if ended := st.subscription.Context(); ended.Err() != nil {
 		return st.endOf(context.Cause(ended))
 	}
-	return nil
+	return st.verifyAgain(ctx)
 }
 
 // recheck checks the request as if it were new. It returns nil if the request still means the same query.

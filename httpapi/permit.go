@@ -76,7 +76,7 @@ func (g *gate) require(n need, next http.Handler) http.Handler {
 			return
 		}
 		defer release()
-		g.audit.serve(w, r, isAudited(scopes), next)
+		g.audit.serve(g.verifying(w, r, p), r, isAudited(scopes), next)
 	})
 }
 

@@ -1,0 +1,75 @@
+package httpapi
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/access"
+)
+
+// An issuer removes a signing key without notice, and its keys are fetched only when a token is verified. So a request
+// that stays open verifies its JWT again.
+
+// verifyInterval is the least time between two verifications of a stream's JWT.
+const verifyInterval = time.Second
+
+// verifyAgain returns nil while the stream's JWT is valid. Heartbeats call it, too.
+func (st *liveStream) verifyAgain(ctx context.Context) *liveEnd {
+	if !st.hasJWT || time.Since(st.verified) < verifyInterval {
+		return nil
+	}
+	cfg := st.routes.cfg
+	if _, err := cfg.authenticate(ctx, st.request.credential); err != nil {
+		return &liveEnd{reason: endAccess, problem: cfg.unauthenticated(err)}
+	}
+	st.verified = time.Now()
+	return nil
+}
+
+// verifiedWriter verifies the JWT of a read again when its answer begins, because the read may have waited. If the JWT
+// is no longer valid, it sends the refusal in place of the answer.
+type verifiedWriter struct {
+	http.ResponseWriter
+	gate    *gate
+	request *http.Request
+	header  http.Header // as it was before the handler
+	begun   bool
+	refused bool
+}
+
+func (w *verifiedWriter) WriteHeader(status int) {
+	if w.begun {
+		return
+	}
+	w.begun = true
+	ctx, cfg := w.request.Context(), w.gate.cfg
+	_, err := cfg.authenticate(ctx, credentialOf(w.request))
+	if err == nil {
+		w.ResponseWriter.WriteHeader(status)
+		return
+	}
+	w.refused = true
+	clear(w.Header())
+	maps.Copy(w.Header(), w.header)
+	w.gate.refuse(w.ResponseWriter, w.request, cfg.unauthenticated(err), err.Error())
+}
+
+func (w *verifiedWriter) Write(data []byte) (int, error) {
+	if w.WriteHeader(http.StatusOK); w.refused {
+		return len(data), nil
+	}
+	return w.ResponseWriter.Write(data)
+}
+
+// Unwrap is for http.ResponseController.
+func (w *verifiedWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+// verifying returns the writer for the answer to a principal.
+func (g *gate) verifying(w http.ResponseWriter, r *http.Request, p *access.Principal) http.ResponseWriter {
+	if p.Issuer == "" || isLive(r) {
+		return w
+	}
+	return &verifiedWriter{ResponseWriter: w, gate: g, request: r, header: w.Header().Clone()}
+}
