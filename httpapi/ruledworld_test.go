@@ -46,7 +46,7 @@ cache: {lookups: [status, [tenant, status], secret, batch]}
 const ticketRules = `access:
   - {rule: manager, when: "user.role == 'manager'", rows: {tenant: user.tenant}, fields: all}
   - {rule: member, when: "user.role == 'member'", rows: {tenant: user.tenant, owner: user.id}, fields: [id, tenant, status, note, revision]}
-  - {rule: guest, rows: {tenant: user.tenant, owner: user.id}, fields: [id, status]}
+  - {rule: guest, when: "has(user.tenant)", rows: {tenant: user.tenant, owner: user.id}, fields: [id, status]}
 `
 
 // compileTickets compiles a view of the table of tickets, and its rules.

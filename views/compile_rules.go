@@ -15,7 +15,6 @@ func (c *compiler) rules() {
 	if c.def.rules == nil {
 		return
 	}
-	var always *ruleDef // the first rule that applies to every end user
 	for _, r := range c.def.rules.list {
 		for _, condition := range r.rows {
 			c.ruleRow(r, condition.field)
@@ -23,13 +22,10 @@ func (c *compiler) rules() {
 		for _, path := range r.fields {
 			c.ruleField(r, path)
 		}
-		if always != nil {
-			text := fmt.Sprintf("rule %q never applies, because rule %q applies to every end user; move that one to the end", r.name.text, always.name.text)
-			c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: r.name.line, Text: text})
-		} else if r.when == nil && r.allRows {
-			always = r
-		}
 	}
+	rules := c.def.Rules()
+	c.ruleOrder(rules)
+	c.ruleLists(rules)
 }
 
 // ruleField returns the field of the document that a rule names. After a problem it returns nil.

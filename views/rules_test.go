@@ -126,9 +126,39 @@ func TestMistakeLeavesNoRules(t *testing.T) {
 	}
 }
 
-func TestRuleThatNeverApplies(t *testing.T) {
-	v := compileView(t, ruledView+"access:\n- {rule: a, rows: all, fields: [id]}\n- {rule: b, when: user.admin, rows: all, fields: all}")
-	if w := v.Warnings(); len(w) != 1 || w[0].Line != 12 || !strings.Contains(w[0].Text, `rule "b" never applies`) {
-		t.Errorf("warnings: %v", w)
+func TestOrderOfRules(t *testing.T) {
+	const own, all = "rows: {id: user.id}, fields: all", "rows: all, fields: all"
+	for _, c := range [][3]string{
+		{all, "when: user.admin, " + all, `:12: rule "b" never applies, because rule "a" applies to every end user; move`},
+		{own, "rows: {tags: user.id}, fields: all", `:12: rule "b" never applies, because rule "a" applies to every end user; give that one a when`},
+		{"when: user.a, " + own, "when: user.a, " + all, `:12: rule "b" never applies, because rule "a" has the same when`},
+		{"when: has(user.id), " + own, "when: user.a, " + all, `:11: rule "a" reads user.id in both when and rows`},
+		{"when: user.guest, " + own, all, `:11: rule "a" grants less than rule "b"`},
+		{"when: user.guest, rows: all, fields: [id]", all, `:11: rule "a" grants less than rule "b"`},
+		{"when: user.admin, " + all, own, ""},
+		{"when: user.guest, " + own, "when: user.member, " + all, ""},
+		{"when: user.known, " + own, "rows: all, fields: [id]", ""},
+		{"when: user.id == 1, " + own, "rows: {tags: user.id}, fields: all", ""},
+	} {
+		w := compileView(t, ruledView+fmt.Sprintf("access:\n- {rule: a, %s}\n- {rule: b, %s}", c[0], c[1])).Warnings()
+		if len(w) != min(1, len(c[2])) || len(w) == 1 && !strings.Contains(w[0].Error(), c[2]) {
+			t.Errorf("%q: warnings: %v", c, w)
+		}
+	}
+}
+
+func TestRuleWithTwoConditionsBelowAList(t *testing.T) {
+	const (
+		items = "{items: {many: order_items, on: {order_id: id}, fields: [order_id, product_id]}}"
+		rule  = "\ncache: {}\naccess: [{rule: r, rows: {items.order_id: user.a, items.product_id: 7}, fields: all}]"
+	)
+	for _, root := range []string{
+		"from: orders\nfields: " + items,
+		"schemas: {like: \"pub*\"}\nfrom: orders\nfields: " + items,
+		"union: {a: {from: customers, fields: [id]}, b: {from: orders, fields: " + items + "}}",
+	} {
+		if got := compileView(t, "view: v\n"+root+rule).RefusedRules(); len(got) != 1 || !strings.Contains(got[0].Text, "where of a join") {
+			t.Errorf("%s: %v", root, got)
+		}
 	}
 }

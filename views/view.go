@@ -41,6 +41,8 @@ type View struct {
 	filtered bool
 	prepared bool
 
+	refusedRules Problems
+
 	text      *terms.Settings
 	embedding *embedding.Settings
 

@@ -130,8 +130,12 @@ history  visible: the earlier states that meet the rule
 		{accessExplainCmd{TokenFile: tokenFile(t, map[string]any{"tenant": ""})}, resultForbidden, `
 user.roles  absent: no such key: roles
 manager     skipped: user.roles is absent
-member      skipped: user.tenant is empty
-orders      forbidden: no rule applies
+member      applies: no documents
+orders      forbidden: user.tenant is empty
+`},
+		{accessExplainCmd{Claims: `{"roles": "manager", "tenant": "acme"}`}, resultForbidden, `
+manager  undecided: 'manager' in user.roles has failed: no such overload, so no later rule is tried
+orders   forbidden: no rule applies
 `},
 	} {
 		e := explanation{view: compiled[0], declared: def.Rules(), id: c.cmd.ID, document: []byte(`{"id":"42","tenant":"acme","margin":"7"}`)}

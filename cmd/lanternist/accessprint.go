@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -54,13 +55,24 @@ func (e *explanation) decide() (result string) {
 	for _, name := range slices.Sorted(maps.Keys(e.absent)) {
 		e.add("user."+name, "absent: "+e.absent[name].Error())
 	}
-	grant := rules.New(e.declared).Explain(e.view, e.claims, func(rule string, reason error) { e.add(rule, "skipped: "+reason.Error()) })
+	grant := rules.New(e.declared).Explain(e.view, e.claims, func(rule string, reason error) {
+		if errors.Is(reason, rules.ErrUndecided) {
+			e.add(rule, "undecided: "+reason.Error())
+		} else {
+			e.add(rule, "skipped: "+reason.Error())
+		}
+	})
 	if grant == nil {
 		why := "no rule applies"
 		if len(e.declared) == 0 {
 			why = "the view has no access section"
 		}
 		e.add(cmp.Or(e.id, e.view.Name()), "forbidden: "+why)
+		return resultForbidden
+	}
+	if reason := grant.Empty(); reason != nil {
+		e.add(grant.Rule(), "applies: no documents")
+		e.add(cmp.Or(e.id, e.view.Name()), "forbidden: "+reason.Error())
 		return resultForbidden
 	}
 	var conditions []string

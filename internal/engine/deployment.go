@@ -156,6 +156,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		return badinput.Mark(err)
 	}
 	now := d.state.get()
+	logRuleProblems(d.log, defs, now.wantedViews())
 	unknown := CheckOverrides(d.cfg, now.wantedViews())
 	if unknown != nil && d.stored { // the files may have views that are not applied yet
 		d.log.Warn("settings name projectors that the cluster does not run", "error", unknown)

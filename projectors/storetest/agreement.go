@@ -96,7 +96,7 @@ func (o *oddThings) rules(t *testing.T, e Engine) {
 		defs, err := views.Parse("things.yaml", fmt.Appendf(nil, "%saccess: [{rule: r, rows: {%s}, fields: all}]", things, strings.Join(rows, ", ")))
 		must(t, err)
 		grant, ok := rules.New(defs[0].Rules()).Grant(o.view, claims)
-		if !ok { // a claim has no value
+		if !ok || grant.Empty() != nil { // a claim has no value
 			continue
 		}
 		var filters []search.Filter

@@ -10,7 +10,7 @@ import (
 // enough. Field and Values are those of a search.Filter with the operator In.
 type Condition struct {
 	Field  string   // a path
-	Values []string // as documents have them, without quotation marks; sorted, distinct, at least one
+	Values []string // as documents have them, without quotation marks; sorted and distinct. If empty, nothing matches
 
 	quoted bool // documents have the values as strings
 }

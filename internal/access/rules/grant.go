@@ -14,6 +14,7 @@ type Grant struct {
 	rule       *rule
 	conditions []Condition
 	missing    string
+	empty      error
 }
 
 // Rule returns the name of the rule.
@@ -25,6 +26,9 @@ func (g *Grant) Conditions() []Condition { return g.conditions }
 // Missing returns a field of the conditions that the served definition lacks, or has with a type that rules cannot
 // compare. No document matches then. It returns "" if the definition has all fields.
 func (g *Grant) Missing() string { return g.missing }
+
+// Empty returns the reason why the rule grants this user no documents, or nil. One of the conditions then has no values.
+func (g *Grant) Empty() error { return g.empty }
 
 // Matches reports whether the user may read a document.
 func (g *Grant) Matches(document []byte) bool {

@@ -138,7 +138,7 @@ func TestAgainstModel(t *testing.T) {
 		for range documents {
 			text := randomObject(r, 2)
 			document := []byte(text)
-			whole, matches := decodeExactly(t, document), true
+			whole, matches := decodeExactly(t, document), v.SharedList(g.rule.Rows) == ""
 			for path, values := range wanted {
 				matches = matches && modelHas(whole, strings.Split(path, "."), values)
 			}

@@ -1,7 +1,7 @@
 // Package rules applies the access section of a view to the claims of an end user.
 //
-// The first rule that applies yields a Grant: conditions that select documents, and the fields that are visible in
-// them. Without such a rule the user reads nothing. Whatever fails or is missing grants nothing.
+// The first rule whose when is true yields a Grant: conditions that select documents, and the fields that are visible
+// in them. A condition without a value selects none. Without such a rule the user reads nothing.
 //
 // Package views reads and checks the section. The callers pass every document through Grant.Matches and Grant.Project.
 package rules
@@ -16,6 +16,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/userexpr"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -67,6 +68,7 @@ func (s *Set) Grant(served *views.View, claims map[string]any) (*Grant, bool) {
 }
 
 // Explain is like Grant, but calls skipped for each earlier rule, with the reason. It returns nil if no rule applies.
+// A reason that wraps ErrUndecided is the last one.
 func (s *Set) Explain(served *views.View, claims map[string]any, skipped func(rule string, reason error)) *Grant {
 	if s == nil {
 		return nil
@@ -77,11 +79,18 @@ func (s *Set) Explain(served *views.View, claims map[string]any, skipped func(ru
 			return g
 		}
 		skipped(s.rules[i].Name, reason)
+		if errors.Is(reason, ErrUndecided) {
+			break
+		}
 	}
 	return nil
 }
 
+// ErrUndecided means that it is not known whether a rule is for the user. A later rule might grant more, so none applies.
+var ErrUndecided = errors.New("no later rule is tried")
+
 var (
+	errAbsent  = errors.New("is absent")
 	errFalse   = errors.New("when is false")
 	errNotBool = errors.New("when is neither true nor false")
 	errNoRows  = errors.New("it has no rows")
@@ -89,44 +98,67 @@ var (
 
 // apply returns the grant of a rule, or the reason why the rule does not apply.
 func (r *rule) apply(served *views.View, claims map[string]any) (*Grant, error) {
-	if r.when != nil {
-		switch holds, err := r.when.eval(claims); {
-		case err != nil:
-			return nil, err
-		case holds == types.False:
-			return nil, errFalse
-		case holds != types.True:
-			return nil, errNotBool
-		}
+	if err := r.checkWhen(served, claims); err != nil {
+		return nil, err
 	}
 	if len(r.rows) == 0 && !r.AllRows {
-		return nil, errNoRows
+		return nil, undecided(errNoRows)
 	}
 	g := &Grant{rule: r, conditions: make([]Condition, len(r.rows))}
+	if list := served.SharedList(r.Rows); list != "" {
+		g.empty = fmt.Errorf("different elements of the list %s could meet its conditions", list)
+	}
 	for i, e := range r.rows {
-		result, err := e.eval(claims)
-		if err != nil {
-			return nil, err
-		}
 		field := r.Rows[i].Field
 		t := served.RuleType(field)
 		if t == nil && g.missing == "" {
 			g.missing = field
 		}
-		values, err := valuesOf(result, t)
-		if err != nil {
-			return nil, fmt.Errorf("%s %w", e.text, err)
+		g.conditions[i] = Condition{Field: field, quoted: isQuoted(t)}
+		if g.empty == nil {
+			g.conditions[i].Values, g.empty = e.values(claims, t)
 		}
-		g.conditions[i] = Condition{Field: field, Values: values, quoted: isQuoted(t)}
 	}
 	return g, nil
 }
+
+// checkWhen returns nil if when is true. An absent or null claim counts as false, because many tokens omit the roles
+// that a user lacks. That is not so if rows lack the same claim: its loss must not lead to a later rule.
+func (r *rule) checkWhen(served *views.View, claims map[string]any) error {
+	if r.when == nil {
+		return nil
+	}
+	holds, err := r.when.eval(claims)
+	switch {
+	case holds == types.True:
+		return nil
+	case holds == types.False:
+		return errFalse
+	case err == nil:
+		err = errNotBool
+	}
+	if holds != types.NullValue && !errors.Is(err, errAbsent) {
+		return undecided(err)
+	}
+	for i, e := range r.rows {
+		if len(userexpr.Common(e.claims, r.when.claims)) == 0 {
+			continue
+		}
+		if _, err := e.values(claims, served.RuleType(r.Rows[i].Field)); err != nil {
+			return undecided(err)
+		}
+	}
+	return err
+}
+
+func undecided(reason error) error { return fmt.Errorf("%w, so %w", reason, ErrUndecided) }
 
 // expression is CEL over user.
 type expression struct {
 	text    string // on one line
 	program *expr.Program
-	err     error // why program is nil; views.Parse reports that, too
+	claims  []string // the paths that it reads
+	err     error    // why program is nil; views.Parse reports that, too
 }
 
 func compile(text string) *expression {
@@ -135,6 +167,7 @@ func compile(text string) *expression {
 	if e.program, problems = userexpr.Compile(text); e.program == nil {
 		e.err = fmt.Errorf("%s is not valid: %v", e.text, problems)
 	}
+	e.claims = userexpr.Paths(e.program)
 	return e
 }
 
@@ -146,8 +179,25 @@ func (e *expression) eval(claims map[string]any) (ref.Val, error) {
 	if err == nil {
 		return result.Value, nil
 	}
-	if _, name, _ := strings.Cut(err.Error(), ": "); expr.IsMissing(err) && strings.Contains(e.text, "user."+name) {
-		return nil, fmt.Errorf("user.%s is absent", name)
+	if !expr.IsMissing(err) {
+		return nil, fmt.Errorf("%s has failed: %w", e.text, err)
 	}
-	return nil, fmt.Errorf("%s has failed: %w", e.text, err)
+	_, name, _ := strings.Cut(err.Error(), ": ")
+	if strings.Contains(e.text, "user."+name) {
+		return nil, fmt.Errorf("user.%s %w", name, errAbsent)
+	}
+	return nil, fmt.Errorf("%s in %s %w", name, e.text, errAbsent)
+}
+
+// values returns the values of a condition on a field of type t, or the reason why it has none.
+func (e *expression) values(claims map[string]any, t *row.Type) ([]string, error) {
+	result, err := e.eval(claims)
+	if err != nil {
+		return nil, err
+	}
+	values, err := valuesOf(result, t)
+	if err != nil {
+		return nil, fmt.Errorf("%s %w", e.text, err)
+	}
+	return values, nil
 }

@@ -55,13 +55,16 @@ func grantOf(t testing.TB, rule string, user claims) *Grant {
 	return s.Explain(v, user, func(_ string, reason error) { t.Fatalf("%s: %v", rule, reason) })
 }
 
-// explained returns the reasons for skipping rules, and then the rule that applies with its values.
+// explained returns the reasons for skipping rules, and then the rule that applies with its values, or why it has none.
 func explained(s *Set, v *views.View, user claims) string {
 	var steps []string
 	if g := s.Explain(v, user, func(_ string, reason error) { steps = append(steps, reason.Error()) }); g != nil {
 		text := g.Rule()
 		for _, c := range g.Conditions() {
 			text += fmt.Sprintf(" %q", c.Values)
+		}
+		if g.Empty() != nil {
+			text = g.Empty().Error()
 		}
 		steps = append(steps, text)
 	}
@@ -73,19 +76,19 @@ func TestFirstRuleApplies(t *testing.T) {
   {rule: manager, when: "'manager' in user.roles", rows: {text: user.tenant}, fields: all},
   {rule: member, rows: {text: user.tenant, texts: user.id}, fields: [id]}`)
 	for want, user := range map[string]claims{
-		`manager ["t"]`:                                        {"roles": []any{"manager"}, "tenant": "t", "id": "u"},
-		`when is false; member ["t"] ["u"]`:                    {"roles": []any{"clerk"}, "tenant": "t", "id": "u"},
-		`user.roles is absent; member ["t"] ["u"]`:             {"tenant": "t", "id": "u"},
-		`when is neither true nor false; user.id is absent`:    {"roles": nil, "tenant": "t"},
-		`user.tenant is absent; user.tenant is absent`:         {"roles": []any{"manager"}, "id": "u"},
-		`user.roles is absent; user.tenant is absent`:          nil,
-		`'manager' in user.roles has failed: no such overload`: {"roles": "manager"},
+		`manager ["t"]`:                                                                   {"roles": []any{"manager"}, "tenant": "t", "id": "u"},
+		`when is false; member ["t"] ["u"]`:                                               {"roles": []any{"clerk"}, "tenant": "t", "id": "u"},
+		`user.roles is absent; member ["t"] ["u"]`:                                        {"tenant": "t", "id": "u"},
+		`when is neither true nor false; user.id is absent`:                               {"roles": nil, "tenant": "t"},
+		`user.tenant is absent`:                                                           {"roles": []any{"manager"}, "id": "u"},
+		`user.roles is absent; user.tenant is absent`:                                     nil,
+		`'manager' in user.roles has failed: no such overload, so no later rule is tried`: {"roles": "manager"},
 	} {
 		got := explained(s, v, user)
-		if !strings.HasPrefix(got, want) {
+		if got != want {
 			t.Errorf("%v: %s, want %s", user, got, want)
 		}
-		if g, ok := s.Grant(v, user); ok != strings.HasSuffix(got, "]") || ok != (g != nil) {
+		if g, ok := s.Grant(v, user); ok == strings.HasSuffix(got, "tried") || ok != (g != nil) {
 			t.Errorf("%v: Grant returns %v, %t", user, g, ok)
 		}
 	}
@@ -102,7 +105,7 @@ func TestNothingIsGrantedByDefault(t *testing.T) {
 		"a costly when":       New([]views.Rule{{When: costly, AllRows: true}}),
 		"invalid rows":        New([]views.Rule{{Rows: []views.RuleRow{{Field: "id", Expression: "("}}}}),
 	} {
-		if _, ok := s.Grant(v, claims{"list": make([]any, 100)}); ok {
+		if g, ok := s.Grant(v, claims{"list": make([]any, 100)}); ok && g.Empty() == nil {
 			t.Errorf("%s: a rule applies", name)
 		}
 	}

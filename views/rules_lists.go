@@ -1,0 +1,48 @@
+package views
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// SharedList returns the path of a list of objects that two conditions of a rule look into, or "". Different elements
+// could meet them, so such a rule grants no documents.
+func (v *View) SharedList(rows []RuleRow) string {
+	for i, condition := range rows {
+		for end, c := range condition.Field {
+			below := func(other RuleRow) bool { return strings.HasPrefix(other.Field, condition.Field[:end+1]) }
+			if c == '.' && slices.ContainsFunc(rows[:i], below) && v.hasSeveralElements(condition.Field[:end]) {
+				return condition.Field[:end]
+			}
+		}
+	}
+	return ""
+}
+
+// hasSeveralElements reports whether the field at a path can be a list of more than one element.
+func (v *View) hasSeveralElements(path string) bool {
+	if v.root == nil {
+		return slices.ContainsFunc(v.branches, func(b *branch) bool { return b.view.hasSeveralElements(path) })
+	}
+	if _, f := v.root.shownField(path); f != nil && f.kind == joinField && f.join.limit == 1 {
+		return false
+	}
+	f := fieldAt(v.fields, path)
+	return f != nil && f.Many
+}
+
+// RefusedRules returns a problem for each rule with a SharedList. Compile accepts these rules, so that a daemon starts
+// with the files of an earlier release. The commands check and apply refuse them.
+func (v *View) RefusedRules() Problems { return v.refusedRules }
+
+// ruleLists finds the RefusedRules.
+func (c *compiler) ruleLists(rules []Rule) {
+	for i, r := range rules {
+		if list := c.made.SharedList(r.Rows); list != "" {
+			text := fmt.Sprintf("rule %q grants no documents, because different elements of the list %q could meet its conditions; "+
+				"keep one of them, and move the others into the where of a join", r.Name, list)
+			c.made.refusedRules = append(c.made.refusedRules, Problem{File: c.def.File, Line: c.def.rules.list[i].name.line, Text: text})
+		}
+	}
+}
