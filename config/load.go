@@ -83,6 +83,7 @@ func (p *parser) parse(data []byte) (*Config, error) {
 	}
 	c.shadowed = p.shadowed
 	c.SetDefaults()
+	p.refuseEmptyReferences(c)
 	p.validate(c)
 	if len(p.problems) > 0 {
 		slices.SortStableFunc(p.problems, func(a, b Problem) int { return a.Line - b.Line })
@@ -123,6 +124,7 @@ type parser struct {
 	running  bool            // env is that of a running daemon
 	problems Problems
 	shadowed Problems // see Config.shadowed
+	empty    []emptyReference
 }
 
 func newParser(file string, env func(string) (string, bool)) *parser {
@@ -240,7 +242,7 @@ func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 		p.add(n.Line, "%s holds a secret in clear text; put it into the environment and write ${NAME}, or into a file and write ${file:/path}", path)
 	}
 	text := n.Value
-	n.Value = reference.ReplaceAllStringFunc(text, func(ref string) string { return p.referenced(ref[2:len(ref)-1], n.Line, path) })
+	n.Value = p.expand(text, n.Line, path)
 	if t == reflect.TypeFor[Secret]() && isURL(path) {
 		if err := connurl.Check(n.Value); err != nil {
 			p.add(n.Line, "%s: %v", path, err)
