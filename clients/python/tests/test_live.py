@@ -1,4 +1,5 @@
 import asyncio
+import base64
 import json
 import socket
 import threading
@@ -22,6 +23,10 @@ def put(id: str, n: object) -> bytes:
 
 def current(n: int) -> bytes:
     return f"id: {n}.hash\n".encode() + event("current", position=f"0/{n}@7-1")
+
+
+def jwt(**claims: object) -> str:
+    return f"header.{base64.urlsafe_b64encode(json.dumps(claims).encode()).decode().rstrip('=')}.signature"
 
 
 FIRST = event("start", ids=["a"]) + put("a", 1) + current(1)
@@ -82,12 +87,33 @@ class LiveTest(Scripted):
     def test_renews_an_expired_credential(self) -> None:
         expired = event("problem", status=401, detail="expired")
         api = self.client(
-            Stream(FIRST, expired), Stream(current(2), expired), Stream(expired), token=iter("abc").__next__
+            Stream(FIRST, expired),
+            Stream(current(2), expired),
+            Stream(expired),
+            token=lambda: jwt(exp=len(self.requests)),
         )
         self.assertEqual(self.collect(api, lanternist.UnauthorizedError), [A1, {}])
-        self.assertEqual(self.sent("Authorization"), ["Bearer a", "Bearer b", "Bearer c"])
+        self.assertEqual(self.sent("Authorization"), [f"Bearer {jwt(exp=n)}" for n in range(3)])
         api = self.client(Stream(FIRST, expired), problem(401))
         self.assertEqual(self.collect(api, lanternist.UnauthorizedError), [A1, {}])
+
+    def test_follows_another_user(self) -> None:
+        claims = {"sub": "ann", "org": 1}
+        second = event("start", ids=["b"]) + put("b", 1) + current(3)
+        for rest in (put("a", 2) + current(2), current(2), b""):
+            claims["org"] = 1
+            api = self.client(Stream(FIRST, rest), Stream(second), token=lambda: jwt(**claims))
+            with api.view("orders").live(filter={}) as live:
+                self.assertEqual(next(live), A1)
+                claims["org"] = 2
+                self.assertEqual([next(live), next(live)], [{}, {"b": {"n": 1}}])
+            self.assertIsNone(self.sent("Last-Event-ID")[-1])
+
+    def test_keeps_the_connection_of_the_same_user(self) -> None:
+        serials = iter(range(100))
+        api = self.client(Stream(FIRST, put("a", 2), current(2)), token=lambda: jwt(sub="ann", serial=next(serials)))
+        with api.view("orders").live(filter={}) as live:
+            self.assertEqual([next(live), next(live)], [A1, {"a": {"n": 2}}])
 
     def test_reflects_the_tokens_and_survives_a_failover(self) -> None:
         api = self.client(answer(), problem(504), problem(410, wanted="0/10@7-1"), Stream(FIRST))

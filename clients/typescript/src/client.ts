@@ -46,6 +46,11 @@ export class Lanternist<V extends Record<keyof V, ViewTypes> = AnyViews> {
     this.#tokens.add(token);
   }
 
+  /** Makes the live queries call the token function now. Call it after a login, a logout or a switch of organization. */
+  credentialChanged(): void {
+    this.#transport.announce();
+  }
+
   /** The newest position, for `wrote` or `session` of another client. It covers an xid: token only after a read. */
   get position(): string | undefined {
     return this.#tokens.newest;

@@ -4,8 +4,9 @@ import { isObject, parseJson } from "./json.js";
 import { LiveResult } from "./result.js";
 import { EventParser, type ServerEvent } from "./sse.js";
 import type { Tokens } from "./tokens.js";
-import { type Call, guarded } from "./transport.js";
-import { duration, onAbort, sleep } from "./wait.js";
+import { type Call, guarded, type Transport } from "./transport.js";
+import { differences, type User } from "./user.js";
+import { abortable, duration, onAbort, sleep } from "./wait.js";
 
 /** Gets the whole result, ordered by id as text. The list is new each time, and an unchanged entry stays the same object. */
 export type LiveListener<D> = (documents: Entry<D>[]) => void;
@@ -36,9 +37,9 @@ const delayMaxMs = 60_000;
 const delayMinMs = 10;
 
 /** Runs a live query until it fails for good, or until the returned function is called. */
-export function follow<D>(open: Open, tokens: Tokens, listener: LiveListener<D>, options: LiveOptions): () => void {
+export function follow<D>(open: Open, transport: Transport, tokens: Tokens, listener: LiveListener<D>, options: LiveOptions): () => void {
   const stopped = new AbortController();
-  const follower = new Follower(open, tokens, listener, options, stopped.signal);
+  const follower = new Follower(open, transport, tokens, listener, options, stopped.signal);
   const stop = () => {
     stopped.abort();
   };
@@ -56,6 +57,9 @@ export function follow<D>(open: Open, tokens: Tokens, listener: LiveListener<D>,
 /** Carries an exception of a callback past the code that reconnects. */
 class CallbackError extends Error {}
 
+/** Ends a connection whose user may no longer be that of the token function. */
+class UserChanged extends ConnectionError {}
+
 class Follower<D> {
   readonly #result = new LiveResult<D>();
   readonly #silenceMs: number;
@@ -68,9 +72,12 @@ class Follower<D> {
   #mayRenew = false;
   /** The present connection has delivered a batch. */
   #connected = false;
+  /** The user of the result and of the present connection. */
+  #user: User | undefined;
 
   constructor(
     private readonly open: Open,
+    private readonly transport: Transport,
     private readonly tokens: Tokens,
     private readonly listener: LiveListener<D>,
     private readonly options: LiveOptions,
@@ -83,8 +90,74 @@ class Follower<D> {
     await Promise.resolve(); // lets follow connect the caller's signal first
     for (;;) {
       const began = Date.now();
-      const error = await this.#connect().catch((thrown: unknown) => thrown);
+      const ended = new AbortController();
+      const end = (reason?: unknown): void => {
+        ended.abort(reason);
+      };
+      const unlink = onAbort(this.stopped, end);
+      void this.#watchUser(ended.signal).catch(end);
+      const error = await this.#followUser(ended.signal).catch((thrown: unknown) => thrown);
+      unlink();
+      end();
       this.stopped.throwIfAborted();
+      if (!(error instanceof UserChanged)) throw error;
+      this.#user = undefined;
+      this.#expired = false;
+      this.#clear();
+      const delayMs = restOfFirstDelay(began);
+      this.stopped.throwIfAborted();
+      this.options.onRetry?.(error, delayMs);
+      await sleep(delayMs, this.stopped);
+    }
+  }
+
+  /**
+   * Checks the user whenever the transport announces a change. The check runs here, and not in the watcher, because a
+   * server's token function may depend on the asynchronous context.
+   */
+  async #watchUser(ended: AbortSignal): Promise<never> {
+    let wake: () => void;
+    const next = (): Promise<void> => new Promise((resolve) => (wake = resolve));
+    let announced = next();
+    const unwatch = this.transport.watch(() => {
+      wake();
+    });
+    onAbort(ended, unwatch);
+    for (;;) {
+      await abortable(announced, ended);
+      announced = next();
+      await this.#checkUser(ended);
+    }
+  }
+
+  /** Rejects with UserChanged unless the token function confirms the user. Some functions throw after a logout. */
+  async #checkUser(ended: AbortSignal): Promise<void> {
+    if (!this.#user) return;
+    const left = await this.transport.hasLeft(this.#user, ended).catch((cause: unknown) => {
+      ended.throwIfAborted();
+      throw new UserChanged("the token function has failed", { cause });
+    });
+    if (left) throw new UserChanged("the user of the credential has changed");
+  }
+
+  /** Records the user of a new connection, and returns its Last-Event-ID. */
+  #resume(user: User): string | undefined {
+    try {
+      if (this.#user && differences(this.#user, user).length > 0) this.#clear();
+    } catch (cause) {
+      throw new CallbackError("a callback has failed", { cause });
+    }
+    this.#user = user;
+    return this.#result.lastEventId;
+  }
+
+  /** Connects again and again, until the query ends or its user changes. */
+  async #followUser(signal: AbortSignal): Promise<never> {
+    for (;;) {
+      const began = Date.now();
+      const error = await this.#connect(signal).catch((thrown: unknown) => thrown);
+      signal.throwIfAborted();
+      if (error instanceof UserChanged) throw error;
       if (error instanceof CallbackError) throw error.cause;
       const renews = error instanceof ProblemError && error.status === 401 && this.#mayRenew;
       if (!renews && !isTemporary(error)) {
@@ -93,10 +166,10 @@ class Follower<D> {
       }
       if (this.#expired) this.#clear(); // the new credential has not worked, so access has ended for now
       this.#expired ||= renews;
-      const delayMs = renews ? Math.min(delayFirstMs, Math.max(0, began + delayFirstMs - Date.now())) : this.#delayMs(error);
-      this.stopped.throwIfAborted();
+      const delayMs = renews ? restOfFirstDelay(began) : this.#delayMs(error);
+      signal.throwIfAborted();
       this.options.onRetry?.(error, delayMs);
-      await sleep(delayMs, this.stopped);
+      await sleep(delayMs, signal);
     }
   }
 
@@ -113,9 +186,9 @@ class Follower<D> {
   }
 
   /** Reads one connection, and rejects with the reason of its end. */
-  async #connect(): Promise<never> {
+  async #connect(signal: AbortSignal): Promise<never> {
     const ended = new AbortController();
-    const unlink = onAbort(this.stopped, () => {
+    const unlink = onAbort(signal, () => {
       ended.abort();
     });
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -130,7 +203,7 @@ class Follower<D> {
     this.#result.discard();
     try {
       heard();
-      const response = await this.open({ lastEventId: this.#result.lastEventId, refresh: this.#expired }, ended.signal);
+      const response = await this.open({ resume: (user) => this.#resume(user), refresh: this.#expired }, ended.signal);
       this.#mayRenew = !this.#expired;
       return await this.#read(response, ended.signal, heard);
     } finally {
@@ -152,6 +225,7 @@ class Follower<D> {
       if (chunk.done) throw new ConnectionError("the daemon has closed the live query");
       const events = parser.push(chunk.value);
       this.#retryMs = parser.retryMs ?? this.#retryMs;
+      if (events.some((event) => event.type === "current")) await this.#checkUser(ended);
       for (const event of events) {
         ended.throwIfAborted(); // the listener may have stopped the query
         this.#apply(event);
@@ -196,6 +270,11 @@ class Follower<D> {
       throw new CallbackError("a callback has failed", { cause });
     }
   }
+}
+
+/** Returns the wait that keeps two connections delayFirstMs apart. */
+function restOfFirstDelay(began: number): number {
+  return Math.min(delayFirstMs, Math.max(0, began + delayFirstMs - Date.now()));
 }
 
 function dataOf(event: ServerEvent, isValid: (data: Record<string, unknown>) => boolean): Record<string, unknown> {

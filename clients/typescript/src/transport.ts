@@ -1,11 +1,12 @@
 import { ConnectionError, parseProblem, ProblemError } from "./errors.js";
 import { isObject, parseJson } from "./json.js";
 import { type Query, queryText } from "./url.js";
+import { differences, type User, userOf } from "./user.js";
 import { abortable, sleep } from "./wait.js";
 
 /**
- * Returns a key or a JWT, or nothing if the user has none. The client calls it before each request. `refresh` is true
- * after a 401: the function must then not return a cached credential.
+ * Returns a key or a JWT, or nothing if the user has none. The client calls it before each request and each batch
+ * of a live query. `refresh` is true after a 401: the function must then not return a cached credential.
  */
 export type TokenSource = (reason: { refresh: boolean }) => string | null | undefined | Promise<string | null | undefined>;
 
@@ -15,8 +16,11 @@ export interface Call {
   query?: Query;
   body?: unknown;
   signal: AbortSignal | undefined;
-  /** Set for server-sent events. `refresh` means that the previous stream has ended with 401. */
-  stream?: { lastEventId: string | undefined; refresh: boolean };
+  /**
+   * Set for server-sent events. `resume` gets the user of the request, and returns its Last-Event-ID. `refresh` means
+   * that the previous stream has ended with 401.
+   */
+  stream?: { resume: (user: User) => string | undefined; refresh: boolean };
 }
 
 /** The body of an answer, with the position that it reflects. */
@@ -35,6 +39,9 @@ export class Transport {
   readonly #fetch: typeof fetch;
   readonly #retryMs: number;
   #refreshing: Promise<unknown> | undefined;
+  readonly #watchers = new Set<() => void>();
+  /** The user of the last request that was sent while a live query ran. */
+  #lastUser = userOf(undefined);
 
   constructor(url: string, token: string | TokenSource | undefined, send: typeof fetch, retryMs: number) {
     this.#url = url;
@@ -72,12 +79,39 @@ export class Transport {
     }
   }
 
+  /** Reports whether the credential now is that of another user. A claim that differs at each call does not count. */
+  async hasLeft(user: User, signal: AbortSignal): Promise<boolean> {
+    if (typeof this.#token !== "function") return false;
+    const now = userOf(await this.#credential(false, signal));
+    const changed = differences(user, now);
+    if (changed.length === 0) return false;
+    const unstable = differences(now, userOf(await this.#credential(false, signal)));
+    return changed.some((name) => !unstable.includes(name));
+  }
+
+  /** Calls a function whenever the user may have changed. It returns a function that cancels this. */
+  watch(watcher: () => void): () => void {
+    this.#watchers.add(watcher);
+    return () => this.#watchers.delete(watcher);
+  }
+
+  /** Calls the functions of watch. */
+  announce(): void {
+    for (const watcher of this.#watchers) watcher();
+  }
+
   #sendOnce(call: Call, credential: string | undefined): Promise<Response> {
+    if (this.#watchers.size > 0) {
+      const user = userOf(credential);
+      if (differences(this.#lastUser, user).length > 0) this.announce();
+      this.#lastUser = user;
+    }
+    const lastEventId = call.stream?.resume(userOf(credential));
     const headers: Record<string, string> = { Accept: call.stream ? "text/event-stream" : "application/json" };
     const init: RequestInit = { headers, signal: call.signal ?? null };
     if (credential !== undefined) headers.Authorization = `Bearer ${credential}`;
     if (call.stream) init.cache = "no-store"; // a browser's cache delays a second request for the same URL
-    if (call.stream?.lastEventId !== undefined) headers["Last-Event-ID"] = call.stream.lastEventId;
+    if (lastEventId !== undefined) headers["Last-Event-ID"] = lastEventId;
     if (call.body !== undefined) {
       headers["Content-Type"] = "application/json";
       init.method = "POST";

@@ -87,7 +87,7 @@ export class View<T extends ViewTypes> {
       this.#withToken({ signal }, (after) =>
         this.#transport.send({ path: `/v1/live/${this.#name}${path}`, query: { ...parameters, ...this.#freshness(after, {}) }, stream, signal }),
       );
-    return follow(open, this.#tokens, listener, options);
+    return follow(open, this.#transport, this.#tokens, listener, options);
   }
 
   /** Reads with the client's token. besideToken has the parameters that the daemon refuses without a token. */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { test } from "node:test";
 import { answer, problem, scripted, settle } from "./helpers.js";
 
@@ -8,6 +9,7 @@ const put = (id, n = 0) => event("put", { id, version: 1, document: { n } });
 const remove = (id) => event("remove", { id });
 const current = (id) => event("current", { position: "0/99@7-1" }, id);
 const ends = (status) => event("problem", { status, detail: "ended" });
+const jwt = (claims) => `header.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.signature`;
 
 /** A connection that the test writes to. */
 function connection(text = "") {
@@ -107,13 +109,13 @@ for (const status of [403, 404, 422]) {
 
 test("an expired credential is replaced once for each expiry", async (t) => {
   let version = 0;
-  const token = ({ refresh }) => `v${refresh ? ++version : version}`;
+  const token = ({ refresh }) => jwt({ sub: "ann", exp: refresh ? ++version : version });
   const replies = [start("a") + put("a") + current("1") + ends(401), start("a") + current("2") + ends(401), ends(401)];
   const f = await follow(t, replies.map((text) => connection(text).reply), { token });
   await f.reconnect();
   assert.deepEqual(f.shown, ["a0"]);
   await f.reconnect();
-  assert.deepEqual(f.header("Authorization"), ["Bearer v0", "Bearer v1", "Bearer v2"]);
+  assert.deepEqual(f.header("Authorization"), [0, 1, 2].map((exp) => `Bearer ${jwt({ sub: "ann", exp })}`));
   assert.deepEqual([f.shown, f.errors.map((e) => e.status)], [["a0", ""], [401]]);
 });
 
@@ -178,4 +180,46 @@ test("a document that a new connection repeats is no change", async (t) => {
   await f.reconnect();
   assert.equal(f.connects, 2);
   assert.deepEqual(f.shown, ["a0"]);
+});
+
+const notices = {
+  "a batch": (_, c) => c.write(put("a", 1) + current("2")),
+  "a heartbeat": (_, c) => c.write(current("2")),
+  "a read": (f) => f.orders.get(1),
+  "a reconnection": (f, c) => c.close().then(f.reconnect),
+  credentialChanged: (f) => f.api.credentialChanged(),
+  "credentialChanged without a connection": (f, c) => c.close().then(() => f.api.credentialChanged()),
+};
+for (const [name, notice] of Object.entries(notices)) {
+  test(`${name} makes the query follow another user`, async (t) => {
+    let org = 1;
+    const streams = [connection(start("a") + put("a") + current("1")), connection()];
+    const f = await follow(t, (r) => (r.path.includes("live") ? streams[org - 1].reply : answer({})), { token: () => jwt({ sub: "ann", org }) });
+    org = 2;
+    await notice(f, streams[0]);
+    await settle();
+    assert.deepEqual([f.shown, f.requests[0].signal.aborted], [["a0", ""], true]);
+    await f.tick(1000);
+    await streams[1].write(start("b") + put("b") + current("3"));
+    assert.deepEqual([f.shown, f.errors, f.header("Last-Event-ID").at(-1)], [["a0", "", "b0"], [], null]);
+  });
+}
+
+test("a logout ends the query, and its first result is not shown", async (t) => {
+  let key = "key";
+  const c = connection();
+  const f = await follow(t, [c.reply, problem(401), problem(401)], { token: () => key });
+  key = null;
+  await c.write(start("a") + put("a") + current("1"));
+  await f.tick(1000);
+  assert.deepEqual([f.shown, f.errors.map((e) => e.status)], [[], [401]]);
+});
+
+test("a new JWT of the same user keeps the connection", async (t) => {
+  let [exp, serial] = [0, 0];
+  const c = connection(start("a") + put("a") + current("1"));
+  const f = await follow(t, [c.reply], { token: () => jwt({ sub: "ann", exp, serial: serial++ }) });
+  exp++;
+  await c.write(put("a", 1) + current("2"));
+  assert.deepEqual([f.shown, f.requests.length], [["a0", "a1"], 1]);
 });

@@ -13,6 +13,7 @@ import httpx
 from ._errors import NetworkError, ProtocolError, response_error, retry_after
 from ._tokens import Tokens
 from ._transport import AsyncCredential, Transport
+from ._user import User, differences, user_of
 
 log = logging.getLogger("lanternist")
 
@@ -171,6 +172,14 @@ class Caller:
                 return response
             patience -= delay
             await self.transport.sleep(delay)
+
+    async def has_left(self, user: User) -> bool:
+        """Report whether the credential now is another user's. A claim that differs at each call does not count."""
+        if not callable(self.credential):
+            return False
+        now = user_of(await self._credential())
+        changed = differences(user, now)
+        return bool(changed and changed - differences(now, user_of(await self._credential())))
 
     async def _credential(self) -> str | None:
         source = self.credential

@@ -17,6 +17,7 @@ from ._filters import Id, filter_text, id_text, lookup_parameters
 from ._json import decode_object
 from ._spec import FilterT, LookupT, ViewSpec, check_options
 from ._sse import Event, EventParser
+from ._user import User, user_of
 
 _SILENCE = 45.0  # seconds; the daemon sends an event at least every 15
 _BACKOFF_MIN = 0.5
@@ -96,6 +97,14 @@ class _Result(Generic[Document]):
         """Forget the unfinished batch."""
         self._ids, self._changes = None, {}
 
+    def clear(self) -> bool:
+        """Drop all documents. Report whether there were any."""
+        self.event_id = None
+        if not self.documents:
+            return False
+        self.documents = {}
+        return True
+
     def collect(self, event: Event) -> None:
         """Add an event to the batch. It ignores unknown events."""
         if event.name == "start":
@@ -124,6 +133,10 @@ class _Result(Generic[Document]):
         return dict(self.documents)
 
 
+class _UserChangedError(Exception):
+    """The user of the result may no longer be that of the token function."""
+
+
 class _Subscription(Generic[Document]):
     """One live query, over any number of connections."""
 
@@ -138,12 +151,36 @@ class _Subscription(Generic[Document]):
         self._retry = 0.0  # the seconds of the last retry: field
         self._failures = 0  # connections that have ended since the last whole batch
         self._expired = False  # a stream has ended with 401 since the last whole batch
+        self._user: User | None = None  # of the last connection
 
     async def results(self) -> AsyncGenerator[dict[str, Document], None]:
         while True:
+            try:
+                async with aclosing(self._results_of_user()) as results:
+                    async for result in results:
+                        yield result
+            except _UserChangedError as error:
+                log.info("live query of %s: %s; reconnecting", self._view, error)
+            self._user, self._expired = None, False
+            if self._result.clear():
+                yield {}
+            await self._caller.transport.sleep(_BACKOFF_MIN)
+
+    async def _check_user(self) -> None:
+        try:
+            left = self._user is not None and await self._caller.has_left(self._user)
+        except Exception as error:  # the next connection raises it, if it lasts
+            raise _UserChangedError(f"the token function has raised {type(error).__name__}") from error
+        if left:
+            raise _UserChangedError("the user of the credential has changed")
+
+    async def _results_of_user(self) -> AsyncGenerator[dict[str, Document], None]:
+        while True:
             response = None
             try:
+                await self._check_user()
                 response = await self._open()
+                self._user = user_of(response.request.headers.get("Authorization", "").removeprefix("Bearer "))
                 async with aclosing(self._receive(response)) as results:
                     async for result in results:
                         yield result
@@ -181,6 +218,8 @@ class _Subscription(Generic[Document]):
                     if parser.retry is not None:
                         self._retry = parser.retry
                     for event in events:
+                        if event.name == "current":
+                            await self._check_user()
                         if (result := self._handle(event)) is not None:
                             yield result
         except httpx.HTTPError as error:
