@@ -11,6 +11,7 @@
 //     to the connection; changes of one transaction keep their ordinals on every re-delivery by Postgres.
 //   - Only positions passed to [Reader.Acknowledge] are reported to the server, so the slot is never ahead of
 //     what its caller made durable.
+//   - The reader never counts as a synchronous standby, whatever synchronous_standby_names says.
 //   - The reader sends its status to the server in time, however long a delivery takes.
 //   - Memory is bounded: a transaction larger than a delivery is handed over in parts, and what is waiting to be
 //     decoded has a limit, behind which the server waits.

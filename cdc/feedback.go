@@ -2,7 +2,6 @@ package cdc
 
 import (
 	"context"
-	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +27,7 @@ const (
 type feedback struct {
 	acknowledged atomic.Uint64 // the highest LSN passed to Acknowledge
 	withheld     atomic.Uint64 // unless 0, reported instead of acknowledged: see withhold
+	permitted    atomic.Uint64 // the highest position that may be reported on this connection: see monitor
 	wanted       atomic.Bool   // a keepalive is needed and was not requested yet
 	outstanding  atomic.Bool   // a keepalive was requested and not delivered yet
 	replyNow     atomic.Bool   // the server asked for a status
@@ -36,15 +36,38 @@ type feedback struct {
 	targetUntil  atomic.Int64  // when the wait for target ends, in Unix nanoseconds
 	reached      atomic.Uint64 // everything before it was delivered
 	changed      chan struct{} // has a token when one of these may have changed
+	raised       chan struct{} // has a token when the position may have risen
 }
 
-func newFeedback() *feedback { return &feedback{changed: make(chan struct{}, 1)} }
+func newFeedback() *feedback {
+	return &feedback{changed: make(chan struct{}, 1), raised: make(chan struct{}, 1)}
+}
 
 // acknowledge raises the position that is reported.
 func (f *feedback) acknowledge(lsn pglogrepl.LSN) {
 	if raise(&f.acknowledged, uint64(lsn)) {
+		f.signalPosition()
+	}
+}
+
+// signalPosition wakes the monitor, and the sender if it need not wait for the monitor.
+func (f *feedback) signalPosition() {
+	signal(f.raised)
+	if uint64(f.position()) <= f.permitted.Load() {
 		signal(f.changed)
 	}
+}
+
+// permit allows positions up to lsn to be reported.
+func (f *feedback) permit(lsn pglogrepl.LSN) {
+	if f.permitted.Swap(uint64(lsn)) != uint64(lsn) {
+		signal(f.changed)
+	}
+}
+
+// reportable returns the position that is reported to the server.
+func (f *feedback) reportable() pglogrepl.LSN {
+	return min(f.position(), pglogrepl.LSN(f.permitted.Load()))
 }
 
 // withhold makes the reader report only confirmed to a server whose slot is behind, until it has sent again what lies
@@ -57,7 +80,7 @@ func (f *feedback) withhold(confirmed pglogrepl.LSN) {
 	f.withheld.Store(uint64(confirmed))
 }
 
-// position returns the position that is reported to the server.
+// position returns the position to which the slot may move.
 func (f *feedback) position() pglogrepl.LSN {
 	if withheld := f.withheld.Load(); withheld != 0 {
 		return pglogrepl.LSN(withheld)
@@ -93,7 +116,7 @@ func (f *feedback) delivered(reached pglogrepl.LSN) {
 	raise(&f.reached, uint64(reached))
 	if f.withheld.Load() != 0 && uint64(reached) >= f.acknowledged.Load() {
 		f.withheld.Store(0)
-		signal(f.changed)
+		f.signalPosition()
 	}
 }
 
@@ -138,7 +161,7 @@ func (f *feedback) run(ctx context.Context, conn *pgconn.PgConn, interval, write
 		due := !now.Before(statusDue())
 		quiet := due && !f.heard.Swap(false) // the answer distinguishes a quiet server from a lost one
 		replyNow := f.replyNow.Swap(false)
-		acknowledged := f.position()
+		acknowledged := f.reportable()
 		progress := acknowledged != reported && now.Sub(last) >= acknowledgeGap
 		ask := false
 		if !f.outstanding.Load() {
@@ -153,7 +176,8 @@ func (f *feedback) run(ctx context.Context, conn *pgconn.PgConn, interval, write
 				f.outstanding.Store(true)
 				askAgain = now.Add(askDelay)
 			}
-			if err := sendStatus(ctx, conn, acknowledged, ask || quiet, writeTimeout); err != nil {
+			status := standbyStatus{position: acknowledged, confirm: acknowledged != reported, reply: ask || quiet}
+			if err := status.send(ctx, conn, writeTimeout); err != nil {
 				return err
 			}
 			reported, last = acknowledged, now
@@ -187,22 +211,4 @@ func raise(v *atomic.Uint64, n uint64) bool {
 			return true
 		}
 	}
-}
-
-// sendStatus reports lsn as written, flushed and applied: all three, because a flush position of zero would be
-// taken to mean the write position. It does nothing when ctx is done.
-func sendStatus(ctx context.Context, conn *pgconn.PgConn, lsn pglogrepl.LSN, reply bool, timeout time.Duration) error {
-	if err := conn.Conn().SetWriteDeadline(time.Now().Add(timeout)); err != nil {
-		return fmt.Errorf("send status: %w", err)
-	}
-	if ctx.Err() != nil { // checked after the deadline was set, because the code that ends ctx then sets a nearer one
-		return nil //nolint:nilerr // nothing is to be sent any more
-	}
-	err := pglogrepl.SendStandbyStatusUpdate(ctx, conn, pglogrepl.StandbyStatusUpdate{
-		WALWritePosition: lsn, WALFlushPosition: lsn, WALApplyPosition: lsn, ReplyRequested: reply,
-	})
-	if err != nil {
-		return fmt.Errorf("send status: %w", err)
-	}
-	return nil
 }

@@ -82,13 +82,15 @@ func TestFeedbackReportsOnlyWhatWasAcknowledged(t *testing.T) {
 		expectStatus(t, received, status{}) // all three are zero: nothing is claimed
 		time.Sleep(time.Second)
 		f.acknowledge(100)
-		expectStatus(t, received, status{100, 100, 100, false}) // at once when it was quiet
+		expectStatus(t, received) // not permitted yet
+		f.permit(1000)
+		expectStatus(t, received, status{100, 100, 100, false}, status{100, 0, 100, false}) // at once when it was quiet
 		f.acknowledge(200)
 		f.acknowledge(300)
 		f.acknowledge(250)
 		expectStatus(t, received) // soon, together
 		time.Sleep(acknowledgeGap)
-		expectStatus(t, received, status{300, 300, 300, false})
+		expectStatus(t, received, status{300, 300, 300, false}, status{300, 0, 300, false})
 		time.Sleep(time.Second)
 		expectStatus(t, received) // nothing new
 	})
@@ -97,16 +99,17 @@ func TestFeedbackReportsOnlyWhatWasAcknowledged(t *testing.T) {
 func TestFeedbackIsHeardInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFeedback()
-		received := feedbackTo(t, f, 10*time.Second)
 		f.acknowledge(7)
-		expectStatus(t, received, status{7, 7, 7, false})
+		f.permit(7)
+		received := feedbackTo(t, f, 10*time.Second)
+		expectStatus(t, received, status{7, 7, 7, false}, status{7, 0, 7, false})
 		f.heard.Store(true)
 		time.Sleep(10 * time.Second)
-		expectStatus(t, received, status{7, 7, 7, false})
+		expectStatus(t, received, status{7, 0, 7, false})
 		time.Sleep(10 * time.Second)
-		expectStatus(t, received, status{7, 7, 7, true}) // nothing was received since, so the server is asked for an answer
+		expectStatus(t, received, status{7, 0, 7, true}) // nothing was received since, so the server is asked for an answer
 		f.status()
-		expectStatus(t, received, status{7, 7, 7, false}) // the server asked
+		expectStatus(t, received, status{7, 0, 7, false}) // the server asked
 	})
 }
 

@@ -28,7 +28,8 @@ var errDone = errors.New("done")
 // closeTimeout limits the time for the last messages on a connection.
 const closeTimeout = 2 * time.Second
 
-// follow streams over one connection until it or ctx ends.
+// follow streams over one connection until it or ctx ends. It returns nil if it has closed the stream to advance the
+// slot.
 func (r *Reader) follow(ctx context.Context) error {
 	opening, cancel := context.WithTimeout(ctx, r.cfg.ReceiveTimeout)
 	defer cancel()
@@ -42,19 +43,26 @@ func (r *Reader) follow(ctx context.Context) error {
 		return err
 	}
 	defer closeConn(conn)
-	interval, err := r.start(opening, conn, catalog)
+	m := &monitor{Reader: r, application: conn.ParameterStatus("application_name")}
+	defer m.close()
+	interval, err := r.start(opening, conn, catalog, m)
 	if err != nil {
 		return err
 	}
-	r.connected.Store(true)
-	r.log.Info("replication started", "slot", r.cfg.Slot, "from", r.assembler.position.EndLSN.String())
+	if !r.connected.Swap(true) {
+		r.log.Info("replication started", "slot", r.cfg.Slot, "from", r.assembler.position.EndLSN.String())
+	}
 	r.assembler.resolve = func(ctx context.Context, definition []byte) (*row.Schema, hiddenColumns, error) {
 		return r.resolve(ctx, catalog, definition)
 	}
 	r.assembler.convert = func(ctx context.Context, prefix string, content []byte) ([]byte, error) {
 		return messageText(ctx, catalog, prefix, content)
 	}
-	return r.stream(ctx, conn, wire, interval)
+	if err := r.stream(ctx, conn, wire, m, interval); !errors.Is(err, errAdvance) {
+		return err
+	}
+	closeConn(conn)
+	return m.advance(ctx)
 }
 
 // closeConn closes a connection. It informs the server, so that the slot is free at once.
@@ -67,7 +75,7 @@ func closeConn(conn *pgconn.PgConn) {
 
 // start checks that the server and the slot are those that the stream belongs to, and starts the stream. It returns the
 // longest time between two status messages.
-func (r *Reader) start(ctx context.Context, conn *pgconn.PgConn, catalog *pgx.Conn) (time.Duration, error) {
+func (r *Reader) start(ctx context.Context, conn *pgconn.PgConn, catalog *pgx.Conn, m *monitor) (time.Duration, error) {
 	state, err := readState(ctx, r.cfg, conn, catalog)
 	if err != nil {
 		return 0, err
@@ -102,6 +110,8 @@ func (r *Reader) start(ctx context.Context, conn *pgconn.PgConn, catalog *pgx.Co
 	}
 	r.assembler.connected(slot.ConfirmedFlush)
 	r.feedback.withhold(slot.ConfirmedFlush)
+	r.feedback.permit(0)
+	m.sender = slot.ActivePID
 	interval := min(statusIntervalMax, r.cfg.ReceiveTimeout/3)
 	if timeout > 0 {
 		interval = min(interval, timeout/3)
@@ -137,8 +147,8 @@ func senderTimeout(ctx context.Context, conn *pgx.Conn) (time.Duration, error) {
 	return time.Duration(millis) * time.Millisecond, nil
 }
 
-// stream runs the three parts of a connection: receiving, feedback, and, in this goroutine, decoding.
-func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, interval time.Duration) error {
+// stream runs the parts of a connection: receiving, feedback, the monitor, and, in this goroutine, decoding.
+func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, m *monitor, interval time.Duration) error {
 	running, cancel := context.WithCancelCause(ctx)
 	defer cancel(errDone)
 	q := newQueue(r.cfg.QueueBytes)
@@ -154,6 +164,11 @@ func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, in
 		}
 	}()
 	var watching sync.WaitGroup
+	watching.Go(func() {
+		if err := m.run(running); err != nil {
+			cancel(err)
+		}
+	})
 	if r.cfg.LeaveAtShutdown {
 		watching.Go(func() { r.leaveAtShutdown(running, conn, q) })
 	}
@@ -168,9 +183,7 @@ func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, in
 	<-received
 	<-sent
 	if ctx.Err() != nil && deadlineErr == nil {
-		// On an orderly stop, the last acknowledged position is reported, so that the server does not repeat what is
-		// before it.
-		if sendErr := sendStatus(context.Background(), conn, r.feedback.position(), false, closeTimeout); sendErr != nil {
+		if sendErr := m.confirmLast(conn); sendErr != nil {
 			r.log.Debug("last status not sent", "error", sendErr)
 		}
 	}

@@ -4,12 +4,18 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
-// failover adds notes about what happens to the slot when a standby is promoted.
+// failover checks the settings for standbys, and adds notes about what happens to the slot when one is promoted.
 func (p *preflight) failover(ctx context.Context) error {
+	if err := p.standbyNames(ctx); err != nil {
+		return err
+	}
 	if p.version < versionFailover {
 		p.note("failover", fmt.Sprintf("Postgres %d does not keep logical slots on standbys: after a failover the slot is missing, the daemon refuses to start, and the changes around the failover can only be recovered by loading all tables again", p.version/10000),
 			"lanternist source accept-gap, after a failover; or Postgres 17, or an extension that copies slots to standbys (pg_failover_slots)")
@@ -23,7 +29,55 @@ func (p *preflight) failover(ctx context.Context) error {
 		}
 		p.note("failover", fmt.Sprintf("replication slot %s is not kept on standbys: after a failover it is missing", slot.Name), fix)
 	}
+	if err != nil || slot.Failover || p.cfg.CreateSlot {
+		if err := p.awaitedStandbys(ctx); err != nil {
+			return err
+		}
+	}
 	return p.standbys(ctx)
+}
+
+// standbyNames warns if synchronous_standby_names matches the reader.
+func (p *preflight) standbyNames(ctx context.Context) error {
+	var setting string
+	if err := p.conn.QueryRow(ctx, `SELECT current_setting('synchronous_standby_names')`).Scan(&setting); err != nil {
+		return fmt.Errorf("read synchronous_standby_names: %w", err)
+	}
+	if matchesStandbyNames(setting, p.conn.PgConn().ParameterStatus("application_name")) {
+		p.warn("standby-names", fmt.Sprintf("synchronous_standby_names = %s also matches the daemon: commits wait only for real standbys, "+
+			"but the daemon must pause its stream from time to time to advance the slot", quoteLiteral(setting)), "-- "+matchedFix)
+	}
+	return nil
+}
+
+// awaitedStandbys warns of slots in synchronized_standby_slots that have no standby, or whose standby does not reach
+// the present end of the log within backlogGrace.
+func (p *preflight) awaitedStandbys(ctx context.Context) error {
+	var end *string
+	for began := time.Now(); ; {
+		var absent, late string
+		err := p.conn.QueryRow(ctx, `
+			WITH log AS (SELECT coalesce($1::text::pg_lsn, CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_flush_lsn() END) AS flushed)
+			SELECT (SELECT flushed::text FROM log), coalesce(string_agg(name, ', ') FILTER (WHERE NOT active), ''),
+			       coalesce(string_agg(name, ', ') FILTER (WHERE received < flushed), '')
+			  FROM log, `+awaitedSlots+` a WHERE flushed IS NOT NULL`, end).Scan(&end, &absent, &late)
+		const what = "the server sends no changes to the daemon until the standby at slot %s has them, and that standby %s"
+		switch {
+		case err != nil:
+			return fmt.Errorf("read synchronized_standby_slots: %w", err)
+		case absent != "":
+			p.warn("standby-awaited", fmt.Sprintf(what, absent, "is not connected"), "-- "+heldFix)
+			return nil
+		case late == "":
+			return nil
+		case time.Since(began) >= backlogGrace:
+			p.warn("standby-awaited", fmt.Sprintf(what, late, "is behind"), "-- "+heldFix)
+			return nil
+		}
+		if err := delay.For(ctx, monitorGapMin); err != nil {
+			return err
+		}
+	}
 }
 
 // standbys adds a note about the standbys that may be behind the journal when they are promoted.
@@ -31,7 +85,7 @@ func (p *preflight) standbys(ctx context.Context) error {
 	rows, err := p.conn.Query(ctx, `
 		SELECT s.slot_name::text FROM pg_replication_slots s
 		 WHERE s.slot_type = 'physical' AND s.active
-		   AND s.slot_name::text <> ALL (regexp_split_to_array(replace(current_setting('synchronized_standby_slots'), '"', ''), '\s*,\s*'))`)
+		   AND s.slot_name::text NOT IN (SELECT name FROM `+awaitedSlots+` a)`)
 	if err != nil {
 		return fmt.Errorf("read standbys: %w", err)
 	}

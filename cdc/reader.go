@@ -28,6 +28,9 @@ type Reader struct {
 	walEnd     atomic.Uint64
 	reconnects atomic.Uint64
 	keepalive  atomic.Pointer[Keepalive]
+	behind     atomic.Pointer[behind]
+
+	memory monitorMemory // belongs to the monitor of the current connection
 
 	// The rest belongs to the goroutine of Run.
 	assembler  *assembler
@@ -44,6 +47,19 @@ type Stats struct {
 	LagBytes     uint64        // WALEnd minus Acknowledged. Slot.Lag counts what the server has not read, too
 	Reconnects   uint64        // how many times a connection was replaced
 	Keepalive    Keepalive     // the last one received; zero before the first
+	// BehindSince is since when the server has had log that it has not sent. It is zero for a delay of under 3 seconds.
+	BehindSince time.Time
+	// HeldBy names the slots of synchronized_standby_slots for which the server holds changes back. Usually it is empty.
+	HeldBy string
+}
+
+// CurrentAt returns the last time at which the server had committed nothing after Keepalive.WALEnd, as far as is known.
+// It is zero before the first keepalive.
+func (s Stats) CurrentAt() time.Time {
+	if s.BehindSince.IsZero() {
+		return s.Keepalive.Time
+	}
+	return earlier(s.Keepalive.Time, s.BehindSince)
 }
 
 // Keepalive is a position that the server has named as the end of its log, and when that was received.
@@ -95,6 +111,9 @@ func (r *Reader) Stats() Stats {
 	if k := r.keepalive.Load(); k != nil {
 		s.Keepalive = *k
 	}
+	if b := r.behind.Load(); b != nil {
+		s.BehindSince, s.HeldBy = b.since, b.heldBy
+	}
 	if s.WALEnd > s.Acknowledged {
 		s.LagBytes = uint64(s.WALEnd - s.Acknowledged)
 	}
@@ -128,6 +147,10 @@ func (r *Reader) Run(ctx context.Context, from Start, deliver func(context.Conte
 	for {
 		began, before := time.Now(), r.assembler.position
 		err := r.follow(ctx)
+		if err == nil {
+			busySince = time.Time{}
+			continue
+		}
 		r.connected.Store(false)
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

@@ -42,6 +42,11 @@ func (r *Reader) shutsDown(ctx context.Context) bool {
 	if err == nil {
 		closeConn(conn.PgConn())
 	}
+	return isShuttingDown(err)
+}
+
+// isShuttingDown reports whether a server that was running has refused a connection because it shuts down.
+func isShuttingDown(err error) bool {
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && refusal.Code == codeCannotConnectNow
 }

@@ -32,6 +32,7 @@ var alertFaults = map[string]func(*testing.T) alertFault{
 	"LanternistConsumerStopped": goneWebhookFault,
 	"LanternistArchiveFailing":  blockedArchiveFault,
 	"LanternistSourceAway":      stoppedSourceFault,
+	"LanternistSourceHeld":      absentStandbyFault,
 	"LanternistBehind":          lockedSinkFault,
 	"LanternistDeadLetters":     brokenRowFault,
 	"LanternistSlotRetainsWAL":  openTransactionFault,

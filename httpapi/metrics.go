@@ -41,7 +41,7 @@ func newRequestMetrics() *metrics {
 }
 
 func (s *Server) registerMetrics(registry prometheus.Registerer) error {
-	all := append(s.resourceMetrics(), s.metrics.waits, s.metrics.composed, jobMetrics{s},
+	all := append(s.resourceMetrics(), s.metrics.waits, s.metrics.composed, jobMetrics{s}, heldMetric{s},
 		newGauge("lanternist_http_composing", "Requests that compose documents from the mirror now.", func() float64 { return float64(len(s.mirrorReads.slots)) }),
 		newGauge("lanternist_http_waiting", "Requests that wait for a token now.", func() float64 { return float64(len(s.wait.places)) }),
 		newGauge("lanternist_http_event_streams", "Streams of events that are open.", func() float64 { return float64(len(s.eventStreams)) }),
@@ -80,6 +80,19 @@ func (s *Server) sourceSilence() float64 {
 		heard = slot.Seen
 	}
 	return max(0, time.Since(heard).Seconds())
+}
+
+// heldMetric reports whether the source holds changes back. Its label names the cause, so that an alert can.
+type heldMetric struct{ server *Server }
+
+var heldDesc = prometheus.NewDesc("lanternist_source_held",
+	"1 while Postgres holds changes back until the standbys at these slots have them.", []string{"standby_slots"}, nil)
+
+func (heldMetric) Describe(descs chan<- *prometheus.Desc) { descs <- heldDesc }
+
+func (m heldMetric) Collect(metrics chan<- prometheus.Metric) {
+	slots := m.server.source.Stats().HeldBy
+	metrics <- prometheus.MustNewConstMetric(heldDesc, prometheus.GaugeValue, truth(slots != ""), slots)
 }
 
 // jobMetrics are the metrics of the last job of each kind and subject. They are read from the jobs at each scrape.

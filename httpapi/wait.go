@@ -201,17 +201,18 @@ func (w *waiter) position(p Projector, progress mirror.Progress) position {
 	return pos
 }
 
-// lastHeard returns the time of the last keepalive, or of the start if there was none, and the end of the log that it
-// named. It asks for another keepalive if this one is old.
+// lastHeard returns the position of the last keepalive, and when the source's log was last known to end there. Before the
+// first keepalive, that time is the start. It asks for another keepalive if the last one is old.
 func (w *waiter) lastHeard() (time.Time, pglogrepl.LSN) {
-	keepalive := w.source.Stats().Keepalive
+	stats := w.source.Stats()
+	keepalive := stats.Keepalive
 	if time.Since(keepalive.Time) > nudgeAge {
 		w.source.RequestKeepalive()
 	}
 	if keepalive.Time.IsZero() {
 		return w.started, keepalive.WALEnd
 	}
-	return keepalive.Time, keepalive.WALEnd
+	return stats.CurrentAt(), keepalive.WALEnd
 }
 
 // problem returns why a request waited in vain.
@@ -222,6 +223,9 @@ func (w *waiter) problem(ctx context.Context, p Projector, want goal, pos positi
 	case refused != nil:
 	case want.lsn > pos.lsn:
 		refused = problem(http.StatusGatewayTimeout, "view %s has not reached the position in time", status.View)
+		if slots := w.source.Stats().HeldBy; slots != "" {
+			refused.Detail += ": Postgres holds changes back until the standby at slot " + slots + " has them"
+		}
 	default:
 		refused = problem(http.StatusGatewayTimeout, "view %s has not reached version %d in time", status.View, want.offset)
 	}

@@ -53,6 +53,18 @@ groups:
             2. Bring Postgres or the network back. The daemon reconnects within 15 seconds.
           manual: docs/troubleshooting.md#unavailable-services
 
+      - alert: LanternistSourceHeld
+        expr: lanternist_source_held == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Postgres holds changes back for the standby at slot {{ $labels.standby_slots }}"
+          description: |
+            Reads return old documents. Postgres sends a change only after the standbys of synchronized_standby_slots have it.
+            1. Run `lanternist check`. It shows whether the standby is disconnected or behind.
+            2. Bring the standby back, or remove its slot from synchronized_standby_slots and reload Postgres.
+          manual: docs/recovery.md#failover
+
       - alert: LanternistBehind
         expr: lanternist_projector_lag_seconds > 60
         for: 5m

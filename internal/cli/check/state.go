@@ -66,7 +66,7 @@ func stateWarnings(r pgstate.Report) (problems []engine.Problem) {
 	}
 	if r.Standby {
 		warn("the server of journal.url has a standby, but commits do not wait for it; after a failover the journal may lack changes, and the daemon then stops",
-			"set synchronous_standby_names if that standby can be promoted")
+			"if that standby can be promoted, put its application_name into synchronous_standby_names")
 	}
 	return problems
 }

@@ -36,7 +36,8 @@ type Position struct {
 
 	Connected bool          `json:"connected"`           // the leader receives from the source
 	Keepalive pglogrepl.LSN `json:"keepalive,omitempty"` // the end of the log that the source named last
-	Age       time.Duration `json:"age,omitempty"`       // of that keepalive, in nanoseconds
+	Age       time.Duration `json:"age,omitempty"`       // since the log was known to end there, in nanoseconds
+	HeldBy    string        `json:"held_by,omitempty"`   // the standbys' slots for which the source holds changes back
 }
 
 // Leader is what the feed needs of the running leader.

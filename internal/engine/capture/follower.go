@@ -202,7 +202,7 @@ func (f *Follower) Stats() cdc.Stats {
 	p, received, live := f.feed.Last()
 	progress, _ := f.stores.Mirror.Progress()
 	s := cdc.Stats{Connected: live && p.Connected, Received: progress.LSN, Acknowledged: progress.LSN, WALEnd: max(p.LSN, p.Keepalive, progress.LSN)}
-	s.LagBytes = uint64(s.WALEnd - s.Acknowledged)
+	s.LagBytes, s.HeldBy = uint64(s.WALEnd-s.Acknowledged), p.HeldBy
 	if p.Keepalive != 0 {
 		s.Keepalive = cdc.Keepalive{WALEnd: p.Keepalive, Time: received.Add(-p.Age)}
 	}

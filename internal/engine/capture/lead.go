@@ -149,11 +149,11 @@ func every(ctx context.Context, interval time.Duration, do func() error) error {
 func (c *Capture) Position() (feed.Position, <-chan struct{}) {
 	s, stats := c.source, c.Reader.Stats()
 	progress, changed := s.stores.Mirror.Progress()
-	p := feed.Position{Journal: s.stores.Journal.Identity(), Epoch: s.epoch(), LSN: progress.LSN, Connected: stats.Connected}
+	p := feed.Position{Journal: s.stores.Journal.Identity(), Epoch: s.epoch(), LSN: progress.LSN, Connected: stats.Connected, HeldBy: stats.HeldBy}
 	p.Sequence = s.stores.Journal.Head().Offset.Sequence()
 	p.Loads = s.loads.Revision()
 	if k := stats.Keepalive; !k.Time.IsZero() {
-		p.Keepalive, p.Age = k.WALEnd, time.Since(k.Time)
+		p.Keepalive, p.Age = k.WALEnd, time.Since(stats.CurrentAt())
 	}
 	return p, changed
 }

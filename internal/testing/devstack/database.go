@@ -248,7 +248,7 @@ func (s *Server) Kill() error { return s.stack.KillPostgres() }
 // Abort ends the server with an immediate shutdown. It recovers from its log at the next start.
 func (s *Server) Abort() error { return s.stack.AbortPostgres() }
 
-// Pause stops all processes of the server without ending them (SIGSTOP).
+// Pause stops the process that accepts connections (SIGSTOP). Open sessions continue.
 func (s *Server) Pause() error { return s.stack.PausePostgres() }
 
 // Resume ends a pause.

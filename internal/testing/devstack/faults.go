@@ -55,7 +55,7 @@ func (s *Stack) EraseRedis() error {
 	return fmt.Errorf("erase redis: %w", errGiven)
 }
 
-// PausePostgres stops all processes of the server without ending them (SIGSTOP).
+// PausePostgres stops the process that accepts connections (SIGSTOP). Open sessions continue.
 func (s *Stack) PausePostgres() error { return signalServer(s.postgres, syscall.SIGSTOP) }
 
 // ResumePostgres ends a pause.

@@ -9,6 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -117,6 +119,30 @@ func (s *Server) Promote() {
 	if err := conn.QueryRow(ctx, "SELECT pg_promote(true, 60)").Scan(&done); err != nil || !done {
 		s.t.Fatalf("promote: %t, %v", done, err)
 	}
+}
+
+// PauseReceiver stops the process of a standby that receives the log (SIGSTOP). Its connection stays open.
+func (s *Server) PauseReceiver() (resume func()) {
+	s.t.Helper()
+	ctx := s.t.Context()
+	conn, err := pgx.Connect(ctx, s.URL())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer conn.Close(ctx)
+	var pid int
+	Eventually(s.t, copyTimeout, func() error {
+		return conn.QueryRow(ctx, "SELECT pid FROM pg_stat_wal_receiver WHERE status = 'streaming'").Scan(&pid)
+	})
+	send := func(signal syscall.Signal) {
+		if err := signalGroup(pid, signal); err != nil { // each process of Postgres leads its own group
+			s.t.Error(err)
+		}
+	}
+	send(syscall.SIGSTOP)
+	resume = sync.OnceFunc(func() { send(syscall.SIGCONT) })
+	s.t.Cleanup(resume)
+	return resume
 }
 
 // Same returns the database with the same name on another server, such as a standby.
