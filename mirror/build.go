@@ -30,13 +30,27 @@ const (
 //
 // An interrupted call can be repeated. It begins again with an index that was being filled.
 func (m *Mirror) EnsureIndexes(ctx context.Context, indexes []Index, progress ...BuildProgress) error {
+	return m.build(ctx, func() ([]*index, error) { return m.redeclare(indexes) }, progress)
+}
+
+// RebuildIndex fills an index again from the rows of its table. Lookups use the old entries until the new ones are
+// complete. It deletes the table's summaries, because they may have been filled from the old entries.
+func (m *Mirror) RebuildIndex(ctx context.Context, ix Index) error {
+	if err := m.build(ctx, func() ([]*index, error) { return m.declareAgain(ix) }, nil); err != nil {
+		return err
+	}
+	return m.DropSummaries(ix.OID)
+}
+
+// build fills the indexes that declare returns.
+func (m *Mirror) build(ctx context.Context, declare func() ([]*index, error), progress []BuildProgress) error {
 	select {
 	case m.ensuring <- struct{}{}:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 	defer func() { <-m.ensuring }()
-	missing, err := m.redeclare(indexes)
+	missing, err := declare()
 	if err != nil {
 		return fmt.Errorf("declare indexes: %w", err)
 	}
@@ -60,12 +74,54 @@ func (m *Mirror) EnsureIndexes(ctx context.Context, indexes []Index, progress ..
 func (m *Mirror) redeclare(wanted []Index) (missing []*index, err error) {
 	m.writer.Lock()
 	defer m.writer.Unlock()
-	have := m.declared.Load()
-	next := &declarations{Next: have.Next}
 	kv := m.db.NewBatch()
 	defer kv.Close()
-	for _, ix := range have.Indexes {
-		if ix.Ready && slices.ContainsFunc(wanted, ix.Equal) && ix.means(m.identify(ix.Index)) {
+	next, err := m.declared.Load().without(kv, func(have *index) bool {
+		return !have.Ready || !slices.ContainsFunc(wanted, func(ix Index) bool { return m.serves(have, ix) })
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, ix := range wanted {
+		if err := ix.check(); err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(next.Indexes, func(have *index) bool { return m.serves(have, ix) }) {
+			continue
+		}
+		missing = append(missing, next.add(m.identify(ix)))
+	}
+	if kv.Empty() && len(missing) == 0 {
+		return nil, nil
+	}
+	return missing, m.declare(kv, next)
+}
+
+// declareAgain declares a second index with the columns of ix, in place of one that an interrupted call has left.
+func (m *Mirror) declareAgain(ix Index) ([]*index, error) {
+	if err := ix.check(); err != nil {
+		return nil, err
+	}
+	m.writer.Lock()
+	defer m.writer.Unlock()
+	kv := m.db.NewBatch()
+	defer kv.Close()
+	next, err := m.declared.Load().without(kv, func(have *index) bool { return !have.Ready && m.serves(have, ix) })
+	if err != nil {
+		return nil, err
+	}
+	fresh := next.add(m.identify(ix))
+	if old := m.find(next, ix); old != nil {
+		fresh.replaces = old.ID
+	}
+	return []*index{fresh}, m.declare(kv, next)
+}
+
+// without returns a copy that lacks some indexes, and stages the removal of their entries.
+func (d *declarations) without(kv *pebble.Batch, drop func(*index) bool) (*declarations, error) {
+	next := &declarations{Next: d.Next}
+	for _, ix := range d.Indexes {
+		if !drop(ix) {
 			next.Indexes = append(next.Indexes, ix)
 			continue
 		}
@@ -74,22 +130,14 @@ func (m *Mirror) redeclare(wanted []Index) (missing []*index, err error) {
 			return nil, err
 		}
 	}
-	for _, ix := range wanted {
-		if err := ix.check(); err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(next.Indexes, func(have *index) bool { return have.Equal(ix) }) {
-			continue
-		}
-		fresh := &index{Index: ix, ID: next.Next, Identities: m.identify(ix), Rules: ix.rules(), filling: true}
-		next.Next++
-		next.Indexes = append(next.Indexes, fresh)
-		missing = append(missing, fresh)
-	}
-	if kv.Empty() && len(missing) == 0 {
-		return nil, nil
-	}
-	return missing, m.declare(kv, next)
+	return next, nil
+}
+
+// add declares an index that is to be filled. d is not yet shared.
+func (d *declarations) add(ix Index) *index {
+	fresh := &index{Index: ix, ID: d.Next, Rules: ix.rules(), filling: true}
+	d.Next, d.Indexes = d.Next+1, append(d.Indexes, fresh)
+	return fresh
 }
 
 // declare stores the declarations together with the writes in kv, and makes every table use them. Snapshots see all of
@@ -227,21 +275,25 @@ func (f *filling) report(progress []BuildProgress, done bool) {
 	}
 }
 
-// finish declares the indexes ready. This also makes everything written before durable, including their entries.
+// finish declares the indexes ready, and drops those that they replace. This also makes everything written before
+// durable, including their entries.
 func (f *filling) finish() error {
 	m := f.m
 	m.writer.Lock()
 	defer m.writer.Unlock()
-	have := m.declared.Load()
-	next := &declarations{Next: have.Next}
-	for _, ix := range have.Indexes {
-		if slices.Contains(f.indexes, ix) {
-			ix = &index{Index: ix.Index, ID: ix.ID, Identities: ix.Identities, Rules: ix.Rules, Ready: true}
-		}
-		next.Indexes = append(next.Indexes, ix)
-	}
 	kv := m.db.NewBatch()
 	defer kv.Close()
+	next, err := m.declared.Load().without(kv, func(have *index) bool {
+		return slices.ContainsFunc(f.indexes, func(ix *index) bool { return ix.replaces == have.ID })
+	})
+	if err != nil {
+		return err
+	}
+	for i, ix := range next.Indexes {
+		if slices.Contains(f.indexes, ix) {
+			next.Indexes[i] = &index{Index: ix.Index, ID: ix.ID, Rules: ix.Rules, Ready: true}
+		}
+	}
 	if err := m.declare(kv, next); err != nil {
 		return err
 	}

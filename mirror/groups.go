@@ -17,7 +17,7 @@ const stepsBeforeSeek = 16
 // values is valid only during the visit. A visitor's ErrStop ends the visits without error. Groups returns ErrNoIndex
 // when ix is not one that EnsureIndexes had built before the snapshot.
 func (s *Snapshot) Groups(ix Index, prefix []byte, visit func(values []byte) error) error {
-	have := s.declared.find(ix)
+	have := s.m.find(s.declared, ix)
 	if have == nil {
 		return fmt.Errorf("%w: %v", ErrNoIndex, ix)
 	}

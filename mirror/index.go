@@ -21,6 +21,9 @@ type Index struct {
 	Forms []keyform.Form `json:"forms,omitempty"`
 	// Nulls makes null a value, which is looked up by row.AppendNullPart. No form may then give several values.
 	Nulls bool `json:"nulls,omitempty"`
+	// Identities are the columns that the names mean; see In. If it is nil, they mean the columns that have these names in
+	// the table's newest definition.
+	Identities []row.Column `json:"identities,omitempty"`
 }
 
 // Form returns the form of column i.
@@ -41,7 +44,7 @@ func (ix Index) Several() bool { return slices.ContainsFunc(ix.Forms, keyform.Fo
 
 // Compare orders indexes. It returns 0 if both have the same entries.
 func (ix Index) Compare(other Index) int {
-	c := cmp.Or(cmp.Compare(ix.OID, other.OID), slices.Compare(ix.Columns, other.Columns))
+	c := cmp.Or(cmp.Compare(ix.OID, other.OID), slices.Compare(ix.Columns, other.Columns), compareNumbers(ix.Identities, other.Identities))
 	for i := 0; c == 0 && i < max(len(ix.Forms), len(other.Forms)); i++ {
 		c = ix.Form(i).Compare(other.Form(i))
 	}
@@ -56,6 +59,11 @@ func (ix Index) Compare(other Index) int {
 
 // Equal reports whether both indexes have the same entries.
 func (ix Index) Equal(other Index) bool {
+	return ix.sameTerms(other) && compareNumbers(ix.Identities, other.Identities) == 0
+}
+
+// sameTerms is Equal without the identities of the columns.
+func (ix Index) sameTerms(other Index) bool {
 	if ix.OID != other.OID || ix.Nulls != other.Nulls || !slices.Equal(ix.Columns, other.Columns) {
 		return false
 	}
@@ -85,13 +93,11 @@ type index struct {
 	Index
 	ID    uint32 `json:"id"`
 	Ready bool   `json:"ready"` // filled; else it is being filled, or was when the process ended
-	// Identities are the columns that the names meant when the index was declared, so that a renamed column is still
-	// found. It is nil if one of them was not known; then the names decide.
-	Identities []row.Column `json:"identities,omitempty"`
 	// Rules are those of the forms when the index was declared (keyform.Form.Rules).
 	Rules string `json:"rules,omitempty"`
 
-	filling bool // by this process: batches and loads maintain it, lookups do not use it
+	filling  bool   // by this process: batches and loads maintain it, lookups do not use it
+	replaces uint32 // the number of the index that is dropped when this one is filled, or 0
 }
 
 // origins returns where the index's columns are in rows of a schema.
@@ -107,52 +113,10 @@ func (ix *index) origins(s *row.Schema) []origin {
 	return at
 }
 
-// identify returns the columns that an index's names mean now, or nil if one of them is not known.
-func (m *Mirror) identify(ix Index) []row.Column {
-	newest, ok := m.schemas.(interface {
-		Latest(oid uint32) (*row.Schema, bool)
-	})
-	if !ok {
-		return nil
-	}
-	s, ok := newest.Latest(ix.OID)
-	if !ok {
-		return nil
-	}
-	columns := make([]row.Column, len(ix.Columns))
-	for i, name := range ix.Columns {
-		at := s.Column(name)
-		if at < 0 || s.Columns[at].Number == 0 {
-			return nil
-		}
-		c := s.Columns[at]
-		columns[i] = row.Column{Name: name, Number: c.Number, Missing: c.Missing}
-	}
-	return columns
-}
-
-// means reports whether the index has these columns. Its names may mean other columns by now.
-func (ix *index) means(columns []row.Column) bool {
-	if columns == nil || ix.Identities == nil {
-		return true
-	}
-	return slices.EqualFunc(columns, ix.Identities, func(a, b row.Column) bool { return a.Number == b.Number })
-}
-
 // declarations are all indexes. They are immutable once shared.
 type declarations struct {
 	Next    uint32   `json:"next"` // number of the next new index
 	Indexes []*index `json:"indexes"`
-}
-
-// find returns the filled index with these columns, or nil.
-func (d *declarations) find(ix Index) *index {
-	for _, have := range d.Indexes {
-		if have.Ready && have.Equal(ix) {
-			return have
-		}
-	}
-	return nil
 }
 
 // of returns the indexes of a table that its writers maintain.

@@ -187,7 +187,7 @@ func (s *Snapshot) Lookup(ix Index, values []byte, visit func(key []byte, rec Re
 
 // LookupKeys is Lookup for the keys only: it reads no rows.
 func (s *Snapshot) LookupKeys(ix Index, values []byte, visit func(key []byte) error) error {
-	have := s.declared.find(ix)
+	have := s.m.find(s.declared, ix)
 	if have == nil {
 		return fmt.Errorf("%w: %v", ErrNoIndex, ix)
 	}

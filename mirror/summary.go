@@ -289,6 +289,16 @@ func (m *Mirror) dropSet(set *summarySet) error {
 	return nil
 }
 
+// DropSummaries deletes all summaries of a table. Later scans request them again. It waits for the current batch.
+func (m *Mirror) DropSummaries(oid uint32) error {
+	m.writer.Lock()
+	defer m.writer.Unlock()
+	if err := m.dropSummaries(oid); err != nil {
+		return fmt.Errorf("delete summaries of table %d: %w", oid, err)
+	}
+	return nil
+}
+
 // dropSummaries deletes all summaries of a table. The caller holds writer.
 func (m *Mirror) dropSummaries(oid uint32) error {
 	t := m.known(oid)

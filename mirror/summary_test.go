@@ -192,6 +192,9 @@ func TestSummariesFollowRandomChanges(t *testing.T) {
 				w.step(r)
 				after := snapshot(t, w.Mirror)
 				for _, spec := range []*SummarySpec{w.byShop, w.byTag} {
+					if right, err := after.CheckSummaries(t.Context(), spec); !right || !w.isRight(w.byTag.Group) {
+						t.Fatalf("false alarm for %s: %v", spec.Signature, err)
+					}
 					for _, group := range []string{"a", "b"} {
 						w.check(before, spec, group)
 						if !w.check(after, spec, group) {

@@ -157,7 +157,7 @@ func (m *Mirror) groupToFill(t *table, r summaryRequest) *summarizedGroup {
 	if set == nil {
 		set = &summarySet{spec: r.spec, groups: map[string]*summarizedGroup{}}
 		if !r.spec.ByKey {
-			ix := m.declared.Load().find(r.spec.Group)
+			ix := m.find(m.declared.Load(), r.spec.Group)
 			if ix == nil {
 				return nil
 			}

@@ -173,16 +173,20 @@ func (s *stage) share(evaluate func(Record) Share, k []byte, rec stored) (Share,
 	if err != nil {
 		return Share{}, err
 	}
-	share := evaluate(Record{Schema: schema, Row: rec.row, LSN: rec.lsn})
+	return limitShare(k, evaluate(Record{Schema: schema, Row: rec.row, LSN: rec.lsn})), nil
+}
+
+// limitShare returns the share of the row under key k as a summary counts it: a row with too large a key or value fails.
+func limitShare(k []byte, share Share) Share {
 	if share.Verdict != RowAccepted {
-		return Share{Verdict: share.Verdict}, nil
+		return Share{Verdict: share.Verdict}
 	}
 	if len(k) > summaryKeyMax ||
 		slices.ContainsFunc(share.SortKeys, func(key []byte) bool { return len(key) > summaryKeyMax }) ||
 		slices.ContainsFunc(share.Distinct, func(v row.Value) bool { return len(v.Text) > summaryKeyMax }) {
-		return Share{Verdict: RowFailed}, nil
+		return Share{Verdict: RowFailed}
 	}
-	return share, nil
+	return share
 }
 
 func (a *Share) equal(b *Share) bool {

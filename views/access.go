@@ -115,6 +115,7 @@ func newAccess(o *object, sought []term, from *object, source []term) access {
 		a.converts = a.converts || sought[i].form != (keyform.Form{}) || source[i].form != (keyform.Form{})
 	}
 	a.index.Forms, a.forms = unlessPlain(a.index.Forms), unlessPlain(a.forms)
+	a.index = a.index.In(o.schema)
 	return a
 }
 

@@ -152,7 +152,7 @@ func (g *group) indexOf(keys []groupKey) mirror.Index {
 		index.Columns, index.Forms = append(index.Columns, g.table.Columns[k.column].Name), append(index.Forms, k.form)
 	}
 	index.Forms = unlessPlain(index.Forms)
-	return index
+	return index.In(g.table)
 }
 
 // connectToKeys makes a row of o find the groups that join it. The virtual rows are not stored, so it uses an index of the
