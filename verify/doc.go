@@ -5,6 +5,9 @@
 // taken from the source under one exported snapshot (Source). Both are points in commit order. A sink is read after its
 // projector's watermark has reached the point, so it shows that point or a later one.
 //
+// The projectors and Mirror find rows through the same indexes. So Run first compares the view's indexes and summaries
+// with the mirror's rows.
+//
 // Invariants: a document only counts as missing, extra or different if it was wrong at two points in a row. Neither the
 // expected document nor that of the sink may have changed in between. So traffic causes no alarm: a document that was
 // changed meanwhile is compared again at newer points, and counts as unsettled if it keeps changing. Only

@@ -37,6 +37,9 @@ type observation struct {
 	reason       error // why it is uncomposable
 }
 
+// observer is called with each observation, from several goroutines.
+type observer func(t task, sink int, s *observation) error
+
 // wrong reports whether the sink does not hold the expected document.
 func (s *observation) wrong() bool {
 	switch {
@@ -71,7 +74,7 @@ var unseen = fingerprint{hash: [sha256.Size]byte{1}}
 
 // look compares the documents that feed hands over, several at once. It calls saw for each document and sink, from
 // several goroutines.
-func (r *run) look(ctx context.Context, p *Point, feed func(hand func(task) error) error, saw func(t task, sink int, s *observation) error) error {
+func (r *run) look(ctx context.Context, p *Point, feed func(hand func(task) error) error, saw observer) error {
 	tasks := make(chan task, workers)
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
@@ -105,7 +108,7 @@ func (r *run) look(ctx context.Context, p *Point, feed func(hand func(task) erro
 	return g.Wait()
 }
 
-func (r *run) lookAt(ctx context.Context, p *Point, c *views.Composer, t task, saw func(t task, sink int, s *observation) error) error {
+func (r *run) lookAt(ctx context.Context, p *Point, c *views.Composer, t task, saw observer) error {
 	var s observation
 	if t.key != nil {
 		doc, err := c.Compose(p.Snapshot, t.key)

@@ -1,6 +1,10 @@
 package verify
 
-import "github.com/lanternist/lanternist/internal/base/jsondiff"
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/base/jsondiff"
+)
 
 // Result is what a comparison found.
 type Result struct {
@@ -9,16 +13,31 @@ type Result struct {
 	LSN   string       `json:"lsn"`
 	Seed  uint64       `json:"seed,omitempty"` // of the sample, if it was one
 	Sinks []SinkResult `json:"sinks"`
+	// Indexes are the view's indexes and summaries in the mirror that differ from the rows of their tables.
+	Indexes []WrongIndex `json:"wrong_indexes,omitempty"`
 }
 
-// Equal reports whether no wrong document is left.
+// WrongIndex is an index of the mirror, or a summary, that differs from the rows of its table.
+type WrongIndex struct {
+	Table    string   `json:"table"`
+	Columns  []string `json:"columns"`
+	Summary  bool     `json:"summary"` // summaries of groups by these columns are wrong, not an index
+	Repaired bool     `json:"repaired"`
+}
+
+// Compared reports whether documents were compared. They are not if the expected ones would come from a wrong index.
+func (r *Result) Compared() bool {
+	return r.Against == AgainstSource || !slices.ContainsFunc(r.Indexes, func(ix WrongIndex) bool { return !ix.Summary && !ix.Repaired })
+}
+
+// Equal reports whether no wrong document, index or summary is left.
 func (r *Result) Equal() bool {
 	for i := range r.Sinks {
 		if r.Sinks[i].Left() > 0 {
 			return false
 		}
 	}
-	return true
+	return !slices.ContainsFunc(r.Indexes, func(ix WrongIndex) bool { return !ix.Repaired })
 }
 
 // SinkResult is what was found in one sink. Each document counts once.
@@ -84,7 +103,7 @@ type Phase string
 const (
 	Copying   Phase = "copying"   // rows from the source
 	Waiting   Phase = "waiting"   // for the projectors
-	Comparing Phase = "comparing" // documents
+	Comparing Phase = "comparing" // documents; before all other phases also indexes
 	Listing   Phase = "listing"   // what the sinks hold
 	Settling  Phase = "settling"  // looking again at documents that differed
 	Repairing Phase = "repairing"

@@ -25,6 +25,9 @@ type Comparison struct {
 	View  *views.View
 	Sinks []Sink
 	Truth Truth
+	// Mirror is the one that the projectors read. Its indexes and summaries are compared with its rows. If Truth is a
+	// Mirror, that one is the default.
+	Mirror *mirror.Mirror
 	// Ask asks the source to report when it has reached a position, so that an idle source holds nothing back
 	// (cdc.Reader.RequestPosition).
 	Ask func(pglogrepl.LSN)
@@ -44,12 +47,18 @@ func Run(ctx context.Context, c Comparison, o Options, progress func(Progress)) 
 		return nil, err
 	}
 	r := newRun(c, o, progress)
+	if err := r.checkMirror(ctx); err != nil {
+		return nil, fmt.Errorf("verify %s: %w", c.View.Name(), err)
+	}
+	if !r.result.Compared() {
+		return &r.result, nil
+	}
 	p, err := r.at(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("verify %s: %w", c.View.Name(), err)
 	}
 	r.result.LSN = p.LSN.String()
-	err = errors.Join(r.compare(ctx, p), p.Close())
+	err = errors.Join(r.compare(ctx, p, r.recordFirst), p.Close())
 	if err == nil {
 		err = r.conclude(ctx)
 	}
@@ -78,6 +87,9 @@ type run struct {
 
 func newRun(c Comparison, o Options, report func(Progress)) *run {
 	r := &run{Comparison: c, options: o, view: c.View, sinks: c.Sinks, pace: newPace(o.Rate), report: report}
+	if m, ok := c.Truth.(Mirror); ok && c.Mirror == nil {
+		r.Mirror = m.Mirror
+	}
 	r.result.Against = o.Against
 	if o.Sample > 0 {
 		r.result.Seed = cmp.Or(o.Seed, rand.Uint64()|1)
@@ -96,10 +108,8 @@ func newRun(c Comparison, o Options, report func(Progress)) *run {
 
 // at returns a new point that every projector has reached.
 func (r *run) at(ctx context.Context) (*Point, error) {
-	for i := range r.sinks {
-		if err := waits(r.sinks[i].Projector.Status()); err != nil {
-			return nil, err
-		}
+	if err := r.checkProjectors(); err != nil {
+		return nil, err
 	}
 	r.enter(Copying, 0)
 	p, err := r.Truth.At(ctx, r.done)
@@ -113,6 +123,16 @@ func (r *run) at(ctx context.Context) (*Point, error) {
 		}
 	}
 	return p, nil
+}
+
+// checkProjectors returns an error if a projector is paused or pending.
+func (r *run) checkProjectors() error {
+	for i := range r.sinks {
+		if err := waits(r.sinks[i].Projector.Status()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // reach waits until a sink shows everything up to a position.
@@ -155,8 +175,8 @@ func waits(status projectors.Status) error {
 	return errors.New(text)
 }
 
-// compare compares the documents of every row of the root table, or of a sample, and records those that are wrong.
-func (r *run) compare(ctx context.Context, p *Point) error {
+// compare compares the documents of every row of the root table, or of a sample, and passes each to saw.
+func (r *run) compare(ctx context.Context, p *Point, saw observer) error {
 	total, err := r.view.Estimate(p.Snapshot)
 	if err != nil {
 		return err
@@ -178,10 +198,10 @@ func (r *run) compare(ctx context.Context, p *Point) error {
 		}
 	}
 	r.enter(Comparing, total)
-	if err := r.look(ctx, p, feed, r.recordFirst); err != nil || r.options.Sample > 0 {
+	if err := r.look(ctx, p, feed, saw); err != nil || r.options.Sample > 0 {
 		return err
 	}
-	return r.list(ctx, p)
+	return r.list(ctx, p, saw)
 }
 
 // scan hands over every row of the root table.
@@ -209,7 +229,7 @@ func (r *run) sample(p *Point) ([][]byte, error) {
 }
 
 // list looks at those documents of each sink that have no row in the root table.
-func (r *run) list(ctx context.Context, p *Point) error {
+func (r *run) list(ctx context.Context, p *Point, saw observer) error {
 	for i := range r.sinks {
 		r.enter(Listing, 0)
 		visited := int64(0)
@@ -227,7 +247,7 @@ func (r *run) list(ctx context.Context, p *Point) error {
 				return hand(t)
 			})
 		}
-		if err := r.look(ctx, p, feed, r.recordFirst); err != nil {
+		if err := r.look(ctx, p, feed, saw); err != nil {
 			return fmt.Errorf("list documents of the %s sink: %w", r.sinks[i].Name, err)
 		}
 	}

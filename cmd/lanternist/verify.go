@@ -119,6 +119,11 @@ func (c *verifyCmd) print(a *app, answer *verifyAnswer) error {
 }
 
 func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
+	printIndexes(w, answer.Result.Indexes)
+	if !answer.Result.Compared() {
+		fmt.Fprintln(w, "no documents were compared, because they are composed through a wrong index")
+		return
+	}
 	took := output.Duration(answer.Finished.Sub(answer.Started))
 	for _, s := range answer.Result.Sinks {
 		fmt.Fprintf(w, "%s: %s compared with the %s in %s: ", s.Sink, output.Count(s.Compared, "document", "documents"), answer.Result.Against, took)
@@ -159,6 +164,19 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 	}
 	if answer.Result.Seed != 0 {
 		fmt.Fprintf(w, "this sample again: --sample %d --seed %d\n", c.Sample, answer.Result.Seed)
+	}
+}
+
+func printIndexes(w io.Writer, wrong []verify.WrongIndex) {
+	for _, ix := range wrong {
+		what, next := "the index", "run the command again with --repair"
+		if ix.Summary {
+			what = "a summary"
+		}
+		if ix.Repaired {
+			next = "repaired; verify the other views of this table, too"
+		}
+		fmt.Fprint(w, escape.Sprintf("mirror: %s of %s (%s) differs from the rows; %s\n", what, ix.Table, strings.Join(ix.Columns, ", "), next))
 	}
 }
 

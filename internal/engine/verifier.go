@@ -31,14 +31,11 @@ type verifier struct {
 
 // verify compares the documents of a view with what they should be.
 func (n verifier) verify(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error) {
-	c := verify.Comparison{Truth: verify.Mirror{Mirror: n.stores.Mirror}, Ask: n.ask}
+	c := verify.Comparison{Truth: verify.Mirror{Mirror: n.stores.Mirror}, Mirror: n.stores.Mirror, Ask: n.ask}
 	for _, r := range n.state.get().projectors() {
 		if r.view().Name() == view {
 			c.View = r.view()
-			c.Sinks = append(c.Sinks, verify.Sink{
-				Name: r.sink, Projector: r.Runner, Documents: documentsOf(&n.stores.Sinks, r),
-				SharedGet: r.sink == sinks.Search, // search.Store.GetShared
-			})
+			c.Sinks = append(c.Sinks, comparedSink(&n.stores.Sinks, r))
 		}
 	}
 	if c.View == nil {
@@ -65,6 +62,14 @@ func (n verifier) verify(ctx context.Context, view string, o verify.Options, pro
 		}
 	}
 	return result, nil
+}
+
+// comparedSink returns the live generation of a projector, for a comparison.
+func comparedSink(open *sinks.Set, r *runner) verify.Sink {
+	return verify.Sink{
+		Name: r.sink, Projector: r.Runner, Documents: documentsOf(open, r),
+		SharedGet: r.sink == sinks.Search, // search.Store.GetShared
+	}
 }
 
 // copiedFolds returns the folds for a verification against the source, by OID. Each has a function that computes it in
