@@ -98,7 +98,7 @@ func (p *placer) due(now *state) (due []step) {
 func (p *placer) candidate(v deployedView, now *state) string {
 	to := p.placement()[v.name]
 	if to == "" || to == p.name || v.wanted == nil || !v.indexed || v.recompile || v.unfinished() ||
-		slices.ContainsFunc(v.projectors, func(r *runner) bool { return !v.wants(r) || len(r.Paused()) > 0 }) ||
+		slices.ContainsFunc(v.projectors, func(r *runner) bool { return !v.wants(r) || len(r.Paused()) > 0 || p.r.joinRepair.due(r) != "" }) ||
 		slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.View == v.name }) ||
 		slices.ContainsFunc(v.wanted.Schemas(), func(s *row.Schema) bool { return !p.r.stores.Mirror.Loaded(s.OID) }) {
 		return ""
@@ -282,18 +282,27 @@ func (p *placer) free(ctx context.Context, view string) error {
 // awaitsUpgrade reports whether the automatic build of a projector must wait until all nodes have the same version. Two
 // versions may compile one definition to different hashes, and would rebuild it in turn. p may be nil.
 func (p *placer) awaitsUpgrade(r *runner) bool {
-	if p == nil {
-		return false
-	}
-	nodes, version := p.member.Roster().Nodes, p.member.Self().Version
-	i := slices.IndexFunc(nodes, func(other cluster.Node) bool { return other.Alive && other.Version != version })
-	if i < 0 || r.view().Source() != r.Configured().View.Source() {
+	other, found := p.otherVersion()
+	if !found || r.view().Source() != r.Configured().View.Source() {
 		return false
 	}
 	if !p.deferred.Swap(true) {
-		p.log.Warn("view is built again when all nodes have the same version", "projector", r.Name(), "other", nodes[i].Name, "version", nodes[i].Version)
+		p.log.Warn("view is built again when all nodes have the same version", "projector", r.Name(), "other", other.Name, "version", other.Version)
 	}
 	return true
+}
+
+// otherVersion returns a running node that has another version than this one. p may be nil.
+func (p *placer) otherVersion() (_ cluster.Node, found bool) {
+	if p == nil {
+		return cluster.Node{}, false
+	}
+	for _, other := range p.member.Roster().Nodes {
+		if other.Alive && other.Version != p.member.Self().Version {
+			return other, true
+		}
+	}
+	return cluster.Node{}, false
 }
 
 // describeMoves returns a line for each view that a placement moves.

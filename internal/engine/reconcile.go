@@ -19,6 +19,7 @@ var rules = []func(*reconciler, *state) []step{
 	(*reconciler).runProjectors,    // when the record names the projector, and this node holds its view
 	(*reconciler).buildGenerations, // when the mirror has the view's indexes
 	(*reconciler).acceptViews,      // when readers of all sinks see the wanted view
+	(*reconciler).repairJoins,      // when an earlier release may have written the live generation through a stale index
 	(*reconciler).removeProjectors, // when all wanted projectors exist, and those of the view have documents
 	(*reconciler).retireRemoved,    // when the projector has stopped
 	(*reconciler).releaseTables,    // when no document is made of the tables

@@ -31,6 +31,7 @@ type reconciler struct {
 	definitions *definitions
 	recorder    *recorder
 	runners     *runners
+	joinRepair  *joinRepair
 	placer      *placer // nil without a cluster
 }
 
@@ -41,6 +42,7 @@ func newReconciler(cfg *config.Config, open *stores.Stores, now *stateStore, sou
 		compiler:    &compiler{cfg: cfg, stores: open, state: now},
 		pauses:      &pauser{cfg: cfg, stores: open, state: now},
 		definitions: &definitions{log: log, stores: open, state: now},
+		joinRepair:  &joinRepair{log: log, stores: open},
 		recorder:    &recorder{stores: open, state: now, clustered: cfg.Cluster != nil},
 	}
 	r.runners = &runners{

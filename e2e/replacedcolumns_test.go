@@ -1,0 +1,235 @@
+package e2e
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+)
+
+// joinViews use every kind of index. Each has its definition and its SQL.
+var joinViews = map[string][2]string{
+	"team": {`from: teams
+fields:
+  last: {many: tasks, on: {team: code}, order_by: -id, limit: 2, value: id}
+  tagged: {many: tasks, on: {"lower(tag)": name}, order_by: id, value: id}
+  path: {ancestors: teams, on: {id: id}, parent: parent, value: name}
+`, `SELECT id::text, jsonb_build_object(
+		'last', ARRAY(SELECT id FROM tasks WHERE team = t.code ORDER BY id DESC LIMIT 2),
+		'tagged', ARRAY(SELECT id FROM tasks WHERE lower(tag) = t.name ORDER BY id),
+		'path', ARRAY(SELECT name FROM teams WHERE id IN (t.id, t.parent) ORDER BY id)) FROM teams t`},
+	"task": {"from: tasks\nfields: {name: {one: teams, on: {code: team}, value: name}}\n",
+		`SELECT id::text, jsonb_build_object('name', (SELECT name FROM teams WHERE code = team)) FROM tasks`},
+	"work": {"from: tasks\ngroup_by: {team: }\nfields: {n: {count: rows}, total: {sum: rows.id}}\n",
+		`SELECT coalesce(team::text, '%N'), jsonb_build_object('n', count(*), 'total', sum(id)) FROM tasks GROUP BY team`},
+}
+
+func joinTruth(view string) string { return joinViews[view][1] }
+
+// installJoins installs joinViews. The third team has enough tasks for a summary.
+func installJoins(t *testing.T, o clusterOptions) *testCluster {
+	o.tables, o.views = []string{"public.teams", "public.tasks"}, map[string][]byte{}
+	for name, v := range joinViews {
+		o.views[name] = fmt.Appendf(nil, "view: %s\n%scache:\npostgres:\n", name, v[0])
+	}
+	c := installCluster(t, o)
+	for _, n := range c.nodes {
+		n.configure(n.configuration(), "  batch_bytes", "  schema_check: 300ms\n  batch_bytes")
+	}
+	c.database.Exec(`CREATE TABLE teams (id int PRIMARY KEY, code int, parent int, name text);
+		CREATE TABLE tasks (id serial PRIMARY KEY, team int, tag text, other int DEFAULT 20);
+		INSERT INTO teams VALUES (1, 10, NULL, 'a'), (2, 20, 1, 'b'), (3, 30, 1, 'c');
+		INSERT INTO tasks (team, tag) VALUES (10, 'B'), (20, 'C'), (NULL, 'b');
+		INSERT INTO tasks (team) SELECT 30 FROM generate_series(1, 1010)`)
+	return c
+}
+
+const swapColumns = "ALTER TABLE tasks RENAME team TO x; ALTER TABLE tasks RENAME other TO team; ALTER TABLE tasks RENAME x TO other"
+
+// replaceColumn returns the statements that replace a column by one of another type.
+func replaceColumn(table, column, typ string) []string {
+	return strings.Split(fmt.Sprintf("ALTER TABLE %[1]s ADD wide %[3]s;UPDATE %[1]s SET wide = %[2]s;"+
+		"ALTER TABLE %[1]s DROP %[2]s;ALTER TABLE %[1]s RENAME wide TO %[2]s", table, column, typ), ";")
+}
+
+// awaitJoins waits until all documents are those of SQL.
+func (c *testCluster) awaitJoins() {
+	c.t.Helper()
+	devstack.Eventually(c.t, readyWithin, func() error {
+		if r := c.comparison(joinTruth); !r.Equal() {
+			return fmt.Errorf("%d different, %d missing, %d extra: %.600s", r.Different, r.Missing, r.Extra, fmt.Sprint(r.Differences))
+		}
+		return nil
+	})
+}
+
+// awaitRebuilt waits until all projectors have newer generations.
+func (c *testCluster) awaitRebuilt(before map[string]int) {
+	c.t.Helper()
+	devstack.Eventually(c.t, readyWithin, func() error {
+		now := c.status().generations()
+		for name, number := range before {
+			if now[name] <= number {
+				return fmt.Errorf("the generations are %v, and were %v", now, before)
+			}
+		}
+		return nil
+	})
+}
+
+// changeJoins changes rows on both sides of each join, and compares the documents.
+func (c *testCluster) changeJoins() map[string]int {
+	c.t.Helper()
+	c.database.Exec("UPDATE teams SET name = name || 'x' WHERE id = 1", "INSERT INTO tasks (team, tag) VALUES (10, 'B'), (20, NULL), (30, 'C')")
+	generations := c.reach()
+	c.compare(joinTruth)
+	return generations
+}
+
+// TestJoinColumnsAreReplaced replaces the columns of joins and groups while a leader and a follower run views.
+func TestJoinColumnsAreReplaced(t *testing.T) {
+	t.Parallel()
+	c := installJoins(t, clusterOptions{section: "views: {team: b}"})
+	a, b := c.nodes[0], c.nodes[1]
+	c.start()
+	c.stepDownTo(a)
+	generations := c.reach()
+	c.runsOn("team", b)
+	inOne := func(table, column, typ string) string {
+		return strings.Join(replaceColumn(table, column, typ), ";") + ";"
+	}
+	for _, m := range []struct {
+		name string
+		sql  []string
+		ack  bool
+	}{
+		{name: "a swap of names", ack: true, sql: []string{swapColumns}},
+		{name: "several transactions", sql: replaceColumn("tasks", "team", "bigint")},
+		{name: "one transaction, on both sides", sql: []string{
+			inOne("tasks", "team", "int") + inOne("tasks", "tag", "text") + inOne("teams", "code", "bigint") + inOne("teams", "parent", "bigint")}},
+		{name: "drop and add", sql: []string{"ALTER TABLE tasks DROP team", "ALTER TABLE tasks ADD team int DEFAULT 30"}},
+	} {
+		t.Log(m.name)
+		if c.database.Exec(m.sql...); m.ack {
+			c.awaitState("team", "paused", "schemas ack")
+			c.acts("schemas", "ack", "tasks")
+		}
+		c.awaitRebuilt(generations)
+		c.reach()
+		c.runsOn("team", b)
+		if generations = c.changeJoins(); t.Failed() {
+			return
+		}
+	}
+
+	c.want(t, 0, "all are right", "verify", "team")
+	c.stepDownTo(b)
+	c.changeJoins()
+}
+
+// TestJoinsAsOfAfterSwap makes a view as of a moment while it is paused, and again when it uses the other column.
+func TestJoinsAsOfAfterSwap(t *testing.T) {
+	t.Parallel()
+	c := installJoins(t, clusterOptions{alone: true, more: withArchive})
+	c.start()
+	generations := c.reach()
+	remember := func() (moment string, then documents) {
+		c.acts("mirror", "checkpoint")
+		c.changeJoins()
+		moment, then = c.position(), c.postgresDocuments("team")
+		c.changeJoins()
+		c.acts("mirror", "checkpoint")
+		return moment, then
+	}
+	moment, then := remember()
+	c.database.Exec(swapColumns)
+	c.awaitState("team", "paused", "schemas ack")
+	c.acts("rebuild", "team", "--as-of", moment, "--into", "earlier")
+	check(t, differences(t.Context(), then, c.postgresDocuments("earlier")))
+
+	c.acts("schemas", "ack", "tasks")
+	c.awaitRebuilt(generations)
+	c.changeJoins()
+	moment, then = remember()
+	c.acts("rebuild", "team", "--as-of", moment, "--into", "later")
+	check(t, differences(t.Context(), then, c.postgresDocuments("later")))
+}
+
+// TestUpgradeRepairsJoins starts on documents that an earlier release wrote through a stale index. The test imitates
+// them, unless LANTERNIST_E2E_STALE_INDEXES names a binary of 2bf3bd0.
+func TestUpgradeRepairsJoins(t *testing.T) {
+	t.Parallel()
+	c := installJoins(t, clusterOptions{alone: true})
+	n, release := c.nodes[0], os.Getenv("LANTERNIST_E2E_STALE_INDEXES")
+	present := n.binary
+	if release != "" {
+		n.binary = release
+	}
+	c.start()
+	generations := c.reach()
+	c.database.Exec(replaceColumn("tasks", "team", "bigint")...)
+	c.awaitRebuilt(generations)
+	c.reach()
+	c.database.Exec("UPDATE teams SET name = 'd' WHERE id = 3")
+	generations = c.reach()
+	n.stop()
+	if release == "" {
+		c.database.Exec("DELETE FROM lanternist_views.task", "UPDATE lanternist_views.work SET _id = '99' WHERE _id = '10'",
+			"DELETE FROM lanternist_state.control WHERE key = 'join-repair'")
+	}
+	if result := c.comparison(joinTruth); result.Equal() {
+		t.Fatal("no document is wrong before the upgrade")
+	}
+
+	n.binary = present
+	crashed := n.startBinary(present, faultpoint.Variable+"=task.postgres/wrote") // after a part of the documents
+	crashed.exit(readyWithin)
+	d := n.start()
+	c.awaitJoins()
+	devstack.Eventually(t, readyWithin, func() error {
+		if done := strings.Count(crashed.log.text()+d.log.text(), "documents checked after the upgrade"); done != len(generations) {
+			return fmt.Errorf("%d of %d repairs have ended", done, len(generations))
+		}
+		return nil
+	})
+	n.stop()
+	d = n.start()
+	d.ready()
+	if now := c.changeJoins(); !maps.Equal(now, generations) {
+		t.Errorf("the generations are %v, want %v", now, generations)
+	}
+	if n.stop(); strings.Contains(d.log.text(), "documents are being checked") {
+		t.Error("the repair was repeated")
+	}
+}
+
+// TestVerifyFindsDamagedIndex removes all index entries, so that the documents agree with the mirror's wrong answers.
+func TestVerifyFindsDamagedIndex(t *testing.T) {
+	t.Parallel()
+	c := installJoins(t, clusterOptions{alone: true})
+	c.start()
+	c.reach()
+	c.nodes[0].stop()
+	db, err := pebble.Open(filepath.Join(c.dir, "data", "mirror"), &pebble.Options{ErrorIfNotExists: true})
+	check(t, err)
+	check(t, db.DeleteRange([]byte("i"), []byte("j"), pebble.Sync))
+	check(t, db.Close())
+	c.start()
+	c.acts("rebuild", "team")
+	c.acts("rebuild", "work")
+
+	c.want(t, 3, "the index of public.tasks (lower(tag)) differs from the rows", "verify", "team")
+	c.want(t, 3, "no documents were compared", "verify", "work", "--sample", "1")
+	c.want(t, 0, "3 different; 3 repaired", "verify", "team", "--repair", "--sample", "1")
+	c.want(t, 0, "4 missing", "verify", "work", "--repair", "--against", "source")
+	c.compare(joinTruth)
+	c.changeJoins()
+	c.want(t, 0, "all are right", "verify", "work")
+}
