@@ -37,6 +37,8 @@ var sessionSettings = map[string]string{
 	"row_security":                        "off", // an error instead of rows that are left out
 
 	"jit": "off", // compiling a query of the catalog for hundreds of tables takes seconds, and running it milliseconds
+
+	"plan_cache_mode": "force_custom_plan", // a generic plan expects ten tables in a list, and can be quadratic in more
 }
 
 // catalogTimeout limits how long a query of the catalog may take. A proxy between this process and the server may accept

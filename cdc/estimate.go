@@ -3,6 +3,7 @@ package cdc
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -13,8 +14,11 @@ import (
 // analyzed has at least ten full pages.
 const countedBytes = 1 << 20
 
-// EstimateRows returns the number of rows of each table, or -1 for a table that may not be read. It counts the rows of
-// tables of up to 1 MiB, and returns the planner's estimate for larger ones.
+// estimateLockWait is how long an estimate waits for a table that is locked.
+const estimateLockWait = 500 * time.Millisecond
+
+// EstimateRows returns the number of rows of each table, or -1 for a table that is locked or may not be read. It counts
+// the rows of tables of up to 1 MiB, and returns the planner's estimate for larger ones.
 func EstimateRows(ctx context.Context, cfg Config, tables []*row.Schema) ([]int64, error) {
 	conn, err := Connect(ctx, cfg.withDefaults())
 	if err != nil {
@@ -24,7 +28,11 @@ func EstimateRows(ctx context.Context, cfg Config, tables []*row.Schema) ([]int6
 	estimates := make([]int64, len(tables))
 	for i, s := range tables {
 		estimates[i] = -1
-		rows, err := countOrEstimate(ctx, conn, s)
+		var rows int64
+		err := readOnly(ctx, conn, estimateLockWait, func() (err error) {
+			rows, err = countOrEstimate(ctx, conn, s)
+			return err
+		})
 		if ctx.Err() != nil || conn.IsClosed() {
 			return nil, fmt.Errorf("estimate rows: %w", err)
 		}

@@ -23,13 +23,12 @@ func loadMissing(ctx context.Context, conn *pgx.Conn, definitions map[uint32]*ro
 	if len(roots) == 0 {
 		return nil
 	}
-	rows, err := conn.Query(ctx, `
-		SELECT r.oid, ra.attnum, min(array_to_string(a.attmissingval, ''))
-		  FROM unnest($1::oid[]) AS r(oid), pg_partition_tree(r.oid::regclass) t
-		  JOIN pg_attribute a ON a.attrelid = t.relid AND a.atthasmissing
-		  JOIN pg_attribute ra ON ra.attname = a.attname AND ra.xmin = a.xmin
-		 WHERE ra.attrelid = r.oid
-		 GROUP BY r.oid, ra.attnum HAVING count(DISTINCT array_to_string(a.attmissingval, '')) = 1`, roots)
+	// The LIMIT keeps the planner from joining the columns of all tables by name first.
+	rows, err := conn.Query(ctx, withPartitions+`
+		SELECT t.root, ra.attnum, min(array_to_string(a.attmissingval, ''))
+		  FROM partitions t JOIN pg_attribute a ON a.attrelid = t.relid AND a.atthasmissing,
+		       LATERAL (SELECT attnum FROM pg_attribute WHERE attrelid = t.root AND attname = a.attname AND xmin = a.xmin LIMIT 1) ra
+		 GROUP BY t.root, ra.attnum HAVING count(DISTINCT array_to_string(a.attmissingval, '')) = 1`, roots)
 	if err != nil {
 		return fmt.Errorf("read defaults of partitions: %w", err)
 	}

@@ -31,22 +31,9 @@ func OpenPlanner(ctx context.Context, cfg Config) (*Planner, error) {
 // Close ends the connection.
 func (p *Planner) Close() { closeConn(p.conn.PgConn()) }
 
-// in runs f in a transaction of its own, which waits for a lock no longer than lockTimeout.
+// in runs f in a transaction of its own; see readTables.
 func (p *Planner) in(ctx context.Context, f func(*pgx.Conn) error) error {
-	_, err := p.conn.PgConn().Exec(ctx, fmt.Sprintf("BEGIN READ ONLY; SET LOCAL lock_timeout = %d", lockTimeout.Milliseconds())).ReadAll()
-	if err != nil {
-		return fmt.Errorf("begin: %w", err)
-	}
-	err = f(p.conn)
-	end := "COMMIT"
-	if err != nil {
-		end = "ROLLBACK"
-	}
-	// If the connection is lost, f has returned an error, or the next call will.
-	if _, ended := p.conn.PgConn().Exec(ctx, end).ReadAll(); ended != nil && err == nil {
-		err = fmt.Errorf("commit: %w", ended)
-	}
-	return err
+	return readTables(ctx, p.conn, func() error { return f(p.conn) })
 }
 
 // Definition returns the current definition of the table with the OID of schema, like LoadCaptured. It is not

@@ -99,15 +99,14 @@ func identityQuery(version int) string {
 			       LATERAL (SELECT (i.indkey::int2[])[0:i.indnkeyatts - 1] AS columns) k
 			 WHERE i.indrelid = c.oid AND ` + which + ` LIMIT 1)`
 	}
-	return `
+	return withPartitions + `
 		SELECT t.root, n.nspname, c.relname, c.relkind::text, c.oid = t.root, c.relreplident::text, coalesce(pk.names, ''), coalesce(pk.name, ''),
 		       coalesce(NOT pk.indimmediate, false), coalesce(ri.names, ''), coalesce(pk.columns <@ ri.columns, true),
 		       NOT EXISTS (SELECT FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum = ANY(coalesce(pk.columns, ri.columns)) AND NOT ` + published + `),
 		       NOT EXISTS (SELECT FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND NOT ` + required + `
 		                      AND CASE c.relreplident WHEN 'f' THEN true WHEN 'd' THEN a.attnum = ANY(pk.columns) ELSE a.attnum = ANY(ri.columns) END)` + wholeRow + `
-		  FROM (SELECT o AS root, o AS member FROM unnest($1::oid[]) o
-		         UNION SELECT o, l.relid FROM unnest($1::oid[]) o, pg_partition_tree(o::regclass) l WHERE l.isleaf) t
-		  JOIN pg_class c ON c.oid = t.member AND c.relkind IN ('r', 'p')
+		  FROM partitions t
+		  JOIN pg_class c ON c.oid = t.relid AND (c.relkind = 'r' OR c.relkind = 'p' AND c.oid = t.root)
 		  JOIN pg_namespace n ON n.oid = c.relnamespace
 		  ` + index(`i.indisprimary`) + ` pk ON true
 		  ` + index(`i.indisreplident AND i.indisvalid AND i.indisunique AND i.indimmediate AND i.indpred IS NULL`) + ` ri ON true

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/row"
 )
@@ -65,11 +64,14 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 	if err != nil {
 		return nil, err
 	}
+	published, err := publishedOIDs(ctx, conn, cfg.Publication)
+	if err != nil {
+		return nil, err
+	}
 	rows, err := conn.Query(ctx, `
 		SELECT c.oid, c.relkind::text, c.relfilenode, pg_snapshot_xmin(pg_current_snapshot())::text::bigint,
 		       coalesce((SELECT md5(string_agg(a.attnum || ':' || a.xmin, ',' ORDER BY a.attnum)) FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0), ''),
-		       CASE WHEN EXISTS (SELECT FROM pg_get_publication_tables(p.pubname::text) t WHERE t.relid = c.oid)
-		            THEN coalesce((SELECT pr.oid FROM pg_publication_rel pr WHERE pr.prpubid = p.oid AND pr.prrelid = c.oid), p.oid) ELSE 0::oid END,
+		       coalesce((SELECT pr.oid FROM pg_publication_rel pr WHERE pr.prpubid = p.oid AND pr.prrelid = c.oid), p.oid, 0::oid),
 		       coalesce(concat_ws(' ', CASE WHEN p.pubinsert THEN 'insert' END, CASE WHEN p.pubupdate THEN 'update' END, CASE WHEN p.pubdelete THEN 'delete' END,
 		                 CASE WHEN p.pubtruncate THEN 'truncate' END, CASE WHEN p.pubviaroot THEN 'root' END), ''),
 		       c.relreplident = 'i' AND EXISTS (SELECT FROM pg_index pk, pg_index ri WHERE pk.indrelid = c.oid AND pk.indisprimary AND ri.indrelid = c.oid
@@ -87,6 +89,9 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 		if definitions[oid] != nil {
 			shape := s
 			shape.Definition = definitions[oid]
+			if !published[oid] {
+				shape.Published = 0
+			}
 			shapes[oid] = &shape
 		}
 		return nil
@@ -98,6 +103,20 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 		return nil, err
 	}
 	return shapes, loadLabels(ctx, conn, shapes)
+}
+
+// publishedOIDs returns the tables that a publication has. One that does not exist has none.
+func publishedOIDs(ctx context.Context, conn *pgx.Conn, publication string) (map[uint32]bool, error) {
+	published := map[uint32]bool{}
+	rows, err := conn.Query(ctx, `SELECT t.relid FROM pg_publication p, pg_get_publication_tables(p.pubname::text) t WHERE p.pubname = $1`, publication)
+	if err == nil {
+		var oid uint32
+		_, err = pgx.ForEachRow(rows, []any{&oid}, func() error { published[oid] = true; return nil })
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read tables of publication %s: %w", publication, err)
+	}
+	return published, nil
 }
 
 // loadPartitions reads the partitions of partitioned tables, and the columns for which they store a value for older
@@ -113,12 +132,12 @@ func loadPartitions(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shap
 	if len(roots) == 0 {
 		return nil
 	}
-	rows, err := conn.Query(ctx, `
+	rows, err := conn.Query(ctx, withPartitions+`
 		SELECT r.root, c.oid, c.relfilenode,
 		       coalesce((SELECT array_agg(ra.attnum) FROM pg_attribute a JOIN pg_attribute ra ON ra.attrelid = r.root AND ra.attname = a.attname
 		                  WHERE a.attrelid = c.oid AND a.atthasmissing AND NOT ra.attisdropped), '{}')
-		  FROM unnest($1::oid[]) AS r(root), pg_partition_tree(r.root::regclass) t JOIN pg_class c ON c.oid = t.relid
-		 WHERE t.isleaf AND t.relid <> r.root`, roots)
+		  FROM partitions r JOIN pg_class c ON c.oid = r.relid
+		 WHERE c.relkind <> 'p' ORDER BY c.oid`, roots)
 	if err != nil {
 		return fmt.Errorf("read partitions: %w", err)
 	}
@@ -145,7 +164,7 @@ func loadLabels(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shape) e
 	rows, err := conn.Query(ctx, `
 		SELECT DISTINCT a.attrelid, e.oid, e.enumlabel::text
 		  FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid LEFT JOIN pg_type b ON b.oid = t.typbasetype
-		  JOIN pg_enum e ON e.enumtypid IN (t.oid, t.typelem, t.typbasetype, b.typelem)
+		  JOIN pg_enum e ON e.enumtypid = coalesce(nullif(b.typelem, 0), b.oid, nullif(t.typelem, 0), t.oid)
 		 WHERE a.attrelid = ANY($1::oid[]) AND a.attnum > 0 AND NOT a.attisdropped`, slices.Collect(maps.Keys(shapes)))
 	if err != nil {
 		return fmt.Errorf("read enums: %w", err)
@@ -291,9 +310,11 @@ func hasRowFrom(ctx context.Context, conn *pgx.Conn, table uint32, horizon uint6
 		return false, err
 	}
 	var has bool
-	err = conn.QueryRow(ctx, fmt.Sprintf(`SELECT EXISTS (SELECT FROM (SELECT xmin FROM ONLY %s LIMIT %d) t
+	err = readTables(ctx, conn, func() error {
+		return conn.QueryRow(ctx, fmt.Sprintf(`SELECT EXISTS (SELECT FROM (SELECT xmin FROM ONLY %s LIMIT %d) t
 		WHERE age(t.xmin) > age($1::text::xid8::xid))`, name, searchedRows), strconv.FormatUint(horizon, 10)).Scan(&has)
-	if refused := new(pgconn.PgError); errors.As(err, &refused) {
+	})
+	if isRefusal(err) {
 		return false, nil // such as for row-level security
 	}
 	if err != nil {
@@ -324,10 +345,15 @@ func Attached(ctx context.Context, conn *pgx.Conn, partition uint32) (bool, erro
 		return true, nil //nolint:nilerr // what cannot be read may have brought rows
 	}
 	var brought bool
-	err = conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM ONLY `+table+` t, pg_inherits i WHERE i.inhrelid = $1
+	err = readTables(ctx, conn, func() error {
+		return conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM ONLY `+table+` t, pg_inherits i WHERE i.inhrelid = $1
 		AND age(t.xmin) >= age(i.xmin) AND NOT (t.xmin = i.xmin AND t.cmin::text::bigint >= i.cmin::text::bigint))`, partition).Scan(&brought)
+	})
+	if isRefusal(err) {
+		return true, nil // the same
+	}
 	if err != nil {
-		return true, nil //nolint:nilerr // the same
+		return false, fmt.Errorf("look for older rows of %s: %w", table, err)
 	}
 	return brought, nil
 }

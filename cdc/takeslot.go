@@ -54,7 +54,7 @@ func findSlotSession(ctx context.Context, conn *pgx.Conn, cfg Config) (r slotSes
 	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)
 	defer cancel()
 	err = conn.QueryRow(ctx, `SELECT a.pid, a.backend_start FROM pg_replication_slots s JOIN pg_stat_activity a ON a.pid = s.active_pid
-		WHERE s.slot_name = $1`, cfg.Slot).Scan(&r.pid, &r.started)
+		WHERE s.slot_name = $1 AND s.database = current_database()`, cfg.Slot).Scan(&r.pid, &r.started)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return r, false, nil
 	}

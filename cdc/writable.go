@@ -97,6 +97,14 @@ func withoutRefused(ctx context.Context, conn *pgx.Conn, publication string, tab
 // tables that were added. They are locked then, so none can lose its replica identity between the examination and the
 // change.
 func changePublication(ctx context.Context, conn *pgx.Conn, plan *PublicationPlan) error {
+	err := new(lockWatch).run(ctx, conn, func() error { return commitPlan(ctx, conn, plan) })
+	if errors.Is(err, errYielded) {
+		return fmt.Errorf("change publication %s: %w", plan.Publication, err)
+	}
+	return err
+}
+
+func commitPlan(ctx context.Context, conn *pgx.Conn, plan *PublicationPlan) error {
 	tx, err := conn.Begin(ctx)
 	if err != nil {
 		return fmt.Errorf("change publication %s: %w", plan.Publication, err)

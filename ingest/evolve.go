@@ -52,7 +52,7 @@ type WatchConfig struct {
 // source that is unavailable.
 func (t *Tables) Watch(ctx context.Context, cfg WatchConfig) error {
 	every := cmp.Or(cfg.Every, 5*time.Second)
-	w := &watcher{Tables: t, changed: cfg.Changed, gone: cfg.Gone, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}}
+	w := &watcher{Tables: t, changed: cfg.Changed, gone: cfg.Gone, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}, refused: map[uint32]string{}}
 	defer w.disconnect()
 	for {
 		err := w.checkTables(ctx)
@@ -89,6 +89,7 @@ func (t *Tables) Look() {
 type watcher struct {
 	*Tables
 	conn    *pgx.Conn
+	catalog cdc.ShapeWatch
 	changed func([]TableState)
 	gone    func([]TableState)
 	// last has the shapes of the last check. If one equals the stored shape, it is used in its place, because its
@@ -98,6 +99,8 @@ type watcher struct {
 	unpublished map[uint32]bool
 	// failed has the last error of each table whose check fails, so that it is logged once.
 	failed map[uint32]string
+	// refused has the reasons why tables may not be published again. They are valid until the catalog changes.
+	refused map[uint32]string
 }
 
 func (w *watcher) disconnect() {
@@ -128,9 +131,12 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 		}
 	}
 	oids := slices.Sorted(maps.Keys(w.captured.since))
-	shapes, err := cdc.LoadCapturedShapes(ctx, w.conn, w.source, oids)
+	shapes, read, err := w.catalog.Load(ctx, w.conn, w.source, oids)
 	if err != nil {
 		return nil, err
+	}
+	if read {
+		clear(w.refused)
 	}
 	forsaken := w.mirror.Forsaken()
 	for _, oid := range oids {
@@ -312,6 +318,9 @@ func (w *watcher) publishAgain(ctx context.Context, now *cdc.Shape) (problem str
 		return fmt.Sprintf("publication %s sends only %q of %s: ALTER PUBLICATION %s SET (publish = 'insert, update, delete, truncate', publish_via_partition_root = true);",
 			w.source.Publication, now.Options, name, w.source.Publication), nil
 	}
+	if why := w.refused[now.Definition.OID]; why != "" {
+		return why, nil
+	}
 	names := cdc.TableNames([]*row.Schema{now.Definition})
 	plan, err := cdc.PlanPublication(ctx, w.source, names, nil)
 	if err == nil {
@@ -319,7 +328,9 @@ func (w *watcher) publishAgain(ctx context.Context, now *cdc.Shape) (problem str
 	}
 	var refused *cdc.PublicationError
 	if errors.As(err, &refused) {
-		return fmt.Sprintf("%s is not in the publication: %s", name, refused.Error()), nil
+		problem = fmt.Sprintf("%s is not in the publication: %s", name, refused.Error())
+		w.refused[now.Definition.OID] = problem
+		return problem, nil
 	}
 	if err != nil {
 		return "", err
@@ -358,13 +369,18 @@ func (t *Tables) Forget(ctx context.Context, oid uint32) error {
 	if err != nil {
 		return fmt.Errorf("remove table %d: %w", oid, err)
 	}
+	delete(t.shapes, oid)
 	return t.pump.control.Delete(ctx, shapeKey(oid))
 }
 
 func shapeKey(oid uint32) string { return keyShape + strconv.FormatUint(uint64(oid), 10) }
 
-// shape returns the shape that the table's rows in the mirror have, or nil if none is stored.
+// shape returns the shape that the table's rows in the mirror have, or nil if none is stored. The caller has the turn,
+// and must not change the shape.
 func (t *Tables) shape(ctx context.Context, oid uint32) (*cdc.Shape, error) {
+	if s := t.shapes[oid]; s != nil {
+		return s, nil
+	}
 	text, ok, err := t.pump.control.Get(ctx, shapeKey(oid))
 	if err != nil || !ok {
 		return nil, err
@@ -373,10 +389,12 @@ func (t *Tables) shape(ctx context.Context, oid uint32) (*cdc.Shape, error) {
 	if err := json.Unmarshal(text, s); err != nil {
 		return nil, &fatal{fmt.Errorf("%s: %w", shapeKey(oid), err)}
 	}
+	t.shapes[oid] = s
 	return s, nil
 }
 
 func (t *Tables) putShape(ctx context.Context, oid uint32, s *cdc.Shape) error {
+	delete(t.shapes, oid)
 	return storeShape(ctx, t.pump.control, oid, s)
 }
 

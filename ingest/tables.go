@@ -32,6 +32,8 @@ type Tables struct {
 	look     chan struct{}   // has a token when Watch is to check the catalog now
 	turn     chan struct{}   // held by the method that changes something
 	captured *capturedTables // guarded by turn
+	// shapes caches the stored shapes, because the control store may be in the source. It is guarded by turn.
+	shapes map[uint32]*cdc.Shape
 
 	mu    sync.Mutex
 	names []string // as in cdc.Config.Tables; written with both the turn and mu
@@ -42,7 +44,7 @@ type Tables struct {
 func NewTables(source cdc.Config, registry *schemas.Registry, pump *Pump, loader *Loader, m *mirror.Mirror, catalog []*row.Schema, log *slog.Logger) *Tables {
 	t := &Tables{
 		source: source, registry: registry, pump: pump, loader: loader, mirror: m, log: log, initial: slices.Clone(catalog),
-		turn: make(chan struct{}, 1), look: make(chan struct{}, 1), names: slices.Clone(source.Tables),
+		turn: make(chan struct{}, 1), look: make(chan struct{}, 1), names: slices.Clone(source.Tables), shapes: map[uint32]*cdc.Shape{},
 	}
 	t.turn <- struct{}{} // until Open has succeeded
 	pump.onTableFailed = t.Look

@@ -25,12 +25,17 @@ func (s *Source) Existing(ctx context.Context, tables []*row.Schema) (found []*r
 		return nil, err
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
+	var oids []uint32
 	for _, t := range tables {
-		now, err := cdc.LoadCatalog(ctx, conn, cdc.TableNames([]*row.Schema{t}))
-		if err == nil && len(now) == 1 && now[0].OID == t.OID {
+		oids = append(oids, t.OID)
+	}
+	shapes, err := cdc.LoadShapes(ctx, conn, s.cfg.Source.Publication, oids)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tables {
+		if now := shapes[t.OID]; now != nil && now.Definition.QualifiedName() == t.QualifiedName() {
 			found = append(found, t)
-		} else if ctx.Err() != nil {
-			return nil, context.Cause(ctx)
 		}
 	}
 	return found, nil
@@ -49,8 +54,9 @@ func (s *Source) CurrentNames(ctx context.Context) ([]string, error) {
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	var names []string
+	hadName := s.tablesByName()
 	for _, name := range s.cfg.Source.Tables {
-		now, err := cdc.CurrentName(ctx, conn, name, s.hadName(name))
+		now, err := cdc.CurrentName(ctx, conn, name, hadName[name])
 		if err != nil {
 			return nil, fmt.Errorf("look at the source: %w", err)
 		}
@@ -67,11 +73,14 @@ func (s *Source) CurrentNames(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// hadName returns the OIDs of the tables that ever had a name while they were captured.
-func (s *Source) hadName(name string) (oids []uint32) {
+// tablesByName returns, for each name, the OIDs of the tables that ever had it while they were captured.
+func (s *Source) tablesByName() map[string][]uint32 {
+	oids := map[string][]uint32{}
 	for _, latest := range s.stores.Registry.Tables() {
-		if slices.ContainsFunc(s.stores.Registry.Versions(latest.OID), func(t *row.Schema) bool { return t.QualifiedName() == name }) {
-			oids = append(oids, latest.OID)
+		for _, t := range s.stores.Registry.Versions(latest.OID) {
+			if name := t.QualifiedName(); !slices.Contains(oids[name], t.OID) {
+				oids[name] = append(oids[name], t.OID)
+			}
 		}
 	}
 	return oids

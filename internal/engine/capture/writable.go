@@ -15,6 +15,7 @@ import (
 type writeGuard struct {
 	source  *Source
 	tables  *ingest.Tables
+	catalog cdc.WritableWatch
 	refused map[uint32]string // why, for tables that the daemon may not take out
 	failed  string            // the last error
 }
@@ -25,7 +26,7 @@ func (g *writeGuard) look(ctx context.Context, conn *pgx.Conn) (list []string) {
 	var tables []cdc.Unwritable
 	err := g.source.stillLeads(ctx)
 	if err == nil {
-		tables, err = cdc.KeepWritable(ctx, conn, g.source.Config())
+		tables, err = g.catalog.Keep(ctx, conn, g.source.Config())
 	}
 	if err != nil {
 		if text := err.Error(); !errors.Is(ctx.Err(), context.Canceled) && text != g.failed {

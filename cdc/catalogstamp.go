@@ -1,0 +1,70 @@
+package cdc
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// catalogStamp detects changes of the catalog at a small part of the cost of reading it. The zero value reports a change.
+type catalogStamp struct {
+	conn     *pgx.Conn // another connection may lead to another server
+	snapshot string    // differs after any transaction of the server has written and ended
+	horizon  uint64    // see Shape.Horizon
+	digest   string    // see digestQuery
+	reads    int       // full reads that the caller has completed since the digest changed
+}
+
+// readsPerChange is how many full reads follow a change. The first can overlap a further change that is undone before
+// the next check, and that the digest therefore never shows.
+const readsPerChange = 2
+
+// unchanged reports whether the result of the caller's last full read is still valid.
+func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
+	defer cancel()
+	if s.conn != conn {
+		*s = catalogStamp{conn: conn}
+	}
+	version, err := serverVersion(conn.PgConn())
+	if err != nil {
+		return false, err
+	}
+	snapshot, digest := "", s.digest
+	err = conn.QueryRow(ctx, `SELECT s::text, pg_snapshot_xmin(s)::text::bigint FROM pg_current_snapshot() s`).Scan(&snapshot, &s.horizon)
+	if err == nil && snapshot != s.snapshot {
+		err = conn.QueryRow(ctx, digestQuery(version)).Scan(&digest)
+	}
+	if err != nil {
+		return false, fmt.Errorf("look for changes of the catalog: %w", err)
+	}
+	if digest != s.digest {
+		s.reads = 0
+	}
+	s.snapshot, s.digest = snapshot, digest
+	return s.reads >= readsPerChange, nil
+}
+
+// digestQuery returns a query whose result changes with every row of the catalog on which shapes, replica identities
+// or the right to change a publication depend. A row that is written gets a new xmin; VACUUM and ANALYZE change none.
+// Temporary tables are left out, because some applications create them all the time.
+func digestQuery(version int) string {
+	parts := []string{
+		`tables`,
+		`pg_attribute WHERE attnum > 0 AND attrelid IN (SELECT oid FROM tables)`,
+		`pg_index WHERE (indisprimary OR indisreplident) AND indrelid IN (SELECT oid FROM tables)`,
+		`pg_type WHERE typnamespace IN (SELECT oid FROM schemas)`,
+		`schemas`, `pg_enum`, `pg_inherits`, `pg_publication`, `pg_publication_rel`, `pg_auth_members`,
+	}
+	if version >= 150000 {
+		parts = append(parts, `pg_publication_namespace`)
+	}
+	sql := `WITH tables AS (SELECT oid, xmin FROM pg_class WHERE relkind IN ('r', 'p', 'f', 'c', 'v') AND relpersistence <> 't'),
+		     schemas AS (SELECT oid, xmin FROM pg_namespace WHERE nspname NOT LIKE 'pg\_%temp\_%')
+		SELECT ROW((SELECT ROW(rolsuper, rolinherit) FROM pg_roles WHERE rolname = current_user)`
+	for _, from := range parts {
+		sql += `, (SELECT sum(hashtextextended(xmin::text, n)) FROM (SELECT xmin, count(*) AS n FROM ` + from + ` GROUP BY xmin) x)`
+	}
+	return sql + `)::text`
+}
