@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/singleflight"
@@ -28,6 +29,9 @@ type evictor struct {
 	reach    *reach
 	log      *slog.Logger
 	calls    singleflight.Group // the duties of all views may move at once
+	// enabled is set when the source is known to be that of the stored nodes. Until then, only their connections to the
+	// state are ended.
+	enabled atomic.Bool
 }
 
 // node ends the connections of a node in the state database, the source, the event store and the Postgres sink.
@@ -64,7 +68,7 @@ func (e *evictor) from(ctx context.Context, other cluster.Node, service string) 
 	case service == eventStoreService && cfg.Events.Store.URL != cfg.Source.URL:
 		url = cfg.Events.Store.URL
 	}
-	if _, failing := e.reach.failingSince(service); failing || url.IsZero() {
+	if _, failing := e.reach.failingSince(service); failing || url.IsZero() || !e.enabled.Load() {
 		return
 	}
 	limited, cancel := context.WithTimeout(ctx, evictLimit)

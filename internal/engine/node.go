@@ -92,7 +92,7 @@ func serveNode(ctx context.Context, cfg *config.Config, log *slog.Logger, o Opti
 	roles, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	defer context.AfterFunc(roles, n.front.Drain)()
-	for _, run := range []func(context.Context) error{n.member.Run, n.reach.run, n.maintain, n.watchFront} {
+	for _, run := range []func(context.Context) error{n.member.Run, n.reach.run, n.maintain, n.watchFront, n.awaitSource} {
 		parts.Go(func() {
 			if err := run(life); life.Err() == nil {
 				fail(err)
@@ -156,6 +156,9 @@ func (n *node) join(ctx context.Context, cfg *config.Config) (err error) {
 	}
 	n.onClose(n.reach.sinks.Close)
 	n.evictor = &evictor{settings: n.settings, reach: n.reach, log: n.log}
+	if err := n.recognizeSource(ctx, recognizeAtStart); err != nil {
+		return err
+	}
 	n.erasures = newNodeErasures(cfg, func() cluster.Roster {
 		if n.member == nil {
 			return cluster.Roster{}

@@ -18,7 +18,8 @@ import (
 const timeout = 5 * time.Second
 
 // Node terminates the sessions whose application_name is applicationName, or begins with it and a space. It covers the
-// user of url in all databases of the server. It does not wait for the sessions to end.
+// user and the database of url, because a copy of a deployment in another database has the same names. It does not wait
+// for the sessions to end.
 func Node(ctx context.Context, url, applicationName string) error {
 	if applicationName == "" {
 		return errors.New("evict: no application name")
@@ -44,7 +45,7 @@ func terminate(ctx context.Context, url, applicationName string) (err error) {
 	}
 	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
 	_, err = conn.Exec(ctx, `SELECT pg_catalog.pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity
-		WHERE usename = session_user AND pid <> pg_catalog.pg_backend_pid()
+		WHERE usename = session_user AND datname = pg_catalog.current_database() AND pid <> pg_catalog.pg_backend_pid()
 		  AND pg_catalog.starts_with(application_name || ' ', $1::text || ' ')`, applicationName)
 	return err
 }

@@ -25,6 +25,10 @@ func TestNode(t *testing.T) {
 		return conn
 	}
 	evicted, other := []*pgx.Conn{session(name), session(name + " views")}, session(name+"b")
+	elsewhere := devstack.Postgres(t).Conn(ctx)
+	if _, err := elsewhere.Exec(ctx, `SELECT set_config('application_name', $1, false)`, name); err != nil {
+		t.Fatal(err)
+	}
 	if err := Node(ctx, db.URL(), name); err != nil {
 		t.Fatal(err)
 	}
@@ -35,6 +39,9 @@ func TestNode(t *testing.T) {
 			}
 			return nil
 		})
+	}
+	if err := elsewhere.Ping(ctx); err != nil {
+		t.Errorf("session of the same name in another database: %v", err)
 	}
 	if err := other.Ping(ctx); err != nil {
 		t.Errorf("session of another node: %v", err)
