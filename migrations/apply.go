@@ -47,7 +47,7 @@ func Apply(ctx context.Context, conn *pgx.Conn) ([]Migration, error) {
 			return applied, &RightError{Migration: m, Role: conn.Config().User, Database: conn.Config().Database, Err: err}
 		}
 		if err != nil {
-			return applied, fmt.Errorf("apply migration %d (%s): %w", m.Number, m.Name, err)
+			return applied, fmt.Errorf("apply migration %d (%s): %w", m.Number, m.Name, explainLockWait(err))
 		}
 		if done {
 			applied = append(applied, m)

@@ -60,5 +60,5 @@ const lock = "SELECT pg_advisory_xact_lock(5496210867201);\n"
 
 // script returns the SQL of the migration, with its record.
 func (m Migration) script() string {
-	return prologue + m.SQL + "INSERT INTO lanternist.migrations (number, name) VALUES (" + strconv.Itoa(m.Number) + ", '" + m.Name + "') ON CONFLICT DO NOTHING;\n"
+	return limitLockWait + prologue + m.SQL + "INSERT INTO lanternist.migrations (number, name) VALUES (" + strconv.Itoa(m.Number) + ", '" + m.Name + "') ON CONFLICT DO NOTHING;\n"
 }

@@ -66,7 +66,7 @@ func dropStatements() []string {
 // error when there is no schema.
 func Remove(ctx context.Context, conn *pgx.Conn) error {
 	err := pgx.BeginFunc(ctx, conn, func(tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, "SET LOCAL lock_timeout = '10s'"); err != nil {
+		if _, err := tx.Exec(ctx, limitLockWait); err != nil {
 			return err
 		}
 		for _, sql := range dropStatements() {
@@ -80,7 +80,7 @@ func Remove(ctx context.Context, conn *pgx.Conn) error {
 		return fmt.Errorf("drop schema lanternist: other objects are in it or depend on it: %s; remove them first", strings.ReplaceAll(pgErr.Detail, "\n", "; "))
 	}
 	if err != nil {
-		return fmt.Errorf("drop schema lanternist: %w", err)
+		return fmt.Errorf("drop schema lanternist: %w", explainLockWait(err))
 	}
 	return nil
 }

@@ -19,8 +19,12 @@ func SetEventTypes(ctx context.Context, conn *pgx.Conn, types []string) (changed
 	if types == nil {
 		types = []string{} // nil would be null
 	}
-	if _, err := conn.Exec(ctx, "SELECT lanternist.set_event_types($1)", types); err != nil {
-		return false, fmt.Errorf("set the allowed event types: %w", err)
+	// A batch is one transaction, or a part of the caller's.
+	var batch pgx.Batch
+	batch.Queue("SELECT set_config('lock_timeout', $1, true)", lockWait)
+	batch.Queue("SELECT lanternist.set_event_types($1)", types)
+	if err := conn.SendBatch(ctx, &batch).Close(); err != nil {
+		return false, fmt.Errorf("set the allowed event types: %w", explainLockWait(err))
 	}
 	return true, nil
 }

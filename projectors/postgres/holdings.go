@@ -54,6 +54,9 @@ func (c *Client) Holdings(ctx context.Context) (holdings []Holding, err error) {
 // DropSchema removes the schema after its last view was removed. It fails if the schema has other objects.
 func (c *Client) DropSchema(ctx context.Context) error {
 	err := c.pool.transact(ctx, func(tx *pgx.Conn) error {
+		if _, err := tx.Exec(ctx, fmt.Sprintf(`SET LOCAL lock_timeout = %d`, dropWait.timeout.Milliseconds())); err != nil {
+			return err
+		}
 		_, err := tx.Exec(ctx, `DROP TABLE IF EXISTS `+c.table(generationsTable)+`, `+c.table(writersTable)+`, `+c.table(termsTable)+
 			`; DROP SCHEMA IF EXISTS `+quote(c.cfg.Schema))
 		return err
