@@ -49,7 +49,7 @@ func pastKind() kind {
 
 // openPast opens the store of copies of the mirror, and the views as of moments.
 func openPast(ctx context.Context, h *host) (*past, error) {
-	p := &past{source: &sourceClock{url: h.cfg.Source.URL.Reveal()}, mirror: h.Mirror, state: h.state, file: h.cfg.File}
+	p := &past{source: newSourceClock(h.cfg.Source.URL.Reveal()), mirror: h.Mirror, state: h.state, file: h.cfg.File}
 	seal, unseal := sealCopies(h.Stores)
 	parts := asof.Parts{
 		Control: h.Control, Schemas: h.Registry, Letters: h.Letters, Stores: frozenStores(&h.Sinks),
@@ -211,11 +211,25 @@ func sealCopies(s *stores.Stores) (seal func(context.Context, string) (checkpoin
 // sourceClock implements asof.Source.
 type sourceClock struct {
 	url       string
-	keepalive func() // asks for one; nil before a daemon is created
+	keepalive func()        // asks for one; nil before a daemon is created
+	sessions  chan struct{} // has a token for each open connection
+}
+
+// clockSessions limits the connections to the source that requests for the past open.
+const clockSessions = 2
+
+func newSourceClock(url string) *sourceClock {
+	return &sourceClock{url: url, sessions: make(chan struct{}, clockSessions)}
 }
 
 // Now implements asof.Source.
 func (c *sourceClock) Now(ctx context.Context) (now time.Time, end pglogrepl.LSN, err error) {
+	select {
+	case c.sessions <- struct{}{}:
+		defer func() { <-c.sessions }()
+	case <-ctx.Done():
+		return now, 0, context.Cause(ctx)
+	}
 	conn, err := pgx.Connect(ctx, c.url)
 	if err != nil {
 		return now, 0, fmt.Errorf("connect to the source: %w", err)
