@@ -3,6 +3,7 @@ package cdc
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -20,8 +21,9 @@ type catalogStamp struct {
 // the next check, and that the digest therefore never shows.
 const readsPerChange = 2
 
-// unchanged reports whether the result of the caller's last full read is still valid.
-func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn) (bool, error) {
+// unchanged reports whether the result of the caller's last full read is still valid. parts has the rows of the
+// catalog on which that result depends.
+func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn, parts []string) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
 	defer cancel()
 	if s.conn != conn {
@@ -34,7 +36,7 @@ func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn) (bool, err
 	snapshot, digest := "", s.digest
 	err = conn.QueryRow(ctx, `SELECT s::text, pg_snapshot_xmin(s)::text::bigint FROM pg_current_snapshot() s`).Scan(&snapshot, &s.horizon)
 	if err == nil && snapshot != s.snapshot {
-		err = conn.QueryRow(ctx, digestQuery(version)).Scan(&digest)
+		err = conn.QueryRow(ctx, digestQuery(version, parts)).Scan(&digest)
 	}
 	if err != nil {
 		return false, fmt.Errorf("look for changes of the catalog: %w", err)
@@ -46,19 +48,26 @@ func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn) (bool, err
 	return s.reads >= readsPerChange, nil
 }
 
-// digestQuery returns a query whose result changes with every row of the catalog on which shapes, replica identities
-// or the right to change a publication depend. A row that is written gets a new xmin; VACUUM and ANALYZE change none.
-// Temporary tables are left out, because some applications create them all the time.
-func digestQuery(version int) string {
-	parts := []string{
-		`tables`,
-		`pg_attribute WHERE attnum > 0 AND attrelid IN (SELECT oid FROM tables)`,
+var (
+	// identityRows has the rows of which one changes when a published table becomes unwritable. A column can cause that
+	// only by being added, which changes its table's row, or by being dropped together with an index.
+	identityRows = []string{
+		`tables`, `pg_inherits`, `pg_publication`, `pg_publication_rel`,
 		`pg_index WHERE (indisprimary OR indisreplident) AND indrelid IN (SELECT oid FROM tables)`,
-		`pg_type WHERE typnamespace IN (SELECT oid FROM schemas)`,
-		`schemas`, `pg_enum`, `pg_inherits`, `pg_publication`, `pg_publication_rel`, `pg_auth_members`,
 	}
+	// shapeRows has the rows on which shapes, and the right to publish their tables, depend.
+	shapeRows = append([]string{
+		`schemas`, `pg_enum`, `pg_auth_members`,
+		`pg_attribute WHERE attnum > 0 AND attrelid IN (SELECT oid FROM tables)`,
+		`pg_type WHERE typnamespace IN (SELECT oid FROM schemas)`,
+	}, identityRows...)
+)
+
+// digestQuery returns a query whose result changes with every row of the parts. A row that is written gets a new xmin;
+// VACUUM and ANALYZE change none. Temporary tables are left out, because some applications create them all the time.
+func digestQuery(version int, parts []string) string {
 	if version >= 150000 {
-		parts = append(parts, `pg_publication_namespace`)
+		parts = append(slices.Clip(parts), `pg_publication_namespace`)
 	}
 	sql := `WITH tables AS (SELECT oid, xmin FROM pg_class WHERE relkind IN ('r', 'p', 'f', 'c', 'v') AND relpersistence <> 't'),
 		     schemas AS (SELECT oid, xmin FROM pg_namespace WHERE nspname NOT LIKE 'pg\_%temp\_%')

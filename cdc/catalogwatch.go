@@ -29,7 +29,7 @@ func (w *ShapeWatch) Load(ctx context.Context, conn *pgx.Conn, cfg Config, oids 
 	if !slices.Equal(oids, w.oids) || !bytes.Equal(withheld, w.withheld) {
 		*w = ShapeWatch{oids: slices.Clone(oids), withheld: withheld}
 	}
-	unchanged, err := w.stamp.unchanged(ctx, conn)
+	unchanged, err := w.stamp.unchanged(ctx, conn, shapeRows)
 	if err != nil {
 		return nil, false, err
 	}
@@ -56,7 +56,7 @@ type WritableWatch struct {
 
 // Keep is like KeepWritable. As long as there are unwritable tables, each call reads the catalog.
 func (w *WritableWatch) Keep(ctx context.Context, conn *pgx.Conn, cfg Config) ([]Unwritable, error) {
-	if unchanged, err := w.stamp.unchanged(ctx, conn); err != nil || unchanged {
+	if unchanged, err := w.stamp.unchanged(ctx, conn, identityRows); err != nil || unchanged {
 		return nil, err
 	}
 	tables, err := KeepWritable(ctx, conn, cfg)
