@@ -9,7 +9,7 @@ ENGINES    := $(abspath build/engines)
 CASES      := $(abspath build/cases)
 TESTRUN     = LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) run ./internal/tools/testrun
 
-.PHONY: help build test programs e2e-binary examples short race vet lint fuzz engines engines-table relays bench relevance demo verify release clean
+.PHONY: help build test programs e2e-binary examples short race vet lint fuzz engines engines-table relays bench idle-cost relevance demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -70,6 +70,10 @@ relays: ## run the suite on every target of relays, and write down the results i
 
 bench: ## the benchmark: ratios to limits measured in the same run
 	$(GO) run ./bench
+
+idle-cost: e2e-binary ## the CPU time of Postgres beside an idle daemon; TABLES='1000 5000', STATE=folders or source
+	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_IDLE_TABLES='$(or $(TABLES),5000)' LANTERNIST_IDLE_STATE='$(STATE)' \
+		$(GO) test ./e2e -count=1 -timeout=1h -v -run '^TestIdleCost$$'
 
 relevance: ## the quality of each engine's ranking on the judged data set in the folder DATA; FLAGS=-h lists more
 	$(GO) run ./internal/tools/relevance -data '$(DATA)' $(FLAGS)
