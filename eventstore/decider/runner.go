@@ -61,6 +61,7 @@ func (p *Process[S]) Open(ctx context.Context, cfg RunnerConfig) (*Runner[S], er
 	log := cmp.Or(cfg.Log, slog.Default())
 	x := executor.New(executor.Config{
 		Processes: []*process.Process{compiled}, Services: cfg.Services, SQLConcurrency: max(1, int(cfg.Pool.Config().MaxConns)/2),
+		Marks: marks{store: eventstore.New(cfg.Pool), process: compiled.Name},
 	}, cfg.Pool, log)
 	problems, err := x.Check(ctx)
 	if err := errors.Join(append(problems, err)...); err != nil {

@@ -124,7 +124,7 @@ func openProcesses(_ context.Context, h *host) (s service, err error) {
 	if s.objects = objects.kinds(); h.cfg.Events.Store.URL.IsZero() {
 		return s, nil
 	}
-	x, err := newExecutor(h.cfg, executor.Config{Rows: newProcessRows(h).read}, h.log)
+	x, err := newExecutor(h.cfg, executor.Config{Rows: newProcessRows(h).read, Marks: h.Control}, h.log)
 	if err != nil {
 		return s, badinput.Mark(err)
 	}

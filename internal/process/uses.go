@@ -39,6 +39,13 @@ func (p *Process) Uses() (all []Use) {
 	return append(all, (&Action{Emit: slices.Concat(p.Endings[Completed].Emit, p.Endings[Undone].Emit)}).uses()...)
 }
 
+// MayCall reports whether a step calls a service. Every step of a process in Go may.
+func (p *Process) MayCall(step, service string) bool {
+	return p.code != nil || slices.ContainsFunc(p.AllStates(), func(s *State) bool {
+		return s.Name == step && s.Do != nil && s.Do.HTTP != nil && s.Do.HTTP.Service == service
+	})
+}
+
 func (a *Action) uses() (all []Use) {
 	switch {
 	case a == nil:

@@ -33,7 +33,6 @@ func TestResponses(t *testing.T) {
 		paths string
 		want  class
 	}{
-		{"/404", refused}, // also as the first response
 		{"/408 /409 /425 /429 /500 /503", failed}, {"/302 /307 /401 /403", blocked}, {"/200 /201?a=b /204", answered},
 		{"/400 /402 /404 /422", refused}, {"200 /../200 /%2e%2e/200 /200#a /%zz " + server.URL, refused},
 	} {

@@ -301,7 +301,7 @@ func (x *Executor) attempt(ctx context.Context, c *call) outcome {
 		c.client = to.settings.Load().client
 	}
 	if c.client != nil {
-		return c.client.send(ctx, c)
+		return x.callHTTP(ctx, c)
 	}
 	return outcome{class: blocked, reason: fmt.Sprintf("the service %q is not configured", c.HTTP.Service)}
 }

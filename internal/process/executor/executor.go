@@ -23,6 +23,8 @@ type Config struct {
 	SQLConcurrency int
 	// Rows reads the rows that calls use. Default none: such calls are blocked.
 	Rows ReadRows
+	// Marks stores which services have answered. Default none: that is kept in memory.
+	Marks MarkStore
 }
 
 // Executor runs the timers and calls of processes, and takes the requests of operators. It is safe for concurrent use.
@@ -33,6 +35,7 @@ type Executor struct {
 	results   chan *submission
 	metrics   *metrics
 	readRows  ReadRows
+	marks     marks
 	slow      slowFunctions
 	noBatches atomic.Bool // lanternist.advance_batch is not installed, or not granted
 	prepares  func() bool // reports whether connections keep prepared statements; those of a pooler do not
@@ -45,7 +48,7 @@ type Executor struct {
 
 // New returns an executor. It does no I/O.
 func New(cfg Config, pool *pgxpool.Pool, log *slog.Logger) *Executor {
-	x := &Executor{pool: pool, log: log, results: make(chan *submission), metrics: newMetrics()}
+	x := &Executor{pool: pool, log: log, results: make(chan *submission), metrics: newMetrics(), marks: marks{store: cfg.Marks}}
 	x.readRows, x.changed, x.recount = cfg.Rows, newSignal(), newSignal()
 	x.prepares = sync.OnceValue(func() bool { // Config makes a deep copy
 		return pool.Config().ConnConfig.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement
@@ -79,6 +82,7 @@ func (x *Executor) Run(ctx context.Context) error {
 	running.Go(func() { x.repeat(ctx, "expire locks", nil, x.expireLocks) })
 	running.Go(func() { x.repeat(ctx, "fire timers", x.clock.wake, x.clock.tick) })
 	running.Go(func() { x.repeat(ctx, "count instances", x.recount, x.count) })
+	running.Go(func() { x.repeat(ctx, "find answers", nil, x.findAnswers) })
 	running.Go(func() { x.storeResults(ctx) })
 	running.Go(func() { x.runCallers(ctx) })
 	running.Wait()

@@ -68,6 +68,8 @@ func newPostgresSystem(t *testing.T) *postgresSystem {
 	t.Cleanup(server.Close)
 	t.Cleanup(server.CloseClientConnections)
 	s.services = map[string]Service{"partner": {URL: server.URL, Timeout: partnerTimeout}}
+	s.newMarks() // as in the model, 404 is a refusal from the first call on
+	s.must(s.marks.Put(t.Context(), answeredMark(server.URL), []byte(markValue)))
 	s.rows = func(context.Context, []process.RowValue) ([]json.RawMessage, error) {
 		return []json.RawMessage{fmt.Appendf(nil, `"NL%d"`, s.iban)}, nil
 	}

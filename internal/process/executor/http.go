@@ -43,12 +43,13 @@ const (
 type client struct {
 	Service
 	http *http.Client
+	mark string // see answeredMark
 }
 
 func newClient(s Service) *client {
 	s.Timeout, s.Concurrency = cmp.Or(s.Timeout, 10*time.Second), cmp.Or(s.Concurrency, 16)
 	s.IdempotencyHeader = cmp.Or(s.IdempotencyHeader, "Idempotency-Key")
-	return &client{Service: s, http: &http.Client{
+	return &client{Service: s, mark: answeredMark(s.URL), http: &http.Client{
 		Timeout:       s.Timeout,
 		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: s.Concurrency, IdleConnTimeout: 30 * time.Second},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -96,6 +97,7 @@ func (c *client) send(ctx context.Context, one *call) outcome {
 		return outcome{class: failed, reason: "read the response: " + err.Error()}
 	}
 	o := outcome{class: classify(resp.StatusCode), answer: body, wait: retryafter.Parse(resp.Header, time.Now(), maxRetryAfter)}
+	o.status = resp.StatusCode
 	o.open = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout // a proxy has given up
 	if o.class != answered && one.Personal {
 		o.reason = strings.TrimSpace(strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode))

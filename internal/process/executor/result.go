@@ -29,6 +29,7 @@ const blockedPause = 30 * time.Second
 // outcome is the result of one attempt.
 type outcome struct {
 	class  class
+	status int // of the response; 0 without one
 	answer json.RawMessage
 	reason string        // for an answer: why it cannot be used
 	wait   time.Duration // that the service asks for

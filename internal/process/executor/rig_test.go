@@ -24,6 +24,7 @@ type rig struct {
 	definitions []*process.Process
 	services    map[string]Service
 	rows        ReadRows
+	marks       MarkStore
 	ahead       time.Duration // of the real time
 	checkpoint  event.Offset
 
@@ -64,7 +65,7 @@ func (r *rig) deploy(definitions string) {
 
 // crash forgets everything that is not durable.
 func (r *rig) crash() {
-	r.x = New(Config{Processes: r.definitions, Services: r.services, Rows: r.rows}, r.Pool, slog.New(slog.DiscardHandler))
+	r.x = New(Config{Processes: r.definitions, Services: r.services, Rows: r.rows, Marks: r.marks}, r.Pool, slog.New(slog.DiscardHandler))
 	r.x.clock.read = func(ctx context.Context) (time.Time, error) {
 		now, err := r.x.databaseTime(ctx)
 		return now.Add(r.ahead), err
