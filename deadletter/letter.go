@@ -48,6 +48,11 @@ type Letter struct {
 	Time     time.Time `json:"time"`     // when it, or an older version of the document, was parked first; microseconds
 	Last     time.Time `json:"last"`     // when it was refused last
 
+	// RetryAt is when the letter is tried again by itself. It is zero if only a redrive does that.
+	RetryAt time.Time `json:"retry_at,omitzero"`
+	// RetrySince is when the first such attempt was scheduled.
+	RetrySince time.Time `json:"retry_since,omitzero"`
+
 	// Mark is the mark that the store had when the letter was parked or changed last; see Store.Mark.
 	Mark string `json:"mark,omitempty"`
 

@@ -53,6 +53,7 @@ type letter struct {
 	Attempts    int             `json:"attempts" doc:"Attempts since it was parked first, including those with older versions of the document."`
 	Time        time.Time       `json:"time" doc:"When it, or an older version of the document, was parked first."`
 	Last        time.Time       `json:"last,omitzero" doc:"When it was refused last."`
+	RetryAt     time.Time       `json:"retry_at,omitzero" doc:"When its relay tries it again. Absent if only a redrive does that."`
 	PayloadSize int             `json:"payload_size" doc:"In bytes."`
 	Payload     json.RawMessage `json:"payload,omitempty" doc:"What the sink was sent. Base64 in a string when it is not JSON; absent for a deletion, and when it was too large to keep."`
 }
@@ -113,7 +114,7 @@ func (s *letterRoutes) getLetter(ctx context.Context, in *LetterInput) (*letterO
 func letterOf(l deadletter.Letter, payload bool) letter {
 	shown := letter{
 		ID: l.ID, Projector: l.Projector, View: l.View, Generation: l.Generation, DocumentID: l.DocumentID, Offset: l.Offset,
-		Keys: l.Keys, Reason: l.Reason, Class: l.Class, Attempts: l.Attempts, Time: l.Time, Last: l.Last, PayloadSize: l.PayloadSize,
+		Keys: l.Keys, Reason: l.Reason, Class: l.Class, Attempts: l.Attempts, Time: l.Time, Last: l.Last, RetryAt: l.RetryAt, PayloadSize: l.PayloadSize,
 	}
 	if payload && l.Payload != nil {
 		shown.Payload = l.Payload

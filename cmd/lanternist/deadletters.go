@@ -87,13 +87,14 @@ type letter struct {
 	Attempts    int             `json:"attempts"`
 	Time        time.Time       `json:"time"`
 	Last        time.Time       `json:"last,omitzero"`
+	RetryAt     time.Time       `json:"retry_at,omitzero"`
 	PayloadSize int             `json:"payload_size"`
 	Payload     json.RawMessage `json:"payload,omitempty"`
 }
 
 func letterOf(l deadletter.Letter) letter {
 	out := letter{ID: l.ID, Projector: l.Projector, View: l.View, Generation: l.Generation, DocumentID: l.DocumentID, Offset: l.Offset,
-		Keys: l.Keys, Reason: l.Reason, Class: l.Class, Attempts: l.Attempts, Time: l.Time, Last: l.Last, PayloadSize: l.PayloadSize}
+		Keys: l.Keys, Reason: l.Reason, Class: l.Class, Attempts: l.Attempts, Time: l.Time, Last: l.Last, RetryAt: l.RetryAt, PayloadSize: l.PayloadSize}
 	if json.Valid(l.Payload) {
 		out.Payload = l.Payload
 	}

@@ -33,17 +33,19 @@ type answer struct {
 }
 
 // dispatcher sends the messages of a batch in requests of their own, and repeats each one separately. So a message that
-// fails or takes long delays only the events that wait for it. Only the goroutine of Handle uses its fields.
+// fails or takes long delays only the events that wait for it. Only sendOne is safe for concurrent use.
 type dispatcher struct {
 	target   Target
 	health   health
-	answers  chan answer // has room for all open requests
-	open     int         // requests whose answers were not taken yet
+	answers  chan answer   // has room for all open requests
+	open     int           // requests whose answers were not taken yet
+	slots    chan struct{} // has a token for each request in progress, including the retry of a dead letter
 	requests sync.WaitGroup
 }
 
 func newDispatcher(target Target, h health) *dispatcher {
-	return &dispatcher{target: target, health: h, answers: make(chan answer, target.Capabilities().Concurrency)}
+	limit := target.Capabilities().Concurrency
+	return &dispatcher{target: target, health: h, answers: make(chan answer, limit), slots: make(chan struct{}, limit)}
 }
 
 func (d *dispatcher) full() bool { return d.open == cap(d.answers) }
@@ -171,7 +173,7 @@ func (c *dispatch) settle() {
 		if a.stored {
 			c.batch.markStored(a.entry)
 		} else {
-			c.batch.refused[a.entry], c.attempts[a.entry] = projectors.Permanentf("%w", a.err), a.tries
+			c.batch.refused[a.entry], c.attempts[a.entry] = asRefusal(a.err), a.tries
 		}
 		return true
 	})
@@ -237,6 +239,12 @@ func (c *dispatch) request(ctx context.Context, a activeEntry, now time.Time) {
 }
 
 func (d *dispatcher) sendOne(ctx context.Context, m Message) error {
+	select {
+	case d.slots <- struct{}{}:
+		defer func() { <-d.slots }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
 	rejected, err := d.target.Send(ctx, []Message{m})
 	if err == nil && len(rejected) > 0 {
 		return rejected[0].Err
@@ -284,7 +292,7 @@ func (d *dispatcher) redrive(ctx context.Context, round []Message) (rejected []R
 			continue
 		}
 		if ctx.Err() == nil && projectors.Class(err) == projectors.Transient && !errors.Is(err, ErrBusy) {
-			err = projectors.Permanentf("%w", err)
+			err = asRefusal(err)
 		}
 		rejected = append(rejected, Rejected{Index: i, Err: err})
 	}

@@ -33,6 +33,9 @@ const (
 	changesScope           // the changes of all tables; a gap concerns the whole
 )
 
+// AllChanges names the scope that a gap concerns as a whole.
+const AllChanges = "changes"
+
 // scope is a set of events.
 type scope struct {
 	kind scopeKind
@@ -40,7 +43,7 @@ type scope struct {
 }
 
 func (s scope) String() string {
-	return [...]string{subjectScope: "subject ", tableScope: "table ", changesScope: "changes"}[s.kind] + s.name
+	return [...]string{subjectScope: "subject ", tableScope: "table ", changesScope: AllChanges}[s.kind] + s.name
 }
 
 // keys yields the different keys.

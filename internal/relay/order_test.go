@@ -75,6 +75,7 @@ func TestHeldAcrossKeys(t *testing.T) {
 			for _, first := range []int{1, len(test.Held)} {
 				t.Run(fmt.Sprint(test.Name, " ", first), func(t *testing.T) {
 					c, target := relaytest.NewChain(t), &broker{limits: kind.limits, refuses: firstEvent}
+					c.Config.KeepsCopy = func() bool { return true }
 					c.AppendChanges(test.Held[:first]...)
 					p, stop := c.Start(target, relay.Rules{Key: test.Key})
 					c.Finish(p)

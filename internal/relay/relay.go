@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/domain"
@@ -23,6 +24,11 @@ type Config struct {
 	Preset     Preset
 	Mode       Mode
 	Tombstones bool // a tombstone follows the event that ends a key
+	// KeepsCopy reports whether the consumer keeps a copy of a table. Only then does a gap that fails hold later
+	// changes. Default: it keeps none.
+	KeepsCopy func() bool
+	// FirstRetry is the first pause before a dead letter is tried again; see stream.Retry. Default 5s.
+	FirstRetry time.Duration
 }
 
 // Relay sends the events of one consumer to a target. It is the handler of a stream projector with the refusal Hold.
@@ -77,6 +83,7 @@ func (r *Relay) Configure(cfg *stream.Config) {
 	cfg.BatchEvents = min(max(1000, 8*r.batch.limits.MaxMessages), 16_000) // several full rounds
 	if r.batch.limits.Concurrency > 0 {
 		r.dispatcher = newDispatcher(r.target, newHealth(cfg.MaxAttempts, cfg.Backoff))
+		cfg.Retry = r.retry()
 	}
 }
 
@@ -90,8 +97,16 @@ func (r *Relay) Wait() {
 	}
 }
 
-// order returns the keys and scopes of the messages of an event, without encoding them.
+// mayOvertake reports whether other events may overtake an event once it has failed. Until then it keeps its place.
+func (r *Relay) mayOvertake(ev *event.Event) bool {
+	return ev.Op == event.Gap && (r.cfg.KeepsCopy == nil || !r.cfg.KeepsCopy())
+}
+
+// order returns the keys and scopes by which an event stays in order with dead letters. It encodes no message.
 func (r *Relay) order(ctx context.Context, ev *event.Event) (all stream.Order, err error) {
+	if r.mayOvertake(ev) {
+		return all, nil
+	}
 	envelopes, err := r.cfg.Translator.Append(ctx, nil, ev)
 	if err != nil && projectors.Class(err) != projectors.Permanent {
 		return all, fmt.Errorf("event %s: %w", ev.Offset, err)
@@ -202,6 +217,12 @@ func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress)
 	}
 	if r.cfg.Tombstones && ownSent && refusal == nil {
 		refusal = r.addTombstone(ev, &change, r.batch.messages[first].order.Key)
+	}
+	if ownSent && r.mayOvertake(ev) {
+		gap := &r.batch.messages[first]
+		if d := p.deliveries[messageRef{ev.Offset, gap.id}]; d != nil && d.failures > 0 {
+			gap.order = Order{}
+		}
 	}
 	r.batch.add(index, ev.Offset, first, refusal, p.confirmed)
 	return nil

@@ -59,6 +59,8 @@ type Config struct {
 	Order func(context.Context, *event.Event) (Order, error)
 	// Source names the database in the payloads of dead letters.
 	Source event.Source
+	// Retry tries some dead letters again without a redrive. It needs the refusal Hold. Default: none.
+	Retry *Retry
 }
 
 // Order names what an event concerns. Two events are handed on in order if they have a key in common, or if one concerns
@@ -102,6 +104,9 @@ func (c Config) validate() error {
 	}
 	if c.OnRefusal > Hold {
 		errs = append(errs, fmt.Errorf("on refusal: there is no way %d", c.OnRefusal))
+	}
+	if r := c.Retry; r != nil && (c.OnRefusal != Hold || r.Temporary == nil || r.Send == nil || r.First <= 0) {
+		errs = append(errs, errors.New("retry needs the refusal Hold, Temporary, Send and a positive First"))
 	}
 	for _, bound := range []struct {
 		name  string

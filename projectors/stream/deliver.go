@@ -186,6 +186,7 @@ func (p *Projector) park(ctx context.Context, ev *event.Event, reason error, att
 		return err
 	}
 	letter.Reason, letter.Class, letter.Attempts = reason.Error(), projectors.Class(reason).String(), attempts
+	p.cfg.Retry.schedule(&letter, reason, time.Now())
 	if err := p.keep(ctx, letter); err != nil {
 		return err
 	}

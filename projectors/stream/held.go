@@ -60,13 +60,14 @@ func (p *Projector) keysOf(ctx context.Context, ev *event.Event) (keys []string,
 	return keys, err
 }
 
-// findMoreKeys computes the keys of the letters again, because Config.Order may have changed since they were stored. A
-// letter then has both its stored keys and its present ones.
-func (p *Projector) findMoreKeys(ctx context.Context) error {
-	if p.cfg.Order == nil || p.moreKeys != nil {
+// findNewKeys computes the keys of the letters again, because Config.Order may have changed since they were stored. A
+// letter then has both its stored keys and its present ones. A gap has none if it lacks either, because it may then be
+// overtaken.
+func (p *Projector) findNewKeys(ctx context.Context) error {
+	if p.cfg.Order == nil || p.newKeys != nil {
 		return nil
 	}
-	more := map[string][]string{}
+	changed := map[string][]string{}
 	err := p.parts.Letters.List(ctx, deadletter.Filter{Projector: p.cfg.Name}, func(head deadletter.Letter) error {
 		l, found, err := p.parts.Letters.Get(ctx, head.ID)
 		if err != nil || !found || l.Class == deadletter.Damaged {
@@ -77,26 +78,25 @@ func (p *Projector) findMoreKeys(ctx context.Context) error {
 			return ctx.Err() // the letter keeps its stored keys, and a redrive reports the error
 		}
 		keys, err := p.keysOf(ctx, &ev)
-		if keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(l.Keys, key) }); len(keys) > 0 {
-			more[l.ID] = keys
+		if ev.Op == event.Gap && (len(keys) == 0 || len(l.Keys) == 0) {
+			changed[l.ID] = nil
+		} else if keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(l.Keys, key) }); len(keys) > 0 {
+			changed[l.ID] = slices.Concat(l.Keys, keys)
 		}
 		return err
 	})
 	if err == nil {
-		p.moreKeys = more
+		p.newKeys = changed
 	}
 	return err
 }
 
 // letterKeys returns all keys of a letter.
 func (p *Projector) letterKeys(l *deadletter.Letter) []string {
-	keys := slices.Clip(l.Keys)
-	for _, key := range p.moreKeys[l.ID] {
-		if !slices.Contains(keys, key) {
-			keys = append(keys, key)
-		}
+	if keys, changed := p.newKeys[l.ID]; changed {
+		return keys
 	}
-	return keys
+	return l.Keys
 }
 
 // wholeOf returns the table or group that a key stands for as a whole.
@@ -183,9 +183,14 @@ func change(counts map[string]int, key string, by int) {
 
 // inOrder waits for the right to hand events on in order. done releases it.
 func (p *Projector) inOrder(ctx context.Context) (done func(), err error) {
+	return acquire(ctx, p.ordering)
+}
+
+// acquire puts a token into a channel. done takes it out.
+func acquire(ctx context.Context, lock chan struct{}) (done func(), err error) {
 	select {
-	case p.ordering <- struct{}{}:
-		return func() { <-p.ordering }, nil
+	case lock <- struct{}{}:
+		return func() { <-lock }, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -195,7 +200,7 @@ func (p *Projector) inOrder(ctx context.Context) (done func(), err error) {
 func (p *Projector) load(ctx context.Context) error {
 	h := held{loaded: true}
 	err := p.repeat(ctx, func() error {
-		if err := p.findMoreKeys(ctx); err != nil {
+		if err := p.findNewKeys(ctx); err != nil {
 			return err
 		}
 		h = held{loaded: true}
@@ -265,5 +270,6 @@ func (p *Projector) keepWaiting(ctx context.Context, ev *event.Event) (stored bo
 	}
 	blocked := slices.DeleteFunc(slices.Clone(l.Keys), func(key string) bool { return !p.held.blocksKey(key) })
 	l.Class, l.Reason = deadletter.Waiting, "an earlier event of "+strings.Join(blocked, ", ")+" is a dead letter"
+	p.firstWaiting = min(p.firstWaiting, l.Offset)
 	return true, p.keep(ctx, l)
 }

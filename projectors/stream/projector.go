@@ -52,9 +52,12 @@ type Projector struct {
 	replaying atomic.Bool
 	handling  chan struct{} // holds a token while the handler is called
 	ordering  chan struct{} // holds a token while events are handed on, some of which may wait for others
+	redriving chan struct{} // holds a token during Redrive and retryDue; it is taken before ordering
 	held      held          // guarded by ordering
-	// moreKeys has the keys that letters lack, by their ids: see findMoreKeys. It is guarded by ordering.
-	moreKeys map[string][]string
+	// newKeys replaces the stored keys of letters, by their ids: see findNewKeys. It is guarded by ordering.
+	newKeys map[string][]string
+	// firstWaiting is the lowest offset of the events that have begun to wait since heldLetters. It is guarded by ordering.
+	firstWaiting event.Offset
 
 	saved   event.Offset // of the checkpoint; saved and savedAt belong to Run's goroutine
 	savedAt time.Time
@@ -89,7 +92,8 @@ func New(cfg Config, handler Handler, parts Parts, log *slog.Logger) (*Projector
 	}
 	p := &Projector{
 		cfg: cfg.withDefaults(), handler: handler, parts: parts, log: log.With("projector", cfg.Name),
-		handling: make(chan struct{}, 1), ordering: make(chan struct{}, 1), state: projectors.StateStopped,
+		handling: make(chan struct{}, 1), ordering: make(chan struct{}, 1), redriving: make(chan struct{}, 1),
+		state: projectors.StateStopped,
 	}
 	parts.Journal.Retain(cfg.Name, 0)
 	return p, nil
@@ -148,7 +152,7 @@ func (p *Projector) run(ctx context.Context) error {
 		err = p.follow(ctx) // from the first event that is not finished
 	}
 	if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
-		err = cause // an error of watchDiscards
+		err = cause // an error of watchLetters
 	}
 	return errors.Join(err, p.saveLast(ctx))
 }

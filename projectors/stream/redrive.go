@@ -26,6 +26,11 @@ func (p *Projector) Redrive(ctx context.Context, letters []deadletter.Letter) er
 		}
 		chosen[letters[i].ID] = true
 	}
+	release, err := acquire(ctx, p.redriving)
+	if err != nil {
+		return err
+	}
+	defer release()
 	done, err := p.inOrder(ctx)
 	if err != nil {
 		return err
@@ -121,26 +126,33 @@ func (p *Projector) again(ctx context.Context, id string) (taken bool, err error
 		repeated = true
 		return p.handle(redriving, []event.Event{ev})
 	})
+	return p.settle(ctx, &l, err, p.cfg.MaxAttempts)
+}
+
+// settle removes a letter whose event was handled, or records the attempts that were refused. It returns any other
+// result as its error. The caller must have the right to hand events on.
+func (p *Projector) settle(ctx context.Context, l *deadletter.Letter, result error, attempts int) (taken bool, err error) {
 	switch {
-	case err == nil:
+	case result == nil:
 		if err := p.repeat(ctx, func() error { return p.parts.Letters.Resolve(ctx, p.cfg.Name, l.DocumentID, l.Offset) }); err != nil {
 			return false, err
 		}
-		p.held.add(p.letterKeys(&l), -1)
-		delete(p.moreKeys, l.ID)
+		p.held.add(p.letterKeys(l), -1)
+		delete(p.newKeys, l.ID)
 		p.handled(1)
 		return true, nil
 	case ctx.Err() != nil:
 		return false, context.Cause(ctx)
-	case projectors.Class(err) != projectors.Permanent:
-		return false, err
+	case projectors.Class(result) != projectors.Permanent:
+		return false, result
 	}
 	return false, p.repeat(ctx, func() error {
-		_, updating := p.parts.Letters.Update(ctx, id, func(l *deadletter.Letter) {
-			l.Attempts += p.cfg.MaxAttempts
-			l.Reason, l.Class, l.Last = err.Error(), projectors.Class(err).String(), time.Now().UTC().Truncate(time.Microsecond)
+		_, err := p.parts.Letters.Update(ctx, l.ID, func(l *deadletter.Letter) {
+			l.Attempts += attempts
+			l.Reason, l.Class, l.Last = result.Error(), projectors.Permanent.String(), time.Now().UTC().Truncate(time.Microsecond)
+			p.cfg.Retry.schedule(l, result, l.Last)
 		})
-		return updating
+		return err
 	})
 }
 
@@ -167,7 +179,7 @@ func (p *Projector) eventOf(ctx context.Context, l *deadletter.Letter) (event.Ev
 }
 
 // beginHolding reads the held events when the projector begins, and hands on those that no other letter blocks any
-// more. It repeats this whenever a letter is discarded, until ended is called. An error then ends the returned context.
+// more. It then runs watchLetters until ended is called. An error then ends the returned context.
 func (p *Projector) beginHolding(ctx context.Context) (_ context.Context, ended func(), err error) {
 	if p.cfg.OnRefusal != Hold {
 		return ctx, func() {}, nil
@@ -180,7 +192,7 @@ func (p *Projector) beginHolding(ctx context.Context) (_ context.Context, ended 
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
-		if err := p.watchDiscards(ctx, seen); err != nil && ctx.Err() == nil {
+		if err := p.watchLetters(ctx, seen); err != nil && ctx.Err() == nil {
 			cancel(err)
 		}
 	}()
@@ -203,29 +215,48 @@ func (p *Projector) releaseHeld(ctx context.Context) error {
 	return p.repeat(ctx, func() error { return p.walk(ctx, nil) })
 }
 
-// watchDiscards calls letGo whenever letters of the projector are discarded.
-func (p *Projector) watchDiscards(ctx context.Context, seen uint64) error {
+// watchLetters calls releaseHeld whenever letters of the projector are discarded, and retries those that are due.
+func (p *Projector) watchLetters(ctx context.Context, seen uint64) error {
+	retries := newRetryTimer(p.cfg.Retry)
 	for {
 		some, last, missed, changed := p.parts.Letters.Changes(seen)
+		discarded := missed
 		for i := range some {
-			missed = missed || some[i].Kind == deadletter.Discarded && some[i].Letter.Projector == p.cfg.Name
+			if l := &some[i].Letter; l.Projector == p.cfg.Name {
+				discarded = discarded || some[i].Kind == deadletter.Discarded
+				missed = missed || l.Class != deadletter.Waiting
+			}
 		}
-		seen = last
-		if missed {
+		if seen = last; missed || discarded {
+			retries.lettersChanged()
+		}
+		if discarded {
 			if err := p.releaseHeld(ctx); err != nil {
 				return err
 			}
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := p.awaitChange(ctx, changed, retries); err != nil {
+			return err
 		}
 	}
 }
 
-// Serve calls Run. If the projector stops because too many events are held, Serve waits until some are redriven or
-// discarded, and calls Run again.
+// awaitChange blocks until changed is closed, or letters were retried.
+func (p *Projector) awaitChange(ctx context.Context, changed <-chan struct{}, retries *retryTimer) error {
+	select {
+	case <-changed:
+		return nil
+	case <-retries.due():
+		next, err := p.retryDue(ctx)
+		retries.set(next)
+		return err
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+// Serve calls Run. If the projector stops because too many events are held, Serve waits until some are retried,
+// redriven or discarded, and calls Run again.
 func (p *Projector) Serve(ctx context.Context) error {
 	for {
 		err := p.Run(ctx)
@@ -239,16 +270,14 @@ func (p *Projector) Serve(ctx context.Context) error {
 }
 
 func (p *Projector) waitForRoom(ctx context.Context) error {
-	waits := backoff.New(p.cfg.Backoff)
+	waits, retries := backoff.New(p.cfg.Backoff), newRetryTimer(p.cfg.Retry)
 	for {
 		_, _, _, changed := p.parts.Letters.Changes(^uint64(0))
 		if p.parts.Letters.Count(p.cfg.Name) < p.cfg.HoldEvents {
 			return waits.Wait(ctx)
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := p.awaitChange(ctx, changed, retries); err != nil {
+			return err
 		}
 	}
 }

@@ -38,6 +38,8 @@ type Chain struct {
 	Appended int
 	// BatchEvents is how many events a relay gets at once. Default 20.
 	BatchEvents int
+	// HoldEvents is stream.Config.HoldEvents.
+	HoldEvents int
 	// Confirm is stream.Config.Confirm.
 	Confirm func(context.Context) error
 	// Config has the preset, the mode and the tombstones of the relays that are started later.
@@ -65,6 +67,7 @@ func NewChain(t testing.TB) *Chain {
 	t.Helper()
 	log, dir := slog.New(slog.DiscardHandler), t.TempDir()
 	c := &Chain{t: t, BatchEvents: 20, source: event.Source{SystemID: "7351234567890123456", Database: "shop"}}
+	c.Config.FirstRetry = time.Hour // letters stay as they are, unless a test asks for retries
 	var err error
 	c.control, err = control.OpenPebble(filepath.Join(dir, "control"), log)
 	must(t, err)
@@ -147,7 +150,7 @@ func (c *Chain) open(target relay.Target, rules relay.Rules) (*relay.Relay, *str
 	cfg := stream.Config{Name: projector, Source: c.source, Backoff: backoff.Config{Min: time.Microsecond, Max: time.Millisecond}}
 	cfg.Confirm = c.Confirm
 	r.Configure(&cfg)
-	cfg.BatchEvents = c.BatchEvents
+	cfg.BatchEvents, cfg.HoldEvents = c.BatchEvents, c.HoldEvents
 	p, err := stream.New(cfg, r, stream.Parts{Journal: c.Journal, Control: c.control, Letters: c.Letters, Schemas: Tables{}}, slog.New(slog.DiscardHandler))
 	must(c.t, err)
 	return r, p
