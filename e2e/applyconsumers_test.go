@@ -177,7 +177,7 @@ events:
 	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/deadletters", "relay.refused") })
 
 	configure("public.jobs")
-	in.want(t, 0, "lanternist deadletters discard --projector relay.refused", "apply", "--dry-run")
+	in.want(t, 0, "lanternist deadletters discard --projector relay.refused", "apply", "--dry-run", "--delete-backlog", "relay.refused")
 	in.want(t, 0, "unacknowledged messages", "apply", "--dry-run")
 	in.want(t, 0, "- queue.idle", "check")
 	d.signal(syscall.SIGHUP)

@@ -35,7 +35,7 @@ events:
 
 	configure("tasks", "mirror", "public.jobs.*")
 	lost := []string{
-		"queue work is not configured any more, so it is removed: its unacknowledged messages (2) are deleted",
+		"queue work is not configured any more, so it stops: its unacknowledged messages (2) and its position are kept",
 		"relay copy is not configured any more", "relay.mirror does not continue its work",
 	}
 	wantAll := func(texts []string, args ...string) {
@@ -47,7 +47,8 @@ events:
 			}
 		}
 	}
-	wantAll(append(lost, "- queue.work", "+ relay.mirror", "deleted: 2 unacknowledged messages"), "apply", "--dry-run")
+	wantAll(append(lost, "- queue.work", "+ relay.mirror", "its data is kept"), "apply", "--dry-run")
+	wantAll([]string{"deleted: 2 unacknowledged messages"}, "apply", "--dry-run", "--delete-backlog", "queue.work")
 	d.stop()
 	// check makes no plan while a target cannot be reached.
 	in.write("lanternist.yaml", fmt.Appendf(nil, `source: {url: "${DATABASE_URL}", slot: %[1]s, publication: %[1]s, tables: [public.jobs]}

@@ -91,7 +91,9 @@ type deploymentOutput struct {
 
 type applyInput struct {
 	DryRun   bool `query:"dry_run" doc:"Only return the plan, and change nothing."`
-	KeepData bool `query:"keep_data" doc:"Keep the documents of removed views in the sinks, and the positions and messages of removed relays and queues."`
+	KeepData bool `query:"keep_data" doc:"Keep the documents of removed views in the sinks, and the positions of removed processes."`
+
+	DeleteBacklog string `query:"delete_backlog" maxLength:"4096" doc:"Delete the messages and positions of these relays and queues, which the configuration must not have: queue.work,relay.hook."`
 
 	AllowMissing bool `query:"allow_missing" doc:"Promote new generations even if they lack documents of the live ones because these are dead letters."`
 }
@@ -133,9 +135,11 @@ func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOu
 	if s.changes == nil {
 		return nil, problem(http.StatusNotImplemented, "this server does not support changes of its configuration")
 	}
-	body, err := s.apply(ctx, plan.Options{KeepData: in.KeepData, AllowMissing: in.AllowMissing}, in.DryRun)
+	body, err := s.apply(ctx, plan.Options{KeepData: in.KeepData, AllowMissing: in.AllowMissing, DeleteBacklogs: in.DeleteBacklog}, in.DryRun)
 	var refused *RefusedError
 	switch {
+	case errors.Is(err, errNoBacklog):
+		return nil, problem(http.StatusUnprocessableEntity, "nothing was changed: %v", err)
 	case errors.As(err, &refused):
 		noun := "problems"
 		if len(refused.Problems) == 1 {
@@ -203,6 +207,9 @@ func (s *changeRoutes) apply(ctx context.Context, o plan.Options, dryRun bool) (
 	}
 	change, err := s.changes.Prepare(ctx, o)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkDeletions(change.Plan); err != nil {
 		return nil, err
 	}
 	if dryRun {

@@ -224,6 +224,9 @@ func (s *letterRoutes) redriver(l *deadletter.Letter) (r Redriver, action, refus
 	if refused, ok := errors.AsType[*Problem](err); ok && refused.Status != http.StatusNotFound {
 		return nil, "", refused.Detail
 	}
+	if strings.HasPrefix(l.Projector, "relay.") || strings.HasPrefix(l.Projector, "queue.") {
+		return nil, "", fmt.Sprintf("projector %s no longer exists; configure its consumer again, or %s", l.Projector, discard)
+	}
 	return nil, "", fmt.Sprintf("projector %s no longer exists, because its view or generation was removed; %s", l.Projector, discard)
 }
 

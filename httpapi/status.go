@@ -40,6 +40,8 @@ type Status struct {
 	DeadLetters []deadletter.Depth `json:"dead_letters" doc:"How many there are, and since when, by projector and class."`
 	// InactiveDeadLetters is usually absent.
 	InactiveDeadLetters []deadletter.Depth `json:"inactive_dead_letters,omitempty" doc:"Dead letters of generations that are being built, or are kept for a rollback. They raise no alert."`
+	// Kept is usually absent.
+	Kept []KeptBacklog `json:"kept,omitempty" doc:"Relays and queues that are no longer configured, and whose backlogs are kept."`
 	// Alert is absent if no webhook is configured.
 	Alert *AlertStatus `json:"dead_letters_alert,omitempty" doc:"The state of the webhook for dead letters."`
 	// Checkpoints is absent without an archive.
@@ -209,6 +211,9 @@ func (s *Server) Status() Status {
 	status.NotReady = s.notReady(status.Projectors)
 	status.Ready = len(status.NotReady) == 0
 	status.DeadLetters, status.InactiveDeadLetters = s.deadLetters()
+	if kept := s.objects().Kept; kept != nil {
+		status.Kept = kept()
+	}
 	if s.alert != nil {
 		told := AlertStatus(s.alert.Status())
 		status.Alert = &told

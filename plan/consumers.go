@@ -16,25 +16,49 @@ type Consumer struct {
 	Letters   int          `json:"letters" doc:"Dead letters of a relay, with the events that wait behind them."`
 }
 
-// LostBacklogs returns a warning for each deployed relay or queue that is not wanted. It is removed, and one with a
-// new name does not continue its work.
+// LostBacklogs returns a warning for each deployed relay or queue that is not wanted. It says what is lost if the
+// backlog is deleted. One with a new name does not continue its work.
 func LostBacklogs(deployed, wanted []Consumer) (warnings []string) {
+	return removalWarnings(deployed, wanted, deletionEffect)
+}
+
+func deletionEffect(c Consumer) string {
+	lost := fmt.Sprintf("the events after offset %s are not delivered", c.Offset)
+	if c.Messages > 0 {
+		lost = fmt.Sprintf("its unacknowledged messages (%d) are deleted, and %s", c.Messages, lost)
+	}
+	if c.Letters > 0 {
+		lost = fmt.Sprintf("its dead letters (%d) can no longer be redriven, and %s", c.Letters, lost)
+	}
+	return "it is removed: " + lost
+}
+
+// removalEffect returns what the plan does with a consumer that is not wanted, or "" if that needs no warning.
+func (p *Plan) removalEffect(c Consumer) string {
+	switch {
+	case p.deletes(c.Projector):
+		return deletionEffect(c)
+	case p.KeepData:
+		return ""
+	}
+	kept := "its position is kept"
+	if c.Messages > 0 {
+		kept = fmt.Sprintf("its unacknowledged messages (%d) and its position are kept", c.Messages)
+	}
+	return fmt.Sprintf("it stops: %s until you run lanternist apply --delete-backlog %s. "+
+		"The events after offset %s expire with journal.retention", kept, c.Projector, c.Offset)
+}
+
+func removalWarnings(deployed, wanted []Consumer, effect func(Consumer) string) (warnings []string) {
 	isIn := func(list []Consumer, c Consumer) bool {
 		return slices.ContainsFunc(list, func(other Consumer) bool { return other.Projector == c.Projector })
 	}
 	for _, c := range deployed {
-		if isIn(wanted, c) {
+		if isIn(wanted, c) || effect(c) == "" {
 			continue
 		}
 		kind, name, _ := strings.Cut(c.Projector, ".")
-		lost := fmt.Sprintf("the events after offset %s are not delivered", c.Offset)
-		if c.Messages > 0 {
-			lost = fmt.Sprintf("its unacknowledged messages (%d) are deleted, and %s", c.Messages, lost)
-		}
-		if c.Letters > 0 {
-			lost = fmt.Sprintf("its dead letters (%d) can no longer be redriven, and %s", c.Letters, lost)
-		}
-		text := fmt.Sprintf("%s %s is not configured any more, so it is removed: %s", kind, name, lost)
+		text := fmt.Sprintf("%s %s is not configured any more, so %s", kind, name, effect(c))
 		for _, next := range wanted {
 			if strings.HasPrefix(next.Projector, kind+".") && !isIn(deployed, next) {
 				text += fmt.Sprintf(".\n%s does not continue its work. To rename it, first wait until "+

@@ -146,37 +146,47 @@ func (p *Plan) objects(deployed, wanted *Deployment) {
 		}
 	}
 	for _, was := range deployed.Objects {
-		switch {
+		switch successor := successors[was.Name]; {
 		case wanted.object(was.Name) != nil:
-		case was.Kept && successors[was.Name] == "":
+		case was.Kept && !p.deletes(was.Name) && (successor == "" || deployed.runs(successor)):
 			p.Kept = append(p.Kept, was.Name)
 		default:
-			removed = append(removed, p.removal(was, successors[was.Name]))
+			removed = append(removed, p.removal(was, successor))
 		}
 	}
 	p.Objects = slices.Concat(added, changed, removed)
-	if !p.KeepData {
-		lost := slices.DeleteFunc(slices.Clone(deployed.Consumers), func(c Consumer) bool {
-			was := deployed.object(c.Projector)
-			return successors[c.Projector] != "" || was != nil && was.Kept
-		})
-		p.Warnings = append(p.Warnings, LostBacklogs(lost, wanted.Consumers)...)
-	}
+	running := slices.DeleteFunc(slices.Clone(deployed.Consumers), func(c Consumer) bool {
+		was := deployed.object(c.Projector)
+		return successors[c.Projector] != "" || was != nil && was.Kept
+	})
+	p.Warnings = append(p.Warnings, removalWarnings(running, wanted.Consumers, p.removalEffect)...)
 }
+
+// runs reports whether an object is deployed, and not only its data.
+func (d *Deployment) runs(name string) bool {
+	o := d.object(name)
+	return o != nil && !o.Kept
+}
+
+// deletes reports whether the plan was asked to delete the backlog of an object.
+func (p *Plan) deletes(name string) bool { return slices.Contains(p.DeleteBacklogs, name) }
 
 // removal returns the change that removes an object. successor is "" if no object continues its work.
 func (p *Plan) removal(was Object, successor string) ObjectChange {
 	c := ObjectChange{Name: was.Name, Action: Remove, Deletes: was.Backlog, Summary: "removed"}
 	c.Deletes.Letters = 0
+	isQueue, deletes := strings.HasPrefix(was.Name, "queue."), p.deletes(was.Name)
 	if successor != "" {
-		if c.Deletes = (Backlog{}); strings.HasPrefix(was.Name, "queue.") && was.Backlog.Letters > 0 {
-			c.Deletes.Note = "messages behind its dead letters, if they are older than all its other messages"
+		c.Deletes, c.Summary = Backlog{}, "replaced by "+successor
+		if isQueue && deletes {
+			c.Deletes.Note = "messages that the relay does not send"
+		} else if isQueue && (was.Kept || was.Backlog.Letters > 0) {
+			c.Summary += "; messages that the relay cannot send are kept"
 		}
-		if c.Summary = "replaced by " + successor; p.KeepData || was.Kept {
-			c.Summary += ", so its data is not kept"
-		}
+	} else if was.Kept {
+		c.Deletes.Note = "its kept position"
 	}
-	keeps := p.KeepData && successor == ""
+	keeps := (p.KeepData || isQueue || strings.HasPrefix(was.Name, "relay.")) && successor == "" && !deletes
 	if keeps {
 		c.Deletes, c.Summary = Backlog{}, c.Summary+"; its data is kept"
 	}

@@ -37,27 +37,33 @@ func TestPlanOfObjects(t *testing.T) {
       ~ events.consumers.partner.to.secret: a hidden part has changed
       + projectors.overrides.relay.partner.max_attempts: 5
   - queue.mail     removed; deleted: at least 3 unread events, 12 unacknowledged messages; its dead letters (1) stay until you run: lanternist deadletters discard --projector queue.mail
-  - queue.turns    replaced by relay.turns; deleted: messages behind its dead letters, if they are older than all its other messages; its dead letters (2) stay until you run: lanternist deadletters discard --projector queue.turns
+  - queue.turns    replaced by relay.turns; messages that the relay cannot send are kept; its dead letters (2) stay until you run: lanternist deadletters discard --projector queue.turns
 
 Settings that need a restart
   ! projectors.overrides.audit.max_attempts  5 (now: nothing)
 
-Data is kept of relay.gone. To delete it, add each again, and then remove it without --keep-data.
+Data is kept of relay.gone. To delete it, run: lanternist apply --delete-backlog relay.gone
 
 Warning: queue mail is not configured any more, so it is removed: its unacknowledged messages (12) are deleted, and the events after offset 0.0 are not delivered
 `
-	p := New(deployed, wanted, Options{})
+	p := New(deployed, wanted, Options{DeleteBacklogs: "queue.mail"})
 	if got := p.Text(); got != want || p.Empty() {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
 	if text, err := json.Marshal([]any{deployed, p}); err != nil || strings.Contains(string(text), "digest") {
 		t.Errorf("JSON has a digest of a secret: %s, %v", text, err)
 	}
+	if got := New(deployed, wanted, Options{}).Text(); strings.Contains(got, "deleted") || !strings.Contains(got, "(12) and its position are kept") {
+		t.Errorf("without options:\n%s", got)
+	}
+	if p := New(deployed, wanted, Options{DeleteBacklogs: "relay.gone"}); len(p.Kept) > 0 || !strings.Contains(p.Text(), "deleted: its kept position") {
+		t.Errorf("with a deletion of kept data:\n%s", p.Text())
+	}
 	if p := New(deployed, deployed, Options{}); !p.Empty() {
 		t.Errorf("without a change:\n%s", p.Text())
 	}
 	if got := New(deployed, wanted, Options{KeepData: true}).Text(); strings.Contains(got, "unacknowledged") ||
-		!strings.Contains(got, "removed; its data is kept\n") || !strings.Contains(got, "replaced by relay.turns, so its data is not kept") {
+		!strings.Contains(got, "removed; its data is kept\n") || !strings.Contains(got, "replaced by relay.turns;") {
 		t.Errorf("with KeepData:\n%s", got)
 	}
 }
@@ -70,7 +76,7 @@ func TestPlanOfASuccessor(t *testing.T) {
 	}{
 		"of kept data": {
 			[]Object{{Name: "queue.z", Kept: true}},
-			"  + relay.z  added; it continues from the kept position of queue.z\n  - queue.z  replaced by relay.z, so its data is not kept\n",
+			"  + relay.z  added; it continues from the kept position of queue.z\n  - queue.z  replaced by relay.z; messages that the relay cannot send are kept\n",
 		},
 		"after a crash": {[]Object{{Name: "queue.z", Backlog: Backlog{Messages: 7}}, {Name: "relay.z"}}, "  - queue.z  replaced by relay.z\n"},
 	} {

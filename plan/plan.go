@@ -32,8 +32,10 @@ type Plan struct {
 	// Restart lists the settings that differ and cannot change while the daemon runs. Other changes do not wait for a
 	// restart.
 	Restart []SettingChange `json:"restart"`
-	// KeepData is set if the documents of removed views stay in the sinks, and removed objects keep their backlogs.
+	// KeepData is set if the documents of removed views stay in the sinks, and removed processes keep their positions.
 	KeepData bool `json:"keep_data"`
+	// DeleteBacklogs has the names in Options.DeleteBacklogs.
+	DeleteBacklogs []string `json:"delete_backlogs,omitempty" doc:"The removed objects whose backlogs are deleted on request."`
 	// Kept names the objects that were removed earlier, and whose data is still kept.
 	Kept []string `json:"kept,omitempty"`
 	// Warnings are about effects that the configuration may not intend, such as an SQL view that is dropped.
@@ -88,9 +90,12 @@ type SettingChange struct {
 
 // Options are the options of a plan.
 type Options struct {
-	KeepData bool // the documents of views that are removed stay in the sinks, and objects keep their backlogs
+	KeepData bool // the documents of views that are removed stay in the sinks, and processes keep their positions
 	// AllowMissing promotes new generations even if they lack documents of the live ones, which are dead letters.
 	AllowMissing bool
+	// DeleteBacklogs names removed objects whose data is deleted, separated by commas: "queue.work,relay.hook". All other
+	// relays and queues keep theirs.
+	DeleteBacklogs string
 }
 
 // Empty reports whether there is nothing to do. Settings that wait for a restart are not counted.
@@ -101,6 +106,9 @@ func (p *Plan) Empty() bool {
 // New returns the plan that leads from what is deployed to what is wanted.
 func New(deployed, wanted *Deployment, o Options) *Plan {
 	p := &Plan{KeepData: o.KeepData, Tables: []TableChange{}, Indexes: []IndexChange{}, Views: []ViewChange{}, Restart: []SettingChange{}}
+	if o.DeleteBacklogs != "" {
+		p.DeleteBacklogs = strings.Split(o.DeleteBacklogs, ",")
+	}
 	p.tables(deployed, wanted)
 	p.indexes(deployed, wanted)
 	p.views(deployed, wanted)

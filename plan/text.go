@@ -51,8 +51,8 @@ func (p *Plan) Text() string {
 		}
 	})
 	if len(p.Kept) > 0 {
-		fmt.Fprintf(&b, "\nData is kept of %s. To delete it, add each again, and then remove it without --keep-data.\n",
-			escape.Line(strings.Join(p.Kept, ", ")))
+		fmt.Fprintf(&b, "\nData is kept of %s. To delete it, run: lanternist apply --delete-backlog %s\n",
+			escape.Line(strings.Join(p.Kept, ", ")), escape.Line(strings.Join(p.Kept, ",")))
 	}
 	for _, w := range p.Warnings {
 		fmt.Fprintf(&b, "\nWarning: %s\n", strings.ReplaceAll(w, "\n", "\n  "))

@@ -22,11 +22,12 @@ import (
 
 type applyCmd struct {
 	configFlag
-	DryRun       bool `help:"Only print what would be done."`
-	KeepData     bool `help:"Keep the documents of removed views in the sinks, and the backlogs of removed relays and queues."`
-	AllowMissing bool `help:"Switch readers to a changed view even if documents that they see now are dead letters in it."`
-	Wait         bool `help:"Wait for the end. The exit code is the result."`
-	JSON         bool `help:"Print as JSON."`
+	DryRun        bool     `help:"Only print what would be done."`
+	KeepData      bool     `help:"Keep the documents of removed views in the sinks, and the positions of removed processes."`
+	DeleteBacklog []string `placeholder:"NAME" help:"Delete the undelivered messages and the position of a removed relay or queue, such as queue.work."`
+	AllowMissing  bool     `help:"Switch readers to a changed view even if documents that they see now are dead letters in it."`
+	Wait          bool     `help:"Wait for the end. The exit code is the result."`
+	JSON          bool     `help:"Print as JSON."`
 }
 
 // applyAnswer is the API's description of an applied configuration.
@@ -107,6 +108,9 @@ func (c *applyCmd) post(ctx context.Context, client *remote.Client, clustered, d
 	}
 	if c.KeepData {
 		query.Set("keep_data", "true")
+	}
+	if len(c.DeleteBacklog) > 0 {
+		query.Set("delete_backlog", strings.Join(c.DeleteBacklog, ","))
 	}
 	if c.AllowMissing {
 		query.Set("allow_missing", "true")

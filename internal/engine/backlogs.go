@@ -22,14 +22,16 @@ func wantedConsumers(cfg *config.Config) (all []plan.Consumer) {
 	return all
 }
 
-// addBacklogs adds the backlogs of the open objects, and the dead letters of kept ones, to what is deployed. It does no
-// I/O.
+// addBacklogs adds the backlogs of open and kept objects to what is deployed. It does no I/O.
 func addBacklogs(deployed *plan.Deployment, now *state) {
 	for i := range deployed.Objects {
 		described := &deployed.Objects[i]
 		o := now.object(described.Name)
 		if described.Kept && isConsumer(o.name) {
 			described.Backlog.Letters = o.kind.set.host.Letters.Count(o.name)
+		}
+		if o.kept != nil {
+			described.Backlog.Messages = o.kept.messages
 		}
 		open := o.open
 		if described.Kept || open.backlog == nil {
@@ -107,7 +109,7 @@ func AddStoredObjects(ctx context.Context, store control.Store, cfg *config.Conf
 	return err
 }
 
-// warnOfConsumers logs which backlogs this start drops, and which types of consumers probably match no event.
+// warnOfConsumers logs which consumers this start removes, and which types of consumers probably match no event.
 func (h *host) warnOfConsumers(ctx context.Context) {
 	stored := &plan.Deployment{}
 	err := AddStoredObjects(ctx, h.Control, h.cfg, stored)

@@ -112,6 +112,16 @@ func (s *consumerSpec) previousParts() openConsumer {
 	return *s.previous.value.(*openConsumer)
 }
 
+// keepsCopy returns a function that reports whether the consumer keeps a copy of a table. Existing rows and tombstones
+// serve that purpose.
+func (s *consumerSpec) keepsCopy(sender *existing.Sender) func() bool {
+	configured := s.From == fromExisting || s.To != nil && s.To.Tombstones
+	return func() bool {
+		_, requested := sender.Status()
+		return configured || requested
+	}
+}
+
 func openConsumers(_ context.Context, h *host) (service, error) {
 	translator, err := h.newTranslator()
 	if err != nil {
@@ -125,7 +135,7 @@ func openConsumers(_ context.Context, h *host) (service, error) {
 				return c.wanted(ctx, t, prefix, open)
 			},
 			stored: func(ctx context.Context) ([]string, error) { return c.stored(ctx, prefix) },
-			forget: c.forget, finished: c.finished,
+			forget: c.forget, finished: c.finished, detach: c.detach, hasOnlyCopies: c.hasOnlyCopies,
 		}
 	}
 	plain := &objectKind{name: strings.TrimSuffix(consumerPrefix, "."), adopted: c.updateSet}
@@ -266,13 +276,18 @@ func (c *consumerObjects) finished(ctx context.Context, projector string) (event
 	return cp.Offset, found, err
 }
 
-// position returns the checkpoint of a relay or a queue, moved before the first unacknowledged message. A damaged one is
-// found, and belongs to no journal.
-func (c *consumerObjects) position(ctx context.Context, projector string) (stream.Checkpoint, bool, error) {
-	cp, found, err := stream.LoadCheckpoint(ctx, c.Control, projector) // first: later messages follow it
+// checkpoint returns the checkpoint of a relay or a queue. A damaged one is found, and belongs to no journal.
+func (c *consumerObjects) checkpoint(ctx context.Context, projector string) (stream.Checkpoint, bool, error) {
+	cp, found, err := stream.LoadCheckpoint(ctx, c.Control, projector)
 	if projectors.Class(err) == projectors.Fatal {
 		return stream.Checkpoint{}, true, nil
 	}
+	return cp, found, err
+}
+
+// position returns the checkpoint of a relay or a queue, moved before the first unacknowledged message.
+func (c *consumerObjects) position(ctx context.Context, projector string) (stream.Checkpoint, bool, error) {
+	cp, found, err := c.checkpoint(ctx, projector) // first: later messages follow it
 	name, isQueue := strings.CutPrefix(projector, queue.Prefix)
 	if err != nil || !found || !isQueue {
 		return cp, found, err
@@ -287,10 +302,14 @@ func (c *consumerObjects) position(ctx context.Context, projector string) (strea
 // keptWarnings warns if an object continues from kept data, and the journal no longer has the events that follow.
 func (c *consumerObjects) keptWarnings(ctx context.Context, now *state, o *plan.Object) (warnings []string, err error) {
 	for _, kept := range []string{o.Name, o.Succeeds} {
-		if !now.object(kept).intent.Keep {
+		if !now.object(kept).intent.Keep || now.object(o.Name).wanted != nil {
 			continue
 		}
-		cp, found, err := c.position(ctx, kept)
+		position := c.position
+		if kept == o.Name { // a queue has copies of the events of its own messages
+			position = c.checkpoint
+		}
+		cp, found, err := position(ctx, kept)
 		usable := true
 		if err == nil && found {
 			usable, err = c.canContinue(cp)

@@ -56,27 +56,96 @@ func TestSuccessorContinuesFromKeptData(t *testing.T) {
 	}
 }
 
+// newExpiringModel returns a model whose journal keeps only what a reader needs.
+func newExpiringModel(t *testing.T) *consumerModel {
+	m := newConsumerModel(newModel(t))
+	m.check(m.journal.Close())
+	log, err := segments.Open(t.TempDir(), segments.Config{SegmentSize: 1 << 20}, Quiet)
+	m.check(err)
+	m.journal, err = journal.Open(t.Context(), log, m.registry, journal.Config{Retention: journal.Retention{Age: time.Nanosecond}}, Quiet)
+	m.check(err)
+	return m
+}
+
+// expire publishes three events, and waits until the journal has dropped the first. It keeps later ones.
+func (m *consumerModel) expire(p *modelDaemon) {
+	first := m.journal.Head().Offset + 1
+	for range 3 {
+		m.publish()
+	}
+	p.await(func() error {
+		if m.check(m.journal.Trim(p.ctx)); m.journal.Retains(first) == nil {
+			return errors.New("the journal is not trimmed")
+		}
+		return nil
+	})
+	m.journal.Retain("test", m.journal.Head().Offset)
+}
+
+// settled waits until no object needs a step.
+func (m *consumerModel) settled(p *modelDaemon) {
+	p.await(func() error {
+		if slices.ContainsFunc(p.state.get().objects, func(o deployedObject) bool { return !o.isSettled() }) {
+			return errors.New("an object is not as configured")
+		}
+		return nil
+	})
+}
+
+func TestRemovedQueueKeepsItsMessagesWithoutTheJournal(t *testing.T) {
+	with, without := withConsumers(map[string]string{"z": aQueue}), withConsumers(nil)
+	for _, by := range []string{"apply", "restart", "apply and a relay"} {
+		t.Run(by, func(t *testing.T) {
+			m := newExpiringModel(t)
+			p := m.start(with, -1)
+			m.publish()
+			m.check(p.queueOf("z").Wait(p.ctx))
+			if by == "restart" {
+				p.stop()
+				p = m.start(without, -1)
+			} else {
+				m.mustApply(p, without, plan.Options{})
+			}
+			m.expire(p)
+			if by == "apply and a relay" { // which cannot send the message
+				m.mustApply(p, withConsumers(map[string]string{"z": "{to: 'HOOK?hang'}"}), plan.Options{})
+			}
+			m.settled(p)
+			if kept := p.host.objects.keptBacklogs(); len(kept) != 1 || kept[0].Messages != 1 || !kept[0].Expired {
+				t.Fatalf("kept are %+v", kept)
+			}
+			m.mustApply(p, with, plan.Options{})
+			m.check(m.work(p.ctx, p.queueOf("z")))
+			m.onlyHas(p, with)
+			m.receiving.Lock()
+			defer m.receiving.Unlock()
+			if got := m.received["z"]; len(got) == 0 || got[0] != 1 {
+				t.Errorf("the queue has delivered %v", got)
+			}
+		})
+	}
+}
+
+func TestRemovedRelayKeepsUnsentEventsAndLetters(t *testing.T) {
+	m := newConsumerModel(newModel(t))
+	p := m.start(withConsumers(map[string]string{"slow": "{to: 'HOOK?hang'}", "bad": "{to: 'HOOK?refuse'}"}), -1)
+	m.publish()
+	p.await(func() error { return m.hasLetters("relay.bad", 1) })
+	m.mustApply(p, withConsumers(nil), plan.Options{})
+	m.publish()
+	m.mustApply(p, withConsumers(map[string]string{"slow": aRelay, "bad": aRelay}), plan.Options{})
+	m.publish()
+	m.check(guardedProjector{p.state.get().object("relay.bad").open}.Redrive(p.ctx, m.lettersOf("relay.bad")))
+	m.delivered(p, "slow", 1, 1)
+	m.delivered(p, "bad", 1, 1)
+}
+
 func TestKeptPositionThatTheJournalHasDropped(t *testing.T) {
 	for _, again := range []string{aQueue, aRelay} {
-		m := newConsumerModel(newModel(t))
-		m.check(m.journal.Close())
-		log, err := segments.Open(t.TempDir(), segments.Config{SegmentSize: 1 << 20}, Quiet)
-		m.check(err)
-		m.journal, err = journal.Open(t.Context(), log, m.registry, journal.Config{Retention: journal.Retention{Age: time.Nanosecond}}, Quiet)
-		m.check(err)
+		m := newExpiringModel(t)
 		p := m.start(withConsumers(map[string]string{"z": aRelay}), -1)
 		m.mustApply(p, withConsumers(nil), plan.Options{KeepData: true})
-		first := m.journal.Head().Offset + 1
-		for range 3 {
-			m.publish()
-		}
-		p.await(func() error {
-			if m.check(m.journal.Trim(p.ctx)); m.journal.Retains(first) == nil {
-				return errors.New("the journal is not trimmed")
-			}
-			return nil
-		})
-		m.journal.Retain("test", m.journal.Head().Offset)
+		m.expire(p)
 		retained, next := m.publish(), withConsumers(map[string]string{"z": again})
 		if got := m.warnings(p, next); !strings.Contains(got, ".z misses events: the kept position of relay.z") {
 			t.Errorf("warnings: %q", got)

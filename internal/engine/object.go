@@ -29,6 +29,11 @@ type objectKind struct {
 	forget func(ctx context.Context, name string) error
 	// finished returns the offset up to which an object has no work left. Its successor begins there.
 	finished func(ctx context.Context, name string) (at event.Offset, found bool, err error)
+	// detach makes the data of a removed object independent of the journal, and describes it. Each start calls it again.
+	// The data of a kind that has it is deleted only on request, or if a successor continues all of its work.
+	detach func(ctx context.Context, name string) (*keptBacklog, error)
+	// hasOnlyCopies reports whether an object has work that a successor cannot read from the journal.
+	hasOnlyCopies func(ctx context.Context, name string) (bool, error)
 	// resumes ends an unfinished removal if the object is configured again. forget must then delete all or nothing.
 	resumes bool
 
@@ -75,6 +80,12 @@ type deployedObject struct {
 	wanted *definition // nil if the object is not configured
 	open   *instance   // nil if it is not open
 	intent objectIntent
+	kept   *keptBacklog // nil unless the data is kept, and detached
+}
+
+// needsDetaching reports whether the object has kept data that may still refer to the journal.
+func (o deployedObject) needsDetaching() bool {
+	return o.intent.Keep && o.kind.detach != nil && o.kept == nil
 }
 
 // isCurrent reports whether the open instance has the wanted definition.
@@ -88,7 +99,7 @@ func (o deployedObject) isReady(now *state) bool { return o.wanted.ready == nil 
 // isSettled reports whether no step is needed for the object.
 func (o deployedObject) isSettled() bool {
 	if o.wanted == nil {
-		return o.open == nil && !o.intent.Remove
+		return o.open == nil && !o.intent.Remove && !o.needsDetaching()
 	}
 	return o.isCurrent() && o.intent == objectIntent{}
 }

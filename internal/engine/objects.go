@@ -84,7 +84,7 @@ func openObjects(ctx context.Context, h *host, kinds []*objectKind) (*objectSet,
 	if err := s.load(ctx); err != nil {
 		return nil, err
 	}
-	next, err := s.next(ctx, wanted, false)
+	next, err := s.next(ctx, wanted, false, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -138,11 +138,11 @@ func (s *objectSet) wanted(ctx context.Context, t objectTarget) (all []deployedO
 }
 
 // setTarget makes the wanted objects the target. When it returns, a new one misses no later event, even after a crash.
-// The caller must wake the scheduler.
-func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, wanted []deployedObject, keepData bool) error {
+// deleted names removed objects whose data must not be kept. The caller must wake the scheduler.
+func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, wanted []deployedObject, keepData bool, deleted ...string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	next, err := s.next(ctx, wanted, keepData)
+	next, err := s.next(ctx, wanted, keepData, deleted)
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (s *objectSet) setTarget(ctx context.Context, cfg *config.Config, wanted []
 }
 
 // next returns the objects of the state with a new target. The wanted ones come first.
-func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData bool) (next []deployedObject, err error) {
+func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData bool, deleted []string) (next []deployedObject, err error) {
 	now, isWanted, hasSuccessor := s.host.state.get(), map[string]bool{}, map[string]bool{}
 	for _, w := range wanted {
 		isWanted[w.name], hasSuccessor[w.wanted.Succeeds] = true, true
@@ -191,15 +191,29 @@ func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData 
 		if isWanted[o.name] {
 			continue
 		}
-		if leaves(o) || o.intent.Keep && hasSuccessor[o.name] {
-			// Data that a successor has overtaken is never kept: it would be delivered after later events.
-			o.intent.Keep = keepData && o.kind.forget != nil && !hasSuccessor[o.name]
+		if slices.Contains(deleted, o.name) {
+			o.intent.Keep, o.intent.Remove = false, true
+		} else if leaves(o) || o.intent.Keep && hasSuccessor[o.name] {
+			if o.intent.Keep, err = o.keepsData(ctx, keepData, hasSuccessor[o.name]); err != nil {
+				return nil, err
+			}
 			o.intent.Remove = !o.intent.Keep
 		}
 		o.wanted, o.intent.After, o.intent.Journal = nil, 0, ""
 		next = append(next, o)
 	}
 	return next, nil
+}
+
+// keepsData reports whether a removed object keeps its data. asked is the option of apply.
+func (o deployedObject) keepsData(ctx context.Context, asked, hasSuccessor bool) (bool, error) {
+	switch {
+	case !hasSuccessor:
+		return o.kind.detach != nil || asked && o.kind.forget != nil, nil
+	case o.kind.hasOnlyCopies != nil:
+		return o.kind.hasOnlyCopies(ctx, o.name)
+	}
+	return false, nil
 }
 
 // adopt puts a configuration and its objects into the state.
@@ -213,7 +227,7 @@ func (s *objectSet) adopt(cfg *config.Config, objects []deployedObject) {
 }
 
 // publish puts objects into the state, together with another change, which may be nil. The journal keeps the events
-// with which new objects begin.
+// with which new objects begin, and all events while kept data is being detached.
 func (s *objectSet) publish(change func(next *state), objects ...deployedObject) {
 	for _, o := range objects {
 		if claimant := o.name + " (new)"; o.intent.Journal == s.host.Journal.Identity() {
@@ -221,9 +235,17 @@ func (s *objectSet) publish(change func(next *state), objects ...deployedObject)
 		} else {
 			s.host.Journal.Release(claimant)
 		}
+		if claimant := o.name + " (removed)"; o.needsDetaching() {
+			s.host.Journal.Retain(claimant, 0)
+		} else if o.wanted == nil || o.isCurrent() { // one that returns before it is detached still needs its events
+			s.host.Journal.Release(claimant)
+		}
 	}
 	s.host.state.update(func(next *state) {
 		for _, o := range objects {
+			if !o.intent.Keep {
+				o.kept = nil
+			}
 			next.putObject(o)
 		}
 		if change != nil {
@@ -273,6 +295,7 @@ func (s *objectSet) close() error {
 // parts returns what the API uses of the open objects.
 func (s *objectSet) parts() (all httpapi.Objects) {
 	now := s.host.state.get()
+	all.Kept = s.keptBacklogs
 	for _, o := range now.objects {
 		if o.open != nil && o.open.projector != nil {
 			all.Streams = append(all.Streams, guardedProjector{o.open})

@@ -62,7 +62,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*i
 	cfg.Select = func() func(*event.Event) bool { return translator.Candidates(consumer.Wants) }
 	settings := queue.Config{
 		Consumer: consumer, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
-		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages,
+		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
 	}
 	q := spec.previousParts().queue
 	if q != nil {

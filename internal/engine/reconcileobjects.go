@@ -142,6 +142,20 @@ func (s *objectSet) changeIntent(ctx context.Context, name string, change func(*
 	return nil
 }
 
+// keep detaches the data of a stopped object, and stores that it is kept.
+func (s *objectSet) keep(ctx context.Context, o deployedObject) (err error) {
+	if o.needsDetaching() {
+		if o.kept, err = o.kind.detach(ctx, o.name); err != nil {
+			return err
+		}
+	}
+	s.host.log.Info("object removed; its data is kept", "object", o.name)
+	return s.changeIntent(ctx, o.name, func(now *deployedObject) bool {
+		now.kept = o.kept
+		return now.intent.Keep
+	})
+}
+
 // remove stops an object, and deletes its stored data unless the intent is to keep it.
 func (s *objectSet) remove(ctx context.Context, name string) error {
 	o := s.get(name)
@@ -163,8 +177,7 @@ func (s *objectSet) remove(ctx context.Context, name string) error {
 		s.host.Journal.Release(name)
 	}
 	if !o.intent.Remove {
-		s.host.log.Info("object removed; its data is kept", "object", name)
-		return nil
+		return s.keep(ctx, o)
 	}
 	if o.kind.forget != nil {
 		// A start has not stored the intent. Without it, a crash could leave a part for an object of the same name.

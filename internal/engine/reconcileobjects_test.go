@@ -46,7 +46,7 @@ func TestCrashAtEveryStepOfChangedConsumers(t *testing.T) {
 				m.check(p.read(func() { m.killedAt = operation }))
 				for killAt, killed := 0, true; killed && !t.Failed(); killAt++ {
 					p, killed = m.crashWhileChanging(p, by, killAt)
-					m.mustApply(p, firstConsumers, plan.Options{})
+					m.mustApply(p, firstConsumers, plan.Options{DeleteBacklogs: "relay.new,queue.rows"})
 					m.onlyHas(p, firstConsumers)
 				}
 				m.check(p.read(func() {
@@ -72,9 +72,10 @@ func (m *consumerModel) crashWhileChanging(p *modelDaemon, by string, killAt int
 		return nil
 	})
 	var err error
+	deleting := plan.Options{DeleteBacklogs: "relay.gone,queue.old"}
 	if by == "apply" {
 		p.killAt(killAt)
-		err = m.begin(p, secondConsumers, plan.Options{})
+		err = m.begin(p, secondConsumers, deleting)
 	} else {
 		p.stop()
 		p = m.start(secondConsumers, killAt)
@@ -89,7 +90,9 @@ func (m *consumerModel) crashWhileChanging(p *modelDaemon, by string, killAt int
 	if err != nil && p.ctx.Err() == nil {
 		m.t.Fatal(err)
 	}
-	m.onlyHas(p, secondConsumers)
+	if m.settled(p); by == "apply" {
+		m.onlyHas(p, secondConsumers)
+	}
 	killed = p.stop()
 
 	p = m.start(secondConsumers, -1)
@@ -109,6 +112,12 @@ func (m *consumerModel) crashWhileChanging(p *modelDaemon, by string, killAt int
 		}
 		return nil
 	})
+	if m.settled(p); by == "restart" {
+		if kept := p.host.objects.keptBacklogs(); len(kept) != 2 || kept[0].Messages != 1 {
+			m.t.Errorf("the start has kept %+v", kept)
+		}
+	}
+	m.mustApply(p, secondConsumers, deleting)
 	m.onlyHas(p, secondConsumers)
 	if n, err := m.letters.DiscardAll(p.ctx, deadletter.Filter{Projector: "relay.gone"}, nil, nil); err != nil || n == 0 {
 		m.t.Errorf("the removed relay has lost its dead letters: %v", err)
@@ -165,7 +174,11 @@ func TestRemovedConsumerIsNewUnlessItsDataIsKept(t *testing.T) {
 			p := m.start(with, -1)
 			m.publish()
 			m.check(p.queueOf("work").Wait(p.ctx))
-			m.check(m.begin(p, without, plan.Options{KeepData: keep})) // the steps may not have begun when it is added again
+			var options plan.Options
+			if !keep {
+				options.DeleteBacklogs = "queue.work"
+			}
+			m.check(m.begin(p, without, options)) // the steps may not have begun when it is added again
 			if restart {
 				p.stop()
 				p = m.start(without, -1)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/journal"
 )
 
 // Count returns how many unacknowledged messages the control store has of a queue, which need not be open.
@@ -24,23 +25,39 @@ func Count(ctx context.Context, store control.Store, name string) (n int, err er
 	return n, nil
 }
 
-// FirstOffset returns the offset of the oldest stored message whose event only the journal has. That leaves out existing
-// rows, and keys that dead letters have held for some time. The queue need not be open.
+// FirstOffset returns the offset of the oldest stored message. It leaves out existing rows, and keys that dead letters
+// have held for some time. The queue need not be open.
 func FirstOffset(ctx context.Context, store control.Store, name string) (first event.Offset, found bool, err error) {
-	err = store.List(ctx, keysOf(name).messages(), func(key string, value []byte) error {
+	err = eachStored(ctx, store, name, func(m *message) {
+		if (m.Pieces == 0 || m.Detached) && (!found || m.Offset < first) {
+			first, found = m.Offset, true
+		}
+	})
+	return first, found && err == nil, err
+}
+
+// HasOnlyCopies reports whether a queue has messages that a reader of the journal may miss if it begins at FirstOffset.
+// The queue need not be open.
+func HasOnlyCopies(ctx context.Context, store control.Store, j *journal.Journal, name string) (has bool, err error) {
+	err = eachStored(ctx, store, name, func(m *message) {
+		has = has || m.Pieces > 0 && (!m.Detached || j.Retains(m.Offset) != nil)
+	})
+	return has, err
+}
+
+func eachStored(ctx context.Context, store control.Store, name string, visit func(*message)) error {
+	err := store.List(ctx, keysOf(name).messages(), func(key string, value []byte) error {
 		var m message
 		if err := json.Unmarshal(value, &m); err != nil {
 			return fmt.Errorf("%s: %w", key, err)
 		}
-		if m.Pieces == 0 && (!found || m.Offset < first) {
-			first, found = m.Offset, true
-		}
+		visit(&m)
 		return nil
 	})
 	if err != nil {
-		return 0, false, fmt.Errorf("read the messages of queue %s: %w", name, err)
+		return fmt.Errorf("read the messages of queue %s: %w", name, err)
 	}
-	return first, found, nil
+	return nil
 }
 
 // Stored returns the projector names of the queues that have data in the control store.

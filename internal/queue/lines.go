@@ -16,10 +16,12 @@ func digest(key string) string {
 	return hex.EncodeToString(sum[:12])
 }
 
+// scopePrefix begins the names of scopes. No key begins with it, because Postgres has no such text.
+const scopePrefix = "\x00"
+
 // setOrder sets the lines of a message. It is exclusive in those of its keys and of the scopes that it concerns as a whole.
 // It is shared in those of its other scopes. The line of its own Key is not stored.
 func (m *message) setOrder(o *relay.Order) {
-	const scope = "\x00" // no key begins with it, because Postgres has no such text
 	var order stream.Order
 	o.AddTo(&order)
 	m.Exclusive, m.Shared = nil, nil
@@ -29,10 +31,10 @@ func (m *message) setOrder(o *relay.Order) {
 		}
 	}
 	for _, name := range order.Whole {
-		m.Exclusive = append(m.Exclusive, digest(scope+name))
+		m.Exclusive = append(m.Exclusive, digest(scopePrefix+name))
 	}
 	for _, name := range order.Within {
-		m.Shared = append(m.Shared, digest(scope+name))
+		m.Shared = append(m.Shared, digest(scopePrefix+name))
 	}
 }
 

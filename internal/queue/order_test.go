@@ -55,7 +55,7 @@ func (w *world) failFirst() {
 func TestOrderAcrossKeys(t *testing.T) {
 	for _, test := range relaytest.OrderCases {
 		t.Run(test.Name, func(t *testing.T) {
-			w := newWorld(t, Config{Attempts: 1}, relay.Rules{Key: test.Key})
+			w := newWorld(t, Config{Attempts: 1, KeepsCopy: func() bool { return true }}, relay.Rules{Key: test.Key})
 			w.change(slices.Concat(test.Held, test.Free)...)
 			w.failFirst()
 			w.drain(test.Free...)

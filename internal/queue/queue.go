@@ -42,6 +42,9 @@ type Config struct {
 	Backoff backoff.Config
 	// MaxMessages is the number of unacknowledged messages at which further events wait in the journal. Default 100,000.
 	MaxMessages int
+	// KeepsCopy reports whether the consumer keeps a copy of a table. Only then does a gap that fails hold later
+	// changes. Default: it keeps none.
+	KeepsCopy func() bool
 }
 
 // Parts are the components that a Queue uses.

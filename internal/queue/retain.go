@@ -18,9 +18,12 @@ func (q *Queue) retain(ctx context.Context) error {
 	if err := q.flush(ctx); err != nil { // the journal may drop an event only after its message is durably gone
 		return err
 	}
+	q.state.countHeld()
+	if err := q.releaseGaps(ctx); err != nil {
+		return err
+	}
 	s, first := q.state, stream.Forever
 	s.oldest, s.uncopied = time.Time{}, nil
-	s.countHeld()
 	for _, g := range s.groups {
 		if added := g.messages[0].Added; g.held == 0 && (s.oldest.IsZero() || added.Before(s.oldest)) {
 			s.oldest = added
@@ -49,23 +52,33 @@ func (q *Queue) copyHeld(ctx context.Context) error {
 		if s.uncopied = s.uncopied[1:]; m == nil {
 			continue
 		}
-		ev, err := q.events.read(ctx, m)
+		pieces, bytes, err := q.events.copy(ctx, m)
 		if m.unreadable = isUnreadable(err); m.unreadable {
 			continue // a pull reports it in a dead letter
 		}
-		var sealed []byte
-		if err == nil {
-			sealed, err = journal.AppendEvent(nil, &ev, q.parts.Schemas)
-		}
 		if err != nil {
-			return fmt.Errorf("copy event %s: %w", m.Offset, err)
+			return err
 		}
-		for piece := range slices.Chunk(sealed, pieceBytes) {
-			s.changes = append(s.changes, change{s.keys.piece(m.Number, m.Pieces), piece})
-			m.Pieces++
-		}
+		s.changes = append(s.changes, pieces...)
 		s.save(m)
-		size += len(sealed)
+		size += bytes
 	}
 	return nil
+}
+
+// copy returns the changes that store the event of a message, and their size. It sets the message's number of pieces.
+func (r *events) copy(ctx context.Context, m *message) (pieces []change, bytes int, err error) {
+	ev, err := r.read(ctx, m)
+	var sealed []byte
+	if err == nil {
+		sealed, err = journal.AppendEvent(nil, &ev, r.parts.Schemas)
+	}
+	if err != nil {
+		return nil, 0, fmt.Errorf("copy event %s: %w", m.Offset, err)
+	}
+	for piece := range slices.Chunk(sealed, pieceBytes) {
+		pieces = append(pieces, change{r.keys.piece(m.Number, len(pieces)), piece})
+	}
+	m.Pieces = len(pieces)
+	return pieces, len(sealed), nil
 }

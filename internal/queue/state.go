@@ -21,6 +21,7 @@ type message struct {
 	Dead     bool         `json:"dead,omitempty"`     // it has a dead letter
 	Unrouted bool         `json:"unrouted,omitempty"` // an expression failed, so a pull must evaluate it again
 	Pieces   int          `json:"pieces,omitempty"`   // of the copy of the event; 0 if only the journal has it
+	Detached bool         `json:"detached,omitempty"` // the event was copied by Detach, and not because the message is held
 	// Digests of what else the message stays in order with: see setOrder.
 	Exclusive []string `json:"exclusive,omitempty"`
 	Shared    []string `json:"shared,omitempty"`

@@ -52,12 +52,18 @@ func Forget(ctx context.Context, store control.Store, name string) error {
 }
 
 // flush writes the pending changes, in order.
-func (q *Queue) flush(ctx context.Context) (err error) {
-	if len(q.state.changes) == 0 {
+func (q *Queue) flush(ctx context.Context) error {
+	changes := q.state.changes
+	q.state.changes = nil
+	return write(ctx, q.parts.Control, changes)
+}
+
+func write(ctx context.Context, store control.Store, changes []change) (err error) {
+	if len(changes) == 0 {
 		return nil
 	}
-	ops := make([]control.Op, len(q.state.changes))
-	for i, c := range q.state.changes {
+	ops := make([]control.Op, len(changes))
+	for i, c := range changes {
 		ops[i].Key = c.key
 		switch value := c.value.(type) {
 		case nil:
@@ -70,8 +76,7 @@ func (q *Queue) flush(ctx context.Context) (err error) {
 			}
 		}
 	}
-	q.state.changes = nil
-	return control.Apply(ctx, q.parts.Control, ops...)
+	return control.Apply(ctx, store, ops...)
 }
 
 // load reads the state unless it is in memory, and removes what an interrupted write has left.
