@@ -21,7 +21,7 @@ import (
 type statusCmd struct {
 	configFlag
 	JSON  bool `help:"Print as JSON."`
-	Check bool `help:"For health checks: exit with 0 if the daemon is ready, otherwise print the reasons and exit with 1."`
+	Check bool `help:"For health checks: exit with 0 if the daemon is ready and no relay, queue or process has stopped, otherwise print the reasons and exit with 1."`
 }
 
 // Run prints the daemon's status.
@@ -36,9 +36,9 @@ func (c *statusCmd) Run(a *app) error {
 	case c.Check && err != nil:
 		return &exitError{exitFailed, err}
 	case c.Check && !s.Ready:
-		return notReady(&s)
+		return errors.Join(notReady(&s), checkStreams(&s))
 	case c.Check:
-		return nil
+		return checkStreams(&s)
 	case errors.Is(err, remote.ErrNoDaemon):
 		if reasons := c.whyNot(a); reasons != nil {
 			return fmt.Errorf("%w, and it would not start: %w", err, reasons)
@@ -163,6 +163,9 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 		if p.Hint != "" {
 			notes += fmt.Sprintf("  %s\n", p.Hint)
 		}
+	}
+	for _, k := range s.Kept {
+		notes += keptText(k)
 	}
 	for _, d := range s.DeadLetters {
 		notes += fmt.Sprintf("\n%s: %s (%s), the oldest since %s; see: lanternist deadletters list --projector %s\n",

@@ -1,0 +1,34 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// checkStreams returns an error for each projector of events that has stopped. Readiness covers only views.
+func checkStreams(s *httpapi.Status) error {
+	var errs []error
+	for _, p := range s.Projectors {
+		if p.View == "" && p.State == projectors.StateStopped {
+			errs = append(errs, errors.New(escape.Sprintf("%s is stopped: %s", p.Projector, cmp.Or(p.Error, "see the daemon's log"))))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// keptText returns the note about a removed relay or queue.
+func keptText(k httpapi.KeptBacklog) string {
+	text := escape.Sprintf("\n%s is not configured; kept: its position %s", k.Projector, k.Offset.String())
+	if k.Messages > 0 {
+		text += ", " + output.Count(k.Messages, "message", "messages")
+	}
+	if k.Expired {
+		text += "\n  the journal no longer has all events after that position"
+	}
+	return text + escape.Sprintf("\n  configure it again to continue, or run: lanternist apply --delete-backlog %s\n", k.Projector)
+}
