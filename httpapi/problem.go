@@ -77,6 +77,10 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 			retryAfter(open.RetryAfter)
 	case errors.Is(err, projectors.ErrForeign):
 		return problem(http.StatusServiceUnavailable, "view %s cannot be read: %v; %s", v.name(), projectors.ErrForeign, projectors.Hint(err))
+	case errors.Is(err, cache.ErrEvicts):
+		p.Recheck()
+		return problem(http.StatusServiceUnavailable, "view %s cannot be read: Redis %v; %s", v.name(), cache.ErrEvicts, projectors.Hint(err)).
+			retryAfter(5 * time.Second)
 	case frozen && (errors.Is(err, cache.ErrUnavailable) || errors.Is(err, search.ErrNotReady)):
 		return problem(http.StatusServiceUnavailable, "the sink has lost view %s; a view as of a moment is not made again automatically; "+
 			"remove it with: lanternist rebuild --drop %s", v.name(), v.name())
@@ -105,7 +109,7 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 // notBuilt answers readers of a view that has no documents yet. It states the reason when the view cannot be built.
 func notBuilt(v *View, p Projector) *Problem {
 	status := p.Status()
-	if status.Error == "" || status.Generation != 0 {
+	if status.Error == "" || status.Generation != 0 && status.State != projectors.StateStopped {
 		return problem(http.StatusServiceUnavailable, "view %s is being built", v.name()).retryAfter(time.Second)
 	}
 	reason := status.Error

@@ -71,7 +71,8 @@ func (r *Runner) Wait(ctx context.Context, lsn pglogrepl.LSN) (mirror.Progress, 
 }
 
 // Serve runs the runner until the context is done, and returns the context's cause. After a fatal error it waits for a
-// Rebuild, Redefine or Rollback, and then runs again. With Config.RetryFatal, it also runs again after a pause.
+// Rebuild, Redefine or Rollback, and then runs again. With Config.RetryFatal, it also runs again after a pause. It
+// does so, too, when the sink reports that the cause is corrected.
 //
 // If it finds that Config.Lease is lost, it returns an error that wraps journal.ErrFenced. It may be called again when
 // the lease has a newer term.
@@ -86,22 +87,19 @@ func (r *Runner) Serve(ctx context.Context) error {
 	pauses := backoff.New(r.cfg.Backoff)
 	for {
 		began := time.Now()
-		if err := r.start(ctx, again); r.isFenced(err) { // Status has any other error, and it was logged
+		err := r.start(ctx, again)
+		if r.isFenced(err) { // Status has any other error, and it was logged
 			return err
 		}
 		if time.Since(began) > servedWell {
 			pauses.Reset()
 		}
-		again = switchRequest{}
 		var due <-chan time.Time
 		if r.cfg.RetryFatal {
 			due = time.After(pauses.Next())
 		}
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case again = <-r.switches:
-		case <-due:
+		if again, err = r.awaitRestart(ctx, err, due); err != nil {
+			return err
 		}
 	}
 }

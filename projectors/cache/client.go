@@ -1,14 +1,12 @@
 package cache
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 	"net"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -25,6 +23,8 @@ type Client struct {
 	log       *slog.Logger
 	size      *projectors.WriteSize
 	pushbacks atomic.Uint64 // times that Redis did not answer a write in time, or was busy
+
+	infoRefused sync.Once // logs that Redis refuses INFO
 }
 
 // quiet stops the Redis library from writing to standard error what it also returns as errors.
@@ -51,40 +51,15 @@ func (c *Client) Close() error { return c.redis.Close() }
 // Check connects, and returns an error if documents cannot be kept in this Redis: it cannot be reached, refuses the
 // credentials, or may evict keys that cannot be restored.
 func (c *Client) Check(ctx context.Context) error {
-	if err := c.redis.Ping(ctx).Err(); err != nil {
-		return classify("connect to redis", err)
+	if err := c.Ping(ctx); err != nil {
+		return err
 	}
-	return c.checkEviction(ctx)
+	return c.checkPolicies(ctx)
 }
 
-// checkEviction returns an error if Redis may evict any key. An evicted document is composed again, but an evicted
-// lookup would look like an empty one. If Redis does not report its policy, there is no error.
-func (c *Client) checkEviction(ctx context.Context) error {
-	info, err := c.redis.Info(ctx, "memory").Result()
-	if err != nil {
-		if _, answered := errors.AsType[redis.Error](err); answered && !redis.IsAuthError(err) {
-			c.log.Debug("redis does not tell its eviction policy", "error", err)
-			return nil
-		}
-		return classify("ask redis for its eviction policy", err)
-	}
-	policy := infoField(info, "maxmemory_policy")
-	if strings.HasPrefix(policy, "allkeys-") && infoField(info, "maxmemory") != "0" {
-		return projectors.Fatalf("set maxmemory-policy to noeviction, or to volatile-lru for views with cache.ttl, or use another Redis",
-			"redis: maxmemory-policy %s may evict any key", policy)
-	}
-	return nil
-}
-
-// infoField returns the value of a field of INFO, or "".
-func infoField(info, name string) string {
-	lines := bufio.NewScanner(strings.NewReader(info))
-	for lines.Scan() {
-		if key, value, ok := strings.Cut(lines.Text(), ":"); ok && key == name {
-			return value
-		}
-	}
-	return ""
+// Ping returns an error if Redis cannot be reached, or refuses the credentials. It asks one node of a cluster.
+func (c *Client) Ping(ctx context.Context) error {
+	return classify("connect to redis", c.redis.Ping(ctx).Err())
 }
 
 // classify adds the operation and the class to an error of Redis.

@@ -51,9 +51,13 @@ func (g *generation) lose() error {
 // saw notes a count of writes.
 func (g *generation) saw(writes int64) { raise(&g.seen, writes) }
 
-// Checkpoint returns the checkpoint that was saved last.
+// Checkpoint returns the checkpoint that was saved last. Runners and followers call it regularly, so it also checks
+// for evictions.
 func (g *generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, bool, error) {
 	var cp projectors.Checkpoint
+	if err := g.store.requireWhole(ctx, g.record.Identity, 0); err != nil {
+		return cp, false, g.store.classify("read checkpoint", err)
+	}
 	values, err := g.readUnlessLost(ctx, g.keys.checkpoint)
 	if err != nil {
 		return cp, false, g.store.classify("read checkpoint", err)

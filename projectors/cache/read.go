@@ -16,7 +16,7 @@ import (
 )
 
 // ErrUnavailable means that the view cannot be read from Redis now: no generation is live yet, or Redis has lost data.
-// This ends by itself.
+// This ends by itself, unless the error also wraps ErrEvicts.
 var ErrUnavailable = errors.New("the cache of the view is being built")
 
 // ErrNoLookup means that the live generation has no such lookup: the view does not declare it, or is being rebuilt with
@@ -79,7 +79,7 @@ func (s *Store) get(ctx context.Context, id string) (Document, State, error) {
 	}
 	text, ok := values[0].(string)
 	if !ok {
-		return Document{ID: id}, Missing, nil
+		return Document{ID: id}, Missing, s.trustAbsence(ctx, p)
 	}
 	v, err := decodeValue(text)
 	if err != nil {
@@ -151,6 +151,9 @@ func (s *Store) lossCheck(p *pointer) lossCheck {
 }
 
 func (t lossCheck) check(writes any) error {
+	if t.g == nil && writes == nil {
+		return fmt.Errorf("%w: %w", ErrUnavailable, projectors.ErrLost)
+	}
 	if t.g == nil {
 		return nil
 	}
@@ -222,6 +225,9 @@ func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit i
 		return found, err
 	}
 	if err := trust.check(answer[1]); err != nil {
+		return found, err
+	}
+	if err := s.trustAbsence(ctx, p); err != nil {
 		return found, err
 	}
 	index := slices.Index(p.record.Lookups, lookup)

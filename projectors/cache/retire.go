@@ -45,6 +45,18 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 	return s.classify("retire generation", s.change(ctx, command{"hdel", s.generationsKey(), number}))
 }
 
+// removeUnrecorded removes the pointer and the keys of all generations if the view has no records. Redis may have evicted
+// these, and a new generation must not inherit the keys of one with its number.
+func (s *Store) removeUnrecorded(ctx context.Context) error {
+	if n, err := s.client.redis.Exists(ctx, s.generationsKey()).Result(); err != nil || n > 0 {
+		return err
+	}
+	if err := s.change(ctx, command{"del", s.liveKey()}); err != nil {
+		return err
+	}
+	return s.unlink(ctx, s.key+"g")
+}
+
 // unlink removes all keys that begin with prefix, a page at a time.
 func (s *Store) unlink(ctx context.Context, prefix string) error {
 	return s.scan(ctx, prefix, func(node redis.Cmdable, keys []string) error {
@@ -65,13 +77,9 @@ func (s *Store) unlink(ctx context.Context, prefix string) error {
 
 // scan visits all keys that begin with prefix, in pages, with the node that holds them. A key may be visited twice.
 func (s *Store) scan(ctx context.Context, prefix string, visit func(node redis.Cmdable, keys []string) error) error {
-	var node redis.Cmdable = s.client.redis
-	if cluster, ok := s.client.redis.(*redis.ClusterClient); ok {
-		master, err := cluster.MasterForKey(ctx, s.key)
-		if err != nil {
-			return err
-		}
-		node = master
+	node, err := s.node(ctx)
+	if err != nil {
+		return err
 	}
 	var cursor uint64
 	for {
@@ -88,6 +96,14 @@ func (s *Store) scan(ctx context.Context, prefix string, visit func(node redis.C
 			return nil
 		}
 	}
+}
+
+// node returns the server that has the keys of the view.
+func (s *Store) node(ctx context.Context) (redis.Cmdable, error) {
+	if cluster, ok := s.client.redis.(*redis.ClusterClient); ok {
+		return cluster.MasterForKey(ctx, s.key)
+	}
+	return s.client.redis, nil
 }
 
 // escapeGlob makes a pattern that matches s only.

@@ -93,7 +93,7 @@ func newPipeline(t *testing.T, c *Client) *pipeline {
 	p.reader = NewReader(p.store, p.compose)
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- p.runner.Run(ctx) }()
+	go func() { ended <- p.runner.Serve(ctx) }()
 	t.Cleanup(func() {
 		cancel()
 		<-ended

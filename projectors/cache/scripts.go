@@ -29,6 +29,9 @@ var pruneSource string
 //go:embed scripts/commands.lua
 var commandsSource string
 
+//go:embed scripts/evictions.lua
+var evictionsSource string
+
 //go:embed scripts/fence.lua
 var fenceSource string
 
@@ -42,6 +45,7 @@ var (
 	checkpointScript = newChangeScript(checkpointSource)
 	pruneScript      = newChangeScript(pruneSource)
 	commandsScript   = newChangeScript(commandsSource)
+	evictionsScript  = newChangeScript(evictionsSource)
 	fenceScript      = redis.NewScript(fenceSource)
 )
 

@@ -75,6 +75,8 @@ type record struct {
 	Deployment string    `json:"deployment,omitempty"`
 	Lookups    []string  `json:"lookups"`
 	Created    time.Time `json:"created"`
+	// Evictions is the last report at which the generation had all its keys. Older versions store none, and ignore it.
+	Evictions evictions `json:"evictions,omitzero"`
 }
 
 // recordFormat is the layout of keys and values that this package writes.
@@ -144,7 +146,14 @@ func pointerText(number int, identity string) string { return strconv.Itoa(numbe
 
 // Create creates an empty generation. It first removes what exists under that number.
 func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Generation, error) {
-	if err := s.client.checkEviction(ctx); err != nil {
+	check, err := s.checkEvictions(ctx, 0)
+	if err == nil {
+		err = s.policyRefusal(check)
+	}
+	if err == nil {
+		err = s.removeUnrecorded(ctx)
+	}
+	if err != nil {
 		return nil, s.classify("create generation", err)
 	}
 	if err := s.Retire(ctx, info.Number); err != nil {
@@ -152,7 +161,7 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	}
 	r := record{
 		Format: recordFormat, Identity: newIdentity(), Hash: info.Hash, Definition: info.Definition, Epoch: info.Epoch, Deployment: info.Deployment,
-		Lookups: s.lookups, Created: info.Created,
+		Lookups: s.lookups, Created: info.Created, Evictions: check.evictions,
 	}
 	text, err := json.Marshal(r)
 	if err != nil {
@@ -181,7 +190,7 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 		return nil, s.classify("open generation", err)
 	}
 	if !ok {
-		return nil, s.classify("open generation", fmt.Errorf("%d: %w", number, projectors.ErrNoGeneration))
+		return nil, s.classify("open generation", errGone(number))
 	}
 	k := generationKeys(s.key, number)
 	values, err := s.client.redis.MGet(ctx, k.identity, k.writes).Result()
@@ -190,9 +199,14 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 	}
 	writes, ok := parseWrites(values[1])
 	if values[0] != r.Identity || !ok {
-		return nil, s.classify("open generation", fmt.Errorf("%d was being removed: %w", number, projectors.ErrNoGeneration))
+		return nil, s.classify("open generation", errGone(number))
 	}
 	return s.remember(number, r, writes), nil
+}
+
+// errGone is the error of a generation that was removed or evicted, wholly or in part. A runner does not repeat the call.
+func errGone(number int) error {
+	return fmt.Errorf("%d: %w: %w", number, projectors.ErrNoGeneration, projectors.ErrLost)
 }
 
 // remember returns a new object for a generation, with the count of writes that Redis has returned. If this process has
@@ -247,7 +261,10 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 		return s.classify("promote generation", err)
 	}
 	if !ok {
-		return s.classify("promote generation", fmt.Errorf("%d: %w", number, projectors.ErrNoGeneration))
+		return s.classify("promote generation", errGone(number))
+	}
+	if err := s.requireWhole(ctx, r.Identity, 0); err != nil {
+		return s.classify("promote generation", err)
 	}
 	seen := int64(0)
 	if g := s.generation(number, r.Identity); g != nil {

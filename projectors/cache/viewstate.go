@@ -12,13 +12,16 @@ type viewState struct {
 	peeked atomic.Bool
 	term   atomic.Uint64 // see UseTerm
 
+	checked  atomic.Pointer[evictionCheck] // the last one; nil before the first
+	checking chan struct{}                 // has an element while a check runs
+
 	mu      sync.Mutex
 	opened  map[int]*generation // the newest object of each generation that was opened or created
 	readers map[string]*Reader  // by the hash of their definition
 }
 
 func newViewState() *viewState {
-	return &viewState{opened: map[int]*generation{}, readers: map[string]*Reader{}}
+	return &viewState{opened: map[int]*generation{}, readers: map[string]*Reader{}, checking: make(chan struct{}, 1)}
 }
 
 // Redefined returns a store of the same documents with another definition of the view. It is the only way to have two

@@ -57,7 +57,7 @@ func (s *cacheSink) Generations(ctx context.Context, view string) ([]projectors.
 
 func (s *cacheSink) Drop(ctx context.Context, view string) error { return s.client.Drop(ctx, view) }
 
-func (s *cacheSink) Ping(ctx context.Context) error { return s.client.Check(ctx) }
+func (s *cacheSink) Ping(ctx context.Context) error { return s.client.Ping(ctx) }
 
 func (s *cacheSink) WriteBytes() int { return s.client.WriteBytes() }
 
