@@ -52,6 +52,7 @@ type catalog struct {
 	fields  map[string]*field
 	paths   []string // of fields that a reader may name, sorted
 	open    []*field // flattened objects: every path below them is a field
+	growing []*field // objects with a dynamic mapping of their own, outer ones first
 	objects map[string]bool
 	dynamic bool     // Elasticsearch may know fields that we do not
 	whole   *catalog // with the hidden fields; nil unless the reader is restricted
@@ -92,20 +93,29 @@ func (c *catalog) add(prefix string, at place, props properties) {
 		}
 		path := prefix + name
 		typ, _ := m["type"].(string)
-		below, hasBelow := m["properties"].(map[string]any)
+		_, hasBelow := m["properties"].(map[string]any)
 		switch {
 		case m["enabled"] == false:
 			c.objects[path] = true
 		case typ == "nested":
 			c.objects[path] = true
-			c.add(path+".", place{nest: path, apart: m["include_in_root"] != true}, below)
+			c.addObject(path, place{nest: path, apart: m["include_in_root"] != true}, m)
 		case typ == "object" || hasBelow:
 			c.objects[path] = true
-			c.add(path+".", at, below)
+			c.addObject(path, at, m)
 		default:
 			c.addLeaf(path, typ, at, m)
 		}
 	}
+}
+
+// addObject enters the fields of the object with the mapping m.
+func (c *catalog) addObject(path string, at place, m map[string]any) {
+	if dynamic := m["dynamic"]; dynamic == true || dynamic == "true" || dynamic == "runtime" {
+		c.growing = append(c.growing, &field{path: path, place: at})
+	}
+	below, _ := m["properties"].(map[string]any)
+	c.add(path+".", at, below)
 }
 
 // addLeaf enters one field and the fields beside it.
@@ -180,6 +190,11 @@ func (c *catalog) find(path string) *field {
 	for _, f := range c.open {
 		if strings.HasPrefix(path, f.path+".") {
 			return &field{path: path, exact: path, keyed: true, place: f.place}
+		}
+	}
+	for _, f := range slices.Backward(c.growing) {
+		if strings.HasPrefix(path, f.path+".") && !c.objects[path] {
+			return &field{path: path, exact: path, kind: kindAny, place: f.place}
 		}
 	}
 	if c.dynamic && path != "" && !strings.HasPrefix(path, "_") && !c.objects[path] {

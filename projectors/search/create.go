@@ -54,7 +54,7 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 }
 
 func (s *Store) create(ctx context.Context, g *Generation, info projectors.Info) error {
-	body := s.index.filling(g.names.writer, meta{Format: metaFormat, View: s.view, Info: info})
+	body := s.index.filling(g.names.writer, meta{Format: metaFormat, View: s.view, Enabled: s.index.enabled, Info: info})
 	if g.term != 0 {
 		delete(body, "aliases")
 	}

@@ -12,6 +12,7 @@ import (
 // indexDefinition has the mapping and the settings with which an index of the view is created.
 type indexDefinition struct {
 	properties      properties
+	enabled         []string // see mappedProperties
 	dynamic         string
 	settings        map[string]any // flat, "index." before each, without the refresh interval
 	own             map[string]any // the settings that the view names, flat
@@ -24,11 +25,11 @@ const totalFieldsDefault = 1000
 
 func defineIndex(fields []views.Field, options *views.SearchOptions, gcDeletes time.Duration) indexDefinition {
 	d := indexDefinition{
-		properties: overlay(deriveProperties(fields, false), options.Mappings),
-		dynamic:    options.Dynamic,
-		settings:   map[string]any{"index.gc_deletes": fmt.Sprintf("%ds", max(int64(gcDeletes.Seconds()), 1))},
-		analysis:   options.Analysis,
+		dynamic:  options.Dynamic,
+		settings: map[string]any{"index.gc_deletes": fmt.Sprintf("%ds", max(int64(gcDeletes.Seconds()), 1))},
+		analysis: options.Analysis,
 	}
+	d.properties, d.enabled = mappedProperties(fields, options.Mappings)
 	if d.dynamic == "" {
 		d.dynamic = "false" // the mapping is complete; what it leaves out is kept and not indexed
 	}

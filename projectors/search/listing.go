@@ -19,6 +19,8 @@ const metaFormat = 1
 type meta struct {
 	Format int    `json:"format"`
 	View   string `json:"view"`
+	// Enabled is indexDefinition.enabled. Earlier versions store none, and ignore it.
+	Enabled []string `json:"enabled,omitempty"`
 	projectors.Info
 }
 

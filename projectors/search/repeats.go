@@ -82,13 +82,11 @@ func (r *repeats) putBack(d deletions) {
 }
 
 // Maintain repeats the deletions of the first minute after a take-over, a minute later. They have their original
-// versions, so a document that was written again stays. At other times it does no I/O.
+// versions, so a document that was written again stays. It also finds the Warnings.
 func (s *Store) Maintain(ctx context.Context, _ func(live projectors.Info) error) error {
-	return s.repeatDeletions(ctx, time.Now())
+	_, err := s.unindexedPaths(ctx)
+	return errors.Join(err, s.repeatDeletions(ctx, time.Now()))
 }
-
-// Warnings returns none, because Maintain repairs nothing that a user could damage.
-func (s *Store) Warnings() []string { return nil }
 
 func (s *Store) repeatDeletions(ctx context.Context, now time.Time) error {
 	for {

@@ -64,6 +64,9 @@ func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
 
 // answer searches the live generation.
 func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
+	if err := s.refuseUnindexed(ctx, p); err != nil {
+		return nil, err
+	}
 	inexact := func(f plannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }
 	switch q := &p.query; {
 	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(p.granted, inexact)):

@@ -37,7 +37,8 @@ type Store struct {
 	hash string // of the definition; "" if it is unknown
 	*sharedState
 
-	prepared atomic.Int64 // number of the generation that has the settings of a live one; 0 is none
+	prepared  atomic.Int64              // number of the generation that has the settings of a live one; 0 is none
+	unindexed atomic.Pointer[unindexed] // nil until it is known
 }
 
 var (

@@ -48,16 +48,29 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 	if err != nil {
 		return []engine.Problem{searchProblem("elasticsearch", err)}
 	}
+	problems := indexWarnings(ctx, stores)
 	if !mayCheck {
-		return []engine.Problem{{
+		return append(problems, engine.Problem{
 			Where: "elasticsearch", What: "the search sections of the views were not checked, because the user may not simulate an index",
 			Fix: "grant the user manage_index_templates on the cluster", Warning: true,
-		}}
+		})
 	}
-	var problems []engine.Problem
 	for _, s := range stores {
 		if err := s.Check(ctx); err != nil {
 			problems = append(problems, searchProblem("views", err))
+		}
+	}
+	return problems
+}
+
+// indexWarnings names the mapped fields that live indices lack. Maintain only reads, because these stores write nothing.
+func indexWarnings(ctx context.Context, stores []*search.Store) (problems []engine.Problem) {
+	for _, s := range stores {
+		if err := s.Maintain(ctx, nil); err != nil {
+			problems = append(problems, searchProblem("elasticsearch", err))
+		}
+		for _, warning := range s.Warnings() {
+			problems = append(problems, engine.Problem{Where: "elasticsearch", What: warning, Warning: true})
 		}
 	}
 	return problems

@@ -1,0 +1,86 @@
+package search
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+// mappedStore returns a store whose fields are not indexed by default. mappings is JSON.
+func mappedStore(t *testing.T, c *Client, mappings string) *Store {
+	t.Helper()
+	options := &views.SearchOptions{}
+	if err := json.Unmarshal([]byte(mappings), &options.Mappings); err != nil {
+		t.Fatal(err)
+	}
+	fields := []views.Field{
+		scalar("bytes", "bytes", row.Bytea, "bytea", ""),
+		{Name: "vector", Path: "vector", Type: row.Type{Class: row.Vector, Name: "public.vector", Mod: 3}},
+		{Name: "join", Path: "join", As: "nested", Children: []views.Field{scalar("join.job", "job", row.JSON, "jsonb", "")}},
+	}
+	for _, name := range []string{"nested", "object", "paths", "dynamic", "off"} {
+		fields = append(fields, scalar(name, name, row.JSON, "jsonb", ""))
+	}
+	return newStore(c, "jobs", fields, options)
+}
+
+func TestMappingsIndexStoredFields(t *testing.T) {
+	t.Parallel()
+	s := mappedStore(t, client(t), `{
+		"nested": {"type": "nested", "properties": {"level": {"type": "keyword"}}},
+		"object": {"type": "object", "properties": {"level": {"type": "keyword"}}},
+		"paths.a.level": {"type": "keyword"}, "paths.level": {"type": "keyword"}, "join.job.level": {"type": "keyword"},
+		"dynamic": {"dynamic": true}, "bytes": {"type": "keyword"}, "off": {"enabled": false}, "off.level": {"type": "keyword"}}`)
+	put(t, live(t, s, 1), 1, doc("2", `{}`), doc("1", `{"nested":[{"level":"x"}],"object":{"level":"x"},"paths":{"level":"x","a":{"level":"x"}},`+
+		`"join":{"job":{"level":"x"}},"dynamic":{"level":"x"},"bytes":"x","off":7}`))
+	for _, path := range []string{"nested.level", "object.level", "paths.level", "paths.a.level", "join.job.level", "dynamic.level", "bytes"} {
+		if r, err := s.Search(t.Context(), Query{Filters: []Filter{{Field: path, Op: In, Values: []string{"x"}}}, After: 1}); err != nil || r.Total != 1 {
+			t.Errorf("%s: %+v, %v", path, r, err)
+		}
+	}
+	if s.fields.find("off.level") != nil {
+		t.Error("a field that its mapping disables can be searched")
+	}
+	for _, mappings := range []string{`{"join": {"type": "object"}}`, `{"vector": {"index": false}}`} {
+		if err := mappedStore(t, s.client, mappings).Check(t.Context()); err != nil {
+			t.Errorf("%s: %v", mappings, err)
+		}
+	}
+}
+
+func TestIndexThatIgnoredItsMapping(t *testing.T) {
+	t.Parallel()
+	const mappings = `{"object": {%s"properties": {"level": {"type": "keyword"}}}}`
+	c := client(t)
+	live(t, mappedStore(t, c, fmt.Sprintf(mappings, `"enabled": false, `)), 1) // as earlier versions have built it
+	s := mappedStore(t, c, fmt.Sprintf(mappings, ""))
+	s.known("hash-1")
+	check := func(lacks bool) {
+		t.Helper()
+		if err := s.Maintain(t.Context(), nil); err != nil {
+			t.Fatal(err)
+		}
+		warnings := s.Warnings()
+		_, err := s.Search(t.Context(), Query{Facets: []string{"object.level"}})
+		for _, said := range []any{warnings, err, found(t, s, Query{Text: "x"}).Notes} {
+			if strings.Contains(fmt.Sprint(said), "lanternist rebuild jobs") != lacks {
+				t.Errorf("the index lacks the field: %t; got %v", lacks, said)
+			}
+		}
+	}
+	check(true)
+	if _, err := s.Create(t.Context(), projectors.Info{Number: 2, Hash: "hash-1"}); err != nil {
+		t.Fatal(err)
+	}
+	for _, number := range []int{2, 1} {
+		if err := s.Promote(t.Context(), number); err != nil {
+			t.Fatal(err)
+		}
+		check(number == 1)
+	}
+}
