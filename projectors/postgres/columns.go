@@ -40,6 +40,8 @@ type column struct {
 	Packed bool `json:"packed,omitempty"`
 	// Hidden reports that the SQL view leaves the column out.
 	Hidden bool `json:"hidden,omitempty"`
+	// Shown is the type of one value in the SQL view, if a mapping has changed Type; see keepTypes.
+	Shown string `json:"shown,omitempty"`
 }
 
 // Types of fields that are not one scalar.
@@ -49,7 +51,7 @@ const (
 	asPlace     = "geo_point"
 )
 
-// SQL types of columns. Only format 1 has smallint and integer.
+// SQL types of columns. Only format 1, and the generations that replace it, have smallint and integer.
 const (
 	sqlText        = "text"
 	sqlSmallint    = "smallint"

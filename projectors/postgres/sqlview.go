@@ -41,6 +41,9 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 		if err := s.findPaths(ctx, tx, present.columns, remembered); err != nil {
 			return nil, err
 		}
+		if err := s.keepCollations(ctx, tx, present, fields); err != nil {
+			return nil, err
+		}
 	} else {
 		present.columns = fields.retyped(slices.DeleteFunc(remembered, func(c sqlColumn) bool { return fields.of(c) == nil }))
 	}

@@ -4,9 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/views"
 )
 
 // sqlColumn is a column of the SQL view. It stays with its path: while the view lacks that field, it is null.
@@ -52,24 +49,16 @@ func (s *Store) shownFields(r *record) shownFields {
 		if c.Text && !c.Indexed && !c.Facet {
 			f.typ.collation = `"default"`
 		}
-		if narrow, ok := s.narrow[c.Path]; ok && c.Type == sqlBigint && r.Hash == s.hash {
+		if narrow := s.sourceTypes[c.Path]; integerBits[narrow] > 0 && c.Type == sqlBigint && r.Hash == s.hash {
 			f.needed = narrow
+		}
+		if c.Shown != "" {
+			f.value, f.typ = c.unmapped(f.value)
+			f.stored, f.needed = f.typ, c.Shown
 		}
 		fields.list, fields.byPath[f.path] = append(fields.list, f), f
 	}
 	return fields
-}
-
-// narrowIntegers adds the types of the fields that are a smallint or an integer in the source, by path.
-func narrowIntegers(types map[string]string, fields []views.Field) map[string]string {
-	for i := range fields {
-		t := fields[i].Type.Element()
-		if t.Class == row.Int && (t.Name == sqlSmallint || t.Name == sqlInteger) {
-			types[fields[i].Path] = t.Name
-		}
-		narrowIntegers(types, fields[i].Children)
-	}
-	return types
 }
 
 // of returns the field of a column, or nil if the generation has none.
@@ -122,11 +111,11 @@ func sqlName(path string, n int) string {
 	return fit(name, nameBytesMax-len(suffix)) + suffix
 }
 
-// retyped returns the columns with the types of their fields.
+// retyped returns the columns with the types of their fields. An integer column keeps a type that holds all values.
 func (fields shownFields) retyped(columns []sqlColumn) []sqlColumn {
 	columns = slices.Clone(columns)
 	for i, c := range columns {
-		if f := fields.of(c); f != nil {
+		if f := fields.of(c); f != nil && (integerBits[c.typ.element] == 0 || !f.fits(c.typ)) {
 			columns[i].typ = f.typ
 		}
 	}

@@ -45,6 +45,11 @@ func TestSQLViewCollations(t *testing.T) {
 	check(older)
 	v.db.Exec("DROP VIEW public.report")
 	v.build(body)
+	check(older)
+	promote(t, v.store, 1)
+	check(older)
+	v.db.Exec("DROP VIEW lanternist_views.t")
+	v.maintain()
 	check(wanted)
 
 	v.db.Exec("CREATE VIEW public.report AS SELECT name FROM lanternist_views.t")
@@ -53,7 +58,10 @@ func TestSQLViewCollations(t *testing.T) {
 	check(wanted)
 	v.db.Exec("DROP VIEW public.report")
 	v.build(body)
-	check(`name "C", code "C", city "default", tags "default"`)
+	check(`name "C", code "C", city "C", tags "default"`)
+	define("[city]")
+	v.build(body)
+	check(wanted)
 }
 
 func TestKeptColumnIsExactOrNull(t *testing.T) {

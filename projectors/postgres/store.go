@@ -21,11 +21,11 @@ import (
 // Store keeps the documents of one view, by one definition of the view. It implements projectors.Store and is safe for
 // concurrent use.
 type Store struct {
-	client *Client
-	view   string
-	layout layout            // of generations that it creates
-	hash   string            // of the definition
-	narrow map[string]string // see narrowIntegers
+	client      *Client
+	view        string
+	layout      layout            // of generations that it creates
+	hash        string            // of the definition
+	sourceTypes map[string]string // by path
 	*shared
 }
 
@@ -55,7 +55,7 @@ func newStore(c *Client, view View) *Store {
 func (s *Store) Redefined(view View) *Store {
 	return &Store{
 		client: s.client, view: s.view, layout: layoutOf(view), hash: view.Hash(),
-		narrow: narrowIntegers(map[string]string{}, view.Fields()), shared: s.shared,
+		sourceTypes: sourceTypes(map[string]string{}, view.Fields()), shared: s.shared,
 	}
 }
 
@@ -158,6 +158,9 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	}
 	err := s.exclusively(ctx, dropWait, []string{s.view, r.table}, func(tx *pgx.Conn) error {
 		if err := s.makeRoom(ctx, tx, info.Number); err != nil {
+			return err
+		}
+		if err := s.keepTypes(ctx, tx, r); err != nil {
 			return err
 		}
 		if _, err := tx.Exec(ctx, s.client.createTable(r)); err != nil {
