@@ -14,6 +14,8 @@ type Document struct {
 	ID      string          `json:"id"`
 	Version uint64          `json:"version"`  // the journal offset that it was written with
 	Body    json.RawMessage `json:"document"` // as the view declares it
+	// Outdated reports, in a lookup or a search, that a newer version of the document is a dead letter.
+	Outdated bool `json:"outdated,omitempty"`
 }
 
 // Option sets a parameter of a request, such as how new the answer must be.
@@ -88,6 +90,9 @@ type Page struct {
 	Documents []Document `json:"documents"`
 	Cursor    string     `json:"cursor"` // for the next page, with Cursor; "" on the last page
 	Position  string     `json:"-"`      // see Read
+	// DeadLetters counts the view's documents that could not be written. The page may have older versions, or lack them.
+	DeadLetters int      `json:"dead_letters,omitempty"`
+	Notes       []string `json:"notes,omitempty"` // warnings
 }
 
 // Cursor continues where the previous page ended. All other parameters must be those of that request.

@@ -67,6 +67,8 @@ type Result struct {
 	Notes      []string `json:"notes"`  // warnings, such as about probable mistakes in the query
 	Cursor     string   `json:"cursor"` // see Page
 	Position   string   `json:"-"`      // see Read
+
+	DeadLetters int `json:"dead_letters,omitempty"` // see Page
 }
 
 // Hit is a document that was found.

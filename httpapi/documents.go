@@ -65,6 +65,7 @@ type DocumentEntry struct {
 	ID       string          `json:"id"`
 	Version  event.Offset    `json:"version" doc:"The journal offset that the document was written with."`
 	Document json.RawMessage `json:"document" doc:"As the view declares it."`
+	Outdated bool            `json:"outdated,omitempty" doc:"A newer version of the document is a dead letter."`
 }
 
 type lookupInput struct {
@@ -88,8 +89,10 @@ type lookupOutput struct {
 }
 
 type lookupBody struct {
-	Documents []DocumentEntry `json:"documents" doc:"Ordered by id, as text."`
-	Cursor    string          `json:"cursor,omitempty" doc:"For the next page; absent when there is none."`
+	Documents   []DocumentEntry `json:"documents" doc:"Ordered by id, as text."`
+	Cursor      string          `json:"cursor,omitempty" doc:"For the next page; absent when there is none."`
+	DeadLetters int             `json:"dead_letters,omitempty" doc:"How many documents of the view could not be written. The answer may have their older versions, or lack them. Callers with claims do not get it."`
+	Notes       []string        `json:"notes,omitempty" doc:"Warnings about the answer."`
 }
 
 func (s *documentRoutes) registerDocuments(api huma.API) {
@@ -317,6 +320,10 @@ func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupIn
 	out.Body.Documents = make([]DocumentEntry, len(page.Documents))
 	for i, d := range page.Documents {
 		out.Body.Documents[i] = DocumentEntry{ID: d.ID, Version: d.Version, Document: d.Body}
+	}
+	entry := func(i int) *DocumentEntry { return &out.Body.Documents[i] }
+	if out.Body.DeadLetters, out.Body.Notes, err = r.markOutdated(ctx, r.projector(), len(page.Documents), entry); err != nil {
+		return nil, err
 	}
 	if page.Next != "" {
 		out.Body.Cursor = base64.RawURLEncoding.EncodeToString([]byte(page.Next))

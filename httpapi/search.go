@@ -77,6 +77,12 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 		sink.recordShown(shown)
 	}
 	out := &searchOutput{PositionHeaders: pos.headers(), Body: searchAnswer(result, q.Near)}
+	entry := func(i int) *DocumentEntry { return &out.Body.Documents[i].DocumentEntry }
+	letters, notes, err := r.markOutdated(ctx, sink.Projector, len(result.Hits), entry)
+	if err != nil {
+		return nil, err
+	}
+	out.Body.DeadLetters, out.Body.Notes = letters, append(notes, out.Body.Notes...)
 	if result.Cursor != "" {
 		out.Body.Cursor = encodeSearchCursor(pos, result.Cursor)
 	}

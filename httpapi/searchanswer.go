@@ -9,18 +9,19 @@ import (
 )
 
 type searchBody struct {
-	Total      int64         `json:"total" doc:"How many documents match."`
-	Exact      bool          `json:"exact" doc:"Whether total is exact. If not, at least so many documents match."`
-	Matched    string        `json:"matched,omitempty" enum:"all,some,hybrid" doc:"With text: the documents have all words, are the best with some of them, or are the best by words and meaning."`
-	RankingCut bool          `json:"ranking_cut,omitempty" doc:"Only 10,000 of the matches were ranked, and the pages have only those. exact_total ranks all."`
-	Pending    *int64        `json:"pending,omitempty" doc:"With meaning: how many documents of the view wait for their vector."`
-	Documents  []searchHit   `json:"documents"`
-	Facets     []facet       `json:"facets,omitempty"`
-	Stats      []fieldStats  `json:"stats,omitempty"`
-	Ranges     []fieldRanges `json:"ranges,omitempty"`
-	Cursor     string        `json:"cursor,omitempty" doc:"For the next page; absent when there is none."`
-	Notes      []string      `json:"notes,omitempty" doc:"Parts of the request that may be mistakes, with the likely correction."`
-	TookMs     int64         `json:"took_ms" doc:"Time in the search sink, in milliseconds."`
+	Total       int64         `json:"total" doc:"How many documents match."`
+	Exact       bool          `json:"exact" doc:"Whether total is exact. If not, at least so many documents match."`
+	Matched     string        `json:"matched,omitempty" enum:"all,some,hybrid" doc:"With text: the documents have all words, are the best with some of them, or are the best by words and meaning."`
+	RankingCut  bool          `json:"ranking_cut,omitempty" doc:"Only 10,000 of the matches were ranked, and the pages have only those. exact_total ranks all."`
+	Pending     *int64        `json:"pending,omitempty" doc:"With meaning: how many documents of the view wait for their vector."`
+	Documents   []searchHit   `json:"documents"`
+	Facets      []facet       `json:"facets,omitempty"`
+	Stats       []fieldStats  `json:"stats,omitempty"`
+	Ranges      []fieldRanges `json:"ranges,omitempty"`
+	Cursor      string        `json:"cursor,omitempty" doc:"For the next page; absent when there is none."`
+	DeadLetters int           `json:"dead_letters,omitempty" doc:"How many documents of the view could not be written. The answer may have their older versions, or lack them. Callers with claims do not get it."`
+	Notes       []string      `json:"notes,omitempty" doc:"Parts of the request that may be mistakes, with the likely correction, and warnings about the answer."`
+	TookMs      int64         `json:"took_ms" doc:"Time in the search sink, in milliseconds."`
 }
 
 type searchHit struct {

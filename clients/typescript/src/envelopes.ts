@@ -12,6 +12,8 @@ export interface Entry<D> {
   /** The offset with which the document was written. */
   version: Offset;
   document: D;
+  /** A newer version of the document is a dead letter. */
+  outdated?: boolean;
 }
 
 /** A page of a lookup, ordered by id as text. */
@@ -19,6 +21,10 @@ export interface LookupPage<D> {
   documents: Entry<D>[];
   /** Gets the next page. Absent on the last one. */
   cursor?: string;
+  /** How many documents of the view could not be written. The page may have older versions, or lack them. */
+  dead_letters?: number;
+  /** Warnings about the answer. */
+  notes?: string[];
 }
 
 /** The answer of sync. */
@@ -48,7 +54,9 @@ export interface SearchPage<D> {
   ranges?: Ranges[];
   /** Gets the next page. Absent on the last one. */
   cursor?: string;
-  /** Warnings about probable mistakes in the query. */
+  /** How many documents of the view could not be written. The page may have older versions, or lack them. */
+  dead_letters?: number;
+  /** Warnings about the answer, and about probable mistakes in the query. */
   notes?: string[];
   took_ms: number;
 }

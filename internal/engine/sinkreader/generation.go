@@ -37,6 +37,10 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 	left, earlier := record.Epochs[g.info.Epoch]
 	current := g.info.Epoch == record.Source.Epoch()
 	switch before := g.checkpoint.Load(); {
+	case errors.Is(err, cache.ErrEvicts):
+		return fmt.Errorf("%w: %w", errEvicts, err)
+	case errors.Is(err, projectors.ErrLost):
+		return fmt.Errorf("%w: %w", errLost, err)
 	case err != nil:
 		return err
 	case !ok:
@@ -49,6 +53,7 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 	if !current {
 		cp.LSN = min(cp.LSN, left) // later positions of that epoch are not part of the source's history
 	}
+	g.readLetters(ctx, cp.Offset)
 	g.checkpoint.Store(&cp)
 	return nil
 }

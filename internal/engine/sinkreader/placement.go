@@ -24,6 +24,7 @@ type placement struct {
 
 	live    atomic.Pointer[generation] // the last one that could be read; nil before the first
 	problem atomic.Pointer[string]     // why it cannot be read now; nil if it can
+	letters atomic.Pointer[letters]    // nil until they were read
 	missing atomic.Bool                // the holder has built a generation, and the sink has none of this deployment
 }
 
@@ -39,6 +40,7 @@ const (
 	errOutdated      reason = "its documents belong to another journal or another history of the source"
 	errForeign       reason = "its documents belong to another deployment"
 	errLost          reason = "its sink has lost data"
+	errEvicts        reason = "the maxmemory-policy of its Redis may evict any key"
 	errNotCompilable reason = "this node cannot compile the definition of its documents"
 )
 

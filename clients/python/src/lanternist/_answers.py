@@ -16,11 +16,15 @@ Document = TypeVar("Document", default=dict[str, Any])
 
 
 class Entry(TypedDict, Generic[Document]):
-    """A document with its id, and the journal offset that it was written with."""
+    """A document with its id, and the journal offset that it was written with.
+
+    outdated is true if a newer version is a dead letter.
+    """
 
     id: str
     version: int
     document: Document
+    outdated: NotRequired[bool]
 
 
 class Page(TypedDict, Generic[Document]):
@@ -28,6 +32,8 @@ class Page(TypedDict, Generic[Document]):
 
     documents: list[Entry[Document]]
     cursor: NotRequired[str]
+    dead_letters: NotRequired[int]
+    notes: NotRequired[list[str]]
 
 
 class Synced(TypedDict, Generic[Document]):
@@ -100,6 +106,7 @@ class SearchPage(TypedDict, Generic[Document]):
     stats: NotRequired[list[Stats]]
     ranges: NotRequired[list[Ranges]]
     cursor: NotRequired[str]
+    dead_letters: NotRequired[int]
     notes: NotRequired[list[str]]
     took_ms: int
 
