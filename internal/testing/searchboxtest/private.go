@@ -91,6 +91,10 @@ func private(t *testing.T, open Open, sections string) {
 		other, _ := two.observe(t, r, "secret")
 		wantSame(t, r.Fingerprint(), got, other)
 		found += hits
+		r.Restriction = &search.Restriction{Key: "none", Conditions: []search.Filter{{Field: "tenant"}}, Visible: func(path string) bool { return path != "secret" }}
+		if answer := one.find(t, r); len(answer.Hits) > 0 || answer.Total > 0 {
+			t.Errorf("%s: a condition without values finds %d documents", r.Fingerprint(), answer.Total)
+		}
 	}
 	if found == 0 {
 		t.Error("no search has found a document")
