@@ -74,7 +74,7 @@ func (c *compiler) failf(line int, format string, args ...any) {
 
 // view compiles the definition.
 func (c *compiler) view() *View {
-	v := &View{name: c.def.Name, file: c.def.File, byTable: map[uint32][]*object{}}
+	v := &View{name: c.def.Name, file: c.def.File, def: c.def, byTable: map[uint32][]*object{}}
 	c.made, c.env = v, newCELTypes(c.def.Name)
 	if v.tenants = c.def.schemas != nil; v.tenants || len(c.def.union) > 0 {
 		c.unionView(v)

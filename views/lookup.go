@@ -96,7 +96,6 @@ func (v *View) LookupType(path string) *row.Type {
 
 // lookups compiles the declared lookups.
 func (c *compiler) lookups(root *object, def *cacheDef) {
-	c.made.def = c.def
 	for _, words := range def.lookups {
 		var path lookupPath
 		var lookup Lookup

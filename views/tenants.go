@@ -143,3 +143,24 @@ func ParseStored(file, stored string) ([]*Definition, error) {
 	}
 	return defs, nil
 }
+
+// Tenancy describes the schemas section of a definition.
+type Tenancy struct {
+	Table   string   // the name of the root table in each schema
+	Field   string   // shows the name of the schema; may be ""
+	Schemas []string // that a definition from ParseStored was built for; nil for any other
+}
+
+// Tenancy reports false if the definition has no schemas section.
+func (d *Definition) Tenancy() (Tenancy, bool) {
+	if d.schemas == nil {
+		return Tenancy{}, false
+	}
+	return Tenancy{Table: d.from.text, Field: d.schemas.field.text, Schemas: d.expanded}, true
+}
+
+// SchemaOf returns the schema in the id of a document.
+func (Tenancy) SchemaOf(id string) string {
+	escaped, _, _ := strings.Cut(id, ":")
+	return partUnescaper.Replace(escaped)
+}
