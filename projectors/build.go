@@ -216,12 +216,15 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 	number := f.info.Number
 	gs.unsettled = request
 	gs.status.change.enter(StepPromoting)
+	undo := gs.addReachable(f.def)
 	if err := gs.switchReaders(ctx, f); err != nil {
 		if errors.Is(err, ErrBlocked) {
 			gs.unsettled = switchRequest{}
+			undo()
 		}
 		return err
 	}
+	gs.setReachable(f.info, f.def, true)
 	gs.observers.open(f)
 	shown := f.generation
 	gs.shown.Store(&shown)

@@ -86,12 +86,12 @@ func (r *Runner) checkLive(live *liveContext, def *definition) error {
 
 // checkLoads returns an error if a table is being loaded, or was loaded after the watermark. The follower notices that
 // only between rounds. No offset counts what a load changes, so one version would stand for two documents.
-func (r *Runner) checkLoads(def *definition, mark mirror.Progress) error {
-	if err := r.stillLoaded(def); err != nil {
+func (p *projector) checkLoads(def *definition, mark mirror.Progress) error {
+	if err := p.stillLoaded(def); err != nil {
 		return err
 	}
 	for oid := range def.tables {
-		state, _, err := r.mirror.LoadState(oid)
+		state, _, err := p.mirror.LoadState(oid)
 		if err != nil {
 			return err
 		}

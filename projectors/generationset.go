@@ -15,6 +15,7 @@ type generationSet struct {
 	failure   atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
 
 	shown     atomic.Pointer[Generation]   // the live generation; nil, or a pointer to nil, if none could be opened
+	reachable atomic.Pointer[[]Reachable]  // nil until the sink has told which generation is live
 	refused   atomic.Pointer[MissingError] // of the last change; may be nil
 	leftovers chan struct{}                // has a value if the removal of a generation was blocked
 }

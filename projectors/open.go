@@ -49,6 +49,7 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 	}
 	gs.status.live.Store(int64(live.Number))
 	if live.Number == 0 {
+		gs.reachable.Store(&[]Reachable{})
 		gs.watermark.reset(mirror.Progress{})
 		return nil, errBuild{"there is no live generation"}
 	}
@@ -60,6 +61,7 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 		def = gs.wanted.Load() // its store opens every generation
 	}
 	generation, cp, err := gs.resume(ctx, def, live)
+	gs.setReachable(live, def, changed == nil && gs.sameTables(live, def, cp))
 	if sabotage.Off(sabotage.FenceFirst) {
 		gs.fenced.Store(false)
 		err = errors.Join(err, gs.fence(ctx))

@@ -1,0 +1,62 @@
+package projectors
+
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
+)
+
+// Reachable is a generation that a read of the sink may reach.
+type Reachable struct {
+	// Declared is the definition that built it. It is nil if the generation has no text that can be parsed.
+	Declared *views.Definition
+	// View is that definition with the tables that it was built from. It is nil if these are not known.
+	View *views.View
+}
+
+// Reachable returns the live generation, and during a promotion also its successor. It reports false until the sink has
+// told which one is live. The result must not be changed.
+func (r *Runner) Reachable() ([]Reachable, bool) {
+	if list := r.generations.reachable.Load(); list != nil {
+		return *list, true
+	}
+	return nil, false
+}
+
+// sameTables reports whether a generation was built from the tables of def, and not from others of their names. Without
+// a binding, as in Redis, that is known only of the configured definition, and only if no table was loaded since.
+func (gs *generationSet) sameTables(info Info, def *definition, cp Checkpoint) bool {
+	return info.Binding != "" || def.is(gs.wanted.Load()) && gs.checkLoads(def, mirror.Progress{LSN: cp.LSN}) == nil
+}
+
+// setReachable records the live generation. built reports that def has its definition and its tables.
+func (gs *generationSet) setReachable(live Info, def *definition, built bool) {
+	var one Reachable
+	if built {
+		one = Reachable{Declared: def.View.Declared(), View: def.View}
+	} else if defs, err := views.ParseStored("stored definition", live.Definition); err == nil && len(defs) == 1 {
+		one.Declared = defs[0]
+	}
+	gs.reachable.Store(&[]Reachable{one})
+}
+
+// addReachable records a generation before it is promoted. undo removes it again.
+func (gs *generationSet) addReachable(def *definition) (undo func()) {
+	before := gs.reachable.Load()
+	if before != nil {
+		gs.reachable.Store(new(append(slices.Clip(*before), Reachable{Declared: def.View.Declared(), View: def.View})))
+	}
+	return func() { gs.reachable.Store(before) }
+}
+
+// RollbackTarget returns the view of the generation that Rollback tries first, or nil. It does no I/O.
+func (r *Runner) RollbackTarget() *views.View {
+	gs := r.generations
+	for _, g := range gs.inventory.others() {
+		if def := gs.knownDefinition(g.info).def; def != nil && gs.refusal(g.info, g.cp) == nil {
+			return def.View
+		}
+	}
+	return nil
+}
