@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/issuer"
@@ -18,6 +19,23 @@ type Access struct {
 	Issuers map[string]AccessIssuer `yaml:"issuers,omitempty"`
 	// Limits bounds each caller that has claims. Default: rate 50, burst 200, concurrent 16, live 20.
 	Limits AccessLimits `yaml:"limits"`
+	// MaxStaleness is how far a view may be behind the source for a caller whose rule compares rows. 0 sets no bound.
+	// Default 1m; at least 5s.
+	MaxStaleness *Duration `yaml:"max_staleness,omitempty"`
+}
+
+// DefaultMaxStaleness is the default of Access.MaxStaleness.
+const DefaultMaxStaleness = time.Minute
+
+// Staleness returns MaxStaleness or its default. It returns 0 for a nil section.
+func (a *Access) Staleness() time.Duration {
+	switch {
+	case a == nil:
+		return 0
+	case a.MaxStaleness == nil:
+		return DefaultMaxStaleness
+	}
+	return a.MaxStaleness.D()
 }
 
 // AccessIssuer is an issuer of JWTs.
@@ -52,9 +70,12 @@ type AccessLimits struct {
 const (
 	accessKeysMost    = 1000
 	accessIssuersMost = 32
+	// stalenessLeast leaves room for the intervals in which a healthy view is confirmed.
+	stalenessLeast = 5 * time.Second
 )
 
 func (a *Access) setDefaults() {
+	a.MaxStaleness = new(Duration(a.Staleness()))
 	a.Limits = a.Limits.or(AccessLimits{new(50), new(200), new(16), new(access.DefaultLive)})
 }
 
@@ -104,6 +125,9 @@ func (p *parser) validateAccess(c *Config) {
 		p.add(p.line("access"), "access in a cluster needs a token for the requests between nodes; set http.token: ${LANTERNIST_TOKEN}")
 	}
 	p.validateLimits("access.limits", a.Limits, a.Limits)
+	if bound := a.Staleness(); bound != 0 && bound < stalenessLeast {
+		p.add(p.line("access.max_staleness"), "access.max_staleness is %v; set at least %v, or 0s for no bound", bound, stalenessLeast)
+	}
 	p.validateKeys(a, c.HTTP.Token)
 	p.validateIssuers(a)
 }

@@ -9,6 +9,7 @@
 // test. A test that has too little time left fails, so use `make test` or -timeout 1h. These variables change what the
 // tests do:
 //
+//	LANTERNIST_ACCESS_FOR            how long TestAccessModel repeats its steps; default: each runs twice
 //	LANTERNIST_FAULTS                all: also cause heavy faults
 //	LANTERNIST_FAULTS_FOR            how long random faults are caused; default: none are
 //	LANTERNIST_FAULTS_STATE          postgres: TestFaultRandom and TestFaultAlone have their journal in Postgres

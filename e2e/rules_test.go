@@ -181,7 +181,7 @@ func TestRules(t *testing.T) {
 	in.writeView("region:", "tenant: user.tenant, region: user.region", "id, region")
 	in.want(t, 0, "", "apply", "--wait")
 	in.wantRead(in.acme, "/1", `200 {"id":1,"region":"north"}`)
-	in.want(t, 0, "live now", "rebuild", "--rollback", "invoice")
+	in.want(t, 0, "live now", "rebuild", "--rollback", "--allow-access-change", "invoice")
 	in.wantRead(in.acme, "/1", "503")
 	in.writeView("", "tenant: user.tenant", "id, status")
 	in.want(t, 0, "", "apply", "--wait")

@@ -32,6 +32,10 @@ type Config struct {
 	// Rules returns the current rules of a view, or nil. It is called for each read of a restricted caller. Default: no
 	// view has rules.
 	Rules func(view string) *rules.Set
+	// Policy replaces Rules for views whose definitions can change. Default: the rules fit all generations.
+	Policy func(view string) *rules.Policy
+	// MaxStaleness returns how old documents may be for a caller whose rule compares rows. Default, or 0: no bound.
+	MaxStaleness func() time.Duration
 	// Tuning returns the current synonyms and other settings of a view's searches. Default: no view has any.
 	Tuning func(view string) searchbox.Tuning
 	// Embed returns the vector of a searched text. Default: searches by meaning use words alone.

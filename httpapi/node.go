@@ -48,6 +48,10 @@ type Position struct {
 	LSN        pglogrepl.LSN
 	// Time is when the documents were known to reflect everything that the source had sent.
 	Time time.Time
+	// Current is like Time, for access.max_staleness. It is zero unless the holder has confirmed it since its start.
+	Current time.Time
+	// Withholds reports that the generation may have documents of a tenant whose schema is gone.
+	Withholds bool
 }
 
 // Serves reports whether the server has a view, and has not begun to stop. With "", it reports only the latter.
@@ -72,7 +76,11 @@ func (s *Server) Positions() map[string]Position {
 			status := p.Status()
 			progress, _ := p.Watermark()
 			pos := s.wait.position(p, progress)
-			all[status.Projector] = Position{Generation: status.Generation, Offset: pos.offset, LSN: pos.lsn, Time: pos.at}
+			tenants, known := tenantsOf(p)
+			all[status.Projector] = Position{
+				Generation: status.Generation, Offset: pos.offset, LSN: pos.lsn, Time: pos.at,
+				Current: s.views.clock.currentAt(pos.lsn), Withholds: !known || len(tenants.gone) > 0,
+			}
 		}
 	}
 	return all
@@ -105,6 +113,7 @@ func (s *Server) startBackground(ctx context.Context) (stop func()) {
 	running.Go(func() { s.follower.run(ctx, head) })
 	running.Go(func() { s.watch.run(ctx, s) })
 	running.Go(func() { s.live.run(ctx) })
+	running.Go(func() { s.views.clock.run(ctx) })
 	return func() {
 		s.mirrorReads.sinkReads.stop()
 		s.liveQueries.hubs.Close()

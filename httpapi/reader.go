@@ -30,7 +30,7 @@ func NewReader(cfg Config, find func(name string) *View, log *slog.Logger) (http
 	mux := http.NewServeMux()
 	api := humago.New(mux, apiConfig(&cfg))
 	api.UseMiddleware(discardUnusedBody, readQuery(api.OpenAPI().Components.Schemas))
-	views, wait := &servedViews{elsewhere: find, rules: cfg.Rules, log: log}, &waiter{cfg: &cfg, log: log}
+	views, wait := &servedViews{elsewhere: find, cfg: &cfg, log: log}, &waiter{cfg: &cfg, log: log}
 	(&documentRoutes{cfg: &cfg, ending: context.Background(), log: log, views: views, wait: wait}).registerDocuments(api)
 	(&searchRoutes{cfg: &cfg, log: log, views: views, wait: wait}).registerSearch(api)
 	return mux, nil

@@ -9,6 +9,20 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
+type rollbackInput struct {
+	ViewInput
+	Sink string `query:"sink" enum:"cache,postgres,search" doc:"Only in this sink. Default: in each sink that the view is in."`
+
+	AllowMissing      bool `query:"allow_missing" doc:"Promote the generation even if it lacks documents of the live one because these are dead letters."`
+	AllowAccessChange bool `query:"allow_access_change" doc:"Roll back even if that changes what the access rules compare or show."`
+}
+
+// ruledProjector is a Projector that knows the access rules of its view.
+type ruledProjector interface {
+	// CheckRollback returns an error if a rollback would change what the rules compare or show.
+	CheckRollback() error
+}
+
 type generationsOutput struct {
 	Body generationsBody
 }
@@ -22,12 +36,31 @@ func (s *viewRoutes) registerRollback(api huma.API) {
 	start := get("start-rollback", "/v1/views/{view}/rollback", "views",
 		"Make the previous generation live again when it has caught up", 404, 409)
 	start.Method, start.DefaultStatus = http.MethodPost, http.StatusAccepted
-	huma.Register(api, start, func(_ context.Context, in *promoteInput) (*rebuildOutput, error) {
-		return s.startChange(in, changeRollback)
+	huma.Register(api, start, func(_ context.Context, in *rollbackInput) (*rebuildOutput, error) {
+		if err := s.checkRollback(in); err != nil {
+			return nil, err
+		}
+		return s.startChange(&promoteInput{ViewInput: in.ViewInput, Sink: in.Sink, AllowMissing: in.AllowMissing}, changeRollback)
 	})
 	huma.Register(api, get("get-rollback", "/v1/views/{view}/rollback", "views", "Read the progress of the latest rollback", 404),
 		func(_ context.Context, in *ViewInput) (*rebuildOutput, error) { return s.getChange(in, changeRollback) })
 	huma.Register(api, get("list-generations", "/v1/views/{view}/generations", "views", "List the generations in each sink", 404), s.listGenerations)
+}
+
+// checkRollback returns a Problem if the rollback would change access in any of its sinks without consent.
+func (s *viewRoutes) checkRollback(in *rollbackInput) error {
+	v := s.views.get(in.View)
+	if v == nil || in.AllowAccessChange {
+		return nil
+	}
+	for sink, p := range v.projectors() {
+		if ruled, ok := p.(ruledProjector); ok && (in.Sink == "" || in.Sink == sink) {
+			if err := ruled.CheckRollback(); err != nil {
+				return problem(http.StatusConflict, "%v", err)
+			}
+		}
+	}
+	return nil
 }
 
 func (s *viewRoutes) listGenerations(_ context.Context, in *ViewInput) (*generationsOutput, error) {

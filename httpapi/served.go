@@ -9,7 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/mirror"
 )
 
 // servedViews finds views and projectors by name. It is safe for concurrent use.
@@ -19,9 +19,11 @@ type servedViews struct {
 	objects func() Objects          // has the projectors of events; may be nil
 	changed chan struct{}           // closed when the list is replaced; nil while no caller waits for that
 
-	rules   func(view string) *rules.Set // Config.Rules
-	log     *slog.Logger
-	misfits sync.Map // the fields of rules that were logged as missing in a generation
+	cfg    *Config
+	clock  *sourceClock   // nil in a reader of the sinks
+	mirror *mirror.Mirror // nil in a reader of the sinks
+	log    *slog.Logger
+	warned sync.Map // when each refusal of restricted reads was last logged
 
 	node      Node                    // nil without a cluster
 	elsewhere func(name string) *View // finds a view that runs in another process; may be nil

@@ -152,7 +152,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	cfg = cfg.withDefaults()
 	objects := parts.allObjects()
 	s := &Server{
-		cfg: &cfg, views: &servedViews{objects: objects, rules: cfg.Rules, log: log}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
+		cfg: &cfg, views: &servedViews{objects: objects, cfg: &cfg, mirror: parts.Mirror, log: log}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
 		letters: parts.Letters, load: parts.Load, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
 		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),
@@ -175,6 +175,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		cfg: &cfg, log: log, source: parts.Source, transactions: s.follower, places: make(chan struct{}, cfg.MaxWaiters),
 		waited: s.metrics.waits, ending: s.ending, started: s.started,
 	}
+	s.views.clock = &sourceClock{wait: s.wait, logEnd: s.follower.logEnd}
 	s.mirrorReads = &mirrorReader{
 		cfg: &cfg, log: log, mirror: parts.Mirror, wait: s.wait, sinkReads: newSinkReads(log),
 		slots: make(chan struct{}, cfg.MaxComposing), attempts: s.metrics.composed,

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"net/http"
 
@@ -12,7 +13,7 @@ import (
 // past returns the service from which the caller may read the earlier states of one document. For a restricted caller,
 // every state passes admit, and the document must be visible now. The mirror decides that, because a node of a cluster
 // cannot tell from Redis that a document is missing. Its error is a Problem.
-func (r *viewReader) past(service *history.Service) (*history.Service, error) {
+func (r *viewReader) past(ctx context.Context, id string, service *history.Service) (*history.Service, error) {
 	switch f := r.view.frozen(); {
 	case r.restricted() && !r.grant.History() && !sabotage.Off(sabotage.RuleHistory):
 		return nil, problem(http.StatusForbidden, "the caller's rule for view %s lacks history: true, so it grants no earlier states", r.name())
@@ -20,6 +21,16 @@ func (r *viewReader) past(service *history.Service) (*history.Service, error) {
 		return nil, f.refusal("read as of another moment")
 	case service == nil:
 		return nil, problem(http.StatusNotImplemented, "this server cannot read documents as of earlier moments")
+	}
+	gone, err := r.goneTenants(r.projector())
+	if err != nil {
+		return nil, err
+	}
+	if gone.has(id) {
+		return nil, problem(http.StatusNotFound, "view %s has no document %q", r.name(), id)
+	}
+	if err := r.checkMirror(ctx); err != nil {
+		return nil, err
 	}
 	if !r.restricted() || sabotage.Off(sabotage.RuleStates) {
 		return service, nil

@@ -56,7 +56,7 @@ func (s *Server) grantedEntries(p *access.Principal, all []viewEntry) []viewEntr
 	entries := []viewEntry{}
 	for _, e := range all {
 		v := s.views.get(e.Name)
-		grant := s.views.grant(p, v)
+		grant, _ := s.views.grant(p, v)
 		if grant == nil || v.frozen() != nil {
 			continue
 		}

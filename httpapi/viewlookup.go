@@ -37,6 +37,10 @@ func (r *viewReader) lookups() []views.Lookup {
 
 // lookup returns a page of one of r.lookups. Its error is a Problem, or that of the sink.
 func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string, after string, limit int) (cache.Page, error) {
+	gone, err := r.goneTenants(r.projector())
+	if err != nil {
+		return cache.Page{}, err
+	}
 	read := func(after string, limit int) (cache.Page, error) {
 		page, err := r.view.Cache.Documents.Lookup(ctx, l.Name(), l.Value(values...), after, limit)
 		if other, ok := l.Other(); ok && errors.Is(err, cache.ErrNoLookup) { // another version of Lanternist has built the live generation
@@ -44,18 +48,20 @@ func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string
 		}
 		return page, err
 	}
-	switch {
-	case !r.restricted():
-		return read(after, limit)
-	case r.excludes(l, values) && !sabotage.Off(sabotage.RuleExcluded):
-		return cache.Page{}, nil
-	}
-	return r.fillPage(read, after, limit)
+	return readGuarded(ctx, r, r.projector(), func() (cache.Page, error) {
+		switch {
+		case !r.restricted() && len(gone.gone) == 0:
+			return read(after, limit)
+		case r.restricted() && r.excludes(l, values) && !sabotage.Off(sabotage.RuleExcluded):
+			return cache.Page{}, nil
+		}
+		return r.fillPage(read, gone, after, limit)
+	})
 }
 
 // fillPage reads batches until it has a page of visible documents, and knows whether another follows. The size of the
 // page and its cursor depend only on what is visible.
-func (r *viewReader) fillPage(read func(after string, limit int) (cache.Page, error), after string, limit int) (cache.Page, error) {
+func (r *viewReader) fillPage(read func(after string, limit int) (cache.Page, error), gone goneTenants, after string, limit int) (cache.Page, error) {
 	var page cache.Page
 	bytes, skipped := 0, 0
 	for size := limit + 1; ; size = max(size, min(2*size, lookupBatchMax)) {
@@ -64,7 +70,7 @@ func (r *viewReader) fillPage(read func(after string, limit int) (cache.Page, er
 			return cache.Page{}, err
 		}
 		for _, doc := range batch.Documents {
-			if doc.Body = r.admit(doc.Body); doc.Body == nil {
+			if doc.Body = r.admit(doc.Body); doc.Body == nil || gone.has(doc.ID) {
 				if skipped++; skipped > lookupSkippedMax {
 					return cache.Page{}, problem(http.StatusUnprocessableEntity, "the lookup is too broad; use one with more fields")
 				}

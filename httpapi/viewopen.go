@@ -37,42 +37,46 @@ func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error
 	if v == nil {
 		return nil, s.noView(name, func(other string) bool { return p.Has(access.Read.Of(other)) || sabotage.Off(sabotage.RuleViews) })
 	}
-	return &viewReader{view: v, log: s.log}, nil
+	return &viewReader{view: v, views: s, log: s.log}, nil
 }
 
 // openRestricted is open for a principal with claims. A view without a grant does not exist for it.
 func (s *servedViews) openRestricted(p *access.Principal, name string) (*viewReader, error) {
 	v := s.get(name)
-	grant := s.grant(p, v)
+	grant, policy := s.grant(p, v)
 	switch {
 	case grant == nil:
 		return nil, problem(http.StatusNotFound, "there is no view %q", name)
 	case v.frozen() != nil && !sabotage.Off(sabotage.RuleWhole):
 		return nil, notForRestricted("read a view as of a moment")
-	case grant.Missing() != "" && !sabotage.Off(sabotage.RuleLive):
-		misfit := [3]string{name, v.Definition.Hash(), grant.Missing()}
-		if _, logged := s.misfits.LoadOrStore(misfit, true); !logged {
-			s.log.Warn("restricted reads refused until a generation with the field of their rule is live", "view", name, "rule", grant.Rule(), "field", grant.Missing())
-		}
-		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be read now", name).retryAfter(5 * time.Second)
 	}
-	return &viewReader{view: v, grant: grant, log: s.log}, nil
+	r := &viewReader{view: v, views: s, grant: grant, policy: policy, claims: p.Claims, log: s.log}
+	if grant.Missing() != "" && !sabotage.Off(sabotage.RuleLive) {
+		s.warn("restricted reads refused until a generation with the field of their rule is live", name, "rule "+grant.Rule()+" compares "+grant.Missing())
+		return nil, r.unavailable(reasonMisfit).retryAfter(5 * time.Second)
+	}
+	// Earlier states are composed by this definition. Each read of a sink checks the generation that it reaches.
+	if err := r.checkDefinition(v.Definition.Declared()); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // grant returns what the current rules grant to a restricted principal, or nil. v may be nil. A view as of a moment has
 // no rules, so grant uses those of its original view.
-func (s *servedViews) grant(p *access.Principal, v *View) *rules.Grant {
-	if v == nil || s.rules == nil {
-		return nil
+func (s *servedViews) grant(p *access.Principal, v *View) (*rules.Grant, *rules.Policy) {
+	if v == nil {
+		return nil, nil
 	}
 	name := v.name()
 	if f := v.frozen(); f != nil {
 		name = f.record.View
 	}
-	if grant, ok := s.rules(name).Grant(v.Definition, p.Claims); ok {
-		return grant
+	policy := s.cfg.policyOf(name)
+	if grant, ok := policy.Set().Grant(v.Definition, p.Claims); ok {
+		return grant, policy
 	}
-	return nil
+	return nil, nil
 }
 
 // openWhole returns a view for a read that applies no rules, and therefore refuses restricted callers. what names the

@@ -21,8 +21,13 @@ import (
 // A restricted caller gets the same answer for a forbidden, a failed and a missing document.
 type viewReader struct {
 	view  *View
-	grant *rules.Grant // nil unless the caller is restricted
+	views *servedViews
 	log   *slog.Logger
+
+	// These are nil unless the caller is restricted.
+	grant  *rules.Grant
+	policy *rules.Policy // that the grant is from
+	claims map[string]any
 }
 
 func (r *viewReader) restricted() bool { return r.grant != nil }
@@ -51,8 +56,22 @@ func (r *viewReader) admit(body []byte) []byte {
 // impossibleID is the id of no document, because a text of Postgres cannot contain NUL.
 const impossibleID = "\x00"
 
-// get reads a document from the sink. It returns cache.ErrNotFound if the caller gets none, or an error of the sink.
+// get reads a document from the sink. It returns cache.ErrNotFound if the caller gets none, a Problem, or an error of
+// the sink.
 func (r *viewReader) get(ctx context.Context, id string) (document, error) {
+	gone, err := r.goneTenants(r.projector())
+	if err != nil {
+		return document{}, err
+	}
+	return readGuarded(ctx, r, r.projector(), func() (document, error) {
+		if gone.has(id) {
+			return document{ID: id}, cache.ErrNotFound
+		}
+		return r.getAdmitted(ctx, id)
+	})
+}
+
+func (r *viewReader) getAdmitted(ctx context.Context, id string) (document, error) {
 	_, read := r.view.reader()
 	doc, err := read(ctx, id)
 	switch {
@@ -88,9 +107,15 @@ var errNotVisible = errors.New("a document is not visible to the caller")
 // compose composes documents from the mirror. For a restricted caller it returns errNotVisible unless all are visible.
 // A read of an oversized document waits for the sink. A read of a missing one must also wait, or the wait would reveal an id.
 func (r *viewReader) compose(ctx context.Context, p composingProjector, ids []string) (projectors.Composed, error) {
-	composed, err := p.Compose(ctx, ids)
 	if !r.restricted() {
-		return composed, err
+		return p.Compose(ctx, ids)
+	}
+	if err := errors.Join(r.checkMirror(ctx), r.checkGenerations(p)); err != nil {
+		return projectors.Composed{}, err
+	}
+	composed, err := p.Compose(ctx, ids)
+	if err := r.checkGenerations(p); err != nil {
+		return projectors.Composed{}, err
 	}
 	if concernsOneDocument(err) {
 		return projectors.Composed{}, fmt.Errorf("%w: %s", errNotVisible, err.Error())
@@ -135,7 +160,7 @@ func (r *viewReader) conceal(err error) error {
 	}
 	fixed := *p
 	switch {
-	case p.Status < http.StatusInternalServerError:
+	case p.Status < http.StatusInternalServerError, r.isPublic(p):
 		return p
 	case p.Status == http.StatusServiceUnavailable:
 		fixed.Detail = fmt.Sprintf("view %s cannot be read now", r.name())

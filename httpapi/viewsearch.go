@@ -28,10 +28,17 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 		return nil, err
 	}
 	q.Restriction = r.restriction()
+	gone, err := r.goneTenants(sink.Projector)
+	if err != nil {
+		return nil, err
+	}
+	if !gone.exclude(&q.Query) {
+		return nil, r.unavailable(reasonTenant)
+	}
 	box.Engine = sink.Documents.Search
 	var result *searchbox.Answer
 	if q.Filters, err = r.withStoredForms(q.Filters); err == nil {
-		result, err = box.Search(ctx, q)
+		result, err = readGuarded(ctx, r, sink.Projector, func() (*searchbox.Answer, error) { return box.Search(ctx, q) })
 	}
 	switch {
 	case errors.Is(err, search.ErrNotPrepared):

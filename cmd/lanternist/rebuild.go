@@ -22,15 +22,16 @@ import (
 
 type rebuildCmd struct {
 	configFlag
-	View         string `arg:"" help:"The view."`
-	Rollback     bool   `xor:"what" help:"Return to the previous generation instead of building a new one."`
-	Retire       bool   `xor:"what" help:"Remove the older generations, which are kept for --rollback."`
-	List         bool   `xor:"what" help:"Only list the generations in the sinks."`
-	AsOf         string `xor:"what" placeholder:"TIME|LSN" help:"Create a view of VIEW as it was at a time (2026-01-31T12:00:00Z) or before a position (0/16B3748)."`
-	Into         string `placeholder:"NAME" help:"With --as-of: the name of the new view."`
-	Drop         bool   `xor:"what" help:"Remove VIEW, which was created with --as-of."`
-	AllowMissing bool   `help:"Switch readers even if documents that they see now are dead letters in the other generation."`
-	JSON         bool   `help:"Print the outcome as JSON."`
+	View              string `arg:"" help:"The view."`
+	Rollback          bool   `xor:"what" help:"Return to the previous generation instead of building a new one."`
+	Retire            bool   `xor:"what" help:"Remove the older generations, which are kept for --rollback."`
+	List              bool   `xor:"what" help:"Only list the generations in the sinks."`
+	AsOf              string `xor:"what" placeholder:"TIME|LSN" help:"Create a view of VIEW as it was at a time (2026-01-31T12:00:00Z) or before a position (0/16B3748)."`
+	Into              string `placeholder:"NAME" help:"With --as-of: the name of the new view."`
+	Drop              bool   `xor:"what" help:"Remove VIEW, which was created with --as-of."`
+	AllowMissing      bool   `help:"Switch readers even if documents that they see now are dead letters in the other generation."`
+	AllowAccessChange bool   `help:"With --rollback: switch even if that changes what the access rules compare or show."`
+	JSON              bool   `help:"Print the outcome as JSON."`
 }
 
 // kind returns the requested operation, as messages and the API name it.
@@ -48,6 +49,9 @@ func (c *rebuildCmd) kind() string {
 func (c *rebuildCmd) Run(a *app) error {
 	if c.AllowMissing && (c.Retire || c.List || c.Drop || c.AsOf != "" || c.Into != "") {
 		return badInput(errors.New("--allow-missing applies only to a rebuild or --rollback"))
+	}
+	if c.AllowAccessChange && !c.Rollback {
+		return badInput(errors.New("--allow-access-change applies only to --rollback"))
 	}
 	cfg, client, err := c.connect()
 	if err != nil {
@@ -153,12 +157,15 @@ func stepsOf(answer rebuildAnswer) string {
 
 // ask starts a rebuild in the daemon and follows it. If this command ends early, the daemon continues.
 func (c *rebuildCmd) ask(a *app, client *remote.Client, bar *output.Progress) ([]engine.RebuildOutcome, error) {
-	ctx, path, query := a.ctx, "/v1/views/"+url.PathEscape(c.View)+"/"+c.kind(), ""
+	ctx, path, query := a.ctx, "/v1/views/"+url.PathEscape(c.View)+"/"+c.kind(), url.Values{}
 	if c.AllowMissing {
-		query = "?allow_missing=true"
+		query.Set("allow_missing", "true")
+	}
+	if c.AllowAccessChange {
+		query.Set("allow_access_change", "true")
 	}
 	var answer rebuildAnswer
-	if err := client.Post(ctx, path+query, &answer); err != nil {
+	if err := client.Post(ctx, strings.TrimSuffix(path+"?"+query.Encode(), "?"), &answer); err != nil {
 		return nil, err
 	}
 	retries := retryPrinter{w: a.stderr, bar: bar}
@@ -216,5 +223,6 @@ func (c *rebuildCmd) alone(a *app, cfg *config.Config, bar *output.Progress) ([]
 	if err := hasRun(a.ctx, cfg); err != nil {
 		return nil, err
 	}
-	return engine.RebuildView(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, c.Rollback, c.AllowMissing, bar)
+	o := engine.RebuildOptions{Rollback: c.Rollback, AllowMissing: c.AllowMissing, AllowAccessChange: c.AllowAccessChange}
+	return engine.RebuildView(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View, o, bar)
 }

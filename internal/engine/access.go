@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/access"
@@ -20,6 +21,7 @@ type accessControl struct {
 	log       *slog.Logger
 	authority *access.Authority // nil if the process has started without an access section
 	rules     atomic.Pointer[ruleSets]
+	staleness atomic.Int64 // access.max_staleness
 	tunings   atomic.Pointer[tunings]
 	running   atomic.Pointer[stateStore] // has the projectors of the process; nil before the first are created
 
@@ -29,12 +31,17 @@ type accessControl struct {
 }
 
 // ruleSets has the rules of the views that have some, by view. It is immutable.
-type ruleSets map[string]*accessrules.Set
+type ruleSets map[string]*accessrules.Policy
 
-func ruleSetsOf(defs []*views.Definition) ruleSets {
+func ruleSetsOf(defs []*views.Definition) ruleSets { return ruleSets{}.followedBy(defs) }
+
+// followedBy returns the rules of some definitions, with those of s as the earlier ones.
+func (s ruleSets) followedBy(defs []*views.Definition) ruleSets {
 	sets := ruleSets{}
-	for view, declared := range declaredRules(defs) {
-		sets[view] = accessrules.New(declared)
+	for _, def := range defs {
+		if len(def.Rules()) > 0 {
+			sets[def.Name] = accessrules.NewPolicy(def, s[def.Name].Versions())
+		}
 	}
 	return sets
 }
@@ -84,6 +91,7 @@ func (a *accessControl) setCallers(section *config.Access) error {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	a.staleness.Store(int64(section.Staleness()))
 	keys, settings, limits := section.Resolve()
 	if len(settings) == 0 {
 		a.section, a.issuers = section, nil
@@ -105,8 +113,10 @@ func (a *accessControl) setCallers(section *config.Access) error {
 // rule, so that they withdraw the outdated documents of their dead letters.
 func (a *accessControl) setRules(defs []*views.Definition) {
 	a.tunings.Store(new(tuningsOf(defs)))
-	next := ruleSetsOf(defs)
+	a.mu.Lock()
+	next := a.rules.Load().followedBy(defs)
 	was, running := *a.rules.Swap(&next), a.running.Load()
+	a.mu.Unlock()
 	for view := range next {
 		if was[view] == nil && running != nil {
 			for _, p := range running.get().view(view).projectors {
@@ -123,7 +133,12 @@ func (a *accessControl) restrict(rs *runners) {
 }
 
 // rulesOf returns the rules of a view, or nil.
-func (a *accessControl) rulesOf(view string) *accessrules.Set { return (*a.rules.Load())[view] }
+func (a *accessControl) rulesOf(view string) *accessrules.Set { return a.policyOf(view).Set() }
+
+// policyOf returns the policy of a view, or nil.
+func (a *accessControl) policyOf(view string) *accessrules.Policy { return (*a.rules.Load())[view] }
+
+func (a *accessControl) maxStaleness() time.Duration { return time.Duration(a.staleness.Load()) }
 
 // describe returns the current keys, issuers, limits and rules as the objects of a plan.
 func (a *accessControl) describe() []plan.Object {

@@ -104,6 +104,7 @@ func TestAccessDigest(t *testing.T) {
 		{"admin]", "admin], limits: {rate: 1}"}, {`scopes: ["queue:mail", admin]`, "claims: {}"}, {`scopes: ["queue:mail", admin]`, "claims: {a: 1}"},
 		{"FIRST", "SECOND"}, {"issuer: shop", "issuer: other"}, {"audience: api", "audience: other"}, {"api,", "api, require: 'jwt.a == 1',"},
 		{"jwt.oid", "jwt.sub"}, {"  issuers:", "  limits: {rate: 1}\n  issuers:"},
+		{"  issuers:", "  max_staleness: 0s\n  issuers:"},
 		{"admin]", "admin], limits: {live: 20}"}, {"  issuers:", "  limits: {live: 0}\n  issuers:"},
 		{`scopes: ["queue:mail", admin]`, "claims: {}, limits: {live: 0}"},
 	} {

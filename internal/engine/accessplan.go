@@ -34,11 +34,15 @@ func describeAccess(section *config.Access, sets ruleSets) (all []plan.Object) {
 		all = append(all, describeKey(key))
 	}
 	if section != nil {
-		all = append(all, plan.Object{Name: "limits", Settings: []plan.Setting{{Name: "limits", Value: limitsText(limits)}}})
+		o := plan.Object{Name: "limits", Settings: []plan.Setting{{Name: "limits", Value: limitsText(limits)}}}
+		if bound := section.Staleness(); bound != config.DefaultMaxStaleness {
+			addSetting(&o, "max_staleness", bound.String())
+		}
+		all = append(all, o)
 	}
 	for _, view := range slices.Sorted(maps.Keys(sets)) {
 		o := plan.Object{Name: "rules." + view}
-		for _, line := range views.RulesOutline(sets[view].Declared()) {
+		for _, line := range views.RulesOutline(sets[view].Set().Declared()) {
 			addSetting(&o, line.Path, line.Text)
 		}
 		all = append(all, o)

@@ -86,7 +86,8 @@ func apiConfig(c *config.Config, version string, a *accessControl) httpapi.Confi
 		Prefix: c.HTTP.Prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), Version: version,
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: connections,
 		MaxLive: live, LiveMemory: int64(c.HTTP.LiveMemory),
-		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.authenticator(), Rules: a.rulesOf, Tuning: a.tuningOf,
+		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.authenticator(), Tuning: a.tuningOf,
+		Policy: a.policyOf, MaxStaleness: a.maxStaleness,
 	}
 }
 

@@ -29,6 +29,9 @@ func (r *reconciler) apply(ctx context.Context, t *target, o plan.Options, progr
 
 	progress.set(kindTable, plan.Add, httpapi.StepRunning, "")
 	err := progress.await(ctx, request{step: step{name: "capture tables", locks: []string{lockTables}, run: func(ctx context.Context) error {
+		if err := r.runners.recordRules(ctx, false); err != nil {
+			return err
+		}
 		if err := r.stores.Sinks.Open(t.sinks, r.log); err != nil {
 			return err
 		}

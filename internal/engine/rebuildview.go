@@ -40,8 +40,11 @@ func (o *RebuildOutcome) SetDone(rollback bool, n int64) {
 	o.Documents = n
 }
 
+// RebuildOptions are the flags of a rebuild.
+type RebuildOptions struct{ Rollback, AllowMissing, AllowAccessChange bool }
+
 // RebuildView runs the daemon while it rebuilds a view, or rolls it back, in all of its sinks. No other view is built.
-func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view string, rollback, allowMissing bool, bar capture.Progress) (outcomes []RebuildOutcome, err error) {
+func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view string, o RebuildOptions, bar capture.Progress) (outcomes []RebuildOutcome, err error) {
 	manual := *cfg
 	manual.Views.AutoRebuild = new(bool)
 	d, err := OpenDeployment(ctx, &manual, log, Options{})
@@ -62,10 +65,15 @@ func RebuildView(ctx context.Context, cfg *config.Config, log *slog.Logger, view
 		if err := n.WaitUntilRunning(ctx, nil); err != nil {
 			return err
 		}
-		if allowMissing {
+		for _, p := range targets {
+			if err := p.CheckRollback(); err != nil && o.Rollback && !o.AllowAccessChange {
+				return err
+			}
+		}
+		if o.AllowMissing {
 			ctx = projectors.AllowMissing(ctx)
 		}
-		outcomes = rebuildAll(ctx, targets, rollback, bar)
+		outcomes = rebuildAll(ctx, targets, o.Rollback, bar)
 		return nil
 	})
 	return outcomes, err

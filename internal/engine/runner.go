@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -19,6 +20,11 @@ type runner struct {
 	steps *scheduler
 	state *stateStore
 	duty  *viewDuty // nil without a cluster
+
+	access   *accessControl // nil: no view has rules
+	registry *schemas.Registry
+	tenants  atomic.Pointer[tenantCheck] // the last one; may be nil
+
 	// replaces are the projectors in other sinks whose documents readers saw when this one was added.
 	replaces []*runner
 	// resumed means that the view is leaving this sink, and that the start has added the projector; see resumeMoves.
@@ -85,6 +91,19 @@ func (p *runner) Rebuild(ctx context.Context, progress projectors.Progress) erro
 // Rollback is projectors.Runner.Rollback as a step of reconcile.
 func (p *runner) Rollback(ctx context.Context, progress projectors.Progress) error {
 	return p.change(ctx, "roll back", progress, p.Runner.Rollback)
+}
+
+// CheckRollback returns an error if a rollback would change what the view's rules compare or show.
+func (p *runner) CheckRollback() error {
+	target := p.RollbackTarget()
+	if p.access == nil || target == nil || target.Same(p.view()) {
+		return nil
+	}
+	if why := p.access.policyOf(target.Name()).Affected(target.Declared()); why != "" {
+		return fmt.Errorf("the previous generation of view %s would change what end users see: %s; "+
+			"correct the view's file and apply it, or pass --allow-access-change (allow_access_change=true)", target.Name(), why)
+	}
+	return nil
 }
 
 // Retire is projectors.Runner.Retire as a step of reconcile.

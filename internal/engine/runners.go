@@ -45,6 +45,9 @@ type runners struct {
 // if they create anything. running means that the daemon runs.
 func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err error) {
 	if !running {
+		if err := rs.recordRules(ctx, true); err != nil {
+			return nil, err
+		}
 		if err := rs.resumeMoves(ctx); err != nil {
 			return nil, err
 		}
@@ -93,7 +96,7 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 // makeRunner returns a projector that does not run yet.
 func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) {
 	sink, name := def.sink, def.View.Name()
-	p = &runner{sink: sink, steps: rs.steps, state: rs.state, duty: rs.duties.of(name), added: added}
+	p = &runner{sink: sink, steps: rs.steps, state: rs.state, duty: rs.duties.of(name), added: added, access: rs.access, registry: rs.stores.Registry}
 	cfg := projectors.Config{
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments,

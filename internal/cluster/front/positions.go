@@ -22,10 +22,12 @@ type positionsBody struct {
 
 // position is an httpapi.Position with an age instead of a time, because the clocks of nodes differ.
 type position struct {
-	Generation int           `json:"generation"`
-	Offset     event.Offset  `json:"offset"`
-	LSN        pglogrepl.LSN `json:"lsn"`
-	Age        time.Duration `json:"age_ns"`
+	Generation int            `json:"generation"`
+	Offset     event.Offset   `json:"offset"`
+	LSN        pglogrepl.LSN  `json:"lsn"`
+	Age        time.Duration  `json:"age_ns"`
+	CurrentAge *time.Duration `json:"current_age_ns,omitempty"` // of httpapi.Position.Current, if that is known
+	Withholds  bool           `json:"withholds,omitempty"`
 }
 
 func (f *Front) servePositions(w http.ResponseWriter, _ *http.Request) {
@@ -33,7 +35,11 @@ func (f *Front) servePositions(w http.ResponseWriter, _ *http.Request) {
 	body := positionsBody{Leading: s.leads(), Projectors: map[string]position{}}
 	if s.local != nil {
 		for name, p := range s.local.Positions() {
-			body.Projectors[name] = position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Age: max(0, time.Since(p.Time))}
+			sent := position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Age: max(0, time.Since(p.Time)), Withholds: p.Withholds}
+			if !p.Current.IsZero() {
+				sent.CurrentAge = new(time.Since(p.Current))
+			}
+			body.Projectors[name] = sent
 		}
 	}
 	writeJSON(w, body)
@@ -54,7 +60,11 @@ func (f *Front) Positions(ctx context.Context) map[string]httpapi.Position {
 			continue
 		}
 		for name, p := range body.Projectors {
-			all[name] = httpapi.Position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Time: asked.Add(-p.Age)}
+			got := httpapi.Position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Time: asked.Add(-p.Age), Withholds: p.Withholds}
+			if p.CurrentAge != nil {
+				got.Current = asked.Add(-*p.CurrentAge)
+			}
+			all[name] = got
 		}
 	}
 	return all

@@ -23,6 +23,9 @@ func AccessDigest(section *config.Access) string {
 	if limits.Live != access.DefaultLive {
 		all = append(all, []any{"live", limits.Live})
 	}
+	if bound := section.Staleness(); bound != config.DefaultMaxStaleness {
+		all = append(all, []any{"max_staleness", bound})
+	}
 	for _, key := range keys {
 		p := key.Principal
 		all = append(all, []any{"key", p.Name, key.Hashes, p.Scopes, p.Claims, p.Expires, p.Limits.Rate, p.Limits.Burst, p.Limits.Concurrent})

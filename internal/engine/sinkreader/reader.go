@@ -110,7 +110,15 @@ func (r *Reader) readPositions(ctx context.Context) {
 	known := maps.Clone(*r.positions.Load())
 	for name, p := range r.options.Positions(ctx) {
 		r.built.Store(name, p.Generation != 0)
-		if before := known[name]; p.Generation != 0 && (p.Generation != before.Generation || p.Time.After(before.Time)) {
+		if before := known[name]; p.Generation == before.Generation {
+			if !p.Time.After(before.Time) {
+				p.Time, p.Offset, p.LSN = before.Time, before.Offset, before.LSN
+			}
+			if before.Current.After(p.Current) {
+				p.Current = before.Current
+			}
+		}
+		if p.Generation != 0 {
 			known[name] = p
 		}
 	}

@@ -1,0 +1,134 @@
+package httpapi
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
+)
+
+const (
+	// clockInterval is the time between two marks.
+	clockInterval = time.Second
+	// clockWarmUp is how long after the start a read waits for its view to reach the first mark.
+	clockWarmUp = 5 * time.Second
+	// clockPoll is the interval of such waits.
+	clockPoll = 20 * time.Millisecond
+	// clockPrecision is the least ratio of the age of a mark to the gap before it.
+	clockPrecision = 16
+)
+
+// sourceClock remembers where the source's log has ended at earlier times. So it knows the age of any position, whatever
+// keeps a view there. A position from before the start has no known age. It is safe for concurrent use.
+type sourceClock struct {
+	wait *waiter
+	// logEnd asks the source for the end of its log. Keepalives name only what the source has sent so far.
+	logEnd func(context.Context) (pglogrepl.LSN, error)
+
+	marks atomic.Pointer[[]logMark] // the oldest first
+	began atomic.Pointer[time.Time] // nil while the clock does not run
+}
+
+// logMark records that the source had committed nothing after a position at a time.
+type logMark struct {
+	end pglogrepl.LSN
+	at  time.Time
+}
+
+// run adds marks while staleness is bounded, until ctx ends.
+func (c *sourceClock) run(ctx context.Context) {
+	var floor pglogrepl.LSN
+	known, logged := false, false
+	for pause := time.Duration(0); delay.For(ctx, pause) == nil; {
+		if pause = clockInterval; c.wait.cfg.maxStaleness() == 0 {
+			c.began.Store(nil)
+			continue
+		}
+		c.began.CompareAndSwap(nil, new(time.Now()))
+		if !known {
+			var err error
+			if floor, err = c.logEnd(ctx); err != nil {
+				if !logged && ctx.Err() == nil {
+					c.wait.log.Warn("end of the source's log not read; restricted reads are refused until it is", "error", err)
+				}
+				logged = true
+				continue
+			}
+			known = true
+		}
+		if at, end := c.wait.lastHeard(); end != 0 && end >= floor {
+			c.add(logMark{end, at})
+		} else if c.warming() {
+			pause = clockPoll
+		}
+	}
+}
+
+// add appends a mark, and thins out the older ones. A year leaves under 600.
+func (c *sourceClock) add(newest logMark) {
+	all := c.list()
+	if len(all) > 0 && !newest.at.After(all[len(all)-1].at) {
+		return
+	}
+	kept := make([]logMark, 0, len(all)+1)
+	for i, m := range all {
+		if i == 0 || i == len(all)-1 || all[i+1].at.Sub(kept[len(kept)-1].at) > newest.at.Sub(all[i+1].at)/clockPrecision {
+			kept = append(kept, m)
+		}
+	}
+	c.marks.Store(new(append(kept, newest)))
+}
+
+func (c *sourceClock) list() []logMark {
+	if all := c.marks.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// currentAt returns the last time at which a position is known to have covered all commits, or the zero time.
+func (c *sourceClock) currentAt(lsn pglogrepl.LSN) time.Time {
+	for _, m := range slices.Backward(c.list()) {
+		if m.end <= lsn {
+			return m.at
+		}
+	}
+	return time.Time{}
+}
+
+func (c *sourceClock) warming() bool {
+	began := c.began.Load()
+	return c.wait.cfg.maxStaleness() != 0 && (began == nil || time.Since(*began) < clockWarmUp)
+}
+
+// within reports whether a position is at most as old as bound. Just after the start, it waits for that.
+func (c *sourceClock) within(ctx context.Context, bound time.Duration, lsn func() pglogrepl.LSN) bool {
+	for time.Since(c.currentAt(lsn())) > bound {
+		if !c.warming() || delay.For(ctx, clockPoll) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// logEnd returns the end of the source's log, or 0 if there is no source to ask. It leaves no session open.
+func (t *transactions) logEnd(ctx context.Context) (end pglogrepl.LSN, err error) {
+	if t.url == "" {
+		return 0, nil
+	}
+	defer t.disconnect()
+	t.asking <- struct{}{}
+	defer func() { <-t.asking }()
+	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
+	defer cancel()
+	if err := t.connect(ctx); err != nil {
+		return 0, err
+	}
+	const query = `SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END::text`
+	err = t.conn.QueryRow(ctx, query).Scan(&end)
+	return end, err
+}

@@ -1,0 +1,65 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/views"
+)
+
+// movingProjector is a projector of another node whose state a test sets.
+type movingProjector struct {
+	Projector
+	live     *views.Definition
+	current  time.Time
+	replaced error
+}
+
+func (p *movingProjector) Reachable() ([]projectors.Reachable, bool) {
+	return []projectors.Reachable{{Declared: p.live}}, p.live != nil
+}
+func (p *movingProjector) Reported() Position              { return Position{Current: p.current} }
+func (p *movingProjector) StillLive(context.Context) error { return p.replaced }
+
+func TestGuardedReads(t *testing.T) {
+	w := newRuledWorld(t, inMemory, nil)
+	own := w.view.Declared()
+	others, err := views.Parse("other.yaml", []byte("view: tickets\nfrom: tickets\nfields: {tenant: {column: owner}}\ncache: {}\n"))
+	must(t, err)
+	policy := rules.NewPolicy(own, nil)
+	served := &servedViews{log: w.server.log, elsewhere: w.server.views.get, cfg: &Config{
+		Policy: func(string) *rules.Policy { return policy }, MaxStaleness: func() time.Duration { return time.Hour },
+	}}
+	r, err := served.open(access.NewContext(t.Context(), ticketUsers["member"]), "tickets")
+	must(t, err)
+	healthy := movingProjector{live: own, current: time.Now()}
+	for name, c := range map[string]struct {
+		before, after movingProjector
+		want          string
+	}{
+		"healthy":            {healthy, healthy, ""},
+		"promoted meanwhile": {healthy, movingProjector{live: others[0]}, reasonMisfit},
+		"promoted elsewhere": {healthy, movingProjector{live: own, replaced: problem(http.StatusServiceUnavailable, "moved")}, "cannot be read"},
+		"replaced meanwhile": {movingProjector{live: others[0], current: time.Now()}, healthy, reasonMisfit},
+		"sink not asked":     {movingProjector{current: time.Now()}, healthy, reasonUnknown},
+		"holder never heard": {movingProjector{live: own}, healthy, reasonStale},
+		"holder long silent": {movingProjector{live: own, current: time.Now().Add(-2 * time.Hour)}, healthy, reasonStale},
+	} {
+		p := c.before
+		got, err := readGuarded(t.Context(), r, &p, func() (bool, error) {
+			p = c.after
+			return true, nil
+		})
+		refusal, refused := errors.AsType[*Problem](r.conceal(err))
+		if got != (c.want == "") || refused == got || refused && !strings.Contains(refusal.Detail, c.want) {
+			t.Errorf("%s: got %v and %v, want %q", name, got, err, c.want)
+		}
+	}
+}

@@ -1,0 +1,177 @@
+package rules
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/lanternist/lanternist/views"
+)
+
+// versionsMax is for how many definitions of a view the rules are remembered.
+const versionsMax = 16
+
+// Version has the rules that were last in force with one definition of a view. It is stored as JSON.
+type Version struct {
+	Definition string       `json:"definition"` // a digest of its text
+	Rules      []views.Rule `json:"rules"`
+}
+
+// Policy has the rules of a view, the definition that they were written for, and the rules of earlier definitions. It
+// decides whether a grant may be applied to the documents of another definition. It is safe for concurrent use.
+type Policy struct {
+	set        *Set
+	definition *views.Definition // nil: the rules fit all documents
+	versions   []Version         // the newest first
+	others     sync.Map          // *otherDefinition by *views.Definition
+}
+
+// otherDefinition is another definition, compared with that of a policy.
+type otherDefinition struct {
+	views.Drift
+	rules *Set // its own; nil if it had none, or if they are not known
+}
+
+// NewPolicy returns the policy of a definition. earlier has the Versions of the policy that it replaces.
+func NewPolicy(def *views.Definition, earlier []Version) *Policy {
+	own := Version{Definition: digestOf(def), Rules: def.Rules()}
+	p := &Policy{set: New(own.Rules), definition: def, versions: []Version{own}}
+	for _, v := range earlier {
+		if len(p.versions) < versionsMax && !slices.ContainsFunc(p.versions, func(known Version) bool { return known.Definition == v.Definition }) {
+			p.versions = append(p.versions, v)
+		}
+	}
+	return p
+}
+
+// PolicyOf returns a policy for a view whose definition never changes.
+func PolicyOf(set *Set) *Policy { return &Policy{set: set} }
+
+// digestOf returns "" for a definition that is too large to have a text.
+func digestOf(def *views.Definition) string {
+	source := def.Source()
+	if source == "" {
+		return ""
+	}
+	sum := sha256.Sum256([]byte(source))
+	return hex.EncodeToString(sum[:16])
+}
+
+// Set returns the rules in force. A nil Policy has none.
+func (p *Policy) Set() *Set {
+	if p == nil {
+		return nil
+	}
+	return p.set
+}
+
+// Versions returns the present and the earlier rules. They must not be changed. A nil Policy has none.
+func (p *Policy) Versions() []Version {
+	if p == nil {
+		return nil
+	}
+	return p.versions
+}
+
+// With returns the policy with stored versions. They replace the earlier ones of the same definitions.
+func (p *Policy) With(stored []Version) *Policy {
+	return NewPolicy(p.definition, slices.Concat(stored, p.versions))
+}
+
+func (p *Policy) compare(def *views.Definition) *otherDefinition {
+	if known, ok := p.others.Load(def); ok {
+		return known.(*otherDefinition)
+	}
+	o, digest := &otherDefinition{Drift: p.definition.Drift(def)}, digestOf(def)
+	if i := slices.IndexFunc(p.versions, func(v Version) bool { return v.Definition == digest }); i >= 0 && digest != "" {
+		o.rules = New(p.versions[i].Rules)
+	}
+	p.others.Store(def, o)
+	return o
+}
+
+// Earlier returns the rules that were last in force with a definition, or nil.
+func (p *Policy) Earlier(def *views.Definition) *Set {
+	if p == nil || p.definition == nil {
+		return nil
+	}
+	return p.compare(def).rules
+}
+
+// Misfit returns why a grant of the policy must not be applied to the documents of a definition, or "". earlier returns
+// what the rules of that definition have granted to the same caller, or nil.
+//
+// A field that the rule compares must be the same. Other documents and other values are shown only to a caller who
+// could see them before.
+func (p *Policy) Misfit(g *Grant, served *views.Definition, earlier func() *Grant) string {
+	if p.definition == nil {
+		return ""
+	}
+	drift := p.compare(served).Drift
+	why, compared := g.rule.affectedBy(drift)
+	if why == "" || compared {
+		return why
+	}
+	was := earlier()
+	if was == nil || !was.includesRows(g) || g.History() && !was.History() ||
+		slices.ContainsFunc(drift.Shown, func(path string) bool { return g.rule.reveals(path) && !was.rule.revealsAsMuch(g.rule, path) }) {
+		return why
+	}
+	return ""
+}
+
+// Affected returns how the documents of a definition differ for the first rule that they affect, or "".
+func (p *Policy) Affected(served *views.Definition) string {
+	if p.Set() == nil || p.definition == nil {
+		return ""
+	}
+	for i := range p.set.rules {
+		if why, _ := p.set.rules[i].affectedBy(p.compare(served).Drift); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
+// affectedBy returns the difference that matters most to the rule, or "". It reports whether that is in its rows.
+func (r *rule) affectedBy(drift views.Drift) (why string, compared bool) {
+	for _, condition := range r.Rows {
+		if slices.Contains(drift.Compared, condition.Field) {
+			return fmt.Sprintf("rule %s compares the field %s, which that generation lacks or defines differently", r.Name, condition.Field), true
+		}
+	}
+	if drift.Documents {
+		return fmt.Sprintf("rule %s would grant documents that the view now excludes", r.Name), false
+	}
+	if i := slices.IndexFunc(drift.Shown, r.reveals); i >= 0 {
+		return fmt.Sprintf("rule %s shows the field %s, which has been changed or removed", r.Name, drift.Shown[i]), false
+	}
+	return "", false
+}
+
+// reveals reports whether the rule shows the value at a path, or a part of it.
+func (r *rule) reveals(path string) bool {
+	return r.visible.covers(path) || slices.ContainsFunc(r.Fields, func(shown string) bool { return strings.HasPrefix(shown, path+".") })
+}
+
+// revealsAsMuch reports whether the rule shows each part of a value that another rule shows.
+func (r *rule) revealsAsMuch(other *rule, path string) bool {
+	return r.visible.covers(path) || !other.visible.covers(path) && !slices.ContainsFunc(other.Fields, func(shown string) bool {
+		return strings.HasPrefix(shown, path+".") && !r.visible.covers(shown)
+	})
+}
+
+// includesRows reports whether the grant has each document that another one has.
+func (g *Grant) includesRows(other *Grant) bool {
+	for _, wide := range g.conditions {
+		if !slices.ContainsFunc(other.conditions, func(narrow Condition) bool {
+			return narrow.Field == wide.Field && !slices.ContainsFunc(narrow.Values, func(v string) bool { return !slices.Contains(wide.Values, v) })
+		}) {
+			return false
+		}
+	}
+	return g.missing == ""
+}
