@@ -23,6 +23,7 @@ type ColumnMemory struct {
 	save   func(context.Context, []byte) error // nil before SaveWith
 	stored []byte                              // the state as save last got it
 	log    *slog.Logger                        // nil before LogTo
+	recent recentExclusions
 }
 
 // columnFormat is the version of the stored form of columnState.
@@ -128,7 +129,7 @@ func capturedDefinitions(ctx context.Context, conn *pgx.Conn, cfg Config, oids [
 	if err != nil {
 		return nil, err
 	}
-	excluded, err := loadExclusions(ctx, conn, cfg, oids)
+	excluded, err := exclusionsFor(ctx, conn, cfg, oids, definitions)
 	if err != nil {
 		return nil, err
 	}

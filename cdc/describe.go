@@ -19,7 +19,7 @@ func describe(ctx context.Context, conn *pgx.Conn, cfg Config, rel relation, kno
 	if err != nil {
 		return nil, nil, err
 	}
-	all, err := loadExclusions(ctx, conn, cfg, []uint32{rel.oid})
+	all, err := exclusionsFor(ctx, conn, cfg, []uint32{rel.oid}, definitions)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/base/columnname"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -59,7 +60,7 @@ const matchQuery = `
 	     named AS (
 	        SELECT e.id, c.oid AS relid, e.name FROM entry e JOIN pg_namespace n ON n.nspname = e.namespace
 	          JOIN pg_class c ON c.relnamespace = n.oid AND c.relname = e.relation AND c.relkind IN ('r', 'p')
-	         UNION SELECT id, b.relid, e.name FROM earlier b JOIN entry e USING (id)
+	         UNION SELECT id, b.relid, e.name FROM earlier b JOIN (SELECT DISTINCT id, name FROM entry) e USING (id)
 	         UNION SELECT b.id, b.relid, a.attname::text COLLATE "default" FROM earlier b
 	          JOIN pg_attribute a ON a.attrelid = b.relid AND a.attnum = b.number AND NOT a.attisdropped),
 	     family AS (
@@ -121,6 +122,10 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 	if err != nil {
 		return nil, err
 	}
+	schemas, err := schemasForPatterns(ctx, conn, entries)
+	if err != nil {
+		return nil, err
+	}
 	x := &exclusions{columns: map[uint32][]excludedColumn{}}
 	configured := map[string]bool{}
 	var ids, namespaces, tables, names []string
@@ -132,7 +137,9 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 			configured[id] = true
 			for _, a := range state.aliases(e) {
 				x.entries = append(x.entries, a)
-				ids, namespaces, tables, names = append(ids, id), append(namespaces, a.Schema), append(tables, a.Table), append(names, a.Column)
+				for _, schema := range expandSchema(a, schemas) {
+					ids, namespaces, tables, names = append(ids, id), append(namespaces, schema), append(tables, a.Table), append(names, a.Column)
+				}
 			}
 		}
 		earlier, earlierCopies = state.matched()
@@ -175,11 +182,19 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 }
 
 // aliases returns an entry with each name that its table was seen with, and each name that its column was seen with.
+// For a pattern, a name that was seen in one of its schemas applies in all: a new tenant begins with the new name.
 func (s *columnState) aliases(e columnname.Name) (aliases []columnname.Name) {
 	tables, names := []storedName{{e.Schema, e.Table}}, []string{e.Column}
 	for _, c := range s.Excluded[e.String()] {
-		if !c.Copy {
-			tables, names = appendNew(tables, c.TableNames...), appendNew(names, c.Names...)
+		if c.Copy {
+			continue
+		}
+		names = appendNew(names, c.Names...)
+		for _, table := range c.TableNames {
+			if tablename.MatchSchema(e.Schema, table.Namespace) {
+				table.Namespace = e.Schema
+			}
+			tables = appendNew(tables, table)
 		}
 	}
 	for _, table := range tables {
@@ -249,7 +264,7 @@ type tableExclusions struct {
 func (x *exclusions) of(oid uint32, namespace, name string) tableExclusions {
 	t := tableExclusions{columns: x.columns[oid]}
 	for _, e := range x.entries {
-		if e.Schema == namespace && e.Table == name {
+		if e.MatchesTable(namespace, name) {
 			t.names = append(t.names, e.Column)
 		}
 	}

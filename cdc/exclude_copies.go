@@ -12,16 +12,18 @@ import (
 // table in which an entry matches. It stays one when either table changes.
 //
 // $1 to $3 are the entries, tables and numbers of the original columns, and $4 to $6 those of earlier copies. Only the
-// tables in $7 are read, and originals with the same columns are compared once.
+// tables in $7 are read, and originals with the same columns are compared once. $8 has the originals' names.
 const copyQuery = `
-	WITH original AS MATERIALIZED (
+	WITH namesake AS (
+	        SELECT attrelid, attnum FROM pg_attribute WHERE attrelid = ANY($7::oid[]) AND attname = ANY($8::name[]) AND attnum > 0
+	        EXCEPT SELECT * FROM unnest($2::oid[], $3::int2[])),
+	     candidate AS MATERIALIZED (
+	        SELECT a.attrelid, a.attnum, a.attname, (` + columnsOfTable + `) AS columns FROM namesake JOIN pg_attribute a USING (attrelid, attnum)),
+	     original AS MATERIALIZED (
 	        SELECT min(o.id) AS id, a.attname, s.columns
 	          FROM unnest($1::text[], $2::oid[], $3::int2[]) AS o(id, relid, number)
 	          JOIN pg_attribute a ON a.attrelid = o.relid AND a.attnum = o.number, LATERAL (` + columnsOfTable + `) s
-	         GROUP BY 2, 3),
-	     candidate AS MATERIALIZED (
-	        SELECT a.attrelid, a.attnum, a.attname, (` + columnsOfTable + `) AS columns FROM pg_attribute a
-	         WHERE a.attrelid = ANY($7::oid[]) AND a.attname IN (SELECT attname FROM original) AND a.attnum > 0),
+	         WHERE EXISTS (SELECT FROM candidate) GROUP BY 2, 3),
 	     copied AS (
 	        SELECT o.id, c.attrelid AS relid, c.attnum AS number FROM candidate c JOIN original o ON o.attname = c.attname AND o.columns <@ c.columns
 	         UNION SELECT * FROM unnest($4::text[], $5::oid[], $6::int2[]) AS e(id, relid, number) WHERE e.relid = ANY($7::oid[]))
@@ -30,9 +32,11 @@ const copyQuery = `
 	  JOIN pg_class c ON c.oid = m.relid JOIN pg_namespace n ON n.oid = c.relnamespace
 	 ORDER BY 1, 2, 3`
 
-// columnsOfTable returns the types and names of all columns of the table that has the column a.
+// columnsOfTable returns the types and names of all columns of the table that has the column a. A type counts by its
+// name without the schema, because each tenant has its own enums and domains.
 const columnsOfTable = `
-	SELECT array_agg(b.atttypid || ' ' || b.attname ORDER BY b.attname) AS columns FROM pg_attribute b
+	SELECT array_agg((SELECT quote_ident(t.typname) FROM pg_type t WHERE t.oid = b.atttypid) || ' ' || b.attname ORDER BY b.attname) AS columns
+	  FROM pg_attribute b
 	 WHERE b.attrelid = a.attrelid AND b.attnum > 0 AND NOT b.attisdropped`
 
 // captureCopy tells a person how to capture the excluded column of a copy.
@@ -45,16 +49,18 @@ func findCopies(ctx context.Context, conn *pgx.Conn, originals []match, earlier 
 		number int16
 	}
 	isOriginal := map[column]bool{}
+	var names []string
 	var roots columnArrays // a partition has the columns of its root
 	for _, m := range originals {
 		if isOriginal[column{m.Table, m.Number}] = true; !m.IsPartition {
 			roots.add(m.Entry, m.Table, m.Number)
+			names = appendNew(names, m.Name)
 		}
 	}
 	if len(oids) == 0 || len(roots.entries)+len(earlier.entries) == 0 {
 		return nil, nil
 	}
-	copies, err := queryMatches(ctx, conn, copyQuery, roots.entries, roots.tables, roots.numbers, earlier.entries, earlier.tables, earlier.numbers, oids)
+	copies, err := queryMatches(ctx, conn, copyQuery, roots.entries, roots.tables, roots.numbers, earlier.entries, earlier.tables, earlier.numbers, oids, names)
 	return slices.DeleteFunc(copies, func(m match) bool { return isOriginal[column{m.Table, m.Number}] }), err
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/base/columnname"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -81,18 +82,24 @@ type exclusionCheck struct {
 
 // catalogColumn is a column of a table.
 type catalogColumn struct {
-	Name   string
-	Number int16
-	InKey  bool // of the primary key, or else of the replica identity index
+	Table                  uint32
+	Schema, Relation, Name string
+	Number                 int16
+	InKey                  bool // of the primary key, or else of the replica identity index
 }
 
-func (c *exclusionCheck) columns(ctx context.Context, table uint32) ([]catalogColumn, error) {
+func (c catalogColumn) fullName() columnname.Name {
+	return columnname.Name{Schema: c.Schema, Table: c.Relation, Column: c.Name}
+}
+
+func (c *exclusionCheck) columns(ctx context.Context, tables ...uint32) ([]catalogColumn, error) {
 	rows, err := c.conn.Query(ctx, `
-		SELECT a.attname::text, a.attnum, coalesce(a.attnum = ANY((i.indkey::int2[])[0:i.indnkeyatts - 1]), false)
-		  FROM pg_attribute a LEFT JOIN LATERAL (
-		       SELECT indkey, indnkeyatts FROM pg_index WHERE indrelid = a.attrelid AND (indisprimary OR indisreplident)
+		SELECT c.oid, n.nspname::text, c.relname::text, a.attname::text, a.attnum,
+		       coalesce(a.attnum = ANY((i.indkey::int2[])[0:i.indnkeyatts - 1]), false)
+		  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid LEFT JOIN LATERAL (
+		       SELECT indkey, indnkeyatts FROM pg_index WHERE indrelid = c.oid AND (indisprimary OR indisreplident)
 		        ORDER BY indisprimary DESC LIMIT 1) i ON true
-		 WHERE a.attrelid = $1 AND a.attnum > 0 AND NOT a.attisdropped ORDER BY a.attnum`, table)
+		 WHERE c.oid = ANY($1::oid[]) AND a.attnum > 0 AND NOT a.attisdropped ORDER BY n.nspname, a.attnum`, tables)
 	if err != nil {
 		return nil, err
 	}
@@ -100,42 +107,65 @@ func (c *exclusionCheck) columns(ctx context.Context, table uint32) ([]catalogCo
 }
 
 // entry checks one entry.
-func (c *exclusionCheck) entry(ctx context.Context, e columnname.Name) (err error) {
-	name := tableName{e.Schema, e.Table}
-	table, exists := c.relations.lookup(name)
-	var columns []catalogColumn
-	if exists && (table.kind == "r" || table.kind == "p") {
-		if columns, err = c.columns(ctx, table.oid); err != nil {
-			return err
+func (c *exclusionCheck) entry(ctx context.Context, e columnname.Name) error {
+	var tables catalogRelations
+	for _, r := range c.relations {
+		if (r.kind == "r" || r.kind == "p") && e.MatchesTable(r.name.Namespace, r.name.Name) {
+			tables = append(tables, r)
 		}
+	}
+	columns, err := c.columns(ctx, oidsOf(tables)...)
+	if err != nil {
+		return err
 	}
 	matched := c.matched[e.String()]
 	report := c.block
 	if matched {
 		report = c.warn
 	}
-	at := slices.IndexFunc(columns, func(column catalogColumn) bool { return column.Name == e.Column })
+	found := slices.DeleteFunc(slices.Clone(columns), func(column catalogColumn) bool { return column.Name != e.Column })
+	key := slices.IndexFunc(found, func(column catalogColumn) bool {
+		return column.InKey && c.captures(&row.Schema{Namespace: column.Schema, Name: column.Relation})
+	})
 	switch {
-	case at >= 0 && columns[at].InKey && c.captures(&row.Schema{Namespace: e.Schema, Name: e.Table}):
-		report("exclude-key", fmt.Sprintf("source.exclude_columns: %s is part of the table's key, without which its rows cannot be told apart", e),
+	case key >= 0:
+		report("exclude-key", fmt.Sprintf("source.exclude_columns: %s is part of the table's key, without which its rows cannot be told apart", found[key].fullName()),
 			"-- give the table another key, or take it out of source.tables and the column out of source.exclude_columns")
-	case at >= 0:
+	case len(found) > 0:
+		c.partial(e, tables)
 	case matched:
 		return c.moved(ctx, e)
+	case strings.Contains(e.Table+e.Column, "*"): // a name that really has a * was found above
+		c.block("exclude-pattern", fmt.Sprintf("source.exclude_columns: %s matches no column: only the schema can be a pattern", e),
+			"-- name each table and column, as in tenant_*.users.password")
 	case e.Optional:
 		c.note("exclude-missing", fmt.Sprintf("source.exclude_columns: %s does not exist yet, and is excluded when it does%s", e, c.hint(e, columns)),
 			"-- nothing, if the name is right")
 	default:
-		why := fmt.Sprintf("%s has no column %q%s", name, e.Column, c.hint(e, columns))
-		if !exists {
+		name := tableName{e.Schema, e.Table}
+		why := name.String() + " is not a table"
+		if len(tables) > 0 {
+			why = fmt.Sprintf("%s has no column %q%s", name, e.Column, c.hint(e, columns))
+		} else if _, exists := c.relations.lookup(name); !exists {
 			why = c.relations.missing(name).Error()
-		} else if table.kind != "r" && table.kind != "p" {
-			why = name.String() + " is not a table"
 		}
 		c.block("exclude-missing", fmt.Sprintf("source.exclude_columns: %s matches no column: %s", e, why),
 			fmt.Sprintf("-- correct or remove the entry; for a column that a migration will add, write: %s if exists", e))
 	}
 	return nil
+}
+
+// partial warns if an entry has never matched in some of its tables. They may have the column under another name.
+func (c *exclusionCheck) partial(e columnname.Name, tables catalogRelations) {
+	matched := map[uint32]bool{}
+	for _, column := range c.excluded[e.String()] {
+		matched[column.Table] = true
+	}
+	rest := slices.DeleteFunc(slices.Clone(tables), func(r catalogRelation) bool { return matched[r.oid] })
+	if len(rest) > 0 && !e.Optional {
+		c.warn("exclude-partial", fmt.Sprintf("source.exclude_columns: %s matches no column in %d of %d tables, such as %s", e, len(rest), len(tables), rest[0].name),
+			fmt.Sprintf("-- if the column has another name there, list that too; then write: %s if exists", e))
+	}
 }
 
 // hint suggests a column that is not excluded.
@@ -146,7 +176,7 @@ func (c *exclusionCheck) hint(e columnname.Name, columns []catalogColumn) string
 			return other.Schema == e.Schema && other.Table == e.Table && other.Column == column.Name
 		}
 		if !slices.ContainsFunc(c.entries, same) {
-			names = append(names, column.Name)
+			names = appendNew(names, column.Name)
 		}
 	}
 	return suggest.Hint(e.Column, names)
@@ -164,7 +194,10 @@ func (c *exclusionCheck) moved(ctx context.Context, e columnname.Name) error {
 			return err
 		}
 		if at := slices.IndexFunc(columns, func(column catalogColumn) bool { return column.Number == was.Number }); at >= 0 {
-			now := columnname.Name{Schema: c.relations[i].name.Namespace, Table: c.relations[i].name.Name, Column: columns[at].Name}
+			now := columns[at].fullName()
+			if tablename.MatchSchema(e.Schema, now.Schema) {
+				now.Schema = e.Schema
+			}
 			c.warn("exclude-renamed", fmt.Sprintf("source.exclude_columns: %s is now %s, and stays excluded", e, now),
 				fmt.Sprintf("-- replace the entry by %s", now))
 			return nil

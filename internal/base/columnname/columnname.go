@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/base/tablename"
 )
 
 // Name is a parsed entry.
@@ -21,7 +23,7 @@ const part = `("(?:[^"]|"")+"|[^."]+?)`
 var entry = regexp.MustCompile(`^` + part + `\.` + part + `\.` + part + `((?i: if exists))?$`)
 
 // Parse parses "schema.table.column", which may be followed by " if exists". A part in double quotes may contain dots,
-// and doubled double quotes.
+// and doubled double quotes. A * in the schema stands for any text.
 func Parse(text string) (Name, error) {
 	found := entry.FindStringSubmatch(text)
 	switch {
@@ -29,17 +31,27 @@ func Parse(text string) (Name, error) {
 		return Name{}, fmt.Errorf("%q must be schema.table.column; did you mean %q?", text, "public."+text)
 	case found == nil:
 		return Name{}, fmt.Errorf("%q must be schema.table.column, with a part that has a dot or a double quote in double quotes", text)
-	case found[1] == "*" || found[2] == "*" || found[3] == "*":
-		return Name{}, errors.New(`"` + text + `" is a pattern: name each column`)
+	case found[2] == "*" || found[3] == "*":
+		return Name{}, errors.New(`"` + text + `" is a pattern of tables or columns, but only the schema may have a *: name each column`)
 	}
 	return Name{Schema: unquote(found[1]), Table: unquote(found[2]), Column: unquote(found[3]), Optional: found[4] != ""}, nil
 }
 
 // String returns the entry without "if exists". Entries for the same column have the same text.
-func (n Name) String() string { return quote(n.Schema) + "." + quote(n.Table) + "." + quote(n.Column) }
+func (n Name) String() string {
+	return quote(n.Schema, `." `) + "." + quote(n.Table, `."* `) + "." + quote(n.Column, `."* `)
+}
 
-func quote(name string) string {
-	if !strings.ContainsAny(name, `."* `) {
+// IsPattern reports whether the schema is a pattern.
+func (n Name) IsPattern() bool { return tablename.IsSchemaPattern(n.Schema) }
+
+// MatchesTable reports whether the entry names a column of a table.
+func (n Name) MatchesTable(schema, table string) bool {
+	return n.Table == table && (n.Schema == schema || tablename.MatchSchema(n.Schema, schema))
+}
+
+func quote(name, special string) string {
+	if !strings.ContainsAny(name, special) {
 		return name
 	}
 	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`

@@ -8,6 +8,7 @@ import (
 func TestParse(t *testing.T) {
 	for text, want := range map[string]Name{
 		"public.users.password":          {"public", "users", "password", false},
+		"*.users.password":               {"*", "users", "password", false},
 		"public.Users.api key":           {"public", "Users", "api key", false},
 		`public."weird.name"."a""b"`:     {"public", "weird.name", `a"b`, false},
 		"public.users.token if exists":   {"public", "users", "token", true},
