@@ -15,6 +15,17 @@ var personalName = regexp.MustCompile(`\b(e ?mail|(tele)?phone|mobile|fax|(first
 // personTable matches the name of a table whose rows are people.
 var personTable = regexp.MustCompile(`(user|customer|client|member|person|people|employee|patient|student|contact|subscriber|guest|buyer)s?$`)
 
+// inputTable matches the name, without separators, of a table in which visitors leave what they have typed into a form.
+var inputTable = regexp.MustCompile(`(submission|[ie]nquir(y|ie)|feedback|complaint|signup|registration|rsvp|lead|applicant|guestbook|` +
+	`jobapplication|(contact|support|callback|quote)(us|form)?(message|request)|(abuse|spam)report|` +
+	`(form|survey|questionnaire)s?(field)?(entr(y|ie)|response|answer|result|data))s?(data|value|field|answer|file|meta|entr(y|ie))?s?$`)
+
+// isVisitorInput reports whether a table has what visitors have submitted. Its texts can have any personal data.
+func isVisitorInput(s *row.Schema) bool {
+	return inputTable.MatchString(joinedWords(s.Name)) ||
+		hasColumn(s, "formdata", "formvalues", "submitteddata", "submissiondata", "posteddata", "submissionid")
+}
+
 // editorColumn matches the words of a column that records who maintains a row. Such a row is not about that person.
 var editorColumn = regexp.MustCompile(`\b(by|creator|editor|modifier|updater|manager)( id)?$`)
 
@@ -44,9 +55,10 @@ func (g *guesser) isPerson(table string) bool {
 
 // isAboutPeople reports whether a list of the rows that reference a root by fk would show personal data. The rows have
 // such columns, or belong to a person: directly, as a review does, or through other rows, as a line of a wish list does.
+// The input of visitors is listed only in a document that is such input itself.
 func (g *guesser) isAboutPeople(root, child *row.Schema, fk ForeignKey) bool {
 	part := isPart(child, root)
-	if !part && slices.ContainsFunc(child.Columns, isPersonal) {
+	if !part && (slices.ContainsFunc(child.Columns, isPersonal) || isVisitorInput(child) && !isVisitorInput(root)) {
 		return true
 	}
 	// What the root itself references, such as its shop, says nothing about the child.

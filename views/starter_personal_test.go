@@ -1,0 +1,27 @@
+package views
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+func TestStarterLeavesVisitorsInputOutOfLists(t *testing.T) {
+	for name, listed := range map[string]bool{
+		"forms_formsubmission.body": false, "webform_submission_data.body": false, "ContactMessages.body": false, "enquiries.body": false,
+		"survey_responses.body": false, "page_feedback.body": false, "crm_leads.body": false, "job_applications.body": false,
+		"entries.form_data": false, "forms_formentry.body": false,
+		"forms_formfield.body": true, "faq_answers.body": true, "blog_entries.body": true, "submission_types.body": true,
+	} {
+		child, column, _ := strings.Cut(name, ".")
+		tables := []*row.Schema{table(1, 1, "pages", "*id int"), table(2, 2, child, "*id int", "page_id int", column+" text")}
+		keys := []ForeignKey{{"public." + child, []string{"page_id"}, "public.pages", []string{"id"}}}
+		for _, roots := range [][]*row.Schema{nil, tables[:1]} {
+			list, _ := StarterWith(tables, keys, StarterOptions{Roots: roots})
+			if text := string(list[0].Text); len(list) != 1 || strings.Contains(text, "\n    many:") != listed {
+				t.Errorf("%s: want listed = %t:\n%s", name, listed, text)
+			}
+		}
+	}
+}
