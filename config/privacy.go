@@ -31,6 +31,9 @@ type Personal struct {
 	ID      string   `yaml:"id"`               // the column that names the subject
 	Prefix  string   `yaml:"prefix,omitempty"` // of the column's text, before the subject's id
 	Columns []string `yaml:"columns"`          // that are personal
+	// Shared says that an id means the same person in all schemas. Default false: each schema that a pattern matches
+	// has subjects of its own.
+	Shared bool `yaml:"shared,omitempty"`
 }
 
 // Master returns the key that wraps the others.
@@ -52,6 +55,7 @@ func (p *parser) validatePrivacy(c *Privacy) {
 	} else if _, err := c.Keys.Master(); err != nil {
 		p.add(p.line("privacy.keys.key"), "privacy.keys.key: %v", err)
 	}
+	p.validateTenantSubjects(c)
 	owners := map[string]string{} // by table and column
 	for _, kind := range slices.Sorted(maps.Keys(c.Subjects)) {
 		for _, table := range slices.Sorted(maps.Keys(c.Subjects[kind])) {

@@ -34,6 +34,8 @@ type Parts struct {
 	Arrive func(ctx context.Context) error
 	// Stores are those that have copies of their own, in the order in which they are erased.
 	Stores []Store
+	// Definitions has the earlier names of tenants. Optional.
+	Definitions Definitions
 }
 
 // Service erases subjects. Its methods may be called from any goroutine.
@@ -54,7 +56,7 @@ type Progress func(done, total int64)
 
 // Find reports what is stored about a subject, and changes nothing.
 func (s *Service) Find(ctx context.Context, who privacy.Subject, progress Progress) (*Report, error) {
-	if err := s.Rules.Check(who); err != nil {
+	if err := s.Check(ctx, who); err != nil {
 		return nil, err
 	}
 	r := &Record{Subject: who} // without the keys that were destroyed before: what they sealed cannot be read
@@ -84,7 +86,7 @@ func (s *Service) record(ctx context.Context, who privacy.Subject) (*Record, err
 // Erase makes everything that is stored about a subject unreadable. If it is interrupted, Run finishes it after the
 // next start. It can be called again, and then erases what is left and what has been stored since.
 func (s *Service) Erase(ctx context.Context, who privacy.Subject, progress Progress) (*Report, error) {
-	if err := s.Rules.Check(who); err != nil {
+	if err := s.Check(ctx, who); err != nil {
 		return nil, err
 	}
 	select {
@@ -173,6 +175,9 @@ func (s *Service) report(ctx context.Context, r *Record, erase bool, progress Pr
 	}
 	found, err := s.count(ctx, r, progress)
 	if err != nil {
+		return nil, fmt.Errorf("journal: %w", err)
+	}
+	if found.Left, err = s.underOtherNames(r.Subject); err != nil {
 		return nil, fmt.Errorf("journal: %w", err)
 	}
 	report.Stores = append([]Found{found}, report.Stores...)

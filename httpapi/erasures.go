@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
@@ -78,13 +79,15 @@ type erasureDetail struct {
 	report *erasure.Report // when it is done
 }
 
-func (s *erasureRoutes) startErasure(_ context.Context, in *erasureInput) (*erasureOutput, error) {
+func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*erasureOutput, error) {
 	if s.erasures == nil {
 		return nil, problem(http.StatusNotImplemented, "the configuration has no privacy section, which declares what is personal; see docs/privacy.md")
 	}
 	detail := erasureDetail{who: privacy.Subject{Kind: in.Kind, ID: in.ID}, dryRun: in.DryRun}
-	if err := s.erasures.Rules.Check(detail.who); err != nil {
+	if err := s.erasures.Check(ctx, detail.who); errors.Is(err, privacy.ErrUnknownKind) {
 		return nil, badQuery("kind", in.Kind, "%v", err)
+	} else if err != nil {
+		return nil, err
 	}
 	j, started := s.jobs.start(jobPlan{
 		kind: kindErasure, subject: erasureSubjects, unit: "batches", detail: detail,

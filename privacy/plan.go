@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -24,21 +25,22 @@ type Versions interface {
 
 // personalColumns describes the personal data of one kind of subject in a table's rows.
 type personalColumns struct {
-	kind    string
-	id      int // column
-	prefix  string
-	columns []int // that are personal
+	kind     string // as in Rules
+	subjects string // Subject.Kind
+	id       int    // column
+	prefix   string
+	columns  []int // that are personal
 }
 
 // plan returns the personal data that rows of a definition have, or nil if there is none.
 func (r Rules) plan(s *row.Schema, versions Versions) ([]personalColumns, error) {
 	var plan []personalColumns
 	for _, kind := range slices.Sorted(maps.Keys(r)) {
-		t, ok := r.of(kind, s, versions)
+		t, schema, ok := r.of(kind, s, versions)
 		if !ok {
 			continue
 		}
-		h := personalColumns{kind: kind, prefix: t.Prefix, id: place(s, t.ID, versions)}
+		h := personalColumns{kind: kind, subjects: r.kindIn(kind, schema), prefix: t.Prefix, id: place(s, t.ID, versions)}
 		for _, name := range t.Columns {
 			i := place(s, name, versions)
 			switch {
@@ -62,18 +64,31 @@ func (r Rules) plan(s *row.Schema, versions Versions) ([]personalColumns, error)
 	return plan, nil
 }
 
-// of returns the rules for a table. They may have a name that the table has or had in another version:
-// personal data stays personal.
-func (r Rules) of(kind string, s *row.Schema, versions Versions) (Table, bool) {
-	t, ok := r[kind][s.QualifiedName()]
-	if ok || versions == nil {
-		return t, ok
+// of returns the rules for a table, and the schema in which they name it. They may have a name that the table has or
+// had in another version: personal data stays personal.
+func (r Rules) of(kind string, s *row.Schema, versions Versions) (_ Table, schema string, _ bool) {
+	if t, ok := r.named(kind, s); ok || versions == nil {
+		return t, s.Namespace, ok
 	}
-	all := versions.Versions(s.OID)
-	for i := len(all) - 1; i >= 0 && !ok; i-- {
-		t, ok = r[kind][all[i].QualifiedName()]
+	for _, other := range slices.Backward(versions.Versions(s.OID)) {
+		if t, ok := r.named(kind, other); ok {
+			return t, other.Namespace, true
+		}
 	}
-	return t, ok
+	return Table{}, "", false
+}
+
+// named returns the rules that have the name of a definition, or a pattern for it.
+func (r Rules) named(kind string, s *row.Schema) (Table, bool) {
+	if t, ok := r[kind][s.QualifiedName()]; ok {
+		return t, true
+	}
+	for name, t := range r[kind] {
+		if tablename.Match(name, s.Namespace, s.Name) {
+			return t, true
+		}
+	}
+	return Table{}, false
 }
 
 // superseded reports whether there is a newer version of the definition.
@@ -112,7 +127,7 @@ type Misfit struct {
 }
 
 // Misfits compares the rules with the captured tables. Each table that they name must be captured and have the columns.
-// No personal column may be part of the key.
+// No personal column may be part of the key. For a pattern, one of its tables must have each personal column.
 func (r Rules) Misfits(tables []*row.Schema, versions Versions) (found []Misfit) {
 	byName := map[string]*row.Schema{}
 	for _, s := range tables {
@@ -120,29 +135,39 @@ func (r Rules) Misfits(tables []*row.Schema, versions Versions) (found []Misfit)
 	}
 	for _, kind := range slices.Sorted(maps.Keys(r)) {
 		for _, name := range slices.Sorted(maps.Keys(r[kind])) {
-			add := func(field, format string, args ...any) {
-				found = append(found, Misfit{kind, name, field, fmt.Sprintf(format, args...)})
+			switch s := byName[name]; {
+			case tablename.HasSchemaPattern(name):
+				found = append(found, r.patternMisfits(kind, name, tables, versions)...)
+			case s == nil:
+				hint := suggest.Hint(name, slices.Sorted(maps.Keys(byName)))
+				found = append(found, Misfit{kind, name, "", fmt.Sprintf("no table %s is captured%s", name, hint)})
+			default:
+				found = append(found, r[kind][name].misfits(kind, name, s, versions)...)
 			}
-			t, s := r[kind][name], byName[name]
-			if s == nil {
-				add("", "no table %s is captured%s", name, suggest.Hint(name, slices.Sorted(maps.Keys(byName))))
-				continue
-			}
-			var columns []string
-			for i := range s.Columns {
-				columns = append(columns, s.Columns[i].Name)
-			}
-			if place(s, t.ID, versions) < 0 {
-				add("id", "%s has no column %s%s", name, t.ID, suggest.Hint(t.ID, columns))
-			}
-			for _, column := range t.Columns {
-				switch i := place(s, column, versions); {
-				case i < 0:
-					add("columns", "%s has no column %s%s", name, column, suggest.Hint(column, columns))
-				case slices.Contains(s.Key, i):
-					add("columns", "%s is part of the key of %s, which must stay readable after the subject was erased: it cannot be personal", column, name)
-				}
-			}
+		}
+	}
+	return found
+}
+
+// misfits compares an entry of the rules with one of its tables.
+func (t Table) misfits(kind, entry string, s *row.Schema, versions Versions) (found []Misfit) {
+	add := func(field, format string, args ...any) {
+		found = append(found, Misfit{kind, entry, field, fmt.Sprintf(format, args...)})
+	}
+	name := s.QualifiedName()
+	var columns []string
+	for i := range s.Columns {
+		columns = append(columns, s.Columns[i].Name)
+	}
+	if place(s, t.ID, versions) < 0 {
+		add("id", "%s has no column %s%s", name, t.ID, suggest.Hint(t.ID, columns))
+	}
+	for _, column := range t.Columns {
+		switch i := place(s, column, versions); {
+		case i < 0:
+			add("columns", "%s has no column %s%s", name, column, suggest.Hint(column, columns))
+		case slices.Contains(s.Key, i):
+			add("columns", "%s is part of the key of %s, which must stay readable after the subject was erased: it cannot be personal", column, name)
 		}
 	}
 	return found

@@ -172,7 +172,7 @@ func (h *personalColumns) subject(dst []byte, values, other []row.Value, partial
 	if !id.IsText() || !bytes.HasPrefix(id.Text, []byte(h.prefix)) || len(id.Text) == len(h.prefix) {
 		return dst, true
 	}
-	dst = append(append(dst, h.kind...), 0)
+	dst = append(append(dst, h.subjects...), 0)
 	return append(dst, id.Text[len(h.prefix):]...), true
 }
 
@@ -184,12 +184,24 @@ func (s *Sealer) Personal(schema *row.Schema) (bool, error) {
 
 // Says reports whether a row has personal data of a subject.
 func (s *Sealer) Says(schema *row.Schema, r row.Row, who Subject) (bool, error) {
+	return s.SaysIn(schema, schema, r, who)
+}
+
+// SaysIn is like Says for a row of a table that has the definition now. The row belongs to the tenant of that definition.
+func (s *Sealer) SaysIn(now, schema *row.Schema, r row.Row, who Subject) (bool, error) {
+	present, err := s.plan(now)
+	if err != nil {
+		return false, err
+	}
 	plan, err := s.plan(schema)
 	if err != nil || len(plan) == 0 {
 		return false, err
 	}
 	values := r.Values(nil)
 	for _, h := range plan {
+		if i := slices.IndexFunc(present, func(p personalColumns) bool { return p.kind == h.kind }); i >= 0 {
+			h.subjects = present[i].subjects
+		}
 		if name, _ := h.subject(nil, values, nil, false); string(name) != who.Name() {
 			continue
 		}

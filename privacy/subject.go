@@ -7,7 +7,7 @@ import (
 
 // Subject is the person that personal data is about: customer 42.
 type Subject struct {
-	Kind string `json:"kind"` // as the configuration names it
+	Kind string `json:"kind"` // as the configuration names it; for a tenant, after its schema: "tenant_a.customer"
 	ID   string `json:"id"`   // in Postgres text form
 }
 
@@ -18,7 +18,7 @@ func (s Subject) String() string { return s.Kind + " " + s.ID }
 func (s Subject) Name() string { return s.Kind + "\x00" + s.ID }
 
 // Rules say which columns hold data of which kind of subject.
-type Rules map[string]map[string]Table // by kind, then by table: "public.orders"
+type Rules map[string]map[string]Table // by kind, then by table: "public.orders", "tenant_*.orders"
 
 // Table describes the data of a kind of subject in a table.
 type Table struct {
@@ -29,6 +29,8 @@ type Table struct {
 	Prefix string
 	// Columns hold the subject's data.
 	Columns []string
+	// Shared says that the schemas of a pattern have the same subjects. Otherwise each has its own.
+	Shared bool `json:",omitempty"`
 }
 
 // has reports whether there is such a kind of subjects.
@@ -36,7 +38,7 @@ func (r Rules) has(kind string) bool { _, ok := r[kind]; return ok }
 
 // Check returns an error if there can be no such subject.
 func (r Rules) Check(s Subject) error {
-	if !r.has(s.Kind) {
+	if _, _, ok := r.splitKind(s.Kind); !ok && !r.has(s.Kind) {
 		return fmt.Errorf("%w %q", ErrUnknownKind, s.Kind)
 	}
 	if s.ID == "" || strings.ContainsRune(s.ID, 0) {

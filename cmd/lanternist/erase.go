@@ -17,7 +17,7 @@ import (
 
 type eraseCmd struct {
 	configFlag
-	Subject string `arg:"" help:"The kind of subject, as in privacy.subjects of the configuration: customer."`
+	Subject string `arg:"" help:"The kind of subject, as in privacy.subjects of the configuration: customer. For a tenant: tenant_a.customer."`
 	ID      string `arg:"" name:"id" help:"The subject's id in the source: 42."`
 	DryRun  bool   `help:"Show what is stored about the subject, and erase nothing."`
 	JSON    bool   `help:"Print the outcome as JSON."`

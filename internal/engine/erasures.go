@@ -34,7 +34,7 @@ func openErasures(ctx context.Context, h *host) (service, error) {
 	timing := erasureTiming{pump: h.pump, keeper: h.past.keeper, source: h.past.source, mirror: h.Mirror}
 	steps := erasure.Parts{
 		Rules: h.Sealing.Rules, Keys: h.Sealing.Keys, Control: h.Control, Journal: h.Journal, Schemas: h.Registry, Mirror: h.Mirror,
-		Between: timing.between, Arrive: timing.arrive, Stores: erasedStores(h),
+		Between: timing.between, Arrive: timing.arrive, Stores: erasedStores(h), Definitions: h.Registry,
 	}
 	jobs, err := h.erasures.lead(ctx, h.vectors(), &steps)
 	if err != nil {

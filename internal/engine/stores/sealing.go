@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/privacy/keys"
@@ -104,7 +105,9 @@ func PrivacyRules(c *config.Privacy) privacy.Rules {
 	for kind, tables := range c.Subjects {
 		rules[kind] = map[string]privacy.Table{}
 		for name, t := range tables {
-			rules[kind][name] = privacy.Table{ID: t.ID, Prefix: t.Prefix, Columns: t.Columns}
+			// Without a pattern, shared only ends a warning. It must not change the name of the rules.
+			shared := t.Shared && tablename.HasSchemaPattern(name)
+			rules[kind][name] = privacy.Table{ID: t.ID, Prefix: t.Prefix, Columns: t.Columns, Shared: shared}
 		}
 	}
 	return rules
