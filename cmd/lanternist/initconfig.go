@@ -4,13 +4,14 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/engine/sensitive"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/views"
 )
 
 // defaultListen is where the API listens unless the port is in use.
@@ -31,7 +32,7 @@ source:
 	for _, t := range found.captured {
 		fmt.Fprintf(&b, "    - %s\n", yamlName(tableName(t)))
 	}
-	b.WriteString(excludedColumns(found.tables))
+	b.WriteString(excludedColumns(slices.Concat(c.Tables, c.Views), found.tables))
 	fmt.Fprintf(&b, `
 # The durable stream of changes. What a projector still needs is never dropped.
 journal: {dir: data/journal, retention: {age: 7d, size: 50GiB}}
@@ -47,13 +48,11 @@ views: [views/*.yaml]
 }
 
 // excludedColumns returns the text of source.exclude_columns. It also has the secrets of tables that are not captured
-// yet, so that adding a table later publishes none.
-func excludedColumns(tables []*row.Schema) string {
+// yet, so that adding a table later publishes none. names are the tables and patterns of the flags.
+func excludedColumns(names []string, tables []*row.Schema) string {
 	var lines []string
-	for _, s := range tables {
-		for _, column := range views.SecretColumns(s) {
-			lines = append(lines, "    - "+yamlName(namePart(s.Namespace)+"."+namePart(s.Name)+"."+namePart(column))+"\n")
-		}
+	for _, entry := range sensitive.Exclusions(names, tables) {
+		lines = append(lines, "    - "+yamlName(entry)+"\n")
 	}
 	if len(lines) == 0 {
 		return "  # exclude_columns: [public.users.password]      # the daemon drops their values\n"

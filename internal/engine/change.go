@@ -32,7 +32,7 @@ type target struct {
 	objects []deployedObject
 	files   *nodeFiles // of the node that was asked; nil without a cluster
 
-	warnings []string // about keys and rules
+	warnings []string // about keys, rules and sensitive columns
 }
 
 // existing removes the tables that the source did not have when the target was read. The state may still have one that
@@ -170,6 +170,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if len(tables) == 0 {
 		return nil, problems
 	}
+	add(checkNewTenants(running, now.tables, tables))
 	sinks.AddSections(&merged, cfg)
 	objects, err := n.host.objects.wanted(ctx, objectTarget{cfg: adopted, file: cfg, tables: tables, now: now})
 	add(err)
@@ -197,7 +198,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	return &target{
 		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged,
 		restart: append(restart, n.host.rules.changedFiles(running)...), config: adopted, objects: objects, files: files,
-		warnings: append(AccessWarnings(cfg, defs, time.Now()), ruleWarnings(defs, compiled)...),
+		warnings: slices.Concat(AccessWarnings(cfg, defs, time.Now()), ruleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry)),
 	}, problems
 }
 

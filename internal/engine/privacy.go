@@ -18,8 +18,21 @@ func CheckPrivacy(cfg *config.Config, catalog []*row.Schema, versions privacy.Ve
 	if cfg.Privacy == nil {
 		return nil
 	}
+	return misfitProblems(cfg, stores.PrivacyRules(cfg.Privacy).Misfits(catalog, versions))
+}
+
+// checkNewTenants refuses to capture further tables whose rows could not be encrypted, because they would stop the stream.
+func checkNewTenants(cfg *config.Config, captured tableSet, wanted []*row.Schema) error {
+	if cfg.Privacy == nil {
+		return nil
+	}
+	added := slices.DeleteFunc(slices.Clone(wanted), func(s *row.Schema) bool { return captured.latest[s.OID] != nil })
+	return misfitProblems(cfg, stores.PrivacyRules(cfg.Privacy).Unsealable(added))
+}
+
+func misfitProblems(cfg *config.Config, misfits []privacy.Misfit) error {
 	var problems config.Problems
-	for _, m := range stores.PrivacyRules(cfg.Privacy).Misfits(catalog, versions) {
+	for _, m := range misfits {
 		path := "privacy.subjects." + m.Kind + "." + m.Table
 		if m.Field != "" {
 			path += "." + m.Field

@@ -67,6 +67,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	if len(catalog) > 0 {
 		usable := slices.Concat(catalog, folds.Definitions(declared))
 		add("privacy", engine.CheckPrivacy(cfg, usable, nil))
+		problems = append(problems, engine.SensitiveColumns(cfg, catalog)...)
 		problems = append(problems, engine.CheckEventNames(cfg, types, catalog)...)
 		problems = append(problems, engine.ClearFolds(cfg, declared)...)
 		problems = append(problems, engine.CheckProcessTables(cfg, usable)...)
