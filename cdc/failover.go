@@ -53,12 +53,18 @@ func DropSlot(ctx context.Context, cfg Config) error {
 		return err
 	}
 	defer closeConn(conn.PgConn())
+	var database string
+	if err := conn.QueryRow(ctx, `SELECT current_database()`).Scan(&database); err != nil {
+		return fmt.Errorf("read database: %w", err)
+	}
 	slot, err := ReadSlot(ctx, conn, cfg.Slot)
 	switch {
 	case errors.Is(err, ErrSlotMissing):
 		return nil
 	case err != nil:
 		return err
+	case slot.Database != database: // the server would drop it from any database
+		return slot.usable(database)
 	case slot.ActivePID != 0:
 		return fmt.Errorf("slot %s: %w by server process %d: another daemon is reading this slot", slot.Name, ErrSlotBusy, slot.ActivePID)
 	}

@@ -39,12 +39,14 @@ const lockTimeout = 10 * time.Second
 //
 // Its methods may be called concurrently; each running Copy has its own connection. A table is locked only while a call
 // reads it, and only against DROP, TRUNCATE and ALTER. It is not locked between calls, because statements that wait for
-// such a lock block all that come after them.
+// such a lock block all that come after them. For the same reason, a call ends with a temporary error when such a statement
+// waits for it.
 type Session struct {
 	cfg      Config
 	keeper   *pgconn.PgConn // holds slot and snapshot; ends both when it is closed, or used again
 	point    pglogrepl.LSN
 	snapshot string
+	locks    lockWatch
 
 	mu     sync.Mutex
 	idle   []*pgx.Conn            // unused connections, in no transaction
@@ -110,7 +112,7 @@ func (s *Session) in(ctx context.Context, f func(*pgx.Conn) error) error {
 	}
 	err = s.begin(ctx, conn)
 	if err == nil {
-		err = f(conn)
+		err = s.locks.run(ctx, conn, func() error { return f(conn) })
 	}
 	if err == nil {
 		if _, err = conn.PgConn().Exec(ctx, "COMMIT").ReadAll(); err != nil {
@@ -252,8 +254,8 @@ func defined(ctx context.Context, conn *pgx.Conn, schema *row.Schema) error {
 // pg_relation_filenode the current one.
 func intact(ctx context.Context, conn *pgx.Conn, schema *row.Schema) error {
 	var changed bool
-	err := conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM pg_class c WHERE c.relfilenode <> 0 AND c.relfilenode <> pg_relation_filenode(c.oid)
-		AND (c.oid = $1 OR c.oid IN (SELECT relid FROM pg_partition_tree($1))))`, schema.OID).Scan(&changed)
+	err := conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM unnest($1::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree($1::oid))) o
+		WHERE (SELECT nullif(relfilenode, 0) FROM pg_class WHERE oid = o) <> pg_relation_filenode(o))`, schema.OID).Scan(&changed)
 	if err == nil && changed {
 		err = ErrRewritten
 	}
