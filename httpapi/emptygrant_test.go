@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/url"
 	"testing"
+
+	"github.com/lanternist/lanternist/projectors/cache"
 )
 
 // rulesWithoutValue returns a rule for the member that compares a field with an expression, and a wider rule after it.
@@ -51,6 +53,14 @@ func (w *ruledWorld) wantSearchesOfNothing(t *testing.T) {
 		got, _ := w.searchAs("member", query)
 		wantSame(t, "search "+text, got, want)
 	}
+}
+
+// A lookup that skipped the documents of others would get 422 if there are many.
+func TestRuleWithoutAValueSkipsNothing(t *testing.T) {
+	w := newRuledWorld(t, inMemory, nil)
+	w.setRules(t, rulesWithoutValue("owner", "[]"))
+	w.down.Store(new(cache.ErrUnavailable))
+	w.as("member", "?status=open").want(t, 200)
 }
 
 func TestRuleWithoutAValueFollowsNothing(t *testing.T) {

@@ -95,6 +95,9 @@ var sameTextClasses = []row.Class{row.String, row.Enum, row.Int, row.Bool, row.U
 // excludes reports whether a lookup asks for a value that the grant forbids, such as another tenant. Such a lookup is
 // not run, because skipping its documents would show how many there are.
 func (r *viewReader) excludes(l views.Lookup, values []string) bool {
+	if r.grant.Empty() != nil {
+		return true
+	}
 	other, _ := l.Other()
 	for _, c := range r.grant.Conditions() {
 		i := slices.Index(l.Fields, c.Field)

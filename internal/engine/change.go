@@ -177,6 +177,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	compiled, err := CompileViews(&merged, defs, slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects))))
 	add(err)
 	add(CheckOverrides(cfg, compiled))
+	problems = append(problems, refusedRules(compiled)...)
 	add(n.host.past.checkNames(compiled))
 	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, compiled), n.checkServedTexts(cfg, compiled)))
 	if len(problems) > 0 {

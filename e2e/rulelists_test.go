@@ -1,0 +1,35 @@
+package e2e
+
+import (
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+// TestRuleOnOneList has a rule that invoice 1 meets only through two different elements of a list.
+func TestRuleOnOneList(t *testing.T) {
+	t.Parallel()
+	const (
+		peers   = "peers: {many: public.invoices, on: {region: region}, fields: [id, tenant]}"
+		refusal = "move the others into the where of a join"
+	)
+	in := startInvoices(t, nil)
+	in.writeView(peers, "tenant: user.tenant", "id")
+	in.want(t, 0, "", "apply", "--wait")
+	in.writeView(peers, "peers.tenant: user.tenant, peers.id: 3", "id")
+	in.want(t, 2, refusal, "apply")
+	in.want(t, 2, refusal, "check")
+
+	in.daemon.stop()
+	binary, err := binaryPath()
+	if err != nil {
+		t.Fatal(err)
+	}
+	in.daemon = in.startBinary(binary)
+	devstack.Eventually(t, readyWithin, func() error {
+		in.daemon.alive()
+		return in.get("/readyz", nil)
+	})
+	in.wantRead(in.acme, "/1", "404")
+	in.wantRead(invoicesToken, "/1", "200")
+}
