@@ -118,7 +118,7 @@ func checkSinks(ctx context.Context, cfg *config.Config) []engine.Problem {
 	if cfg.Redis != nil && !cfg.Redis.URL.IsZero() {
 		if err := pingCache(ctx, cfg); err != nil {
 			problems = append(problems, engine.Problem{Where: "redis", What: err.Error(),
-				Fix: "see that redis.url is right and that it runs: redis-cli -u " + cfg.Redis.URL.String() + " ping"})
+				Fix: cmp.Or(projectors.Hint(err), "see that redis.url is right and that it runs: redis-cli -u "+cfg.Redis.URL.String()+" ping")})
 		}
 	}
 	if cfg.Postgres != nil && !cfg.Postgres.URL.IsZero() {
