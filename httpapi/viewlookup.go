@@ -42,9 +42,9 @@ func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string
 		return cache.Page{}, err
 	}
 	read := func(after string, limit int) (cache.Page, error) {
-		page, err := r.view.Cache.Documents.Lookup(ctx, l.Name(), l.Value(values...), after, limit)
+		page, err := r.lookUpCurrent(ctx, l.Name(), l.Value(values...), after, limit)
 		if other, ok := l.Other(); ok && errors.Is(err, cache.ErrNoLookup) { // another version of Lanternist has built the live generation
-			return r.view.Cache.Documents.Lookup(ctx, other.Name(), other.Value(values...), after, limit)
+			return r.lookUpCurrent(ctx, other.Name(), other.Value(values...), after, limit)
 		}
 		return page, err
 	}

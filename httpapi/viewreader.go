@@ -73,7 +73,7 @@ func (r *viewReader) get(ctx context.Context, id string) (document, error) {
 
 func (r *viewReader) getAdmitted(ctx context.Context, id string) (document, error) {
 	_, read := r.view.reader()
-	doc, err := read(ctx, id)
+	doc, err := r.readCurrent(ctx, id)
 	switch {
 	case !r.restricted():
 		return doc, err

@@ -51,7 +51,9 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	case err != nil:
 		return nil, sinkProblem(ctx, r.log, r.view, sink.Projector, err)
 	case r.restricted():
-		err = r.admitHits(result.Hits)
+		if err = r.admitHits(result.Hits); err == nil {
+			err = r.withholdHits(ctx, sink.Projector, result)
+		}
 	}
 	if err != nil {
 		return nil, err
