@@ -69,6 +69,7 @@ type record struct {
 	Format   int    `json:"format"`
 	Identity string `json:"identity"` // random, to distinguish generations of the same number
 	Hash     string `json:"hash"`
+	Binding  string `json:"binding,omitempty"` // older versions store none, and ignore it
 	// Definition is the text whose hash is Hash. Records that an older version wrote have none.
 	Definition string    `json:"definition,omitempty"`
 	Epoch      string    `json:"epoch"`
@@ -135,7 +136,7 @@ func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 		}
 		infos = append(infos, projectors.Info{
 			Number: number, Hash: r.Hash, Definition: r.Definition, Epoch: r.Epoch, Deployment: r.Deployment, Created: r.Created,
-			Live: live.Val() == pointerText(number, r.Identity),
+			Binding: r.Binding, Live: live.Val() == pointerText(number, r.Identity),
 		})
 	}
 	slices.SortFunc(infos, func(a, b projectors.Info) int { return a.Number - b.Number })
@@ -160,7 +161,7 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 		return nil, err
 	}
 	r := record{
-		Format: recordFormat, Identity: newIdentity(), Hash: info.Hash, Definition: info.Definition, Epoch: info.Epoch, Deployment: info.Deployment,
+		Format: recordFormat, Identity: newIdentity(), Hash: info.Hash, Binding: info.Binding, Definition: info.Definition, Epoch: info.Epoch, Deployment: info.Deployment,
 		Lookups: s.lookups, Created: info.Created, Evictions: check.evictions,
 	}
 	text, err := json.Marshal(r)

@@ -116,7 +116,7 @@ func generations(t *testing.T, s Sink) {
 	g1 := live(t, s, 1)
 	put(t, g1, 5, first)
 	info := projectors.Info{
-		Number: 10, Hash: "h10", Definition: "view: orders", Epoch: "7-2", Deployment: "shop", Created: time.Date(2026, 11, 20, 23, 4, 12, 0, time.UTC),
+		Number: 10, Hash: "h10", Binding: "b10", Definition: "view: orders", Epoch: "7-2", Deployment: "shop", Created: time.Date(2026, 11, 20, 23, 4, 12, 0, time.UTC),
 	}
 	g10, err := s.Store.Create(t.Context(), info)
 	must(t, err)
