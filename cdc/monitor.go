@@ -130,7 +130,10 @@ func (m *monitor) observe(ctx context.Context) (o observation, err error) {
 			return o, err
 		}
 	}
-	if m.conn, err = Connect(ctx, m.cfg); err == nil {
+	if m.conn, err = Connect(ctx, m.cfg); err != nil {
+		return o, err
+	}
+	if _, err = m.conn.Exec(ctx, "SET plan_cache_mode = force_generic_plan"); err == nil { // planning costs more than the query
 		err = query()
 	}
 	return o, err

@@ -129,6 +129,7 @@ func absentStandbyFault(t *testing.T) alertFault {
 			leader.database.Exec(changeStock)
 			leader.awaitMetric("lanternist_source_held")
 			leader.want(t, 0, "the standby at slot standby has them, and that standby is not connected", "check")
+			leader.want(t, 0, "until the standby at slot standby has them", "status")
 			for _, in := range []*installation{leader, follower} {
 				devstack.Eventually(t, reachWithin, in.showsHeldSource)
 			}

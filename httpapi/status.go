@@ -65,6 +65,7 @@ type SourceStatus struct {
 	LagBytes     uint64    `json:"lag_bytes" doc:"From acknowledged to wal_end."`
 	Reconnects   uint64    `json:"reconnects"`
 	Heard        time.Time `json:"heard,omitzero" doc:"When the source last answered."`
+	HeldBy       string    `json:"held_by,omitempty" doc:"The slots of synchronized_standby_slots for which the source holds changes back."`
 	// Slot is absent until the source has been asked.
 	Slot *SlotStatus `json:"slot,omitempty" doc:"What the source keeps for the slot, and which open transaction is the reason."`
 }
@@ -182,7 +183,7 @@ func (s *Server) Status() Status {
 		Source: SourceStatus{
 			Connected: stats.Connected, Received: stats.Received.String(), WALEnd: stats.WALEnd.String(),
 			Acknowledged: stats.Acknowledged.String(), LagBytes: stats.LagBytes, Reconnects: stats.Reconnects, Heard: stats.Keepalive.Time,
-			Slot: s.slot(),
+			HeldBy: stats.HeldBy, Slot: s.slot(),
 		},
 		Journal: JournalStatus{
 			Identity: s.journal.Identity(), First: event.NewOffset(s.journal.Retained(), 0), Head: head.Offset,

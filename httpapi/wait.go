@@ -201,8 +201,8 @@ func (w *waiter) position(p Projector, progress mirror.Progress) position {
 	return pos
 }
 
-// lastHeard returns the position of the last keepalive, and when the source's log was last known to end there. Before the
-// first keepalive, that time is the start. It asks for another keepalive if the last one is old.
+// lastHeard returns the position of the last keepalive, and when the source's log was last known to end there. Before
+// the first keepalive, that time is the start. It asks for another keepalive if the last one is old.
 func (w *waiter) lastHeard() (time.Time, pglogrepl.LSN) {
 	stats := w.source.Stats()
 	keepalive := stats.Keepalive
