@@ -154,6 +154,9 @@ func (st *liveStream) mustEnd(ctx context.Context) *liveEnd {
 	if ended := st.subscription.Context(); ended.Err() != nil {
 		return st.endOf(context.Cause(ended))
 	}
+	if stale, ok := errors.AsType[*Problem](st.query.reader.checkAge(ctx, st.query.projector)); ok {
+		return &liveEnd{reason: endView, problem: stale}
+	}
 	return st.verifyAgain(ctx)
 }
 
