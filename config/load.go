@@ -346,7 +346,8 @@ func (p *parser) validate(c *Config) {
 			p.add(p.line("source.tables"), "source.tables[%d]: %q must be schema.table or schema.*; did you mean %q?", i, t, "public."+t)
 		}
 	}
-	p.validateExcludeColumns(c.Source.ExcludeColumns)
+	p.validateColumns("source.exclude_columns", c.Source.ExcludeColumns)
+	p.validateColumns("source.reviewed_columns", c.Source.ReviewedColumns)
 	if c.Source.BatchBytes < 4<<10 || c.Source.BatchBytes > 64<<20 {
 		p.add(p.line("source.batch_bytes"), "source.batch_bytes is %v; it must be between 4KiB and 64MiB", c.Source.BatchBytes)
 	}
