@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,7 +23,11 @@ const (
 	copyTables   = 4        // at once
 	copyCache    = 48 << 20 // memory of the copy, in bytes
 	copyMemTable = 16 << 20
+	// copyTimeout limits all attempts together, because their snapshots keep vacuum from removing dead rows.
+	copyTimeout = 6 * time.Hour
 )
+
+var errCopyTooLong = errors.New("the copy of the source was ended to release its snapshot; verify against the mirror instead")
 
 // Source is a Truth whose points are copies of the view's tables in the source. Each copy is taken under one snapshot.
 // It is in a mirror of its own, which is removed with the point. The mirror of the deployment is not used.
@@ -59,8 +64,17 @@ func (s *Source) copied() (tables []uint32) {
 
 // At implements Truth. Tables that are rewritten meanwhile are copied again.
 func (s *Source) At(ctx context.Context, copied func(rows int64)) (*Point, error) {
+	return s.copyWithin(ctx, copyTimeout, copied)
+}
+
+func (s *Source) copyWithin(ctx context.Context, limit time.Duration, copied func(rows int64)) (*Point, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, errCopyTooLong)
+	defer cancel()
 	for attempt := 1; ; attempt++ {
 		p, err := s.copy(ctx, copied)
+		if err != nil && errors.Is(context.Cause(ctx), errCopyTooLong) {
+			return nil, fmt.Errorf("after %v: %w", limit, errCopyTooLong)
+		}
 		if err == nil || ctx.Err() != nil || attempt == copyAttempts {
 			return p, err
 		}
