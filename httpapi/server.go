@@ -175,7 +175,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		cfg: &cfg, log: log, source: parts.Source, transactions: s.follower, places: make(chan struct{}, cfg.MaxWaiters),
 		waited: s.metrics.waits, ending: s.ending, started: s.started,
 	}
-	s.views.clock = &sourceClock{wait: s.wait, logEnd: s.follower.logEnd}
+	s.views.clock = &sourceClock{wait: s.wait, logEnd: cfg.logEnd}
 	s.mirrorReads = &mirrorReader{
 		cfg: &cfg, log: log, mirror: parts.Mirror, wait: s.wait, sinkReads: newSinkReads(log),
 		slots: make(chan struct{}, cfg.MaxComposing), attempts: s.metrics.composed,

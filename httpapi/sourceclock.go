@@ -2,12 +2,14 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
@@ -116,19 +118,16 @@ func (c *sourceClock) within(ctx context.Context, bound time.Duration, lsn func(
 }
 
 // logEnd returns the end of the source's log, or 0 if there is no source to ask. It leaves no session open.
-func (t *transactions) logEnd(ctx context.Context) (end pglogrepl.LSN, err error) {
-	if t.url == "" {
+func (c *Config) logEnd(ctx context.Context) (end pglogrepl.LSN, err error) {
+	if c.SourceURL == "" {
 		return 0, nil
 	}
-	defer t.disconnect()
-	t.asking <- struct{}{}
-	defer func() { <-t.asking }()
 	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
-	if err := t.connect(ctx); err != nil {
+	conn, err := cdc.Connect(ctx, cdc.Config{URL: c.SourceURL}) // it accepts the same URLs as the stream, and finds the primary
+	if err != nil {
 		return 0, err
 	}
-	const query = `SELECT CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() ELSE pg_current_wal_flush_lsn() END::text`
-	err = t.conn.QueryRow(ctx, query).Scan(&end)
-	return end, err
+	err = conn.QueryRow(ctx, `SELECT pg_current_wal_flush_lsn()::text`).Scan(&end)
+	return end, errors.Join(err, conn.Close(ctx))
 }
