@@ -79,7 +79,7 @@ func (s *Server) Positions() map[string]Position {
 			tenants, known := tenantsOf(p)
 			all[status.Projector] = Position{
 				Generation: status.Generation, Offset: pos.offset, LSN: pos.lsn, Time: pos.at,
-				Current: s.views.clock.currentAt(pos.lsn), Withholds: !known || len(tenants.gone) > 0,
+				Current: beforePause(p, s.views.clock.currentAt(pos.lsn)), Withholds: !known || len(tenants.gone) > 0,
 			}
 		}
 	}

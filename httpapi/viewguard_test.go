@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -27,6 +28,32 @@ func (p *movingProjector) Reachable() ([]projectors.Reachable, bool) {
 }
 func (p *movingProjector) Reported() Position              { return Position{Current: p.current} }
 func (p *movingProjector) StillLive(context.Context) error { return p.replaced }
+
+// pausedAtEnd is a projector that was paused at the end of the log.
+type pausedAtEnd struct {
+	Projector
+	since time.Time
+}
+
+func (p pausedAtEnd) PausedSince() time.Time { return p.since }
+func (p pausedAtEnd) Watermark() (mirror.Progress, <-chan struct{}) {
+	return mirror.Progress{LSN: 100}, nil
+}
+
+func TestPauseAgesAViewOfAQuietSource(t *testing.T) {
+	w := newRuledWorld(t, inMemory, nil)
+	served := &servedViews{log: w.server.log, elsewhere: w.server.views.get, clock: &sourceClock{}, cfg: &Config{
+		Policy: w.server.cfg.policyOf, MaxStaleness: func() time.Duration { return time.Hour },
+	}}
+	served.clock.add(logMark{end: 100, at: time.Now()})
+	r, err := served.open(access.NewContext(t.Context(), ticketUsers["member"]), "tickets")
+	must(t, err)
+	must(t, r.checkAge(t.Context(), pausedAtEnd{}))
+	must(t, r.checkAge(t.Context(), pausedAtEnd{since: time.Now()}))
+	if r.checkAge(t.Context(), pausedAtEnd{since: time.Now().Add(-2 * time.Hour)}) == nil {
+		t.Error("a view that has been paused for longer than the bound is read")
+	}
+}
 
 func TestGuardedReads(t *testing.T) {
 	w := newRuledWorld(t, inMemory, nil)

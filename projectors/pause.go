@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 // errPaused ends a round of a live follower that must not continue.
@@ -17,6 +18,7 @@ type pauses struct {
 	mu      sync.Mutex
 	reasons []string
 	hint    string
+	since   time.Time     // zero without reasons
 	changed chan struct{} // closed when the reasons change; nil until someone waits
 }
 
@@ -41,6 +43,13 @@ func (r *Runner) Paused() []string {
 	return r.paused()
 }
 
+// PausedSince returns when the present pause began, or the zero time.
+func (r *Runner) PausedSince() time.Time {
+	r.pauses.mu.Lock()
+	defer r.pauses.mu.Unlock()
+	return r.pauses.since
+}
+
 func (p *projector) paused() []string {
 	reasons, _ := p.pauses.get()
 	return reasons
@@ -56,8 +65,12 @@ func (p *pauses) set(log *slog.Logger, reasons []string, hint string) {
 	switch {
 	case len(reasons) > 0:
 		log.Warn("projector paused", "because", strings.Join(reasons, "; "))
+		if p.since.IsZero() {
+			p.since = time.Now()
+		}
 	default:
 		log.Info("projector resumed")
+		p.since = time.Time{}
 	}
 	p.reasons = reasons
 	if p.changed != nil {
