@@ -111,6 +111,7 @@ func TestRollbackKeepsFixOfAccess(t *testing.T) {
 	check(t, in.answersWith(http.StatusConflict, in.credential, "POST /v1/views/project/rollback"))
 	in.want(t, 0, "live now", "rebuild", "--rollback", "--allow-access-change", "project")
 	check(t, in.viewAnswers(c.key, 503, "another definition", projectPaths...))
+	in.want(t, 0, "end users may get 503", "status")
 	in.want(t, 0, "live now", "rebuild", "--rollback", "project")
 	check(t, in.viewAnswers(c.key, 404, "", "project/9"))
 	d.stop()

@@ -69,12 +69,17 @@ func (p *runner) filling() bool { return p.added && !p.announced.Load() }
 func (p *runner) needsBuild(v *views.View) bool { return !p.follows(v) || p.again.Load() }
 
 // Status is projectors.Runner.Status. It also has the refusal of a projector that is to replace this one, because the
-// API does not list that one before it has documents.
+// API does not list that one before it has documents. It warns if the live generation does not fit the rules.
 func (p *runner) Status() projectors.Status {
 	s := p.ownStatus()
 	for _, other := range p.state.get().view(s.View).projectors {
 		if s.Refused == nil && other.filling() && slices.Contains(other.replaces, p) {
 			s.Refused = other.Runner.Status().Refused
+		}
+	}
+	if p.access != nil && s.Generation != 0 {
+		if why := p.access.policyOf(s.View).Affected(p.view().Declared()); why != "" {
+			s.Warnings = append(slices.Clip(s.Warnings), "end users may get 503 until a generation of the view's file is live: "+why)
 		}
 	}
 	return s
