@@ -51,6 +51,7 @@ func TestSecretsOfTenants(t *testing.T) {
 	in.database.Exec(`UPDATE t_b.users SET email = 'bob@b'; UPDATE t_a.users SET email = 'ann@a'`)
 	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/views/u/1", "ann@a") })
 	in.want(t, 2, "SCHEMA.user", "erase", "user", "1")
+	in.want(t, 2, "was ever captured", "erase", "t_bb.user", "1")
 	in.want(t, 0, "in t_b.users", "erase", "t_b.user", "1")
 	if _, events, _ := in.run("events", "export"); strings.Contains(events, "bob@b") || !strings.Contains(events, "ann@a") {
 		t.Errorf("want only the address of t_a:\n%s", events)

@@ -21,6 +21,9 @@ func (s *Service) Check(ctx context.Context, who privacy.Subject) error {
 		return err
 	}
 	refusal := s.Rules.Current(who)
+	if refusal == nil && s.Definitions != nil {
+		refusal = s.Rules.Captured(who, s.Definitions.Tables(), s.Definitions)
+	}
 	if refusal == nil {
 		return nil
 	}

@@ -54,6 +54,25 @@ func (r Rules) Current(who Subject) error {
 	return nil
 }
 
+// Captured returns an error if a subject names a tenant whose schema has never had one of the tables.
+func (r Rules) Captured(who Subject, tables []*row.Schema, versions Versions) error {
+	schema, _, ofTenant := r.splitKind(who.Kind)
+	if !ofTenant || r.has(who.Kind) {
+		return nil
+	}
+	known := map[string]bool{}
+	for _, t := range tables {
+		for _, s := range versions.Versions(t.OID) {
+			known[s.Namespace] = true
+		}
+	}
+	if known[schema] {
+		return nil
+	}
+	return fmt.Errorf("%w %q: no table of the schema %q was ever captured%s", ErrUnknownKind, who.Kind, schema,
+		suggest.Hint(schema, slices.Sorted(maps.Keys(known))))
+}
+
 // OtherNames returns the subjects under which values of a tenant's subject may have been encrypted earlier: the one that
 // all tenants shared before there was a pattern, and those of other names of its schema. For a shared subject, it
 // returns those of the single tenants.
