@@ -390,6 +390,10 @@ func (f *Facts) Reader() *Finding {
 	if f.Source == nil || f.Source.Slot == nil || f.Source.Slot.ActivePID == 0 {
 		return nil
 	}
+	if other := f.Source.Slot.Database; other != "" && other != f.Source.Database {
+		return &Finding{Code: SlotInUse, Next: "give this daemon its own source.slot",
+			What: fmt.Sprintf("another daemon is reading this slot: replication slot %s is in use for database %q", f.Slot, other)}
+	}
 	return &Finding{Code: SlotInUse,
 		What: fmt.Sprintf("another daemon is reading this slot: replication slot %s is in use by server process %d", f.Slot, f.Source.Slot.ActivePID),
 		Next: "run one daemon for each slot: stop the other one, or give this one its own source.slot; if the other one's machine is gone, the server releases the slot after its wal_sender_timeout"}
