@@ -24,6 +24,9 @@ const (
 	advanceBytes  = 16 << 20
 	advanceGapMin = 10 * time.Second
 	advanceGapMax = 5 * time.Minute
+	// advanceGapQuiet replaces advanceGapMax while there is little log to read again. A standby can copy a new slot only
+	// after it has advanced.
+	advanceGapQuiet = 30 * time.Second
 	// advanceTimeout limits one advance, for which the server reads all log that the slot retains.
 	advanceTimeout = 10 * time.Minute
 )
@@ -161,7 +164,9 @@ func advanceDue(o observation, position pglogrepl.LSN, sinceLast time.Duration) 
 	if position <= o.confirmed || sinceLast < advanceGapMin {
 		return false
 	}
-	return sinceLast >= advanceGapMax || position-o.confirmed >= max(advanceBytes, o.confirmed-o.restart)
+	reread := o.confirmed - o.restart
+	return position-o.confirmed >= max(advanceBytes, reread) || sinceLast >= advanceGapMax ||
+		sinceLast >= advanceGapQuiet && reread < advanceBytes
 }
 
 // advance moves the slot to the acknowledged position. The stream was closed after errAdvance, so the connection is to

@@ -35,7 +35,8 @@ func TestAdvanceDue(t *testing.T) {
 		"nothing new":                 {0, 0, time.Hour, false},
 		"too soon":                    {0, 1 << 30, time.Second, false},
 		"enough log":                  {0, advanceBytes, advanceGapMin, true},
-		"little log":                  {0, 1, time.Minute, false},
+		"little log":                  {0, 1, advanceGapMin, false},
+		"a quiet source":              {0, 1, advanceGapQuiet, true},
 		"a long transaction":          {1 << 30, advanceBytes, time.Minute, false},
 		"little log after long waits": {1 << 30, 1, advanceGapMax, true},
 	} {
