@@ -30,6 +30,9 @@ type SlotHolder struct {
 	Application string
 	State       string        // "idle in transaction", "active", …
 	Age         time.Duration // since the transaction began, or was prepared; 0 if unknown
+	// MayAwaitStandby reports that its commit waits for a synchronous standby, or that the server has such standbys and
+	// hides the state.
+	MayAwaitStandby bool
 }
 
 // String describes the transaction, and how to end it.
@@ -42,7 +45,11 @@ func (h *SlotHolder) String() string {
 	if h.User != "" {
 		who += fmt.Sprintf(" (user %s, database %s, application %q, %s)", h.User, h.Database, h.Application, h.State)
 	}
-	return fmt.Sprintf("%s, in transaction %d for %s; end it with: SELECT pg_terminate_backend(%d)", who, h.XID, h.Age.Round(time.Second), h.PID)
+	fix := fmt.Sprintf("end it with: SELECT pg_terminate_backend(%d)", h.PID)
+	if h.MayAwaitStandby {
+		fix = "if its wait_event is SyncRep, bring the synchronous standby back; otherwise " + fix
+	}
+	return fmt.Sprintf("%s, in transaction %d for %s; %s", who, h.XID, h.Age.Round(time.Second), fix)
 }
 
 // ReadSlotUse reads how much log the server keeps for a slot, and the oldest transaction of at least minAge that
@@ -63,14 +70,15 @@ func ReadSlotUse(ctx context.Context, conn *pgx.Conn, name string, minAge time.D
 	err = conn.QueryRow(ctx, `
 		SELECT coalesce(l.pid, 0), coalesce(p.gid, ''), l.transactionid::text::bigint, coalesce(a.datname, p.database, '')::text,
 		       coalesce(a.usename, p.owner, '')::text, coalesce(a.application_name, ''), coalesce(a.state, ''),
-		       (extract(epoch FROM clock_timestamp() - coalesce(a.xact_start, p.prepared)) * 1000000)::bigint
+		       (extract(epoch FROM clock_timestamp() - coalesce(a.xact_start, p.prepared)) * 1000000)::bigint,
+		       coalesce(a.wait_event = 'SyncRep', a.state IS NULL AND current_setting('synchronous_standby_names') <> '')
 		  FROM pg_locks l
 		  LEFT JOIN pg_stat_activity a ON a.pid = l.pid
 		  LEFT JOIN pg_prepared_xacts p ON p.transaction = l.transactionid AND l.pid IS NULL
 		 WHERE l.locktype = 'transactionid' AND l.mode = 'ExclusiveLock' AND l.granted AND l.pid IS DISTINCT FROM pg_backend_pid()
 		   AND coalesce(clock_timestamp() - coalesce(a.xact_start, p.prepared) >= make_interval(secs => $1), true)
 		 ORDER BY age(l.transactionid) DESC LIMIT 1`, minAge.Seconds()).Scan(
-		&h.PID, &h.Prepared, &xid, &h.Database, &h.User, &h.Application, &h.State, &micros)
+		&h.PID, &h.Prepared, &xid, &h.Database, &h.User, &h.Application, &h.State, &micros, &h.MayAwaitStandby)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return u, nil
 	}

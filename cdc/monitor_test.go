@@ -53,6 +53,9 @@ func TestSlotAdvancesWithoutConfirmingCommits(t *testing.T) {
 	if stats := st.reader.Stats(); stats.Reconnects != 0 || !stats.Connected {
 		t.Errorf("the advance counts as a lost connection: %+v", stats)
 	}
+	if use, err := cdc.ReadSlotUse(t.Context(), s.conn, s.cfg.Slot, 0); err != nil || !strings.Contains(fmt.Sprint(use.Holder), "synchronous standby") {
+		t.Errorf("the waiting commit is not explained: %+v, %v", use, err)
+	}
 	var waiting int
 	err := s.conn.QueryRow(t.Context(), `SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE wait_event = 'SyncRep'`).Scan(&waiting)
 	if err != nil || waiting != 1 {
