@@ -17,13 +17,7 @@ func (f family) privacyWarnings(c *config.Privacy, reviewed columnList, versions
 	if len(f.tables) < 2 {
 		return nil
 	}
-	rules := privacy.Rules{}
-	for kind, tables := range c.Subjects {
-		rules[kind] = map[string]privacy.Table{}
-		for name, t := range tables {
-			rules[kind][name] = privacy.Table{Columns: t.Columns, Shared: t.Shared}
-		}
-	}
+	rules := rulesOf(c)
 	examined := map[string]bool{} // columns
 	for _, kind := range slices.Sorted(maps.Keys(c.Subjects)) {
 		var sharing []string
@@ -80,4 +74,16 @@ func (f family) usePattern(kind string, t config.Personal) string {
 		entry += ", shared: true"
 	}
 	return fmt.Sprintf("in privacy.subjects.%s, replace the entries of this table by %s: {%s} and restart the daemon", kind, yamlText(f.schema+"."+f.name), entry)
+}
+
+// rulesOf returns which columns are personal.
+func rulesOf(c *config.Privacy) privacy.Rules {
+	rules := privacy.Rules{}
+	for kind, tables := range c.Subjects {
+		rules[kind] = map[string]privacy.Table{}
+		for name, t := range tables {
+			rules[kind][name] = privacy.Table{Columns: t.Columns, Shared: t.Shared}
+		}
+	}
+	return rules
 }

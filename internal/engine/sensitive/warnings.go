@@ -23,7 +23,8 @@ type Warning struct {
 // Warnings examines the captured tables. A finding in several tenants is one warning. versions may be nil.
 func Warnings(cfg *config.Config, tables []*row.Schema, versions privacy.Versions) (warnings []Warning) {
 	excluded, reviewed := parseColumns(cfg.Source.ExcludeColumns), parseColumns(cfg.Source.ReviewedColumns)
-	for _, f := range families(cfg.Source.Tables, tables) {
+	all := families(cfg.Source.Tables, tables)
+	for _, f := range all {
 		if f.schema == "lanternist" { // the tables of the event store
 			continue
 		}
@@ -31,6 +32,9 @@ func Warnings(cfg *config.Config, tables []*row.Schema, versions privacy.Version
 		if cfg.Privacy != nil {
 			warnings = append(warnings, f.privacyWarnings(cfg.Privacy, reviewed, versions)...)
 		}
+	}
+	if cfg.Privacy != nil {
+		warnings = append(warnings, copyWarnings(rulesOf(cfg.Privacy), all, reviewed, versions)...)
 	}
 	return warnings
 }
