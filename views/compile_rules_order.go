@@ -69,12 +69,14 @@ func escapableRule(rules []Rule, claims [][]string) string {
 	return ""
 }
 
-// isWiderThan reports whether the texts of two rules show that r grants all that the other does, and more.
+// isWiderThan reports whether the texts of two rules show that r shows more fields than the other, or the same
+// fields of more rows.
 func (r *Rule) isWiderThan(other *Rule) bool {
-	covers := func(a, b *Rule) bool {
-		return isSubset(a.Rows, b.Rows) && (a.AllFields || !b.AllFields && isSubset(b.Fields, a.Fields))
+	shows := func(a, b *Rule) bool { return a.AllFields || !b.AllFields && isSubset(b.Fields, a.Fields) }
+	if isSubset(other.Rows, r.Rows) && !isSubset(r.Rows, other.Rows) {
+		return false // it has fewer rows
 	}
-	return covers(r, other) && !covers(other, r)
+	return shows(r, other) && (!shows(other, r) || isSubset(r.Rows, other.Rows) && !isSubset(other.Rows, r.Rows))
 }
 
 func isSubset[T comparable](part, whole []T) bool {

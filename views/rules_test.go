@@ -135,6 +135,8 @@ func TestOrderOfRules(t *testing.T) {
 		{"when: has(user.id), " + own, "when: user.a, " + all, `:11: rule "a" reads user.id in both when and rows`},
 		{"when: user.guest, " + own, all, `:11: rule "a" grants less than rule "b"`},
 		{"when: user.guest, rows: all, fields: [id]", all, `:11: rule "a" grants less than rule "b"`},
+		{"when: user.guest, rows: {tags: user.id}, fields: [id]", own, `:11: rule "a" grants less than rule "b"`},
+		{"when: user.support, rows: all, fields: [id]", own, ""},
 		{"when: user.admin, " + all, own, ""},
 		{"when: user.guest, " + own, "when: user.member, " + all, ""},
 		{"when: user.known, " + own, "rows: all, fields: [id]", ""},
