@@ -26,6 +26,8 @@ type Shape struct {
 	// table. A table that was taken out and added again has another one. Options lists what the publication sends.
 	Published uint32 `json:"published"`
 	Options   string `json:"options"`
+	// Filtered reports that the publication has a row filter for the table.
+	Filtered bool `json:"filtered,omitempty"`
 	// Partitions are those that hold rows, with the file of each.
 	Partitions map[uint32]uint32 `json:"partitions,omitempty"`
 	// Labels has the labels of the enums among the columns' types, by OID.
@@ -76,7 +78,8 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 		                 CASE WHEN p.pubtruncate THEN 'truncate' END, CASE WHEN p.pubviaroot THEN 'root' END), ''),
 		       c.relreplident = 'i' AND EXISTS (SELECT FROM pg_index pk, pg_index ri WHERE pk.indrelid = c.oid AND pk.indisprimary AND ri.indrelid = c.oid
 		                AND ri.indisreplident AND NOT (pk.indkey::int2[])[0:pk.indnkeyatts - 1] <@ ri.indkey::int2[]),
-		       CASE WHEN c.relispartition THEN pg_partition_root(c.oid)::text ELSE '' END
+		       CASE WHEN c.relispartition THEN pg_partition_root(c.oid)::text ELSE '' END,
+		       coalesce((SELECT to_jsonb(pr) ->> 'prqual' IS NOT NULL FROM pg_publication_rel pr WHERE pr.prpubid = p.oid AND pr.prrelid = c.oid), false)
 		  FROM pg_class c LEFT JOIN pg_publication p ON p.pubname = $2
 		 WHERE c.oid = ANY($1::oid[])`, oids, cfg.Publication)
 	if err != nil {
@@ -85,7 +88,7 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 	shapes := map[uint32]*Shape{}
 	var oid uint32
 	var s Shape
-	_, err = pgx.ForEachRow(rows, []any{&oid, &s.Kind, &s.File, &s.Horizon, &s.Attributes, &s.Published, &s.Options, &s.Uncovered, &s.PartitionOf}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&oid, &s.Kind, &s.File, &s.Horizon, &s.Attributes, &s.Published, &s.Options, &s.Uncovered, &s.PartitionOf, &s.Filtered}, func() error {
 		if definitions[oid] != nil {
 			shape := s
 			shape.Definition = definitions[oid]
@@ -187,7 +190,7 @@ func loadLabels(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shape) e
 
 // Sends reports whether the publication sends all changes of the table.
 func (s *Shape) Sends() bool {
-	if s.Published == 0 {
+	if s.Published == 0 || s.Filtered {
 		return false
 	}
 	for _, what := range []string{"insert", "update", "delete", "truncate"} {

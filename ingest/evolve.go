@@ -314,6 +314,9 @@ func (w *watcher) publishAgain(ctx context.Context, now *cdc.Shape) (problem str
 		return fmt.Sprintf("%[1]s is now a partition of %[2]s, and its changes are sent as those of %[2]s: use that table in source.tables and in views, and run `lanternist apply`",
 			name, now.PartitionOf), nil
 	}
+	if now.Filtered {
+		return fmt.Sprintf("publication %s filters the rows of %s: add the table again without WHERE, as `lanternist check` shows", w.source.Publication, name), nil
+	}
 	if now.Published != 0 {
 		return fmt.Sprintf("publication %s sends only %q of %s: ALTER PUBLICATION %s SET (publish = 'insert, update, delete, truncate', publish_via_partition_root = true);",
 			w.source.Publication, now.Options, name, w.source.Publication), nil
