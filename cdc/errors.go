@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -65,6 +66,9 @@ func retryable(err error) bool {
 	var refusal *pgconn.PgError
 	if !errors.As(err, &refusal) {
 		return true // the network, a closed connection, a timeout
+	}
+	if strings.Contains(refusal.Message, "synchronized_standby_slots") {
+		return true // the server shuts down while it waits for a standby; its codes are those of permanent refusals
 	}
 	switch refusal.Code[:min(2, len(refusal.Code))] {
 	case "08", "40", "53", "57", "58": // connection, rollback, resources, shutdown or cancel, I/O

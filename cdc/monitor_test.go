@@ -1,6 +1,7 @@
 package cdc_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -117,4 +118,14 @@ func TestHangingStandbyIsNamed(t *testing.T) {
 	resume()
 	expect(t, st.transactions(1), "[I t {1,a}]")
 	heldBy("")
+
+	// The server ends the stream with an error if it shuts down while the standby is away.
+	if err := standby.Stop(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	s.Exec(`INSERT INTO t VALUES (2, 'b')`)
+	if err := errors.Join(primary.Stop(t.Context()), primary.Start(t.Context()), standby.Start(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, st.transactions(2), "[I t {1,a}]", "[I t {2,b}]")
 }
