@@ -5,6 +5,7 @@ import (
 
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -42,7 +43,7 @@ func (p *runner) Tenants() (_ views.Tenancy, gone []string, known bool) {
 		if v := all[0].View; v != nil {
 			c.tenancy.Schemas, c.gone = v.Branches(), now.tables.leftSchemas(v.Roots())
 		} else {
-			c.gone = now.tables.leftSchemas(p.possibleRoots(tenancy))
+			c.gone = now.tables.leftSchemas(possibleRoots(p.registry, tenancy))
 		}
 		p.tenants.Store(c)
 	}
@@ -50,9 +51,9 @@ func (p *runner) Tenants() (_ views.Tenancy, gone []string, known bool) {
 }
 
 // possibleRoots returns each table that has ever been the root of one of the schemas. A generation stores only names.
-func (p *runner) possibleRoots(t views.Tenancy) (roots []*row.Schema) {
-	for _, table := range p.registry.Tables() {
-		for _, s := range p.registry.Versions(table.OID) {
+func possibleRoots(registry *schemas.Registry, t views.Tenancy) (roots []*row.Schema) {
+	for _, table := range registry.Tables() {
+		for _, s := range registry.Versions(table.OID) {
 			if s.Name == t.Table && slices.Contains(t.Schemas, s.Namespace) {
 				roots = append(roots, s)
 			}
@@ -62,11 +63,11 @@ func (p *runner) possibleRoots(t views.Tenancy) (roots []*row.Schema) {
 }
 
 // leftSchemas returns the former schemas of the tables that were dropped, or are in another schema now.
-func (t tableSet) leftSchemas(tables []*row.Schema) (schemas []string) {
+func (t tableSet) leftSchemas(tables []*row.Schema) (left []string) {
 	for _, was := range tables {
 		if now := t.latest[was.OID]; now == nil || now.Namespace != was.Namespace {
-			schemas = append(schemas, was.Namespace)
+			left = append(left, was.Namespace)
 		}
 	}
-	return schemas
+	return left
 }

@@ -89,7 +89,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 				now.sinks, now.switching = sinks.Of(v), &tables
 				for _, p := range now.projectors {
 					p.ForgetRefusal()
-					p.again.Store(now.wants(p) && p.failedOwnBuild() != nil)
+					p.again.Store(now.wants(p) && failedOwnBuild(p) != nil)
 				}
 				now.notPromoted, now.allowMissing = "", o.AllowMissing && next.applying && now.unfinished()
 			})

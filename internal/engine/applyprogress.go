@@ -64,7 +64,7 @@ func newApplyProgress(r *reconciler, p *plan.Plan, load func() httpapi.LoadStatu
 	// The plan does not have what an earlier apply has begun, and what a projector has failed to build by itself.
 	for _, p := range a.earlier {
 		listed := slices.ContainsFunc(a.list, func(s httpapi.Step) bool { return s.Kind == kindProjector && s.Subject == p.Name() })
-		if !listed && (p.filling() || p.failedOwnBuild() != nil) {
+		if !listed && (p.filling() || failedOwnBuild(p) != nil) {
 			add(plan.Rebuild, kindProjector, p.Name())
 		}
 	}
@@ -223,11 +223,11 @@ func (a *applyProgress) failedFirstBuild(p *runner) error {
 	if !p.filling() || p.again.Load() || a.steps.isRunning(buildName(p.Name())) {
 		return nil
 	}
-	return p.failedOwnBuild()
+	return failedOwnBuild(p)
 }
 
 // failedOwnBuild returns why a projector has given up a first build or a repair, or nil.
-func (p *runner) failedOwnBuild() error {
+func failedOwnBuild(p *runner) error {
 	switch s := p.Runner.Status(); {
 	case s.State == projectors.StatePending && s.Refused != nil:
 		return fmt.Errorf("%s: %w", p.Name(), s.Refused)

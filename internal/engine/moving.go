@@ -44,7 +44,7 @@ func (rs *runners) resumeMoves(ctx context.Context) error {
 }
 
 // awaitsReplaced reports whether a projector must not run yet, because it is unknown which documents it replaces.
-func (p *runner) awaitsReplaced() bool {
+func awaitsReplaced(p *runner) bool {
 	return slices.ContainsFunc(p.replaces, func(old *runner) bool {
 		return (old.resumed || old.duty != nil) && !old.opened.Load() && !old.removed.Load()
 	})

@@ -32,7 +32,7 @@ func (r *reconciler) addProjectors(now *state) []step {
 // runProjectors runs each projector until it is removed. One with a fatal error stops alone and waits for a rebuild.
 func (r *reconciler) runProjectors(now *state) (due []step) {
 	for _, p := range now.projectors() {
-		if p.awaitsReplaced() || !p.duty.held() {
+		if awaitsReplaced(p) || !p.duty.held() {
 			continue
 		}
 		lock, ended := runLock(p.Name()), p.duty.tenure()
