@@ -192,7 +192,7 @@ func (p *Projector) beginHolding(ctx context.Context) (_ context.Context, ended 
 	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
-		if err := p.watchLetters(ctx, seen); err != nil && ctx.Err() == nil {
+		if err := p.watchLetters(ctx, seen); ctx.Err() == nil {
 			cancel(err)
 		}
 	}()
