@@ -15,7 +15,7 @@ const (
 	logPageSize = 8192
 )
 
-// backlog measures how long the server has had log that it has not sent. Keepalives do not show this: they name the
+// backlog measures the age of the oldest log that the server has not sent. Keepalives do not show this: they name the
 // position that the server has read, and continue while it waits for a standby or decodes a large transaction.
 type backlog struct {
 	marks []backlogMark // oldest first

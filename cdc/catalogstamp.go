@@ -49,7 +49,7 @@ func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn, parts []st
 }
 
 var (
-	// identityRows has the rows of which one changes when a published table becomes unwritable. A column can cause that
+	// identityRows lists catalog rows. One changes when a published table becomes unwritable. A column can cause that
 	// only by being added, which changes its table's row, or by being dropped together with an index.
 	identityRows = []string{
 		`tables`, `pg_inherits`, `pg_publication`, `pg_publication_rel`,

@@ -47,7 +47,7 @@ type Stats struct {
 	LagBytes     uint64        // WALEnd minus Acknowledged. Slot.Lag counts what the server has not read, too
 	Reconnects   uint64        // how many times a connection was replaced
 	Keepalive    Keepalive     // the last one received; zero before the first
-	// BehindSince is since when the server has had log that it has not sent. It is zero for a delay of under 3 seconds.
+	// BehindSince is when the reader first saw log that has not arrived yet. It is zero for a delay of under 3 seconds.
 	BehindSince time.Time
 	// HeldBy names the slots of synchronized_standby_slots for which the server holds changes back. Usually it is empty.
 	HeldBy string

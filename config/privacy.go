@@ -31,7 +31,7 @@ type Personal struct {
 	ID      string   `yaml:"id"`               // the column that names the subject
 	Prefix  string   `yaml:"prefix,omitempty"` // of the column's text, before the subject's id
 	Columns []string `yaml:"columns"`          // that are personal
-	// Shared says that an id means the same person in all schemas. Default false: each schema that a pattern matches
+	// Shared is true if an id means the same person in all schemas. Default false: each schema that a pattern matches
 	// has subjects of its own.
 	Shared bool `yaml:"shared,omitempty"`
 }

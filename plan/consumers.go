@@ -16,7 +16,7 @@ type Consumer struct {
 	Letters   int          `json:"letters" doc:"Dead letters of a relay, with the events that wait behind them."`
 }
 
-// LostBacklogs returns a warning for each deployed relay or queue that is not wanted. It says what is lost if the
+// LostBacklogs returns a warning for each deployed relay or queue that is not wanted. It names what is lost if the
 // backlog is deleted. One with a new name does not continue its work.
 func LostBacklogs(deployed, wanted []Consumer) (warnings []string) {
 	return removalWarnings(deployed, wanted, deletionEffect)

@@ -29,7 +29,7 @@ type Table struct {
 	Prefix string
 	// Columns hold the subject's data.
 	Columns []string
-	// Shared says that the schemas of a pattern have the same subjects. Otherwise each has its own.
+	// Shared is true if the schemas of a pattern have the same subjects. Otherwise each has its own.
 	Shared bool `json:",omitempty"`
 }
 

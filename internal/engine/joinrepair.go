@@ -36,7 +36,7 @@ type joinRepair struct {
 	replaced sync.Map                         // results of usesReplacedColumn, by hash and binding
 }
 
-// joinRepairRecord says which generations need no repair. It is immutable.
+// joinRepairRecord identifies the generations that need no repair. It is immutable.
 type joinRepairRecord struct {
 	Format int       `json:"format"`
 	Since  time.Time `json:"since"`          // no earlier release has written to the generations created after it
