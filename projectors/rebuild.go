@@ -25,6 +25,7 @@ var (
 type liveContext struct {
 	ctx      context.Context // nil if no generation is followed
 	building *definition     // of the generation that the runner builds by itself; nil if it builds none
+	imminent bool            // that generation is being promoted, and is followed next
 	replaced chan struct{}   // closed when another value takes the place of this one
 }
 
@@ -32,6 +33,25 @@ type liveContext struct {
 func (r *Runner) setFollowing(live liveContext) {
 	live.replaced = make(chan struct{})
 	close(r.following.Swap(&live).replaced)
+}
+
+// followed returns the context of the live follower, or ErrNotRunning. It waits for a generation that is being promoted,
+// because the caller may already have read from it.
+func (r *Runner) followed(ctx context.Context) (context.Context, error) {
+	for {
+		live := r.following.Load()
+		if live.ctx != nil {
+			return live.ctx, nil
+		}
+		if !live.imminent {
+			return nil, ErrNotRunning
+		}
+		select {
+		case <-live.replaced:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
 }
 
 // handover is a finished generation that Run continues with.
@@ -213,6 +233,11 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 				continue
 			}
 			return err
+		case live.imminent:
+			if _, err := r.followed(ctx); err != nil && !errors.Is(err, ErrNotRunning) {
+				return err
+			}
+			continue
 		case request.def == nil:
 			select {
 			case r.switches <- sent:

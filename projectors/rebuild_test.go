@@ -111,6 +111,31 @@ func TestRebuildNeedsARunningRunner(t *testing.T) {
 	}
 }
 
+// Readers see the first generation before the runner follows it. A request in between waits instead of being refused.
+func TestRequestsWaitForTheFirstPromotion(t *testing.T) {
+	view := compile(t, orderView)
+	s, sink := newSource(t, view), newMemory()
+	promoting := hold(sink, "promote")
+	r := s.runner(view, sink)
+	s.run(r)
+	s.commit(insert(orders, "1", "1", "new"))
+	<-promoting.reached
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	for name, err := range map[string]error{
+		"Rebuild":  r.Rebuild(ended, nil),
+		"Rollback": r.Rollback(ended, nil),
+		"Retire":   r.Retire(ended, nil),
+		"Refresh":  r.Refresh(ended, []string{"1"}),
+	} {
+		if !errors.Is(err, context.Canceled) {
+			t.Errorf("%s did not wait: %v", name, err)
+		}
+	}
+	close(promoting.open)
+	check(t, r.Rebuild(t.Context(), nil))
+}
+
 // A rebuild resolves the dead letters of the old generation, because the new one has applied or parked each document
 // again.
 func TestRebuildSettlesLetters(t *testing.T) {

@@ -37,11 +37,11 @@ func (r *Runner) Refresh(ctx context.Context, ids []string) error {
 }
 
 func (r *Runner) askRefresh(ctx context.Context, ids []string) error {
-	live := r.following.Load()
-	if live.ctx == nil {
-		return ErrNotRunning
+	live, err := r.followed(ctx)
+	if err != nil {
+		return err
 	}
-	return r.sendRefreshWhile(ctx, live.ctx, refreshRequest{ids: ids, done: make(chan error, 1)})
+	return r.sendRefreshWhile(ctx, live, refreshRequest{ids: ids, done: make(chan error, 1)})
 }
 
 // sendRefresh passes a request to the live follower, and returns its answer.

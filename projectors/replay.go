@@ -116,11 +116,11 @@ func (p *replay) runWhileFollowing(ctx context.Context, what ReplayRange) error 
 	if p.dry {
 		return p.run(ctx)
 	}
-	live := p.runner.following.Load()
-	if live.ctx == nil {
-		return ErrNotRunning
+	live, err := p.runner.followed(ctx)
+	if err != nil {
+		return err
 	}
-	ctx, cancel := bind(ctx, live.ctx)
+	ctx, cancel := bind(ctx, live)
 	defer cancel()
 	return p.run(ctx)
 }

@@ -20,12 +20,15 @@ func (r *Runner) retireAll(ctx context.Context, progress Progress) error {
 		return ErrRebuilding
 	}
 	defer r.changing.Store(false)
-	live := r.following.Load()
-	if live.ctx == nil || !r.building.TryLock() { // held while the runner builds a generation by itself
+	live, err := r.followed(ctx)
+	if err != nil {
+		return err
+	}
+	if !r.building.TryLock() { // held while the runner builds a generation by itself
 		return ErrNotRunning
 	}
 	defer r.building.Unlock()
-	ctx, cancel := bind(ctx, live.ctx)
+	ctx, cancel := bind(ctx, live)
 	defer cancel()
 	others := r.generations.inventory.others()
 	for i, g := range others {

@@ -323,7 +323,12 @@ func (r *Runner) promoteOwn(ctx, making context.Context, f *follower, request sw
 			}
 		}
 		blocked = true
-		return gs.promote(ctx, f, request)
+		r.setFollowing(liveContext{imminent: true}) // until follow replaces it
+		err := gs.promote(ctx, f, request)
+		if err != nil {
+			r.setFollowing(liveContext{})
+		}
+		return err
 	})
 }
 
