@@ -109,7 +109,7 @@ func AddStoredObjects(ctx context.Context, store control.Store, cfg *config.Conf
 	return err
 }
 
-// warnOfConsumers logs which consumers this start removes, and which types of consumers probably match no event.
+// warnOfConsumers logs which consumers this start removes.
 func (h *host) warnOfConsumers(ctx context.Context) {
 	stored := &plan.Deployment{}
 	err := AddStoredObjects(ctx, h.Control, h.cfg, stored)
@@ -119,8 +119,5 @@ func (h *host) warnOfConsumers(ctx context.Context) {
 	}
 	for _, warning := range plan.New(stored, &plan.Deployment{Objects: wanted, Consumers: wantedConsumers(h.cfg)}, plan.Options{}).Warnings {
 		h.log.Warn("consumer removed", "detail", warning)
-	}
-	for _, p := range CheckEventNames(h.cfg, h.contracts, h.tablesNow()) {
-		h.log.Warn("event type not known", "detail", p.What)
 	}
 }

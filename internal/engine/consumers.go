@@ -181,6 +181,10 @@ func (c *consumerObjects) wanted(ctx context.Context, t objectTarget, prefix str
 				def.warnings, err = c.validate(ctx, t, name)
 				kept, reading := c.keptWarnings(ctx, t.now, &def.Object)
 				def.warnings, errs = append(def.warnings, kept...), append(errs, err, reading)
+			} else { // a migration may have removed a column
+				for _, warning := range columnWarnings(&consumer, t.tables) {
+					def.warnings = append(def.warnings, t.file.Problem("events.consumers."+name, warning).Error())
+				}
 			}
 			def.warnings = append(def.warnings, c.removedTableWarnings(t, name, changes)...)
 		}

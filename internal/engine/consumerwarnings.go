@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -9,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/suggest"
 )
 
 // headerWarnings returns the headers of a webhook that probably have a secret.
@@ -42,4 +45,34 @@ func deleteWarnings(c *config.Consumer, tables []*row.Schema) []string {
 		}
 	}
 	return nil
+}
+
+// columnWarnings returns the rules of a consumer that read a column which none of its tables has.
+func columnWarnings(c *config.Consumer, tables []*row.Schema) (warnings []string) {
+	uses := consumerRules(c).Columns()
+	if len(uses) == 0 {
+		return nil
+	}
+	columns := map[string]bool{}
+	for _, s := range tables {
+		known, read := typeNames{all: tableTypes([]*row.Schema{s})}, len(c.Types) == 0
+		for name, version := range c.Types {
+			if known.has(name) && version != 0 {
+				return nil // a cast may provide the column
+			}
+			read = read || known.has(name)
+		}
+		if read && s.Namespace != "lanternist" {
+			for i := range s.Columns {
+				columns[s.Columns[i].Name] = true
+			}
+		}
+	}
+	for _, use := range uses {
+		if len(columns) > 0 && !columns[use.Column] {
+			warnings = append(warnings, fmt.Sprintf("%s reads the column %q, which is in no table of this consumer, so it may miss events%s",
+				use.Setting, use.Column, cmp.Or(suggest.Hint(use.Column, slices.Sorted(maps.Keys(columns))), "; correct the name")))
+		}
+	}
+	return warnings
 }

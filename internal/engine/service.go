@@ -29,7 +29,7 @@ type kind struct {
 func kinds() []kind {
 	return []kind{
 		alertKind(), archiveKind(), pastKind(), auditKind(), erasureKind(), summaryKind(),
-		consumerKind(), foldKind(), processKind(), consoleKind(), telemetryKind(), vectorKind(), sensitiveKind(),
+		consumerKind(), foldKind(), processKind(), consoleKind(), telemetryKind(), vectorKind(), tableWarningKind(),
 	}
 }
 

@@ -14,13 +14,18 @@ import (
 	"github.com/lanternist/lanternist/schemas/listing"
 )
 
-// CheckEventNames warns of the types of consumers and processes that probably match no event. It refuses none, because
-// an application can write events of any type. declared is nil if the contracts have errors.
+// CheckEventNames warns of the types of consumers and processes that probably match no event, and of the unknown
+// columns of consumers. It refuses none, because an application can write events of any type. declared is nil if the
+// contracts have errors.
 func CheckEventNames(cfg *config.Config, declared *contracts.Registry, tables []*row.Schema) (problems []Problem) {
 	processes, _ := DeclaredProcesses(cfg) // the check of processes reports the error
 	known := knownTypes(cfg, declared, tables, processes)
 	for _, name := range slices.Sorted(maps.Keys(cfg.Events.Consumers)) {
-		for _, t := range slices.Sorted(maps.Keys(cfg.Events.Consumers[name].Types)) {
+		c := cfg.Events.Consumers[name]
+		for _, warning := range columnWarnings(&c, tables) {
+			problems = append(problems, Problem{Where: "consumers", What: cfg.Problem("events.consumers."+name, warning).Error(), Warning: true})
+		}
+		for _, t := range slices.Sorted(maps.Keys(c.Types)) {
 			if doubt := known.doubt(t); doubt != "" {
 				what := cfg.Problem("events.consumers."+name+".types", doubt)
 				problems = append(problems, Problem{Where: "consumers", What: what.Error(), Warning: true})

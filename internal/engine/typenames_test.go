@@ -40,3 +40,34 @@ func TestTypesThatMatchNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestColumnsThatNoTableHas(t *testing.T) {
+	tables := []*row.Schema{
+		{Namespace: "public", Name: "orders", Columns: []row.Column{{Name: "totals"}}},
+		{Namespace: "public", Name: "items", Columns: []row.Column{{Name: "total"}}},
+	}
+	type object = map[string]any
+	orders := map[string]int{"orders.*": 0}
+	for i, c := range []struct {
+		consumer config.Consumer
+		want     string
+	}{
+		{config.Consumer{Types: orders, When: "data.after.total > data.before.total"}, `"totals"`},
+		{config.Consumer{Types: orders, Queue: &config.Queue{Key: "data.after.total"}}, "key reads"},
+		{config.Consumer{Types: orders, To: &config.Relay{Headers: map[string]string{"X": "{data.after.total}"}}}, "headers.X reads"},
+		{config.Consumer{Types: orders, Pattern: object{"detail": object{"$or": []any{object{"after": object{"total": []any{1}}}}}}}, "pattern reads"},
+		{config.Consumer{When: "data.after.paid"}, `"paid"`},
+		{config.Consumer{When: "data.after.total > 1"}, ""},
+		{config.Consumer{Types: orders, When: "data.after.totals.net > 1"}, ""},
+		{config.Consumer{Types: orders, When: "has(data.after.total) && data.after.total > 1"}, ""},
+		{config.Consumer{Types: map[string]int{"orders.created": 1}, When: "data.after.total > 1"}, ""},
+		{config.Consumer{Types: map[string]int{"gap": 0}, When: "data.after.paid"}, ""},
+	} {
+		cfg := &config.Config{}
+		cfg.Events.Consumers = map[string]config.Consumer{"hook": c.consumer}
+		got := CheckEventNames(cfg, nil, tables)
+		if c.want == "" && len(got) != 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].What, c.want)) {
+			t.Errorf("case %d: got %+v, want %q", i, got, c.want)
+		}
+	}
+}

@@ -1,0 +1,52 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/engine/sensitive"
+	"github.com/lanternist/lanternist/row"
+)
+
+// tableWarningKind logs the settings that do not fit the captured tables: at the start, and after a migration.
+func tableWarningKind() kind {
+	return kind{
+		open: func(_ context.Context, h *host) (service, error) {
+			return service{tasks: []func(context.Context){h.logTableWarnings}}, nil
+		},
+		adopt: func(running, next *config.Config) { running.Source.ReviewedColumns = next.Source.ReviewedColumns },
+	}
+}
+
+// logTableWarnings blocks until the context ends. It reads only the state, not the source.
+func (h *host) logTableWarnings(ctx context.Context) {
+	type line struct{ message, key, value string }
+	var examined []*row.Schema
+	var logged []line
+	for {
+		now := h.state.get()
+		if tables := now.tables.captured(); !slices.EqualFunc(tables, examined, func(a, b *row.Schema) bool { return a.ID == b.ID }) {
+			cfg := *now.config
+			cfg.Source.Tables = now.tables.names
+			var lines []line
+			for _, w := range sensitive.Warnings(&cfg, tables, h.Registry) {
+				lines = append(lines, line{w.What, "fix", w.Fix})
+			}
+			for _, p := range CheckEventNames(&cfg, h.contracts, tables) {
+				lines = append(lines, line{"event type or column not known", "detail", p.What})
+			}
+			for _, l := range lines {
+				if !slices.Contains(logged, l) {
+					h.log.Warn(l.message, l.key, l.value)
+				}
+			}
+			examined, logged = tables, lines
+		}
+		if delay.For(ctx, time.Duration(h.cfg.Source.SchemaCheck)) != nil {
+			return
+		}
+	}
+}
