@@ -24,24 +24,15 @@ func TestSecretsOfTenants(t *testing.T) {
 		in.database.Exec(fmt.Sprintf(`CREATE SCHEMA %[1]s; CREATE TABLE %[1]s.users (id int PRIMARY KEY, email text, password text, %[1]s int);
 			INSERT INTO %[1]s.users VALUES (1, NULL, '%[2]s')`, name, secret))
 	}
-	var d *daemon
-	awaitLog := func(text string) {
-		devstack.Eventually(t, readyWithin, func() error {
-			if !strings.Contains(d.log.text(), text) {
-				return fmt.Errorf("the log has no %q", text)
-			}
-			return nil
-		})
-	}
 	addTenant("t_a")
-	d = in.start()
+	d := in.start()
 	d.ready()
-	awaitLog("t_*.users.password")
+	awaitLog(t, d, "t_*.users.password")
 	d.stop()
 	in.configure(in.configuration(), "  batch_bytes", "  exclude_columns: [t_*.users.password if exists]\n  batch_bytes")
 	d = in.start()
 	d.ready()
-	awaitLog("table is loaded again without excluded columns")
+	awaitLog(t, d, "table is loaded again without excluded columns")
 
 	in.database.Exec(`CREATE SCHEMA t_x; CREATE TABLE t_x.users (number int PRIMARY KEY, email text)`)
 	in.want(t, 2, "t_x.users has no column id", "apply")
@@ -52,13 +43,14 @@ func TestSecretsOfTenants(t *testing.T) {
 	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/views/u/1", "ann@a") })
 	in.want(t, 2, "SCHEMA.user", "erase", "user", "1")
 	in.want(t, 2, "was ever captured", "erase", "t_bb.user", "1")
+	in.want(t, 2, "as Postgres prints it: 1", "erase", "t_b.user", "01")
 	in.want(t, 0, "in t_b.users", "erase", "t_b.user", "1")
 	if _, events, _ := in.run("events", "export"); strings.Contains(events, "bob@b") || !strings.Contains(events, "ann@a") {
 		t.Errorf("want only the address of t_a:\n%s", events)
 	}
 
 	in.database.Exec(`UPDATE t_b.users SET email = 'new@b'`, `ALTER SCHEMA t_b RENAME TO t_c`, `ALTER TABLE t_c.users ADD totp_secret text`)
-	awaitLog("t_c.users.totp_secret")
+	awaitLog(t, d, "t_c.users.totp_secret")
 	in.want(t, 0, "lanternist erase t_b.user 1", "erase", "t_c.user", "1")
 	in.want(t, 0, "in t_c.users", "erase", "t_c.user", "1", "--dry-run")
 

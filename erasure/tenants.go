@@ -1,6 +1,7 @@
 package erasure
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -14,15 +15,16 @@ type Definitions interface {
 	Tables() []*row.Schema
 }
 
-// Check returns privacy.ErrUnknownKind if there can be no such subject. A subject that wrongly has or lacks a tenant
-// is accepted only if earlier rules have made a key for it.
+// Check returns privacy.ErrUnknownKind if there can be no such subject. A subject that wrongly has or lacks a tenant,
+// or whose id has the wrong form, is accepted only if it has a key.
 func (s *Service) Check(ctx context.Context, who privacy.Subject) error {
 	if err := s.Rules.Check(who); err != nil {
 		return err
 	}
 	refusal := s.Rules.Current(who)
 	if refusal == nil && s.Definitions != nil {
-		refusal = s.Rules.Captured(who, s.Definitions.Tables(), s.Definitions)
+		tables := s.Definitions.Tables()
+		refusal = cmp.Or(s.Rules.Captured(who, tables, s.Definitions), s.Rules.CheckID(who, tables, s.Definitions))
 	}
 	if refusal == nil {
 		return nil

@@ -52,6 +52,7 @@ func (r Rules) plan(s *row.Schema, versions Versions) ([]personalColumns, error)
 			}
 			h.columns = append(h.columns, i)
 		}
+		h.columns = append(h.columns, r.replacedColumns(t, s, versions)...)
 		if len(h.columns) == 0 || h.id < 0 && superseded(s, versions) {
 			continue // rows from before the column that names the subject belong to no subject
 		}
