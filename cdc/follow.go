@@ -343,6 +343,11 @@ func (r *Reader) resolve(ctx context.Context, catalog *pgx.Conn, definition []by
 	}
 	asking, cancel := context.WithTimeout(ctx, r.cfg.ReceiveTimeout) // the stream waits for it
 	defer cancel()
+	if tx := r.assembler.open; tx != nil {
+		if err := awaitMigration(asking, catalog, rel.oid, tx.XID); err != nil {
+			return nil, nil, fmt.Errorf("wait until the change of %s.%s is visible, as after a synchronous standby has it: %w", rel.namespace, rel.name, err)
+		}
+	}
 	table, hidden, err := describe(asking, catalog, r.cfg, rel, known)
 	if err != nil {
 		return nil, nil, fmt.Errorf("describe %s.%s: %w", rel.namespace, rel.name, err)

@@ -3,6 +3,7 @@ package cdc
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,11 +38,18 @@ func (p *preflight) failover(ctx context.Context) error {
 	return p.standbys(ctx)
 }
 
-// standbyNames warns if synchronous_standby_names matches the reader.
+// standbyNames warns if synchronous_standby_names matches the reader, or no connected standby.
 func (p *preflight) standbyNames(ctx context.Context) error {
 	var setting string
-	if err := p.conn.QueryRow(ctx, `SELECT current_setting('synchronous_standby_names')`).Scan(&setting); err != nil {
+	var connected []string
+	err := p.conn.QueryRow(ctx, `SELECT current_setting('synchronous_standby_names'), ARRAY(SELECT application_name FROM pg_stat_replication
+		WHERE application_name <> current_setting('application_name'))`).Scan(&setting, &connected)
+	if err != nil {
 		return fmt.Errorf("read synchronous_standby_names: %w", err)
+	}
+	if setting != "" && !slices.ContainsFunc(connected, func(name string) bool { return matchesStandbyNames(setting, name) }) {
+		p.warn("standby-missing", fmt.Sprintf("no standby of synchronous_standby_names = %s is connected: commits wait for one, "+
+			"also those of a first start", quoteLiteral(setting)), "-- start the standby, or correct the setting")
 	}
 	if matchesStandbyNames(setting, p.conn.PgConn().ParameterStatus("application_name")) {
 		p.warn("standby-names", fmt.Sprintf("synchronous_standby_names = %s also matches the daemon: commits wait only for real standbys, "+
@@ -66,7 +74,7 @@ func (p *preflight) awaitedStandbys(ctx context.Context) error {
 		case err != nil:
 			return fmt.Errorf("read synchronized_standby_slots: %w", err)
 		case absent != "":
-			p.warn("standby-awaited", fmt.Sprintf(what, absent, "is not connected"), "-- "+heldFix)
+			p.warn("standby-awaited", fmt.Sprintf(what, absent, "is not connected, or the slot does not exist"), "-- "+heldFix)
 			return nil
 		case late == "":
 			return nil

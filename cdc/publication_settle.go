@@ -2,6 +2,7 @@ package cdc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -171,5 +172,5 @@ func openNow(ctx context.Context, conn *pgx.Conn) error {
 	if err != nil {
 		return fmt.Errorf("it waits for open transactions, which cannot be named: %w", err)
 	}
-	return fmt.Errorf("it waits for open transactions: %s; end them, with pg_terminate_backend(pid) if need be", who)
+	return errors.New(waitReason([]string{who}))
 }

@@ -159,8 +159,10 @@ func waitedFor(ctx context.Context, cfg Config, pid uint32) error {
 	return errors.New(waitReason(transactions))
 }
 
+const waitFix = "end them, with pg_terminate_backend(pid) if need be; if their wait_event is SyncRep, bring the synchronous standby back instead"
+
 func waitReason(transactions []string) string {
-	return fmt.Sprintf("it waits for open transactions: %s; end them, with pg_terminate_backend(pid) if need be", strings.Join(transactions, "; "))
+	return fmt.Sprintf("it waits for open transactions: %s; %s", strings.Join(transactions, "; "), waitFix)
 }
 
 // blockingTransactions describes the transactions that the server process waits for.

@@ -41,7 +41,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	if err != nil {
 		return fmt.Errorf("look at the source: %w", err)
 	}
-	s.warnOfTables(report)
+	s.logWarnings(report)
 	if err := s.dropKnownProblems(ctx, report); err != nil {
 		return err
 	}
@@ -107,11 +107,11 @@ func (s *Source) lookAtIdleSource(ctx context.Context, facts *identity.Facts) er
 	}
 }
 
-// warnOfTables logs the tables that are left out, and those that applications could not write to if they were
-// published.
-func (s *Source) warnOfTables(report *cdc.Report) {
+// logWarnings logs the tables that are left out, those that applications could not write to if they were published,
+// and a missing standby for which the start may wait.
+func (s *Source) logWarnings(report *cdc.Report) {
 	for _, p := range report.Problems {
-		if p.Code == "tables-omitted" || p.Code == "publication-writes" {
+		if p.Code == "tables-omitted" || p.Code == "publication-writes" || p.Code == "standby-missing" {
 			s.log.Warn(p.What, "fix", p.Fix)
 		}
 	}
