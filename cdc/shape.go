@@ -1,6 +1,7 @@
 package cdc
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -30,6 +31,10 @@ type Shape struct {
 	Filtered bool `json:"filtered,omitempty"`
 	// Partitions are those that hold rows, with the file of each.
 	Partitions map[uint32]uint32 `json:"partitions,omitempty"`
+	// Attachments has the transaction that attached each partition, at all levels.
+	Attachments map[uint32]uint32 `json:"attachments,omitempty"`
+	// Unlogged is the SQL name of a partition whose changes are not in the log, or "".
+	Unlogged string `json:"unlogged,omitempty"`
 	// Labels has the labels of the enums among the columns' types, by OID.
 	Labels map[uint32]string `json:"labels,omitempty"`
 	// Uncovered reports that the replica identity is an index without all columns of the primary key. What the stream
@@ -129,26 +134,33 @@ func loadPartitions(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shap
 	for oid, s := range shapes {
 		if s.Kind == "p" {
 			roots = append(roots, oid)
-			s.Partitions = map[uint32]uint32{}
+			s.Partitions, s.Attachments = map[uint32]uint32{}, map[uint32]uint32{}
 		}
 	}
 	if len(roots) == 0 {
 		return nil
 	}
 	rows, err := conn.Query(ctx, withPartitions+`
-		SELECT r.root, c.oid, c.relfilenode,
+		SELECT r.root, c.oid, c.relfilenode, c.relkind <> 'p', i.xmin,
+		       CASE c.relpersistence WHEN 'u' THEN format('%s.%I', c.relnamespace::regnamespace, c.relname) ELSE '' END,
 		       coalesce((SELECT array_agg(ra.attnum) FROM pg_attribute a JOIN pg_attribute ra ON ra.attrelid = r.root AND ra.attname = a.attname
 		                  WHERE a.attrelid = c.oid AND a.atthasmissing AND NOT ra.attisdropped), '{}')
-		  FROM partitions r JOIN pg_class c ON c.oid = r.relid
-		 WHERE c.relkind <> 'p' ORDER BY c.oid`, roots)
+		  FROM partitions r JOIN pg_class c ON c.oid = r.relid JOIN pg_inherits i ON i.inhrelid = c.oid
+		 WHERE c.oid <> r.root ORDER BY c.oid`, roots)
 	if err != nil {
 		return fmt.Errorf("read partitions: %w", err)
 	}
-	var root, leaf, file uint32
+	var root, partition, file, attachment uint32
+	var leaf bool
+	var unlogged string
 	var owed []int16
-	_, err = pgx.ForEachRow(rows, []any{&root, &leaf, &file, &owed}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&root, &partition, &file, &leaf, &attachment, &unlogged, &owed}, func() error {
 		s := shapes[root]
-		s.Partitions[leaf] = file
+		s.Attachments[partition] = attachment
+		if !leaf {
+			return nil
+		}
+		s.Partitions[partition], s.Unlogged = file, cmp.Or(s.Unlogged, unlogged)
 		for _, n := range owed {
 			if !slices.Contains(s.Owed, n) {
 				s.Owed = append(s.Owed, n)
@@ -190,7 +202,7 @@ func loadLabels(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shape) e
 
 // Sends reports whether the publication sends all changes of the table.
 func (s *Shape) Sends() bool {
-	if s.Published == 0 || s.Filtered {
+	if s.Published == 0 || s.Filtered || s.Unlogged != "" {
 		return false
 	}
 	for _, what := range []string{"insert", "update", "delete", "truncate"} {
@@ -236,6 +248,11 @@ func (s *Shape) rewritten(was *Shape, ask probe) (string, error) {
 
 // rewrittenPartitions is the part of rewritten that compares partitions.
 func (s *Shape) rewrittenPartitions(was *Shape, ask probe) (string, error) {
+	for partition, xid := range was.Attachments {
+		if now, ok := s.Attachments[partition]; ok && now != xid {
+			return "a partition was detached and attached again", nil
+		}
+	}
 	for leaf, file := range was.Partitions {
 		now, ok := s.Partitions[leaf]
 		if !ok {

@@ -37,6 +37,9 @@ func TestRewritten(t *testing.T) {
 		{"column is computed again, then vacuum full", []string{plain, withDefault}, []string{"ALTER TABLE t ALTER stock TYPE int USING stock + id", "VACUUM FULL t"}, "rewritten"},
 		{"volatile default", []string{plain}, []string{"ALTER TABLE t ADD COLUMN r float8 DEFAULT random()"}, "column r was added"},
 		{"truncate", []string{plain}, []string{"TRUNCATE t"}, ""}, // the stream has it
+		{"partitions: one is changed while it is detached", []string{parts}, []string{"ALTER TABLE t DETACH PARTITION t1", "DELETE FROM t1",
+			"ALTER TABLE t ATTACH PARTITION t1 FOR VALUES FROM (0) TO (6)"}, "attached again"},
+		{"partitions: the catalog is vacuumed", []string{parts}, []string{"VACUUM FREEZE pg_inherits", "VACUUM FULL pg_inherits"}, ""},
 		{"partitions: nothing", []string{parts}, nil, ""},
 		{"partitions: vacuum full", []string{parts}, []string{"VACUUM FULL t1"}, ""},
 		{"partitions: truncate one", []string{parts}, []string{"TRUNCATE t1"}, "partition was truncated"},

@@ -15,12 +15,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/row"
 )
-
-// keyShape and an OID are the key of the shape (cdc.Shape) that a table's rows in the mirror have.
-const keyShape = "ingest/shape/"
 
 // TableState describes the definition of a captured table in the source.
 type TableState struct {
@@ -207,7 +203,7 @@ func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsake
 	if why == "" && was != nil && len(excludedSince(was.Definition, now.Definition)) > 0 {
 		why = "a column is now excluded; " + earlierValues
 	}
-	if why == "" && was != nil && !sameShape(was, now) && w.confusable(now.Definition) {
+	if why == "" && was != nil && !sameShape(withAttachments(was, now), now) && w.confusable(now.Definition) {
 		why = "a column was dropped and a similar one was added, and earlier changes do not show which of the two they contain"
 	}
 	if why != "" {
@@ -233,6 +229,13 @@ func (w *watcher) register(ctx context.Context, now *cdc.Shape) (*row.Schema, er
 // confusable reports whether earlier changes could be taken for changes of a new definition.
 func (w *watcher) confusable(now *row.Schema) bool {
 	return slices.ContainsFunc(w.registry.Versions(now.OID), func(s *row.Schema) bool { return cdc.Confusable(s, now) })
+}
+
+// withAttachments returns was with the attachments of now, which a shape of format 1 lacks.
+func withAttachments(was, now *cdc.Shape) *cdc.Shape {
+	s := *was
+	s.Attachments = now.Attachments
+	return &s
 }
 
 func sameShape(a, b *cdc.Shape) bool {
@@ -314,10 +317,13 @@ func (w *watcher) publishAgain(ctx context.Context, now *cdc.Shape) (problem str
 		return fmt.Sprintf("%[1]s is now a partition of %[2]s, and its changes are sent as those of %[2]s: use that table in source.tables and in views, and run `lanternist apply`",
 			name, now.PartitionOf), nil
 	}
+	if now.Unlogged != "" {
+		return fmt.Sprintf("a partition of %s is unlogged, so its changes are not sent: ALTER TABLE %s SET LOGGED;", name, now.Unlogged), nil
+	}
 	if now.Filtered {
 		return fmt.Sprintf("publication %s filters the rows of %s: add the table again without WHERE, as `lanternist check` shows", w.source.Publication, name), nil
 	}
-	if now.Published != 0 {
+	if byPartition := now.Kind == "p" && now.Options != "" && !strings.Contains(now.Options, "root"); byPartition || now.Published != 0 {
 		return fmt.Sprintf("publication %s sends only %q of %s: ALTER PUBLICATION %s SET (publish = 'insert, update, delete, truncate', publish_via_partition_root = true);",
 			w.source.Publication, now.Options, name, w.source.Publication), nil
 	}
@@ -374,86 +380,4 @@ func (t *Tables) Forget(ctx context.Context, oid uint32) error {
 	}
 	delete(t.shapes, oid)
 	return t.pump.control.Delete(ctx, shapeKey(oid))
-}
-
-func shapeKey(oid uint32) string { return keyShape + strconv.FormatUint(uint64(oid), 10) }
-
-// shape returns the shape that the table's rows in the mirror have, or nil if none is stored. The caller has the turn,
-// and must not change the shape.
-func (t *Tables) shape(ctx context.Context, oid uint32) (*cdc.Shape, error) {
-	if s := t.shapes[oid]; s != nil {
-		return s, nil
-	}
-	text, ok, err := t.pump.control.Get(ctx, shapeKey(oid))
-	if err != nil || !ok {
-		return nil, err
-	}
-	s := new(cdc.Shape)
-	if err := json.Unmarshal(text, s); err != nil {
-		return nil, &fatal{fmt.Errorf("%s: %w", shapeKey(oid), err)}
-	}
-	t.shapes[oid] = s
-	return s, nil
-}
-
-func (t *Tables) putShape(ctx context.Context, oid uint32, s *cdc.Shape) error {
-	delete(t.shapes, oid)
-	return storeShape(ctx, t.pump.control, oid, s)
-}
-
-func storeShape(ctx context.Context, store control.Store, oid uint32, s *cdc.Shape) error {
-	text, err := json.Marshal(s)
-	if err == nil {
-		err = store.Put(ctx, shapeKey(oid), text)
-	}
-	return wrapped("write the shape of "+s.Definition.QualifiedName(), err)
-}
-
-// storedShapes returns all stored shapes, by OID.
-func storedShapes(ctx context.Context, store control.Store) (map[uint32]*cdc.Shape, error) {
-	shapes := map[uint32]*cdc.Shape{}
-	err := store.List(ctx, keyShape, func(key string, value []byte) error {
-		oid, err := strconv.ParseUint(strings.TrimPrefix(key, keyShape), 10, 32)
-		if err != nil {
-			return fmt.Errorf("%s: %w", key, err)
-		}
-		shapes[uint32(oid)] = new(cdc.Shape)
-		return wrapped(key, json.Unmarshal(value, shapes[uint32(oid)]))
-	})
-	return shapes, wrapped("read the shapes of captured tables", err)
-}
-
-// noteShapes stores the shapes of tables that are about to be loaded, unless they are stored already.
-func (t *Tables) noteShapes(ctx context.Context, tables []*row.Schema) error {
-	var oids []uint32
-	for _, s := range tables {
-		if known, err := t.shape(ctx, s.OID); err != nil {
-			return err
-		} else if known == nil {
-			oids = append(oids, s.OID)
-		}
-	}
-	if len(oids) == 0 {
-		return nil
-	}
-	conn, err := cdc.Connect(ctx, t.source)
-	if err != nil {
-		return err
-	}
-	defer conn.Close(context.WithoutCancel(ctx))
-	shapes, err := cdc.LoadCapturedShapes(ctx, conn, t.source, oids)
-	if err != nil {
-		return err
-	}
-	for oid, s := range shapes {
-		for _, loaded := range tables {
-			if loaded.OID == oid && !slices.EqualFunc(loaded.Columns, s.Definition.Columns, func(a, b row.Column) bool { return a.Number == b.Number && a.Name == b.Name }) {
-				s.Definition, s.File, s.Attributes = loaded, 0, "" // it has just been changed, and its rows may have been, too
-			}
-		}
-		if err := t.putShape(ctx, oid, s); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -27,17 +27,17 @@ func HasFiles(ctx context.Context, source cdc.Config, store control.Store) (bool
 }
 
 // KeepPublished stores the captured tables' new entries in a publication that was created again while nothing was
-// committed, as pg_upgrade does. Otherwise the tables would be loaded again.
+// committed, as pg_upgrade does. It also attaches the partitions again. Otherwise the tables would be loaded again.
 func KeepPublished(ctx context.Context, source cdc.Config, store control.Store) error {
 	was, now, err := compareShapes(ctx, source, store)
 	if err != nil {
 		return err
 	}
 	for oid, s := range was {
-		if is := now[oid]; is == nil || !is.Sends() || !s.Sends() || is.Published == s.Published {
+		if is := now[oid]; is == nil || !is.Sends() || !s.Sends() {
 			continue
 		}
-		s.Published = now[oid].Published
+		s.Published, s.Attachments = now[oid].Published, now[oid].Attachments
 		if err := storeShape(ctx, store, oid, s); err != nil {
 			return err
 		}
