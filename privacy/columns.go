@@ -23,7 +23,7 @@ func (r Rules) Columns(s *row.Schema, versions Versions) (names []string) {
 	return slices.Compact(names)
 }
 
-// replacedColumns returns the places of columns that had a personal name of t before another column took that name.
+// replacedColumns returns the places of further columns that may have had a personal name of t in an earlier definition.
 // They stay personal, unless they are in the key or the rules now name them in another way.
 func (r Rules) replacedColumns(t Table, s *row.Schema, versions Versions) (places []int) {
 	if versions == nil || len(t.Columns) == 0 {
@@ -40,10 +40,34 @@ func (r Rules) replacedColumns(t Table, s *row.Schema, versions Versions) (place
 		if earlier.ID == s.ID {
 			break
 		}
-		for _, c := range earlier.Columns {
-			if i, presence := s.Place(&c); presence == row.Present && slices.Contains(t.Columns, c.Name) && !slices.Contains(taken, i) {
-				places, taken = append(places, i), append(taken, i)
+		for at, c := range earlier.Columns {
+			if !slices.Contains(t.Columns, c.Name) {
+				continue
 			}
+			for _, i := range possiblePlaces(s, earlier, at) {
+				if !slices.Contains(taken, i) {
+					places, taken = append(places, i), append(taken, i)
+				}
+			}
+		}
+	}
+	return places
+}
+
+// possiblePlaces returns where a column of an earlier definition may be in s. A definition that was replaced before the
+// daemon read it has no column numbers. Any column with a new name may then be the renamed one, unless it is further
+// right: a column moves only left, when others are dropped.
+func possiblePlaces(s, earlier *row.Schema, at int) (places []int) {
+	i, presence := s.Place(&earlier.Columns[at])
+	if presence == row.Present && (s.Width > 0 || i <= at) {
+		return []int{i}
+	}
+	if s.Width > 0 {
+		return nil
+	}
+	for i, c := range s.Columns[:min(at+1, len(s.Columns))] {
+		if earlier.Column(c.Name) < 0 {
+			places = append(places, i)
 		}
 	}
 	return places

@@ -28,6 +28,24 @@ func TestReplacedColumnStaysPersonal(t *testing.T) {
 	}
 }
 
+func TestRenamedColumnWithoutANumberStaysPersonal(t *testing.T) {
+	r := privacy.Rules{"user": {"public.users": {ID: "id", Columns: []string{"email"}}}}
+	before := table(1, "users", "id", "nick", "email", "city")
+	for columns, want := range map[string]string{
+		"id nick contact city":       "contact",
+		"id contact city added":      "contact",
+		"id nick contact city email": "contact email",
+		"id alias email city added":  "email",
+		"id nick city added":         "",
+	} {
+		after := table(2, "users", strings.Fields(columns)...)
+		after.Width = 0
+		if got := strings.Join(r.Columns(after, onlyVersion{before, after}), " "); got != want {
+			t.Errorf("%s: personal columns %q, want %q", columns, got, want)
+		}
+	}
+}
+
 func TestCheckID(t *testing.T) {
 	const id = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
 	r := privacy.Rules{"user": {"public.users": {ID: "id", Columns: []string{"email"}}}}
@@ -38,6 +56,8 @@ func TestCheckID(t *testing.T) {
 		{row.UUID, id, ""},
 		{row.UUID, strings.ToUpper(id), id},
 		{row.UUID, strings.ReplaceAll(id, "-", ""), id},
+		{row.UUID, id[1:], "public.users.id"},
+		{row.Int, "ann@example.com", "public.users.id"},
 		{row.Int, "42", ""},
 		{row.Int, "0042", "42"},
 		{row.Int, "42\r", "42"},
@@ -47,7 +67,7 @@ func TestCheckID(t *testing.T) {
 		users := table(1, "users", "id", "email")
 		users.Columns[0].Type.Class = c.class
 		err := r.CheckID(privacy.Subject{Kind: "user", ID: c.input}, []*row.Schema{users}, nil)
-		if (err == nil) != (c.want == "") || err != nil && !strings.HasSuffix(err.Error(), ": "+c.want) {
+		if (err == nil) != (c.want == "") || err != nil && !strings.HasSuffix(err.Error(), " "+c.want) {
 			t.Errorf("%q: got %v, want %q", c.input, err, c.want)
 		}
 	}
