@@ -37,4 +37,6 @@ func TestRenamesThatHideEventsAreNamed(t *testing.T) {
 
 	in.database.Exec("ALTER TABLE jobs RENAME TO chores")
 	awaitLog(t, d, "jobs.* matches no event type")
+	in.edit("public.jobs", "public.chores")
+	in.want(t, 0, "public.jobs is now public.chores", "apply", "--dry-run")
 }

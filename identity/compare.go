@@ -247,7 +247,8 @@ func (f *Facts) otherSource(code Code, was string) Finding {
 	return Finding{Code: code, Gap: true, Anew: true,
 		What: fmt.Sprintf("the source is system %s, database %s (OID %d), but journal and mirror belong to %s: it was replaced, or restored from a dump",
 			now.SystemID, now.Database, now.DatabaseOID, was),
-		Next: "set source.url to the former source, or, if this source is to replace the other: " + AcceptCommand + "   (begins a new journal and loads all tables)"}
+		Next: "set source.url to the former source; for a staging copy, start with an empty state, and its own slot and sinks; " +
+			"or, if this source is to replace the other: " + AcceptCommand + "   (begins a new journal and loads all tables)"}
 }
 
 // history compares system, database and timeline.

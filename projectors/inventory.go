@@ -150,6 +150,9 @@ func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
 
 // refusedDefinition explains that a generation cannot be continued because of its definition.
 func refusedDefinition(reason string) string {
+	if reason == errReplacedTable.Error() { // no edit of the file helps
+		return "cannot be continued, because " + reason
+	}
 	return "was built by another definition of the view, and cannot go on by it (" + cmp.Or(reason, "it was not looked at") +
 		"): to have that again, put the old definition back into the view's file, by which the view is then built"
 }

@@ -156,6 +156,9 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 		if hidden := s.Missing + s.Extra + s.Different - int64(len(s.Differences)); hidden > 0 {
 			fmt.Fprintf(w, "  and %s more\n", output.Thousands(hidden))
 		}
+		if c.Repair && answer.Result.Against == verify.AgainstSource && s.Missing+s.Extra+s.Different > s.Repaired+s.DeadLetters {
+			fmt.Fprintln(w, "  the mirror is probably wrong, and --repair writes from it; stop the daemon, remove mirror.dir, and start the daemon again")
+		}
 		if s.DeadLetters > 0 {
 			fmt.Fprint(w, lettersText(answer.View+"."+s.Sink, s.DeadLetters, s.Reason))
 		} else if s.Reason != "" {

@@ -225,17 +225,23 @@ func (c *consumerObjects) validate(ctx context.Context, t objectTarget, name str
 	return warnings, errors.Join(errs...)
 }
 
-// removedTableWarnings warns of each event type that a consumer stops receiving because the target removes its table.
+// removedTableWarnings warns of each event type that a consumer stops receiving because its table is removed or renamed.
 // If validated is set, it skips the types that validate has already reported.
 func (c *consumerObjects) removedTableWarnings(t objectTarget, name string, validated bool) (warnings []string) {
 	for _, table := range t.now.tables.captured() {
-		if slices.ContainsFunc(t.tables, func(s *row.Schema) bool { return s.OID == table.OID }) {
+		names, why := []*row.Schema{table}, "is no longer captured"
+		if i := slices.IndexFunc(t.tables, func(s *row.Schema) bool { return s.OID == table.OID }); i >= 0 {
+			present := t.tables[i].QualifiedName()
+			names = slices.DeleteFunc(c.Registry.Versions(table.OID), func(s *row.Schema) bool { return s.QualifiedName() == present })
+			why = "is now " + present
+		}
+		if len(names) == 0 {
 			continue
 		}
-		removed, left := typeNames{all: tableTypes([]*row.Schema{table})}, knownTypes(t.file, c.contracts, t.tables, nil)
+		removed, left := typeNames{all: tableTypes(names)}, knownTypes(t.file, c.contracts, t.tables, nil)
 		for _, typ := range slices.Sorted(maps.Keys(t.file.Events.Consumers[name].Types)) {
 			if removed.has(typ) && !left.has(typ) && (!validated || left.doubt(typ) == "") {
-				what := fmt.Sprintf("%s gets no more events of %s, because %s is no longer captured", name, typ, table.QualifiedName())
+				what := fmt.Sprintf("%s gets no more events of %s, because %s %s", name, typ, names[len(names)-1].QualifiedName(), why)
 				warnings = append(warnings, t.file.Problem("events.consumers."+name+".types", what).Error())
 			}
 		}

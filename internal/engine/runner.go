@@ -79,7 +79,7 @@ func (p *runner) Status() projectors.Status {
 	}
 	if p.access != nil && s.Generation != 0 {
 		if why := p.access.policyOf(s.View).Affected(p.view().Declared()); why != "" {
-			s.Warnings = append(slices.Clip(s.Warnings), "end users may get 503 until a generation of the view's file is live: "+why)
+			s.Warnings = append(slices.Clip(s.Warnings), "end users may get 503, or what the earlier version showed them, until a generation of the view's file is live: "+why)
 		}
 	}
 	return s
