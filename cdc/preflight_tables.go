@@ -53,25 +53,10 @@ func (p *preflight) tables(ctx context.Context) error {
 	if err := p.unloggedPartitions(ctx); err != nil {
 		return err
 	}
-	return p.rights(ctx)
-}
-
-// unloggedPartitions warns of the tables that have a partition whose changes are not in the log.
-func (p *preflight) unloggedPartitions(ctx context.Context) error {
-	shapes := map[uint32]*Shape{}
-	for _, r := range p.found {
-		shapes[r.oid] = &Shape{Kind: r.kind}
-	}
-	if err := loadPartitions(ctx, p.conn, shapes); err != nil {
+	if err := p.inheritingTables(ctx); err != nil {
 		return err
 	}
-	for _, r := range p.found {
-		if name := shapes[r.oid].Unlogged; name != "" {
-			p.warn("partition-unlogged", fmt.Sprintf("partition %s is unlogged: its changes are not in the log, so the views of %s pause", name, r.name),
-				fmt.Sprintf("ALTER TABLE %s SET LOGGED;", name))
-		}
-	}
-	return nil
+	return p.rights(ctx)
 }
 
 // missingTableFix returns the fix for a name of source.tables that matches no table.

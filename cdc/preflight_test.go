@@ -207,3 +207,8 @@ func TestPreflightOfAnOrdinaryRole(t *testing.T) {
 		t.Error("Run ended without a cause")
 	}
 }
+
+func TestPreflightNamesInheritingTables(t *testing.T) {
+	s := newSource(t, devstack.Postgres(t), plainTable+`; CREATE SCHEMA parts; CREATE TABLE parts.t1 (PRIMARY KEY (id)) INHERITS (t)`)
+	expectProblems(t, preflight(t, s.cfg), "table-inherited such as parts.t1")
+}
