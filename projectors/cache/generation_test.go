@@ -1,6 +1,7 @@
 package cache
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -163,34 +164,32 @@ func TestReadsWhileGenerationsChange(t *testing.T) {
 	c := testClient(t, nil)
 	s, g := liveStore(t, c, orders)
 	mustWrite(t, g, 1, order("1", "7", "", "1"))
-	done := make(chan struct{})
-	var readers sync.WaitGroup
-	for range 4 {
-		readers.Go(func() {
-			for {
-				select {
-				case <-done:
-					return
-				default:
-				}
-				if doc, state, err := s.Get(t.Context(), "1"); err != nil || state != Found {
-					t.Errorf("get: %v, %v, %v", doc, state, err)
-					return
-				}
-				if page, err := s.Lookup(t.Context(), byCustomer, "7", "", 10); err != nil || len(page.Documents) != 1 {
-					t.Errorf("look up: %v, %v", page, err)
-					return
-				}
+	read := func(until context.Context) {
+		for until.Err() == nil && !t.Failed() {
+			if doc, state, err := s.Get(t.Context(), "1"); err != nil || state != Found {
+				t.Errorf("get: %v, %v, %v", doc, state, err)
 			}
-		})
+			if page, err := s.Lookup(t.Context(), byCustomer, "7", "", 10); err != nil || len(page.Documents) != 1 {
+				t.Errorf("look up: %v, %v", page, err)
+			}
+		}
 	}
-	for n := 2; n < 30; n++ {
+	// Each switch has its own readers, because a read gives up after several switches.
+	switchTo := func(n int) {
+		var readers sync.WaitGroup
+		defer readers.Wait()
+		switching, stop := context.WithCancel(t.Context())
+		defer stop()
+		for range 4 {
+			readers.Go(func() { read(switching) })
+		}
 		next, err := s.Create(t.Context(), projectors.Info{Number: n, Hash: "h1"})
 		must(t, err)
 		mustWrite(t, next, 1, order("1", "7", "", "1"))
 		must(t, s.Promote(t.Context(), n))
 		must(t, s.Retire(t.Context(), n-1))
 	}
-	close(done)
-	readers.Wait()
+	for n := 2; n < 30; n++ {
+		switchTo(n)
+	}
 }

@@ -50,8 +50,8 @@ const moves = 4
 
 // Get reads a document from the live generation, in one round trip.
 func (s *Store) Get(ctx context.Context, id string) (Document, State, error) {
-	for range moves {
-		doc, state, err := s.get(ctx, id)
+	for attempt := range moves {
+		doc, state, err := s.get(ctx, id, attempt > 0)
 		if errors.Is(err, errMoved) {
 			continue
 		}
@@ -61,8 +61,8 @@ func (s *Store) Get(ctx context.Context, id string) (Document, State, error) {
 }
 
 // get reads a document, the pointer and the count of writes in one atomic step.
-func (s *Store) get(ctx context.Context, id string) (Document, State, error) {
-	p, err := s.pointer(ctx)
+func (s *Store) get(ctx context.Context, id string, moved bool) (Document, State, error) {
+	p, err := s.pointer(ctx, moved)
 	if err != nil {
 		return Document{}, Missing, err
 	}
@@ -91,9 +91,10 @@ func (s *Store) get(ctx context.Context, id string) (Document, State, error) {
 	return Document{ID: id, Version: v.version, Body: []byte(v.body), Definition: p.record.Hash}, Found, nil
 }
 
-// pointer returns the live generation as it was seen last.
-func (s *Store) pointer(ctx context.Context) (*pointer, error) {
-	if p := s.live.Load(); p != nil {
+// pointer returns the live generation as it was seen last. After a move it asks Redis, because a slower read may have
+// stored the old pointer again.
+func (s *Store) pointer(ctx context.Context, moved bool) (*pointer, error) {
+	if p := s.live.Load(); p != nil && !moved {
 		return p, nil
 	}
 	text, err := s.client.redis.Get(ctx, s.liveKey()).Result()
@@ -197,8 +198,8 @@ type lookedUp struct {
 }
 
 func (s *Store) lookUp(ctx context.Context, lookup, value, after string, limit int) (lookedUp, error) {
-	for range moves {
-		page, err := s.lookup(ctx, lookup, value, after, limit)
+	for attempt := range moves {
+		page, err := s.lookup(ctx, lookup, value, after, limit, attempt > 0)
 		if errors.Is(err, errMoved) {
 			continue
 		}
@@ -207,8 +208,8 @@ func (s *Store) lookUp(ctx context.Context, lookup, value, after string, limit i
 	return lookedUp{}, s.classify("look up documents", fmt.Errorf("%w: %w", ErrUnavailable, errMoved))
 }
 
-func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit int) (found lookedUp, err error) {
-	p, err := s.pointer(ctx)
+func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit int, moved bool) (found lookedUp, err error) {
+	p, err := s.pointer(ctx, moved)
 	if err != nil {
 		return found, err
 	}

@@ -120,7 +120,7 @@ func (r *Reader) complete(ctx context.Context, page Page, p *pointer, lookup, va
 
 // fill composes documents that are missing in Redis, and writes them back.
 func (r *Reader) fill(ctx context.Context, ids []string) ([]Document, error) {
-	p, err := r.store.pointer(ctx)
+	p, err := r.store.pointer(ctx, false)
 	if err != nil {
 		return nil, r.store.classify("get document", err)
 	}
