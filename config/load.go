@@ -256,6 +256,8 @@ func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 	}
 	if len(p.problems) > problems {
 		p.refused[path] = true
+	} else if t == reflect.TypeFor[Secret]() {
+		n.Content = p.secretParts(text)
 	}
 }
 
@@ -277,27 +279,34 @@ func (p *parser) referenced(name string, line int, path string) string {
 	} else if !ok {
 		p.add(line, "%s: the environment has no %s; set it, for example: export %s=…", path, name, name)
 	}
-	return strings.TrimRight(value, "\r\n")
+	return trimLineBreaks(value)
 }
 
-// readReferenced reads the file of a reference. A relative path starts at the configuration's directory. However, a
+// referencedPath returns the file of a reference. A relative path starts at the configuration's directory. However, a
 // file at that path in the working directory wins: earlier releases looked only there, and an upgrade must not change
 // a secret.
-func (p *parser) readReferenced(file string, line int, path string) ([]byte, error) {
+func (p *parser) referencedPath(file string) string {
 	if file == "" || filepath.IsAbs(file) {
-		return os.ReadFile(file)
+		return file
 	}
-	beside := filepath.Join(filepath.Dir(p.file), file)
-	data, err := os.ReadFile(beside)
-	other, otherErr := os.ReadFile(file)
-	if otherErr != nil {
+	if _, err := os.ReadFile(file); err == nil {
+		return file
+	}
+	return filepath.Join(filepath.Dir(p.file), file)
+}
+
+// readReferenced reads the file of a reference, and records if it hides another one beside the configuration.
+func (p *parser) readReferenced(file string, line int, path string) ([]byte, error) {
+	data, err := os.ReadFile(p.referencedPath(file))
+	if err != nil || filepath.IsAbs(file) {
 		return data, err
 	}
-	if err == nil && !bytes.Equal(data, other) {
+	beside := filepath.Join(filepath.Dir(p.file), file)
+	if hidden, err := os.ReadFile(beside); err == nil && !bytes.Equal(data, hidden) {
 		p.shadowed = append(p.shadowed, Problem{File: p.file, Line: line, Text: fmt.Sprintf(
 			"%s: %s is not read, because the working directory has another %s; write an absolute path, or remove one of the files", path, beside, file)})
 	}
-	return other, nil
+	return data, nil
 }
 
 // retype allows a value that is quoted or contains a reference to be a number, or true or false. In YAML it is text.

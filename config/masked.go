@@ -80,7 +80,7 @@ func (c *Config) HiddenChanges(next *Config) ([]Setting, error) {
 	was, is := map[string]Secret{}, map[string]Secret{}
 	collectSecrets(was, "", reflect.ValueOf(c))
 	collectSecrets(is, "", reflect.ValueOf(next))
-	return slices.DeleteFunc(shown, func(s Setting) bool { return was[s.Name] == is[s.Name] || !slices.Contains(nextShown, s) }), nil
+	return slices.DeleteFunc(shown, func(s Setting) bool { return was[s.Name].text == is[s.Name].text || !slices.Contains(nextShown, s) }), nil
 }
 
 // SecretDigests returns a digest of each secret that is set, by the names that Settings gives them. A short secret can

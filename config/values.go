@@ -8,7 +8,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/base/duration"
 )
 
@@ -89,41 +88,5 @@ func parseInto[T any](n *yaml.Node, to *T, parse func(string) (T, error)) error 
 		return &yaml.TypeError{Errors: []string{fmt.Sprintf("line %d: %v", n.Line, err)}}
 	}
 	*to = v
-	return nil
-}
-
-// Secret is a string that may hold a secret: a password, a token, or a URL with a password in it.
-// It prints masked everywhere; Reveal gives the text.
-type Secret struct{ text string }
-
-// NewSecret returns a Secret with the text.
-func NewSecret(text string) Secret { return Secret{text} }
-
-// Reveal returns the text itself. It must not be printed.
-func (s Secret) Reveal() string { return s.text }
-
-// IsZero reports whether there is no text.
-func (s Secret) IsZero() bool { return s.text == "" }
-
-// String returns the masked text: a URL without its secrets, or asterisks.
-func (s Secret) String() string {
-	if len(connurl.Split(s.text)) > 1 {
-		return "****" // a list of URLs is masked as a whole
-	}
-	return connurl.Mask(s.text)
-}
-
-// GoString keeps %#v from printing the text.
-func (s Secret) GoString() string { return s.String() }
-
-// MarshalYAML implements yaml.Marshaler: masked.
-func (s Secret) MarshalYAML() (any, error) { return s.String(), nil }
-
-// MarshalText implements encoding.TextMarshaler: masked, so that JSON and slog do not reveal it.
-func (s Secret) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
-
-// UnmarshalYAML implements yaml.Unmarshaler.
-func (s *Secret) UnmarshalYAML(n *yaml.Node) error {
-	s.text = n.Value
 	return nil
 }

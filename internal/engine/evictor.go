@@ -65,7 +65,7 @@ func (e *evictor) from(ctx context.Context, other cluster.Node, service string) 
 		url = cfg.Source.URL
 	case service == sinks.Postgres && cfg.Postgres != nil:
 		url = cfg.Postgres.URL
-	case service == eventStoreService && cfg.Events.Store.URL != cfg.Source.URL:
+	case service == eventStoreService && cfg.Events.Store.URL.Reveal() != cfg.Source.URL.Reveal():
 		url = cfg.Events.Store.URL
 	}
 	if _, failing := e.reach.failingSince(service); failing || url.IsZero() || !e.enabled.Load() {

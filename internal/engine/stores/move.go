@@ -78,7 +78,7 @@ func checkPlaces(from, to *config.Config) error {
 	switch a, b := from.Journal, to.Journal; {
 	case b.URL.IsZero():
 		return fmt.Errorf("%s has no journal.url; set it to the place to which the journal is moved", to.File)
-	case a.URL == b.URL && a.Schema == b.Schema && a.Stream == b.Stream:
+	case a.URL.Reveal() == b.URL.Reveal() && a.Schema == b.Schema && a.Stream == b.Stream:
 		return fmt.Errorf("%s and %s name the same journal", from.File, to.File)
 	case from.Source.Slot != to.Source.Slot:
 		return fmt.Errorf("%s has source.slot %s, and %s has %s; a journal can be moved only within its deployment", from.File, from.Source.Slot, to.File, to.Source.Slot)
