@@ -21,8 +21,8 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -206,7 +206,7 @@ func (s *documentRoutes) readDocument(ctx context.Context, r *viewReader, id str
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
 	doc, err := r.get(ctx, id)
-	if errors.Is(err, cache.ErrNotFound) {
+	if errors.Is(err, query.ErrNotFound) {
 		doc, err = document{ID: id, Version: doc.Version}, nil
 	}
 	switch {

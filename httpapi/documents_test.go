@@ -9,17 +9,16 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // The sinks can return documents of a new definition before the API knows that the view has it.
 func TestETagIsOfTheDefinitionThatComposedTheDocument(t *testing.T) {
 	w := newWorld(t, nil)
 	definition := ""
-	w.docs.get = func(id string) (cache.Document, error) {
-		return cache.Document{ID: id, Version: 77, Body: []byte(`{}`), Definition: definition}, nil
+	w.docs.get = func(id string) (query.Document, error) {
+		return query.Document{ID: id, Version: 77, Body: []byte(`{}`), Definition: definition}, nil
 	}
 	own := w.get("/v1/views/orders/42").want(t, 200).Header.Get("ETag")
 	definition = "0123456789abcdef"
@@ -32,12 +31,12 @@ func TestETagIsOfTheDefinitionThatComposedTheDocument(t *testing.T) {
 func TestGetDocument(t *testing.T) {
 	w := newWorld(t, nil)
 	asked := ""
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		asked = id
 		if id == "none" {
-			return cache.Document{}, cache.ErrNotFound
+			return query.Document{}, query.ErrNotFound
 		}
-		return cache.Document{ID: id, Version: 77, Body: []byte(`{"id": "42",  "total": 1.10}`)}, nil
+		return query.Document{ID: id, Version: 77, Body: []byte(`{"id": "42",  "total": 1.10}`)}, nil
 	}
 	w.cache.advance(0x16B3748, 99)
 	r := w.get("/v1/views/orders/42").want(t, 200).header(t,
@@ -74,8 +73,8 @@ func TestGetDocument(t *testing.T) {
 func TestGetFromSearchOnlyView(t *testing.T) {
 	w := newWorld(t, nil)
 	w.search.advance(5, 3)
-	w.index.get = func(id string) (search.Hit, bool, error) {
-		return search.Hit{ID: id, Version: 3, Source: []byte(`{}`)}, id == "1", nil
+	w.index.get = func(id string) (query.Hit, bool, error) {
+		return query.Hit{ID: id, Version: 3, Source: []byte(`{}`)}, id == "1", nil
 	}
 	w.get("/v1/views/searched/1").want(t, 200).header(t, "Lanternist-Position", "0/5@"+epoch, "Lanternist-Version", "3")
 	w.get("/v1/views/searched/2").want(t, 404)
@@ -85,12 +84,12 @@ func TestGetFromSearchOnlyView(t *testing.T) {
 func TestSinkErrors(t *testing.T) {
 	w := newWorld(t, nil)
 	var fail error
-	w.docs.get = func(string) (cache.Document, error) { return cache.Document{}, fail }
+	w.docs.get = func(string) (query.Document, error) { return query.Document{}, fail }
 	for name, c := range map[string]struct {
 		err    error
 		status int
 	}{
-		"lost":      {cache.ErrUnavailable, 503},
+		"lost":      {query.ErrUnavailable, 503},
 		"transient": {errors.New("dial tcp 10.1.2.3:6379: connection refused"), 503},
 		"fatal":     {projectors.Fatalf("check the password", "WRONGPASS for user secret"), 500},
 		"timeout":   {errTimeout{}, 504},
@@ -123,9 +122,9 @@ func TestLookupDocuments(t *testing.T) {
 		limit                int
 	}
 	var got asked
-	w.docs.lookup = func(lookup, value, after string, limit int) (cache.Page, error) {
+	w.docs.lookup = func(lookup, value, after string, limit int) (query.Page, error) {
 		got = asked{lookup, value, after, limit}
-		page := cache.Page{Documents: []cache.Document{{ID: "a/1", Version: 5, Body: []byte(`{"n":12345678901234567890.10}`)}}}
+		page := query.Page{Documents: []query.Document{{ID: "a/1", Version: 5, Body: []byte(`{"n":12345678901234567890.10}`)}}}
 		if after == "" {
 			page.Next = "a/1"
 		}
@@ -160,7 +159,7 @@ func TestLookupDocuments(t *testing.T) {
 	if !strings.Contains(p.Detail, "?customer_id=") || !strings.Contains(p.Detail, "?status=…&customer_id=…") {
 		t.Errorf("the problem does not say which lookups there are: %s", p.Detail)
 	}
-	w.docs.lookup = func(string, string, string, int) (cache.Page, error) { return cache.Page{}, cache.ErrNoLookup }
+	w.docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, query.ErrNoLookup }
 	w.get("/v1/views/orders?customer_id=7").want(t, 503)
 }
 
@@ -178,8 +177,8 @@ func TestUnknownParametersAreRefused(t *testing.T) {
 
 func TestMinVersion(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(id string) (cache.Document, error) {
-		return cache.Document{ID: id, Version: 3, Body: []byte(`{}`)}, nil
+	w.docs.get = func(id string) (query.Document, error) {
+		return query.Document{ID: id, Version: 3, Body: []byte(`{}`)}, nil
 	}
 	w.cache.advance(7, 9)
 	w.get("/v1/views/orders/1?min_version=9").want(t, 200)
@@ -197,8 +196,8 @@ func TestMinVersion(t *testing.T) {
 // A read with a token is never answered with an older document while the newest version is parked.
 func TestParkedDocumentIsNotServedAsNew(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(id string) (cache.Document, error) {
-		return cache.Document{ID: id, Version: 77, Body: []byte(`{}`)}, nil
+	w.docs.get = func(id string) (query.Document, error) {
+		return query.Document{ID: id, Version: 77, Body: []byte(`{}`)}, nil
 	}
 	w.cache.advance(0x100, 99)
 	name := w.cache.Status().Projector

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // rulesWithoutValue returns a rule for the member that compares a field with an expression, and a wider rule after it.
@@ -59,7 +59,7 @@ func (w *ruledWorld) wantSearchesOfNothing(t *testing.T) {
 func TestRuleWithoutAValueSkipsNothing(t *testing.T) {
 	w := newRuledWorld(t, inMemory, nil)
 	w.setRules(t, rulesWithoutValue("owner", "[]"))
-	w.down.Store(new(cache.ErrUnavailable))
+	w.down.Store(new(query.ErrUnavailable))
 	w.as("member", "?status=open").want(t, 200)
 }
 

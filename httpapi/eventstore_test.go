@@ -11,9 +11,9 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
@@ -126,14 +126,14 @@ func TestStreams(t *testing.T) {
 func TestAppendAndProject(t *testing.T) {
 	w := newStoreWorld(t)
 	const body = `{"events": [{"type": "order.placed"}]}`
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		if progress, _ := w.cache.Watermark(); progress.LSN == 0 {
 			t.Error("the document was read before the view had applied the events")
 		}
 		if id != "42" {
-			return cache.Document{}, cache.ErrNotFound
+			return query.Document{}, query.ErrNotFound
 		}
-		return cache.Document{ID: id, Version: 7, Body: []byte(`{"status":"placed"}`)}, nil
+		return query.Document{ID: id, Version: 7, Body: []byte(`{"status":"placed"}`)}, nil
 	}
 
 	late := w.post("/v1/streams/order-42?project=orders&wait=1ms", body).want(t, 202)

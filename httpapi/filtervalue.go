@@ -6,26 +6,22 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
-const (
-	// conditionValuesMax is how many values package search accepts in one condition.
-	conditionValuesMax = 1024
-	// storedFormsBytesMax limits the converted values of a filter. A character(n) can have ten million characters.
-	storedFormsBytesMax = 1 << 20
-)
+// storedFormsBytesMax limits the converted values of a filter. A character(n) can have ten million characters.
+const storedFormsBytesMax = 1 << 20
 
 // addStoredForms makes conditions of equality find what they find in SQL. Every engine compares a uuid and a
 // character(n) as text, so each value gets the form that documents have: in lower case, or padded. The value as it was
 // written stays too, while the condition has room: an expression or an earlier generation may have that form.
-func addStoredForms(v *views.View, filters []search.Filter) error {
+func addStoredForms(v *views.View, filters []query.Filter) error {
 	size := 0
 	for i, f := range filters {
 		t := comparedAsText(v, f.Field)
-		if f.Op != search.In || t == nil || t.Class != row.UUID && t.OID != oidChar {
+		if f.Op != query.In || t == nil || t.Class != row.UUID && t.OID != oidChar {
 			continue
 		}
 		values := slices.Clone(f.Values)
@@ -36,10 +32,10 @@ func addStoredForms(v *views.View, filters []search.Filter) error {
 			}
 			if size += len(stored); size > storedFormsBytesMax {
 				return fmt.Errorf("%w: filter: %q: the values have more than %d bytes when they are padded to the length of the column; use fewer values, or a prefix",
-					search.ErrBadQuery, f.Field, storedFormsBytesMax)
+					query.ErrBadQuery, f.Field, storedFormsBytesMax)
 			}
 			values[j] = stored
-			if len(values) < conditionValuesMax {
+			if len(values) < query.FilterValuesMax {
 				values = append(values, written)
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -44,9 +44,9 @@ search: {mappings: {mapped: {type: integer}, items: {properties: {ch: {type: lon
 	w := newWorld(t, nil)
 	must(t, w.server.PutView(&View{Definition: compiled[0], Search: &SearchSink{Documents: w.index, Projector: w.search}}))
 	var got []string
-	w.index.search = func(q search.Query) (*search.Result, error) {
+	w.index.search = func(q query.Query) (*query.Result, error) {
 		got = q.Filters[0].Values
-		return &search.Result{}, nil
+		return &query.Result{}, nil
 	}
 	const lower, upper = "c4ca4238-a0b9-2382-0dcc-509a6f75849b", "C4CA4238-A0B9-2382-0DCC-509A6F75849B"
 	for filter, want := range map[string][]string{
@@ -54,7 +54,7 @@ search: {mappings: {mapped: {type: integer}, items: {properties: {ch: {type: lon
 		"items.uid:" + upper: {lower, upper}, "uids:" + upper: {lower, upper}, "note:" + upper: {upper},
 		"ch:ab": {"ab   ", "ab"}, "ch.keyword:é": {"é    ", "é"}, `ch:"ab   "`: {"ab   "}, "codes:a": {"a  ", "a"},
 		"ch:ab*": {"ab"}, "ch>ab": {"ab"}, "number:12": {"12"}, "mapped:12": {"12"}, "items.ch:12": {"12"}, "unknown:a": {"a"},
-		"ch:a" + strings.Repeat(",a", conditionValuesMax-1): slices.Repeat([]string{"a    "}, conditionValuesMax),
+		"ch:a" + strings.Repeat(",a", query.FilterValuesMax-1): slices.Repeat([]string{"a    "}, query.FilterValuesMax),
 	} {
 		if w.get("/v1/views/parts/search?filter="+url.QueryEscape(filter)).want(t, 200); !slices.Equal(got, want) {
 			t.Errorf("%.80s: searched for %q, want %q", filter, got, want)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // FuzzCursor checks that the text of a cursor is refused, or is read as a cursor that this server could have made.
@@ -33,16 +33,16 @@ func FuzzCursor(f *testing.F) {
 
 // FuzzParameters checks that the query of a request is read as values, or refused with a problem for the client.
 func FuzzParameters(f *testing.F) {
-	for _, query := range []string{"", "customer_id=7", "customer_id=7&status=paid", "customer_id=1&customer_id=2", "q=a&filter=b:c&sort=-d&facets=e",
+	for _, raw := range []string{"", "customer_id=7", "customer_id=7&status=paid", "customer_id=1&customer_id=2", "q=a&filter=b:c&sort=-d&facets=e",
 		"filter=a:%22b%22c&sort=,", "after=0/16B3748%407-1&wait=2s", "after=xid:0&wait=-1s", "wait=9999999999h", "%zz=1", "id=%00"} {
-		f.Add(query)
+		f.Add(raw)
 	}
 	compiled, err := compileView(ordersYAML)
 	if err != nil {
 		f.Fatal(err)
 	}
-	f.Fuzz(func(t *testing.T, query string) {
-		values, err := url.ParseQuery(query)
+	f.Fuzz(func(t *testing.T, raw string) {
+		values, err := url.ParseQuery(raw)
 		if err != nil {
 			return
 		}
@@ -50,13 +50,13 @@ func FuzzParameters(f *testing.F) {
 		var problem *Problem
 		switch {
 		case err == nil && (len(lookup.Fields) == 0 || lookup.Value(parts...) == ""):
-			t.Fatalf("%q is lookup %v with %q", query, lookup, parts)
+			t.Fatalf("%q is lookup %v with %q", raw, lookup, parts)
 		case err != nil && (!errors.As(err, &problem) || problem.Status != http.StatusUnprocessableEntity):
-			t.Fatalf("%q: %v", query, err)
+			t.Fatalf("%q: %v", raw, err)
 		}
 		in := searchInput{Text: values.Get("q"), Filter: values.Get("filter"), Sort: values.Get("sort"), Facets: values["facets"]}
-		if _, err := in.request(); err != nil && !errors.Is(err, search.ErrBadQuery) {
-			t.Fatalf("%q: %v", query, err)
+		if _, err := in.request(); err != nil && !errors.Is(err, query.ErrBadQuery) {
+			t.Fatalf("%q: %v", raw, err)
 		}
 		if token, err := ParseToken(values.Get("after")); err == nil && token.LSN == 0 && token.XID == 0 && values.Get("after") == "" {
 			t.Fatal("nothing is a token")

@@ -19,11 +19,11 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/base/disk"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/internal/testing/accesstest"
 	"github.com/lanternist/lanternist/internal/testing/openapitest"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
@@ -188,7 +188,7 @@ func TestCallersAreLimited(t *testing.T) {
 	}
 
 	g.keys.Edit(func(p *access.Principal) error { p.Limits = access.Limits{Concurrent: 1}; return nil })
-	g.docs.get = func(id string) (cache.Document, error) {
+	g.docs.get = func(id string) (query.Document, error) {
 		if got := g.get(whoamiPath, sentBy("read")...); got.StatusCode != http.StatusTooManyRequests {
 			t.Errorf("a second request at once: %d", got.StatusCode)
 		}

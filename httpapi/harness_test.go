@@ -23,13 +23,12 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/openapitest"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -164,25 +163,25 @@ func (s *source) heard(lsn pglogrepl.LSN) {
 
 // documents stands for a cache.
 type documents struct {
-	get    func(id string) (cache.Document, error)
-	lookup func(lookup, value, after string, limit int) (cache.Page, error)
+	get    func(id string) (query.Document, error)
+	lookup func(lookup, value, after string, limit int) (query.Page, error)
 }
 
-func (d *documents) Get(_ context.Context, id string) (cache.Document, error) { return d.get(id) }
+func (d *documents) Get(_ context.Context, id string) (query.Document, error) { return d.get(id) }
 
-func (d *documents) Lookup(_ context.Context, lookup, value, after string, limit int) (cache.Page, error) {
+func (d *documents) Lookup(_ context.Context, lookup, value, after string, limit int) (query.Page, error) {
 	return d.lookup(lookup, value, after, limit)
 }
 
 // searcher stands for a search sink.
 type searcher struct {
-	get    func(id string) (search.Hit, bool, error)
-	search func(q search.Query) (*search.Result, error)
+	get    func(id string) (query.Hit, bool, error)
+	search func(q query.Query) (*query.Result, error)
 }
 
-func (s *searcher) Get(_ context.Context, id string) (search.Hit, bool, error) { return s.get(id) }
+func (s *searcher) Get(_ context.Context, id string) (query.Hit, bool, error) { return s.get(id) }
 
-func (s *searcher) Search(_ context.Context, q search.Query) (*search.Result, error) {
+func (s *searcher) Search(_ context.Context, q query.Query) (*query.Result, error) {
 	return s.search(q)
 }
 

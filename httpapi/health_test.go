@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 )
 
 // The daemon is ready when every view can be read and is kept up to date.
@@ -137,7 +137,7 @@ func TestReadyForSomethingElse(t *testing.T) {
 // Readers of a view without documents are told why it has none.
 func TestViewWithoutDocuments(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(string) (cache.Document, error) { return cache.Document{}, cache.ErrUnavailable }
+	w.docs.get = func(string) (query.Document, error) { return query.Document{}, query.ErrUnavailable }
 	for _, c := range []struct {
 		status projectors.Status
 		want   string

@@ -14,7 +14,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
-	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 type historyInput struct {
@@ -218,7 +218,7 @@ func (s *documentRoutes) unknownDocument(ctx context.Context, v *View, id, end s
 	projector, read := v.reader()
 	_, readErr := read(ctx, id)
 	_, parked, lettersErr := s.letters.Parked(ctx, projector.Status().Projector, id)
-	if absent := errors.Is(readErr, cache.ErrNotFound) && lettersErr == nil && !parked; !absent {
+	if absent := errors.Is(readErr, query.ErrNotFound) && lettersErr == nil && !parked; !absent {
 		return nil
 	}
 	return problem(http.StatusNotFound, "view %s has no document %q, and no earlier version of it is known: %s", v.name(), id, end)

@@ -15,9 +15,9 @@ import (
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -33,11 +33,11 @@ func (quietSource) RequestKeepalive() {}
 // TestHistoryOfNothing asks what changed a document that never existed, and one that exists and has not changed.
 func TestHistoryOfNothing(t *testing.T) {
 	w := remembering(t)
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		if id == "8" {
-			return cache.Document{ID: id, Body: []byte(`{}`)}, nil
+			return query.Document{ID: id, Body: []byte(`{}`)}, nil
 		}
-		return cache.Document{}, cache.ErrNotFound
+		return query.Document{}, query.ErrNotFound
 	}
 	w.get("/v1/views/orders/nonsense/history").want(t, 404)
 	w.get("/v1/views/orders/8/history").want(t, 200)

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/asof"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -120,7 +120,7 @@ func (w *liveWorld) awaitPlaces(want int) {
 func TestLiveFailuresAreConcealed(t *testing.T) {
 	t.Parallel()
 	w := newLiveWorld(t, followedInMemory)
-	w.served.Cache.Documents.(*documents).get = func(string) (cache.Document, error) { return cache.Document{}, errors.New(marker) }
+	w.served.Cache.Documents.(*documents).get = func(string) (query.Document, error) { return query.Document{}, errors.New(marker) }
 	wantSame(t, "a failed sink", w.ask(http.MethodGet, "member", "/1").want(t, 503).problem(t).Detail, "view tickets cannot be read now")
 	w.status.Generation, w.status.Error = 0, marker
 	wantSame(t, "a failed build", w.ask(http.MethodGet, "member", "/1").want(t, 503).problem(t).Detail, "view tickets cannot be read now")

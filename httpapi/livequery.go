@@ -13,10 +13,9 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access/live"
 	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -55,7 +54,7 @@ type liveQuery struct {
 	read func(ctx context.Context, at event.Offset, add func(live.Document) error) error
 }
 
-// newLiveQuery checks a request. Its error is a Problem, or wraps search.ErrBadQuery.
+// newLiveQuery checks a request. Its error is a Problem, or wraps query.ErrBadQuery.
 func newLiveQuery(r *viewReader, request *liveRequest) (*liveQuery, error) {
 	if r.view.frozen() != nil {
 		return nil, problem(http.StatusUnprocessableEntity, "view %s is as of a moment and never changes; read it without a live query", r.name())
@@ -87,7 +86,7 @@ func (q *liveQuery) follow(p Projector) error {
 func (q *liveQuery) selectID() error {
 	q.read = func(ctx context.Context, _ event.Offset, add func(live.Document) error) error {
 		doc, err := q.reader.get(ctx, q.id)
-		if errors.Is(err, cache.ErrNotFound) {
+		if errors.Is(err, query.ErrNotFound) {
 			return nil
 		}
 		if err != nil {
@@ -164,7 +163,7 @@ func (q *liveQuery) selectByFilter(text string) error {
 	if err := q.follow(r.view.Search.Projector); err != nil {
 		return err
 	}
-	filters, err := search.ParseFilters(text)
+	filters, err := query.ParseFilters(text)
 	if err != nil {
 		return err
 	}
@@ -172,7 +171,7 @@ func (q *liveQuery) selectByFilter(text string) error {
 		return err
 	}
 	q.read = func(ctx context.Context, at event.Offset, add func(live.Document) error) error {
-		q := search.Query{Filters: filters, Size: live.MaxDocuments, SinglePage: true, After: at}
+		q := query.Query{Filters: filters, Size: live.MaxDocuments, SinglePage: true, After: at}
 		result, err := r.search(ctx, searchbox.Request{Query: q}, searchbox.Box{})
 		if err != nil {
 			return err
@@ -191,7 +190,7 @@ func (q *liveQuery) selectByFilter(text string) error {
 }
 
 // liveFilter compiles filters so that they select what a search of the reader does.
-func (r *viewReader) liveFilter(definition *views.View, filters []search.Filter) (*filter.Filter, error) {
+func (r *viewReader) liveFilter(definition *views.View, filters []query.Filter) (*filter.Filter, error) {
 	engine := filter.Elasticsearch
 	if r.view.Search.Projector == r.view.Postgres {
 		engine = filter.Postgres

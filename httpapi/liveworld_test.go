@@ -23,15 +23,14 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/accesstest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/livetest"
 	"github.com/lanternist/lanternist/internal/testing/openapitest"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -172,25 +171,25 @@ func followedInMemory(w *liveWorld) *View {
 			stored[d.ID], versions[d.ID] = d, version
 		}
 	}
-	find := func(match func(views.Document) bool) (found []cache.Document) {
+	find := func(match func(views.Document) bool) (found []query.Document) {
 		mu.Lock()
 		defer mu.Unlock()
 		for _, id := range slices.Sorted(maps.Keys(stored)) {
 			if d := stored[id]; d.Body != nil && match(d) {
-				found = append(found, cache.Document{ID: id, Body: d.Body, Version: versions[id]})
+				found = append(found, query.Document{ID: id, Body: d.Body, Version: versions[id]})
 			}
 		}
 		return found
 	}
-	get := func(id string) (cache.Document, error) {
+	get := func(id string) (query.Document, error) {
 		if found := find(func(d views.Document) bool { return d.ID == id }); found != nil {
 			return found[0], nil
 		}
-		return cache.Document{}, cache.ErrNotFound
+		return query.Document{}, query.ErrNotFound
 	}
-	lookup := func(name, value, after string, limit int) (cache.Page, error) {
+	lookup := func(name, value, after string, limit int) (query.Page, error) {
 		i := slices.IndexFunc(w.view.Cache().Lookups, func(l views.Lookup) bool { return l.Name() == name })
-		page := cache.Page{Documents: find(func(d views.Document) bool { return d.ID > after && d.Lookups[i] == value })}
+		page := query.Page{Documents: find(func(d views.Document) bool { return d.ID > after && d.Lookups[i] == value })}
 		if limit = min(limit, 300); len(page.Documents) > limit {
 			page.Documents, page.Next = page.Documents[:limit], page.Documents[limit-1].ID
 		}
@@ -202,16 +201,16 @@ func followedInMemory(w *liveWorld) *View {
 	}
 }
 
-func searcherOf(v *views.View, find func(func(views.Document) bool) []cache.Document) *searcher {
-	return &searcher{search: func(q search.Query) (*search.Result, error) {
+func searcherOf(v *views.View, find func(func(views.Document) bool) []query.Document) *searcher {
+	return &searcher{search: func(q query.Query) (*query.Result, error) {
 		if q.Restriction != nil {
 			q.Filters = slices.Concat(q.Filters, q.Restriction.Conditions)
 		}
 		f, err := filter.Compile(v, filter.Elasticsearch, q.Filters, nil)
 		found := find(func(d views.Document) bool { return f.Matches(d.Body) })
-		result := &search.Result{Total: int64(len(found))}
+		result := &query.Result{Total: int64(len(found))}
 		for _, d := range found[:min(len(found), q.Size)] {
-			result.Hits = append(result.Hits, search.Hit{ID: d.ID, Version: d.Version, Source: d.Body})
+			result.Hits = append(result.Hits, query.Hit{ID: d.ID, Version: d.Version, Source: d.Body})
 		}
 		return result, err
 	}}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -93,14 +93,14 @@ func TestLookupOfAnEarlierGeneration(t *testing.T) {
 		must(t, w.server.PutView(&View{Definition: v, Cache: &CacheSink{Documents: docs, Projector: w.cache}}))
 	}
 	for _, live := range []struct{ name, value string }{{"amount", "1.50"}, {"amount~", "1.5"}} {
-		docs.lookup = func(lookup, value, _ string, _ int) (cache.Page, error) {
+		docs.lookup = func(lookup, value, _ string, _ int) (query.Page, error) {
 			if lookup != live.name {
-				return cache.Page{}, cache.ErrNoLookup
+				return query.Page{}, query.ErrNoLookup
 			}
 			if value != live.value {
 				t.Errorf("asked %s for %q, want %q", lookup, value, live.value)
 			}
-			return cache.Page{Documents: []cache.Document{{ID: "1", Body: []byte(`{"id":1}`)}}}, nil
+			return query.Page{Documents: []query.Document{{ID: "1", Body: []byte(`{"id":1}`)}}}, nil
 		}
 		for _, v := range []*views.View{compiled[0], compiled[0].LookupsByText()} { // the API learns only later which one is live
 			served(v)
@@ -109,16 +109,16 @@ func TestLookupOfAnEarlierGeneration(t *testing.T) {
 			}
 		}
 	}
-	docs.lookup = func(string, string, string, int) (cache.Page, error) { return cache.Page{}, cache.ErrNoLookup }
+	docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, query.ErrNoLookup }
 	w.get("/v1/views/prices?amount=1.50").want(t, 503)
 }
 
 func TestLookupByAnotherForm(t *testing.T) {
 	w := newWorld(t, nil)
 	var asked string
-	w.docs.lookup = func(_, value, _ string, _ int) (cache.Page, error) {
+	w.docs.lookup = func(_, value, _ string, _ int) (query.Page, error) {
 		asked = value
-		return cache.Page{}, nil
+		return query.Page{}, nil
 	}
 	for query, want := range map[string]string{"customer_id=007": "7", "customer_id=7.0&status=paid": "paid:7"} {
 		if w.get("/v1/views/orders?"+query).want(t, 200); asked != want {

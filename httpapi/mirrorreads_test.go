@@ -14,10 +14,10 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -48,8 +48,8 @@ func newMirrorWorld(t *testing.T, change func(*Config, *Parts)) *mirrorWorld {
 			change(cfg, parts)
 		}
 	})
-	w.docs.get = func(id string) (cache.Document, error) {
-		return cache.Document{ID: id, Body: []byte(sinkBody), Version: 1}, nil
+	w.docs.get = func(id string) (query.Document, error) {
+		return query.Document{ID: id, Body: []byte(sinkBody), Version: 1}, nil
 	}
 	w.server.mirrorReads.sinkReads.patience = time.Hour // so that a busy machine does not change where answers come from
 	w.advance(0x10, 1)
@@ -210,8 +210,8 @@ func TestReadWhileTheSinkFails(t *testing.T) {
 	w.get("/v1/views/orders/7?after=0/20").want(t, 200).header(t, readFrom, "mirror")
 	w.get("/v1/views/orders/7?min_row_version=2").want(t, 200).header(t, readFrom, "mirror")
 
-	w.docs.get = func(string) (cache.Document, error) {
-		return cache.Document{}, &projectors.OpenError{Cause: errors.New("no route")}
+	w.docs.get = func(string) (query.Document, error) {
+		return query.Document{}, &projectors.OpenError{Cause: errors.New("no route")}
 	}
 	w.get("/v1/views/orders/8?after=0/20").want(t, 200).header(t, readFrom, "mirror")
 	w.get("/v1/views/orders/8").want(t, 503)
@@ -228,7 +228,7 @@ func TestReadWhileTheSinkHangs(t *testing.T) {
 	reads.patience, reads.places = time.Millisecond, make(chan struct{}, 2)
 	defer reads.stop()
 	answer := w.docs.get
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		<-proceed
 		return answer(id)
 	}

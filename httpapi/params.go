@@ -19,7 +19,7 @@ import (
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors/stream"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -49,16 +49,16 @@ var textFormats = map[string]textFormat{
 	"moment":    {check: checkMoment, time: true},
 	"position":  {check: checkPosition, time: true},
 	"date-time": {check: checkTime, time: true},
-	"filter":    {check: func(text string) error { _, err := search.ParseFilters(text); return queryError(err) }, join: " "},
-	"sort":      {check: func(text string) error { _, err := search.ParseSort(text); return queryError(err) }, join: ","},
+	"filter":    {check: func(text string) error { _, err := query.ParseFilters(text); return queryError(err) }, join: " "},
+	"sort":      {check: func(text string) error { _, err := query.ParseSort(text); return queryError(err) }, join: ","},
 }
 
-// queryError returns an error of package search without the prefix that every answer to a bad query has.
+// queryError returns an error of package query without the prefix that every answer to a bad query has.
 func queryError(err error) error {
 	if err == nil {
 		return nil
 	}
-	return errors.New(strings.TrimPrefix(err.Error(), search.ErrBadQuery.Error()+": "))
+	return errors.New(strings.TrimPrefix(err.Error(), query.ErrBadQuery.Error()+": "))
 }
 
 func checkMoment(text string) error {

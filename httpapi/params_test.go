@@ -13,9 +13,8 @@ import (
 	"github.com/danielgtaylor/huma/v2"
 
 	"github.com/lanternist/lanternist/consumers"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
@@ -149,8 +148,8 @@ func TestEveryParameter(t *testing.T) {
 	w := newWorld(t, func(_ *Config, parts *Parts) { parts.Consumers = set })
 	appendOrders(t, w, 2)
 	w.docs.get = anything
-	w.docs.lookup = func(string, string, string, int) (cache.Page, error) { return cache.Page{}, nil }
-	w.index.search = func(search.Query) (*search.Result, error) { return &search.Result{}, nil }
+	w.docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, nil }
+	w.index.search = func(query.Query) (*query.Result, error) { return &query.Result{}, nil }
 	api := into[described](t, w.get("/openapi.json").want(t, 200))
 	ran, used := 0, map[string]bool{}
 	for path, operations := range api.Paths {
@@ -286,15 +285,15 @@ func (r parameterRequest) send(query url.Values) (int, string) {
 // TestQueryForms checks the form in which parameters reach their handler.
 func TestQueryForms(t *testing.T) {
 	w := newWorld(t, nil)
-	var asked search.Query
-	w.index.search = func(q search.Query) (*search.Result, error) {
+	var asked query.Query
+	w.index.search = func(q query.Query) (*query.Result, error) {
 		asked = q
-		return &search.Result{}, nil
+		return &query.Result{}, nil
 	}
 	w.get("/v1/views/orders/search?filter=status:paid&filter=id:1,2&sort=-id&sort=status&facets=status,%20id&facets=customer_id&highlight&q=%20a").want(t, 200)
-	want := search.Query{
-		Text: " a", Size: 20, Highlight: true, Facets: []string{"status", "id", "customer_id"}, Sort: []search.Sort{{Field: "id", Descending: true}, {Field: "status"}},
-		Filters: []search.Filter{{Field: "status", Values: []string{"paid"}}, {Field: "id", Values: []string{"1", "2"}}},
+	want := query.Query{
+		Text: " a", Size: 20, Highlight: true, Facets: []string{"status", "id", "customer_id"}, Sort: []query.Sort{{Field: "id", Descending: true}, {Field: "status"}},
+		Filters: []query.Filter{{Field: "status", Values: []string{"paid"}}, {Field: "id", Values: []string{"1", "2"}}},
 	}
 	if asked.After = 0; !reflect.DeepEqual(asked, want) {
 		t.Errorf("got %+v, want %+v", asked, want)
@@ -321,7 +320,7 @@ func TestQueryForms(t *testing.T) {
 func TestTokensOfShells(t *testing.T) {
 	w := newWorld(t, nil)
 	w.docs.get = anything
-	w.docs.lookup = func(string, string, string, int) (cache.Page, error) { return cache.Page{}, nil }
+	w.docs.lookup = func(string, string, string, int) (query.Page, error) { return query.Page{}, nil }
 	w.cache.advance(0x20, 9)
 	for query, status := range map[string]int{
 		"after=0/20":                      200,

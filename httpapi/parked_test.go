@@ -8,12 +8,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 func TestProblemOfAParkedDocumentWithoutAnOlderVersion(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(string) (cache.Document, error) { return cache.Document{}, cache.ErrNotFound }
+	w.docs.get = func(string) (query.Document, error) { return query.Document{}, query.ErrNotFound }
 	w.cache.advance(0x100, 99)
 	must(t, w.letters.Park(t.Context(), deadletter.Letter{Projector: "orders.cache", View: "orders", DocumentID: "42", Offset: 90, Reason: "expression failed"}))
 	p := w.get("/v1/views/orders/42?after=0/100").want(t, 503).problem(t)

@@ -6,15 +6,15 @@ import (
 	"net/http/httptest"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 )
 
 func TestPrefixOfAProxy(t *testing.T) {
 	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.Prefix = "/lanternist" })
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		if id != "a/b" {
-			return cache.Document{}, cache.ErrNotFound
+			return query.Document{}, query.ErrNotFound
 		}
 		return anything(id)
 	}

@@ -11,9 +11,9 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // Problem is the body of an error: RFC 9457, with more members for clients that wait.
@@ -81,17 +81,17 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 		p.Recheck()
 		return problem(http.StatusServiceUnavailable, "view %s cannot be read: Redis %v; %s", v.name(), cache.ErrEvicts, projectors.Hint(err)).
 			retryAfter(5 * time.Second)
-	case frozen && (errors.Is(err, cache.ErrUnavailable) || errors.Is(err, search.ErrNotReady)):
+	case frozen && (errors.Is(err, query.ErrUnavailable) || errors.Is(err, query.ErrNotReady)):
 		return problem(http.StatusServiceUnavailable, "the sink has lost view %s; a view as of a moment is not made again automatically; "+
 			"remove it with: lanternist rebuild --drop %s", v.name(), v.name())
-	case errors.Is(err, search.ErrBadQuery):
+	case errors.Is(err, query.ErrBadQuery):
 		return problem(http.StatusUnprocessableEntity, "%v", err)
-	case errors.Is(err, search.ErrCursorExpired):
+	case errors.Is(err, query.ErrCursorExpired):
 		return problem(http.StatusGone, "the cursor has expired: begin with the first page")
-	case errors.Is(err, cache.ErrUnavailable), errors.Is(err, search.ErrNotReady):
+	case errors.Is(err, query.ErrUnavailable), errors.Is(err, query.ErrNotReady):
 		p.Recheck()
 		return notBuilt(v, p)
-	case errors.Is(err, cache.ErrNoLookup):
+	case errors.Is(err, query.ErrNoLookup):
 		return problem(http.StatusServiceUnavailable, "view %s is being rebuilt with this lookup", v.name()).retryAfter(5 * time.Second)
 	case ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.DeadlineExceeded):
 		return problem(statusClientGone, "the client has gone")

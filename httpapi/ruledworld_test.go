@@ -16,10 +16,10 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -227,20 +227,20 @@ func (w *ruledWorld) Compose(_ context.Context, ids []string) (projectors.Compos
 // inMemory is a sink that behaves like Redis: it composes the documents that it lacks.
 func inMemory(w *ruledWorld) *View {
 	stored := w.rows.stored(w.view)
-	get := func(id string) (cache.Document, error) {
+	get := func(id string) (query.Document, error) {
 		if err := w.down.Load(); err != nil {
-			return cache.Document{}, *err
+			return query.Document{}, *err
 		}
 		docs, err := w.rows.compose(w.view, []string{id})
 		if err != nil {
-			return cache.Document{}, err
+			return query.Document{}, err
 		}
 		if docs[0].Body == nil {
-			return cache.Document{ID: id}, cache.ErrNotFound
+			return query.Document{ID: id}, query.ErrNotFound
 		}
-		return cache.Document{ID: id, Body: docs[0].Body, Version: sinkOffset}, nil
+		return query.Document{ID: id, Body: docs[0].Body, Version: sinkOffset}, nil
 	}
-	lookup := func(lookup, value, after string, limit int) (page cache.Page, _ error) {
+	lookup := func(lookup, value, after string, limit int) (page query.Page, _ error) {
 		if err := w.down.Load(); err != nil {
 			return page, *err
 		}
@@ -253,7 +253,7 @@ func inMemory(w *ruledWorld) *View {
 				page.Next = page.Documents[limit-1].ID
 				break
 			}
-			page.Documents = append(page.Documents, cache.Document{ID: d.ID, Body: d.Body, Version: sinkOffset})
+			page.Documents = append(page.Documents, query.Document{ID: d.ID, Body: d.Body, Version: sinkOffset})
 		}
 		return page, nil
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // searchRoutes answers searches.
@@ -100,7 +100,7 @@ func (c *Config) searchBox(view string) searchbox.Box {
 
 // indexPosition decides what the index has to reflect, and waits for it. A search without a token sees the index as it
 // is, unless that is older than Config.SearchAge.
-func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, fresh Freshness, q *search.Query) (position, error) {
+func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, fresh Freshness, q *query.Query) (position, error) {
 	pos, err := s.wait.reach(ctx, sink.Projector, fresh, 0)
 	if err != nil {
 		return pos, err
@@ -120,7 +120,7 @@ func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, fres
 }
 
 // cursorPosition returns the position of the first page. Every later page reflects it, too.
-func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, in *searchInput, q *search.Query) (position, error) {
+func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, in *searchInput, q *query.Query) (position, error) {
 	pos, inner, err := decodeSearchCursor(in.Cursor)
 	if err != nil {
 		return pos, badQuery("cursor", in.Cursor, "not a cursor of a search")

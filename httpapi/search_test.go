@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 func TestSearch(t *testing.T) {
@@ -16,20 +16,20 @@ func TestSearch(t *testing.T) {
 	w.search.advance(0x20, 9)
 	w.source.heard(0x20)
 	score := 1.5
-	var q search.Query
-	w.index.search = func(query search.Query) (*search.Result, error) {
-		q = query
-		return &search.Result{
+	var q query.Query
+	w.index.search = func(asked query.Query) (*query.Result, error) {
+		q = asked
+		return &query.Result{
 			Total: 3, Exact: true, Took: 4 * time.Millisecond, Cursor: "inner",
-			Hits:   []search.Hit{{ID: "1", Version: 5, Score: &score, Source: json.RawMessage(`{"a":1.10}`), Highlight: map[string][]string{"a": {"<em>x</em>"}}}},
-			Facets: []search.Facet{{Field: "status", Buckets: []search.Bucket{{Value: json.RawMessage(`"paid"`), Count: 2}}, Other: 1}},
+			Hits:   []query.Hit{{ID: "1", Version: 5, Score: &score, Source: json.RawMessage(`{"a":1.10}`), Highlight: map[string][]string{"a": {"<em>x</em>"}}}},
+			Facets: []query.Facet{{Field: "status", Buckets: []query.Bucket{{Value: json.RawMessage(`"paid"`), Count: 2}}, Other: 1}},
 		}, nil
 	}
-	query := url.Values{
+	params := url.Values{
 		"q": {"tea"}, "filter": {"status:paid"}, "sort": {"-id,_score"}, "facets": {"status,id"}, "facet_size": {"3"}, "size": {"7"},
 		"highlight": {"true"}, "exact_total": {"true"}, "after": {"0/20"},
 	}
-	r := w.get("/v1/views/orders/search?"+query.Encode()).want(t, 200).header(t, "Lanternist-Position", "0/20@"+epoch, "Lanternist-Offset", "9")
+	r := w.get("/v1/views/orders/search?"+params.Encode()).want(t, 200).header(t, "Lanternist-Position", "0/20@"+epoch, "Lanternist-Offset", "9")
 	if q.Text != "tea" || len(q.Filters) != 1 || q.Filters[0].Field != "status" || len(q.Sort) != 2 || !q.Sort[0].Descending ||
 		!slices.Equal(q.Facets, []string{"status", "id"}) || q.FacetSize != 3 || q.Size != 7 || !q.Highlight || !q.ExactTotal || q.After != 9 {
 		t.Errorf("searched for %+v", q)
@@ -58,9 +58,9 @@ func TestSearch(t *testing.T) {
 func TestSearchWithoutTokenSaysWhatItShows(t *testing.T) {
 	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.SearchAge = time.Hour })
 	var after []event.Offset
-	w.index.search = func(q search.Query) (*search.Result, error) {
+	w.index.search = func(q query.Query) (*query.Result, error) {
 		after = append(after, q.After)
-		return &search.Result{}, nil
+		return &query.Result{}, nil
 	}
 	w.source.heard(0x20)
 	w.search.advance(0x20, 9)
@@ -85,10 +85,10 @@ func TestSearchWithoutTokenSaysWhatItShows(t *testing.T) {
 func TestSearchWithUnknownOffset(t *testing.T) {
 	w := newWorld(t, nil)
 	appendOrders(t, w, 2)
-	var q search.Query
-	w.index.search = func(query search.Query) (*search.Result, error) {
-		q = query
-		return &search.Result{}, nil
+	var q query.Query
+	w.index.search = func(asked query.Query) (*query.Result, error) {
+		q = asked
+		return &query.Result{}, nil
 	}
 	w.search.advance(0x20, 0)
 	w.get("/v1/views/orders/search?after=0/20").want(t, 200)
@@ -99,8 +99,8 @@ func TestSearchWithUnknownOffset(t *testing.T) {
 
 func TestSearchErrors(t *testing.T) {
 	w := newWorld(t, nil)
-	for want, err := range map[int]error{422: search.ErrBadQuery, 410: search.ErrCursorExpired, 503: search.ErrNotReady} {
-		w.index.search = func(search.Query) (*search.Result, error) { return nil, err }
+	for want, err := range map[int]error{422: query.ErrBadQuery, 410: query.ErrCursorExpired, 503: query.ErrNotReady} {
+		w.index.search = func(query.Query) (*query.Result, error) { return nil, err }
 		w.get("/v1/views/orders/search").want(t, want)
 	}
 	if w.search.rechecks != 1 {
@@ -111,15 +111,15 @@ func TestSearchErrors(t *testing.T) {
 // TestSizeZero asks for the total without documents.
 func TestSizeZero(t *testing.T) {
 	w := newWorld(t, nil)
-	for query, want := range map[string]search.Query{"size=0": {NoHits: true}, "size=": {Size: 20}, "q=": {Size: 20}, "size=7": {Size: 7}} {
-		w.index.search = func(q search.Query) (*search.Result, error) {
+	for asked, want := range map[string]query.Query{"size=0": {NoHits: true}, "size=": {Size: 20}, "q=": {Size: 20}, "size=7": {Size: 7}} {
+		w.index.search = func(q query.Query) (*query.Result, error) {
 			if q.Size != want.Size || q.NoHits != want.NoHits {
-				t.Errorf("%s: got %+v", query, q)
+				t.Errorf("%s: got %+v", asked, q)
 			}
-			return &search.Result{Total: 3, Notes: []string{"a note"}}, nil
+			return &query.Result{Total: 3, Notes: []string{"a note"}}, nil
 		}
-		if body := into[searchBody](t, w.get("/v1/views/orders/search?"+query).want(t, 200)); body.Total != 3 || len(body.Notes) != 1 {
-			t.Errorf("%s: got %+v", query, body)
+		if body := into[searchBody](t, w.get("/v1/views/orders/search?"+asked).want(t, 200)); body.Total != 3 || len(body.Notes) != 1 {
+			t.Errorf("%s: got %+v", asked, body)
 		}
 	}
 }

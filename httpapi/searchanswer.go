@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"math"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 type searchBody struct {
@@ -64,7 +64,7 @@ type rangeCount struct {
 }
 
 // searchAnswer returns the body of an answer. near may be nil.
-func searchAnswer(a *searchbox.Answer, near *search.Near) searchBody {
+func searchAnswer(a *searchbox.Answer, near *query.Near) searchBody {
 	body := searchBody{
 		Total: a.Total, Exact: a.Exact, Matched: string(a.Matched), RankingCut: a.RankingCut, Pending: a.Pending,
 		Notes: a.Notes, TookMs: a.Took.Milliseconds(), Documents: make([]searchHit, len(a.Hits)),
@@ -93,7 +93,7 @@ func searchAnswer(a *searchbox.Answer, near *search.Near) searchBody {
 	return body
 }
 
-func statsOf(s search.Stats) fieldStats {
+func statsOf(s query.Stats) fieldStats {
 	finite := func(n float64) *float64 {
 		if math.IsInf(n, 0) || math.IsNaN(n) {
 			return nil
@@ -107,7 +107,7 @@ func statsOf(s search.Stats) fieldStats {
 	return stats
 }
 
-func rangesOf(r search.RangeCounts) fieldRanges {
+func rangesOf(r query.RangeCounts) fieldRanges {
 	list := make([]rangeCount, len(r.Counts))
 	for i, n := range r.Counts {
 		list[i].Count = n

@@ -5,9 +5,9 @@ import (
 	"math"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/internal/text/typed"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 type searchInput struct {
@@ -38,7 +38,7 @@ type searchInput struct {
 // request reads the parameters that package searchbox knows. An empty text is the same as none, because a search box
 // sends its other parameters before anything is typed.
 func (in *searchInput) request() (searchbox.Request, error) {
-	r := searchbox.Request{IgnoreOwnFilter: in.IgnoreOwn, Query: search.Query{
+	r := searchbox.Request{IgnoreOwnFilter: in.IgnoreOwn, Query: query.Query{
 		Text: in.Text, Facets: in.Facets, FacetSize: in.FacetSize, Stats: in.Stats, Size: in.Size, NoHits: in.Size == 0,
 		SinglePage: in.SinglePage, Highlight: in.Highlight, ExactTotal: in.ExactTotal,
 	}}
@@ -46,7 +46,7 @@ func (in *searchInput) request() (searchbox.Request, error) {
 		r.Typed, r.Share = &typed.Input{Text: in.Typed, Prefix: in.Prefix}, in.Meaning
 	}
 	if in.Page > 0 { // any larger number is refused, too
-		r.Numbered, r.Offset = true, min(in.Page-1, search.WindowMax)*min(in.Size, math.MaxInt16)
+		r.Numbered, r.Offset = true, min(in.Page-1, query.WindowMax)*min(in.Size, math.MaxInt16)
 	}
 	problems := in.conflicts()
 	add := func(err error) {
@@ -55,19 +55,19 @@ func (in *searchInput) request() (searchbox.Request, error) {
 		}
 	}
 	var err error
-	r.Filters, err = search.ParseFilters(in.Filter)
+	r.Filters, err = query.ParseFilters(in.Filter)
 	add(err)
-	r.Sort, err = search.ParseSort(in.Sort)
+	r.Sort, err = query.ParseSort(in.Sort)
 	add(err)
-	r.Near, err = search.ParseNear(in.Near, in.Within)
+	r.Near, err = query.ParseNear(in.Near, in.Within)
 	add(err)
 	for _, text := range in.Ranges {
-		ranges, err := search.ParseRanges(text)
+		ranges, err := query.ParseRanges(text)
 		r.Ranges = append(r.Ranges, ranges)
 		add(err)
 	}
 	if len(problems) > 0 {
-		return r, fmt.Errorf("%w: %s", search.ErrBadQuery, strings.Join(problems, "; "))
+		return r, fmt.Errorf("%w: %s", query.ErrBadQuery, strings.Join(problems, "; "))
 	}
 	return r, nil
 }

@@ -25,9 +25,9 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 )
 
 func TestValidate(t *testing.T) {
@@ -110,7 +110,7 @@ func TestOtherHostNamesNeedAToken(t *testing.T) {
 
 func TestPanicIsAProblem(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(string) (cache.Document, error) { panic("bug") }
+	w.docs.get = func(string) (query.Document, error) { panic("bug") }
 	w.get("/v1/views/orders/1").want(t, 500)
 	w.docs.get = anything
 	w.get("/v1/views/orders/1").want(t, 200)
@@ -119,7 +119,7 @@ func TestPanicIsAProblem(t *testing.T) {
 func TestRequestsInFlight(t *testing.T) {
 	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.MaxRequests = 1 })
 	entered, leave := make(chan struct{}), make(chan struct{})
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		entered <- struct{}{}
 		<-leave
 		return anything(id)

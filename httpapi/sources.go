@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/mirror"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -129,7 +129,7 @@ func (s *sourceRoutes) compare(ctx context.Context, v *View, id string, composed
 	reached, _ := projector.Watermark()
 	doc, err := read(ctx, id)
 	found := sinkCopy{Sink: projector.Status().Sink, Version: doc.Version, Document: doc.Body}
-	if errors.Is(err, cache.ErrNotFound) || isDocumentError(err) { // the cache composes a document that it lacks
+	if errors.Is(err, query.ErrNotFound) || isDocumentError(err) { // the cache composes a document that it lacks
 		err = nil
 	}
 	parkedAt, parked, lettersErr := s.letters.Parked(ctx, projector.Status().Projector, id)

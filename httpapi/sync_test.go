@@ -8,19 +8,19 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/deadletter"
-	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 func TestSyncDocuments(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		if progress, _ := w.cache.Watermark(); progress.LSN < 0x20 {
-			return cache.Document{}, fmt.Errorf("%s was read too early", id)
+			return query.Document{}, fmt.Errorf("%s was read too early", id)
 		}
 		if id == "gone" {
-			return cache.Document{}, cache.ErrNotFound
+			return query.Document{}, query.ErrNotFound
 		}
-		return cache.Document{ID: id, Version: 7, Body: []byte(`{"id":"` + id + `"}`)}, nil
+		return query.Document{ID: id, Version: 7, Body: []byte(`{"id":"` + id + `"}`)}, nil
 	}
 	w.source.answer = func() { w.cache.advance(0x20, 9) }
 	r := w.send("POST", "/v1/views/orders/sync", `{"token": "0/20", "ids": ["b", "gone", "a"]}`).want(t, 200).header(t, "Lanternist-Position", "0/20@"+epoch)
@@ -66,12 +66,12 @@ func TestMinRowVersion(t *testing.T) {
 	w := newWorld(t, func(_ *Config, parts *Parts) {
 		parts.Views = append(parts.Views, &View{Definition: compile(t, countedYAML), Cache: parts.Views[0].Cache})
 	})
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		reads++
 		if revision == 0 {
-			return cache.Document{}, cache.ErrNotFound
+			return query.Document{}, query.ErrNotFound
 		}
-		return cache.Document{ID: id, Version: 7, Body: fmt.Appendf(nil, `{"id": "1", "revision": %d}`, revision)}, nil
+		return query.Document{ID: id, Version: 7, Body: fmt.Appendf(nil, `{"id": "1", "revision": %d}`, revision)}, nil
 	}
 	w.cache.advance(1, 1)
 	w.get("/v1/views/counted/1?min_row_version=1&wait=1ms").want(t, 504)

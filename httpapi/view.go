@@ -4,10 +4,9 @@ import (
 	"context"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -42,14 +41,14 @@ type SearchSink struct {
 
 // Documents reads a view from the cache. It is *cache.Reader.
 type Documents interface {
-	Get(ctx context.Context, id string) (cache.Document, error)
-	Lookup(ctx context.Context, lookup, value, after string, limit int) (cache.Page, error)
+	Get(ctx context.Context, id string) (query.Document, error)
+	Lookup(ctx context.Context, lookup, value, after string, limit int) (query.Page, error)
 }
 
 // Searcher reads a view from the search sink. It is *search.Store.
 type Searcher interface {
-	Get(ctx context.Context, id string) (search.Hit, bool, error)
-	Search(ctx context.Context, q search.Query) (*search.Result, error)
+	Get(ctx context.Context, id string) (query.Hit, bool, error)
+	Search(ctx context.Context, q query.Query) (*query.Result, error)
 }
 
 // Replayer is what the API needs of a projector of any kind. It is a *projectors.Runner or a *stream.Projector.
@@ -93,7 +92,7 @@ func (v *View) projectors() map[string]Projector {
 }
 
 // document is a document from either sink.
-type document = cache.Document
+type document = query.Document
 
 // reader returns the projector and the function for reading documents by id: those of the cache if the view is there.
 func (v *View) reader() (Projector, func(ctx context.Context, id string) (document, error)) {
@@ -103,7 +102,7 @@ func (v *View) reader() (Projector, func(ctx context.Context, id string) (docume
 	return v.Search.Projector, func(ctx context.Context, id string) (document, error) {
 		hit, ok, err := v.Search.Documents.Get(ctx, id)
 		if err == nil && !ok {
-			err = cache.ErrNotFound
+			err = query.ErrNotFound
 		}
 		return document{ID: id, Body: hit.Source, Version: hit.Version, Definition: hit.Definition}, err
 	}

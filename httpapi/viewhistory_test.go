@@ -17,8 +17,8 @@ import (
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/journal"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -271,7 +271,7 @@ func TestPastNeedsPermission(t *testing.T) {
 		wantSame(t, read, forbidden.observed(), strings.Replace(missing.observed(), `\"9\"`, `\"2\"`, 1))
 		wantSame(t, read, string(forbidden.body), string(w.as("member", "/2").body))
 	}
-	w.down.Store(new(cache.ErrUnavailable)) // as on a node that does not hold the view
+	w.down.Store(new(query.ErrUnavailable)) // as on a node that does not hold the view
 	w.as("member", "/1/history").want(t, 200)
 	w.as("member", "/2/history").want(t, 404)
 	w.as("member", "/1/sources").want(t, 403)

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -36,24 +36,24 @@ func (r *viewReader) lookups() []views.Lookup {
 }
 
 // lookup returns a page of one of r.lookups. Its error is a Problem, or that of the sink.
-func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string, after string, limit int) (cache.Page, error) {
+func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string, after string, limit int) (query.Page, error) {
 	gone, err := r.goneTenants(r.projector())
 	if err != nil {
-		return cache.Page{}, err
+		return query.Page{}, err
 	}
-	read := func(after string, limit int) (cache.Page, error) {
+	read := func(after string, limit int) (query.Page, error) {
 		page, err := r.lookUpCurrent(ctx, l.Name(), l.Value(values...), after, limit)
-		if other, ok := l.Other(); ok && errors.Is(err, cache.ErrNoLookup) { // another version of Lanternist has built the live generation
+		if other, ok := l.Other(); ok && errors.Is(err, query.ErrNoLookup) { // another version of Lanternist has built the live generation
 			return r.lookUpCurrent(ctx, other.Name(), other.Value(values...), after, limit)
 		}
 		return page, err
 	}
-	return readGuarded(ctx, r, r.projector(), func() (cache.Page, error) {
+	return readGuarded(ctx, r, r.projector(), func() (query.Page, error) {
 		switch {
 		case !r.restricted() && len(gone.gone) == 0:
 			return read(after, limit)
 		case r.restricted() && r.excludes(l, values) && !sabotage.Off(sabotage.RuleExcluded):
-			return cache.Page{}, nil
+			return query.Page{}, nil
 		}
 		return r.fillPage(read, gone, after, limit)
 	})
@@ -61,22 +61,22 @@ func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string
 
 // fillPage reads batches until it has a page of visible documents, and knows whether another follows. The size of the
 // page and its cursor depend only on what is visible.
-func (r *viewReader) fillPage(read func(after string, limit int) (cache.Page, error), gone goneTenants, after string, limit int) (cache.Page, error) {
-	var page cache.Page
+func (r *viewReader) fillPage(read func(after string, limit int) (query.Page, error), gone goneTenants, after string, limit int) (query.Page, error) {
+	var page query.Page
 	bytes, skipped := 0, 0
 	for size := limit + 1; ; size = max(size, min(2*size, lookupBatchMax)) {
 		batch, err := read(after, size)
 		if err != nil {
-			return cache.Page{}, err
+			return query.Page{}, err
 		}
 		for _, doc := range batch.Documents {
 			if doc.Body = r.admit(doc.Body); doc.Body == nil || gone.has(doc.ID) {
 				if skipped++; skipped > lookupSkippedMax {
-					return cache.Page{}, problem(http.StatusUnprocessableEntity, "the lookup is too broad; use one with more fields")
+					return query.Page{}, problem(http.StatusUnprocessableEntity, "the lookup is too broad; use one with more fields")
 				}
 				continue
 			}
-			if n := len(page.Documents); n == limit || n > 0 && bytes+len(doc.Body) > cache.PageBytes {
+			if n := len(page.Documents); n == limit || n > 0 && bytes+len(doc.Body) > query.PageBytes {
 				page.EndAt(page.Documents[n-1].ID)
 				return page, nil
 			}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
@@ -56,7 +57,7 @@ func (r *viewReader) admit(body []byte) []byte {
 // impossibleID is the id of no document, because a text of Postgres cannot contain NUL.
 const impossibleID = "\x00"
 
-// get reads a document from the sink. It returns cache.ErrNotFound if the caller gets none, a Problem, or an error of
+// get reads a document from the sink. It returns query.ErrNotFound if the caller gets none, a Problem, or an error of
 // the sink.
 func (r *viewReader) get(ctx context.Context, id string) (document, error) {
 	gone, err := r.goneTenants(r.projector())
@@ -65,7 +66,7 @@ func (r *viewReader) get(ctx context.Context, id string) (document, error) {
 	}
 	return readGuarded(ctx, r, r.projector(), func() (document, error) {
 		if gone.has(id) {
-			return document{ID: id}, cache.ErrNotFound
+			return document{ID: id}, query.ErrNotFound
 		}
 		return r.getAdmitted(ctx, id)
 	})
@@ -83,17 +84,17 @@ func (r *viewReader) getAdmitted(ctx context.Context, id string) (document, erro
 		}
 	case concernsOneDocument(err):
 		r.log.Debug("failed document is missing for a restricted caller", "view", r.name(), "id", id, "error", err)
-	case !errors.Is(err, cache.ErrNotFound):
+	case !errors.Is(err, query.ErrNotFound):
 		return document{}, err
 	}
 	// Redis needs the mirror to know that a document is missing. That fails while a table is being loaded, and on a node
 	// that only reads the sinks. A forbidden document must fail in the same way.
 	if c := r.view.Cache; c != nil && c.Projector != r.view.Postgres && !sabotage.Off(sabotage.RuleAbsence) {
-		if _, err := read(ctx, impossibleID); err != nil && !errors.Is(err, cache.ErrNotFound) {
+		if _, err := read(ctx, impossibleID); err != nil && !errors.Is(err, query.ErrNotFound) {
 			return document{}, err
 		}
 	}
-	return document{ID: id}, cache.ErrNotFound
+	return document{ID: id}, query.ErrNotFound
 }
 
 // concernsOneDocument reports whether a read has failed in a way that shows that the document exists.

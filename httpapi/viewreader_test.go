@@ -13,8 +13,8 @@ import (
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -78,7 +78,7 @@ func TestForbiddenDocumentIsMissing(t *testing.T) {
 	same(504, func(id string) reply {
 		return w.syncAs("member", `{"token":"0/20","wait":"0s","wait_for":"mirror","ids":["1","`+id+`"]}`)
 	})
-	w.down.Store(new(cache.ErrUnavailable))
+	w.down.Store(new(query.ErrUnavailable))
 	read(503, "?after=0/10")
 }
 
@@ -112,7 +112,7 @@ func TestRestrictedRowVersion(t *testing.T) {
 	w.as("guest", "/1?min_row_version=3").want(t, 422) // the field is hidden
 
 	// The mirror answers when the document appears there, although the sink stays behind.
-	w.docs.get = func(string) (cache.Document, error) { return cache.Document{}, cache.ErrNotFound }
+	w.docs.get = func(string) (query.Document, error) { return query.Document{}, query.ErrNotFound }
 	must(t, w.server.PutView(&View{Definition: w.view, Cache: &CacheSink{Documents: w.docs, Projector: appearing{w}}}))
 	w.as("member", "/1?min_row_version=3&wait_for=mirror&wait=30s").want(t, 200).header(t, readFrom, fromMirror)
 }
@@ -148,7 +148,7 @@ func TestRestrictedFailuresHaveFixedTexts(t *testing.T) {
 		status int
 		want   string
 	}{
-		{cache.ErrUnavailable, 503, "view tickets cannot be read now"},
+		{query.ErrUnavailable, 503, "view tickets cannot be read now"},
 		{projectors.ErrForeign, 503, "view tickets cannot be read now"},
 		{context.DeadlineExceeded, 504, "view tickets has not answered in time"},
 	} {
@@ -157,7 +157,7 @@ func TestRestrictedFailuresHaveFixedTexts(t *testing.T) {
 			wantSame(t, c.cause.Error(), w.as("member", path).want(t, c.status).problem(t).Detail, c.want)
 		}
 	}
-	w.down.Store(new(cache.ErrUnavailable))
+	w.down.Store(new(query.ErrUnavailable))
 	w.as("member", "/1").header(t, "Retry-After", "5")
 	if p := w.as("reader", "/1").problem(t); !strings.Contains(p.Detail, marker) {
 		t.Errorf("a key does not get the reason: %s", p.Detail)
@@ -307,9 +307,9 @@ func TestRulesOnANodeThatReadsTheSinks(t *testing.T) {
 
 	// Such a node cannot tell whether a document that Redis lacks exists, and leaves the answer to the holder.
 	get := docs.get
-	docs.get = func(id string) (cache.Document, error) {
+	docs.get = func(id string) (query.Document, error) {
 		if _, ok := w.rows[id]; !ok {
-			return cache.Document{}, cache.ErrUnavailable
+			return query.Document{}, query.ErrUnavailable
 		}
 		return get(id)
 	}
@@ -350,7 +350,7 @@ func TestRestrictedLookupCountsVisibleBytes(t *testing.T) {
 	rows := tickets{}
 	for _, id := range []string{"1", "2"} {
 		large := adas(id)
-		large.Note = strings.Repeat("n", cache.PageBytes/2)
+		large.Note = strings.Repeat("n", query.PageBytes/2)
 		rows[id] = large
 	}
 	w := newRuledWorld(t, inMemory, rows)

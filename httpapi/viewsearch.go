@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // searchSink returns the sink that answers searches. Its error is a Problem.
@@ -41,10 +41,10 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 		result, err = readGuarded(ctx, r, sink.Projector, func() (*searchbox.Answer, error) { return box.Search(ctx, q) })
 	}
 	switch {
-	case errors.Is(err, search.ErrNotPrepared):
+	case errors.Is(err, query.ErrNotPrepared):
 		r.log.Debug("restricted search refused until the view is rebuilt", "view", r.name(), "rule", r.grant.Rule())
 		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be read now", r.name()).retryAfter(5 * time.Second)
-	case errors.Is(err, searchbox.ErrNoVector), errors.Is(err, search.ErrOtherEmbedding):
+	case errors.Is(err, searchbox.ErrNoVector), errors.Is(err, query.ErrOtherEmbedding):
 		r.log.Debug("search by meaning refused", "view", r.name(), "error", err)
 		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be searched by meaning now, because its embedder gave no vector for the text in time; "+
 			"a first page with meaning below 1 falls back to words", r.name()).retryAfter(time.Second)
@@ -65,20 +65,20 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 }
 
 // restriction returns the grant in the form that the search engines apply. It is nil for an unrestricted caller.
-func (r *viewReader) restriction() *search.Restriction {
+func (r *viewReader) restriction() *query.Restriction {
 	if !r.restricted() {
 		return nil
 	}
-	restriction := &search.Restriction{Visible: r.grant.Visible, Key: r.grant.Hash()}
+	restriction := &query.Restriction{Visible: r.grant.Visible, Key: r.grant.Hash()}
 	for _, c := range r.grant.Conditions() {
-		restriction.Conditions = append(restriction.Conditions, search.Filter{Field: c.Field, Op: search.In, Values: c.Values})
+		restriction.Conditions = append(restriction.Conditions, query.Filter{Field: c.Field, Op: query.In, Values: c.Values})
 	}
 	return restriction
 }
 
 // withStoredForms returns a copy of filters after addStoredForms. It skips hidden fields, because an error would show
 // their type.
-func (r *viewReader) withStoredForms(filters []search.Filter) ([]search.Filter, error) {
+func (r *viewReader) withStoredForms(filters []query.Filter) ([]query.Filter, error) {
 	converted := slices.Clone(filters)
 	for i, f := range filters {
 		if r.restricted() && !r.grant.Visible(f.Field) {
@@ -96,7 +96,7 @@ func (r *viewReader) withStoredForms(filters []search.Filter) ([]search.Filter, 
 
 // admitHits removes the hidden parts of hits. Each engine reads a document from the same snapshot as its index entries.
 // So a forbidden hit means that the engine compares differently than the grant, and the total and facets are wrong too.
-func (r *viewReader) admitHits(hits []search.Hit) error {
+func (r *viewReader) admitHits(hits []query.Hit) error {
 	hidden := func(path string) bool { return !r.grant.Visible(path) }
 	for i := range hits {
 		hit := &hits[i]

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // ticketWords are the words of random notes and secrets.
@@ -92,7 +92,7 @@ func wantSameSearches(t *testing.T, random *rand.Rand, one, two *ruledWorld, vis
 }
 
 // searchingWith returns a sink whose searches a function answers.
-func searchingWith(answer func(search.Query) (*search.Result, error)) ticketSink {
+func searchingWith(answer func(query.Query) (*query.Result, error)) ticketSink {
 	return func(w *ruledWorld) *View {
 		v := inMemory(w)
 		v.Search = &SearchSink{Documents: &searcher{search: answer}, Projector: w}
@@ -104,8 +104,8 @@ func TestRestrictedSearchChecksTheEngine(t *testing.T) {
 	var hit ticket
 	var failure error
 	var w *ruledWorld
-	w = newRuledWorld(t, searchingWith(func(search.Query) (*search.Result, error) {
-		return &search.Result{Total: 1, Hits: []search.Hit{{
+	w = newRuledWorld(t, searchingWith(func(query.Query) (*query.Result, error) {
+		return &query.Result{Total: 1, Hits: []query.Hit{{
 			ID: hit.ID, Source: hit.document(w.view).Body, Highlight: map[string][]string{"note": {"a"}, "secret": {marker}}, Ignored: []string{"secret", "note.keyword"},
 		}}}, failure
 	}), nil)
@@ -118,17 +118,17 @@ func TestRestrictedSearchChecksTheEngine(t *testing.T) {
 
 	hit = foreign("2")
 	wantSame(t, "a forbidden hit", w.as("member", "/search").want(t, 500).problem(t).Detail, "view tickets cannot be read")
-	for _, failure = range []error{search.ErrNotPrepared, errors.New(marker)} {
+	for _, failure = range []error{query.ErrNotPrepared, errors.New(marker)} {
 		wantSame(t, failure.Error(), w.as("member", "/search").want(t, 503).problem(t).Detail, "view tickets cannot be read now")
 	}
 }
 
 // A caller could otherwise keep a cursor, and read a document from an index that was not refreshed after its owner changed.
 func TestRestrictedCursorRefreshesTheIndex(t *testing.T) {
-	var asked search.Query
-	w := newRuledWorld(t, searchingWith(func(q search.Query) (*search.Result, error) {
+	var asked query.Query
+	w := newRuledWorld(t, searchingWith(func(q query.Query) (*query.Result, error) {
 		asked = q
-		return &search.Result{}, nil
+		return &query.Result{}, nil
 	}), nil)
 	w.as("member", "/search?cursor="+encodeSearchCursor(position{offset: 999, at: time.Now().Add(time.Hour)}, "inner")).want(t, 200)
 	if shown := w.server.views.own("tickets").Search.shown.Load(); asked.After != sinkOffset || asked.Cursor != "inner" || shown.offset != sinkOffset {

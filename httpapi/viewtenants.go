@@ -3,7 +3,7 @@ package httpapi
 import (
 	"slices"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -46,12 +46,12 @@ func (t goneTenants) has(id string) bool {
 }
 
 // exclude keeps a query from finding the tenants' documents. It reports false if no field can tell them apart.
-func (t goneTenants) exclude(q *search.Query) bool {
+func (t goneTenants) exclude(q *query.Query) bool {
 	if len(t.gone) == 0 {
 		return true
 	}
 	kept := slices.DeleteFunc(slices.Clone(t.Schemas), func(schema string) bool { return slices.Contains(t.gone, schema) })
-	only := search.Filter{Field: t.Field, Op: search.In, Values: kept}
+	only := query.Filter{Field: t.Field, Op: query.In, Values: kept}
 	if q.Restriction != nil { // the field may be hidden
 		q.Restriction.Conditions = append(q.Restriction.Conditions, only)
 	} else {

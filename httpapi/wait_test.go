@@ -12,14 +12,14 @@ import (
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 )
 
 // anything returns a document for every id.
-func anything(id string) (cache.Document, error) {
-	return cache.Document{ID: id, Version: 3, Body: []byte(`{}`)}, nil
+func anything(id string) (query.Document, error) {
+	return query.Document{ID: id, Version: 3, Body: []byte(`{}`)}, nil
 }
 
 func TestTokenAlreadyReached(t *testing.T) {
@@ -50,9 +50,9 @@ func TestWaitOnQuietSource(t *testing.T) {
 
 func TestDocumentIsReadAfterTheWait(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(id string) (cache.Document, error) {
+	w.docs.get = func(id string) (query.Document, error) {
 		if progress, _ := w.cache.Watermark(); progress.LSN < 0x20 {
-			return cache.Document{}, errors.New("read too early")
+			return query.Document{}, errors.New("read too early")
 		}
 		return anything(id)
 	}
@@ -62,7 +62,7 @@ func TestDocumentIsReadAfterTheWait(t *testing.T) {
 
 func TestWaitTimesOut(t *testing.T) {
 	w := newWorld(t, nil)
-	w.docs.get = func(string) (cache.Document, error) { return cache.Document{}, errors.New("must not be read") }
+	w.docs.get = func(string) (query.Document, error) { return query.Document{}, errors.New("must not be read") }
 	w.cache.advance(0x10, 9)
 	r := w.get("/v1/views/orders/1?after=0/20&wait=1ms").want(t, 504).header(t, "Retry-After", "1", "Lanternist-Position", "0/10@"+epoch)
 	p := r.problem(t)

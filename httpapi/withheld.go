@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/projectors/cache"
 )
 
 // A restricted caller never gets the older version of a dead letter, because the newer one may have other readers. The
@@ -48,10 +48,10 @@ func (r *viewReader) readCurrent(ctx context.Context, id string) (document, erro
 }
 
 // lookUpCurrent reads a page from the sink. Withheld documents have no Body.
-func (r *viewReader) lookUpCurrent(ctx context.Context, lookup, value, after string, limit int) (cache.Page, error) {
+func (r *viewReader) lookUpCurrent(ctx context.Context, lookup, value, after string, limit int) (query.Page, error) {
 	u, err := r.withheld(r.view.Cache.Projector)
 	if err != nil {
-		return cache.Page{}, err
+		return query.Page{}, err
 	}
 	page, err := r.view.Cache.Documents.Lookup(ctx, lookup, value, after, limit)
 	for i := 0; i < len(page.Documents) && err == nil; i++ {

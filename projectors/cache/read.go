@@ -1,7 +1,6 @@
 package cache
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,14 +14,6 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// ErrUnavailable means that the view cannot be read from Redis now: no generation is live yet, or Redis has lost data.
-// This ends by itself, unless the error also wraps ErrEvicts.
-var ErrUnavailable = errors.New("the cache of the view is being built")
-
-// ErrNoLookup means that the live generation has no such lookup: the view does not declare it, or is being rebuilt with
-// it.
-var ErrNoLookup = errors.New("no such lookup")
-
 // State is what Redis knows of a document.
 type State uint8
 
@@ -32,15 +23,6 @@ const (
 	Found                //
 	Deleted              // it does not exist, as of Version
 )
-
-// Document is a document as Redis holds it.
-type Document struct {
-	ID      string
-	Body    []byte       // JSON
-	Version event.Offset // the offset that the document, or its deletion, was written with
-	// Definition is the hash of the definition that the document was composed by. It is "" in a Page.
-	Definition string
-}
 
 // errMoved means that another generation went live between two steps of a read.
 var errMoved = errors.New("the live generation has changed")
@@ -169,20 +151,6 @@ func (t lossCheck) check(writes any) error {
 	}
 	return nil
 }
-
-// Page is some of the documents of a lookup.
-type Page struct {
-	Documents []Document // ordered by id, as text
-	Missing   []string   // ids that belong here but whose documents have expired, in order
-	Next      string     // where the next page begins; "" on the last page
-}
-
-// EndAt makes the next page begin after an id. The empty id cannot be Next, so a text stands for it that sorts before
-// all other ids.
-func (p *Page) EndAt(id string) { p.Next = cmp.Or(id, "\x00") }
-
-// PageBytes bounds the documents of a page, in bytes; a page has at least one.
-const PageBytes = 4 << 20
 
 // Lookup reads documents by the value of a declared lookup, in one round trip: at most limit of them, after the one
 // with the id after ("" for the first).

@@ -2,7 +2,6 @@ package cache
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,9 +9,6 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/views"
 )
-
-// ErrNotFound means that a document does not exist.
-var ErrNotFound = errors.New("no such document")
 
 // Compose composes documents from the mirror, in the order of ids. It composes all of them from one snapshot, and
 // returns the offset of the snapshot. A document that does not exist has a nil Body. It may be called concurrently.

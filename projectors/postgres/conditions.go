@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/period"
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // condition is one filter on a column.
 type condition struct {
-	search.Filter
+	query.Filter
 	column *column
 }
 
@@ -46,16 +46,16 @@ func (c *condition) holds(s *statement, now time.Time) (string, error) {
 	switch {
 	case !column.many():
 		return c.compare(s, name, now)
-	case c.Op == search.In && column.As == asFlattened && column.Indexed:
+	case c.Op == query.In && column.As == asFlattened && column.Indexed:
 		list := []string{"false"}
 		for _, value := range c.possibleValues() {
 			list = append(list, fmt.Sprintf("t._packed @> pg_catalog.jsonb_build_object(%s, ARRAY[%s])", s.arg(column.packedKey()), s.arg(value)))
 		}
 		return strings.Join(list, " OR "), nil
 	case column.Packed || column.Narrow:
-	case c.Op == search.Exists && !column.hasNaN():
+	case c.Op == query.Exists && !column.hasNaN():
 		return name + " IS NOT NULL", nil
-	case c.Op == search.In && !isTimeType(column.Type) && column.Type != sqlInet:
+	case c.Op == query.In && !isTimeType(column.Type) && column.Type != sqlInet:
 		return name + " && " + s.list(c.possibleValues(), column.Type), nil
 	}
 	from, value := column.each(s)
@@ -66,11 +66,11 @@ func (c *condition) holds(s *statement, now time.Time) (string, error) {
 // omits long texts, which are then read from the document.
 func (c *condition) holdsIfOmitted(s *statement, r *record, now time.Time) (string, error) {
 	long := func(value string) bool { return len(value) > c.column.firstFormatBytesMax() }
-	if c.Op != search.Exists && (r.Format > firstFormat || c.Op == search.In && !slices.ContainsFunc(c.Values, long)) {
+	if c.Op != query.Exists && (r.Format > firstFormat || c.Op == query.In && !slices.ContainsFunc(c.Values, long)) {
 		return "", nil
 	}
 	omitted := "t._ignored && ARRAY[" + s.arg(c.column.exactPath()) + "]"
-	if c.Op == search.Exists {
+	if c.Op == query.Exists {
 		return omitted, nil
 	}
 	from, value := c.column.eachInDocument(s, "t._doc", c.column.Path)
@@ -85,23 +85,23 @@ func (c *condition) compareAny(s *statement, from, value string, now time.Time) 
 }
 
 // comparisons are the SQL operators.
-var comparisons = map[search.Op]string{search.Gt: " > ", search.Gte: " >= ", search.Lt: " < ", search.Lte: " <= "}
+var comparisons = map[query.Op]string{query.Gt: " > ", query.Gte: " >= ", query.Lt: " < ", query.Lte: " <= "}
 
 // compare returns the condition on one value. The filter's values get the column's type, so that an index can be used.
 func (c *condition) compare(s *statement, value string, now time.Time) (string, error) {
 	typ := c.column.Type
 	switch {
-	case c.Op == search.Exists:
+	case c.Op == query.Exists:
 		return c.column.present(value), nil
 	case isTimeType(typ):
 		return c.compareTime(s, value, now)
 	case typ == sqlInet:
 		return c.compareAddress(s, value)
-	case typ == sqlText && c.Op != search.In:
+	case typ == sqlText && c.Op != query.In:
 		return c.compareText(s, value), nil
 	}
 	text, err := c.comparePlain(s, value)
-	if c.column.Narrow || c.column.hasNaN() && c.Op != search.In {
+	if c.column.Narrow || c.column.hasNaN() && c.Op != query.In {
 		text = c.column.present(value) + " AND (" + text + ")"
 	}
 	return text, err
@@ -113,7 +113,7 @@ func (c *condition) comparePlain(s *statement, value string) (string, error) {
 	switch {
 	case c.column.Narrow && c.column.hasNaN():
 		return c.compareWholePart(s, value), nil
-	case c.Op == search.In:
+	case c.Op == query.In:
 		values := c.possibleValues()
 		if len(values) == 1 {
 			return value + " = " + s.typed(values[0], typ), nil
@@ -127,10 +127,10 @@ func (c *condition) comparePlain(s *statement, value string) (string, error) {
 
 // compareWholePart compares a number without its fraction. The wider condition on the number itself is for an index.
 func (c *condition) compareWholePart(s *statement, value string) string {
-	forms := map[search.Op]string{
-		search.In: "= %[2]s AND %[1]s BETWEEN %[2]s - 1 AND %[2]s + 1",
-		search.Gt: "> %[2]s AND %[1]s >= %[2]s - 1", search.Gte: ">= %[2]s AND %[1]s >= %[2]s - 1",
-		search.Lt: "< %[2]s AND %[1]s <= %[2]s + 1", search.Lte: "<= %[2]s AND %[1]s <= %[2]s + 1",
+	forms := map[query.Op]string{
+		query.In: "= %[2]s AND %[1]s BETWEEN %[2]s - 1 AND %[2]s + 1",
+		query.Gt: "> %[2]s AND %[1]s >= %[2]s - 1", query.Gte: ">= %[2]s AND %[1]s >= %[2]s - 1",
+		query.Lt: "< %[2]s AND %[1]s <= %[2]s + 1", query.Lte: "<= %[2]s AND %[1]s <= %[2]s + 1",
 	}
 	list := make([]string, len(c.Values))
 	for i, text := range c.Values {
@@ -165,13 +165,13 @@ func (c *condition) possibleValues() []string {
 func (c *condition) compareText(s *statement, value string) string {
 	bound, _, hasNUL := strings.Cut(c.Values[0], "\x00")
 	switch {
-	case c.Op == search.Prefix && !isStorable(c.Values[0]):
+	case c.Op == query.Prefix && !isStorable(c.Values[0]):
 		return "false"
-	case c.Op == search.Prefix:
+	case c.Op == query.Prefix:
 		return "pg_catalog.starts_with(" + value + ", " + s.arg(bound) + ")"
-	case hasNUL && c.Op == search.Gte:
+	case hasNUL && c.Op == query.Gte:
 		return value + " > " + s.arg(bound)
-	case hasNUL && c.Op == search.Lt:
+	case hasNUL && c.Op == query.Lt:
 		return value + " <= " + s.arg(bound)
 	}
 	return value + comparisons[c.Op] + s.arg(bound)
@@ -184,10 +184,10 @@ func (c *condition) compareInteger(s *statement, value string) (string, error) {
 		return "", fmt.Errorf("%q: %.64q is not a number", c.Field, c.Values[0])
 	}
 	bound := new(big.Int).Div(exact.Num(), exact.Denom()) // rounds down
-	if !exact.IsInt() && (c.Op == search.Gte || c.Op == search.Lt) {
+	if !exact.IsInt() && (c.Op == query.Gte || c.Op == query.Lt) {
 		bound.Add(bound, big.NewInt(1))
 	}
-	switch below := c.Op == search.Lt || c.Op == search.Lte; {
+	switch below := c.Op == query.Lt || c.Op == query.Lte; {
 	case bound.IsInt64():
 		return value + comparisons[c.Op] + s.typed(bound.String(), sqlBigint), nil
 	case below == (bound.Sign() > 0):
@@ -201,7 +201,7 @@ func (c *condition) compareAddress(s *statement, value string) (string, error) {
 	var addresses, networks []string
 	for _, text := range c.Values {
 		network, ok := parseNetwork(text)
-		if !ok || c.Op != search.In && strings.Contains(text, "/") {
+		if !ok || c.Op != query.In && strings.Contains(text, "/") {
 			return "", fmt.Errorf("%q: %.64q is not an IP address", c.Field, text)
 		}
 		addr := netip.AddrFrom16(network.Addr().As16())
@@ -211,7 +211,7 @@ func (c *condition) compareAddress(s *statement, value string) (string, error) {
 			networks = append(networks, netip.PrefixFrom(addr, network.Bits()+addr.BitLen()-network.Addr().BitLen()).String())
 		}
 	}
-	if c.Op != search.In {
+	if c.Op != query.In {
 		return asIPv6(value) + comparisons[c.Op] + s.typed(addresses[0], sqlInet), nil
 	}
 	var list []string
@@ -240,13 +240,13 @@ func (c *condition) compareTime(s *statement, value string, now time.Time) (stri
 			return "", fmt.Errorf("%q: %w", c.Field, err)
 		}
 		switch c.Op {
-		case search.Gt:
+		case query.Gt:
 			list = append(list, bound(" >= ", p.To))
-		case search.Gte:
+		case query.Gte:
 			list = append(list, bound(" >= ", p.From))
-		case search.Lt:
+		case query.Lt:
 			list = append(list, bound(" < ", p.From))
-		case search.Lte:
+		case query.Lte:
 			list = append(list, bound(" < ", p.To))
 		default:
 			list = append(list, "("+bound(" >= ", p.From)+" AND "+bound(" < ", p.To)+")")

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // cursor is where a page ended. Readers get it as opaque text. It holds nothing on the server.
@@ -62,17 +62,17 @@ func (q *request) decodeCursor(text string) error {
 	}
 	switch {
 	case err != nil:
-		return fmt.Errorf("%w: cursor is not one that was returned here", search.ErrBadQuery)
+		return fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
 	case c.After == nil: // of Elasticsearch, which served the view before
-		return fmt.Errorf("%w: the view is served by another sink now", search.ErrCursorExpired)
+		return fmt.Errorf("%w: the view is served by another sink now", query.ErrCursorExpired)
 	case string(c.Query) != string(q.fingerprint()) || len(c.After) != len(q.keys()) || c.After[len(c.After)-1] == nil:
-		return fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", search.ErrBadQuery)
+		return fmt.Errorf("%w: cursor belongs to another query: repeat q, text, filter, near and sort of the first page; if your rights have changed, begin with the first page", query.ErrBadQuery)
 	}
 	if len(c.Long) >= len(c.After) || slices.ContainsFunc(c.Long, func(i int) bool { return i < 0 || i >= len(q.sorts) || c.After[i] == nil || q.sorts[i].column == nil }) {
-		return fmt.Errorf("%w: cursor is not one that was returned here", search.ErrBadQuery)
+		return fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
 	}
 	if c.Orders != nil && !slices.Equal(c.Orders, q.orderings()) {
-		return fmt.Errorf("%w: the type of a sort field has changed", search.ErrCursorExpired)
+		return fmt.Errorf("%w: the type of a sort field has changed", query.ErrCursorExpired)
 	}
 	q.from = &c
 	return nil
@@ -107,7 +107,7 @@ func (q *request) completeCursor(ctx context.Context, c *Client, r *record) erro
 			return err
 		}
 		if value == nil || valueHash(*value) != *after[i] {
-			return fmt.Errorf("%w: the last document of the page has changed its value of %s", search.ErrCursorExpired, q.sorts[i].column.Path)
+			return fmt.Errorf("%w: the last document of the page has changed its value of %s", query.ErrCursorExpired, q.sorts[i].column.Path)
 		}
 		after[i] = value
 	}

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -21,8 +21,8 @@ func TestCursorExpiresWithTheTypeOfItsSortField(t *testing.T) {
 		}
 		promote(t, v.store, v.number)
 	}
-	page := func(cursor string) (*search.Result, error) {
-		return v.store.Searcher().Search(t.Context(), search.Query{Sort: []search.Sort{{Field: "n"}}, Size: 1, Cursor: cursor})
+	page := func(cursor string) (*query.Result, error) {
+		return v.store.Searcher().Search(t.Context(), query.Query{Sort: []query.Sort{{Field: "n"}}, Size: 1, Cursor: cursor})
 	}
 	var cursor string
 	for _, step := range []struct {
@@ -37,7 +37,7 @@ func TestCursorExpiresWithTheTypeOfItsSortField(t *testing.T) {
 		{"{n: }", "n integer", true},
 	} {
 		build(step.fields, step.column)
-		if _, err := page(cursor); step.expires && !errors.Is(err, search.ErrCursorExpired) || !step.expires && err != nil {
+		if _, err := page(cursor); step.expires && !errors.Is(err, query.ErrCursorExpired) || !step.expires && err != nil {
 			t.Errorf("%+v: %v", step, err)
 		}
 		first, err := page("")

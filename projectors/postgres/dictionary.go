@@ -10,10 +10,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 )
 
 // The dictionary of a generation is a table with the number of documents that have each term and each spelling. Scores
@@ -125,7 +125,7 @@ func (s *Store) keepDictionary(ctx context.Context, owned func(live projectors.I
 	bounded, cancel := s.client.bounded(ctx)
 	defer cancel()
 	r, err := s.liveRecord(bounded)
-	if errors.Is(err, cache.ErrUnavailable) {
+	if errors.Is(err, query.ErrUnavailable) {
 		return nil // Prepare fills the first dictionary
 	}
 	if err != nil {

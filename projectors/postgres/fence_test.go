@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -30,7 +30,7 @@ func TestFences(t *testing.T) {
 			s := storeIn(t, db, view)
 			return storetest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
 				doc, err := s.Documents().Get(t.Context(), id)
-				if err != nil && !errors.Is(err, cache.ErrNotFound) {
+				if err != nil && !errors.Is(err, query.ErrNotFound) {
 					t.Fatal(err)
 				}
 				return string(doc.Body), err == nil

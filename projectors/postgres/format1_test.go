@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -34,7 +34,7 @@ func TestFirstFormat(t *testing.T) {
 		"filter=status:on*": "3", `filter=status:"` + long + `"`: "3", "filter=-status>o": "1",
 	})
 	const released = "eyJwZyI6WyIyMDI2LTAxLTAxIDEyOjAwOjAwKzAwIiwiMSJdLCJxIjoic3N4eGYxR1l5djN6TXh1KyIsInQiOjMsImUiOnRydWV9"
-	result, err := l.Searcher().Search(t.Context(), search.Query{Sort: []search.Sort{{Field: "placed_at"}}, Cursor: released})
+	result, err := l.Searcher().Search(t.Context(), query.Query{Sort: []query.Sort{{Field: "placed_at"}}, Cursor: released})
 	if err != nil || len(result.Hits) != 2 || result.Hits[0].ID != "2" {
 		t.Errorf("the page after a cursor of the release: %+v, %v", result, err)
 	}
@@ -90,7 +90,7 @@ func TestFieldsThatFirstFormatLacks(t *testing.T) {
 	r := &record{layout: layout{Format: firstFormat, Searched: true, Columns: []column{{Name: "id", Path: "id", Type: sqlInteger}}}}
 	r.Hash = current.definition
 	for field, want := range map[string]string{"attrs.color": "lanternist rebuild", "extra": `give it a type with "as"`} {
-		if _, err := r.check(search.Query{Facets: []string{field}}, &current); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := r.check(query.Query{Facets: []string{field}}, &current); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", field, err)
 		}
 	}

@@ -6,9 +6,9 @@ import (
 	"os"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -33,9 +33,9 @@ func TestFormatsWithoutDictionary(t *testing.T) {
 			t.Fatal(err, failed)
 		}
 		l.want(map[string]string{"q=red": "2 1 3", "q=lamp": "2 3", "sort=-total": "2 1 3"})
-		q := search.Query{Text: "red", Stats: []string{"total"}, Restriction: &search.Restriction{Visible: func(path string) bool { return path != "customer.name" }}}
+		q := query.Query{Text: "red", Stats: []string{"total"}, Restriction: &query.Restriction{Visible: func(path string) bool { return path != "customer.name" }}}
 		switch result, err := l.Searcher().Search(t.Context(), q); {
-		case format == recordFormat && !errors.Is(err, search.ErrNotPrepared):
+		case format == recordFormat && !errors.Is(err, query.ErrNotPrepared):
 			t.Errorf("format %d answers a restricted search with %v", format, err)
 		case format == fieldWordsFormat && (err != nil || result.Stats[0].Sum != 9.5 || result.Hits[0].ID != "2"):
 			t.Errorf("format %d answers a restricted search with %+v, %v", format, result, err)

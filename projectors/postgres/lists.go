@@ -10,8 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // selectedFirst is how many documents the rarest words of a text should select before the others are left out.
@@ -19,10 +19,10 @@ const selectedFirst = 1000
 
 // anyWord answers the step typed.AnyWord. It selects documents by the rarest words, and scores them with all. It adds
 // more frequent words while the list is not full.
-func (q *request) anyWord(ctx context.Context, c *Client, r *record) (*search.Result, error) {
+func (q *request) anyWord(ctx context.Context, c *Client, r *record) (*query.Result, error) {
 	parts, counts := q.rarestFirst()
-	result := &search.Result{}
-	for used, wanted := 0, int64(selectedFirst); used < len(parts) && len(result.Hits) < search.ListSize; wanted *= 2 {
+	result := &query.Result{}
+	for used, wanted := 0, int64(selectedFirst); used < len(parts) && len(result.Hits) < query.ListSize; wanted *= 2 {
 		used = enoughParts(counts, used, wanted)
 		q.text.query = tsquery(match.Join(match.Or, parts[:used]...), q.text.scope.Marks())
 		hits, ranked, err := q.bestMatches(ctx, c, r)
@@ -68,19 +68,19 @@ func enoughParts(counts []int64, used int, wanted int64) int {
 }
 
 // bestOf returns the best distinct hits in their order.
-func bestOf(hits []search.Hit) []search.Hit {
-	slices.SortFunc(hits, func(a, b search.Hit) int { return cmp.Or(cmp.Compare(*b.Score, *a.Score), strings.Compare(a.ID, b.ID)) })
+func bestOf(hits []query.Hit) []query.Hit {
+	slices.SortFunc(hits, func(a, b query.Hit) int { return cmp.Or(cmp.Compare(*b.Score, *a.Score), strings.Compare(a.ID, b.ID)) })
 	seen := map[string]bool{}
-	hits = slices.DeleteFunc(hits, func(hit search.Hit) bool {
+	hits = slices.DeleteFunc(hits, func(hit query.Hit) bool {
 		repeated := seen[hit.ID]
 		seen[hit.ID] = true
 		return repeated
 	})
-	return hits[:min(len(hits), search.ListSize)]
+	return hits[:min(len(hits), query.ListSize)]
 }
 
 // bestMatches returns the best matches of the text, and how many were ranked.
-func (q *request) bestMatches(ctx context.Context, c *Client, r *record) (hits []search.Hit, ranked int64, err error) {
+func (q *request) bestMatches(ctx context.Context, c *Client, r *record) (hits []query.Hit, ranked int64, err error) {
 	var st statement
 	base, err := q.matching(&st, c, r, q.cutsRanking())
 	if err != nil {
@@ -90,14 +90,14 @@ func (q *request) bestMatches(ctx context.Context, c *Client, r *record) (hits [
 		base = base.first(rankedMax + 1)
 	}
 	return c.readList(ctx, c.pool, r, &st, fmt.Sprintf(`SELECT t._id, %s AS score, pg_catalog.count(*) OVER () AS n FROM %s ORDER BY 2 DESC, 1 LIMIT %d`,
-		q.score(&st), base.sql(), search.ListSize))
+		q.score(&st), base.sql(), query.ListSize))
 }
 
 // readList runs a query of ids, scores and a number. It returns errMoved if the generation is no longer live.
-func (c *Client) readList(ctx context.Context, from querier, r *record, st *statement, query string) (hits []search.Hit, n int64, err error) {
+func (c *Client) readList(ctx context.Context, from querier, r *record, st *statement, sql string) (hits []query.Hit, n int64, err error) {
 	st.args = append(st.args, r.identity)
 	rows, err := from.Query(ctx, fmt.Sprintf(`SELECT %s, l._id, l.score::float8, coalesce(l.n, 0) FROM (SELECT) AS one LEFT JOIN (%s) AS l ON true`,
-		c.stillLive(len(st.args)), query), st.args...)
+		c.stillLive(len(st.args)), sql), st.args...)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -109,7 +109,7 @@ func (c *Client) readList(ctx context.Context, from querier, r *record, st *stat
 			return errMoved
 		}
 		if id != nil && score != nil && !math.IsNaN(*score) {
-			hits = append(hits, search.Hit{ID: *id, Score: new(*score)})
+			hits = append(hits, query.Hit{ID: *id, Score: new(*score)})
 		}
 		return nil
 	})

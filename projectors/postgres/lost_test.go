@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -50,7 +50,7 @@ func TestLostWrites(t *testing.T) {
 		return err
 	}
 	devstack.Eventually(t, time.Minute, func() error {
-		if err := read(); !errors.Is(err, cache.ErrUnavailable) {
+		if err := read(); !errors.Is(err, query.ErrUnavailable) {
 			return fmt.Errorf("read: %w", err)
 		}
 		return nil
@@ -64,7 +64,7 @@ func TestLostWrites(t *testing.T) {
 	if cp, ok, err := g.Checkpoint(t.Context()); err != nil || !ok || cp.Offset != 1 {
 		t.Errorf("checkpoint: %+v, %t, %v", cp, ok, err)
 	}
-	if err := read(); !errors.Is(err, cache.ErrUnavailable) {
+	if err := read(); !errors.Is(err, query.ErrUnavailable) {
 		t.Errorf("read before the lost writes are repeated: %v", err)
 	}
 	if err := errors.Join(write(3, second), read()); err != nil {

@@ -7,8 +7,8 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -35,7 +35,7 @@ func TestStore(t *testing.T) {
 		s := testClient(t, nil).Store(view)
 		return storetest.Sink{Store: s, Read: func(t *testing.T, id string) (string, bool) {
 			doc, err := s.Documents().Get(t.Context(), id)
-			if errors.Is(err, cache.ErrNotFound) {
+			if errors.Is(err, query.ErrNotFound) {
 				return "", false
 			}
 			if err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/geo"
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -28,7 +28,7 @@ func (l *layout) places() (n int) {
 // isPlace reports whether a field has one place. t is its type, and as the type that the view gives it.
 func isPlace(as string, t *row.Type) bool {
 	if as == "" {
-		return search.IsPoint(t)
+		return query.IsPoint(t)
 	}
 	return as == asPlace && (t.Class != row.Array || t.Elem != nil && (t.Elem.Class == row.Float || t.Elem.Class == row.Numeric))
 }
@@ -48,7 +48,7 @@ func pointText(p geo.Point) string { return "(" + degrees(p.Lon) + "," + degrees
 func degrees(angle float64) string { return strconv.FormatFloat(angle, 'f', 11, 64) }
 
 // distance returns the expression of a place's distance from the query's, in metres; see geo.Distance.
-func distance(st *statement, place *column, near *search.Near) string {
+func distance(st *statement, place *column, near *query.Near) string {
 	lat, lon := once(st.typed(degrees(near.Lat), sqlFloat)), once(st.typed(degrees(near.Lon), sqlFloat))
 	// least ignores a null, so the CASE keeps that of a missing place.
 	return fmt.Sprintf(`(CASE WHEN t.%[1]s IS NOT NULL THEN %[4]f::float8 * asin(sqrt(least(1,
@@ -56,8 +56,8 @@ func distance(st *statement, place *column, near *search.Near) string {
 		quote(place.Name), lat, lon, 2*geo.Radius)
 }
 
-// within returns the condition of search.Near.Within. The boxes are for the index.
-func within(st *statement, place *column, near *search.Near) string {
+// within returns the condition of query.Near.Within. The boxes are for the index.
+func within(st *statement, place *column, near *query.Near) string {
 	var boxes []string
 	for _, box := range geo.Around(geo.Point{Lat: near.Lat, Lon: near.Lon}, near.Within) {
 		boxes = append(boxes, fmt.Sprintf("t.%s <@ %s", quote(place.Name), st.typed(pointText(box.SouthWest)+","+pointText(box.NorthEast), "box")))

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/highlight"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // ignoredColumn holds the paths of fields with a value that is stored but not indexed. Readers name it as in
 // Elasticsearch.
 var ignoredColumn = column{Name: "_ignored", Path: "_ignored", Type: sqlText, List: true}
 
-// searchType returns the type of the column for package search.
+// searchType returns the type of the column for package query.
 func (c *column) searchType() string {
 	if c.As != "" {
 		return c.As
@@ -55,14 +55,14 @@ func (l *layout) column(path string) (*column, error) {
 			return c, nil
 		case c.As == asFlattened && isBelow(path, c.Path):
 			if !isStorable(path) {
-				return nil, fmt.Errorf("%w: the field %q has a character that Postgres cannot store", search.ErrBadQuery, path)
+				return nil, fmt.Errorf("%w: the field %q has a character that Postgres cannot store", query.ErrBadQuery, path)
 			}
 			inner := *c
 			inner.Path = path
 			return &inner, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: the view has no field %q", search.ErrBadQuery, path)
+	return nil, fmt.Errorf("%w: the view has no field %q", query.ErrBadQuery, path)
 }
 
 // isBelow reports whether a path names something inside an object.
@@ -71,18 +71,18 @@ func isBelow(path, object string) bool {
 }
 
 // check returns a query with its defaults, or all its problems. current is the layout that a new generation would get.
-func (r *record) check(query search.Query, current *layout) (search.Query, error) {
-	named := slices.Concat(query.Facets, query.Stats)
-	for _, ranges := range query.Ranges {
+func (r *record) check(asked query.Query, current *layout) (query.Query, error) {
+	named := slices.Concat(asked.Facets, asked.Stats)
+	for _, ranges := range asked.Ranges {
 		named = append(named, ranges.Field)
 	}
-	if query.Near != nil {
-		named = append(named, query.Near.Field)
+	if asked.Near != nil {
+		named = append(named, asked.Near.Field)
 	}
-	for _, f := range query.Filters {
+	for _, f := range asked.Filters {
 		named = append(named, f.Field)
 	}
-	for _, s := range query.Sort {
+	for _, s := range asked.Sort {
 		named = append(named, s.Field)
 	}
 	unindexed := r.Unindexed
@@ -91,41 +91,46 @@ func (r *record) check(query search.Query, current *layout) (search.Query, error
 		for _, path := range named {
 			_, stored := r.column(path)
 			if _, wanted := current.column(path); stored != nil && wanted == nil {
-				return query, fmt.Errorf("%w: %q is not indexed, because an earlier version has built the view; %s", search.ErrBadQuery, path, hintRebuild)
+				return asked, fmt.Errorf("%w: %q is not indexed, because an earlier version has built the view; %s", query.ErrBadQuery, path, hintRebuild)
 			}
 		}
 	}
-	types := make([]search.FieldType, len(r.Columns))
+	types := make([]query.FieldType, len(r.Columns))
 	for i := range r.Columns {
 		c := &r.Columns[i]
-		types[i] = search.FieldType{Path: c.Path, Type: c.searchType(), NoWords: !c.Words, NoValues: c.NoValues, Many: c.List}
+		types[i] = query.FieldType{Path: c.Path, Type: c.searchType(), NoWords: !c.Words, NoValues: c.NoValues, Many: c.List}
 	}
 	for _, path := range named {
 		if slices.ContainsFunc(unindexed, func(field string) bool { return path == field || isBelow(path, field) }) {
-			types = append(types, search.FieldType{Path: path, Type: asNone})
+			types = append(types, query.FieldType{Path: path, Type: asNone})
 		}
 	}
-	query.Filters = slices.Clone(query.Filters)
-	return search.NewFields(types).WithSections(r.Text, r.Embedding).Check(query)
+	fields := query.CatalogOf(types)
+	fields.Text, fields.Embedding = r.Text, r.Embedding
+	p, err := fields.Plan(asked)
+	if err != nil {
+		return asked, err
+	}
+	return p.Normalized(), nil
 }
 
 // plan finds the columns of a query. current is the layout that a new generation would get.
-func (r *record) plan(query search.Query, current *layout, now time.Time) (*request, error) {
+func (r *record) plan(asked query.Query, current *layout, now time.Time) (*request, error) {
 	if !r.Searched {
-		return nil, fmt.Errorf("%w: the view has no search section", search.ErrNotReady)
+		return nil, fmt.Errorf("%w: the view has no search section", query.ErrNotReady)
 	}
-	if query.Restriction != nil && r.Format == firstFormat {
-		return nil, search.ErrNotPrepared
+	if asked.Restriction != nil && r.Format == firstFormat {
+		return nil, query.ErrNotPrepared
 	}
-	query, err := r.check(query, current)
+	asked, err := r.check(asked, current)
 	if err != nil {
 		return nil, err
 	}
-	q := &request{query: query, now: now}
+	q := &request{query: asked, now: now}
 	if err := q.planText(r); err != nil {
 		return nil, err
 	}
-	for _, f := range query.Filters {
+	for _, f := range asked.Filters {
 		c, err := r.column(f.Field)
 		if err != nil {
 			return nil, err
@@ -135,8 +140,8 @@ func (r *record) plan(query search.Query, current *layout, now time.Time) (*requ
 	if err := errors.Join(q.restrict(r), q.planColumns(r), q.planSorts(r)); err != nil {
 		return nil, err
 	}
-	if query.Cursor != "" {
-		return q, q.decodeCursor(query.Cursor)
+	if asked.Cursor != "" {
+		return q, q.decodeCursor(asked.Cursor)
 	}
 	return q, nil
 }
@@ -194,7 +199,7 @@ func (q *request) planSorts(r *record) (err error) {
 			if q.text == nil {
 				continue // all are equally good
 			}
-		} else if s.Field == search.DistanceField && q.place != nil {
+		} else if s.Field == query.DistanceField && q.place != nil {
 			key.column, key.near = q.place, q.query.Near
 		} else if key.column, err = r.column(s.Field); err != nil {
 			return err

@@ -8,10 +8,10 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/typed"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // rankedMax is how many matches of a typed text are ranked, unless the reader asks for the exact total.
@@ -52,7 +52,7 @@ func (q *request) loadStatistics(ctx context.Context, c *Client, r *record) erro
 	needed := rank != nil && len(rank.terms) > 0 && (q.scored() || q.query.Step() == typed.AnyWord)
 	if q.from != nil {
 		if given := q.from.Statistics; needed != (given != nil) || needed && len(given.Rarity) != len(rank.terms) {
-			return fmt.Errorf("%w: the documents are ranked in another way now", search.ErrCursorExpired)
+			return fmt.Errorf("%w: the documents are ranked in another way now", query.ErrCursorExpired)
 		} else if needed {
 			rank.statistics = *given
 		}

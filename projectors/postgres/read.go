@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 )
 
 // errMoved reports that another generation has become live since a read looked up which one is.
@@ -32,7 +32,7 @@ func (s *Store) liveRecord(ctx context.Context) (*record, error) {
 			return r, nil
 		}
 	}
-	return nil, fmt.Errorf("%w: no generation is live", cache.ErrUnavailable)
+	return nil, fmt.Errorf("%w: no generation is live", query.ErrUnavailable)
 }
 
 // stillLive returns a condition that holds while a generation is the live one. Each read has it, so that none is
@@ -66,14 +66,14 @@ func (s *Store) read(ctx context.Context, what string, ask func(ctx context.Cont
 			}
 			return nil
 		}
-		return fmt.Errorf("%s of %s: %w: %w", what, s.view, cache.ErrUnavailable, errMoved)
+		return fmt.Errorf("%s of %s: %w: %w", what, s.view, query.ErrUnavailable, errMoved)
 	})
 }
 
 // Guard makes each read of the view call admit with the live generation, and return its error instead of documents.
 func (s *Store) Guard(admit func(live projectors.Info) error) { s.admit.Store(&admit) }
 
-// trusted returns the error of the guard, or cache.ErrUnavailable while documents that the server has lost are missing.
+// trusted returns the error of the guard, or query.ErrUnavailable while documents that the server has lost are missing.
 func (s *Store) trusted(r *record) error {
 	if admit := s.admit.Load(); admit != nil {
 		if err := (*admit)(r.Info); err != nil {
@@ -86,7 +86,7 @@ func (s *Store) trusted(r *record) error {
 		return nil
 	}
 	if err := g.trusted(); err != nil {
-		return fmt.Errorf("%w: %w", cache.ErrUnavailable, err)
+		return fmt.Errorf("%w: %w", query.ErrUnavailable, err)
 	}
 	return nil
 }
@@ -127,16 +127,16 @@ type Documents struct{ store *Store }
 // Documents returns the reader of documents by id and by lookup.
 func (s *Store) Documents() Documents { return Documents{s} }
 
-// Get returns the document with the id, or cache.ErrNotFound, or cache.ErrUnavailable.
-func (d Documents) Get(ctx context.Context, id string) (doc cache.Document, err error) {
+// Get returns the document with the id, or query.ErrNotFound, or query.ErrUnavailable.
+func (d Documents) Get(ctx context.Context, id string) (doc query.Document, err error) {
 	err = d.store.read(ctx, "read document", func(ctx context.Context, r *record) error {
 		found, ok, err := d.store.get(ctx, r, id)
 		if err != nil {
 			return err
 		}
-		doc = cache.Document{ID: id, Version: event.Offset(found.version), Body: found.body, Definition: r.Hash}
+		doc = query.Document{ID: id, Version: event.Offset(found.version), Body: found.body, Definition: r.Hash}
 		if !ok || found.body == nil {
-			return cache.ErrNotFound
+			return query.ErrNotFound
 		}
 		return nil
 	})
@@ -145,14 +145,14 @@ func (d Documents) Get(ctx context.Context, id string) (doc cache.Document, err 
 
 // Lookup returns a page of the documents that have the value in a declared lookup, ordered by id as text: at most
 // limit, after the one with the id after.
-func (d Documents) Lookup(ctx context.Context, lookup, value, after string, limit int) (page cache.Page, err error) {
+func (d Documents) Lookup(ctx context.Context, lookup, value, after string, limit int) (page query.Page, err error) {
 	s := d.store
 	err = s.read(ctx, "look up documents", func(ctx context.Context, r *record) error {
 		index := slices.Index(r.Lookups, lookup)
 		if index < 0 {
-			return fmt.Errorf("%w: %q", cache.ErrNoLookup, lookup)
+			return fmt.Errorf("%w: %q", query.ErrNoLookup, lookup)
 		}
-		page = cache.Page{}
+		page = query.Page{}
 		follows := ">"
 		if after == "" {
 			follows = ">=" // an id can be empty
@@ -179,12 +179,12 @@ func (d Documents) Lookup(ctx context.Context, lookup, value, after string, limi
 			if id == nil {
 				break // the page is empty
 			}
-			if n := len(page.Documents); n == limit || n > 0 && bytes+len(body) > cache.PageBytes {
+			if n := len(page.Documents); n == limit || n > 0 && bytes+len(body) > query.PageBytes {
 				page.EndAt(page.Documents[n-1].ID)
 				break
 			}
 			bytes += len(body)
-			page.Documents = append(page.Documents, cache.Document{ID: *id, Version: event.Offset(*version), Body: body})
+			page.Documents = append(page.Documents, query.Document{ID: *id, Version: event.Offset(*version), Body: body})
 		}
 		rows.Close()
 		return rows.Err()
@@ -193,6 +193,6 @@ func (d Documents) Lookup(ctx context.Context, lookup, value, after string, limi
 }
 
 var _ interface {
-	Get(context.Context, string) (cache.Document, error)
-	Lookup(context.Context, string, string, string, int) (cache.Page, error)
+	Get(context.Context, string) (query.Document, error)
+	Lookup(context.Context, string, string, string, int) (query.Page, error)
 } = Documents{}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -77,11 +77,11 @@ func TestRefusedValues(t *testing.T) {
 			if got := strings.Join(hit.Ignored, ","); got != test.ignored {
 				t.Errorf("not indexed: %s, want %s", got, test.ignored)
 			}
-			filters, err := search.ParseFilters(test.filter)
+			filters, err := query.ParseFilters(test.filter)
 			if err != nil {
 				t.Fatal(err)
 			}
-			result, err := s.Searcher().Search(t.Context(), search.Query{Text: test.text, Filters: filters, Size: 5})
+			result, err := s.Searcher().Search(t.Context(), query.Query{Text: test.text, Filters: filters, Size: 5})
 			if err != nil || len(result.Hits) != 1 || result.Hits[0].ID != "1" {
 				t.Errorf("search: %v", err)
 			}
@@ -101,8 +101,8 @@ func TestUnusualRequests(t *testing.T) {
 		if page, err := s.Documents().Lookup(t.Context(), "customer_id", odd, odd, 5); err != nil || len(page.Documents) != 0 {
 			t.Errorf("look %q up: %v, %v", odd, page, err)
 		}
-		filter := search.Filter{Field: "status", Op: search.In, Values: []string{odd}}
-		result, err := s.Searcher().Search(t.Context(), search.Query{Text: odd + "*", Filters: []search.Filter{filter}, Size: 5})
+		filter := query.Filter{Field: "status", Op: query.In, Values: []string{odd}}
+		result, err := s.Searcher().Search(t.Context(), query.Query{Text: odd + "*", Filters: []query.Filter{filter}, Size: 5})
 		if err != nil || len(result.Hits) != 0 {
 			t.Errorf("search %q: %v, %v", odd, result, err)
 		}

@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
 
 // searchedColumns returns the indexes of the columns whose words a reader may search, and reports whether those are all.
 // restriction may be nil.
-func (r *record) searchedColumns(restriction *search.Restriction) (indexes []int, all bool) {
+func (r *record) searchedColumns(restriction *query.Restriction) (indexes []int, all bool) {
 	all = true
 	for i := range r.Columns {
 		switch c := &r.Columns[i]; {
@@ -36,7 +36,7 @@ func (q *request) restrict(r *record) error {
 	for _, f := range restriction.Conditions {
 		c, err := r.column(f.Field)
 		if err != nil || c.Nest != "" || c.Narrow || c.As == asFlattened {
-			return search.ErrNotPrepared
+			return query.ErrNotPrepared
 		}
 		q.granted = append(q.granted, condition{Filter: f, column: c})
 	}
@@ -67,7 +67,7 @@ func (q *request) notIndexed(row *searchRow) []string {
 // restricted reader does not get the server's text, which could quote another row.
 func (q *request) refused(err error) error {
 	if q.query.Restriction != nil {
-		return fmt.Errorf("%w: the search engine has refused a value in q, filter or cursor", search.ErrBadQuery)
+		return fmt.Errorf("%w: the search engine has refused a value in q, filter or cursor", query.ErrBadQuery)
 	}
-	return fmt.Errorf("%w: postgres refused a value: %w", search.ErrBadQuery, err)
+	return fmt.Errorf("%w: postgres refused a value: %w", query.ErrBadQuery, err)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/typed"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // searchRow is one row of the answer.
@@ -32,24 +32,24 @@ type Searcher struct{ store *Store }
 func (s *Store) Searcher() Searcher { return Searcher{s} }
 
 // Get returns the document with the id. It returns false if no document has this id.
-func (d Searcher) Get(ctx context.Context, id string) (hit search.Hit, ok bool, err error) {
+func (d Searcher) Get(ctx context.Context, id string) (hit query.Hit, ok bool, err error) {
 	err = d.store.read(ctx, "read document", func(ctx context.Context, r *record) error {
 		found, _, err := d.store.get(ctx, r, id)
 		if err != nil {
 			return err
 		}
 		ok = found.body != nil
-		hit = search.Hit{ID: id, Version: event.Offset(found.version), Source: found.body, Ignored: found.ignored, Definition: r.Hash}
+		hit = query.Hit{ID: id, Version: event.Offset(found.version), Source: found.body, Ignored: found.ignored, Definition: r.Hash}
 		return nil
 	})
 	return hit, ok, err
 }
 
 // Search returns a page of the documents that match a query.
-func (d Searcher) Search(ctx context.Context, query search.Query) (result *search.Result, err error) {
+func (d Searcher) Search(ctx context.Context, asked query.Query) (result *query.Result, err error) {
 	began := time.Now()
 	err = d.store.read(ctx, "search", func(ctx context.Context, r *record) error {
-		q, err := r.plan(query, &d.store.layout, began)
+		q, err := r.plan(asked, &d.store.layout, began)
 		if err != nil {
 			return d.store.unlessMoved(ctx, r, err)
 		}
@@ -76,13 +76,13 @@ func (s *Store) unlessMoved(ctx context.Context, r *record, refusal error) error
 }
 
 // answer runs the statements of a query.
-func (q *request) answer(ctx context.Context, c *Client, r *record) (*search.Result, error) {
+func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Result, error) {
 	switch {
 	case q.query.Nearest != nil:
 		return q.nearest(ctx, c, r)
 	case q.query.Step() == typed.Correct:
 		found, err := q.query.Typed.Correct(ctx, r.Text.Analyzer(), visibleWords{c, r, q})
-		return &search.Result{Corrections: found}, err
+		return &query.Result{Corrections: found}, err
 	}
 	if err := q.loadStatistics(ctx, c, r); err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*search.Res
 }
 
 // result reads the rows of an answer.
-func (q *request) result(rows []searchRow) (*search.Result, error) {
+func (q *request) result(rows []searchRow) (*query.Result, error) {
 	result := q.emptyResult()
 	if q.from != nil {
 		result.Total, result.Exact = q.from.Total, q.from.Exact
@@ -161,8 +161,8 @@ func (q *request) result(rows []searchRow) (*search.Result, error) {
 }
 
 // hit reads a document of the page, and its sort values as a cursor has them.
-func (q *request) hit(row *searchRow) (hit search.Hit, after []*string, err error) {
-	hit = search.Hit{ID: *row.id, Version: event.Offset(row.n), Source: row.body, Ignored: q.notIndexed(row)}
+func (q *request) hit(row *searchRow) (hit query.Hit, after []*string, err error) {
+	hit = query.Hit{ID: *row.id, Version: event.Offset(row.n), Source: row.body, Ignored: q.notIndexed(row)}
 	after = make([]*string, len(row.values))
 	for i, key := range q.keys() {
 		if row.values[i] == nil {

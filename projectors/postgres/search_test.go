@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -45,7 +45,7 @@ func TestSearchWithLanguage(t *testing.T) {
 		"shoemaker":      "",
 		"shoe -renaming": "",
 	} {
-		result, err := s.Searcher().Search(t.Context(), search.Query{Text: text, Highlight: true, Size: 5})
+		result, err := s.Searcher().Search(t.Context(), query.Query{Text: text, Highlight: true, Size: 5})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
 )
@@ -73,7 +73,7 @@ func (p *namedProducts) put(first int, names ...string) {
 	}
 }
 
-func (p *namedProducts) find(q search.Query) *searchbox.Answer {
+func (p *namedProducts) find(q query.Query) *searchbox.Answer {
 	p.Helper()
 	answer, err := (&searchbox.Box{Engine: p.store.Searcher().Search}).Search(p.Context(), searchbox.Request{Query: q})
 	p.check(err)
@@ -87,14 +87,14 @@ func (p *namedProducts) dictionary() (words string) {
 
 func TestRareWordsRankFirstWithQ(t *testing.T) {
 	p := newNamedProducts(t, "", "common common", "common", "rare", "common")
-	if best := p.find(search.Query{Text: "common | rare"}).Hits[0].ID; best != "2" {
+	if best := p.find(query.Query{Text: "common | rare"}).Hits[0].ID; best != "2" {
 		t.Errorf("the best document is %s", best)
 	}
 }
 
 func TestCursorKeepsItsStatistics(t *testing.T) {
 	p := newNamedProducts(t, "", "red", "red red", "red", "lamp", "lamp lamp", "other", "other")
-	q := search.Query{Text: "red | lamp", Size: 2}
+	q := query.Query{Text: "red | lamp", Size: 2}
 	var ids []string
 	for page := p.find(q); ; page = p.find(q) {
 		for _, hit := range page.Hits {
@@ -122,7 +122,7 @@ func TestDictionaryFollowsTheDocuments(t *testing.T) {
 		}
 		return nil
 	})
-	if hits := p.find(search.Query{Typed: &typed.Input{Text: "philomina"}}).Hits; len(hits) != 1 {
+	if hits := p.find(query.Query{Typed: &typed.Input{Text: "philomina"}}).Hits; len(hits) != 1 {
 		t.Errorf("a new word corrects a typo in %d documents", len(hits))
 	}
 	p.check(p.store.Drop(t.Context()))
@@ -147,13 +147,13 @@ func TestDictionaryIsDue(t *testing.T) {
 func TestRankingIsCutAndSaysSo(t *testing.T) {
 	p := newNamedProducts(t, "text: {}", append(slices.Repeat([]string{"plain lamp"}, rankedMax+50), "lamp lamp", "rare thing")...)
 	for what, c := range map[string]struct {
-		q   search.Query
+		q   query.Query
 		cut bool
 	}{
-		"text":         {search.Query{Typed: &typed.Input{Text: "lamp"}, Facets: []string{"brand"}}, true},
-		"exact total":  {search.Query{Typed: &typed.Input{Text: "lamp"}, ExactTotal: true}, false},
-		"q":            {search.Query{Text: "lamp"}, false},
-		"another sort": {search.Query{Typed: &typed.Input{Text: "lamp"}, Sort: []search.Sort{{Field: "name"}}}, false},
+		"text":         {query.Query{Typed: &typed.Input{Text: "lamp"}, Facets: []string{"brand"}}, true},
+		"exact total":  {query.Query{Typed: &typed.Input{Text: "lamp"}, ExactTotal: true}, false},
+		"q":            {query.Query{Text: "lamp"}, false},
+		"another sort": {query.Query{Typed: &typed.Input{Text: "lamp"}, Sort: []query.Sort{{Field: "name"}}}, false},
 	} {
 		first := p.find(c.q)
 		c.q.Cursor = first.Cursor
@@ -164,8 +164,8 @@ func TestRankingIsCutAndSaysSo(t *testing.T) {
 			t.Errorf("%s: the facet counts %d documents", what, first.Facets[0].Buckets[0].Count)
 		}
 	}
-	some := p.find(search.Query{Typed: &typed.Input{Text: "rare lamp"}})
-	if some.Matched != searchbox.Some || some.Total != search.ListSize || some.Hits[0].ID != fmt.Sprint(rankedMax+51) {
+	some := p.find(query.Query{Typed: &typed.Input{Text: "rare lamp"}})
+	if some.Matched != searchbox.Some || some.Total != query.ListSize || some.Hits[0].ID != fmt.Sprint(rankedMax+51) {
 		t.Errorf("a rare word beside a frequent one: %s, %d documents, the best is %s", some.Matched, some.Total, some.Hits[0].ID)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // sortKey is one key of the order. Documents without a value come last in either direction.
@@ -12,7 +12,7 @@ type sortKey struct {
 	column     *column // nil: relevance
 	id         bool    // the document's id, which makes the order total
 	descending bool
-	near       *search.Near // if it is set, the key is the distance of the column's place
+	near       *query.Near // if it is set, the key is the distance of the column's place
 }
 
 // expression returns the SQL expression to sort by. For a list, that is the least value, or the greatest one in

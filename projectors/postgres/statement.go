@@ -6,12 +6,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // request is a search whose names were found among the columns of the live generation.
 type request struct {
-	query      search.Query
+	query      query.Query
 	text       *textQuery // nil when nothing is searched for
 	conditions []condition
 	granted    []condition // those of them that the restriction has added
@@ -142,7 +142,7 @@ func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (m
 	}
 	same, err := q.sameElement(st, r)
 	if err != nil {
-		return base, fmt.Errorf("%w: filter: %w", search.ErrBadQuery, err)
+		return base, fmt.Errorf("%w: filter: %w", query.ErrBadQuery, err)
 	}
 	base.where = strings.Join(slices.Concat(list, filters, same), " AND ")
 	return base, nil
@@ -163,7 +163,7 @@ func (q *request) conditionsSQL(st *statement, r *record, conditions []condition
 	for i := range conditions {
 		text, err := conditions[i].sql(st, r, q.now)
 		if err != nil {
-			return nil, fmt.Errorf("%w: filter: %w", search.ErrBadQuery, err)
+			return nil, fmt.Errorf("%w: filter: %w", query.ErrBadQuery, err)
 		}
 		list = append(list, text)
 	}

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // summaryParts returns the parts of a search statement for facets, statistics and ranges, in this order.
@@ -26,7 +26,7 @@ func (q *request) summaryParts(st *statement, base matches) (parts []string, err
 	for i, c := range q.ranges {
 		counts, err := q.rangeCounts(st, c, q.query.Ranges[i].Bounds)
 		if err != nil {
-			return nil, fmt.Errorf("%w: ranges: %w", search.ErrBadQuery, err)
+			return nil, fmt.Errorf("%w: ranges: %w", query.ErrBadQuery, err)
 		}
 		add("0", strings.Join(counts, ", "), base.sql())
 	}
@@ -62,9 +62,9 @@ func (q *request) rangeCounts(st *statement, c *column, bounds []string) (counts
 	}
 	for i := range len(bounds) + 1 {
 		var between []string
-		for j, op := range []search.Op{search.Gte, search.Lt} {
+		for j, op := range []query.Op{query.Gte, query.Lt} {
 			if at := i - 1 + j; at >= 0 && at < len(bounds) {
-				one := condition{Filter: search.Filter{Field: c.Path, Op: op, Values: bounds[at : at+1]}, column: c}
+				one := condition{Filter: query.Filter{Field: c.Path, Op: op, Values: bounds[at : at+1]}, column: c}
 				text, err := one.compare(st, value, q.now)
 				if err != nil {
 					return nil, err
@@ -82,22 +82,22 @@ func (q *request) rangeCounts(st *statement, c *column, bounds []string) (counts
 }
 
 // emptyResult returns a result that has each facet, statistic and list of ranges, but no values.
-func (q *request) emptyResult() *search.Result {
-	result := &search.Result{Hits: []search.Hit{}}
+func (q *request) emptyResult() *query.Result {
+	result := &query.Result{Hits: []query.Hit{}}
 	for _, name := range q.query.Facets {
-		result.Facets = append(result.Facets, search.Facet{Field: name, Buckets: []search.Bucket{}})
+		result.Facets = append(result.Facets, query.Facet{Field: name, Buckets: []query.Bucket{}})
 	}
 	for _, name := range q.query.Stats {
-		result.Stats = append(result.Stats, search.Stats{Field: name})
+		result.Stats = append(result.Stats, query.Stats{Field: name})
 	}
 	for _, asked := range q.query.Ranges {
-		result.Ranges = append(result.Ranges, search.RangeCounts{Ranges: asked})
+		result.Ranges = append(result.Ranges, query.RangeCounts{Ranges: asked})
 	}
 	return result
 }
 
 // addSummary reads a row of one of summaryParts.
-func (q *request) addSummary(result *search.Result, row *searchRow) error {
+func (q *request) addSummary(result *query.Result, row *searchRow) error {
 	i := row.part - partFacets
 	if i < len(q.facets) {
 		return addBucket(&result.Facets[i], q.facets[i], row)
@@ -117,7 +117,7 @@ func (q *request) addSummary(result *search.Result, row *searchRow) error {
 }
 
 // addBucket reads one value of a facet, and how many values there are in all.
-func addBucket(facet *search.Facet, c *column, row *searchRow) error {
+func addBucket(facet *query.Facet, c *column, row *searchRow) error {
 	value, err := facetValue(*row.values[0], c.Type)
 	if err != nil {
 		return fmt.Errorf("read facet: %w", err)
@@ -126,7 +126,7 @@ func addBucket(facet *search.Facet, c *column, row *searchRow) error {
 	if err != nil {
 		return fmt.Errorf("read facet: %w", err)
 	}
-	facet.Buckets = append(facet.Buckets, search.Bucket{Value: value, Count: row.n})
+	facet.Buckets = append(facet.Buckets, query.Bucket{Value: value, Count: row.n})
 	if len(facet.Buckets) == 1 {
 		facet.Other = total
 	}
@@ -134,7 +134,7 @@ func addBucket(facet *search.Facet, c *column, row *searchRow) error {
 	return nil
 }
 
-func readStats(stats *search.Stats, c *column, row *searchRow) error {
+func readStats(stats *query.Stats, c *column, row *searchRow) error {
 	if stats.Count = row.n; row.n == 0 {
 		return nil
 	}

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -73,7 +73,7 @@ func liveIn(t *testing.T, db *devstack.Database, view *views.View, bodies ...str
 }
 
 // query reads a request such as "filter=a:1 b:2&sort=-a".
-func (l liveTable) query(request string) (q search.Query) {
+func (l liveTable) query(request string) (q query.Query) {
 	l.t.Helper()
 	for part := range strings.SplitSeq(request, "&") {
 		var err error
@@ -81,9 +81,9 @@ func (l liveTable) query(request string) (q search.Query) {
 		case "q":
 			q.Text = value
 		case "filter":
-			q.Filters, err = search.ParseFilters(value)
+			q.Filters, err = query.ParseFilters(value)
 		case "sort":
-			q.Sort, err = search.ParseSort(value)
+			q.Sort, err = query.ParseSort(value)
 		case "facets":
 			q.Facets = []string{value}
 		}
@@ -102,7 +102,7 @@ func (l liveTable) answer(request string) string {
 	var list []string
 	for range 30 {
 		result, err := l.Searcher().Search(l.t.Context(), q)
-		if errors.Is(err, search.ErrBadQuery) {
+		if errors.Is(err, query.ErrBadQuery) {
 			return "422 " + err.Error()
 		}
 		if err != nil {
@@ -213,7 +213,7 @@ func TestLongValues(t *testing.T) {
 func TestCursorAtChangedLongValue(t *testing.T) {
 	long := strings.Repeat("<", 500) // JSON has six bytes for each
 	l := liveWith(t, tableView(t, "id integer, v text", "fields: {v: }\nsearch: {}"), `{"v":"`+long+`"}`, `{}`)
-	q := search.Query{Size: 1, Sort: []search.Sort{{Field: "v"}}}
+	q := query.Query{Size: 1, Sort: []query.Sort{{Field: "v"}}}
 	first, err := l.Searcher().Search(t.Context(), q)
 	if err != nil {
 		t.Fatal(err)
@@ -226,7 +226,7 @@ func TestCursorAtChangedLongValue(t *testing.T) {
 		t.Fatal(err)
 	}
 	q.Cursor = first.Cursor
-	if _, err := l.Searcher().Search(t.Context(), q); !errors.Is(err, search.ErrCursorExpired) {
+	if _, err := l.Searcher().Search(t.Context(), q); !errors.Is(err, query.ErrCursorExpired) {
 		t.Errorf("the next page: %v", err)
 	}
 }

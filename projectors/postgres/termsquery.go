@@ -5,38 +5,38 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/highlight"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // matchNone is a tsquery that no document matches.
 const matchNone = "!" + matchAll
 
 // termsQuery translates q or text for a generation with a text section. It returns nil if the query has neither.
-func (r *record) termsQuery(query *search.Query) (*textQuery, error) {
-	words, scope, err := query.Words(r.Text)
+func (r *record) termsQuery(asked *query.Query) (*textQuery, error) {
+	words, scope, err := asked.Words(r.Text)
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("%w: %w", search.ErrBadQuery, err)
+		return nil, fmt.Errorf("%w: %w", query.ErrBadQuery, err)
 	case words == nil:
 		return nil, nil
 	case scope.Private && !r.hasFieldWords():
-		return nil, search.ErrNotPrepared
+		return nil, query.ErrNotPrepared
 	}
 	lexemes := 0
 	for leaf := range words.Match.Leaves() {
 		lexemes += len(leaf.Words) * len(scope.Fields)
 	}
 	if scope.Private && lexemes > fieldLexemesMax {
-		return nil, fmt.Errorf("%w: q or text is too long for the %d fields of this view that have words; shorten it", search.ErrBadQuery, len(scope.Fields))
+		return nil, fmt.Errorf("%w: q or text is too long for the %d fields of this view that have words; shorten it", query.ErrBadQuery, len(scope.Fields))
 	}
 	q := &textQuery{query: tsquery(words.Match, scope.Marks()), vector: wordsColumn, parts: words.Parts, scope: scope, ranking: rankingOf(words, scope)}
 	if !scope.IsWhole() {
 		q.vector = fieldWordsColumn
 	}
-	if query.Highlight {
+	if asked.Highlight {
 		q.marker = highlight.NewMarker(words, scope)
 	}
 	return q, nil

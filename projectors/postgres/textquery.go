@@ -6,19 +6,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/internal/text/highlight"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/textquery"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // textQuery is what a reader searches for, translated for one generation.
 type textQuery struct {
 	query  string   // of type tsquery; "" matches nothing
 	vector string   // the column that it is compared with
-	notes  []string // see search.Result.Notes
+	notes  []string // see query.Result.Notes
 	// ranking is nil if ts_rank scores the documents: in older formats, and where statistics would reveal hidden ones.
 	ranking *ranking
 
@@ -50,21 +50,21 @@ func refuseInexact(text string) error {
 	for leaf := range textquery.Parse(text).Leaves() {
 		if leaf.Distance > 0 {
 			return fmt.Errorf(`%w: q: Postgres cannot search for words that are similar to or near %.64q: `+
-				`remove the ~, or write \~ for the character itself`, search.ErrBadQuery, leaf.Text)
+				`remove the ~, or write \~ for the character itself`, query.ErrBadQuery, leaf.Text)
 		}
 	}
 	return nil
 }
 
-// textQuery translates q for a generation without a text section. restriction may be nil. Its error wraps search.ErrBadQuery or search.ErrNotPrepared.
-func (r *record) textQuery(text string, restriction *search.Restriction) (*textQuery, error) {
+// textQuery translates q for a generation without a text section. restriction may be nil. Its error wraps query.ErrBadQuery or query.ErrNotPrepared.
+func (r *record) textQuery(text string, restriction *query.Restriction) (*textQuery, error) {
 	tree := textquery.Parse(text)
 	q := &textQuery{analyzer: r.analyzer(), words: map[string]bool{}, vector: wordsColumn, fields: []string{""}}
 	searched, all := r.searchedColumns(restriction)
 	q.keywords = slices.ContainsFunc(searched, func(i int) bool { return !r.Columns[i].Text })
 	if !all {
 		if !r.hasFieldWords() {
-			return nil, search.ErrNotPrepared
+			return nil, query.ErrNotPrepared
 		}
 		q.vector, q.fields = fieldWordsColumn, nil
 		for _, i := range searched {
@@ -75,7 +75,7 @@ func (r *record) textQuery(text string, restriction *search.Restriction) (*textQ
 		q.query = q.translate(tree, true)
 	}
 	if !all && q.lexemes > fieldLexemesMax {
-		return nil, fmt.Errorf("%w: q is too long for the %d fields of this view that have words; shorten it", search.ErrBadQuery, len(q.fields))
+		return nil, fmt.Errorf("%w: q is too long for the %d fields of this view that have words; shorten it", query.ErrBadQuery, len(q.fields))
 	}
 	if r.hasDictionary() && restriction == nil {
 		q.ranking = &ranking{vector: wordsColumn, terms: slices.Sorted(maps.Keys(q.words))}

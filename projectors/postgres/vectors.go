@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // The vectors of a generation are in a table of their own, so that a change of a price does not write a vector and its
@@ -83,7 +83,7 @@ func (g *generation) Pending(ctx context.Context, after string, limit int) (ids 
 func (g *generation) ShowWrites(context.Context) error { return nil }
 
 // describeVectors sets Result.Vectors and Hit.NoVector.
-func (q *request) describeVectors(ctx context.Context, c *Client, r *record, result *search.Result) error {
+func (q *request) describeVectors(ctx context.Context, c *Client, r *record, result *query.Result) error {
 	var st statement
 	visible, err := q.visible(&st, c, r)
 	if err != nil {
@@ -97,7 +97,7 @@ func (q *request) describeVectors(ctx context.Context, c *Client, r *record, res
 	for i, hit := range result.Hits {
 		ids[i] = hit.ID
 	}
-	result.Vectors = &search.Vectors{Settings: r.Embedding}
+	result.Vectors = &query.Vectors{Settings: r.Embedding}
 	var having []string
 	sql := fmt.Sprintf(`SELECT (SELECT count(*) FROM %s), ARRAY(SELECT _id FROM %s WHERE _id = ANY (%s) AND vector IS NOT NULL)`, pending, c.vectors(r), st.list(ids, sqlText))
 	err = c.pool.QueryRow(ctx, sql, st.args...).Scan(&result.Vectors.Pending, &having)
@@ -109,8 +109,8 @@ func (q *request) describeVectors(ctx context.Context, c *Client, r *record, res
 
 // nearest answers Query.Nearest. It compares all vectors that pass the filters if the index finds too few, and in a private
 // search, which must not depend on the graph of all documents.
-func (q *request) nearest(ctx context.Context, c *Client, r *record) (*search.Result, error) {
-	var hits []search.Hit
+func (q *request) nearest(ctx context.Context, c *Client, r *record) (*query.Result, error) {
+	var hits []query.Hit
 	private := q.text.scope.Private
 	q.text = nil
 	err := c.pool.transact(ctx, func(tx *pgx.Conn) (err error) {
@@ -118,18 +118,18 @@ func (q *request) nearest(ctx context.Context, c *Client, r *record) (*search.Re
 			if _, err := tx.Exec(ctx, `SET LOCAL hnsw.iterative_scan = relaxed_order; SET LOCAL hnsw.ef_search = 200`); err != nil {
 				return err
 			}
-			if hits, err = q.nearestBy(ctx, tx, c, r, "%s"); err != nil || len(hits) == search.ListSize {
+			if hits, err = q.nearestBy(ctx, tx, c, r, "%s"); err != nil || len(hits) == query.ListSize {
 				return err
 			}
 		}
 		hits, err = q.nearestBy(ctx, tx, c, r, "%s + 0, t._id") // no index has this order
 		return err
 	})
-	return &search.Result{Hits: bestOf(hits)}, err
+	return &query.Result{Hits: bestOf(hits)}, err
 }
 
 // nearestBy reads the list in an order, in which %s stands for the distance.
-func (q *request) nearestBy(ctx context.Context, tx *pgx.Conn, c *Client, r *record, order string) ([]search.Hit, error) {
+func (q *request) nearestBy(ctx context.Context, tx *pgx.Conn, c *Client, r *record, order string) ([]query.Hit, error) {
 	var st statement
 	base, err := q.matching(&st, c, r, false)
 	if err != nil {
@@ -138,6 +138,6 @@ func (q *request) nearestBy(ctx context.Context, tx *pgx.Conn, c *Client, r *rec
 	vector := st.typed(string(embedding.AppendValues(nil, q.query.Nearest.Vector)), r.vectorType())
 	distance := fmt.Sprintf("(v.vector OPERATOR(%s.<=>) %s)", quote(r.VectorSchema), once(vector))
 	hits, _, err := c.readList(ctx, tx, r, &st, fmt.Sprintf(`SELECT t._id, 1 - %s AS score, 0 AS n FROM %s AS v, %s AND t._id = v._id AND v.vector IS NOT NULL
-ORDER BY %s LIMIT %d`, distance, c.vectors(r), base.sql(), fmt.Sprintf(order, distance), search.ListSize))
+ORDER BY %s LIMIT %d`, distance, c.vectors(r), base.sql(), fmt.Sprintf(order, distance), query.ListSize))
 	return hits, err
 }

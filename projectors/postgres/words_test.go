@@ -12,6 +12,7 @@ import (
 	"testing"
 	"unicode"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/projectors"
@@ -62,9 +63,9 @@ func newCorpus(t *testing.T, e storetest.Engine, bodies []string) corpus {
 	return corpus{e}
 }
 
-func (c corpus) search(t *testing.T, text string) *search.Result {
+func (c corpus) search(t *testing.T, text string) *query.Result {
 	t.Helper()
-	result, err := c.Searcher.Search(t.Context(), search.Query{Text: text, Size: 1000, SinglePage: true, After: 1})
+	result, err := c.Searcher.Search(t.Context(), query.Query{Text: text, Size: 1000, SinglePage: true, After: 1})
 	if err != nil {
 		t.Fatalf("%q: %v", text, err)
 	}
@@ -129,8 +130,8 @@ func TestRefusedTexts(t *testing.T) {
 		`"a b"~2`:                      "remove the ~",
 		strings.Repeat("(", 129) + "a": "at most 128",
 	} {
-		_, err := c.Searcher.Search(t.Context(), search.Query{Text: text})
-		if !errors.Is(err, search.ErrBadQuery) || !strings.Contains(err.Error(), want) {
+		_, err := c.Searcher.Search(t.Context(), query.Query{Text: text})
+		if !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
 		}
 	}
@@ -221,7 +222,7 @@ func TestPartsOfUnspacedScripts(t *testing.T) {
 		"ไทย": "1", `"ไทยง่าย ๆ"`: "1", "ไท*": "1", "ภ": "1", "ไ": "1 2", "ขคงจ": "3", `"กขคงจ"`: "3",
 		"ລາວ": "4", "ខ្មែរ": "4", "မြန်မာ": "4",
 	})
-	result, err := c.Searcher.Search(t.Context(), search.Query{Text: "ไทย", Highlight: true})
+	result, err := c.Searcher.Search(t.Context(), query.Query{Text: "ไทย", Highlight: true})
 	if err != nil || len(result.Hits) != 1 || !slices.Equal(result.Hits[0].Highlight["note"], []string{"ภาษา<em>ไทย</em>ง่าย ๆ"}) {
 		t.Errorf("%+v, %v", result, err)
 	}
@@ -241,7 +242,7 @@ func TestApostrophes(t *testing.T) {
 	} {
 		docs := postgresCorpus(t, recordFormat, "postgres: {language: "+c.language+"}", withNotes(c.note, "l d s")...)
 		for _, text := range c.texts {
-			result, err := docs.Searcher.Search(t.Context(), search.Query{Text: text, Highlight: true})
+			result, err := docs.Searcher.Search(t.Context(), query.Query{Text: text, Highlight: true})
 			if err != nil || len(result.Hits) != 1 || len(result.Hits[0].Highlight["note"]) != 1 {
 				t.Errorf("%s: %s does not find and mark %s: %+v, %v", c.language, text, c.note, result, err)
 			}

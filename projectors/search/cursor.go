@@ -83,7 +83,7 @@ func decodeCursor(text string, p *plan) (cursor, error) {
 
 // fingerprint returns a hash of everything in the query that determines the hits and their order.
 func (p *plan) fingerprint() []byte {
-	sum := sha256.Sum256([]byte(p.query.Fingerprint()))
+	sum := sha256.Sum256([]byte(p.Query.Fingerprint()))
 	return sum[:12]
 }
 

@@ -43,7 +43,7 @@ func TestMappingsIndexStoredFields(t *testing.T) {
 			t.Errorf("%s: %+v, %v", path, r, err)
 		}
 	}
-	if s.fields.find("off.level") != nil {
+	if s.fields.Find("off.level") != nil {
 		t.Error("a field that its mapping disables can be searched")
 	}
 	for _, mappings := range []string{`{"join": {"type": "object"}}`, `{"vector": {"index": false}}`} {

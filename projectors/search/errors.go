@@ -11,18 +11,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-var (
-	// ErrBadQuery is wrapped by the error of a Query with fields that the view does not have, or with operations that
-	// they do not support. It is the reader's mistake, and its text is meant for the reader.
-	ErrBadQuery = errors.New("bad query")
-	// ErrCursorExpired is wrapped when a cursor's point in time no longer exists. The reader starts again at the first
-	// page.
-	ErrCursorExpired = errors.New("cursor has expired")
-	// ErrNotReady is wrapped when the view has no live generation yet.
-	ErrNotReady = errors.New("view is not ready: no generation is live")
-
-	errNotElasticsearch = errors.New("the server is neither Elasticsearch 7.14 or later nor OpenSearch 2 or later")
-)
+var errNotElasticsearch = errors.New("the server is neither Elasticsearch 7.14 or later nor OpenSearch 2 or later")
 
 // statusError is an answer other than 2xx.
 type statusError struct {

@@ -12,12 +12,12 @@ import (
 // index. TestEnginesAgree in e2e meets that failure in about one round of ten.
 func TestHalfFloatIsSortedAsADouble(t *testing.T) {
 	fields := []views.Field{scalar("h", "h", row.Float, "real", "half_float"), scalar("f", "f", row.Float, "real", "float")}
-	p, err := newCatalog(defineIndex(fields, &views.SearchOptions{}, 0).properties, false).plan(Query{Sort: []Sort{{Field: "h"}, {Field: "f"}}})
+	p, err := newCatalog(defineIndex(fields, &views.SearchOptions{}, 0).properties, false).Plan(Query{Sort: []Sort{{Field: "h"}, {Field: "f"}}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	const want = "[map[h:map[missing:_last numeric_type:double order:asc]] map[f:map[missing:_last order:asc]]]"
-	if got := fmt.Sprint(p.sortBody()); got != want {
+	if got := fmt.Sprint((&plan{p}).sortBody()); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

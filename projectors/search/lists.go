@@ -4,13 +4,15 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // granting returns a clause that also has the conditions of the query's restriction.
 func (p *plan) granting(clause object) object {
 	filters := []object{}
-	for i := range p.granted {
-		filters = append(filters, p.granted[i].clause())
+	for i := range p.Granted {
+		filters = append(filters, filterClause(&p.Granted[i]))
 	}
 	return object{"bool": object{"filter": filters, "must": clause}}
 }
@@ -18,14 +20,14 @@ func (p *plan) granting(clause object) object {
 // searchFor sends a request to the live generation on behalf of a query.
 func (s *Store) searchFor(ctx context.Context, p *plan, body object) (*searchAnswer, error) {
 	body["timeout"] = duration(s.client.cfg.Timeout)
-	if p.query.Restriction != nil {
+	if p.Query.Restriction != nil {
 		return s.searchRestricted(ctx, body)
 	}
 	return s.search(ctx, "/"+s.names.alias+"/_search", body)
 }
 
 func (s *Store) byScoreAndID() []any {
-	return []any{object{scoreField: object{"order": "desc"}}, object{s.idField: object{"order": "asc"}}}
+	return []any{object{query.ScoreField: object{"order": "desc"}}, object{s.idField: object{"order": "asc"}}}
 }
 
 // listBody returns the parts that the requests of both lists have in common.
@@ -45,7 +47,7 @@ func (a *searchAnswer) list() *Result {
 func (s *Store) anyWord(ctx context.Context, p *plan) (*Result, error) {
 	body := s.listBody()
 	body["query"] = p.granting(p.queryBody(s.fields))
-	if p.query.Meaning {
+	if p.Query.Meaning {
 		body["docvalue_fields"] = []string{stateField}
 	}
 	answer, err := s.searchFor(ctx, p, body)
@@ -53,14 +55,14 @@ func (s *Store) anyWord(ctx context.Context, p *plan) (*Result, error) {
 		return nil, err
 	}
 	result := answer.list()
-	if !p.query.Meaning {
+	if !p.Query.Meaning {
 		return result, nil
 	}
 	for i, hit := range answer.Hits.Hits {
 		result.Hits[i].NoVector = !slices.Contains(hit.Fields[stateField], statePresent)
 	}
 	pending, err := s.count(ctx, p, p.granting(inState(statePending)))
-	result.Vectors = &Vectors{Settings: p.fields.embedding, Pending: pending}
+	result.Vectors = &Vectors{Settings: p.Fields.Embedding, Pending: pending}
 	return result, err
 }
 
@@ -90,7 +92,7 @@ func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
 	filters, not := p.filterClauses()
 	selected := p.granting(object{"bool": object{"filter": append(filters, inState(statePresent)), "must_not": not}})
 	candidates := nearestCandidates
-	if p.scope.Private {
+	if p.Scope.Private {
 		n, err := s.count(ctx, p, selected)
 		if err != nil {
 			return nil, err
@@ -101,7 +103,7 @@ func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
 		}
 	}
 	body := s.listBody()
-	body["knn"] = object{"field": vectorField, "query_vector": p.query.Nearest.Vector, "k": candidates, "num_candidates": candidates, "filter": selected}
+	body["knn"] = object{"field": vectorField, "query_vector": p.Query.Nearest.Vector, "k": candidates, "num_candidates": candidates, "filter": selected}
 	answer, err := s.searchFor(ctx, p, body)
 	if err != nil {
 		return nil, err

@@ -1,10 +1,13 @@
 package search
 
-import "github.com/lanternist/lanternist/views"
+import (
+	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/views"
+)
 
-// kindTypes has the widest type of each kind. kindAny has none.
-var kindTypes = map[kind]string{
-	kindString: "keyword", kindInteger: "long", kindNumber: "double", kindBool: "boolean", kindDate: "date", kindIP: "ip",
+// kindTypes has the widest type of each kind. query.KindAny has none.
+var kindTypes = map[query.Kind]string{
+	query.KindString: "keyword", query.KindInteger: "long", query.KindNumber: "double", query.KindBool: "boolean", query.KindDate: "date", query.KindIP: "ip",
 }
 
 // MappedFields lists the fields that the mapping of a view lets queries name, sorted by path. It needs no connection.
@@ -16,14 +19,14 @@ func MappedFields(view *views.View) []FieldType {
 		own = options.Mappings
 	}
 	c := newCatalog(Properties(view.Fields(), own), false)
-	open := map[*field]bool{}
-	for _, f := range c.open {
+	open := map[*query.Field]bool{}
+	for _, f := range c.Open {
 		open[f] = true
 	}
-	list := make([]FieldType, len(c.paths))
-	for i, path := range c.paths {
-		f := c.fields[path]
-		list[i] = FieldType{Path: path, Type: kindTypes[f.kind], NoWords: !f.words, NoValues: f.exact == ""}
+	list := make([]FieldType, len(c.Paths))
+	for i, path := range c.Paths {
+		f := c.Fields[path]
+		list[i] = FieldType{Path: path, Type: kindTypes[f.Kind], NoWords: !f.Words, NoValues: f.Exact == ""}
 		if open[f] {
 			list[i].Type = "flattened"
 		}

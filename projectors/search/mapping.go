@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -94,7 +95,7 @@ func scalarMapping(t *row.Type, as string) map[string]any {
 	case row.HStore:
 		return namedMapping("flattened", t.Class)
 	case row.Geometry:
-		return namedMapping(geometryType(t), t.Class)
+		return namedMapping(query.GeometryType(t), t.Class)
 	case row.Date, row.Timestamp, row.TimestampTZ:
 		return namedMapping("date", t.Class)
 	case row.JSON, row.Point, row.Vector:
@@ -114,25 +115,6 @@ func vectorType(t *row.Type) string {
 	}
 	return "dense_vector"
 }
-
-// geometryType returns the type by which a geometry can be searched. Elasticsearch supports longitude and latitude
-// only. A geometry whose type does not declare them is only stored.
-func geometryType(t *row.Type) string {
-	const srid, kind, point = 0x1fffff00, 0xfc, 1 // in a modifier of PostGIS
-	geography := strings.HasSuffix(t.Name, "geography")
-	switch {
-	case t.Mod < 0 && geography:
-		return "geo_shape"
-	case t.Mod < 0 || (t.Mod&srid)>>8 != 4326:
-		return "none"
-	case t.Mod&kind>>2 == point:
-		return "geo_point"
-	}
-	return "geo_shape"
-}
-
-// IsPoint reports whether a column is indexed as a geo_point unless the view gives it another type.
-func IsPoint(t *row.Type) bool { return t.Class == row.Geometry && geometryType(t) == "geo_point" }
 
 // namedMapping returns the mapping of a type by name, with the options that it needs to accept as many values of the
 // class as possible. Names other than "string" (a text with a keyword beside it) and "none" (stored, not indexed) are

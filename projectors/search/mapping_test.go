@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -123,11 +124,11 @@ func TestElasticsearchTakesEveryMapping(t *testing.T) {
 	if r := found(t, s, Query{After: 5}); r.Total != 3 {
 		t.Errorf("%d documents", r.Total)
 	}
-	for path := range s.fields.fields { // every field can be filtered, and sorted if it has exact values
+	for path := range s.fields.Fields { // every field can be filtered, and sorted if it has exact values
 		if _, err := s.Search(t.Context(), Query{SinglePage: true, Filters: []Filter{{Field: path, Op: Exists}}}); err != nil {
 			t.Errorf("%s: %v", path, err)
 		}
-		if s.fields.fields[path].exact == "" {
+		if s.fields.Fields[path].Exact == "" {
 			continue
 		}
 		if _, err := s.Search(t.Context(), Query{SinglePage: true, Facets: []string{path}, Sort: []Sort{{Field: path}}}); err != nil {
@@ -223,22 +224,22 @@ func TestCatalogFollowsTheMapping(t *testing.T) {
 	}}, time.Hour)
 	c := newCatalog(d.properties, false)
 	for path, want := range map[string]string{"status": "status", "note": "note.keyword", "plain": "", "hidden": "", "items.qty": "items.qty", "meta.a.b": "meta.a.b", "customer.name": "customer.name.keyword"} {
-		if f := c.find(path); f == nil || f.exact != want {
+		if f := c.Find(path); f == nil || f.Exact != want {
 			t.Errorf("%s: %+v, want exact values in %q", path, f, want)
 		}
 	}
 	for _, path := range []string{"", "customer", "raw", "raw.x", "nothing", checkpointField, "_source", "metadata"} {
-		if f := c.find(path); f != nil {
+		if f := c.Find(path); f != nil {
 			t.Errorf("%s was found: %+v", path, f)
 		}
 	}
-	if f := c.find("items.qty"); f.nest != "items" || f.apart {
+	if f := c.Find("items.qty"); f.Nest != "items" || f.Apart {
 		t.Errorf("items.qty: %+v", f)
 	}
-	if _, err := c.plan(Query{Facets: []string{"apart.x"}}); err == nil {
+	if _, err := c.Plan(Query{Facets: []string{"apart.x"}}); err == nil {
 		t.Error("a facet of a nested list without include_in_root was planned")
 	}
-	if f := newCatalog(d.properties, true).find("new.field"); f == nil || f.kind != kindAny {
+	if f := newCatalog(d.properties, true).Find("new.field"); f == nil || f.Kind != query.KindAny {
 		t.Errorf("field of a dynamic mapping: %+v", f)
 	}
 }

@@ -12,7 +12,7 @@ var _ projectors.VectorHolder = (*Generation)(nil)
 
 // Pending implements projectors.VectorHolder. The index is refreshed first.
 func (g *Generation) Pending(ctx context.Context, after string, limit int) ([]string, error) {
-	if g.store.fields.embedding == nil {
+	if g.store.fields.Embedding == nil {
 		return nil, nil
 	}
 	if err := g.ShowWrites(ctx); err != nil {

@@ -5,26 +5,39 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/textquery"
 )
 
 // object is a JSON object of a request.
 type object = map[string]any
 
+// plan translates a checked query into the parts of requests.
+type plan struct{ *query.Plan }
+
+// plan checks a query against the mapping of the store's definition.
+func (s *Store) plan(q Query) (*plan, error) {
+	checked, err := s.fields.Plan(q)
+	if err != nil {
+		return nil, err
+	}
+	return &plan{checked}, nil
+}
+
 // queryBody returns the query clause. Filters do not affect the score, text does.
-func (p *plan) queryBody(c *catalog) object {
+func (p *plan) queryBody(c *query.Catalog) object {
 	boolean := object{}
 	if filters, not := p.filterClauses(); len(filters)+len(not) > 0 {
 		boolean["filter"] = filters
 		boolean["must_not"] = not
 	}
 	switch {
-	case p.query.List != nil:
-		boolean["must"] = listClause(p.query.List)
-	case p.words != nil:
+	case p.Query.List != nil:
+		boolean["must"] = listClause(p.Query.List)
+	case p.Words != nil:
 		boolean["must"] = p.wordsClause()
-	case strings.TrimSpace(p.query.Text) != "":
-		boolean["must"] = textClause(c.words(), p.text)
+	case strings.TrimSpace(p.Query.Text) != "":
+		boolean["must"] = textClause(c.Words(), p.Text)
 	}
 	if len(boolean) == 0 {
 		return object{"match_all": object{}}
@@ -51,12 +64,12 @@ func textClause(fields []string, text *textquery.Node) object {
 // list are combined, so that one element must meet them all.
 func (p *plan) filterClauses() (must, not []object) {
 	must, not = []object{}, []object{}
-	if near := p.query.Near; near != nil && near.Within > 0 {
-		must = append(must, near.withinClause())
+	if near := p.Query.Near; near != nil && near.Within > 0 {
+		must = append(must, withinClause(near))
 	}
 	together := map[string][]object{}
-	for _, f := range p.filters {
-		clause, nest := f.clause(), f.field.nest
+	for _, f := range p.Filters {
+		clause, nest := filterClause(&f), f.On.Nest
 		switch {
 		case f.Not:
 			not = append(not, nestedClause(nest, clause))
@@ -79,49 +92,49 @@ func nestedClause(nest string, clause object) object {
 	return object{"nested": object{"path": nest, "query": clause}}
 }
 
-// clause returns the condition without its nesting.
-func (f *plannedFilter) clause() object {
+// filterClause returns the condition without its nesting.
+func filterClause(f *query.PlannedFilter) object {
 	if f.Op == Exists {
-		return f.comparison()
+		return operatorClause(f)
 	}
-	return f.field.ofThisField(f.comparison())
+	return ofThisField(f.On, operatorClause(f))
 }
 
 // ofThisField returns a comparison that no other field can meet.
-func (f *field) ofThisField(comparison object) object {
-	if f.kind != kindDate || !strings.Contains(f.exact, "*") {
+func ofThisField(f *query.Field, comparison object) object {
+	if f.Kind != query.KindDate || !strings.Contains(f.Exact, "*") {
 		return comparison
 	}
 	// Elasticsearch replaces a range that has all dates of a shard by "exists", which reads the name as a pattern.
 	// distance_feature matches the documents that have this very field.
-	hasValue := object{"distance_feature": object{"field": f.exact, "origin": "now", "pivot": "1d"}}
+	hasValue := object{"distance_feature": object{"field": f.Exact, "origin": "now", "pivot": "1d"}}
 	return object{"bool": object{"filter": []object{comparison, hasValue}}}
 }
 
-// comparison returns the query for the operator.
-func (f *plannedFilter) comparison() object {
-	path, values := f.field.exact, f.Values
+// operatorClause returns the query for the operator.
+func operatorClause(f *query.PlannedFilter) object {
+	path, values := f.On.Exact, f.Values
 	bound := func(last bool) string {
-		if f.field.kind == kindDate {
+		if f.On.Kind == query.KindDate {
 			return dateBound(values[0], last)
 		}
 		return values[0]
 	}
 	switch f.Op {
 	case Exists:
-		return object{"exists": object{"field": f.field.path}}
+		return object{"exists": object{"field": f.On.Path}}
 	case Prefix:
 		return object{"prefix": object{path: object{"value": f.Values[0]}}}
 	case Gt:
-		return f.field.rangeClause("gt", bound(true))
+		return rangeClause(f.On, "gt", bound(true))
 	case Gte:
-		return f.field.rangeClause("gte", bound(false))
+		return rangeClause(f.On, "gte", bound(false))
 	case Lt:
-		return f.field.rangeClause("lt", bound(false))
+		return rangeClause(f.On, "lt", bound(false))
 	case Lte:
-		return f.field.rangeClause("lte", bound(true))
+		return rangeClause(f.On, "lte", bound(true))
 	}
-	if f.field.kind == kindDate {
+	if f.On.Kind == query.KindDate {
 		return sameDates(path, values)
 	}
 	return object{"terms": object{path: values}}
@@ -131,55 +144,55 @@ func (f *plannedFilter) comparison() object {
 var lastText = strings.Repeat("\U0010FFFF", 8)
 
 // rangeClause compares the field with one bound. For a path in a flattened object, Elasticsearch requires both.
-func (f *field) rangeClause(comparison, value string) object {
+func rangeClause(f *query.Field, comparison, value string) object {
 	bounds := object{comparison: value}
 	switch {
-	case !f.keyed:
+	case !f.Keyed:
 	case strings.HasPrefix(comparison, "gt"):
 		bounds["lte"] = lastText
 	default:
 		bounds["gte"] = ""
 	}
-	return object{"range": object{f.exact: bounds}}
+	return object{"range": object{f.Exact: bounds}}
 }
 
 // sortBody returns the keys of the sort clause, without one that makes the order total.
 func (p *plan) sortBody() []any {
 	var keys []any
-	for _, s := range p.sorts {
-		if s.field == nil {
+	for _, s := range p.Sorts {
+		if s.On == nil {
 			order := "desc"
 			if s.Descending { // "-_score" reverses the order
 				order = "asc"
 			}
-			keys = append(keys, object{scoreField: object{"order": order}})
+			keys = append(keys, object{query.ScoreField: object{"order": order}})
 			continue
 		}
-		if s.field == p.place {
-			keys = append(keys, p.query.Near.sortKey())
+		if s.On == p.Place {
+			keys = append(keys, distanceSortKey(p.Query.Near))
 			continue
 		}
 		order := object{"order": "asc", "missing": "_last"}
 		if s.Descending {
 			order["order"] = "desc"
 		}
-		if s.field.half { // Elasticsearch 8.19 can fail with 500 when it skips documents by a half_float that some lack
+		if s.On.Half { // Elasticsearch 8.19 can fail with 500 when it skips documents by a half_float that some lack
 			order["numeric_type"] = "double"
 		}
-		keys = append(keys, object{s.field.exact: order})
-		if s.field.kind == kindInteger {
-			keys = append(keys, object{s.field.exact: missingAfterExtreme(s.Descending)})
+		keys = append(keys, object{s.On.Exact: order})
+		if s.On.Kind == query.KindInteger {
+			keys = append(keys, object{s.On.Exact: missingAfterExtreme(s.Descending)})
 		}
 	}
-	if len(keys) == 0 && (strings.TrimSpace(p.query.Text) != "" || p.query.Typed != nil) {
-		keys = append(keys, object{scoreField: object{"order": "desc"}})
+	if len(keys) == 0 && (strings.TrimSpace(p.Query.Text) != "" || p.Query.Typed != nil) {
+		keys = append(keys, object{query.ScoreField: object{"order": "desc"}})
 	}
 	return keys
 }
 
 // byID returns the sort key of the id. It has the direction of the first field, as in Postgres.
 func (s *Store) byID(p *plan) object {
-	if len(p.sorts) > 0 && p.sorts[0].field != nil && p.sorts[0].Descending {
+	if len(p.Sorts) > 0 && p.Sorts[0].On != nil && p.Sorts[0].Descending {
 		return object{s.idField: object{"order": "desc"}}
 	}
 	return object{s.idField: object{"order": "asc"}}
@@ -190,12 +203,12 @@ func (s *Store) byID(p *plan) object {
 func (s *Store) totalOrder(p *plan) []any {
 	keys := p.sortBody()
 	switch {
-	case s.terms != nil && (len(keys) > 0 || p.query.Numbered):
+	case s.terms != nil && (len(keys) > 0 || p.Query.Numbered):
 		keys = append(keys, s.byID(p))
-	case p.query.Numbered:
+	case p.Query.Numbered:
 		keys = append(keys, object{"_doc": object{"order": "asc"}})
 	}
-	if !p.query.SinglePage {
+	if !p.Query.SinglePage {
 		keys = append(keys, object{"_shard_doc": object{"order": "asc"}})
 	}
 	return keys
@@ -214,23 +227,23 @@ func missingAfterExtreme(descending bool) object {
 // facetsBody returns the aggregations clause, with one entry for each facet, named by its position.
 func (p *plan) facetsBody() object {
 	body := object{}
-	for i, f := range p.facets {
-		body[facetName(i)] = object{"terms": object{"field": f.exact, "size": p.query.FacetSize}}
+	for i, f := range p.Facets {
+		body[facetName(i)] = object{"terms": object{"field": f.Exact, "size": p.Query.FacetSize}}
 	}
 	return body
 }
 
 // highlightBody returns the highlight clause, which marks matches of the text. Text after highlightOffsetMax is not
 // marked; without this limit, a longer field would be an error.
-func (p *plan) highlightBody(c *catalog) object {
+func (p *plan) highlightBody(c *query.Catalog) object {
 	fields := object{}
 	// Elasticsearch runs the query again for each field that it marks. Fuzzy terms would then take a time that grows
 	// with the square of the number of fields, so each field gets a query that looks only in that field.
-	fuzzy := measure(p.text).fuzzyTerms > 0
-	for _, path := range c.texts() {
+	fuzzy := p.HasFuzzyTerms()
+	for _, path := range c.Texts() {
 		fields[path] = object{}
 		if fuzzy {
-			fields[path] = object{"highlight_query": textClause([]string{path}, p.text.AnyWanted())}
+			fields[path] = object{"highlight_query": textClause([]string{path}, p.Text.AnyWanted())}
 		}
 	}
 	return object{

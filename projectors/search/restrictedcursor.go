@@ -8,6 +8,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // restrictedCursor is where a page of a restricted search ended. It has only values that its reader may see. It needs no
@@ -43,10 +45,10 @@ func (s *Store) cursorAfter(p *plan, last *answerHit, matches total) (string, er
 
 // continueFrom returns the cursor of a query, with its sort values.
 func (s *Store) continueFrom(ctx context.Context, p *plan) (c restrictedCursor, err error) {
-	if len(p.query.Cursor) > cursorBytesMax {
+	if len(p.Query.Cursor) > cursorBytesMax {
 		return c, errForeignCursor
 	}
-	raw, err := base64Cursor(p.query.Cursor)
+	raw, err := base64Cursor(p.Query.Cursor)
 	switch {
 	case err != nil || json.Unmarshal(raw, &c) != nil || (c.After == nil) == (c.ID == "") || len(c.ID) > idBytesMax:
 		return c, errForeignCursor
@@ -84,9 +86,9 @@ func (s *Store) sortValues(ctx context.Context, p *plan, c restrictedCursor) (js
 // a number.
 func (p *plan) fitsSort(list json.RawMessage) bool {
 	var nullable []bool // for each key of sortBody
-	for _, s := range p.sorts {
-		nullable = append(nullable, s.field != nil && s.field != p.place && (s.field.kind == kindString || s.field.kind == kindIP || s.field.kind == kindAny))
-		if s.field != nil && s.field.kind == kindInteger {
+	for _, s := range p.Sorts {
+		nullable = append(nullable, s.On != nil && s.On != p.Place && (s.On.Kind == query.KindString || s.On.Kind == query.KindIP || s.On.Kind == query.KindAny))
+		if s.On != nil && s.On.Kind == query.KindInteger {
 			nullable = append(nullable, false)
 		}
 	}

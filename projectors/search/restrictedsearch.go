@@ -14,7 +14,7 @@ const exactShardSize = 20_000
 func (s *Store) restrictedPage(ctx context.Context, p *plan) (*Result, error) {
 	body := s.restrictedBody(p)
 	var from restrictedCursor
-	if p.query.Cursor != "" {
+	if p.Query.Cursor != "" {
 		var err error
 		if from, err = s.continueFrom(ctx, p); err != nil {
 			return nil, err
@@ -25,18 +25,18 @@ func (s *Store) restrictedPage(ctx context.Context, p *plan) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.query.Cursor != "" {
+	if p.Query.Cursor != "" {
 		answer.Hits.Total = &from.Total
 	}
-	more := len(answer.Hits.Hits) > p.query.Size
+	more := len(answer.Hits.Hits) > p.Query.Size
 	if more {
-		answer.Hits.Hits = answer.Hits.Hits[:p.query.Size]
+		answer.Hits.Hits = answer.Hits.Hits[:p.Query.Size]
 	}
 	result, err := answer.result(p)
 	if err != nil || !more || answer.Hits.Total == nil {
 		return result, err
 	}
-	result.Cursor, err = s.cursorAfter(p, &answer.Hits.Hits[p.query.Size-1], *answer.Hits.Total)
+	result.Cursor, err = s.cursorAfter(p, &answer.Hits.Hits[p.Query.Size-1], *answer.Hits.Total)
 	return result, err
 }
 
@@ -44,25 +44,25 @@ func (s *Store) restrictedPage(ctx context.Context, p *plan) (*Result, error) {
 // document than the page has. It has a sort even without hits; see idField.
 func (s *Store) restrictedBody(p *plan) object {
 	body := object{
-		"size":         p.query.Size,
+		"size":         p.Query.Size,
 		"query":        s.restrictedQuery(p),
 		"sort":         append(p.sortBody(), s.byID(p)),
 		"track_scores": p.scored(),
 		"version":      true,
 		"timeout":      duration(s.client.cfg.Timeout),
 	}
-	if !p.query.SinglePage {
-		body["size"] = p.query.Size + 1
+	if !p.Query.SinglePage {
+		body["size"] = p.Query.Size + 1
 	}
-	if p.query.ExactTotal {
+	if p.Query.ExactTotal {
 		body["track_total_hits"] = true
 	}
-	if p.query.Numbered {
-		body["from"] = p.query.Offset
+	if p.Query.Numbered {
+		body["from"] = p.Query.Offset
 	}
-	if p.query.Highlight && p.text != nil && !p.query.NoHits && s.terms == nil {
-		highlight := p.highlightBody(p.fields)
-		highlight["highlight_query"] = textClause(p.fields.words(), p.text)
+	if p.Query.Highlight && p.Text != nil && !p.Query.NoHits && s.terms == nil {
+		highlight := p.highlightBody(p.Fields)
+		highlight["highlight_query"] = textClause(p.Fields.Words(), p.Text)
 		body["highlight"] = highlight
 	}
 	return body
@@ -72,19 +72,19 @@ func (s *Store) restrictedBody(p *plan) object {
 // only if the view names a default similarity. With a text section, match.Scope decides.
 func (s *Store) restrictedQuery(p *plan) object {
 	if _, chosen := s.index.own["index.similarity.default.type"]; chosen || s.terms != nil {
-		return p.granting(p.queryBody(p.fields))
+		return p.granting(p.queryBody(p.Fields))
 	}
-	return p.granting(object{"bool": object{"filter": p.queryBody(p.fields), "should": p.countingClauses()}})
+	return p.granting(object{"bool": object{"filter": p.queryBody(p.Fields), "should": p.countingClauses()}})
 }
 
 // countingClauses returns clauses that add 1 to the score for each field and each wanted word, phrase or prefix in it.
 func (p *plan) countingClauses() []object {
 	clauses := []object{}
-	if p.text == nil || !p.scored() || p.query.NoHits {
+	if p.Text == nil || !p.scored() || p.Query.NoHits {
 		return clauses
 	}
-	fields := p.fields.words()
-	for leaf := range p.text.AnyWanted().Leaves() {
+	fields := p.Fields.Words()
+	for leaf := range p.Text.AnyWanted().Leaves() {
 		for _, path := range fields {
 			clauses = append(clauses, object{"constant_score": object{"filter": textClause([]string{path}, leaf)}})
 		}
@@ -101,21 +101,21 @@ func (s *Store) searchWithExactFacets(ctx context.Context, p *plan, body object)
 		return answer, err
 	}
 	facets, _ := body["aggs"].(object)
-	for i, f := range p.facets {
-		facets[facetName(i)] = object{"terms": object{"field": f.exact, "size": p.query.FacetSize, "shard_size": exactShardSize}}
+	for i, f := range p.Facets {
+		facets[facetName(i)] = object{"terms": object{"field": f.Exact, "size": p.Query.FacetSize, "shard_size": exactShardSize}}
 	}
 	if answer, err = s.searchRestricted(ctx, body); err != nil {
 		return nil, err
 	}
 	if i := answer.inexactFacet(p); i >= 0 {
-		return nil, fmt.Errorf("%w: facets: %q has too many different values to count them exactly; add a filter", ErrBadQuery, p.query.Facets[i])
+		return nil, fmt.Errorf("%w: facets: %q has too many different values to count them exactly; add a filter", ErrBadQuery, p.Query.Facets[i])
 	}
 	return answer, nil
 }
 
 // inexactFacet returns the position of the first facet whose counts may be wrong, or -1.
 func (a *searchAnswer) inexactFacet(p *plan) int {
-	for i := range p.facets {
+	for i := range p.Facets {
 		if a.Facets[facetName(i)].ErrorBound != 0 {
 			return i
 		}

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -28,7 +29,7 @@ func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
 		if err != nil {
 			return nil, err
 		}
-		p, err := owner.fields.plan(q)
+		p, err := owner.plan(q)
 		if err != nil {
 			return nil, err
 		}
@@ -39,7 +40,7 @@ func (s *Store) find(ctx context.Context, q Query) (*Result, error) {
 		if err != nil {
 			return nil, fmt.Errorf("search %s: %w", s.view, readError(err))
 		}
-		p, err := reader.fields.plan(q)
+		p, err := reader.plan(q)
 		if err != nil {
 			return nil, err
 		}
@@ -67,9 +68,9 @@ func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
 	if err := s.refuseUnindexed(ctx, p); err != nil {
 		return nil, err
 	}
-	inexact := func(f plannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }
-	switch q := &p.query; {
-	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(p.granted, inexact)):
+	inexact := func(f query.PlannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }
+	switch q := &p.Query; {
+	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(p.Granted, inexact)):
 		return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
 	case q.Nearest != nil:
 		return s.nearest(ctx, p)
@@ -87,10 +88,10 @@ func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
 func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
 	body := s.pageBody(p)
 	p.addAggregations(body)
-	if p.query.ExactTotal {
+	if p.Query.ExactTotal {
 		body["track_total_hits"] = true
 	}
-	if p.query.SinglePage {
+	if p.Query.SinglePage {
 		answer, err := s.search(ctx, "/"+s.names.alias+"/_search", body)
 		if err != nil {
 			return nil, err
@@ -106,7 +107,7 @@ func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
 
 // nextPage continues from the query's cursor.
 func (s *Store) nextPage(ctx context.Context, p *plan) (*Result, error) {
-	from, err := decodeCursor(p.query.Cursor, p)
+	from, err := decodeCursor(p.Query.Cursor, p)
 	if err != nil {
 		return nil, err
 	}
@@ -128,19 +129,19 @@ func (s *Store) nextPage(ctx context.Context, p *plan) (*Result, error) {
 // pageBody returns the parts of the request that all pages of a query have in common.
 func (s *Store) pageBody(p *plan) object {
 	body := object{
-		"size":    p.query.Size,
+		"size":    p.Query.Size,
 		"query":   p.queryBody(s.fields),
 		"version": true,
 		"timeout": duration(s.client.cfg.Timeout),
 	}
-	if keys := s.totalOrder(p); len(keys) > 0 && !p.query.NoHits {
+	if keys := s.totalOrder(p); len(keys) > 0 && !p.Query.NoHits {
 		body["sort"] = keys
 		body["track_scores"] = p.scored()
 	}
-	if p.query.Numbered {
-		body["from"] = p.query.Offset
+	if p.Query.Numbered {
+		body["from"] = p.Query.Offset
 	}
-	if p.query.Highlight && p.query.Text != "" && !p.query.NoHits && s.terms == nil {
+	if p.Query.Highlight && p.Query.Text != "" && !p.Query.NoHits && s.terms == nil {
 		body["highlight"] = p.highlightBody(s.fields)
 	}
 	return body
@@ -148,12 +149,12 @@ func (s *Store) pageBody(p *plan) object {
 
 // scored reports whether relevance is a sort key.
 func (p *plan) scored() bool {
-	for _, s := range p.sorts {
-		if s.field == nil {
+	for _, s := range p.Sorts {
+		if s.On == nil {
 			return true
 		}
 	}
-	return len(p.sorts) == 0 && (p.query.Text != "" || p.query.Typed != nil)
+	return len(p.Sorts) == 0 && (p.Query.Text != "" || p.Query.Typed != nil)
 }
 
 // page searches in the point in time of at, and closes it after the last page.
@@ -176,7 +177,7 @@ func (s *Store) page(ctx context.Context, p *plan, body object, at cursor) (*Res
 		answer.Hits.Total = &total{Value: at.Total, Relation: at.Relation}
 	}
 	result, err := answer.result(p)
-	last := len(hits) < p.query.Size || (p.query.Cursor == "" && result.Exact && result.Total == int64(len(hits)))
+	last := len(hits) < p.Query.Size || (p.Query.Cursor == "" && result.Exact && result.Total == int64(len(hits)))
 	if err != nil || last {
 		c.release(ctx, at.PIT)
 		return result, err

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -177,10 +178,10 @@ func TestNumberOfWords(t *testing.T) {
 		text  string
 		want  string // in the error; "" when there is none
 	}{
-		{small, words(wordsMax, " "), ""},
-		{small, words(wordsMax+1, " "), "129 words, at most 128"},
-		{small, words(wordsMax+1, "-"), "129 words, at most 128"},
-		{small, strings.Repeat("灯", wordsMax+1), "129 words, at most 128"},
+		{small, words(query.WordsMax, " "), ""},
+		{small, words(query.WordsMax+1, " "), "129 words, at most 128"},
+		{small, words(query.WordsMax+1, "-"), "129 words, at most 128"},
+		{small, strings.Repeat("灯", query.WordsMax+1), "129 words, at most 128"},
 		{wide, words(2, " "), ""},
 		{wide, words(19, " "), "19 words, at most 18"},
 	} {
@@ -203,7 +204,7 @@ func TestClausesThatElasticsearchRefuses(t *testing.T) {
 	})
 	s, _ := orders(t, c)
 	_, err := s.Search(t.Context(), Query{Text: "a b"})
-	if want := fmt.Sprintf("at most %d in the %d fields", 99/len(s.fields.words()), len(s.fields.words())); !errors.Is(err, ErrBadQuery) || !strings.Contains(err.Error(), want) {
+	if want := fmt.Sprintf("at most %d in the %d fields", 99/len(s.fields.Words()), len(s.fields.Words())); !errors.Is(err, ErrBadQuery) || !strings.Contains(err.Error(), want) {
 		t.Errorf("%v, want %q", err, want)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -25,7 +26,7 @@ type Store struct {
 	view     string
 	names    viewNames
 	index    indexDefinition
-	fields   *catalog
+	fields   *query.Catalog
 	ruled    *views.View // nil unless it is prepared for restricted searches
 	nameFail error       // the view's name cannot be an index name
 
@@ -58,7 +59,7 @@ func newStore(c *Client, view string, fields []views.Field, options *views.Searc
 		index:  index,
 		fields: newCatalog(index.properties, options.Dynamic == "true" || options.Dynamic == "runtime"),
 	}
-	s.fields.markLists(fields, false)
+	markLists(&s.fields.Index, fields, false)
 	s.sharedState = newHome(newVisibility(c, s.names.alias))
 	if !validIndexName.MatchString(view) {
 		s.nameFail = projectors.Fatalf("rename the view",

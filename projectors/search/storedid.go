@@ -30,7 +30,7 @@ func defined(c *Client, view *views.View) *Store {
 		s.ruled = view
 	}
 	if view.Text() != nil {
-		s.terms, s.fields.text, s.fields.embedding = newTermsWriter(view), view.Text(), view.Embedding()
+		s.terms, s.fields.Text, s.fields.Embedding = newTermsWriter(view), view.Text(), view.Embedding()
 		own["search"] = s.terms.mapping()
 	}
 	if view.Embedding() != nil {

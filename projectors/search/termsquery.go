@@ -13,8 +13,8 @@ import (
 
 // wordsClause returns the clause that finds and scores the words of a view with a text section.
 func (p *plan) wordsClause() object {
-	boolean := object{"filter": matchClause(p.words.Match, p.scope.Marks())}
-	if p.scored() && !p.query.NoHits || p.query.Step() == typed.AnyWord {
+	boolean := object{"filter": matchClause(p.Words.Match, p.Scope.Marks())}
+	if p.scored() && !p.Query.NoHits || p.Query.Step() == typed.AnyWord {
 		boolean["should"] = p.scoreClauses()
 	}
 	return object{"bool": boolean}
@@ -27,35 +27,35 @@ func constantScore(clause object, score float64) object {
 // scoreClauses returns the clauses whose scores add up to the one that package match describes.
 func (p *plan) scoreClauses() []object {
 	clauses := []object{}
-	if p.scope.Private {
-		for _, part := range p.words.Parts {
+	if p.Scope.Private {
+		for _, part := range p.Words.Parts {
 			var levels []object
-			for _, level := range p.scope.Levels() {
+			for _, level := range p.Scope.Levels() {
 				levels = append(levels, constantScore(matchClause(part, level.Marks), float64(level.Weight)))
 			}
 			clauses = append(clauses, object{"dis_max": object{"queries": levels}})
 		}
-		for _, spelling := range slices.Sorted(maps.Values(p.words.Spellings)) {
-			clauses = append(clauses, constantScore(object{"terms": object{perFieldField: p.scope.SpelledInFields(spelling)}}, match.SpellingShare))
+		for _, spelling := range slices.Sorted(maps.Values(p.Words.Spellings)) {
+			clauses = append(clauses, constantScore(object{"terms": object{perFieldField: p.Scope.SpelledInFields(spelling)}}, match.SpellingShare))
 		}
 		return clauses
 	}
-	shares := p.words.Shares()
-	for _, term := range p.words.Terms() {
+	shares := p.Words.Shares()
+	for _, term := range p.Words.Terms() {
 		scoring := func(share float64) object {
 			return object{"term": object{termsField: object{"value": term, "boost": share * shares[term]}}}
 		}
 		clauses = append(clauses, scoring(1))
-		if spelling, ok := p.words.Spellings[term]; ok {
+		if spelling, ok := p.Words.Spellings[term]; ok {
 			clauses = append(clauses, object{"bool": object{
 				"filter": object{"term": object{spellingsField: terms.SpellingMark + spelling}},
 				"must":   scoring(match.SpellingShare),
 			}})
 		}
 	}
-	for _, leaf := range p.words.Inexact() {
+	for _, leaf := range p.Words.Inexact() {
 		clauses = append(clauses, constantScore(spellingClause(leaf, spellingsField, terms.SpellingMark, 0), match.InexactScore))
-		if p.scope.Settings.IsWeighted(0) {
+		if p.Scope.Settings.IsWeighted(0) {
 			clauses = append(clauses, constantScore(spellingClause(leaf, spellingsField, terms.WeightMark, 0), match.WeightedScore))
 		}
 	}

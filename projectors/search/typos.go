@@ -29,7 +29,7 @@ const (
 
 // corrections answers the step typed.Correct.
 func (s *Store) corrections(ctx context.Context, p *plan) (*Result, error) {
-	found, err := p.query.Typed.Correct(ctx, p.scope.Settings.Analyzer(), visibleWords{s, p})
+	found, err := p.Query.Typed.Correct(ctx, p.Scope.Settings.Analyzer(), visibleWords{s, p})
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (s *Store) corrections(ctx context.Context, p *plan) (*Result, error) {
 func (v visibleWords) Has(ctx context.Context, nodes []*match.Node) ([]bool, error) {
 	clauses := make([]object, len(nodes))
 	for i, n := range nodes {
-		clauses[i] = matchClause(n, v.plan.scope.Marks())
+		clauses[i] = matchClause(n, v.plan.Scope.Marks())
 	}
 	answer, err := v.store.searchFor(ctx, v.plan, object{
 		"size": 0, "track_total_hits": false, "query": v.plan.granting(object{"bool": object{"should": clauses}}),
@@ -74,7 +74,7 @@ func (v visibleWords) Candidates(ctx context.Context, typos []typed.Typo) ([][]t
 
 // candidates reads the documents with the nearest words, and counts their spellings.
 func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) ([]typed.Candidate, error) {
-	scope := v.plan.scope
+	scope := v.plan.Scope
 	var clauses []object
 	for mistakes := 1; mistakes <= typo.Mistakes; mistakes++ {
 		similar := &match.Node{Kind: match.Similar, Words: []string{typo.Spelling}, Distance: mistakes}

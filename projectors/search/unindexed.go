@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // Earlier versions kept the defaults that dropDefaults removes. Their indices have the same hash as a correct one, but
@@ -63,24 +65,24 @@ func (s *Store) refuseUnindexed(ctx context.Context, p *plan) error {
 		return fmt.Errorf("search %s: %w", s.view, readError(err))
 	}
 	for _, path := range paths {
-		if slices.ContainsFunc(p.namedFields(), func(f *field) bool { return f != nil && strings.HasPrefix(f.path+".", path+".") }) {
+		if slices.ContainsFunc(p.namedFields(), func(f *query.Field) bool { return f != nil && strings.HasPrefix(f.Path+".", path+".") }) {
 			return fmt.Errorf("%w: %s", ErrBadQuery, s.notIndexed(path))
 		}
-		if p.text != nil && s.terms == nil && p.query.Restriction == nil {
-			p.notes = append(p.notes, s.notIndexed(path))
+		if p.Text != nil && s.terms == nil && p.Query.Restriction == nil {
+			p.Notes = append(p.Notes, s.notIndexed(path))
 		}
 	}
 	return nil
 }
 
 // namedFields returns the fields that the query names. Some elements may be nil.
-func (p *plan) namedFields() []*field {
-	named := slices.Concat(p.facets, p.stats, p.ranges, []*field{p.place})
-	for _, f := range p.filters {
-		named = append(named, f.field)
+func (p *plan) namedFields() []*query.Field {
+	named := slices.Concat(p.Facets, p.Stats, p.Ranges, []*query.Field{p.Place})
+	for _, f := range p.Filters {
+		named = append(named, f.On)
 	}
-	for _, s := range p.sorts {
-		named = append(named, s.field)
+	for _, s := range p.Sorts {
+		named = append(named, s.On)
 	}
 	return named
 }

@@ -8,32 +8,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
-
-// beyondLimits has texts that exceed a limit, with a part of the refusal.
-var beyondLimits = map[string]string{
-	strings.Repeat("-(", 650) + "red" + strings.Repeat(")", 650): "650 of the characters",
-	strings.Repeat("#|%+", 500) + "red":                          "1000 of the characters",
-	strings.Repeat("a|", 64) + strings.Repeat("(", 65):           "129 of the characters",
-	strings.Repeat("# ", 2000):                                   "2000 words",
-	strings.Repeat("🍕", 129):                                     "129 words",
-	strings.Repeat("red~ ", fuzzyTermsMax+1):                     "17 words with ~",
-	strings.Repeat("é", fuzzyBytesMax/2+1) + "~":                 "have 130 bytes",
-	strings.Repeat("a", prefixBytesMax+1) + "*":                  "prefix of 1001 bytes",
-	strings.Repeat("(", 1<<20):                                   "at most 4096",
-}
-
-func TestLimitsOfText(t *testing.T) {
-	fields := NewFields([]FieldType{{Path: "note", Type: "text"}})
-	for text, want := range beyondLimits {
-		if _, err := fields.Check(Query{Text: text}); !errors.Is(err, ErrBadQuery) || !strings.Contains(err.Error(), want) {
-			t.Errorf("%.20s: %v, want %q", text, err, want)
-		}
-	}
-}
 
 func TestFuzzyTermsAndOddFieldNames(t *testing.T) {
 	t.Parallel()
@@ -84,21 +63,21 @@ func nested(open string, n int) string { return repeated(open, n) + "red" + stri
 
 // hardTexts returns the most expensive texts within the limits.
 func hardTexts() []string {
-	const n = wordsMax - 1
+	const n = query.WordsMax - 1
 	distinct := "" // the size of an automaton grows with the number of different characters
-	for r := 'Ѐ'; len(distinct) < fuzzyBytesMax; r++ {
+	for r := 'Ѐ'; len(distinct) < query.FuzzyBytesMax; r++ {
 		distinct += string(r)
 	}
 	return []string{
-		nested("-(", operatorsMax), nested("(", operatorsMax), nested("-(wN ", n), nested("(-wN ", n), nested("-(-wN ", n),
-		nested("-(wN|", operatorsMax/2), nested("(wN|vN ", n/2), nested("-(wN|-vN ", n/2), nested("-(w-N* ", n/2),
+		nested("-(", query.OperatorsMax), nested("(", query.OperatorsMax), nested("-(wN ", n), nested("(-wN ", n), nested("-(-wN ", n),
+		nested("-(wN|", query.OperatorsMax/2), nested("(wN|vN ", n/2), nested("-(wN|-vN ", n/2), nested("-(w-N* ", n/2),
 		repeated("wN|vN ", n/2), repeated("-wN|-vN+", n/2), repeated("#N|%N+", n/2), repeated("#|% ", n/2),
-		repeated("wN* ", wordsMax), repeated("wN*|", wordsMax), repeated(strings.Repeat("w", prefixBytesMax-1)+"N* ", 4),
-		repeated(strings.Repeat("𝐀", prefixBytesMax/4-1)+"N*|", 4),
-		repeated("wN~2|", fuzzyTermsMax), repeated("abcdefN~2|", fuzzyTermsMax), distinct + "~2",
-		`"` + repeated("red ", wordsMax) + `"~2147483647`, repeated(`"red wN"~99999 |`, wordsMax/2),
-		strings.Repeat("灯", wordsMax), strings.Repeat("🍕", wordsMax), strings.Repeat("ก", textBytesMax/3),
-		strings.Repeat("-", textBytesMax-3) + "red", strings.Repeat(`"`, textBytesMax), strings.Repeat(`\`, textBytesMax),
+		repeated("wN* ", query.WordsMax), repeated("wN*|", query.WordsMax), repeated(strings.Repeat("w", query.PrefixBytesMax-1)+"N* ", 4),
+		repeated(strings.Repeat("𝐀", query.PrefixBytesMax/4-1)+"N*|", 4),
+		repeated("wN~2|", query.FuzzyTermsMax), repeated("abcdefN~2|", query.FuzzyTermsMax), distinct + "~2",
+		`"` + repeated("red ", query.WordsMax) + `"~2147483647`, repeated(`"red wN"~99999 |`, query.WordsMax/2),
+		strings.Repeat("灯", query.WordsMax), strings.Repeat("🍕", query.WordsMax), strings.Repeat("ก", query.TextBytesMax/3),
+		strings.Repeat("-", query.TextBytesMax-3) + "red", strings.Repeat(`"`, query.TextBytesMax), strings.Repeat(`\`, query.TextBytesMax),
 	}
 }
 
@@ -112,7 +91,7 @@ func randomText(random *rand.Rand) string {
 	for range random.IntN(300) {
 		b.WriteString(chosen[random.IntN(len(chosen))])
 	}
-	return b.String() + "red" + strings.Repeat(")", random.IntN(operatorsMax))
+	return b.String() + "red" + strings.Repeat(")", random.IntN(query.OperatorsMax))
 }
 
 // TestNoQueryHarmsTheNode sends the worst queries to a node of its own. Each is answered or refused as a mistake.
@@ -121,7 +100,7 @@ func TestNoQueryHarmsTheNode(t *testing.T) {
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
 	random := rand.New(rand.NewPCG(seed, 0))
-	for _, width := range []int{2, clausesMax / wordsMax} {
+	for _, width := range []int{2, query.ClausesMax / query.WordsMax} {
 		fields := make([]views.Field, width)
 		for i := range fields {
 			name := fmt.Sprintf("f%d", i)
@@ -139,20 +118,20 @@ func TestNoQueryHarmsTheNode(t *testing.T) {
 			}
 		}
 		for _, text := range hardTexts() {
-			if _, problems := s.fields.planText(text); len(problems) > 0 {
-				t.Errorf("%.40q is not within the limits: %s", text, problems)
+			if _, err := s.plan(Query{Text: text}); err != nil {
+				t.Errorf("%.40q is not within the limits: %v", text, err)
 			}
 			ask(Query{Text: text})
 		}
-		for text := range beyondLimits {
-			ask(Query{Text: text})
+		for _, beyondLimits := range []string{nested("-(", 650), repeated("#|%+", 500) + "red", repeated("# ", 2000)} {
+			ask(Query{Text: beyondLimits})
 		}
 		for range 200 / width {
 			ask(Query{Text: randomText(random)})
 		}
 		for _, expression := range []string{
-			repeated("-f1:vN* ", filtersMax), "f1:" + repeated("vN,", filterValuesMax-1) + "v",
-			"f1:" + strings.Repeat("a", filterBytesMax-4) + "*", "f1>" + strings.Repeat("a", filterBytesMax-4),
+			repeated("-f1:vN* ", query.FiltersMax), "f1:" + repeated("vN,", query.FilterValuesMax-1) + "v",
+			"f1:" + strings.Repeat("a", query.FilterBytesMax-4) + "*", "f1>" + strings.Repeat("a", query.FilterBytesMax-4),
 		} {
 			filters, err := ParseFilters(expression)
 			if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
@@ -39,12 +40,12 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 	}
 	compared := 0
 	for range o.rounds {
-		filters := make([]search.Filter, pick(o.random, []int{1, 1, 1, 2, 3}))
+		filters := make([]query.Filter, pick(o.random, []int{1, 1, 1, 2, 3}))
 		for i := range filters {
 			filters[i] = o.condition(pick(o.random, paths))
 		}
 		f, err := filter.Compile(o.view, engine, filters, nil)
-		if errors.Is(err, search.ErrBadQuery) {
+		if errors.Is(err, query.ErrBadQuery) {
 			continue
 		}
 		must(t, err)
@@ -61,7 +62,7 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 // does not know the release of the server, and compares such years.
 func (o *oddThings) dropUnindexedYears(t *testing.T, e Engine) {
 	for _, path := range []string{"day", "local", "at"} {
-		if len(e.found(t, []search.Filter{{Field: path, Op: search.Lt, Values: []string{"0001-01-01"}}})) > 0 {
+		if len(e.found(t, []query.Filter{{Field: path, Op: query.Lt, Values: []string{"0001-01-01"}}})) > 0 {
 			return
 		}
 	}
@@ -70,13 +71,13 @@ func (o *oddThings) dropUnindexedYears(t *testing.T, e Engine) {
 }
 
 // condition returns a random condition on a field. It may not fit the field's type.
-func (o *oddThings) condition(path string) search.Filter {
-	ops := []search.Op{search.In, search.In, search.In, search.Gt, search.Gte, search.Lt, search.Lte, search.Exists, search.Prefix}
-	f := search.Filter{Field: path, Op: pick(o.random, ops), Not: o.random.IntN(4) == 0}
-	if f.Op != search.Exists {
+func (o *oddThings) condition(path string) query.Filter {
+	ops := []query.Op{query.In, query.In, query.In, query.Gt, query.Gte, query.Lt, query.Lte, query.Exists, query.Prefix}
+	f := query.Filter{Field: path, Op: pick(o.random, ops), Not: o.random.IntN(4) == 0}
+	if f.Op != query.Exists {
 		f.Values = []string{pick(o.random, o.asked(path))}
 	}
-	for f.Op == search.In && o.random.IntN(2) == 0 {
+	for f.Op == query.In && o.random.IntN(2) == 0 {
 		f.Values = append(f.Values, pick(o.random, o.asked(path)))
 	}
 	return f
@@ -99,9 +100,9 @@ func (o *oddThings) rules(t *testing.T, e Engine) {
 		if !ok || grant.Empty() != nil { // a claim has no value
 			continue
 		}
-		var filters []search.Filter
+		var filters []query.Filter
 		for _, c := range grant.Conditions() {
-			filters = append(filters, search.Filter{Field: c.Field, Values: c.Values})
+			filters = append(filters, query.Filter{Field: c.Field, Values: c.Values})
 		}
 		compared++
 		o.wantSelected(t, filters, filters[0].Field, grant.Matches, e.found(t, filters))
@@ -112,9 +113,9 @@ func (o *oddThings) rules(t *testing.T, e Engine) {
 }
 
 // found returns the ids that a search finds.
-func (e Engine) found(t *testing.T, filters []search.Filter) (ids []string) {
+func (e Engine) found(t *testing.T, filters []query.Filter) (ids []string) {
 	t.Helper()
-	result, err := e.Searcher.Search(t.Context(), search.Query{Filters: slices.Clone(filters), Size: thingsCount, SinglePage: true})
+	result, err := e.Searcher.Search(t.Context(), query.Query{Filters: slices.Clone(filters), Size: thingsCount, SinglePage: true})
 	if err != nil {
 		t.Fatalf("%.80q: %v", filters, err)
 	}

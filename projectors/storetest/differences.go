@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -27,7 +27,7 @@ func RunDifferences(t *testing.T, engine string, open func(t *testing.T, view *v
 	must(t, e.Store.Promote(t.Context(), 1))
 
 	found := func(text string) string {
-		ids, _ := e.search(t, "", search.Query{Text: text})
+		ids, _ := e.search(t, "", query.Query{Text: text})
 		return ids
 	}
 	yes := func(is bool) string {
@@ -60,7 +60,7 @@ func RunDifferences(t *testing.T, engine string, open func(t *testing.T, view *v
 // cursorMoves reports whether the second page of a cursor has a document that came after the first.
 func (e Engine) cursorMoves(t *testing.T, g projectors.Generation) bool {
 	t.Helper()
-	q := search.Query{Size: 5, Sort: []search.Sort{{Field: "id"}}}
+	q := query.Query{Size: 5, Sort: []query.Sort{{Field: "id"}}}
 	first, err := e.Searcher.Search(t.Context(), q)
 	must(t, err)
 	put(t, g, event.Offset(50), views.Document{ID: "99", Body: []byte(`{"id":99,"status":"new","total":1,"items":[]}`)})
@@ -68,12 +68,12 @@ func (e Engine) cursorMoves(t *testing.T, g projectors.Generation) bool {
 	second, err := e.Searcher.Search(t.Context(), q)
 	must(t, err)
 	for second.Cursor != "" {
-		if slices.ContainsFunc(second.Hits, func(h search.Hit) bool { return h.ID == "99" }) {
+		if slices.ContainsFunc(second.Hits, func(h query.Hit) bool { return h.ID == "99" }) {
 			return true
 		}
 		q.Cursor = second.Cursor
 		second, err = e.Searcher.Search(t.Context(), q)
 		must(t, err)
 	}
-	return slices.ContainsFunc(second.Hits, func(h search.Hit) bool { return h.ID == "99" })
+	return slices.ContainsFunc(second.Hits, func(h query.Hit) bool { return h.ID == "99" })
 }

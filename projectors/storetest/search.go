@@ -10,15 +10,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
 
 // Searcher has the methods that the API needs of a sink with searches.
 type Searcher interface {
-	Get(ctx context.Context, id string) (search.Hit, bool, error)
-	Search(ctx context.Context, q search.Query) (*search.Result, error)
+	Get(ctx context.Context, id string) (query.Hit, bool, error)
+	Search(ctx context.Context, q query.Query) (*query.Result, error)
 }
 
 // Engine is an empty, searchable store of the view that Shop returns.
@@ -72,10 +72,10 @@ func shopDocuments() []views.Document {
 }
 
 // search runs a query, and returns the numbers of the orders found, sorted unless the query has an order.
-func (e Engine) search(t *testing.T, filter string, q search.Query) (string, *search.Result) {
+func (e Engine) search(t *testing.T, filter string, q query.Query) (string, *query.Result) {
 	t.Helper()
 	var err error
-	q.Filters, err = search.ParseFilters(filter)
+	q.Filters, err = query.ParseFilters(filter)
 	must(t, err)
 	if q.Size == 0 {
 		q.Size = 100
@@ -125,7 +125,7 @@ func (e Engine) filters(t *testing.T) {
 		"items.sku:S1 items.qty:2": "2", // one item has to meet both
 		"items.sku:S2 items.qty:2": "",
 	} {
-		if got, _ := e.search(t, filter, search.Query{}); got != want {
+		if got, _ := e.search(t, filter, query.Query{}); got != want {
 			t.Errorf("%s: got %q, want %q", filter, got, want)
 		}
 	}
@@ -148,7 +148,7 @@ func (e Engine) text(t *testing.T) {
 		"(shoe | red) bob": "1 5",
 		"nothing":          "",
 	} {
-		if got, _ := e.search(t, "", search.Query{Text: text}); got != want {
+		if got, _ := e.search(t, "", query.Query{Text: text}); got != want {
 			t.Errorf("%s: got %q, want %q", text, got, want)
 		}
 	}
@@ -165,9 +165,9 @@ func (e Engine) missingLast(t *testing.T) {
 	put(t, g, 5, docs...)
 	must(t, e.Store.Promote(t.Context(), 1))
 	for sort, want := range map[string]string{"items.qty,id": "3 4 5 2 1", "-items.qty,id": "2 5 4 3 1"} {
-		keys, err := search.ParseSort(sort)
+		keys, err := query.ParseSort(sort)
 		must(t, err)
-		if got, _ := e.search(t, "", search.Query{Sort: keys}); got != want {
+		if got, _ := e.search(t, "", query.Query{Sort: keys}); got != want {
 			t.Errorf("%s: got %q, want %q", sort, got, want)
 		}
 	}
@@ -184,9 +184,9 @@ func (e Engine) order(t *testing.T) {
 		"-note.keyword,-id": "9 4 10 5 6 1 7 2 8 3",
 		"-items.qty,id":     "10 9 8 7 6 5 4 3 2 1",
 	} {
-		keys, err := search.ParseSort(sort)
+		keys, err := query.ParseSort(sort)
 		must(t, err)
-		if got, _ := e.search(t, "", search.Query{Sort: keys}); got != want {
+		if got, _ := e.search(t, "", query.Query{Sort: keys}); got != want {
 			t.Errorf("%s: got %q, want %q", sort, got, want)
 		}
 	}
@@ -200,7 +200,7 @@ func (e Engine) facets(t *testing.T) {
 		{"", "customer.country", `"US" 6, "ES" 2, "NL" 2`},
 		{"", "items.sku", `"S1" 10, "S2" 9, "S3" 8`},
 	} {
-		_, result := e.search(t, test.filter, search.Query{Facets: []string{test.facet}})
+		_, result := e.search(t, test.filter, query.Query{Facets: []string{test.facet}})
 		var list []string
 		for _, b := range result.Facets[0].Buckets {
 			list = append(list, fmt.Sprintf("%s %d", b.Value, b.Count))
@@ -209,7 +209,7 @@ func (e Engine) facets(t *testing.T) {
 			t.Errorf("%s with %s: got %s and %d more, want %s", test.facet, test.filter, got, result.Facets[0].Other, test.want)
 		}
 	}
-	if _, result := e.search(t, "", search.Query{Facets: []string{"status"}, FacetSize: 1}); len(result.Facets[0].Buckets) != 1 || result.Facets[0].Other != 6 {
+	if _, result := e.search(t, "", query.Query{Facets: []string{"status"}, FacetSize: 1}); len(result.Facets[0].Buckets) != 1 || result.Facets[0].Other != 6 {
 		t.Errorf("one value of a facet: %+v", result.Facets[0])
 	}
 }
@@ -217,11 +217,11 @@ func (e Engine) facets(t *testing.T) {
 // pages reads everything in pages, in several orders.
 func (e Engine) pages(t *testing.T) {
 	for _, sort := range []string{"", "-placed_at", "status", "-note.keyword", "note.keyword,-total", "items.qty"} {
-		keys, err := search.ParseSort(sort)
+		keys, err := query.ParseSort(sort)
 		must(t, err)
-		all, _ := e.search(t, "total>10.5", search.Query{Sort: keys})
+		all, _ := e.search(t, "total>10.5", query.Query{Sort: keys})
 		var got []string
-		q := search.Query{Sort: keys, Size: 2}
+		q := query.Query{Sort: keys, Size: 2}
 		for {
 			page, result := e.search(t, "total>10.5", q)
 			got = append(got, strings.Fields(page)...)
@@ -242,7 +242,7 @@ func (e Engine) pages(t *testing.T) {
 }
 
 func (e Engine) highlights(t *testing.T) {
-	_, result := e.search(t, "id:2", search.Query{Text: "lamp", Highlight: true})
+	_, result := e.search(t, "id:2", query.Query{Text: "lamp", Highlight: true})
 	if got := result.Hits[0].Highlight["note"]; !slices.Equal(got, []string{"Red <em>lamp</em> AB-1042"}) {
 		t.Errorf("highlight: %q", got)
 	}
@@ -260,13 +260,13 @@ func (e Engine) highlights(t *testing.T) {
 
 func (e Engine) refused(t *testing.T) {
 	for _, filter := range []string{"statsu:paid", "total:many", "paid:1", "placed_at:yesterday", "customer:x", "id:3.5"} {
-		filters, err := search.ParseFilters(filter)
+		filters, err := query.ParseFilters(filter)
 		must(t, err)
-		if _, err := e.Searcher.Search(t.Context(), search.Query{Filters: filters}); !errors.Is(err, search.ErrBadQuery) {
+		if _, err := e.Searcher.Search(t.Context(), query.Query{Filters: filters}); !errors.Is(err, query.ErrBadQuery) {
 			t.Errorf("%s: %v", filter, err)
 		}
 	}
-	if _, err := e.Searcher.Search(t.Context(), search.Query{Cursor: "abc"}); !errors.Is(err, search.ErrBadQuery) {
+	if _, err := e.Searcher.Search(t.Context(), query.Query{Cursor: "abc"}); !errors.Is(err, query.ErrBadQuery) {
 		t.Errorf("a cursor that nobody returned: %v", err)
 	}
 }

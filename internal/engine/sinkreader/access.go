@@ -6,8 +6,8 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -36,7 +36,7 @@ func (g *generation) StillLive(ctx context.Context) error {
 		return err
 	}
 	if live, _ := sinks.LiveGeneration(infos); live.Hash != g.info.Hash {
-		return fmt.Errorf("generation %d is no longer live: %w", g.info.Number, cache.ErrUnavailable)
+		return fmt.Errorf("generation %d is no longer live: %w", g.info.Number, query.ErrUnavailable)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
@@ -95,7 +96,7 @@ func (g *generation) Status() projectors.Status {
 func (g *generation) Owned(live projectors.Info) error {
 	p := g.placement
 	if live.Number != 0 && live.Hash != g.info.Hash {
-		return fmt.Errorf("generation %d has another definition: %w", live.Number, cache.ErrUnavailable)
+		return fmt.Errorf("generation %d has another definition: %w", live.Number, query.ErrUnavailable)
 	}
 	return projectors.Owned(live, p.view.name, p.sink.Name, p.view.reader.catalog.Load().identity.Deployments)
 }

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -100,7 +100,7 @@ func (v *view) serveLocked() {
 
 // composeNothing refuses to compose the documents that Redis lacks. That needs the mirror.
 func composeNothing(context.Context, []string) ([]views.Document, event.Offset, error) {
-	return nil, 0, fmt.Errorf("%w: the view's holder composes missing documents", cache.ErrUnavailable)
+	return nil, 0, fmt.Errorf("%w: the view's holder composes missing documents", query.ErrUnavailable)
 }
 
 // missingIn returns the first sink that lacks the documents which the holder has built, or "".

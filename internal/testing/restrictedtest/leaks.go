@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // leaks tries the known ways around a plain filter.
@@ -30,7 +30,7 @@ func leaks(t *testing.T, open Open) {
 	t.Run("long sort values", s.longSortValues)
 }
 
-func (s *shop) wantIDs(t *testing.T, q search.Query, want string) []*search.Result {
+func (s *shop) wantIDs(t *testing.T, q query.Query, want string) []*query.Result {
 	t.Helper()
 	text, pages := s.observe(t, q)
 	if pages == nil {
@@ -41,11 +41,11 @@ func (s *shop) wantIDs(t *testing.T, q search.Query, want string) []*search.Resu
 }
 
 func (s *shop) hiddenWords(t *testing.T) {
-	byID := []search.Sort{{Field: "id"}}
+	byID := []query.Sort{{Field: "id"}}
 	for text, want := range map[string]string{"zeb*": "", "zebra": "", "acme": "", "-zebra": "1 2 10 11", "lantern -zebra": "1 2", `"red lamp"`: ""} {
-		s.wantIDs(t, search.Query{Text: text, Sort: byID}, want)
+		s.wantIDs(t, query.Query{Text: text, Sort: byID}, want)
 	}
-	for _, hit := range s.wantIDs(t, search.Query{Text: `"oak desk"`}, "10")[0].Hits {
+	for _, hit := range s.wantIDs(t, query.Query{Text: `"oak desk"`}, "10")[0].Hits {
 		wantSame(t, "not indexed", slices.DeleteFunc(hit.Ignored, func(path string) bool { return path == "status" }), []string{})
 	}
 }
@@ -53,11 +53,11 @@ func (s *shop) hiddenWords(t *testing.T) {
 // hiddenNames checks that a hidden field gets the error of an unknown one, and that no error names another.
 func (s *shop) hiddenNames(t *testing.T) {
 	for _, name := range []string{"secret", "secre", "tenant", "email", "items.supplier", "attributes", "attributes.color", "raw", "raw.a", "_ignored"} {
-		for _, q := range []search.Query{{Filters: []search.Filter{{Field: name, Op: search.Exists}}}, {Sort: []search.Sort{{Field: name}}}, {Facets: []string{name}}} {
+		for _, q := range []query.Query{{Filters: []query.Filter{{Field: name, Op: query.Exists}}}, {Sort: []query.Sort{{Field: name}}}, {Facets: []string{name}}} {
 			_, err := s.page(t, q)
 			_, rest, unknown := strings.Cut(fmt.Sprint(err), fmt.Sprintf("the view has no field %q", name))
 			hidden := func(path string) bool { return strings.Contains(rest, path) }
-			if !errors.Is(err, search.ErrBadQuery) || !unknown || slices.ContainsFunc(s.grant.Hidden(compile(t, definition).Fields()), hidden) {
+			if !errors.Is(err, query.ErrBadQuery) || !unknown || slices.ContainsFunc(s.grant.Hidden(compile(t, definition).Fields()), hidden) {
 				t.Errorf("%+v: %v", q, err)
 			}
 		}
@@ -66,9 +66,9 @@ func (s *shop) hiddenNames(t *testing.T) {
 
 // limits checks that the conditions leave the member all 64 filters.
 func (s *shop) limits(t *testing.T) {
-	s.wantIDs(t, search.Query{Filters: slices.Repeat([]search.Filter{{Field: "id", Op: search.Gt, Values: []string{"10"}}}, 64)}, "11")
+	s.wantIDs(t, query.Query{Filters: slices.Repeat([]query.Filter{{Field: "id", Op: query.Gt, Values: []string{"10"}}}, 64)}, "11")
 	for _, text := range []string{"lantaxn~2", `"red lantern"~1`} {
-		if _, err := s.page(t, search.Query{Text: text}); !errors.Is(err, search.ErrBadQuery) || !strings.Contains(err.Error(), "remove the ~") {
+		if _, err := s.page(t, query.Query{Text: text}); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), "remove the ~") {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
@@ -76,14 +76,14 @@ func (s *shop) limits(t *testing.T) {
 
 // order checks that the id, as a text, decides between equal documents.
 func (s *shop) order(t *testing.T) {
-	s.wantIDs(t, search.Query{Size: 1}, "1 10 11 2")
-	s.wantIDs(t, search.Query{Size: 3, Sort: []search.Sort{{Field: "total", Descending: true}}}, "2 11 10 1")
-	s.wantIDs(t, search.Query{Size: 1, Text: "lantern"}, "1 2")
+	s.wantIDs(t, query.Query{Size: 1}, "1 10 11 2")
+	s.wantIDs(t, query.Query{Size: 3, Sort: []query.Sort{{Field: "total", Descending: true}}}, "2 11 10 1")
+	s.wantIDs(t, query.Query{Size: 1, Text: "lantern"}, "1 2")
 }
 
 // wordsOfOthers adds documents of another tenant that would change the statistics of words, and exhaust an expansion.
 func (s *shop) wordsOfOthers(t *testing.T) {
-	queries := []search.Query{{Text: "red | lantern"}, {Text: "red lantern"}, {Text: "lant*", Highlight: true}}
+	queries := []query.Query{{Text: "red | lantern"}, {Text: "red lantern"}, {Text: "lant*", Highlight: true}}
 	var before []string
 	for _, q := range queries {
 		text, _ := s.observe(t, q)
@@ -107,7 +107,7 @@ func (s *shop) wordsOfOthers(t *testing.T) {
 
 // cursors checks that neither a foreign nor an edited cursor finds a forbidden document, or fails in the engine.
 func (s *shop) cursors(t *testing.T) {
-	q := search.Query{Size: 1, Sort: []search.Sort{{Field: "total"}, {Field: "title"}}, Facets: []string{"title"}}
+	q := query.Query{Size: 1, Sort: []query.Sort{{Field: "total"}, {Field: "title"}}, Facets: []string{"title"}}
 	unrestricted, err := s.Searcher.Search(t.Context(), q)
 	must(t, err)
 	other := s.restricted(q)
@@ -117,7 +117,7 @@ func (s *shop) cursors(t *testing.T) {
 	first, err := s.page(t, q)
 	must(t, err)
 	for _, q.Cursor = range []string{unrestricted.Cursor, ofOther.Cursor} {
-		if _, err := s.page(t, q); !errors.Is(err, search.ErrBadQuery) {
+		if _, err := s.page(t, q); !errors.Is(err, query.ErrBadQuery) {
 			t.Errorf("a foreign cursor: %v", err)
 		}
 	}
@@ -127,7 +127,7 @@ func (s *shop) cursors(t *testing.T) {
 		switch result, err := s.page(t, q); {
 		case err == nil:
 			wantSame(t, edit[1], string(encode(t, result.Facets)), string(encode(t, first.Facets)))
-		case !errors.Is(err, search.ErrBadQuery) && !errors.Is(err, search.ErrCursorExpired):
+		case !errors.Is(err, query.ErrBadQuery) && !errors.Is(err, query.ErrCursorExpired):
 			t.Errorf("a cursor with %s: %v", edit[1], err)
 		}
 	}
@@ -143,13 +143,13 @@ func edited(t *testing.T, cursor, old, replacement string) string {
 // longSortValues checks that a cursor does not test the value of a forbidden document. A cursor has the hash of a long
 // value, and the next page reads the value by the id.
 func (s *shop) longSortValues(t *testing.T) {
-	q := search.Query{Size: 1, Sort: []search.Sort{{Field: "status"}}, After: 6}
+	q := query.Query{Size: 1, Sort: []query.Sort{{Field: "status"}}, After: 6}
 	q.Cursor = s.wantIDs(t, q, "1 2 10 11")[0].Cursor
 	moved := foreign(1, "")
 	moved.Status = new(fmt.Sprint(strings.Repeat("s", 5000), 0))
 	s.write(t, []order{moved})
 	q.After = 7
-	if _, err := s.page(t, q); !errors.Is(err, search.ErrCursorExpired) {
+	if _, err := s.page(t, q); !errors.Is(err, query.ErrCursorExpired) {
 		t.Errorf("the cursor of a document that is now forbidden: %v", err)
 	}
 }
@@ -161,9 +161,9 @@ func generations(t *testing.T, open Open) {
 	inexact := newShop(t, open, strings.Replace(definition, "owner:\n", "owner: {as: short}\n", 1)+"access: prepared", orders)
 	for _, c := range []struct {
 		shop  *shop
-		query search.Query
-	}{{before, search.Query{Text: "lamp"}}, {before, search.Query{Text: "lamp", NoHits: true}}, {inexact, search.Query{NoHits: true}}} {
-		if _, err := c.shop.page(t, c.query); !errors.Is(err, search.ErrNotPrepared) {
+		query query.Query
+	}{{before, query.Query{Text: "lamp"}}, {before, query.Query{Text: "lamp", NoHits: true}}, {inexact, query.Query{NoHits: true}}} {
+		if _, err := c.shop.page(t, c.query); !errors.Is(err, query.ErrNotPrepared) {
 			t.Errorf("%+v: %v", c.query, err)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // unusable has hidden, misspelled and unknown names, and objects.
@@ -16,7 +16,7 @@ var unusable = []string{
 	"attributes", "attributes.color", "raw", "raw.a", "_ignored", "_id", "_lanternist.id", "titel",
 }
 
-func randomQuery(t *testing.T, random *rand.Rand) search.Query {
+func randomQuery(t *testing.T, random *rand.Rand) query.Query {
 	t.Helper()
 	field := func() string {
 		if random.IntN(25) == 0 {
@@ -24,25 +24,25 @@ func randomQuery(t *testing.T, random *rand.Rand) search.Query {
 		}
 		return oneOf(random, "id", "status", "title", "note.keyword", "total", "placed_at", "customer.name", "items.sku", "items.qty")
 	}
-	q := search.Query{Size: 4 + random.IntN(20), FacetSize: 1 + random.IntN(4), Highlight: random.IntN(2) == 0, NoHits: random.IntN(10) == 0}
+	q := query.Query{Size: 4 + random.IntN(20), FacetSize: 1 + random.IntN(4), Highlight: random.IntN(2) == 0, NoHits: random.IntN(10) == 0}
 	for range random.IntN(3) {
 		a, b := oneOf(random, vocabulary...), oneOf(random, vocabulary...)
 		q.Text += oneOf(random, a, a, a, "-"+a, a[:2]+"*", `"`+a+" "+b+`"`, "("+a+" | "+b+")", a+"-"+b, "€", "open") + " "
 	}
 	for range random.IntN(3) {
-		filters, err := search.ParseFilters(oneOf(random, "", "", "-") + oneOf(random, "status:open,paid", "status:s*", "total>1", "placed_at<=2026-01-03",
+		filters, err := query.ParseFilters(oneOf(random, "", "", "-") + oneOf(random, "status:open,paid", "status:s*", "total>1", "placed_at<=2026-01-03",
 			"items.sku:a", "items.qty>0", "title:red", `status:"x","secret:1"`, field()+":*"))
 		must(t, err)
 		q.Filters = append(q.Filters, filters...)
 	}
 	for range random.IntN(3) {
-		q.Sort = append(q.Sort, search.Sort{Field: oneOf(random, field(), field(), field(), "_score"), Descending: random.IntN(2) == 0})
+		q.Sort = append(q.Sort, query.Sort{Field: oneOf(random, field(), field(), field(), "_score"), Descending: random.IntN(2) == 0})
 	}
 	for range random.IntN(3) {
 		q.Facets = append(q.Facets, field())
 	}
 	// Elasticsearch refuses two keys for one field or for the score.
-	q.Sort = slices.CompactFunc(q.Sort, func(a, b search.Sort) bool { return a.Field == b.Field })
+	q.Sort = slices.CompactFunc(q.Sort, func(a, b query.Sort) bool { return a.Field == b.Field })
 	return q
 }
 
@@ -83,11 +83,11 @@ func randomSearches(t *testing.T, open Open) {
 }
 
 // everything returns the unrestricted result of a query as one page, with complete facets.
-func (s *shop) everything(t *testing.T, q search.Query) *search.Result {
+func (s *shop) everything(t *testing.T, q query.Query) *query.Result {
 	t.Helper()
 	q.Size, q.SinglePage, q.FacetSize = orderIDs, true, orderIDs
 	if byFields(q) {
-		q.Sort = append(slices.Clone(q.Sort), search.Sort{Field: "id"})
+		q.Sort = append(slices.Clone(q.Sort), query.Sort{Field: "id"})
 	}
 	result, err := s.Searcher.Search(t.Context(), q)
 	must(t, err)
@@ -95,14 +95,14 @@ func (s *shop) everything(t *testing.T, q search.Query) *search.Result {
 }
 
 // byFields reports whether only fields decide the order.
-func byFields(q search.Query) bool {
-	return len(q.Sort) > 0 && !slices.ContainsFunc(q.Sort, func(s search.Sort) bool { return s.Field == "_score" })
+func byFields(q query.Query) bool {
+	return len(q.Sort) > 0 && !slices.ContainsFunc(q.Sort, func(s query.Sort) bool { return s.Field == "_score" })
 }
 
 func sorted(ids []string) []string { return slices.Sorted(slices.Values(ids)) }
 
 // wantEqual compares the pages of a restricted search with the unrestricted search of a store without hidden data.
-func (s *shop) wantEqual(t *testing.T, q search.Query, pages []*search.Result) {
+func (s *shop) wantEqual(t *testing.T, q query.Query, pages []*query.Result) {
 	t.Helper()
 	what, all := fmt.Sprintf("%+v", q), s.everything(t, q)
 	wantSame(t, what+": ids", sorted(idsOf(pages...)), sorted(idsOf(all)))
@@ -117,7 +117,7 @@ func (s *shop) wantEqual(t *testing.T, q search.Query, pages []*search.Result) {
 			wantSame(t, what+": facet", string(encode(t, facet)), string(encode(t, want)))
 		}
 		for _, hit := range page.Hits {
-			if i := slices.IndexFunc(all.Hits, func(other search.Hit) bool { return other.ID == hit.ID }); i >= 0 {
+			if i := slices.IndexFunc(all.Hits, func(other query.Hit) bool { return other.ID == hit.ID }); i >= 0 {
 				wantSame(t, what+": document", string(hit.Source), string(s.grant.Project(all.Hits[i].Source)))
 				if len(q.Filters) == 0 { // after a filter on a nested list, Elasticsearch marks each word of a phrase alone
 					wantSame(t, what+": highlight", hit.Highlight, all.Hits[i].Highlight)
@@ -129,16 +129,16 @@ func (s *shop) wantEqual(t *testing.T, q search.Query, pages []*search.Result) {
 
 // wantFiltered compares the pages of a restricted search with the unrestricted search of the same store, filtered by
 // the grant. That search would also find words in hidden fields, so queries with words are left out.
-func (s *shop) wantFiltered(t *testing.T, q search.Query, pages []*search.Result) {
+func (s *shop) wantFiltered(t *testing.T, q query.Query, pages []*query.Result) {
 	t.Helper()
 	if q.Text != "" || q.NoHits {
 		return
 	}
 	all := s.everything(t, q)
-	all.Hits = slices.DeleteFunc(all.Hits, func(hit search.Hit) bool { return !s.grant.Matches(hit.Source) })
+	all.Hits = slices.DeleteFunc(all.Hits, func(hit query.Hit) bool { return !s.grant.Matches(hit.Source) })
 	wantSame(t, fmt.Sprintf("%+v: filtered", q), sorted(idsOf(pages...)), sorted(idsOf(all)))
 	if byFields(q) {
-		q.Sort = append(slices.Clone(q.Sort), search.Sort{Field: "id"})
+		q.Sort = append(slices.Clone(q.Sort), query.Sort{Field: "id"})
 		_, pages = s.observe(t, q)
 		wantSame(t, fmt.Sprintf("%+v: order", q), idsOf(pages...), idsOf(all))
 	}

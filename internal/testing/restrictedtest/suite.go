@@ -14,8 +14,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -115,16 +115,16 @@ func (s *shop) write(t *testing.T, orders []order) {
 }
 
 // restricted returns a query under the member's grant.
-func (s *shop) restricted(q search.Query) search.Query {
-	q.Restriction = &search.Restriction{Visible: s.grant.Visible, Key: s.grant.Hash()}
+func (s *shop) restricted(q query.Query) query.Query {
+	q.Restriction = &query.Restriction{Visible: s.grant.Visible, Key: s.grant.Hash()}
 	for _, c := range s.grant.Conditions() {
-		q.Restriction.Conditions = append(q.Restriction.Conditions, search.Filter{Field: c.Field, Values: c.Values})
+		q.Restriction.Conditions = append(q.Restriction.Conditions, query.Filter{Field: c.Field, Values: c.Values})
 	}
 	return q
 }
 
 // page runs a search of the member, and removes from the hits what the API removes.
-func (s *shop) page(t *testing.T, q search.Query) (*search.Result, error) {
+func (s *shop) page(t *testing.T, q query.Query) (*query.Result, error) {
 	t.Helper()
 	result, err := s.Searcher.Search(t.Context(), s.restricted(q))
 	if err != nil {
@@ -161,7 +161,7 @@ func (s *shop) visiblePaths(paths []string) (kept []string) {
 }
 
 // observe returns all that the member learns from a search and its later pages.
-func (s *shop) observe(t *testing.T, q search.Query) (text string, pages []*search.Result) {
+func (s *shop) observe(t *testing.T, q query.Query) (text string, pages []*query.Result) {
 	t.Helper()
 	for {
 		result, err := s.page(t, q)
@@ -178,7 +178,7 @@ func (s *shop) observe(t *testing.T, q search.Query) (text string, pages []*sear
 	}
 }
 
-func idsOf(pages ...*search.Result) (ids []string) {
+func idsOf(pages ...*query.Result) (ids []string) {
 	for _, page := range pages {
 		for _, hit := range page.Hits {
 			ids = append(ids, hit.ID)

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -40,7 +40,7 @@ func vectors(t *testing.T, open Open) {
 		wantSame(t, what, []any{described(answer, ""), *answer.Pending, append([]string{}, ids...)}, []any{best, len(pending), append([]string{}, pending...)})
 	}
 	wantState("a document without a common word", "hybrid 8")
-	wantSame(t, "pages", idsOf(s.follow(t, searchbox.Request{Share: 0.5, Query: search.Query{Typed: text("lamp").Typed, Size: 4}})), idsOf(s.find(t, meaning("lamp", 0.5)).Hits))
+	wantSame(t, "pages", idsOf(s.follow(t, searchbox.Request{Share: 0.5, Query: query.Query{Typed: text("lamp").Typed, Size: 4}})), idsOf(s.find(t, meaning("lamp", 0.5)).Hits))
 
 	stool := product{ID: 8, Name: "Stool", pending: true}
 	s.put(t, stool, product{ID: 10, pending: true}, product{ID: 11})
@@ -59,8 +59,8 @@ func vectors(t *testing.T, open Open) {
 	wantState("deletions", "hybrid")
 
 	q := text("lamp").Query
-	q.Nearest = &search.Nearest{Vector: seat, Embedding: "of another model"}
-	if _, err := s.Searcher.Search(t.Context(), q); !errors.Is(err, search.ErrOtherEmbedding) {
+	q.Nearest = &query.Nearest{Vector: seat, Embedding: "of another model"}
+	if _, err := s.Searcher.Search(t.Context(), q); !errors.Is(err, query.ErrOtherEmbedding) {
 		t.Errorf("the vector of another model: %v", err)
 	}
 	s.box.Embed = func(context.Context, *embedding.Settings, string) ([]float32, error) { return nil, errors.New("down") }

@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 func price(number string) *json.Number { return new(json.Number(number)) }
@@ -45,27 +45,27 @@ func numbers(t *testing.T, open Open) {
 	t.Run("own filters", s.ownFilters)
 	t.Run("places", func(t *testing.T) { s.places(t, random, all) })
 	t.Run("pages", func(t *testing.T) {
-		for _, sort := range [][]search.Sort{nil, {{Field: "price"}}, {{Field: "added", Descending: true}}} {
-			ids := idsOf(s.turn(t, searchbox.Request{Query: search.Query{Sort: sort, Size: 40}}))
+		for _, sort := range [][]query.Sort{nil, {{Field: "price"}}, {{Field: "added", Descending: true}}} {
+			ids := idsOf(s.turn(t, searchbox.Request{Query: query.Query{Sort: sort, Size: 40}}))
 			wantSame(t, fmt.Sprint("distinct documents by ", sort), []int{len(ids), len(slices.Compact(sorted(ids)))}, []int{len(all), len(all)})
 		}
 	})
 }
 
-var summarized = search.Query{NoHits: true, Facets: []string{"brand"}, Stats: []string{"price"}, Ranges: []search.Ranges{
+var summarized = query.Query{NoHits: true, Facets: []string{"brand"}, Stats: []string{"price"}, Ranges: []query.Ranges{
 	{Field: "price", Bounds: []string{"-0", "2.5", "7"}}, {Field: "sizes", Bounds: []string{"2.5", "4"}}, {Field: "added", Bounds: []string{"2026-01-15", "2026-03"}},
 }}
 
 func (s *shop) summaries(t *testing.T, all []product) {
 	for _, brand := range []string{"a", "b", "none"} {
-		stats, counts := search.Stats{Field: "price"}, [][]int64{make([]int64, 4), make([]int64, 3), make([]int64, 3)}
+		stats, counts := query.Stats{Field: "price"}, [][]int64{make([]int64, 4), make([]int64, 3), make([]int64, 3)}
 		for _, p := range all {
 			if p.Brand == brand {
 				p.count(t, &stats, counts)
 			}
 		}
 		answer := s.find(t, filtered(t, searchbox.Request{Query: summarized}, "brand:"+brand))
-		wantSame(t, "statistics of "+brand, answer.Stats, []search.Stats{stats})
+		wantSame(t, "statistics of "+brand, answer.Stats, []query.Stats{stats})
 		for i, got := range answer.Ranges {
 			wantSame(t, "ranges of "+got.Field, got.Counts, counts[i])
 		}
@@ -73,7 +73,7 @@ func (s *shop) summaries(t *testing.T, all []product) {
 }
 
 // count adds a product to the summaries of summarized.
-func (p product) count(t *testing.T, stats *search.Stats, counts [][]int64) {
+func (p product) count(t *testing.T, stats *query.Stats, counts [][]int64) {
 	place := func(bounds []float64, value float64) int {
 		return len(slices.DeleteFunc(bounds, func(bound float64) bool { return value < bound }))
 	}
@@ -118,11 +118,11 @@ func metres(a, b []float64) float64 {
 
 func (s *shop) places(t *testing.T, random *rand.Rand, all []product) {
 	for i, centre := range slices.Concat(centres, centres) {
-		near := &search.Near{Field: "place", Lon: centre[0], Lat: centre[1], Within: 5000 + 15000*random.Float64()}
+		near := &query.Near{Field: "place", Lon: centre[0], Lat: centre[1], Within: 5000 + 15000*random.Float64()}
 		if i >= len(centres) {
 			near.Within = oneOf(random, 0, 0, 9e6, 3e7)
 		}
-		hits := s.follow(t, searchbox.Request{Query: search.Query{Near: near, Sort: []search.Sort{{Field: search.DistanceField}}, Size: 70}})
+		hits := s.follow(t, searchbox.Request{Query: query.Query{Near: near, Sort: []query.Sort{{Field: query.DistanceField}}, Size: 70}})
 		last, ids := 0.0, idsOf(hits)
 		for _, hit := range hits {
 			id, err := strconv.Atoi(hit.ID)

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // amongOthers returns the visible products with random secrets, and random products of others. Both have words that are
@@ -38,15 +38,15 @@ func privateRequest(random *rand.Rand, meaning bool) searchbox.Request {
 	} else if random.IntN(5) == 0 {
 		r.Typed, r.Text = nil, oneOf(random, `"red lamp"`, "lamp -red", "lan* | desk", "lanturn")
 	}
-	r.Sort = oneOf(random, nil, nil, []search.Sort{{Field: "price"}})
+	r.Sort = oneOf(random, nil, nil, []query.Sort{{Field: "price"}})
 	return r
 }
 
 // observe returns all that a restricted reader learns from a search and its later pages, except the documents.
 func (s *shop) observe(t *testing.T, r searchbox.Request, hidden string) (learnt []json.RawMessage, hits int) {
 	t.Helper()
-	r.Restriction = &search.Restriction{
-		Key: "k", Conditions: []search.Filter{{Field: "tenant", Values: []string{"acme"}}}, Visible: func(path string) bool { return !strings.HasPrefix(path, hidden) },
+	r.Restriction = &query.Restriction{
+		Key: "k", Conditions: []query.Filter{{Field: "tenant", Values: []string{"acme"}}}, Visible: func(path string) bool { return !strings.HasPrefix(path, hidden) },
 	}
 	for {
 		answer, err := s.try(t, r)
@@ -67,8 +67,8 @@ func (s *shop) observe(t *testing.T, r searchbox.Request, hidden string) (learnt
 func (s *shop) typedSpellingFirst(t *testing.T) {
 	s.put(t, product{ID: 2000, Tenant: "tea", Name: "Organ stand"}, product{ID: 2001, Tenant: "tea", Name: "Organic tea"})
 	r := text("organic*")
-	r.Restriction = &search.Restriction{
-		Key: "tea", Conditions: []search.Filter{{Field: "tenant", Values: []string{"tea"}}}, Visible: func(path string) bool { return path != "secret" },
+	r.Restriction = &query.Restriction{
+		Key: "tea", Conditions: []query.Filter{{Field: "tenant", Values: []string{"tea"}}}, Visible: func(path string) bool { return path != "secret" },
 	}
 	wantSame(t, "the typed spelling", described(s.find(t, r), ">"), "all 2001>2000")
 }
@@ -91,7 +91,7 @@ func private(t *testing.T, open Open, sections string) {
 		other, _ := two.observe(t, r, "secret")
 		wantSame(t, r.Fingerprint(), got, other)
 		found += hits
-		r.Restriction = &search.Restriction{Key: "none", Conditions: []search.Filter{{Field: "tenant"}}, Visible: func(path string) bool { return path != "secret" }}
+		r.Restriction = &query.Restriction{Key: "none", Conditions: []query.Filter{{Field: "tenant"}}, Visible: func(path string) bool { return path != "secret" }}
 		if answer := one.find(t, r); len(answer.Hits) > 0 || answer.Total > 0 {
 			t.Errorf("%s: a condition without values finds %d documents", r.Fingerprint(), answer.Total)
 		}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // vocabulary has words that are their own stems, the frequent ones first.
@@ -58,20 +58,20 @@ func ranking(t *testing.T, open Open) {
 	}
 	s := newShop(t, open, textSection, all)
 	for round := range 12 {
-		query := slices.Compact(sorted(strings.Fields(sentence(random, 1, 4) + oneOf(random, "", "", " zzz"))))
-		want, matched := bm25(all, query, len(query)), searchbox.All
+		asked := slices.Compact(sorted(strings.Fields(sentence(random, 1, 4) + oneOf(random, "", "", " zzz"))))
+		want, matched := bm25(all, asked, len(asked)), searchbox.All
 		if len(want) == 0 {
-			want, matched = bm25(all, query, 1), searchbox.Some
+			want, matched = bm25(all, asked, 1), searchbox.Some
 		}
-		r := text(strings.Join(query, " "))
+		r := text(strings.Join(asked, " "))
 		answer := s.find(t, r)
 		if len(want) > 0 {
 			wantSame(t, r.Typed.Text, []any{answer.Matched, answer.Total, len(answer.Hits)}, []any{matched, len(want), len(want)})
 			wantScores(t, r.Typed.Text, answer.Hits, want)
 		}
 		if r.Size = 25; round%2 == 0 {
-			r.Sort = []search.Sort{{Field: "price", Descending: round%4 == 0}, {Field: "_score"}}
-			answer = s.find(t, searchbox.Request{Query: search.Query{Typed: r.Typed, Sort: r.Sort, Size: 200}})
+			r.Sort = []query.Sort{{Field: "price", Descending: round%4 == 0}, {Field: "_score"}}
+			answer = s.find(t, searchbox.Request{Query: query.Query{Typed: r.Typed, Sort: r.Sort, Size: 200}})
 		}
 		wantSame(t, r.Typed.Text+" by cursors", idsOf(s.follow(t, r)), idsOf(answer.Hits))
 		wantSame(t, r.Typed.Text+" by numbers", idsOf(s.turn(t, r)), idsOf(answer.Hits))
@@ -79,7 +79,7 @@ func ranking(t *testing.T, open Open) {
 }
 
 // wantScores compares scores up to a common factor, in which the engines differ.
-func wantScores(t *testing.T, what string, hits []search.Hit, want map[string]float64) {
+func wantScores(t *testing.T, what string, hits []query.Hit, want map[string]float64) {
 	t.Helper()
 	for i, hit := range hits {
 		got, model := *hit.Score / *hits[0].Score, want[hit.ID]/want[hits[0].ID]

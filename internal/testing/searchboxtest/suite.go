@@ -15,12 +15,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -156,13 +156,13 @@ func (s *shop) write(t *testing.T, version event.Offset, docs ...views.Document)
 // text returns the request for a typed text. A * at its end stands for prefix=true.
 func text(typedText string) searchbox.Request {
 	typedText, prefix := strings.CutSuffix(typedText, "*")
-	return searchbox.Request{Query: search.Query{Typed: &typed.Input{Text: typedText, Prefix: prefix}, Size: 200}}
+	return searchbox.Request{Query: query.Query{Typed: &typed.Input{Text: typedText, Prefix: prefix}, Size: 200}}
 }
 
 func filtered(t *testing.T, r searchbox.Request, filter string) searchbox.Request {
 	t.Helper()
 	var err error
-	r.Filters, err = search.ParseFilters(filter)
+	r.Filters, err = query.ParseFilters(filter)
 	must(t, err)
 	return r
 }
@@ -182,7 +182,7 @@ func (s *shop) find(t *testing.T, r searchbox.Request) *searchbox.Answer {
 }
 
 // follow returns the hits of all pages, by their cursors.
-func (s *shop) follow(t *testing.T, r searchbox.Request) (hits []search.Hit) {
+func (s *shop) follow(t *testing.T, r searchbox.Request) (hits []query.Hit) {
 	t.Helper()
 	for range 200 {
 		answer := s.find(t, r)
@@ -196,7 +196,7 @@ func (s *shop) follow(t *testing.T, r searchbox.Request) (hits []search.Hit) {
 }
 
 // turn returns the hits of all pages, by their numbers.
-func (s *shop) turn(t *testing.T, r searchbox.Request) (hits []search.Hit) {
+func (s *shop) turn(t *testing.T, r searchbox.Request) (hits []query.Hit) {
 	t.Helper()
 	for r.Numbered = true; ; r.Offset += r.Size {
 		answer := s.find(t, r)
@@ -206,7 +206,7 @@ func (s *shop) turn(t *testing.T, r searchbox.Request) (hits []search.Hit) {
 	}
 }
 
-func idsOf(hits []search.Hit) []string {
+func idsOf(hits []query.Hit) []string {
 	ids := make([]string, len(hits))
 	for i, hit := range hits {
 		ids[i] = hit.ID

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
-	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -111,7 +111,7 @@ func (s *shop) syntax(t *testing.T) {
 		"cafe": "3", "red -sofa": "4", "lamp | chess": "6 8 9", `"television set"`: "5", `"set television"`: "", "runni*": "4", "lamps*": "8 9",
 		"couch": "2", "lether": "", "-red -set -lamp": "2 3 7", "*": "1 2 3 4 5 6 7 8 9", `"sofa leather"`: "", `"sofa nord"`: "", "AB-10*": "4", "€": "",
 	} {
-		wantSame(t, "q="+q, described(s.find(t, searchbox.Request{Query: search.Query{Text: q}}), ""), want)
+		wantSame(t, "q="+q, described(s.find(t, searchbox.Request{Query: query.Query{Text: q}}), ""), want)
 	}
 }
 
@@ -170,17 +170,17 @@ func (s *shop) refused(t *testing.T) {
 		"needs an embedding section":    with(func(r *searchbox.Request) { r.Share = 0.5 }),
 		"belongs to another query":      with(func(r *searchbox.Request) { r.Cursor, r.Typed.Prefix = first.Cursor, true }),
 		"page and cursor exclude":       with(func(r *searchbox.Request) { r.Cursor, r.Numbered = first.Cursor, true }),
-		"reach the first 10000":         with(func(r *searchbox.Request) { r.Numbered, r.Offset = true, search.WindowMax }),
+		"reach the first 10000":         with(func(r *searchbox.Request) { r.Numbered, r.Offset = true, query.WindowMax }),
 		`"name" is not a number`:        with(func(r *searchbox.Request) { r.Stats = []string{"name"} }),
 		`"sizes" is in a list`:          with(func(r *searchbox.Request) { r.Stats = []string{"sizes"} }),
-		"the bounds must ascend":        with(func(r *searchbox.Request) { r.Ranges = []search.Ranges{{Field: "price", Bounds: []string{"5", "5.0"}}} }),
-		`"x" is not a date`:             with(func(r *searchbox.Request) { r.Ranges = []search.Ranges{{Field: "added", Bounds: []string{"x"}}} }),
-		`"price" is not a place`:        with(func(r *searchbox.Request) { r.Near = &search.Near{Field: "price"} }),
-		"_distance needs a place":       with(func(r *searchbox.Request) { r.Sort = []search.Sort{{Field: search.DistanceField}} }),
-		"it is a place; use near":       with(func(r *searchbox.Request) { r.Sort = []search.Sort{{Field: "place"}} }),
+		"the bounds must ascend":        with(func(r *searchbox.Request) { r.Ranges = []query.Ranges{{Field: "price", Bounds: []string{"5", "5.0"}}} }),
+		`"x" is not a date`:             with(func(r *searchbox.Request) { r.Ranges = []query.Ranges{{Field: "added", Bounds: []string{"x"}}} }),
+		`"price" is not a place`:        with(func(r *searchbox.Request) { r.Near = &query.Near{Field: "price"} }),
+		"_distance needs a place":       with(func(r *searchbox.Request) { r.Sort = []query.Sort{{Field: query.DistanceField}} }),
+		"it is a place; use near":       with(func(r *searchbox.Request) { r.Sort = []query.Sort{{Field: "place"}} }),
 		`do not have "brand"`:           with(func(r *searchbox.Request) { r.IgnoreOwnFilter = []string{"brand"} }),
 	} {
-		if _, err := s.try(t, r); !errors.Is(err, search.ErrBadQuery) || !strings.Contains(err.Error(), want) {
+		if _, err := s.try(t, r); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want a bad query with %q", err, want)
 		}
 	}

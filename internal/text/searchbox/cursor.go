@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // cursor is where a page of typed text ended. Each page finds the corrections again, because a cursor that had them
@@ -36,16 +36,16 @@ func (s *steps) decode() (c cursor, err error) {
 	raw, err := base64.RawURLEncoding.DecodeString(s.Cursor)
 	switch {
 	case s.Numbered:
-		return c, fmt.Errorf("%w: page and cursor exclude each other: leave out one of them", search.ErrBadQuery)
+		return c, fmt.Errorf("%w: page and cursor exclude each other: leave out one of them", query.ErrBadQuery)
 	case s.NoHits:
-		return c, fmt.Errorf("%w: a page after the first has documents: leave out size=0 or the cursor", search.ErrBadQuery)
+		return c, fmt.Errorf("%w: a page after the first has documents: leave out size=0 or the cursor", query.ErrBadQuery)
 	case err != nil || json.Unmarshal(raw, &c) != nil || !slices.Equal(c.Query, s.fingerprint()):
 		return c, fmt.Errorf("%w: cursor belongs to another query: repeat text, prefix, meaning, filter, near and sort of the first page; "+
-			"if your rights have changed, begin with the first page", search.ErrBadQuery)
+			"if your rights have changed, begin with the first page", query.ErrBadQuery)
 	case c.Matched == All && c.Inner != "", c.Matched == Some, c.Matched == Hybrid && s.Share > 0:
 		return c, nil
 	}
-	return c, fmt.Errorf("%w: cursor is not one that was returned here", search.ErrBadQuery)
+	return c, fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
 }
 
 // nextPage continues with the step that has found the first page. It computes a list again.

@@ -8,25 +8,25 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/typed"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // list has the documents of a search that has only its best matches.
 type list struct {
-	entries    []search.Ranked // not nil
+	entries    []query.Ranked // not nil
 	rankingCut bool
 }
 
-func wordList(best *search.Result) list {
-	l := list{entries: make([]search.Ranked, len(best.Hits)), rankingCut: best.RankingCut}
+func wordList(best *query.Result) list {
+	l := list{entries: make([]query.Ranked, len(best.Hits)), rankingCut: best.RankingCut}
 	for i, hit := range best.Hits {
-		l.entries[i] = search.Ranked{ID: hit.ID, Score: scoreOf(hit)}
+		l.entries[i] = query.Ranked{ID: hit.ID, Score: scoreOf(hit)}
 	}
 	return l
 }
 
-func scoreOf(hit search.Hit) float64 {
+func scoreOf(hit query.Hit) float64 {
 	if hit.Score == nil {
 		return 0
 	}
@@ -98,14 +98,14 @@ func (s *steps) mixedList(ctx context.Context) (l list, pending int64, err error
 			return l, 0, err
 		}
 		nearest, err := s.nearest(ctx, words.Vectors)
-		if !errors.Is(err, search.ErrOtherEmbedding) || attempt == promotionsMax {
+		if !errors.Is(err, query.ErrOtherEmbedding) || attempt == promotionsMax {
 			return list{entries: mix(words.Hits, nearest, s.Share), rankingCut: words.RankingCut}, words.Vectors.Pending, err
 		}
 	}
 }
 
 // nearest returns the documents whose vectors are most similar to that of the text.
-func (s *steps) nearest(ctx context.Context, vectors *search.Vectors) ([]search.Hit, error) {
+func (s *steps) nearest(ctx context.Context, vectors *query.Vectors) ([]query.Hit, error) {
 	if s.Embed == nil {
 		return nil, ErrNoVector
 	}
@@ -116,13 +116,13 @@ func (s *steps) nearest(ctx context.Context, vectors *search.Vectors) ([]search.
 		return nil, fmt.Errorf("%w: %w", ErrNoVector, err)
 	}
 	q := s.query(typed.AllWords)
-	q.Nearest = &search.Nearest{Vector: vector, Embedding: vectors.Settings.Hash()}
+	q.Nearest = &query.Nearest{Vector: vector, Embedding: vectors.Settings.Hash()}
 	result, err := s.Engine(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 	least := s.Tuning.MinSimilarity
-	return slices.DeleteFunc(result.Hits, func(hit search.Hit) bool { return least > 0 && scoreOf(hit) < least }), nil
+	return slices.DeleteFunc(result.Hits, func(hit query.Hit) bool { return least > 0 && scoreOf(hit) < least }), nil
 }
 
 // leavingTime returns a context that ends a quarter earlier than ctx, so that a search by words can still follow.
@@ -135,7 +135,7 @@ func leavingTime(ctx context.Context) (context.Context, context.CancelFunc) {
 
 // mix scales the scores of each list to the range from 0 to 1, and adds them by share. A document without a vector gets its
 // score of words for both parts, so that it is not lost while it waits.
-func mix(words, nearest []search.Hit, share float64) []search.Ranked {
+func mix(words, nearest []query.Hit, share float64) []query.Ranked {
 	scores := map[string]float64{}
 	for i, score := range scaled(nearest) {
 		scores[nearest[i].ID] = share * score
@@ -148,16 +148,16 @@ func mix(words, nearest []search.Hit, share float64) []search.Ranked {
 			scores[hit.ID] += (1 - share) * score
 		}
 	}
-	entries := make([]search.Ranked, 0, len(scores))
+	entries := make([]query.Ranked, 0, len(scores))
 	for id, score := range scores {
-		entries = append(entries, search.Ranked{ID: id, Score: score})
+		entries = append(entries, query.Ranked{ID: id, Score: score})
 	}
-	slices.SortFunc(entries, func(a, b search.Ranked) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.ID, b.ID)) })
+	slices.SortFunc(entries, func(a, b query.Ranked) int { return cmp.Or(cmp.Compare(b.Score, a.Score), cmp.Compare(a.ID, b.ID)) })
 	return entries
 }
 
 // scaled maps the scores of hits in descending order to the range from 0 to 1. Equal scores all become 1.
-func scaled(hits []search.Hit) []float64 {
+func scaled(hits []query.Hit) []float64 {
 	scores := make([]float64, len(hits))
 	for i, hit := range hits {
 		best, worst := scoreOf(hits[0]), scoreOf(hits[len(hits)-1])

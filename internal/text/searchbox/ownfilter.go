@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // sameField reports whether two names have the same values. A text has its exact value beside it.
@@ -19,8 +19,8 @@ func (r Request) summariesOf(field string) Request {
 	other := func(name string) bool { return !sameField(name, field) }
 	r.Facets = slices.DeleteFunc(slices.Clone(r.Facets), other)
 	r.Stats = slices.DeleteFunc(slices.Clone(r.Stats), other)
-	r.Ranges = slices.DeleteFunc(slices.Clone(r.Ranges), func(x search.Ranges) bool { return other(x.Field) })
-	r.Filters = slices.DeleteFunc(slices.Clone(r.Filters), func(f search.Filter) bool { return !other(f.Field) })
+	r.Ranges = slices.DeleteFunc(slices.Clone(r.Ranges), func(x query.Ranges) bool { return other(x.Field) })
+	r.Filters = slices.DeleteFunc(slices.Clone(r.Filters), func(f query.Filter) bool { return !other(f.Field) })
 	r.NoHits, r.Cursor, r.Sort, r.Numbered, r.Offset, r.ExactTotal = true, "", nil, false, 0, false
 	return r
 }
@@ -28,7 +28,7 @@ func (r Request) summariesOf(field string) Request {
 func (r Request) checkOwnFilters() error {
 	const fieldsMax = 16
 	if len(r.IgnoreOwnFilter) > fieldsMax {
-		return fmt.Errorf("%w: ignore_own_filter names %d fields, at most %d are allowed", search.ErrBadQuery, len(r.IgnoreOwnFilter), fieldsMax)
+		return fmt.Errorf("%w: ignore_own_filter names %d fields, at most %d are allowed", query.ErrBadQuery, len(r.IgnoreOwnFilter), fieldsMax)
 	}
 	var unused []string
 	for _, field := range r.IgnoreOwnFilter {
@@ -37,7 +37,7 @@ func (r Request) checkOwnFilters() error {
 		}
 	}
 	if len(unused) > 0 {
-		return fmt.Errorf("%w: ignore_own_filter: facets, stats and ranges do not have %s; add it there, or leave it out", search.ErrBadQuery, strings.Join(unused, ", "))
+		return fmt.Errorf("%w: ignore_own_filter: facets, stats and ranges do not have %s; add it there, or leave it out", query.ErrBadQuery, strings.Join(unused, ", "))
 	}
 	return nil
 }
@@ -53,9 +53,9 @@ func (b *Box) ignoreOwnFilters(ctx context.Context, r Request, answer *Answer) e
 		if err != nil {
 			return err
 		}
-		replace(answer.Facets, wider.Facets, func(f search.Facet) bool { return sameField(f.Field, field) })
-		replace(answer.Stats, wider.Stats, func(s search.Stats) bool { return sameField(s.Field, field) })
-		replace(answer.Ranges, wider.Ranges, func(c search.RangeCounts) bool { return sameField(c.Field, field) })
+		replace(answer.Facets, wider.Facets, func(f query.Facet) bool { return sameField(f.Field, field) })
+		replace(answer.Stats, wider.Stats, func(s query.Stats) bool { return sameField(s.Field, field) })
+		replace(answer.Ranges, wider.Ranges, func(c query.RangeCounts) bool { return sameField(c.Field, field) })
 	}
 	return nil
 }
@@ -78,8 +78,8 @@ func (b *Box) widen(ctx context.Context, r Request, found *Answer) (*Answer, err
 		return nil, err
 	}
 	wider.entries = slices.Concat(wider.entries, found.list)
-	slices.SortFunc(wider.entries, func(a, b search.Ranked) int { return strings.Compare(a.ID, b.ID) })
-	wider.entries = slices.CompactFunc(wider.entries, func(a, b search.Ranked) bool { return a.ID == b.ID })
+	slices.SortFunc(wider.entries, func(a, b query.Ranked) int { return strings.Compare(a.ID, b.ID) })
+	wider.entries = slices.CompactFunc(wider.entries, func(a, b query.Ranked) bool { return a.ID == b.ID })
 	return s.pageOfList(ctx, wider, found.Matched, 0)
 }
 

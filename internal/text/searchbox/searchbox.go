@@ -14,15 +14,15 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/geo"
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/typed"
-	"github.com/lanternist/lanternist/projectors/search"
 )
 
 // Box searches one view.
 type Box struct {
 	// Engine answers one request.
-	Engine func(ctx context.Context, q search.Query) (*search.Result, error)
+	Engine func(ctx context.Context, q query.Query) (*query.Result, error)
 	// Embed returns the vector of a text, and limits its own time. If it is nil, no embedder is available.
 	Embed  func(ctx context.Context, settings *embedding.Settings, text string) ([]float32, error)
 	Tuning Tuning
@@ -30,7 +30,7 @@ type Box struct {
 
 // Request is a search.
 type Request struct {
-	search.Query
+	query.Query
 	// Share is the share of the vectors in the score, from 0 to 1. Above 0 it needs Typed.
 	Share float64
 	// IgnoreOwnFilter has the fields whose facets, statistics and ranges do not apply the filters on the same field.
@@ -49,17 +49,17 @@ const (
 
 // Answer is a page of a search.
 type Answer struct {
-	*search.Result
+	*query.Result
 	Matched Matched // "" without typed text
 	Pending *int64  // documents that wait for their vector; nil unless Share is above 0
 	// EmbedderError is why the answer uses words alone, or nil.
 	EmbedderError error
 
 	corrections map[string]string // that were searched for
-	list        []search.Ranked   // nil with All
+	list        []query.Ranked    // nil with All
 }
 
-// Search answers a request. Its errors are those of Engine, or wrap search.ErrBadQuery or ErrNoVector.
+// Search answers a request. Its errors are those of Engine, or wrap query.ErrBadQuery or ErrNoVector.
 func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 	if err := r.checkOwnFilters(); err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 
 // Distance returns how many metres a document is from a place, or nil if it has none. The engines store places with
 // different precision, so the distance is computed from the document.
-func Distance(near *search.Near, document []byte) *float64 {
+func Distance(near *query.Near, document []byte) *float64 {
 	place, ok := geo.FromJSON(jsonscan.At(document, near.Field))
 	if !ok {
 		return nil
@@ -116,7 +116,7 @@ type steps struct {
 }
 
 // query returns the query of a step.
-func (s *steps) query(step typed.Step) search.Query {
+func (s *steps) query(step typed.Step) query.Query {
 	q, input := s.Query, *s.Typed
 	input.Step, input.Corrections, input.Synonyms = step, s.corrections, s.Tuning.synonyms
 	q.Typed, q.Cursor, q.Meaning = &input, "", s.Share > 0

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -184,11 +185,11 @@ func (c catalog) find(path string) *field {
 }
 
 // refusal returns why a Filter cannot have a condition that a search may accept, and the fix. It returns "" for a
-// condition that only package search has to check.
-func (c catalog) refusal(of search.Filter) string {
+// condition that only package query has to check.
+func (c catalog) refusal(of query.Filter) string {
 	f := c.find(of.Field)
 	switch {
-	case f != nil && f.obstacle == "" && of.Op == search.Exists && strings.Contains(f.path, "*"):
+	case f != nil && f.obstacle == "" && of.Op == query.Exists && strings.Contains(f.path, "*"):
 		return "Elasticsearch reads * in its name as a pattern; rename the field"
 	case f != nil:
 		return f.obstacle
@@ -203,15 +204,15 @@ func (c catalog) refusal(of search.Filter) string {
 	return ""
 }
 
-// searchFields returns the fields by which package search checks names, operators and values.
-func (c catalog) searchFields() *search.Fields {
-	list := make([]search.FieldType, 0, len(c))
+// searchFields returns the fields by which package query checks names, operators and values.
+func (c catalog) searchFields() *query.Catalog {
+	list := make([]query.FieldType, 0, len(c))
 	for _, f := range c {
 		typ := f.typ
 		if f.obstacle != "" {
 			typ = "none"
 		}
-		list = append(list, search.FieldType{Path: f.path, Type: typ, NoValues: f.wordsOnly})
+		list = append(list, query.FieldType{Path: f.path, Type: typ, NoValues: f.wordsOnly})
 	}
-	return search.NewFields(list)
+	return query.CatalogOf(list)
 }

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -22,11 +22,11 @@ const (
 // Compile returns the Filter that selects what a search with the same filters finds in an engine.
 //
 // visible reports whether the caller may see a field; nil shows all. A hidden field gets the error of an unknown one.
-// The error names all problems, and wraps search.ErrBadQuery.
-func Compile(view *views.View, engine Engine, filters []search.Filter, visible func(path string) bool) (*Filter, error) {
+// The error names all problems, and wraps query.ErrBadQuery.
+func Compile(view *views.View, engine Engine, filters []query.Filter, visible func(path string) bool) (*Filter, error) {
 	fields := catalogOf(view, visible)
 	var problems []string
-	var accepted []search.Filter
+	var accepted []query.Filter
 	for _, f := range filters {
 		if reason := fields.refusal(f); reason != "" {
 			problems = append(problems, fmt.Sprintf("filter: a live query cannot use %q, because %s", f.Field, reason))
@@ -34,7 +34,7 @@ func Compile(view *views.View, engine Engine, filters []search.Filter, visible f
 			accepted = append(accepted, f)
 		}
 	}
-	checked, err := fields.searchFields().Check(search.Query{Filters: accepted})
+	checked, err := fields.searchFields().Plan(query.Query{Filters: accepted})
 	switch {
 	case err != nil && len(problems) > 0:
 		return nil, fmt.Errorf("%w; %s", err, strings.Join(problems, "; "))
@@ -43,18 +43,18 @@ func Compile(view *views.View, engine Engine, filters []search.Filter, visible f
 	}
 	compiled := &Filter{}
 	for _, f := range checked.Filters {
-		if err := compiled.add(fields.find(f.Field), engine, f); err != nil {
+		if err := compiled.add(fields.find(f.Field), engine, f.Filter); err != nil {
 			problems = append(problems, fmt.Sprintf("filter: %q: %v", f.Field, err))
 		}
 	}
 	if len(problems) > 0 {
-		return nil, fmt.Errorf("%w: %s", search.ErrBadQuery, strings.Join(problems, "; "))
+		return nil, fmt.Errorf("%w: %s", query.ErrBadQuery, strings.Join(problems, "; "))
 	}
 	return compiled, nil
 }
 
-// add appends a condition that package search has checked.
-func (f *Filter) add(of *field, engine Engine, c search.Filter) (err error) {
+// add appends a condition that package query has checked.
+func (f *Filter) add(of *field, engine Engine, c query.Filter) (err error) {
 	var passes test
 	switch of.typ {
 	case "text", "keyword", "boolean":
@@ -70,7 +70,7 @@ func (f *Filter) add(of *field, engine Engine, c search.Filter) (err error) {
 		return err
 	}
 	f.conditions = append(f.conditions, condition{path: of.path, not: c.Not, test: passes})
-	if c.Op != search.In || c.Not || of.typ == "double" || of.typ == "date" {
+	if c.Op != query.In || c.Not || of.typ == "double" || of.typ == "date" {
 		return nil
 	}
 	values := slices.Clone(c.Values)
@@ -85,14 +85,14 @@ func (f *Filter) add(of *field, engine Engine, c search.Filter) (err error) {
 
 // ordered returns the test of an operator on values that have an order. read reports false for a value that the engine
 // does not index.
-func ordered[T any](op search.Op, bounds []T, read func([]byte) (T, bool), compare func(a, b T) int) test {
+func ordered[T any](op query.Op, bounds []T, read func([]byte) (T, bool), compare func(a, b T) int) test {
 	slices.SortFunc(bounds, compare)
 	return func(text []byte) bool {
 		value, ok := read(text)
-		if !ok || op == search.Exists {
+		if !ok || op == query.Exists {
 			return ok
 		}
-		if op == search.In {
+		if op == query.In {
 			_, found := slices.BinarySearchFunc(bounds, value, compare)
 			return found
 		}
@@ -101,15 +101,15 @@ func ordered[T any](op search.Op, bounds []T, read func([]byte) (T, bool), compa
 }
 
 // satisfies reports whether the order of a value and a bound is the one that an operator asks for.
-func satisfies(op search.Op, order int) bool {
+func satisfies(op query.Op, order int) bool {
 	switch op {
-	case search.Gt:
+	case query.Gt:
 		return order > 0
-	case search.Gte:
+	case query.Gte:
 		return order >= 0
-	case search.Lt:
+	case query.Lt:
 		return order < 0
-	case search.Lte:
+	case query.Lte:
 		return order <= 0
 	}
 	return order == 0

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/access/live/filter"
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -59,7 +59,7 @@ func orders(t testing.TB) *views.View {
 
 func compile(t testing.TB, v *views.View, engine filter.Engine, expression string, visible func(string) bool) (*filter.Filter, error) {
 	t.Helper()
-	filters, err := search.ParseFilters(expression)
+	filters, err := query.ParseFilters(expression)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func TestRefusals(t *testing.T) {
 		"statsu:a folded:a":                   `"status"?; filter: a live query cannot use "folded"`,
 	} {
 		for _, engine := range []filter.Engine{filter.Postgres, filter.Elasticsearch} {
-			if _, err := compile(t, v, engine, expression, nil); !errors.Is(err, search.ErrBadQuery) || !strings.Contains(err.Error(), want) {
+			if _, err := compile(t, v, engine, expression, nil); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), want) {
 				t.Errorf("%.40s: got %v, want %s", expression, err, want)
 			}
 		}
@@ -128,7 +128,7 @@ func TestEqualities(t *testing.T) {
 
 func TestLookupNeedsItsFieldsInTheDocument(t *testing.T) {
 	v := orders(t)
-	if _, err := filter.OfLookup(v, v.Cache().Lookups[2], []string{"7"}); !errors.Is(err, search.ErrBadQuery) || !strings.Contains(err.Error(), `"parent" cannot be live`) {
+	if _, err := filter.OfLookup(v, v.Cache().Lookups[2], []string{"7"}); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), `"parent" cannot be live`) {
 		t.Error(err)
 	}
 }
@@ -194,13 +194,13 @@ func FuzzMatches(f *testing.F) {
 	f.Add("id>0.5 total:1e3 at<2026-01 status:a*", `{"id":1,"total":[1000,"NaN"],"at":"0044-03-15T12:00:00+00:00 BC","status":"ab"}`)
 	f.Add("-total>0 -day:*", `{"total":"e","day":[,"`)
 	f.Fuzz(func(t *testing.T, expression, document string) {
-		filters, err := search.ParseFilters(expression)
+		filters, err := query.ParseFilters(expression)
 		if err != nil {
 			return
 		}
 		for _, engine := range []filter.Engine{filter.Postgres, filter.Elasticsearch} {
 			compiled, err := filter.Compile(v, engine, filters, nil)
-			if err != nil && !errors.Is(err, search.ErrBadQuery) {
+			if err != nil && !errors.Is(err, query.ErrBadQuery) {
 				t.Fatal(err)
 			}
 			compiled.Matches([]byte(document))

@@ -4,20 +4,20 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
 // OfLookup returns the Filter that selects what a lookup of the view finds. values has one value for each field of the
-// lookup, in the form that documents have. The error wraps search.ErrBadQuery.
+// lookup, in the form that documents have. The error wraps query.ErrBadQuery.
 func OfLookup(view *views.View, lookup views.Lookup, values []string) (*Filter, error) {
 	if len(values) != len(lookup.Fields) || slices.Contains(values, "") {
-		return nil, fmt.Errorf("%w: want one value that is not empty for each field of the lookup", search.ErrBadQuery)
+		return nil, fmt.Errorf("%w: want one value that is not empty for each field of the lookup", query.ErrBadQuery)
 	}
 	f := &Filter{}
 	for i, path := range lookup.Fields {
 		if !hasField(view.Fields(), path) {
-			return nil, fmt.Errorf("%w: a lookup by %q cannot be live, because documents lack that field; add it to the fields of the view", search.ErrBadQuery, path)
+			return nil, fmt.Errorf("%w: a lookup by %q cannot be live, because documents lack that field; add it to the fields of the view", query.ErrBadQuery, path)
 		}
 		want := values[i]
 		passes := func(value []byte) bool { return string(value) == want }

@@ -7,12 +7,12 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 )
 
 // integerTest compares integers exactly. One beyond the range of the field's type is no value.
-func integerTest(of *field, c search.Filter) (test, error) {
+func integerTest(of *field, c query.Filter) (test, error) {
 	bounds := decimalsOf(c.Values)
 	for i, value := range c.Values {
 		if _, err := strconv.ParseInt(value, 10, 64); err == nil {
@@ -35,7 +35,7 @@ func integerTest(of *field, c search.Filter) (test, error) {
 
 // numberTest compares numbers that may have a fraction. Elasticsearch rounds them to doubles, and does not index
 // infinite ones. Postgres compares them in the type of their column. NaN is no value in either.
-func numberTest(of *field, engine Engine, c search.Filter) (test, error) {
+func numberTest(of *field, engine Engine, c query.Filter) (test, error) {
 	bounds := make([]float64, len(c.Values))
 	for i, value := range c.Values {
 		var err error
@@ -67,7 +67,7 @@ type decimal struct {
 	digits []byte // the first and the last are not 0; a point between them means nothing
 }
 
-// decimalsOf reads numbers that package search has checked.
+// decimalsOf reads numbers that package query has checked.
 func decimalsOf(values []string) []decimal {
 	list := make([]decimal, len(values))
 	for i, value := range values {

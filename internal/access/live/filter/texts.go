@@ -5,30 +5,30 @@ import (
 	"fmt"
 	"unicode/utf16"
 
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // boundBytesMax is the longest prefix or bound that Elasticsearch accepts.
 const boundBytesMax = 1000
 
 // textTest compares texts by their bytes. It also serves booleans, which have one text for each value.
-func textTest(of *field, engine Engine, c search.Filter) (test, error) {
+func textTest(of *field, engine Engine, c query.Filter) (test, error) {
 	indexed := func(value []byte) bool { return bytes.IndexByte(value, 0) < 0 }
 	if engine == Elasticsearch {
 		indexed = func(value []byte) bool { return of.lengthMax < 0 || fits(value, of.lengthMax) }
 	}
 	bounds := make([][]byte, len(c.Values))
 	for i, value := range c.Values {
-		if c.Op != search.In && len(value) > boundBytesMax {
+		if c.Op != query.In && len(value) > boundBytesMax {
 			return nil, fmt.Errorf("a prefix or a bound has at most %d bytes in a live query", boundBytesMax)
 		}
 		bounds[i] = []byte(value)
 	}
 	switch {
-	case c.Op == search.Exists && (engine == Postgres || of.typ == "text" && c.Field == of.path):
+	case c.Op == query.Exists && (engine == Postgres || of.typ == "text" && c.Field == of.path):
 		// Postgres records the texts that it cannot store, and Elasticsearch has the words of a long one.
 		return func([]byte) bool { return true }, nil
-	case c.Op == search.Prefix:
+	case c.Op == query.Prefix:
 		return func(value []byte) bool { return bytes.HasPrefix(value, bounds[0]) && indexed(value) }, nil
 	}
 	return ordered(c.Op, bounds, func(value []byte) ([]byte, bool) { return value, indexed(value) }, bytes.Compare), nil

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/period"
-	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/internal/query"
 )
 
 // zoneSecondsMax is the greatest offset of a zone that Elasticsearch accepts.
@@ -20,7 +20,7 @@ var (
 )
 
 // timeTest compares a time with the whole period that a value names: "<=2026-01" includes January.
-func timeTest(engine Engine, c search.Filter) (test, error) {
+func timeTest(engine Engine, c query.Filter) (test, error) {
 	periods := make([]period.Period, len(c.Values))
 	for i, value := range c.Values {
 		var err error
@@ -30,14 +30,14 @@ func timeTest(engine Engine, c search.Filter) (test, error) {
 	}
 	return func(text []byte) bool {
 		t, ok := readTime(text, engine)
-		if !ok || c.Op == search.Exists {
+		if !ok || c.Op == query.Exists {
 			return ok
 		}
 		return slices.ContainsFunc(periods, func(p period.Period) bool { return satisfies(c.Op, p.Compare(t)) })
 	}, nil
 }
 
-// periodOf reads a date that package search has checked.
+// periodOf reads a date that package query has checked.
 func periodOf(value string, engine Engine) (period.Period, error) {
 	if strings.HasPrefix(value, "now") {
 		return period.Period{}, fmt.Errorf("a live query cannot use %.64q, because time passes without a change; write a date", value)

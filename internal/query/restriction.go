@@ -1,7 +1,6 @@
-package search
+package query
 
 import (
-	"errors"
 	"slices"
 	"strings"
 
@@ -25,47 +24,44 @@ type Restriction struct {
 	SharedStatistics bool
 }
 
-// ErrNotPrepared is wrapped if the live generation cannot answer a query under its Restriction. It was built before the
-// view had rules, or does not index a field of the conditions exactly.
-var ErrNotPrepared = errors.New("the live generation was not built for this restricted search")
-
 // restricted returns the catalog of the visible fields.
-func (c *catalog) restricted(visible func(path string) bool) *catalog {
-	r := &catalog{fields: map[string]*field{}, objects: map[string]bool{}, whole: c, text: c.text, embedding: c.embedding}
+func (c *Catalog) restricted(visible func(path string) bool) *Catalog {
+	r := &Catalog{Index: NewIndex(), whole: c}
+	r.Text, r.Embedding = c.Text, c.Embedding
 	named := func(path string) bool { return visible(path) || sabotage.Off(sabotage.RuleQuery) }
-	for _, path := range c.paths {
+	for _, path := range c.Paths {
 		if !named(path) {
 			continue
 		}
-		f := *c.fields[path]
-		f.words = f.words && visible(path)
-		r.fields[path], r.paths = &f, append(r.paths, path)
+		f := *c.Fields[path]
+		f.Words = f.Words && visible(path)
+		r.Fields[path], r.Paths = &f, append(r.Paths, path)
 		for at := strings.LastIndexByte(path, '.'); at > 0; at = strings.LastIndexByte(path[:at], '.') {
-			r.objects[path[:at]] = c.objects[path[:at]]
+			r.Objects[path[:at]] = c.Objects[path[:at]]
 		}
 	}
-	for path := range c.objects {
-		r.objects[path] = r.objects[path] || named(path)
+	for path := range c.Objects {
+		r.Objects[path] = r.Objects[path] || named(path)
 	}
 	// A flattened object is one field, so it is hidden unless all of it is visible.
-	r.open = slices.DeleteFunc(slices.Clone(c.open), func(f *field) bool { return !named(f.path) })
+	r.Open = slices.DeleteFunc(slices.Clone(c.Open), func(f *Field) bool { return !named(f.Path) })
 	return r
 }
 
 // planConditions finds the fields of a restriction's conditions. It leaves out the values that a field cannot hold, so
 // a condition may have none.
-func (c *catalog) planConditions(conditions []Filter) ([]plannedFilter, error) {
+func (c *Catalog) planConditions(conditions []Filter) ([]PlannedFilter, error) {
 	if sabotage.Off(sabotage.RuleFilter) {
 		return nil, nil
 	}
-	planned := make([]plannedFilter, len(conditions))
+	planned := make([]PlannedFilter, len(conditions))
 	for i, condition := range conditions {
-		f := c.fields[condition.Field]
-		if f == nil || f.exact == "" || f.nest != "" || f.kind != kindString && f.kind != kindInteger && f.kind != kindBool {
+		f := c.Fields[condition.Field]
+		if f == nil || f.Exact == "" || f.Nest != "" || f.Kind != KindString && f.Kind != KindInteger && f.Kind != KindBool {
 			return nil, ErrNotPrepared
 		}
 		values := slices.DeleteFunc(append([]string{}, condition.Values...), func(value string) bool { return f.check(value, In) != nil })
-		planned[i] = plannedFilter{Filter: Filter{Field: condition.Field, Op: In, Values: values}, field: f}
+		planned[i] = PlannedFilter{Filter: Filter{Field: condition.Field, Op: In, Values: values}, On: f}
 	}
 	return planned, nil
 }

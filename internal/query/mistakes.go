@@ -1,4 +1,4 @@
-package search
+package query
 
 import (
 	"fmt"
@@ -157,17 +157,17 @@ func written(not bool, field, operator, value string) string {
 }
 
 // notes returns hints for a condition that is valid but may have been meant otherwise.
-func (c *catalog) notes(f *plannedFilter) []string {
+func (c *Catalog) notes(f *PlannedFilter) []string {
 	var notes []string
 	if f.Op != In {
 		return nil
 	}
-	if v := f.Values; f.field.kind == kindNumber && len(v) == 2 && isDigits(strings.TrimPrefix(v[0], "-")) && isDigits(v[1]) {
+	if v := f.Values; f.On.Kind == KindNumber && len(v) == 2 && isDigits(strings.TrimPrefix(v[0], "-")) && isDigits(v[1]) {
 		notes = append(notes, fmt.Sprintf("%s:%s,%s finds %s and %s; a decimal is written with a point: %s:%s.%s", f.Field, v[0], v[1], v[0], v[1], f.Field, v[0], v[1]))
 	}
 	for i, value := range f.Values {
 		field, _, ok := strings.Cut(value, ":")
-		if i > 0 && ok && c.fields[field] != nil {
+		if i > 0 && ok && c.Fields[field] != nil {
 			notes = append(notes, fmt.Sprintf("%q is looked for as a text in %s; conditions are separated by a space, not by a comma", value, f.Field))
 		}
 		if likely := otherSyntax(value); likely != "" {

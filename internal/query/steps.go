@@ -1,4 +1,4 @@
-package search
+package query
 
 import (
 	"errors"
@@ -32,9 +32,6 @@ type Nearest struct {
 	// Embedding is the hash of the settings by which Vector was computed.
 	Embedding string
 }
-
-// ErrOtherEmbedding is wrapped if the live generation does not have the embedding of Query.Nearest.
-var ErrOtherEmbedding = errors.New("the live generation has vectors of another embedding")
 
 // Vectors describes the vectors of the live generation.
 type Vectors struct {
@@ -71,21 +68,21 @@ func (q *Query) Step() typed.Step {
 }
 
 // planWords reads the text of a query, and returns its problems.
-func (p *plan) planWords() (problems []string) {
-	q, c := &p.query, p.fields
-	if p.text, problems = c.planText(q.Text); len(problems) > 0 {
+func (p *Plan) planWords() (problems []string) {
+	q, c := &p.Query, p.Fields
+	if p.Text, problems = c.planText(q.Text); len(problems) > 0 {
 		return problems
 	}
 	switch {
 	case q.Typed != nil && strings.TrimSpace(q.Text) != "":
 		return []string{"q and text exclude each other: use text for what a person typed, and q for operators"}
-	case q.Typed != nil && c.text == nil:
+	case q.Typed != nil && c.Text == nil:
 		return []string{"text needs a text section in the view: add one and wait until the view is built, or use q"}
-	case c.text == nil:
+	case c.Text == nil:
 		return nil
 	}
 	var err error
-	if p.words, p.scope, err = q.Words(c.text); err != nil {
+	if p.Words, p.Scope, err = q.Words(c.Text); err != nil {
 		problems = append(problems, err.Error())
 	}
 	if q.Meaning {
@@ -94,12 +91,12 @@ func (p *plan) planWords() (problems []string) {
 	return problems
 }
 
-func (p *plan) meaningProblems() []string {
-	if p.fields.embedding == nil {
+func (p *Plan) meaningProblems() []string {
+	if p.Fields.Embedding == nil {
 		return []string{"meaning needs an embedding section in the view: add one and wait until the view is built, or leave meaning out"}
 	}
-	for _, path := range p.fields.embedding.Template().Paths() {
-		if r := p.query.Restriction; r != nil && !r.Visible(path) && !sabotage.Off(sabotage.RuleWords) {
+	for _, path := range p.Fields.Embedding.Template().Paths() {
+		if r := p.Query.Restriction; r != nil && !r.Visible(path) && !sabotage.Off(sabotage.RuleWords) {
 			return []string{"meaning is not available to this caller, because the vectors are made from fields that it cannot see"}
 		}
 	}
@@ -107,14 +104,15 @@ func (p *plan) meaningProblems() []string {
 }
 
 // checkEmbedding returns ErrOtherEmbedding unless the query's vector can be compared with those of the generation.
-func (c *catalog) checkEmbedding(nearest *Nearest) error {
-	if nearest != nil && (c.embedding == nil || c.embedding.Hash() != nearest.Embedding) {
+func (c *Catalog) checkEmbedding(nearest *Nearest) error {
+	if nearest != nil && (c.Embedding == nil || c.Embedding.Hash() != nearest.Embedding) {
 		return fmt.Errorf("search by meaning: %w", ErrOtherEmbedding)
 	}
 	return nil
 }
 
-// Fingerprint returns a text that differs between queries with other hits, or with another order of them.
+// Fingerprint returns a text that differs between queries with other hits, or with another order of them. Cursors have
+// its hash, so it must stay the same between releases.
 func (q *Query) Fingerprint() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%q\n", strings.TrimSpace(q.Text))
@@ -133,8 +131,8 @@ func (q *Query) Fingerprint() string {
 	if q.Typed != nil {
 		fmt.Fprintf(&b, "text %q %t\n", q.Typed.Text, q.Typed.Prefix)
 	}
-	if q.Near != nil {
-		fmt.Fprintf(&b, "near %#v\n", *q.Near)
+	if n := q.Near; n != nil {
+		fmt.Fprintf(&b, "near search.Near{Field:%q, Lat:%#v, Lon:%#v, Within:%#v}\n", n.Field, n.Lat, n.Lon, n.Within)
 	}
 	return b.String()
 }

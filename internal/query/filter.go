@@ -1,4 +1,4 @@
-package search
+package query
 
 import (
 	"fmt"
@@ -34,9 +34,9 @@ type Filter struct {
 
 // Limits of a filter expression.
 const (
-	filtersMax         = 64
-	filterValuesMax    = 1024
-	filterBytesMax     = 16 << 10
+	FiltersMax         = 64
+	FilterValuesMax    = 1024
+	FilterBytesMax     = 16 << 10
 	filterSpecial      = `,"*\`
 	filterPathSpecials = `:<>="\`
 )
@@ -62,8 +62,8 @@ const (
 // text; see mistakes.go. A quoted value can be any text. The error wraps ErrBadQuery, and names the character at which
 // the expression cannot be read.
 func ParseFilters(expression string) ([]Filter, error) {
-	if len(expression) > filterBytesMax {
-		return nil, fmt.Errorf("%w: filter has %d bytes, at most %d are read", ErrBadQuery, len(expression), filterBytesMax)
+	if len(expression) > FilterBytesMax {
+		return nil, fmt.Errorf("%w: filter has %d bytes, at most %d are read", ErrBadQuery, len(expression), FilterBytesMax)
 	}
 	if !utf8.ValidString(expression) {
 		return nil, fmt.Errorf("%w: filter is not UTF-8", ErrBadQuery)
@@ -71,8 +71,8 @@ func ParseFilters(expression string) ([]Filter, error) {
 	p := filterParser{text: expression}
 	var filters []Filter
 	for p.skipSpace(); p.at < len(p.text); p.skipSpace() {
-		if len(filters) == filtersMax {
-			return nil, fmt.Errorf("%w: filter has more than %d conditions", ErrBadQuery, filtersMax)
+		if len(filters) == FiltersMax {
+			return nil, fmt.Errorf("%w: filter has more than %d conditions", ErrBadQuery, FiltersMax)
 		}
 		f, err := p.condition()
 		if err != nil {
@@ -177,8 +177,8 @@ func (p *filterParser) choices(f *Filter) error {
 			p.at = end
 			return p.end()
 		}
-		if len(f.Values) == filterValuesMax {
-			return fmt.Errorf("more than %d values", filterValuesMax)
+		if len(f.Values) == FilterValuesMax {
+			return fmt.Errorf("more than %d values", FilterValuesMax)
 		}
 		if err := p.skipToValue(); err != nil {
 			return err

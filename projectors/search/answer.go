@@ -7,55 +7,9 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/highlight"
 )
-
-// Hit is one document found.
-type Hit struct {
-	ID        string
-	Version   event.Offset        // of the last write of the document
-	Score     *float64            // nil when hits are not ordered by relevance
-	Source    json.RawMessage     // the document
-	Highlight map[string][]string // fragments by field
-	Ignored   []string            // fields with a value that is stored but not indexed: too long, or of another type
-	// Definition is the hash of the definition that the document was composed by; "" if it is unknown. Only Get and
-	// GetShared set it.
-	Definition string
-	// NoVector reports that the document has no vector. Only Query.Meaning sets it.
-	NoVector bool
-}
-
-// Bucket is one value of a facet.
-type Bucket struct {
-	Value json.RawMessage // a JSON string, number or boolean
-	Count int64           // documents that have it
-}
-
-// Facet is the most frequent values of one field.
-type Facet struct {
-	Field   string
-	Buckets []Bucket
-	Other   int64 // sum of Count over the values that have no bucket
-}
-
-// Result is one page.
-type Result struct {
-	Total  int64
-	Exact  bool // false: Total is a lower bound
-	Hits   []Hit
-	Facets []Facet       // in the order of Query.Facets
-	Cursor string        // for the next page; "" when this is the last, or the only one asked for
-	Took   time.Duration // in Elasticsearch
-	Notes  []string      // hints for parts of the query that may have been meant otherwise
-
-	Stats  []Stats       // in the order of Query.Stats
-	Ranges []RangeCounts // in the order of Query.Ranges
-	// RankingCut reports that only a part of the matches was ranked. The pages then have only that part.
-	RankingCut bool
-
-	Corrections map[string]string // of the step typed.Correct
-	Vectors     *Vectors          // see Query.Meaning
-}
 
 // searchAnswer is the part of Elasticsearch's answer that is read here.
 type searchAnswer struct {
@@ -108,7 +62,7 @@ func facetName(i int) string { return "f" + strconv.Itoa(i) }
 
 // result turns an answer into a Result without a cursor.
 func (a *searchAnswer) result(p *plan) (*Result, error) {
-	r := &Result{Notes: p.notes, Took: time.Duration(a.Took) * time.Millisecond, Hits: make([]Hit, len(a.Hits.Hits))}
+	r := &Result{Notes: p.Notes, Took: time.Duration(a.Took) * time.Millisecond, Hits: make([]Hit, len(a.Hits.Hits))}
 	if a.Hits.Total != nil {
 		r.Total, r.Exact = a.Hits.Total.Value, a.Hits.Total.Relation == "eq"
 	}
@@ -119,28 +73,28 @@ func (a *searchAnswer) result(p *plan) (*Result, error) {
 			r.Hits[i].Score = hit.Score
 		}
 	}
-	if p.words != nil && p.query.Highlight {
-		marker := highlight.NewMarker(p.words, p.scope)
+	if p.Words != nil && p.Query.Highlight {
+		marker := highlight.NewMarker(p.Words, p.Scope)
 		for i := range r.Hits {
 			r.Hits[i].Highlight = marker.Mark(r.Hits[i].Source)
 		}
 	}
-	for i, f := range p.facets {
+	for i, f := range p.Facets {
 		agg, ok := a.Facets[facetName(i)]
 		if !ok {
-			return nil, fmt.Errorf("search answer has no facet %s", f.path)
+			return nil, fmt.Errorf("search answer has no facet %s", f.Path)
 		}
-		r.Facets = append(r.Facets, agg.facet(p.query.Facets[i], f.kind))
+		r.Facets = append(r.Facets, agg.facet(p.Query.Facets[i], f.Kind))
 	}
 	return r, a.readSummaries(p, r)
 }
 
-func (a answerFacet) facet(name string, k kind) Facet {
+func (a answerFacet) facet(name string, k query.Kind) Facet {
 	facet := Facet{Field: name, Other: a.Other, Buckets: make([]Bucket, len(a.Buckets))}
 	for i, b := range a.Buckets {
 		bucket := Bucket{Value: b.Key, Count: b.Count}
 		switch {
-		case k == kindBool && b.Text != nil:
+		case k == query.KindBool && b.Text != nil:
 			bucket.Value = json.RawMessage(*b.Text)
 		case b.Text != nil:
 			bucket.Value, _ = json.Marshal(*b.Text) // a string always can be encoded

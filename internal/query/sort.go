@@ -1,4 +1,4 @@
-package search
+package query
 
 import (
 	"fmt"
@@ -11,8 +11,8 @@ type Sort struct {
 	Descending bool
 }
 
-// scoreField is the sort key for relevance; the best comes first without Descending.
-const scoreField = "_score"
+// ScoreField is the sort key for relevance; the best comes first without Descending.
+const ScoreField = "_score"
 
 const sortsMax = 8
 

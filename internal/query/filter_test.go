@@ -1,4 +1,4 @@
-package search
+package query
 
 import (
 	"errors"
@@ -144,65 +144,11 @@ func FuzzParseFilters(f *testing.F) {
 			texts = append(texts, filter.String())
 		}
 		again, err := ParseFilters(strings.Join(texts, " "))
-		if errors.Is(err, ErrBadQuery) && len(strings.Join(texts, " ")) > filterBytesMax {
+		if errors.Is(err, ErrBadQuery) && len(strings.Join(texts, " ")) > FilterBytesMax {
 			return
 		}
 		if err != nil || !reflect.DeepEqual(filters, again) {
 			t.Errorf("%q became %q: %+v, %v", expression, texts, again, err)
 		}
 	})
-}
-
-func TestParseSort(t *testing.T) {
-	got, err := ParseSort(" -placed_at, id ,_score")
-	want := []Sort{{Field: "placed_at", Descending: true}, {Field: "id"}, {Field: "_score"}}
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v, %v", got, err)
-	}
-	for _, text := range []string{",", "a,,b", "-", strings.Repeat("a,", 8) + "a"} {
-		if _, err := ParseSort(text); !errors.Is(err, ErrBadQuery) {
-			t.Errorf("%q: %v", text, err)
-		}
-	}
-}
-
-func TestCursorSetClosesTheOneUsedLongestAgo(t *testing.T) {
-	s := newCursorSet(2)
-	for _, step := range []struct{ before, after, evicted string }{
-		{"a", "a", ""}, {"b", "b", ""}, {"a", "a2", ""}, {"c", "c", "b"}, {"c", "", ""}, {"d", "d", ""}, {"gone", "e", "a2"},
-	} {
-		if got := strings.Join(s.use("orders", step.before, step.after), " "); got != step.evicted {
-			t.Errorf("%+v: evicted %q", step, got)
-		}
-	}
-	if got := strings.Join(s.drain(), " "); got != "d e" {
-		t.Errorf("open: %q", got)
-	}
-	if len(s.drain()) != 0 {
-		t.Error("drained twice")
-	}
-}
-
-func TestConfigReportsEveryMistake(t *testing.T) {
-	_, err := NewClient(Config{
-		URLs: []string{"localhost:9200", "http://me:s3cret@[bad", "ftp://me:s3cret@host"}, Password: "s3cret", Fingerprint: "x", Prefix: "UPPER",
-		BulkBytes: 5, BulkWorkers: 100, CursorTTL: 1, MaxCursors: -1, Timeout: -1,
-	})
-	if err == nil {
-		t.Fatal("no error")
-	}
-	for _, part := range []string{"localhost:9200", "not a URL", "ftp", "password without username", "SHA-256", "UPPER", "bulk bytes", "bulk workers", "cursor TTL", "max cursors", "negative"} {
-		if !strings.Contains(err.Error(), part) {
-			t.Errorf("%q is not in %v", part, err)
-		}
-	}
-	if strings.Contains(err.Error(), "s3cret") {
-		t.Errorf("a password is in %v", err)
-	}
-	if _, err := NewClient(Config{CAFile: "filter.go"}); err == nil || !strings.Contains(err.Error(), "PEM") {
-		t.Errorf("CA file without certificates: %v", err)
-	}
-	if _, err := NewClient(Config{CAFile: "nowhere.pem"}); err == nil {
-		t.Error("CA file that is not there")
-	}
 }

@@ -1,0 +1,125 @@
+package query
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/base/period"
+)
+
+// Ranges asks for the numbers of documents below the first bound, from each bound to below the next, and from the last.
+type Ranges struct {
+	Field  string
+	Bounds []string // numbers or dates in ascending order, as in a Filter
+}
+
+const boundsMax = 64
+
+// ParseRanges reads a field with its bounds, as in "price:0,50,200". The field may be quoted as in a filter. The error
+// wraps ErrBadQuery.
+func ParseRanges(text string) (Ranges, error) {
+	p := filterParser{text: text}
+	field, err := p.path()
+	p.skipSpace()
+	hasColon := p.take(":")
+	r := Ranges{Field: field, Bounds: strings.Split(text[p.at:], ",")}
+	for i := range r.Bounds {
+		r.Bounds[i] = strings.TrimSpace(r.Bounds[i])
+	}
+	if err != nil || !hasColon || slices.Contains(r.Bounds, "") {
+		return r, fmt.Errorf("%w: ranges: %.64q is not a field with its bounds, such as price:0,50,200", ErrBadQuery, text)
+	}
+	return r, nil
+}
+
+// RangeCounts answers Ranges.
+type RangeCounts struct {
+	Ranges
+	Counts []int64 // one more than there are bounds
+}
+
+// Stats describes the finite values of a number in all matching documents.
+type Stats struct {
+	Field         string
+	Count         int64
+	Min, Max, Sum float64 // 0 if Count is 0; Sum may be infinite
+}
+
+// HasSummaries reports whether the query has facets, statistics or ranges.
+func (q *Query) HasSummaries() bool { return len(q.Facets)+len(q.Stats)+len(q.Ranges) > 0 }
+
+// planSummaries finds the fields of statistics and ranges, and returns their problems.
+func (p *Plan) planSummaries() (problems []string) {
+	q := &p.Query
+	if n := len(q.Facets) + len(q.Stats) + len(q.Ranges); n > facetsMax && n > len(q.Facets) {
+		return []string{fmt.Sprintf("facets, stats and ranges name %d fields together, at most %d are allowed", n, facetsMax)}
+	}
+	for _, name := range q.Stats {
+		f, err := p.Fields.statsField(name)
+		if err != nil {
+			problems = append(problems, "stats: "+err.Error())
+		}
+		p.Stats = append(p.Stats, f)
+	}
+	for _, r := range q.Ranges {
+		f, err := p.Fields.documentField(r.Field, "counted")
+		if err == nil {
+			err = f.checkBounds(r.Bounds)
+		}
+		if err != nil {
+			problems = append(problems, "ranges: "+err.Error())
+		}
+		p.Ranges = append(p.Ranges, f)
+	}
+	return problems
+}
+
+func (f *Field) isNumber() bool { return f.Kind == KindInteger || f.Kind == KindNumber }
+
+// statsField refuses a list, because Postgres stores each of its values only once.
+func (c *Catalog) statsField(path string) (*Field, error) {
+	f, err := c.documentField(path, "summed")
+	switch {
+	case err != nil:
+		return nil, err
+	case !f.isNumber():
+		return nil, fmt.Errorf("%q is not a number; count its values with facets", path)
+	case f.Many:
+		return nil, fmt.Errorf("%q is in a list; add a field with its min, max or sum to the view, and name that", path)
+	}
+	return f, nil
+}
+
+func (f *Field) checkBounds(bounds []string) error {
+	if !f.isNumber() && f.Kind != KindDate {
+		return fmt.Errorf("%q is neither a number nor a date; count its values with facets", f.Path)
+	}
+	if len(bounds) == 0 || len(bounds) > boundsMax {
+		return fmt.Errorf("%q has %d bounds, want 1 to %d", f.Path, len(bounds), boundsMax)
+	}
+	now := time.Now()
+	for i, bound := range bounds {
+		if err := f.check(bound, Gte); err != nil {
+			return fmt.Errorf("%q: %w", f.Path, err)
+		}
+		if i > 0 && !f.isBefore(bounds[i-1], bound, now) {
+			return fmt.Errorf("%q: the bounds must ascend, but %.64q follows %.64q", f.Path, bound, bounds[i-1])
+		}
+	}
+	return nil
+}
+
+// isBefore compares two valid bounds.
+func (f *Field) isBefore(a, b string, now time.Time) bool {
+	if f.Kind == KindDate {
+		x, errX := period.Parse(a, now)
+		y, errY := period.Parse(b, now)
+		return errX == nil && errY == nil && x.From.Before(y.From)
+	}
+	x, okX := new(big.Rat).SetString(a)
+	y, okY := new(big.Rat).SetString(b)
+	return okX && okY && x.Cmp(y) < 0
+}

@@ -1,0 +1,92 @@
+package search
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"strconv"
+
+	"github.com/lanternist/lanternist/internal/query"
+)
+
+func statsName(i int) string  { return "s" + strconv.Itoa(i) }
+func rangesName(i int) string { return "r" + strconv.Itoa(i) }
+
+// addAggregations adds facets, statistics and ranges to a request, each named by its position.
+func (p *plan) addAggregations(body object) {
+	if !p.Query.HasSummaries() {
+		return
+	}
+	all := p.facetsBody()
+	for i, f := range p.Stats {
+		all[statsName(i)] = object{"stats": object{"field": f.Exact}}
+	}
+	for i, f := range p.Ranges {
+		all[rangesName(i)] = object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds)}}
+	}
+	body["aggs"] = all
+}
+
+// rangeClauses returns a query for each range. The aggregation "range" would compare large integers as doubles.
+func rangeClauses(f *query.Field, bounds []string) []object {
+	bounds = query.WithoutNegativeZero(bounds)
+	for i := range bounds {
+		if f.Kind == query.KindDate {
+			bounds[i] = dateBound(bounds[i], false)
+		}
+	}
+	clauses := make([]object, len(bounds)+1)
+	for i := range clauses {
+		between := object{}
+		if i > 0 {
+			between["gte"] = bounds[i-1]
+		}
+		if i < len(bounds) {
+			between["lt"] = bounds[i]
+		}
+		clauses[i] = ofThisField(f, object{"range": object{f.Exact: between}})
+	}
+	return clauses
+}
+
+// readSummaries adds statistics and ranges to a result.
+func (a *searchAnswer) readSummaries(p *plan, r *Result) error {
+	for i, name := range p.Query.Stats {
+		agg, ok := a.Facets[statsName(i)]
+		if !ok {
+			return fmt.Errorf("search answer has no statistics of %s", name)
+		}
+		r.Stats = append(r.Stats, Stats{Field: name, Count: agg.Count, Min: float64(agg.Min), Max: float64(agg.Max), Sum: float64(agg.Sum)})
+	}
+	for i, asked := range p.Query.Ranges {
+		counts := a.Facets[rangesName(i)].counts()
+		if len(counts) != len(asked.Bounds)+1 {
+			return fmt.Errorf("search answer has %d ranges of %s", len(counts), asked.Field)
+		}
+		r.Ranges = append(r.Ranges, RangeCounts{Ranges: asked, Counts: counts})
+	}
+	return nil
+}
+
+// counts returns the number of documents in each bucket.
+func (a answerFacet) counts() []int64 {
+	counts := make([]int64, len(a.Buckets))
+	for i, b := range a.Buckets {
+		counts[i] = b.Count
+	}
+	return counts
+}
+
+// answerNumber is a number of an answer. Elasticsearch writes one that is not finite as a string.
+type answerNumber float64
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (n *answerNumber) UnmarshalJSON(text []byte) error {
+	if text[0] != '"' {
+		return json.Unmarshal(text, (*float64)(n))
+	}
+	if *n = answerNumber(math.Inf(1)); text[1] == '-' {
+		*n = -*n
+	}
+	return nil
+}
