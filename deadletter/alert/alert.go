@@ -23,6 +23,7 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // Config has the thresholds of alerts, and where notices are sent.
@@ -97,10 +98,7 @@ func New(cfg Config, letters Letters, store control.Store, log *slog.Logger) (*A
 	cfg = cfg.withDefaults()
 	a := &Alert{
 		cfg: cfg, letters: letters, control: store, log: log, records: map[string]*record{}, waits: backoff.New(cfg.Backoff),
-		client: &http.Client{
-			Timeout:       cfg.Timeout,
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		},
+		client: outgoing.Options{Timeout: cfg.Timeout}.Client(),
 	}
 	return a, nil
 }

@@ -12,7 +12,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // defaultService is the service.name if neither the configuration nor the environment has another one.
@@ -106,7 +106,7 @@ func (e *environment) exporter(c *Config, endpoint string) {
 	_, certFile := e.option("CLIENT_CERTIFICATE")
 	_, keyFile := e.option("CLIENT_KEY")
 	var err error
-	if c.TLS, err = broker.TLS(caFile, certFile, keyFile); err != nil {
+	if c.TLS, err = (outgoing.TLS{CAFile: caFile, CertFile: certFile, KeyFile: keyFile}).Config(); err != nil {
 		e.errs = append(e.errs, fmt.Errorf("the certificates of OTEL_EXPORTER_OTLP_* are ignored: %w", err))
 	}
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/internal/base/retryafter"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 const (
@@ -32,11 +33,8 @@ const (
 
 // newClient returns a client that follows no redirect, because the headers are credentials for one host.
 func newClient(cfg Config) *http.Client {
-	return &http.Client{
-		Timeout:       cmp.Or(cfg.Timeout, requestTimeout),
-		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, IdleConnTimeout: time.Minute, TLSClientConfig: cfg.TLS},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
+	timeout := cmp.Or(cfg.Timeout, requestTimeout)
+	return outgoing.Options{Timeout: timeout, ConnectTimeout: timeout, IdleTimeout: time.Minute, TLS: cfg.TLS, NoHTTP2: cfg.TLS != nil}.Client()
 }
 
 // Run sends spans until ctx ends. Then it sends the queued ones, for at most two seconds. It logs its errors.

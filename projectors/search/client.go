@@ -3,16 +3,11 @@ package search
 import (
 	"compress/gzip"
 	"context"
-	"crypto/sha256"
-	"crypto/tls"
-	"crypto/x509"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -20,6 +15,7 @@ import (
 
 	"github.com/elastic/elastic-transport-go/v8/elastictransport"
 
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -57,23 +53,13 @@ func NewClient(cfg Config) (*Client, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	tlsConfig, err := cfg.tls()
+	connections, err := cfg.transport()
 	if err != nil {
 		return nil, err
 	}
 	c := &Client{
-		cfg: cfg,
-		http: &http.Transport{
-			Proxy:               http.ProxyFromEnvironment,
-			DialContext:         (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}).DialContext,
-			TLSClientConfig:     tlsConfig,
-			TLSHandshakeTimeout: 10 * time.Second,
-			MaxIdleConnsPerHost: 64,
-			IdleConnTimeout:     90 * time.Second,
-			DisableCompression:  !cfg.Compress,
-			WriteBufferSize:     64 << 10,
-			ReadBufferSize:      64 << 10,
-		},
+		cfg:     cfg,
+		http:    connections,
 		size:    projectors.NewWriteSize(bulkBytesLeast, bulkBytesStart, cfg.BulkBytes),
 		cursors: newCursorSet(cfg.MaxCursors), outsizePatience: outsizePatience, creating: make(chan struct{}, createAtOnce),
 	}
@@ -126,38 +112,23 @@ func NewClient(cfg Config) (*Client, error) {
 // WriteBytes returns the current size of a bulk request, in bytes.
 func (c *Client) WriteBytes() int { return c.size.Bytes() }
 
-// tls returns the TLS configuration for https URLs.
-func (c Config) tls() (*tls.Config, error) {
-	conf := &tls.Config{MinVersion: tls.VersionTLS12, InsecureSkipVerify: c.Insecure}
-	if c.CAFile != "" {
-		pem, err := os.ReadFile(c.CAFile)
-		if err != nil {
-			return nil, fmt.Errorf("elasticsearch: read CA file: %w", err)
-		}
-		conf.RootCAs = x509.NewCertPool()
-		if !conf.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("elasticsearch: CA file %s has no certificate in PEM form", c.CAFile)
-		}
+// transport returns the pool of connections to the nodes.
+func (c Config) transport() (*http.Transport, error) {
+	fingerprint, err := hex.DecodeString(c.fingerprint())
+	if err != nil {
+		return nil, fmt.Errorf("elasticsearch: fingerprint: %w", err)
 	}
-	if fp := c.fingerprint(); fp != "" {
-		want, err := hex.DecodeString(fp)
-		if err != nil {
-			return nil, fmt.Errorf("elasticsearch: fingerprint: %w", err)
-		}
-		conf.InsecureSkipVerify = true // VerifyConnection checks instead
-		conf.VerifyConnection = func(state tls.ConnectionState) error {
-			for _, cert := range state.PeerCertificates {
-				if sum := sha256.Sum256(cert.Raw); string(sum[:]) == string(want) {
-					return nil
-				}
-			}
-			return errFingerprint
-		}
+	conf, err := outgoing.TLS{CAFile: c.CAFile, Fingerprint: fingerprint, Insecure: c.Insecure}.Config()
+	if err != nil {
+		return nil, fmt.Errorf("elasticsearch: %w", err)
 	}
-	return conf, nil
+	t := outgoing.Options{
+		TLS: conf, Dial: (&net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}).DialContext,
+		IdleConnections: 64, NoHTTP2: true, NoCompression: !c.Compress,
+	}.Transport()
+	t.WriteBufferSize, t.ReadBufferSize = 64<<10, 64<<10
+	return t, nil
 }
-
-var errFingerprint = errors.New("no certificate of the server has the configured fingerprint")
 
 // Store returns the store of one view in the cluster. It derives the mapping and sends nothing.
 func (c *Client) Store(view *views.View) *Store {

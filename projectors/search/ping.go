@@ -12,6 +12,7 @@ import (
 
 	"github.com/elastic/go-elasticsearch/v8/esapi"
 
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -51,7 +52,7 @@ func pingHint(err error) string {
 	case errors.Is(err, errAWSCredentials):
 		return hintAWS
 	case errors.As(err, &unknownCA), errors.As(err, &badHost), errors.As(err, &verify), errors.As(err, &record),
-		errors.Is(err, errFingerprint):
+		errors.Is(err, outgoing.ErrFingerprint):
 		return hintTLS
 	case errors.As(err, &dns), errors.As(err, &dial), errors.Is(err, context.DeadlineExceeded):
 		return hintRunning

@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 const (
@@ -29,19 +31,18 @@ type source struct {
 
 // newClient returns a client that keeps no connections, because minutes pass between fetches.
 func newClient() *http.Client {
-	return &http.Client{
-		Transport: &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, MaxResponseHeaderBytes: 64 << 10},
-		CheckRedirect: func(next *http.Request, earlier []*http.Request) error {
-			if len(earlier) > maxRedirects {
-				return fmt.Errorf("more than %d redirects", maxRedirects)
-			}
-			next.Header.Del("Referer") // the query may have a secret
-			if _, err := followURL(earlier[len(earlier)-1].URL, next.URL.String()); err != nil {
-				return fmt.Errorf("the redirect to %s is refused: %w", showURL(next.URL), err)
-			}
-			return nil
-		},
+	return outgoing.Options{NoKeepAlive: true, MaxHeaderBytes: 64 << 10, Redirect: checkRedirect}.Client()
+}
+
+func checkRedirect(next *http.Request, earlier []*http.Request) error {
+	if len(earlier) > maxRedirects {
+		return fmt.Errorf("more than %d redirects", maxRedirects)
 	}
+	next.Header.Del("Referer") // the query may have a secret
+	if _, err := followURL(earlier[len(earlier)-1].URL, next.URL.String()); err != nil {
+		return fmt.Errorf("the redirect to %s is refused: %w", showURL(next.URL), err)
+	}
+	return nil
 }
 
 func (s source) fetch(ctx context.Context, client *http.Client) (*keySet, error) {

@@ -9,12 +9,13 @@ import (
 	"net/http"
 	"net/http/httputil"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // balancer is the load balancer of a cluster. It sends each request to the first node that accepts it.
 type balancer struct {
 	addresses []string
-	transport http.Transport
 	server    http.Server
 	served    chan error
 }
@@ -26,11 +27,10 @@ func startBalancer(ctx context.Context, listen string, addresses []string) (*bal
 		return nil, fmt.Errorf("start the load balancer: %w", err)
 	}
 	b := &balancer{addresses: addresses, served: make(chan error, 1)}
-	b.transport.DialContext, b.transport.DisableKeepAlives = b.dial, true
 	b.server.ReadHeaderTimeout = time.Minute
 	b.server.Handler = &httputil.ReverseProxy{
 		Rewrite:   func(r *httputil.ProxyRequest) { r.Out.URL.Scheme, r.Out.URL.Host = "http", listen },
-		Transport: &b.transport,
+		Transport: outgoing.Options{Dial: b.dial, NoKeepAlive: true, NoProxy: true}.Transport(),
 		ErrorLog:  slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), // streams end with their node
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			http.Error(w, "no node has answered: "+err.Error(), http.StatusBadGateway)

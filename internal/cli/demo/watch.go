@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -25,7 +26,7 @@ type rate struct {
 
 // watch follows the status of the current leader until ctx ends.
 func (c *cluster) watch(ctx context.Context) error {
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	client := outgoing.Options{NoKeepAlive: true, NoProxy: true, Redirect: outgoing.FollowRedirects}.Client()
 	for delay.For(ctx, askEvery) == nil {
 		if err := c.readStream(ctx, client); err != nil {
 			return err

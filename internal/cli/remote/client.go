@@ -20,6 +20,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/internal/engine"
 )
 
@@ -50,19 +51,17 @@ func NewClient(cfg *config.Config) (*Client, error) {
 	if ip := net.ParseIP(host); host == "" || ip != nil && ip.IsUnspecified() {
 		host = "127.0.0.1"
 	}
-	c := &Client{cfg: cfg, HTTP: &http.Client{Timeout: ClientTimeout}, credential: credentialFor(cfg), Base: "http://" + net.JoinHostPort(host, port)}
+	options, scheme := outgoing.Options{Timeout: ClientTimeout, Redirect: outgoing.FollowRedirects}, "http://"
 	if cfg.HTTP.TLSCert != "" {
 		pem, err := os.ReadFile(cfg.Path(cfg.HTTP.TLSCert))
 		if err != nil {
 			return nil, fmt.Errorf("http.tls_cert: %w", err)
 		}
 		// Only the daemon's own certificate is accepted, whatever name it was issued for.
-		pool := x509.NewCertPool()
-		pool.AppendCertsFromPEM(pem)
-		c.HTTP.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool, ServerName: engine.CertificateName(pem)}}
-		c.Base = "https://" + net.JoinHostPort(host, port)
+		options.TLS, scheme = outgoing.TrustOnly(pem, engine.CertificateName(pem)), "https://"
+		options.NoProxy, options.NoHTTP2, options.ConnectTimeout = true, true, ClientTimeout
 	}
-	return c, nil
+	return &Client{cfg: cfg, HTTP: options.Client(), credential: credentialFor(cfg), Base: scheme + net.JoinHostPort(host, port)}, nil
 }
 
 // Connect reads a configuration and returns a client for its daemon, which need not be running. While the daemon

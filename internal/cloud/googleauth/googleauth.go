@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/oauth2"
 	"golang.org/x/sync/singleflight"
+
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // requestTimeout limits each request for a token.
@@ -17,7 +19,9 @@ const requestTimeout = 15 * time.Second
 // Context returns the context for creating a source of tokens. It never ends, because the source keeps it, and it limits
 // the time of the source's requests.
 func Context(ctx context.Context) context.Context {
-	return context.WithValue(context.WithoutCancel(ctx), oauth2.HTTPClient, &http.Client{Timeout: requestTimeout})
+	// Tokens are requested rarely, and nothing could close the idle connections of this client.
+	client := outgoing.Options{Timeout: requestTimeout, NoKeepAlive: true, Redirect: outgoing.FollowRedirects}.Client()
+	return context.WithValue(context.WithoutCancel(ctx), oauth2.HTTPClient, client)
 }
 
 // Signer adds tokens to requests. It is safe for concurrent use.

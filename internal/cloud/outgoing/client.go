@@ -33,6 +33,8 @@ type Options struct {
 	IdleConnections int
 	// IdleTimeout is how long they are kept. Default: 90s.
 	IdleTimeout time.Duration
+	// MaxHeaderBytes limits the header of an answer. Default: 10 MiB.
+	MaxHeaderBytes int64
 	// NoKeepAlive closes each connection after its request. Default: false.
 	NoKeepAlive bool
 	// NoProxy ignores HTTP_PROXY and HTTPS_PROXY. Default: false.
@@ -59,6 +61,7 @@ func (o Options) ClientOver(transport http.RoundTripper) *http.Client {
 func (o Options) Transport() *http.Transport {
 	t := defaultTransport()
 	t.MaxIdleConns, t.MaxIdleConnsPerHost = 0, o.IdleConnections
+	t.MaxResponseHeaderBytes = o.MaxHeaderBytes
 	t.IdleConnTimeout = cmp.Or(o.IdleTimeout, 90*time.Second)
 	t.TLSHandshakeTimeout = cmp.Or(o.ConnectTimeout, 10*time.Second)
 	t.DisableKeepAlives, t.DisableCompression, t.ForceAttemptHTTP2 = o.NoKeepAlive, o.NoCompression, !o.NoHTTP2

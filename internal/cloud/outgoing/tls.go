@@ -53,6 +53,15 @@ func (t TLS) Config() (*tls.Config, error) {
 	return conf, nil
 }
 
+// TrustOnly returns a configuration that trusts the certificates in a PEM text, for a server with the given name. If
+// the text has no certificate, it trusts no server.
+func TrustOnly(pem []byte, serverName string) *tls.Config {
+	conf := defaultTLS()
+	conf.RootCAs, conf.ServerName = x509.NewCertPool(), serverName
+	conf.RootCAs.AppendCertsFromPEM(pem)
+	return conf
+}
+
 func defaultTLS() *tls.Config { return &tls.Config{MinVersion: tls.VersionTLS12} }
 
 func (t TLS) authorities() (*x509.CertPool, error) {

@@ -1,11 +1,12 @@
 package front
 
 import (
-	"crypto/x509"
+	"crypto/tls"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync"
+
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // authorities has the certificates of cluster.ca_file, and follows changes of that file. It is safe for concurrent use.
@@ -14,13 +15,13 @@ type authorities struct {
 	log  *slog.Logger
 
 	mu      sync.Mutex
-	pool    *x509.CertPool
+	conf    *tls.Config
 	failure string // the last error that was logged
 }
 
 // current reads the file for a new connection. While the file is invalid, such as during a renewal, it returns the
-// former certificates. It returns nil for the system's.
-func (a *authorities) current() *x509.CertPool {
+// configuration with the former certificates.
+func (a *authorities) current() *tls.Config {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if err := a.load(); err == nil {
@@ -29,21 +30,14 @@ func (a *authorities) current() *x509.CertPool {
 		a.failure = err.Error()
 		a.log.Warn("authorities not reloaded; the former ones stay in use", "error", err)
 	}
-	return a.pool
+	return a.conf
 }
 
 func (a *authorities) load() error {
-	if a.file == "" {
-		return nil
-	}
-	pem, err := os.ReadFile(a.file)
+	conf, err := outgoing.TLS{CAFile: a.file}.Config()
 	if err != nil {
-		return fmt.Errorf("cluster.ca_file: %w", err)
+		return fmt.Errorf("cluster.%w", err)
 	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(pem) {
-		return fmt.Errorf("cluster.ca_file: %s has no certificate in PEM format", a.file)
-	}
-	a.pool = pool
+	a.conf = conf
 	return nil
 }

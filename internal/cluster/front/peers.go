@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -37,18 +38,17 @@ func newPeers(self cluster.Node, token, caFile string, log *slog.Logger) (*peers
 	if err := trusted.load(); err != nil {
 		return nil, err
 	}
-	dialer := &net.Dialer{Timeout: connectTimeout}
-	dialTLS := func(ctx context.Context, network, address string) (net.Conn, error) {
-		secure := tls.Dialer{NetDialer: dialer, Config: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: trusted.current()}}
+	// It uses HTTP/1.1, so that a request that is abandoned closes its connection.
+	options := outgoing.Options{
+		ConnectTimeout: connectTimeout, IdleConnections: idleConnections, IdleTimeout: idleTimeout,
+		NoProxy: true, NoHTTP2: true, NoCompression: true,
+	}
+	p := &peers{self: self.Name, instance: self.Instance, token: token, transport: options.Transport()}
+	p.transport.DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		secure := tls.Dialer{NetDialer: &net.Dialer{Timeout: connectTimeout}, Config: trusted.current()}
 		return secure.DialContext(ctx, network, address)
 	}
-	// It uses HTTP/1.1, so that a request that is abandoned closes its connection.
-	p := &peers{self: self.Name, instance: self.Instance, token: token, transport: &http.Transport{
-		DialContext: dialer.DialContext, DialTLSContext: dialTLS,
-		MaxIdleConnsPerHost: idleConnections, IdleConnTimeout: idleTimeout, DisableCompression: true,
-	}}
-	// A redirect would take the token to another address.
-	p.client = &http.Client{Transport: p, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	p.client = options.ClientOver(p)
 	return p, nil
 }
 

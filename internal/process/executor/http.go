@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/retryafter"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // Service is an HTTP service that steps call.
@@ -49,11 +50,8 @@ type client struct {
 func newClient(s Service) *client {
 	s.Timeout, s.Concurrency = cmp.Or(s.Timeout, 10*time.Second), cmp.Or(s.Concurrency, 16)
 	s.IdempotencyHeader = cmp.Or(s.IdempotencyHeader, "Idempotency-Key")
-	return &client{Service: s, mark: answeredMark(s.URL), http: &http.Client{
-		Timeout:       s.Timeout,
-		Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, MaxIdleConnsPerHost: s.Concurrency, IdleConnTimeout: 30 * time.Second},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}}
+	options := outgoing.Options{Timeout: s.Timeout, ConnectTimeout: s.Timeout, IdleConnections: s.Concurrency, IdleTimeout: 30 * time.Second}
+	return &client{Service: s, mark: answeredMark(s.URL), http: options.Client()}
 }
 
 // address returns the URL of a path, which must stay below that of the service.

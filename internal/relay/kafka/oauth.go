@@ -2,8 +2,6 @@ package kafka
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -20,6 +18,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"github.com/lanternist/lanternist/internal/cloud/broker"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -118,22 +117,15 @@ type tokenEndpoint struct {
 
 // newTokenEndpoint trusts the system's authorities and that of ca_file: the endpoint may be public or private.
 func (a *address) newTokenEndpoint() (*tokenEndpoint, error) {
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
-	if a.caFile != "" {
-		roots, err := x509.SystemCertPool()
-		pem, reading := os.ReadFile(a.caFile)
-		if err := errors.Join(err, reading); err != nil {
-			return nil, fmt.Errorf("ca_file: %w", err)
-		}
-		roots.AppendCertsFromPEM(pem) // open has checked the file
-		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: roots}
+	conf, err := outgoing.TLS{CAFile: a.caFile, SystemToo: true}.Config()
+	if err != nil {
+		return nil, err
 	}
 	e := &tokenEndpoint{
 		config: clientcredentials.Config{ClientID: a.user, ClientSecret: a.password, TokenURL: a.oauth.tokenURL, Scopes: strings.Fields(a.oauth.scope)},
-		client: &http.Client{
-			Transport: transport, Timeout: tokenTimeout,
-			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // the request has the secret
-		},
+		client: outgoing.Options{
+			Timeout: tokenTimeout, ConnectTimeout: tokenTimeout, TLS: conf, NoKeepAlive: true, NoHTTP2: a.caFile != "",
+		}.Client(),
 	}
 	if a.oauth.audience != "" {
 		e.config.EndpointParams = url.Values{"audience": {a.oauth.audience}}

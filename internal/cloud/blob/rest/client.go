@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/internal/cloud/blob"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 const (
@@ -41,16 +42,11 @@ type Client struct {
 // NewHTTP returns an HTTP client for a store. A request may take as long as its contents need. A Client ends it if the
 // server is silent for two minutes.
 func NewHTTP() *http.Client {
-	t := http.DefaultTransport.(*http.Transport).Clone()
-	t.MaxIdleConnsPerHost = 32
+	options := outgoing.Options{IdleConnections: 32, NoCompression: true} // objects are returned as they are stored
+	t := options.Transport()
 	t.ResponseHeaderTimeout = silenceMax + time.Second // for requests without a Client
-	t.DisableCompression = true                        // objects are returned as they are stored
 	t.HTTP2 = &http.HTTP2Config{SendPingTimeout: 30 * time.Second, PingTimeout: 15 * time.Second}
-	return &http.Client{
-		Transport: t,
-		// A signature is valid for one address only.
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
+	return options.ClientOver(t)
 }
 
 // Request is a request that can be sent again.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/retryafter"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 )
 
@@ -39,16 +40,11 @@ type passingError string
 
 func (e passingError) Error() string { return string(e) }
 
-// httpClient follows no redirect, which would send texts to a host that is not configured.
-var httpClient = &http.Client{
-	Transport:     &http.Transport{Proxy: http.ProxyFromEnvironment, ForceAttemptHTTP2: true, MaxIdleConnsPerHost: 16, IdleConnTimeout: time.Minute},
-	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-}
-
 // client sends the requests of one embedder. It is safe for concurrent use.
 type client struct {
 	name   string
 	cfg    Config
+	http   *http.Client
 	limits *limits
 	// shortened has the sized models that return the wanted length only if a request names it. Others get no
 	// dimensions, which some services refuse.
@@ -61,7 +57,8 @@ type sized struct {
 }
 
 func newClient(name string, cfg Config) *client {
-	return &client{name: name, cfg: cfg, limits: newLimits(cfg)}
+	options := outgoing.Options{ConnectTimeout: requestTimeout, IdleConnections: 16, IdleTimeout: time.Minute}
+	return &client{name: name, cfg: cfg, http: options.Client(), limits: newLimits(cfg)}
 }
 
 type request struct {
@@ -145,7 +142,7 @@ func (c *client) post(ctx context.Context, body request) (*http.Response, error)
 	if c.cfg.Key != "" {
 		r.Header.Set("Authorization", "Bearer "+c.cfg.Key)
 	}
-	return httpClient.Do(r)
+	return c.http.Do(r)
 }
 
 // failure returns the error of an answer with another status than 200. quote adds the service's message.

@@ -79,6 +79,9 @@ func (s *Set) caller(settings *embedding.Settings, query bool) (caller, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if was := s.clients[name]; was == nil || was.cfg != cfg {
+		if was != nil {
+			was.http.CloseIdleConnections()
+		}
 		s.clients[name] = newClient(name, cfg)
 	}
 	return caller{s.clients[name], m, settings, query}, nil
