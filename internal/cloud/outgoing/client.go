@@ -2,8 +2,8 @@
 // other services. No other package builds them, or reads a file of certificate authorities.
 //
 // Invariants: TLS has at least version 1.2. A client follows no redirect unless its user has a policy for that, because
-// requests have credentials for one host. Clients share no connections. Retries after failures, and limits on the size
-// of answers, are left to the user.
+// requests have credentials for one host. Clients share no connections. Login repeats a request once after a secret has
+// changed. Other retries, and limits on the size of answers, are left to the user.
 package outgoing
 
 import (
