@@ -22,6 +22,8 @@ type Access struct {
 	// MaxStaleness is how far a view may be behind the source for a caller whose rule compares rows. 0 sets no bound.
 	// Default 1m; at least 5s.
 	MaxStaleness *Duration `yaml:"max_staleness,omitempty"`
+
+	dir string // where relative paths begin
 }
 
 // DefaultMaxStaleness is the default of Access.MaxStaleness.
@@ -52,6 +54,8 @@ type AccessIssuer struct {
 	Require string `yaml:"require,omitempty"`
 	// Claims has CEL expressions over jwt. Rules see their results as user. Default none.
 	Claims map[string]string `yaml:"claims,omitempty"`
+	// CAFile is a PEM file with the authority that signed the issuer's TLS certificate. Default the system's.
+	CAFile string `yaml:"ca_file,omitempty"`
 }
 
 // AccessLimits bounds the requests of one caller. 0 sets no bound.
@@ -108,6 +112,7 @@ func (a *Access) issuers() (all []issuer.Settings) {
 		i := a.Issuers[name]
 		all = append(all, issuer.Settings{
 			Name: name, Issuer: i.Issuer, Audience: i.Audience, JWKS: i.JWKS, Secret: i.Secret.Reveal(), Require: i.Require, Claims: i.Claims,
+			CAFile: pathFrom(a.dir, i.CAFile),
 		})
 	}
 	return all
@@ -121,6 +126,7 @@ func (p *parser) validateAccess(c *Config) {
 		}
 		return
 	}
+	a.dir = c.Dir
 	if c.Cluster != nil && c.HTTP.Token.IsZero() && !p.refused["http.token"] {
 		p.add(p.line("access"), "access in a cluster needs a token for the requests between nodes; set http.token: ${LANTERNIST_TOKEN}")
 	}
@@ -162,6 +168,8 @@ func (p *parser) validateIssuers(a *Access) {
 		p.refuseEmpty(at+".require", s.Require)
 		if p.refused[at+".secret"] {
 			all[i].Secret = strings.Repeat("*", 64) // so that discovery is not checked in its place
+		} else if s.Secret == "" {
+			p.validateCAFile(at, a.Issuers[s.Name].CAFile, cmp.Or(s.JWKS, s.Issuer))
 		}
 	}
 	for _, problem := range issuer.Check(all) {

@@ -32,6 +32,16 @@ type Embedder struct {
 	QueryTimeout Duration `yaml:"query_timeout"`
 	// Personal allows the embedder to receive columns that Privacy names. Default false.
 	Personal bool `yaml:"personal"`
+	// CAFile is a PEM file with the authority that signed the service's certificate. Default the system's.
+	CAFile string `yaml:"ca_file,omitempty"`
+}
+
+// Equal reports whether two embedders have the same settings. It compares secrets by the text that was loaded.
+func (e Embedder) Equal(other Embedder) bool {
+	for _, s := range []*Secret{&e.URL, &e.Key, &other.URL, &other.Key} {
+		*s = NewSecret(s.Reveal())
+	}
+	return e == other
 }
 
 func (c *Config) setEmbedderDefaults() {
@@ -63,6 +73,7 @@ func (p *parser) validateEmbedder(at string, e Embedder) {
 	case strings.HasSuffix(strings.TrimSuffix(u.Path, "/"), "/embeddings"):
 		p.add(p.line(at+".url"), "%s.url ends in /embeddings, which is added to it; remove that part", at)
 	}
+	p.validateCAFile(at, e.CAFile, e.URL.Reveal())
 	if e.Model == "" {
 		p.missing(at+".model", "the name of the model, for example all-minilm")
 	}

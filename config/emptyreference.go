@@ -6,7 +6,8 @@ import (
 )
 
 // protections are the settings whose default protects less than any value. An empty password for another server is not
-// among them, because that server decides whether it needs one. The section access refuses its own empty values.
+// among them, because that server decides whether it needs one. The section access refuses its own empty values,
+// and so does validateCAFile.
 var protections = []struct {
 	path   *regexp.Regexp
 	effect string
@@ -64,10 +65,14 @@ var tlsParameter = regexp.MustCompile(`[?& ](sslmode|tls)=$`)
 func (p *parser) refuseEmptyReferences(c *Config) {
 	for _, e := range p.empty {
 		if effect := e.effect(c); effect != "" && !p.refused[e.path] {
-			p.add(e.line, "%s: %s is empty, so %s; give it a value, or remove it from the file", e.path, e.text, effect)
-			p.refused[e.path] = true
+			p.refuseEmptyReference(e, effect)
 		}
 	}
+}
+
+func (p *parser) refuseEmptyReference(e emptyReference, effect string) {
+	p.add(e.line, "%s: %s is empty, so %s; give it a value, or remove it from the file", e.path, e.text, effect)
+	p.refused[e.path] = true
 }
 
 // effect returns the protection that is lost because the reference is empty, or "".

@@ -28,6 +28,8 @@ type Service struct {
 	Concurrency int `yaml:"concurrency"`
 	// IdempotencyHeader has the ID that all attempts of a call share. Default Idempotency-Key.
 	IdempotencyHeader string `yaml:"idempotency_header"`
+	// CAFile is a PEM file with the authority that signed the service's certificate. Default the system's.
+	CAFile string `yaml:"ca_file,omitempty"`
 }
 
 func (c *Processes) setDefaults() {
@@ -64,6 +66,7 @@ func (p *parser) validateService(at string, s Service) {
 	} else if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || strings.ContainsAny(s.URL.Reveal(), "?#") {
 		p.add(p.line(at+".url"), "%s.url must be http:// or https://, a host and optionally a path", at)
 	}
+	p.validateCAFile(at, s.CAFile, s.URL.Reveal())
 	if s.Timeout < 0 || s.Timeout.D() > 10*time.Minute {
 		p.add(p.line(at+".timeout"), "%s.timeout is %v; it must be positive and at most 10m", at, s.Timeout)
 	}

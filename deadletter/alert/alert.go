@@ -23,6 +23,7 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
@@ -42,6 +43,10 @@ type Config struct {
 	Timeout time.Duration
 	// Backoff spaces attempts that failed. Default 1s to 5m.
 	Backoff backoff.Config
+	// CAFile is a PEM file with the authority that signed the receiver's certificate. Default the system's.
+	CAFile string
+	// RenewableURL and RenewableSecret are read again when the receiver refuses a notice with 401 or 403. Default none.
+	RenewableURL, RenewableSecret *secret.Value
 }
 
 func (c Config) withDefaults() Config {
@@ -98,7 +103,7 @@ func New(cfg Config, letters Letters, store control.Store, log *slog.Logger) (*A
 	cfg = cfg.withDefaults()
 	a := &Alert{
 		cfg: cfg, letters: letters, control: store, log: log, records: map[string]*record{}, waits: backoff.New(cfg.Backoff),
-		client: outgoing.Options{Timeout: cfg.Timeout}.Client(),
+		client: outgoing.Options{Timeout: cfg.Timeout}.ClientTrusting(cfg.CAFile),
 	}
 	return a, nil
 }

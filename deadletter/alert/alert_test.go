@@ -25,7 +25,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-const secret = "a key of the test's"
+const signingKey = "a key of the test's"
 
 // hook is a webhook that records the notices it gets.
 type hook struct {
@@ -48,7 +48,7 @@ func newHook(t *testing.T) *hook {
 		switch {
 		case err != nil || json.Unmarshal(body, &n) != nil:
 			h.problem = fmt.Sprintf("body %q: %v", body, err)
-		case r.Header.Get(HeaderSignature) != Sign(secret, r.Header.Get(HeaderTimestamp), body):
+		case r.Header.Get(HeaderSignature) != Sign(signingKey, r.Header.Get(HeaderTimestamp), body):
 			h.problem = "the signature is wrong"
 		case r.Method != http.MethodPost:
 			h.problem = r.Method
@@ -123,7 +123,7 @@ func (w *world) park(projector string, n int, at time.Time) {
 // run runs an alert until stop is called.
 func (w *world) run(change func(*Config)) (a *Alert, stop func()) {
 	w.t.Helper()
-	cfg := Config{URL: w.hook.URL, Secret: secret, Depth: 2, Every: time.Millisecond, Backoff: backoff.Config{Min: time.Microsecond, Max: time.Millisecond}}
+	cfg := Config{URL: w.hook.URL, Secret: signingKey, Depth: 2, Every: time.Millisecond, Backoff: backoff.Config{Min: time.Microsecond, Max: time.Millisecond}}
 	if change != nil {
 		change(&cfg)
 	}

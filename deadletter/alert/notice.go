@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // What a notice is about.
@@ -118,16 +119,8 @@ func (a *Alert) post(ctx context.Context, n Notice) error {
 	if err != nil {
 		return err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, a.cfg.URL, bytes.NewReader(body))
-	if err != nil {
-		return errors.New("the alert's url is not valid") // it may hold a secret
-	}
-	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
-	req.Header.Set("Content-Type", "application/json")
-	req.Header.Set("User-Agent", "lanternist")
-	req.Header.Set(HeaderTimestamp, timestamp)
-	req.Header.Set(HeaderSignature, Sign(a.cfg.Secret, timestamp, body))
-	res, err := a.client.Do(req)
+	var login outgoing.Login
+	res, err := login.Send(func() (*http.Response, error) { return a.attempt(ctx, &login, body) })
 	if outer, ok := errors.AsType[*url.Error](err); ok {
 		return fmt.Errorf("post alert: %w", outer.Err) // without the url
 	}
@@ -139,7 +132,21 @@ func (a *Alert) post(ctx context.Context, n Notice) error {
 		return fmt.Errorf("post alert: %w", err)
 	}
 	if res.StatusCode < 200 || res.StatusCode > 299 {
-		return fmt.Errorf("post alert: the server answered %s", res.Status)
+		return login.Explain(fmt.Errorf("post alert: the server answered %s", res.Status))
 	}
 	return nil
+}
+
+// attempt signs a notice, and sends it once.
+func (a *Alert) attempt(ctx context.Context, login *outgoing.Login, body []byte) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, login.URL(a.cfg.URL, a.cfg.RenewableURL), bytes.NewReader(body))
+	if err != nil {
+		return nil, errors.New("the alert's url is not valid") // it may hold a secret
+	}
+	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
+	req.Header.Set("Content-Type", "application/json")
+	req.Header.Set("User-Agent", "lanternist")
+	req.Header.Set(HeaderTimestamp, timestamp)
+	req.Header.Set(HeaderSignature, Sign(login.Text(a.cfg.Secret, a.cfg.RenewableSecret), timestamp, body))
+	return a.client.Do(req)
 }

@@ -85,7 +85,7 @@ func sameServer(a, b string) bool {
 // exporter adds the options of the exporter to c.
 func (e *environment) exporter(c *Config, endpoint string) {
 	if c.URL == "" && endpoint != "" && e.usable(endpoint) {
-		c.URL = endpoint
+		c.URL, c.RenewableURL = endpoint, nil
 	}
 	if c.URL == "" {
 		return

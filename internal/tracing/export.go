@@ -124,15 +124,13 @@ type transientError struct {
 
 func (e *transientError) Unwrap() error { return e.error }
 
-// post makes one attempt, and returns the body of the answer.
-func (t *Tracer) post(ctx context.Context, body []byte) ([]byte, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, t.cfg.URL, bytes.NewReader(body))
+// send sends one request, with the secrets of a login.
+func (t *Tracer) send(ctx context.Context, login *outgoing.Login, body []byte) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, login.URL(t.cfg.URL, t.cfg.RenewableURL), bytes.NewReader(body))
 	if err != nil {
 		return nil, fmt.Errorf("create request: %w", withoutURL(err))
 	}
-	for name, value := range t.cfg.Headers {
-		req.Header.Set(name, value)
-	}
+	login.SetHeaders(req.Header, t.cfg.Headers, t.cfg.RenewableHeaders)
 	req.Header.Set("Content-Type", "application/json")
 	if t.cfg.Gzip {
 		req.Header.Set("Content-Encoding", "gzip")
@@ -140,6 +138,16 @@ func (t *Tracer) post(ctx context.Context, body []byte) ([]byte, error) {
 	res, err := t.client.Do(req)
 	if err != nil {
 		return nil, &transientError{error: fmt.Errorf("post spans: %w", withoutURL(err))}
+	}
+	return res, nil
+}
+
+// post makes one attempt, and returns the body of the answer.
+func (t *Tracer) post(ctx context.Context, body []byte) ([]byte, error) {
+	var login outgoing.Login
+	res, err := login.Send(func() (*http.Response, error) { return t.send(ctx, &login, body) })
+	if err != nil {
+		return nil, err
 	}
 	defer res.Body.Close()
 	response, err := io.ReadAll(io.LimitReader(res.Body, responseBytesMax))
@@ -154,19 +162,27 @@ func (t *Tracer) post(ctx context.Context, body []byte) ([]byte, error) {
 	case http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout:
 		return nil, &transientError{err, retryafter.Parse(res.Header, time.Now(), retryDelayMax)}
 	}
-	return nil, err
+	return nil, login.Explain(err)
 }
 
 // reason returns the beginning of an answer for the log. It hides the request's credentials, which a refusal may repeat.
 func (t *Tracer) reason(response []byte) string {
 	secrets := slices.Collect(maps.Values(t.cfg.Headers))
-	if u, err := url.Parse(t.cfg.URL); err == nil {
+	for _, value := range t.cfg.RenewableHeaders {
+		secrets = append(secrets, value.Text())
+	}
+	for _, address := range []string{t.cfg.URL, t.cfg.RenewableURL.Text()} {
+		u, err := url.Parse(address)
+		if err != nil {
+			continue // no request has it
+		}
 		password, _ := u.User.Password()
 		secrets = append(secrets, password)
 		for _, values := range u.Query() {
 			secrets = append(secrets, values...)
 		}
 	}
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) }) // one may contain another
 	text := string(response)
 	for _, secret := range secrets {
 		if words := strings.Fields(secret); len(words) > 0 { // the last word, because of "Bearer KEY"

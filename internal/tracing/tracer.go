@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/secret"
 )
 
 // MaxQueued is how many spans wait for the collector at most.
@@ -25,6 +26,9 @@ type Config struct {
 	URL string
 	// Headers are added to each request. Default none.
 	Headers map[string]string
+	// RenewableURL and RenewableHeaders are read again when the collector answers 401 or 403. Default none.
+	RenewableURL     *secret.Value
+	RenewableHeaders map[string]*secret.Value
 	// Service and Version are the attributes service.name and service.version.
 	Service, Version string
 	// Attributes are further attributes of the resource. Default none.

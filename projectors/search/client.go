@@ -76,6 +76,7 @@ func NewClient(cfg Config) (*Client, error) {
 			return nil, validURL(text)
 		}
 		u.Path = strings.TrimRight(u.Path, "/")
+		u.User = nil // loginTransport adds the login
 		urls[i], names[i] = u, (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String()
 	}
 	sender, err := signed(c.http, cfg.AWSRegion)
@@ -85,9 +86,7 @@ func NewClient(cfg Config) (*Client, error) {
 	c.life, c.end = context.WithCancel(context.Background())
 	options := []elastictransport.Option{
 		elastictransport.WithURLs(urls...),
-		elastictransport.WithTransport(sender),
-		elastictransport.WithBasicAuth(cfg.Username, cfg.Password),
-		elastictransport.WithAPIKey(cfg.APIKey),
+		elastictransport.WithTransport(&loginTransport{next: sender, cfg: &c.cfg, nodes: urls}),
 		elastictransport.WithUserAgent("lanternist"),
 	}
 	// A failed request is repeated at once on another node. Repeating it on the same node is left to the caller, which

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -64,6 +65,10 @@ type Config struct {
 	// MaxCursors is how many points in time may be open for cursors. Beyond it, the least recently used one is closed,
 	// and its cursor expires. Default: 200.
 	MaxCursors int
+
+	// RenewableURLs, RenewablePassword and RenewableAPIKey are read again when a node answers 401 or 403. The first has
+	// URLs, separated by commas; only their logins are used. Default: none.
+	RenewableURLs, RenewablePassword, RenewableAPIKey *secret.Value
 }
 
 const (

@@ -65,7 +65,7 @@ func (c *Client) recognize(ctx context.Context) (*product, error) {
 		return nil, fmt.Errorf("read answer: %w", err)
 	}
 	if res.StatusCode != http.StatusOK {
-		return nil, newStatusError(res.StatusCode, res.Header, reply.Bytes())
+		return nil, explainRefusal(res.Body, newStatusError(res.StatusCode, res.Header, reply.Bytes()))
 	}
 	p, err := openSearchOf(reply.Bytes())
 	if err == nil {

@@ -118,7 +118,7 @@ func (c *Client) read(ctx context.Context, status int, header http.Header, body 
 		return errAnswerSize
 	}
 	if status/100 != 2 {
-		return newStatusError(status, header, reply.Bytes())
+		return explainRefusal(body, newStatusError(status, header, reply.Bytes()))
 	}
 	return c.recordProduct(ctx, header)
 }

@@ -27,11 +27,12 @@ const (
 type source struct {
 	issuer string
 	jwks   string // empty: use discovery
+	caFile string // empty: trust the system's authorities
 }
 
 // newClient returns a client that keeps no connections, because minutes pass between fetches.
-func newClient() *http.Client {
-	return outgoing.Options{NoKeepAlive: true, MaxHeaderBytes: 64 << 10, Redirect: checkRedirect}.Client()
+func newClient(caFile string) *http.Client {
+	return outgoing.Options{NoKeepAlive: true, MaxHeaderBytes: 64 << 10, Redirect: checkRedirect}.ClientTrusting(caFile)
 }
 
 func checkRedirect(next *http.Request, earlier []*http.Request) error {

@@ -2,6 +2,7 @@ package issuer
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
 
 // publish serves a discovery document below /realm, and ecKey at /keys.
@@ -74,6 +77,16 @@ func TestHTTPS(t *testing.T) {
 	w.publish(w.settings.Issuer, w.server.URL+"/keys")
 	w.accepts(token)
 	plain.wantRequests(0)
+}
+
+func TestCAFile(t *testing.T) {
+	ca, token := tlsproxy.NewAuthority(t), sign(ecKey, nil, nil)
+	w := startWorld(t, func(s *httptest.Server) { s.TLS = ca.Server(tls.NoClientCert); s.StartTLS() }, nil)
+	w.cannotCheck(token, "certificate")
+	w.reload(func(s *Settings) { s.CAFile = ca.File })
+	w.accepts(token)
+	w.reload(func(s *Settings) { s.CAFile = tlsproxy.NewAuthority(t).File })
+	w.cannotCheck(token, "certificate")
 }
 
 func TestRedirects(t *testing.T) {

@@ -43,7 +43,8 @@ type accepted struct {
 }
 
 // NewSet returns a Set whose principals have the given limits. It uses no network. If previous is not nil, issuers with
-// unchanged Issuer and JWKS share its keys, but all tokens are verified again. The error joins the problems of Check.
+// unchanged Issuer, JWKS and CAFile share its keys, but all tokens are verified again. The error joins the problems
+// of Check.
 func NewSet(settings []Settings, limits access.Limits, previous *Set, log *slog.Logger) (*Set, error) {
 	issuers, problems := compile(settings)
 	var err error
@@ -57,9 +58,9 @@ func NewSet(settings []Settings, limits access.Limits, previous *Set, log *slog.
 		if i.Secret != "" {
 			continue
 		}
-		from := source{iss, i.JWKS}
+		from := source{iss, i.JWKS, i.CAFile}
 		if i.keys = previous.keysFrom(from); i.keys == nil {
-			i.keys = &keyCache{source: from, client: newClient(), log: log, now: time.Now}
+			i.keys = &keyCache{source: from, client: newClient(i.CAFile), log: log, now: time.Now}
 		}
 	}
 	remembered := lru.New[[sha256.Size]byte, *accepted](rememberedBytes)

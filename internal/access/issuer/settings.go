@@ -18,6 +18,7 @@ type Settings struct {
 	Issuer   string            // must equal the iss of tokens
 	Audience string            // must be in the aud of tokens; may be empty if Require is set
 	JWKS     string            // the URL of the key set, for RS256, ES256 and EdDSA
+	CAFile   string            // the PEM file of the authorities that fetches trust; empty for the system's
 	Secret   string            // the shared secret, for HS256
 	Require  string            // a CEL condition over jwt that tokens must meet; may be empty
 	Claims   map[string]string // CEL expressions over jwt, whose results rules see as user
@@ -81,6 +82,8 @@ func (s Settings) checkKeys(report func(setting, message string)) {
 	switch {
 	case s.Secret != "" && s.JWKS != "":
 		report("secret", "it cannot be combined with jwks; remove one of them")
+	case s.Secret != "" && s.CAFile != "":
+		report("ca_file", "it has no effect with secret, because no keys are fetched; remove one of them")
 	case strings.Contains(s.Secret, "-----BEGIN") || strings.Contains(s.Secret, `"kty"`):
 		report("secret", "this is a PEM or JWK key, not a shared secret; set jwks to the URL of the public keys instead")
 	case s.Secret != "":

@@ -31,6 +31,17 @@ var sectionPattern = regexp.MustCompile(`^(` + strings.Join([]string{
 // addressPattern matches the addresses in these sections that are not secrets.
 var addressPattern = regexp.MustCompile(`^events\.consumers\..+\.to\.endpoint$`)
 
+// localPattern matches the settings in these sections that each node may have or omit.
+var localPattern = regexp.MustCompile(`^processes\.services\.[^.]+\.ca_file$`)
+
+// sectionOf returns the section of the digest that a setting belongs to, or "".
+func sectionOf(setting string) string {
+	if localPattern.MatchString(setting) {
+		return ""
+	}
+	return sectionPattern.FindString(setting)
+}
+
 // isSecretOrAddress reports whether a setting may differ between nodes although its section must be equal.
 func isSecretOrAddress(secrets map[string]string, setting string) bool {
 	_, secret := secrets[setting]
@@ -39,7 +50,7 @@ func isSecretOrAddress(secrets map[string]string, setting string) bool {
 
 // MustBeEqual reports whether all nodes need the same value of a setting.
 func MustBeEqual(cfg *config.Config, setting string) bool {
-	return sectionPattern.MatchString(setting) && !isSecretOrAddress(cfg.SecretDigests(), setting)
+	return sectionOf(setting) != "" && !isSecretOrAddress(cfg.SecretDigests(), setting)
 }
 
 // DigestOf returns the digest of a configuration and of its files of rules, contracts, folds and processes. Of a secret
@@ -52,7 +63,7 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 	}
 	lines, secrets := map[string][]string{}, cfg.SecretDigests()
 	for _, s := range settings {
-		section := sectionPattern.FindString(s.Name)
+		section := sectionOf(s.Name)
 		if section == "" {
 			continue
 		}

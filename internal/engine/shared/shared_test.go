@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
 
 const settings = `source: {url: "postgres://app:${file:secret}@127.0.0.1/shop", tables: [public.orders]}
@@ -95,6 +96,20 @@ func TestDifferences(t *testing.T) {
 func TestDigestIsStable(t *testing.T) {
 	if got, want := configOf(t).Digest.Sum(), "28aa18050aa3a3ef36ef6225"; got != want {
 		t.Errorf("digest is %s, want %s", got, want)
+	}
+}
+
+func TestCAFilesMayDiffer(t *testing.T) {
+	const services = `processes: {services: {bank: {CA url: "https://127.0.0.1:1"}}}
+embedders: {small: {CA url: "https://127.0.0.1:1", model: m, dimensions: 2}}
+access: {issuers: {login: {CA issuer: "https://127.0.0.1:1", audience: api}}}
+http: {token: "${file:secret}"}
+mirror:`
+	digest := func(setting string) Digest {
+		return configOf(t, "mirror:", strings.ReplaceAll(services, "CA", setting), "first", strings.Repeat("ab", 16)).Digest
+	}
+	if got := digest("").Differences(digest("ca_file: " + tlsproxy.NewAuthority(t).File + ",")); len(got) > 0 {
+		t.Errorf("the sections %q differ", got)
 	}
 }
 

@@ -83,6 +83,7 @@ func SearchClient(c *config.Config, circuit *projectors.Circuit) (*search.Client
 		Username: e.Username, Password: e.Password.Reveal(), APIKey: e.APIKey.Reveal(), AWSRegion: e.AWSRegion,
 		CAFile: c.Path(e.CAFile), Fingerprint: e.Fingerprint, Prefix: e.Prefix, BulkBytes: int(e.BulkBytes),
 		BulkTimeout: e.BulkTimeout.D(), Circuit: circuit,
+		RenewableURLs: e.URL.Renewable(), RenewablePassword: e.Password.Renewable(), RenewableAPIKey: e.APIKey.Renewable(),
 	})
 }
 

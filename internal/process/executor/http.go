@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/retryafter"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
@@ -31,6 +32,11 @@ type Service struct {
 	Concurrency int
 	// IdempotencyHeader has the ID that all attempts of a call share. Default Idempotency-Key.
 	IdempotencyHeader string
+	// CAFile is a PEM file with the authority that signed the service's certificate. Default the system's.
+	CAFile string
+	// RenewableURL and RenewableHeaders are read again when the service answers 401 or 403. Default none.
+	RenewableURL     *secret.Value
+	RenewableHeaders map[string]*secret.Value
 }
 
 // Limits of responses.
@@ -51,28 +57,25 @@ func newClient(s Service) *client {
 	s.Timeout, s.Concurrency = cmp.Or(s.Timeout, 10*time.Second), cmp.Or(s.Concurrency, 16)
 	s.IdempotencyHeader = cmp.Or(s.IdempotencyHeader, "Idempotency-Key")
 	options := outgoing.Options{Timeout: s.Timeout, ConnectTimeout: s.Timeout, IdleConnections: s.Concurrency, IdleTimeout: 30 * time.Second}
-	return &client{Service: s, mark: answeredMark(s.URL), http: options.Client()}
+	return &client{Service: s, mark: answeredMark(s.URL), http: options.ClientTrusting(s.CAFile)}
 }
 
-// address returns the URL of a path, which must stay below that of the service.
-func (c *client) address(path string) (string, error) {
+// checkPath returns an error unless a path stays below the URL of the service.
+func checkPath(path string) error {
 	u, err := url.ParseRequestURI(path)
 	if err != nil || !strings.HasPrefix(path, "/") || strings.ContainsAny(path, "# \\") ||
 		slices.ContainsFunc(strings.Split(u.Path, "/"), func(s string) bool { return s == "." || s == ".." }) {
-		return "", fmt.Errorf("%q is no path below the service: begin with /, and escape values with urlencode()", path)
+		return fmt.Errorf("%q is no path below the service: begin with /, and escape values with urlencode()", path)
 	}
-	return strings.TrimSuffix(c.URL, "/") + path, nil
+	return nil
 }
 
-// send makes one attempt.
-func (c *client) send(ctx context.Context, one *call) outcome {
-	address, err := c.address(one.HTTP.Path)
-	if err != nil {
-		return outcome{class: refused, reason: err.Error()}
-	}
+// newRequest returns the request of a call, with the secrets of a login.
+func (c *client) newRequest(ctx context.Context, one *call, login *outgoing.Login) (*http.Request, error) {
+	address := strings.TrimSuffix(login.URL(c.URL, c.RenewableURL), "/") + one.HTTP.Path
 	req, err := http.NewRequestWithContext(ctx, one.HTTP.Method, address, bytes.NewReader(one.HTTP.Body))
 	if err != nil {
-		return outcome{class: blocked, reason: withoutURL(err)}
+		return nil, err
 	}
 	req.GetBody = nil // or the transport would repeat the request, and a refusal of the repetition would look certain
 	req.Header.Set("User-Agent", "lanternist")
@@ -81,15 +84,45 @@ func (c *client) send(ctx context.Context, one *call) outcome {
 		req.Header.Set("Content-Type", "application/json")
 	}
 	one.setContext(req.Header)
-	for name, value := range c.Headers {
-		req.Header.Set(name, value)
-	}
+	login.SetHeaders(req.Header, c.Headers, c.RenewableHeaders)
 	req.Header.Set(c.IdempotencyHeader, one.Key)
-	resp, err := c.http.Do(req)
+	return req, nil
+}
+
+// send makes one attempt. It has a second request if the service refuses a secret that has changed in its file.
+func (c *client) send(ctx context.Context, one *call) outcome {
+	if err := checkPath(one.HTTP.Path); err != nil {
+		return outcome{class: refused, reason: err.Error()}
+	}
+	both, cancel := context.WithTimeout(ctx, c.Timeout) // the call's lease does not allow for two timeouts
+	defer cancel()
+	var login outgoing.Login
+	var req *http.Request
+	resp, err := login.Send(func() (_ *http.Response, err error) {
+		if login.Repeated() {
+			ctx = both
+		}
+		if req, err = c.newRequest(ctx, one, &login); err != nil {
+			return nil, err
+		}
+		return c.http.Do(req)
+	})
+	if req == nil || errors.Is(err, outgoing.ErrNoAuthorities) {
+		return outcome{class: blocked, reason: withoutURL(err)}
+	}
 	if err != nil {
 		return outcome{class: failed, reason: withoutURL(err), open: !isUnsent(err)}
 	}
 	defer resp.Body.Close()
+	o := readOutcome(resp, one)
+	if login.Refused() {
+		o.reason = login.Explain(errors.New(o.reason)).Error()
+	}
+	return o
+}
+
+// readOutcome reads the response to a call.
+func readOutcome(resp *http.Response, one *call) outcome {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	if err != nil {
 		return outcome{class: failed, reason: "read the response: " + err.Error()}

@@ -58,7 +58,7 @@ type sized struct {
 
 func newClient(name string, cfg Config) *client {
 	options := outgoing.Options{ConnectTimeout: requestTimeout, IdleConnections: 16, IdleTimeout: time.Minute}
-	return &client{name: name, cfg: cfg, http: options.Client(), limits: newLimits(cfg)}
+	return &client{name: name, cfg: cfg, http: options.ClientTrusting(cfg.CAFile), limits: newLimits(cfg)}
 }
 
 type request struct {
@@ -104,7 +104,12 @@ func (c caller) send(ctx context.Context, body request) ([][]float32, error) {
 	defer leave()
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	response, err := c.post(ctx, body)
+	var login outgoing.Login
+	var key string
+	response, err := login.Send(func() (*http.Response, error) {
+		key = login.Header(c.cfg.Key, c.secrets.Key)
+		return c.post(ctx, login.URL(c.cfg.URL, c.secrets.URL), key, body)
+	})
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
 		err = withURL.Err
 	}
@@ -118,15 +123,16 @@ func (c caller) send(ctx context.Context, body request) ([][]float32, error) {
 	case err != nil:
 		return nil, fmt.Errorf("read its answer: %w", err)
 	case response.StatusCode != http.StatusOK:
-		return nil, c.failure(response, answer, !c.cfg.Personal || slices.Equal(body.Input, []string{embedding.Probe}))
+		quote := !c.cfg.Personal || slices.Equal(body.Input, []string{embedding.Probe})
+		return nil, login.Explain(c.failure(response, messageOf(answer, key), quote))
 	case len(answer) > limit:
 		return nil, fmt.Errorf("its answer has more than %d bytes", limit)
 	}
 	return parseVectors(answer, len(body.Input), c.settings.Dimensions)
 }
 
-func (c *client) post(ctx context.Context, body request) (*http.Response, error) {
-	base, err := url.Parse(c.cfg.URL)
+func (c *client) post(ctx context.Context, address, key string, body request) (*http.Response, error) {
+	base, err := url.Parse(address)
 	if err != nil {
 		return nil, err
 	}
@@ -139,19 +145,19 @@ func (c *client) post(ctx context.Context, body request) (*http.Response, error)
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
-	if c.cfg.Key != "" {
-		r.Header.Set("Authorization", "Bearer "+c.cfg.Key)
+	if key != "" {
+		r.Header.Set("Authorization", "Bearer "+key)
 	}
 	return c.http.Do(r)
 }
 
 // failure returns the error of an answer with another status than 200. quote adds the service's message.
-func (c *client) failure(response *http.Response, answer []byte, quote bool) error {
+func (c *client) failure(response *http.Response, message string, quote bool) error {
 	status := response.StatusCode
 	wait := retryafter.Parse(response.Header, time.Now(), retryAfterMax)
 	c.limits.pause(wait)
 	text := fmt.Sprintf("answered %d", status)
-	switch message := c.message(answer); {
+	switch {
 	case status == http.StatusUnauthorized || status == http.StatusForbidden: // the message may have a part of the key
 		text += fmt.Sprintf("; check embedders.%s.key", c.name)
 	case quote && message != "":
@@ -168,9 +174,9 @@ func (c *client) failure(response *http.Response, answer []byte, quote bool) err
 	return errors.New(text)
 }
 
-// message returns the beginning of the message in an answer, without the key. It returns "" for an answer that is not
+// messageOf returns the beginning of the message in an answer, without the key. It returns "" for an answer that is not
 // JSON, such as the page of a proxy, which may repeat the URL.
-func (c *client) message(answer []byte) string {
+func messageOf(answer []byte, key string) string {
 	var body struct {
 		Error   any    `json:"error"`
 		Message string `json:"message"`
@@ -184,8 +190,8 @@ func (c *client) message(answer []byte) string {
 	if text, ok := body.Error.(string); ok {
 		body.Message = text
 	}
-	if c.cfg.Key != "" {
-		body.Message = strings.ReplaceAll(body.Message, c.cfg.Key, "****")
+	if key != "" {
+		body.Message = strings.ReplaceAll(body.Message, key, "****")
 	}
 	return embedding.Cut(strings.Join(strings.Fields(body.Message), " "), messageBytes)
 }

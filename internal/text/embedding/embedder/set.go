@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/lru"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 )
 
@@ -29,13 +30,19 @@ const cachedQueries = 1000
 type Config struct {
 	URL               string        // before /embeddings
 	Key               string        // "" sends none
+	CAFile            string        // the PEM file of the trusted authorities; "" for the system's
 	Batch             int           // texts in one request, at least 1
 	Concurrency       int           // requests for documents at once, at least 1
 	RequestsPerMinute int           // 0 is no limit
 	QueryTimeout      time.Duration // of each request of Query, with its wait for the rate
 	// Personal means that texts may be personal. Errors then do not repeat the service's message, which may quote one.
 	Personal bool
+	// Renewable is read again when the service answers 401 or 403.
+	Renewable Secrets
 }
+
+// Secrets has the renewable values of Config.URL and Config.Key. Each may be nil.
+type Secrets struct{ URL, Key *secret.Value }
 
 // Set has the embedders of a process. It is safe for concurrent use.
 type Set struct {
@@ -64,6 +71,7 @@ func (s *Set) Forget() {
 // caller is an embedder with one of its models.
 type caller struct {
 	*client
+	secrets  Secrets
 	model    *model
 	settings *embedding.Settings
 	query    bool // its requests come first
@@ -75,6 +83,8 @@ func (s *Set) caller(settings *embedding.Settings, query bool) (caller, error) {
 	if !ok {
 		return caller{}, fmt.Errorf("the configuration has no embedder %q; add it to embedders", name)
 	}
+	secrets := cfg.Renewable
+	cfg.Renewable = Secrets{} // other pointers must not replace the client, which has the state of the limits
 	m := s.model(settings)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -84,7 +94,7 @@ func (s *Set) caller(settings *embedding.Settings, query bool) (caller, error) {
 		}
 		s.clients[name] = newClient(name, cfg)
 	}
-	return caller{s.clients[name], m, settings, query}, nil
+	return caller{s.clients[name], secrets, m, settings, query}, nil
 }
 
 func (s *Set) model(settings *embedding.Settings) *model {
