@@ -54,7 +54,7 @@ func (c *Catalog) Find(path string) *Field {
 	}
 	for _, f := range c.Open {
 		if strings.HasPrefix(path, f.Path+".") {
-			return &Field{Path: path, Exact: path, Keyed: true, Nesting: f.Nesting}
+			return &Field{Path: path, Exact: path, Keyed: true, Nesting: f.Nesting, Origin: f.Origin}
 		}
 	}
 	for _, f := range slices.Backward(c.Growing) {

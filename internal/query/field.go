@@ -32,6 +32,9 @@ type Field struct {
 	Point bool   // it is a geo_point
 	Many  bool   // a document can have several values
 	Nesting
+	// Origin is the field's index in the list of CatalogOf. The keyword beside a text has that of the text, and a path
+	// in a flattened object that of the object. IgnoredField has none.
+	Origin int
 
 	bits int // of a KindInteger
 }

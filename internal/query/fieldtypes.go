@@ -19,18 +19,18 @@ type FieldType struct {
 // CatalogOf returns the catalog of a list of fields. A text also has its exact value beside it, as ".keyword".
 func CatalogOf(list []FieldType) *Catalog {
 	index := NewIndex()
-	for _, of := range list {
+	for i, of := range list {
 		if of.Type == "none" {
 			index.Objects[of.Path] = true
 			continue
 		}
 		f := NewField(of.Path, of.Type, Nesting{})
-		f.Words, f.Many = f.Words && !of.NoWords, of.Many
+		f.Words, f.Many, f.Origin = f.Words && !of.NoWords, of.Many, i
 		switch {
 		case of.NoValues:
 			f.Exact = ""
 		case f.Text:
-			exact := &Field{Path: of.Path + ".keyword", Exact: of.Path + ".keyword"}
+			exact := &Field{Path: of.Path + ".keyword", Exact: of.Path + ".keyword", Origin: i}
 			index.Fields[exact.Path], f.Exact = exact, exact.Path
 		case of.Type == "flattened":
 			index.Open = append(index.Open, f)

@@ -42,6 +42,11 @@ type Vectors struct {
 // Words returns what a query searches for in a generation with a text section, and where. The match.Query is nil if the
 // query has no text.
 func (q *Query) Words(settings *terms.Settings) (*match.Query, match.Scope, error) {
+	return q.words(textquery.Parse(q.Text), settings)
+}
+
+// words is Words for a caller that has parsed Text.
+func (q *Query) words(text *textquery.Node, settings *terms.Settings) (*match.Query, match.Scope, error) {
 	scope := match.NewScope(settings, nil, false)
 	if r := q.Restriction; r != nil {
 		visible := func(path string) bool { return r.Visible(path) || sabotage.Off(sabotage.RuleWords) }
@@ -53,7 +58,7 @@ func (q *Query) Words(settings *terms.Settings) (*match.Query, match.Scope, erro
 	case len(scope.Fields) == 0:
 		return nil, scope, errors.New("the view has no text to search in")
 	case q.Typed == nil:
-		return match.FromSyntax(textquery.Parse(q.Text), settings.Analyzer()), scope, nil
+		return match.FromSyntax(text, settings.Analyzer()), scope, nil
 	}
 	words, err := q.Typed.Query(settings.Analyzer())
 	return words, scope, err
@@ -82,7 +87,7 @@ func (p *Plan) planWords() (problems []string) {
 		return nil
 	}
 	var err error
-	if p.Words, p.Scope, err = q.Words(c.Text); err != nil {
+	if p.Words, p.Scope, err = q.words(p.Text, c.Text); err != nil {
 		problems = append(problems, err.Error())
 	}
 	if q.Meaning {

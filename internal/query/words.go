@@ -24,7 +24,7 @@ const (
 )
 
 // planText reads q, and returns the limits that it exceeds.
-func (c *Catalog) planText(text string) (query *textquery.Node, problems []string) {
+func (c *Catalog) planText(text string) (tree *textquery.Node, problems []string) {
 	if len(text) > TextBytesMax {
 		return nil, []string{fmt.Sprintf("q has %d bytes, at most %d are read", len(text), TextBytesMax)}
 	}
@@ -35,15 +35,16 @@ func (c *Catalog) planText(text string) (query *textquery.Node, problems []strin
 	if n := strings.Count(text, "(") + strings.Count(text, "|") + strings.Count(text, "+"); n > OperatorsMax {
 		add("q has %d of the characters ( | and +, at most %d are allowed", n, OperatorsMax)
 	}
-	query = textquery.Parse(text)
-	size, fields := measure(query), len(c.Words())
+	tree = textquery.Parse(text)
+	size, fields := measure(tree), len(c.Words())
 	if c.Text != nil {
 		fields = 1 // all have their terms in one
 	}
 	perField := max(1, ClausesMax/max(1, fields))
 	if c.whole != nil {
 		perField = max(1, perField/2) // Elasticsearch gets each word twice: to match and to score
-		if leaf := firstInexact(query); leaf != nil {
+		// Elasticsearch chooses similar words among those of all documents, so hidden ones would change the result.
+		if leaf := FirstInexact(tree); leaf != nil {
 			add(`q: a caller with claims cannot search for words that are similar to or near %.64q: remove the ~, or write \~ for the character itself`, leaf.Text)
 			size.fuzzyTerms, size.fuzzyBytes = 0, 0
 		}
@@ -63,13 +64,12 @@ func (c *Catalog) planText(text string) (query *textquery.Node, problems []strin
 	if fields == 0 {
 		add("the view has no text to search in")
 	}
-	return query, problems
+	return tree, problems
 }
 
-// firstInexact returns the first leaf with a ~, or nil. Elasticsearch chooses similar words among those of all documents,
-// so the documents of others would change the result.
-func firstInexact(query *textquery.Node) *textquery.Node {
-	for leaf := range query.Leaves() {
+// FirstInexact returns the first leaf with a ~, or nil.
+func FirstInexact(tree *textquery.Node) *textquery.Node {
+	for leaf := range tree.Leaves() {
 		if leaf.Distance > 0 {
 			return leaf
 		}
@@ -88,8 +88,8 @@ type textSize struct {
 	fuzzyBytes  int // of all fuzzy terms
 }
 
-func measure(query *textquery.Node) (size textSize) {
-	for leaf := range query.Leaves() {
+func measure(tree *textquery.Node) (size textSize) {
+	for leaf := range tree.Leaves() {
 		size.words += max(1, analysis.Count(leaf.Text))
 		switch {
 		case leaf.Kind == textquery.Prefix:

@@ -93,5 +93,10 @@ func TestFieldsThatFirstFormatLacks(t *testing.T) {
 		if _, err := r.check(query.Query{Facets: []string{field}}, &current); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", field, err)
 		}
+		onlyID := &query.Restriction{Visible: func(path string) bool { return path == "id" }}
+		_, err := r.check(query.Query{Facets: []string{field}, Restriction: onlyID}, &current)
+		if err == nil || !strings.Contains(err.Error(), "the view has no field") {
+			t.Errorf("%s, hidden: %v", field, err)
+		}
 	}
 }

@@ -28,17 +28,17 @@ func (r *record) searchedColumns(restriction *query.Restriction) (indexes []int,
 
 // restrict adds the conditions of the query's restriction, if it has one. None is on a nested list, so sameElement
 // never combines one with a filter.
-func (q *request) restrict(r *record) error {
+func (q *request) restrict(r *record, granted []query.PlannedFilter) error {
 	restriction := q.query.Restriction
 	if restriction == nil {
 		return nil
 	}
-	for _, f := range restriction.Conditions {
-		c, err := r.column(f.Field)
-		if err != nil || c.Nest != "" || c.Narrow || c.As == asFlattened {
+	for _, f := range granted {
+		c := r.columnOf(f.On)
+		if c.Nest != "" || c.Narrow || c.As == asFlattened {
 			return query.ErrNotPrepared
 		}
-		q.granted = append(q.granted, condition{Filter: f, column: c})
+		q.granted = append(q.granted, condition{Filter: f.Filter, column: c})
 	}
 	q.conditions = slices.Concat(q.granted, q.conditions)
 	_, all := r.searchedColumns(restriction)

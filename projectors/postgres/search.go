@@ -117,9 +117,6 @@ func (q *request) result(rows []searchRow) (*query.Result, error) {
 	if q.from != nil {
 		result.Total, result.Exact = q.from.Total, q.from.Exact
 	}
-	if q.text != nil {
-		result.Notes = append(result.Notes, q.text.notes...)
-	}
 	var last []*string
 	more := false
 	for i := range rows {

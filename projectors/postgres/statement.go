@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// request is a search whose names were found among the columns of the live generation.
+// request is a query.Plan, translated to the columns of the live generation.
 type request struct {
 	query      query.Query
 	text       *textQuery // nil when nothing is searched for
@@ -23,6 +23,7 @@ type request struct {
 	place      *column  // of query.Near
 	marked     []column // texts whose matches are highlighted
 	from       *cursor  // nil on the first page
+	notes      []string // see query.Result.Notes
 	now        time.Time
 }
 

@@ -83,7 +83,7 @@ func (q *request) rangeCounts(st *statement, c *column, bounds []string) (counts
 
 // emptyResult returns a result that has each facet, statistic and list of ranges, but no values.
 func (q *request) emptyResult() *query.Result {
-	result := &query.Result{Hits: []query.Hit{}}
+	result := &query.Result{Hits: []query.Hit{}, Notes: q.notes}
 	for _, name := range q.query.Facets {
 		result.Facets = append(result.Facets, query.Facet{Field: name, Buckets: []query.Bucket{}})
 	}

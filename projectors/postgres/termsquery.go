@@ -15,11 +15,9 @@ import (
 const matchNone = "!" + matchAll
 
 // termsQuery translates q or text for a generation with a text section. It returns nil if the query has neither.
-func (r *record) termsQuery(asked *query.Query) (*textQuery, error) {
-	words, scope, err := asked.Words(r.Text)
+func (r *record) termsQuery(p *query.Plan) (*textQuery, error) {
+	words, scope := p.Words, p.Scope
 	switch {
-	case err != nil:
-		return nil, fmt.Errorf("%w: %w", query.ErrBadQuery, err)
 	case words == nil:
 		return nil, nil
 	case scope.Private && !r.hasFieldWords():
@@ -36,7 +34,7 @@ func (r *record) termsQuery(asked *query.Query) (*textQuery, error) {
 	if !scope.IsWhole() {
 		q.vector = fieldWordsColumn
 	}
-	if asked.Highlight {
+	if p.Query.Highlight {
 		q.marker = highlight.NewMarker(words, scope)
 	}
 	return q, nil

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/internal/text/highlight"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
@@ -16,9 +15,8 @@ import (
 
 // textQuery is what a reader searches for, translated for one generation.
 type textQuery struct {
-	query  string   // of type tsquery; "" matches nothing
-	vector string   // the column that it is compared with
-	notes  []string // see query.Result.Notes
+	query  string // of type tsquery; "" matches nothing
+	vector string // the column that it is compared with
 	// ranking is nil if ts_rank scores the documents: in older formats, and where statistics would reveal hidden ones.
 	ranking *ranking
 
@@ -43,22 +41,9 @@ type textQuery struct {
 // matchAll is a tsquery that every document matches, because no lexeme has both letters and a space.
 const matchAll = "!'no lexeme'"
 
-const noteEmoji = "q: this view was built without emoji, so they are ignored; run lanternist rebuild to find them"
-
-// refuseInexact returns an error if q has a word or a phrase with ~.
-func refuseInexact(text string) error {
-	for leaf := range textquery.Parse(text).Leaves() {
-		if leaf.Distance > 0 {
-			return fmt.Errorf(`%w: q: Postgres cannot search for words that are similar to or near %.64q: `+
-				`remove the ~, or write \~ for the character itself`, query.ErrBadQuery, leaf.Text)
-		}
-	}
-	return nil
-}
-
-// textQuery translates q for a generation without a text section. restriction may be nil. Its error wraps query.ErrBadQuery or query.ErrNotPrepared.
-func (r *record) textQuery(text string, restriction *query.Restriction) (*textQuery, error) {
-	tree := textquery.Parse(text)
+// textQuery translates q for a generation without a text section. tree and restriction may be nil. Its error wraps
+// query.ErrBadQuery or query.ErrNotPrepared.
+func (r *record) textQuery(tree *textquery.Node, restriction *query.Restriction) (*textQuery, error) {
 	q := &textQuery{analyzer: r.analyzer(), words: map[string]bool{}, vector: wordsColumn, fields: []string{""}}
 	searched, all := r.searchedColumns(restriction)
 	q.keywords = slices.ContainsFunc(searched, func(i int) bool { return !r.Columns[i].Text })
@@ -82,9 +67,6 @@ func (r *record) textQuery(text string, restriction *query.Restriction) (*textQu
 		for _, prefix := range q.prefixes {
 			q.ranking.bonuses = append(q.ranking.bonuses, []bonus{{quoteLexeme(prefix) + ":*", match.InexactScore}})
 		}
-	}
-	if r.Format == firstFormat && analysis.HasEmoji(text) {
-		q.notes = []string{noteEmoji}
 	}
 	return q, nil
 }

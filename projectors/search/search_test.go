@@ -209,32 +209,6 @@ func TestClausesThatElasticsearchRefuses(t *testing.T) {
 	}
 }
 
-func TestNotes(t *testing.T) {
-	t.Parallel()
-	s, _ := shop(t)
-	for filter, want := range map[string]string{
-		"total:1,5":               "total:1.5",
-		"status:paid,total:5":     "separated by a space",
-		"total:1,5,7":             "",
-		"lines:1,5":               "",
-		"status:paid,shipped":     "",
-		"status:env:prod,team:my": "",
-		"status:(paid)":           "status:paid",
-		"status:[paid]":           "status:paid",
-		"status:paid|shipped":     "status:paid,shipped",
-		"status:pa%":              "status:pa*",
-		`status:"a|b c"`:          "",
-	} {
-		filters, err := ParseFilters(filter)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if notes := strings.Join(found(t, s, Query{Filters: filters}).Notes, "\n"); !strings.Contains(notes, want) || (notes == "") != (want == "") {
-			t.Errorf("%s: notes %q, want %q", filter, notes, want)
-		}
-	}
-}
-
 // Postgres writes the float -0 as -0, and treats it as equal to 0.
 func TestZeroHasNoSign(t *testing.T) {
 	t.Parallel()

@@ -36,6 +36,7 @@ func RunSearch(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
 	put(t, g, 5, shopDocuments()...)
 	must(t, e.Store.Promote(t.Context(), 1))
 	t.Run("filters", e.filters)
+	t.Run("notes", e.notes)
 	t.Run("text", e.text)
 	t.Run("order", e.order)
 	t.Run("facets", e.facets)
@@ -127,6 +128,30 @@ func (e Engine) filters(t *testing.T) {
 	} {
 		if got, _ := e.search(t, filter, query.Query{}); got != want {
 			t.Errorf("%s: got %q, want %q", filter, got, want)
+		}
+	}
+}
+
+// notes checks the hints for filters that are valid, but were probably meant otherwise.
+func (e Engine) notes(t *testing.T) {
+	for filter, want := range map[string]string{
+		"total:1,5":               "total:1.5",
+		"status:paid,total:5":     "separated by a space",
+		"total:1,5,7":             "",
+		"id:1,5":                  "",
+		"status:paid,shipped":     "",
+		"status:env:prod,team:my": "",
+		"status:(paid)":           "status:paid",
+		"status:[paid]":           "status:paid",
+		"status:paid|shipped":     "status:paid,shipped",
+		"status:pa%":              "status:pa*",
+		`status:"a|b c"`:          "",
+	} {
+		for _, q := range []query.Query{{}, {Text: "lamp"}, {NoHits: true}} {
+			_, result := e.search(t, filter, q)
+			if notes := strings.Join(result.Notes, "\n"); !strings.Contains(notes, want) || (notes == "") != (want == "") {
+				t.Errorf("%s, text %q, no hits %t: notes %q, want %q", filter, q.Text, q.NoHits, notes, want)
+			}
 		}
 	}
 }

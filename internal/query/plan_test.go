@@ -1,0 +1,34 @@
+package query
+
+import "testing"
+
+func TestPlanHasTheOriginOfEachField(t *testing.T) {
+	c := CatalogOf([]FieldType{{Path: "raw", Type: "none"}, {Path: "note", Type: "text"}, {Path: "attrs", Type: "flattened"}})
+	for _, restriction := range []*Restriction{nil, {Visible: func(string) bool { return true }}} {
+		for path, want := range map[string]int{"note": 1, "note.keyword": 1, "attrs": 2, "attrs.a.b": 2} {
+			p, err := c.Plan(Query{Facets: []string{path}, Restriction: restriction})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := p.Facets[0].Origin; got != want {
+				t.Errorf("%s: origin %d, want %d", path, got, want)
+			}
+		}
+	}
+}
+
+func TestNotesRevealNoHiddenField(t *testing.T) {
+	c := CatalogOf([]FieldType{{Path: "status", Type: "keyword"}, {Path: "margin", Type: "double"}})
+	for _, visible := range []bool{true, false} {
+		p, err := c.Plan(Query{
+			Filters:     []Filter{{Field: "status", Values: []string{"paid", "margin:5"}}},
+			Restriction: &Restriction{Visible: func(path string) bool { return visible || path == "status" }},
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if (len(p.Notes) > 0) != visible {
+			t.Errorf("margin is visible: %t; notes %q", visible, p.Notes)
+		}
+	}
+}

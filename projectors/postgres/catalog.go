@@ -1,0 +1,134 @@
+package postgres
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/query"
+)
+
+// ignoredColumn holds the paths of fields with a value that is stored but not indexed. Readers name it as in
+// Elasticsearch.
+var ignoredColumn = column{Name: "_ignored", Path: query.IgnoredField, Type: sqlText, List: true}
+
+// searchType returns the type of the column for package query.
+func (c *column) searchType() string {
+	if c.As != "" {
+		return c.As
+	}
+	switch c.Type {
+	case sqlText:
+		if c.Text {
+			return "text"
+		}
+		return "keyword"
+	case sqlSmallint, sqlInteger:
+		return "integer"
+	case sqlBigint:
+		return "long"
+	case sqlFloat, sqlNumeric:
+		return "double"
+	case sqlBool:
+		return "boolean"
+	case sqlInet:
+		return "ip"
+	}
+	return "date"
+}
+
+// catalog returns the fields of the columns. unindexed has further paths, whose values are only stored.
+func (l *layout) catalog(unindexed []string) *query.Catalog {
+	types := make([]query.FieldType, len(l.Columns))
+	for i := range l.Columns {
+		c := &l.Columns[i]
+		types[i] = query.FieldType{Path: c.Path, Type: c.searchType(), NoWords: !c.Words, NoValues: c.NoValues, Many: c.List}
+	}
+	for _, path := range unindexed {
+		types = append(types, query.FieldType{Path: path, Type: asNone})
+	}
+	fields := query.CatalogOf(types)
+	fields.Text, fields.Embedding = l.Text, l.Embedding
+	return fields
+}
+
+// columnOf returns the column of a field of the catalog. A path inside a flattened object gets a column of its own.
+func (l *layout) columnOf(f *query.Field) *column {
+	switch {
+	case f.Path == query.IgnoredField:
+		return &ignoredColumn
+	case f.Keyed:
+		inner := l.Columns[f.Origin]
+		inner.Path = f.Path
+		return &inner
+	}
+	return &l.Columns[f.Origin]
+}
+
+func (l *layout) columnsOf(fields []*query.Field) []*column {
+	columns := make([]*column, len(fields))
+	for i, f := range fields {
+		columns[i] = l.columnOf(f)
+	}
+	return columns
+}
+
+// check returns the plan of a query, or its problems. current is the layout that a new generation would get.
+func (r *record) check(asked query.Query, current *layout) (*query.Plan, error) {
+	named, unindexed := namedPaths(&asked), r.Unindexed
+	outdated := r.Format < rankedFormat && r.Hash == current.definition
+	if outdated {
+		unindexed = current.Unindexed
+	}
+	fields := r.catalog(slices.DeleteFunc(slices.Clone(named), func(path string) bool {
+		return !slices.ContainsFunc(unindexed, func(field string) bool { return path == field || isBelow(path, field) })
+	}))
+	p, err := fields.Plan(asked)
+	if err != nil && outdated {
+		return nil, cmp.Or(needsRebuild(&asked, fields, current.catalog(nil)), err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, path := range named {
+		if !isStorable(path) { // a flattened object accepts any path
+			return nil, fmt.Errorf("%w: the field %q has a character that Postgres cannot store", query.ErrBadQuery, path)
+		}
+	}
+	return p, nil
+}
+
+// needsRebuild returns an error if a query names a visible field that only a rebuilt generation would have.
+func needsRebuild(asked *query.Query, live, rebuilt *query.Catalog) error {
+	for _, path := range namedPaths(asked) {
+		visible := asked.Restriction == nil || asked.Restriction.Visible(path)
+		if visible && live.Find(path) == nil && rebuilt.Find(path) != nil {
+			return fmt.Errorf("%w: %q is not indexed, because an earlier version has built the view; %s", query.ErrBadQuery, path, hintRebuild)
+		}
+	}
+	return nil
+}
+
+// namedPaths returns the paths in a query as the reader wrote them.
+func namedPaths(asked *query.Query) []string {
+	named := slices.Concat(asked.Facets, asked.Stats)
+	for _, ranges := range asked.Ranges {
+		named = append(named, ranges.Field)
+	}
+	if asked.Near != nil {
+		named = append(named, asked.Near.Field)
+	}
+	for _, f := range asked.Filters {
+		named = append(named, f.Field)
+	}
+	for _, s := range asked.Sort {
+		named = append(named, s.Field)
+	}
+	return named
+}
+
+// isBelow reports whether a path names something inside an object.
+func isBelow(path, object string) bool {
+	return len(path) > len(object) && path[len(object)] == '.' && strings.HasPrefix(path, object)
+}
