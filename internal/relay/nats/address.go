@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
 // parse returns the URLs of the servers, separated by commas, the subject and the options. Its error names all problems,
 // and contains no part of the credentials.
-func parse(address relay.Address) (servers, subject string, options files, err error) {
+func parse(address relay.Address) (servers, subject string, options natsconn.Files, err error) {
 	var problems []string
 	if err := connurl.Check(address.URL); err != nil {
 		problems = append(problems, err.Error())
@@ -24,12 +25,12 @@ func parse(address relay.Address) (servers, subject string, options files, err e
 		problems = append(problems, "credentials and servers are part of the URL: a secret and an endpoint are not used")
 	}
 	if len(problems) > 0 {
-		return "", "", files{}, errors.New("nats: " + strings.Join(problems, "; ") + ": write a URL such as nats://user:password@nats.example:4222/orders.placed")
+		return "", "", natsconn.Files{}, errors.New("nats: " + strings.Join(problems, "; ") + ": write a URL such as nats://user:password@nats.example:4222/orders.placed")
 	}
 	return servers, subject, options, nil
 }
 
-func split(text string, options *files) (servers, subject string, problems []string) {
+func split(text string, options *natsconn.Files) (servers, subject string, problems []string) {
 	scheme, rest, _ := strings.Cut(text, "://")
 	if scheme != "nats" && scheme != "tls" {
 		problems = append(problems, "the URL does not begin with nats:// or tls://")
@@ -37,7 +38,7 @@ func split(text string, options *files) (servers, subject string, problems []str
 	rest, query, _ := strings.Cut(rest, "?")
 	authority, path, _ := strings.Cut(rest, "/")
 	at := strings.LastIndexByte(authority, '@') + 1
-	problems = append(problems, options.read(query, scheme, at > 0)...)
+	problems = append(problems, options.Read(query, scheme, at > 0)...)
 	var list []string
 	for host := range strings.SplitSeq(authority[at:], ",") {
 		u, err := url.Parse("nats://" + host)

@@ -50,7 +50,7 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	options, err := files.options()
+	options, err := files.Options()
 	if err != nil {
 		return nil, fmt.Errorf("nats: %w", err)
 	}

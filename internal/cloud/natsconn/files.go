@@ -1,4 +1,4 @@
-package nats
+package natsconn
 
 import (
 	"errors"
@@ -16,11 +16,11 @@ import (
 	"github.com/lanternist/lanternist/internal/cloud/broker"
 )
 
-// files are the options of an address.
-type files struct{ creds, ca, cert, key string }
+// Files are the options of a URL: the files of credentials and certificates.
+type Files struct{ creds, ca, cert, key string }
 
-// read reads the options of a URL. hasUser reports whether the URL has a user or a token.
-func (f *files) read(query, scheme string, hasUser bool) (problems []string) {
+// Read reads the options of a URL. hasUser reports whether the URL has a user or a token.
+func (f *Files) Read(query, scheme string, hasUser bool) (problems []string) {
 	options, err := url.ParseQuery(query)
 	if err != nil {
 		return []string{"the options are not a list of name=value, separated by &"}
@@ -45,9 +45,9 @@ func (f *files) read(query, scheme string, hasUser bool) (problems []string) {
 	return problems
 }
 
-// options checks the files, and returns the options of a connection. The credentials and the client certificate are read
-// again for each connection.
-func (f *files) options() (options []nats.Option, err error) {
+// Options checks the files, and returns the options of a connection. The credentials and the client certificate are
+// read again for each connection.
+func (f *Files) Options() (options []nats.Option, err error) {
 	if f.ca+f.cert+f.key != "" {
 		conf, err := broker.TLS(f.ca, f.cert, f.key)
 		if err != nil {
