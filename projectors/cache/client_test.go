@@ -32,7 +32,7 @@ func TestNewClient(t *testing.T) {
 		"braces":                {URL: "redis://localhost:6379", Prefix: "{a}"},
 		"no such file":          {URL: "rediss://localhost:6379", TLS: TLS{CAFile: "/nowhere"}},
 		"no certificate in":     {URL: "rediss://localhost:6379", TLS: TLS{CAFile: notPEM}},
-		"tls: certificate":      {URL: "rediss://localhost:6379", TLS: TLS{CertFile: notPEM, KeyFile: notPEM}},
+		"tls: cert_file":        {URL: "rediss://localhost:6379", TLS: TLS{CertFile: notPEM, KeyFile: notPEM}},
 	} {
 		c, err := NewClient(cfg, nil)
 		if strings.TrimSpace(want) == "" {

@@ -1,18 +1,18 @@
 package cache
 
 import (
+	"cmp"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -181,26 +181,12 @@ func (t *TLS) apply(conf *tls.Config) (*tls.Config, error) {
 		}
 		return nil, nil
 	}
-	conf = conf.Clone()
-	if t.ServerName != "" {
-		conf.ServerName = t.ServerName
-	}
-	if t.CAFile != "" {
-		pem, err := os.ReadFile(t.CAFile)
-		if err != nil {
-			return nil, fmt.Errorf("redis tls: authorities: %w", err)
-		}
-		conf.RootCAs = x509.NewCertPool()
-		if !conf.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("redis tls: no certificate in %s", t.CAFile)
-		}
-	}
-	if t.CertFile != "" || t.KeyFile != "" {
-		pair, err := tls.LoadX509KeyPair(t.CertFile, t.KeyFile)
-		if err != nil {
-			return nil, fmt.Errorf("redis tls: certificate: %w", err)
-		}
-		conf.Certificates = []tls.Certificate{pair}
+	conf, err := outgoing.TLS{
+		CAFile: t.CAFile, CertFile: t.CertFile, KeyFile: t.KeyFile,
+		ServerName: cmp.Or(t.ServerName, conf.ServerName), Insecure: conf.InsecureSkipVerify,
+	}.Config()
+	if err != nil {
+		return nil, fmt.Errorf("redis tls: %w", err)
 	}
 	return conf, nil
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nkeys"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // Files are the options of a URL: the files of credentials and certificates.
@@ -49,7 +49,7 @@ func (f *Files) Read(query, scheme string, hasUser bool) (problems []string) {
 // read again for each connection.
 func (f *Files) Options() (options []nats.Option, err error) {
 	if f.ca+f.cert+f.key != "" {
-		conf, err := broker.TLS(f.ca, f.cert, f.key)
+		conf, err := outgoing.TLS{CAFile: f.ca, CertFile: f.cert, KeyFile: f.key}.Config()
 		if err != nil {
 			return nil, err
 		}

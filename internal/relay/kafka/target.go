@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
@@ -56,7 +56,7 @@ func open(ctx context.Context, given relay.Address) (*Target, error) {
 		kgo.MetadataMaxAge(3 * time.Minute), // Event Hubs closes connections that are idle for 4 minutes
 	}}
 	if a.tls {
-		conf, err := broker.TLS(a.caFile, a.certFile, a.keyFile)
+		conf, err := outgoing.TLS{CAFile: a.caFile, CertFile: a.certFile, KeyFile: a.keyFile}.Config()
 		if err != nil {
 			return nil, fmt.Errorf("kafka address: %w", err)
 		}

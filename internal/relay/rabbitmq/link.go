@@ -96,8 +96,8 @@ func (l *link) openChannel() (err error) {
 	return l.channel.Confirm(false)
 }
 
-// outgoing is a message on its way.
-type outgoing struct {
+// outbound is a message on its way.
+type outbound struct {
 	index         int // in the messages of the call
 	exchange, key string
 	mandatory     bool
@@ -114,7 +114,7 @@ type answers struct {
 }
 
 // publish sends messages and waits for the answers. It ends early only when the connection breaks.
-func (l *link) publish(batch []outgoing) (a answers) {
+func (l *link) publish(batch []outbound) (a answers) {
 	confirmations := make([]*amqp.DeferredConfirmation, len(batch))
 	table := amqp.Table{} // the library encodes it before it returns
 	l.socket.hold()

@@ -81,10 +81,10 @@ func (t *Target) connect(ctx context.Context) (err error) {
 // are still on their way, and connect waits for the answers: a server whose disk is full reads them when it has space
 // again, even if the connection is closed by then.
 func (t *Target) publish(ctx context.Context, messages []relay.Message, indexes []int) (answers, error) {
-	batch := make([]outgoing, len(indexes))
+	batch := make([]outbound, len(indexes))
 	for n, i := range indexes {
 		exchange, key := t.address.route(&messages[i])
-		batch[n] = outgoing{index: i, exchange: exchange, key: key, mandatory: !t.address.optional, publishing: publishing(&messages[i])}
+		batch[n] = outbound{index: i, exchange: exchange, key: key, mandatory: !t.address.optional, publishing: publishing(&messages[i])}
 		batch[n].headers = slices.Clone(messages[i].Headers) // they may be needed after Send has returned
 	}
 	l, done := t.link, make(chan answers, 1)

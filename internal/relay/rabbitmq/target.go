@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
@@ -39,7 +39,7 @@ func open(given relay.Address) (*Target, error) {
 	}
 	t := &Target{address: a, patience: patience}
 	if a.scheme == "amqps" {
-		if t.tls, err = broker.TLS(a.caFile, a.certFile, a.keyFile); err != nil {
+		if t.tls, err = (outgoing.TLS{CAFile: a.caFile, CertFile: a.certFile, KeyFile: a.keyFile}).Config(); err != nil {
 			return nil, fmt.Errorf("rabbitmq address: %w", err)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/redis/go-redis/v9/logging"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -50,7 +50,7 @@ func Open(_ context.Context, address relay.Address) (relay.Target, error) {
 	}
 	s := o.server
 	if s.TLSConfig != nil {
-		conf, err := broker.TLS(o.caFile, o.certFile, o.keyFile)
+		conf, err := outgoing.TLS{CAFile: o.caFile, CertFile: o.certFile, KeyFile: o.keyFile}.Config()
 		if err != nil {
 			return nil, fmt.Errorf("redis: %w", err)
 		}

@@ -24,8 +24,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/lanternist/lanternist/internal/cloud/broker"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/devstack/tlsproxy"
 )
@@ -42,7 +42,7 @@ type mutualTLS struct {
 func newMutualTLS(t *testing.T) mutualTLS {
 	ca := tlsproxy.NewAuthority(t)
 	cert, key := ca.Issue("relay")
-	client, err := broker.TLS(ca.File, cert, key)
+	client, err := outgoing.TLS{CAFile: ca.File, CertFile: cert, KeyFile: key}.Config()
 	must(t, err)
 	return mutualTLS{ca.Server(tls.RequireAndVerifyClientCert), client, "ca_file=" + ca.File + "&cert_file=" + cert + "&key_file=" + key}
 }
