@@ -12,6 +12,7 @@ import (
 	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/maintnotifications"
 
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -22,7 +23,9 @@ type Config struct {
 	// a cluster by some of its nodes, redis+sentinel://host:port?master_name=name a group watched by sentinels; with an
 	// s after redis (rediss+cluster://) for TLS. Other options of the client may follow as query parameters.
 	URL string
-	TLS TLS
+	// RenewableURL supplies other users and passwords after a refused login. Default: those of URL never change.
+	RenewableURL *secret.Value
+	TLS          TLS
 	// Prefix begins every key. Default "lanternist:".
 	Prefix string
 	// TombstoneTTL is how long a deletion is remembered, so that no older write can undo it. It must be longer than a
@@ -126,7 +129,11 @@ func (c *Config) dialSingle(rawURL string) (redis.UniversalClient, error) {
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
 	o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 	o.PoolSize = c.poolSize(o.PoolSize)
-	return redis.NewClient(o), nil
+	l := c.newLogin(credentials{o.Username, o.Password}, inAuthority)
+	o.CredentialsProvider = l.get
+	client := redis.NewClient(o)
+	client.AddHook(l)
+	return client, nil
 }
 
 func (c *Config) dialCluster(rawURL string) (redis.UniversalClient, error) {
@@ -143,7 +150,11 @@ func (c *Config) dialCluster(rawURL string) (redis.UniversalClient, error) {
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
 	o.MaintNotificationsConfig = &maintnotifications.Config{Mode: maintnotifications.ModeDisabled}
 	o.PoolSize = c.poolSize(o.PoolSize)
-	return redis.NewClusterClient(o), nil
+	l := c.newLogin(credentials{o.Username, o.Password}, inAuthority)
+	o.CredentialsProvider = l.get
+	client := redis.NewClusterClient(o)
+	client.OnNewNode(func(node *redis.Client) { node.AddHook(l) })
+	return client, nil
 }
 
 func (c *Config) dialSentinel(rawURL string) (redis.UniversalClient, error) {
@@ -162,7 +173,14 @@ func (c *Config) dialSentinel(rawURL string) (redis.UniversalClient, error) {
 	o.DisableIdentity = true
 	o.MaxRetries, o.DialerRetries = retries, dialerRetries
 	o.PoolSize = c.poolSize(o.PoolSize)
-	return redis.NewFailoverClient(o), nil
+	if o.SentinelPassword != "" {
+		c.newLogin(credentials{o.SentinelUsername, o.SentinelPassword}, inAuthority).takeOverSentinels(o)
+	}
+	l := c.newLogin(credentials{o.Username, o.Password}, inQuery)
+	o.CredentialsProvider = l.get
+	client := redis.NewFailoverClient(o)
+	client.AddHook(l)
+	return client, nil
 }
 
 // poolSize returns the configured size, or the one from the URL if none is configured.

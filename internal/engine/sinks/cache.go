@@ -70,7 +70,8 @@ func CacheClient(c *config.Config, circuit *projectors.Circuit, log *slog.Logger
 		return nil, nil
 	}
 	return cache.NewClient(cache.Config{
-		URL: r.URL.Reveal(), TLS: cache.TLS{CAFile: c.Path(r.CAFile)}, Prefix: *r.Prefix, Timeout: r.Timeout.D(), Circuit: circuit,
+		URL: r.URL.Reveal(), RenewableURL: r.URL.Renewable(), TLS: cache.TLS{CAFile: c.Path(r.CAFile)},
+		Prefix: *r.Prefix, Timeout: r.Timeout.D(), Circuit: circuit,
 	}, log)
 }
 
