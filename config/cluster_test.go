@@ -41,6 +41,9 @@ func TestNodeAddress(t *testing.T) {
 
 func TestJournalAndClusterProblems(t *testing.T) {
 	for text, want := range map[string]string{
+		"journal: {stream_size: 1GiB}":                                              "applies only to a journal on NATS",
+		"journal: {url: 'nats://a', stream_size: 1MiB}":                             "want at least 3MiB",
+		"journal: {url: 'nats://a', stream_size: 3GiB, retention: {size: 2GiB}}":    "want at most 1GiB",
 		"journal: {schema: state}":                                                  "journal.schema applies only to a journal in Postgres",
 		"journal: {url: 'host=db dbname=state'}":                                    "journal.url must be a URL",
 		"journal: {url: 'postgres://db/state', stream: s}":                          "journal.stream applies only to a journal on NATS",

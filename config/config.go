@@ -107,6 +107,8 @@ type Journal struct {
 	Stream string `yaml:"stream"`
 	// Replicas of the JetStream stream. Default 1.
 	Replicas int `yaml:"replicas"`
+	// StreamSize limits each of the three streams on NATS, for accounts that require a limit. Default none.
+	StreamSize Size `yaml:"stream_size,omitempty"`
 	// Retention bounds the journal. What an active projector still needs is never dropped.
 	Retention Retention `yaml:"retention"`
 }
@@ -115,7 +117,7 @@ type Journal struct {
 type Retention struct {
 	// Age of the oldest batch that is kept. Default 7d.
 	Age Duration `yaml:"age"`
-	// Size on disk. Default 50GiB, and 5GiB in Postgres.
+	// Size on disk. Default 50GiB, and 5GiB in Postgres. It is at most a third of Journal.StreamSize.
 	Size Size `yaml:"size"`
 }
 

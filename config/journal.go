@@ -31,6 +31,9 @@ func (j *Journal) setDefaults() {
 	}
 	orString(&j.Stream, "lanternist")
 	or(&j.Replicas, 1)
+	if j.StreamSize >= streamSizeMin {
+		or(&j.Retention.Size, min(50<<30, j.retentionMax()))
+	}
 	or(&j.Retention.Size, 50<<30)
 }
 
@@ -42,6 +45,7 @@ func (p *parser) validateJournal(c *Config) {
 	if p.refused["journal.url"] {
 		return // it is unknown which settings apply
 	}
+	p.validateStreamSize(j)
 	if !j.InPostgres() {
 		p.atLeast("journal.replicas", j.Replicas, 1)
 		if url := j.URL.Reveal(); !strings.Contains(url, "://") && strings.Contains(url, "=") {
@@ -58,6 +62,25 @@ func (p *parser) validateJournal(c *Config) {
 		p.add(p.line("journal.replicas"), "journal.replicas applies only to a journal on NATS; remove it. In Postgres, a synchronous standby keeps the second copy")
 	}
 	p.validateJournalSchema(c)
+}
+
+const streamSizeMin Size = 3 << 20
+
+// retentionMax returns the largest retention, in whole MiB, at which the journal is trimmed before its stream is full.
+// NATS also counts subjects and headers, which can be larger than a small batch.
+func (j Journal) retentionMax() Size { return j.StreamSize / 3 >> 20 << 20 }
+
+func (p *parser) validateStreamSize(j Journal) {
+	switch line := p.line("journal.stream_size"); {
+	case j.StreamSize == 0:
+	case !j.OnNATS():
+		p.add(line, "journal.stream_size applies only to a journal on NATS; remove it, and set journal.retention.size")
+	case j.StreamSize < streamSizeMin:
+		p.add(line, "journal.stream_size is %s; want at least %s", j.StreamSize, streamSizeMin)
+	case j.Retention.Size > j.StreamSize/3:
+		p.add(p.line("journal.retention.size"), "journal.retention.size is %s; want at most %s, a third of journal.stream_size, "+
+			"or the stream can be full before the journal is trimmed", j.Retention.Size, j.retentionMax())
+	}
 }
 
 func (p *parser) validateJournalSchema(c *Config) {

@@ -10,6 +10,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 )
 
@@ -32,14 +33,33 @@ type jetStreamStore struct {
 //
 // While no server answers, changes wait until one does or their context ends, and reads fail after readPatience.
 func OpenJetStream(ctx context.Context, url, bucket string, replicas int, log *slog.Logger) (Store, error) {
-	conn, err := natsconn.Connect(url, "lanternist control "+bucket, log)
+	return OpenJetStreamWith(ctx, url, JetStreamConfig{Bucket: bucket, Replicas: replicas}, log)
+}
+
+// JetStreamConfig configures a store on NATS.
+type JetStreamConfig struct {
+	// Bucket is the name of the key-value bucket. Required.
+	Bucket string
+	// Replicas is how many servers keep a bucket that is created. Default 1.
+	Replicas int
+	// MaxBytes limits the bucket. Changes wait while it is full. The limit of an existing bucket is only ever raised.
+	// Default: no limit.
+	MaxBytes int64
+	// RenewableURL supplies another login after the servers have refused one. Default: the login never changes.
+	RenewableURL *secret.Value
+}
+
+// OpenJetStreamWith is OpenJetStream with all settings.
+func OpenJetStreamWith(ctx context.Context, url string, cfg JetStreamConfig, log *slog.Logger) (Store, error) {
+	bucket := cfg.Bucket
+	conn, err := natsconn.Open(url, cfg.RenewableURL, "lanternist control "+bucket, log)
 	if err != nil {
 		return nil, fmt.Errorf("open control bucket %s: %w", bucket, err)
 	}
 	s := &jetStreamStore{conn: conn, log: log}
-	if err := s.bind(ctx, bucket, replicas); err != nil {
+	if err := s.bind(ctx, cfg); err != nil {
 		conn.Close()
-		return nil, fmt.Errorf("open control bucket %s: %w", bucket, err)
+		return nil, fmt.Errorf("open control bucket %s: %w", bucket, natsconn.ExplainSize(err))
 	}
 	if most := conn.MaxPayload(); most < MaxValue {
 		log.Debug("nats server limits the size of control values", "max_payload", most)
@@ -48,7 +68,8 @@ func OpenJetStream(ctx context.Context, url, bucket string, replicas int, log *s
 }
 
 // bind finds or makes the bucket, checks that it forgets nothing, and clears old markers away.
-func (s *jetStreamStore) bind(ctx context.Context, bucket string, replicas int) error {
+func (s *jetStreamStore) bind(ctx context.Context, cfg JetStreamConfig) error {
+	bucket := cfg.Bucket
 	js, err := jetstream.New(s.conn)
 	if err != nil {
 		return err
@@ -57,13 +78,16 @@ func (s *jetStreamStore) bind(ctx context.Context, bucket string, replicas int) 
 	if errors.Is(err, jetstream.ErrBucketNotFound) {
 		_, err = js.CreateKeyValue(ctx, jetstream.KeyValueConfig{
 			Bucket: bucket, Description: "Lanternist control state", History: 1, Storage: jetstream.FileStorage,
-			Replicas: max(replicas, 1),
+			Replicas: max(cfg.Replicas, 1), MaxBytes: cfg.MaxBytes,
 		})
 	}
 	if err != nil {
 		return err
 	}
 	if s.stream, err = natsconn.StreamReadFromLeader(ctx, js, natsconn.BucketStream+bucket); err != nil {
+		return err
+	}
+	if s.stream, err = natsconn.Grow(ctx, js, s.stream, cfg.MaxBytes); err != nil {
 		return err
 	}
 	if s.kv, err = js.KeyValue(ctx, bucket); err != nil { // again: it reads as the stream allowed when it was opened

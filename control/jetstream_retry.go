@@ -38,7 +38,7 @@ func (s *jetStreamStore) repeat(ctx context.Context, request func(context.Contex
 			return context.Cause(ctx)
 		}
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
-		err := request(attempt)
+		err := natsconn.ExplainSize(request(attempt))
 		cancel()
 		if err == nil || !natsconn.Passes(err) {
 			if s.away.Swap(false) {

@@ -11,6 +11,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -100,7 +101,7 @@ func (l *Log) publish(ctx context.Context, sequence uint64, msg *nats.Msg) error
 	defer cancel()
 	ack, err := l.js.PublishMsg(ctx, msg, jetstream.WithExpectStream(l.name), jetstream.WithExpectLastSequence(sequence-1))
 	if err != nil {
-		return err
+		return natsconn.ExplainSize(err)
 	}
 	if ack.Sequence != sequence {
 		return fmt.Errorf("%w: entry %d was stored as %d", journal.ErrFenced, sequence, ack.Sequence)

@@ -102,5 +102,5 @@ func (s *Shared) storeFence(ctx context.Context, term, previous uint64) error {
 	msg := nats.NewMsg(s.raw.termSubject())
 	msg.Header.Set(headerTerm, strconv.FormatUint(term, 10))
 	_, err := s.raw.js.PublishMsg(ctx, msg, jetstream.WithExpectStream(s.raw.name), jetstream.WithExpectLastSequencePerSubject(previous))
-	return err
+	return natsconn.ExplainSize(err)
 }

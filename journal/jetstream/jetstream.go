@@ -8,6 +8,7 @@
 package jetstream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -30,6 +32,11 @@ type Config struct {
 	Stream string
 	// Replicas is how many servers keep the stream when it is made, 1 to 5. Default 1.
 	Replicas int
+	// MaxBytes limits the stream, and also that of large entries. Appends wait while one is full. The limit of an
+	// existing stream is only ever raised. Default: no limit.
+	MaxBytes int64
+	// RenewableURL supplies another login after the servers have refused one. Default: the login never changes.
+	RenewableURL *secret.Value
 }
 
 const (
@@ -54,6 +61,7 @@ type Log struct {
 	shared  bool          // it belongs to a Shared, and does not own conn
 
 	replicas int
+	maxBytes int64 // of each stream; -1 for no limit
 	piecesMu sync.Mutex
 	pieces   jetstream.Stream // of large entries; nil until it is needed, see large.go
 
@@ -77,7 +85,7 @@ func Open(ctx context.Context, url string, cfg Config, log *slog.Logger) (*Log, 
 }
 
 func open(ctx context.Context, url string, cfg Config, log *slog.Logger) (*Log, error) {
-	conn, err := natsconn.Connect(url, "lanternist journal "+cfg.Stream, log)
+	conn, err := natsconn.Open(url, cfg.RenewableURL, "lanternist journal "+cfg.Stream, log)
 	if err != nil {
 		return nil, err
 	}
@@ -97,13 +105,19 @@ func open(ctx context.Context, url string, cfg Config, log *slog.Logger) (*Log, 
 func newLog(js jetstream.JetStream, cfg Config, timeout time.Duration, log *slog.Logger) *Log {
 	return &Log{
 		conn: js.Conn(), js: js, name: cfg.Stream, subject: cfg.Stream + ".batches", log: log,
-		replicas: max(cfg.Replicas, 1), timeout: timeout,
+		replicas: max(cfg.Replicas, 1), maxBytes: cmp.Or(cfg.MaxBytes, -1), timeout: timeout,
 	}
 }
 
 // Remove deletes a stream, and all that is in it; it is no error when there is none.
 func Remove(ctx context.Context, url, stream string, log *slog.Logger) error {
-	conn, err := natsconn.Connect(url, "lanternist journal "+stream, log)
+	return RemoveWith(ctx, url, Config{Stream: stream}, log)
+}
+
+// RemoveWith is Remove for the stream and the login of a configuration.
+func RemoveWith(ctx context.Context, url string, cfg Config, log *slog.Logger) error {
+	stream := cfg.Stream
+	conn, err := natsconn.Open(url, cfg.RenewableURL, "lanternist journal "+stream, log)
 	if err != nil {
 		return fmt.Errorf("remove journal stream %s: %w", stream, err)
 	}
@@ -131,13 +145,15 @@ func (l *Log) bind(ctx context.Context, cfg Config) error {
 			Discard:     jetstream.DiscardNew,
 			Storage:     jetstream.FileStorage,
 			MaxMsgs:     -1,
-			MaxBytes:    -1,
+			MaxBytes:    l.maxBytes,
 			Replicas:    max(cfg.Replicas, 1),
 			DenyDelete:  true,
 		})
+	} else if err == nil {
+		l.stream, err = natsconn.Grow(ctx, l.js, l.stream, l.maxBytes)
 	}
 	if err != nil {
-		return err
+		return natsconn.ExplainSize(err)
 	}
 	info, err := l.stream.Info(ctx)
 	if err != nil {
@@ -154,7 +170,10 @@ func (l *Log) bind(ctx context.Context, cfg Config) error {
 		return fmt.Errorf("the server takes messages of %d bytes, which leaves %d for a batch: set max_payload to at least 1MB", l.conn.MaxPayload(), l.most)
 	}
 	l.last, l.empty = info.State.LastSeq, info.State.Msgs == 0
-	return nil
+	if l.maxBytes > 0 { // the account may lack the storage, which should not show only at the first large entry
+		_, err = l.openPieces(ctx, true)
+	}
+	return err
 }
 
 // checkStream returns an error if a stream drops entries by itself, or cannot be appended to.

@@ -98,12 +98,14 @@ func (l *Log) openPieces(ctx context.Context, wanted bool) (jetstream.Stream, er
 			Discard:     jetstream.DiscardNew,
 			Storage:     jetstream.FileStorage,
 			MaxMsgs:     -1,
-			MaxBytes:    -1,
+			MaxBytes:    l.maxBytes,
 			Replicas:    l.replicas,
 		})
+	} else if err == nil {
+		stream, err = natsconn.Grow(ctx, l.js, stream, l.maxBytes)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("stream of large entries: %w", err)
+		return nil, fmt.Errorf("stream of large entries: %w", natsconn.ExplainSize(err))
 	}
 	l.pieces = stream
 	return stream, nil
@@ -115,7 +117,7 @@ func (l *Log) storePieces(ctx context.Context, sequence uint64, entry []byte) (*
 	for {
 		if _, err := l.openPieces(ctx, true); err == nil {
 			break
-		} else if errors.Is(err, nats.ErrConnectionClosed) {
+		} else if errors.Is(err, nats.ErrConnectionClosed) || natsconn.SizeRefused(err) {
 			return nil, translate(err)
 		} else if waitErr := retry.Wait(ctx); waitErr != nil {
 			return nil, fmt.Errorf("%w: %w", waitErr, err)
@@ -155,6 +157,7 @@ func (l *Log) storePiece(ctx context.Context, sequence uint64, c *claim, piece [
 		case errors.Is(err, nats.ErrMaxPayload):
 			return 0, fmt.Errorf("%w: %w", journal.ErrTooLarge, err)
 		}
+		err = natsconn.ExplainSize(err)
 		l.log.Warn("piece of a large journal entry not acknowledged, trying again", "sequence", sequence, "piece", c.pieces, "error", err)
 		if waitErr := retry.Wait(ctx); waitErr != nil {
 			return 0, fmt.Errorf("%w: %w", waitErr, err)

@@ -25,7 +25,8 @@ func bucketStream(bucket string) string { return "KV_" + bucket }
 // streams returns the deployment's existing streams on the NATS servers: the journal, its large entries, and the
 // control store.
 func (r *Remover) streams(ctx context.Context) (there []string, err error) {
-	conn, err := natsconn.Connect(r.cfg.Journal.URL.Reveal(), "lanternist remove", engine.Quiet)
+	url := r.cfg.Journal.URL
+	conn, err := natsconn.Open(url.Reveal(), url.Renewable(), "lanternist remove", engine.Quiet)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +51,8 @@ func (r *Remover) streams(ctx context.Context) (there []string, err error) {
 
 func (r *Remover) removeStream(name string) func(context.Context) error {
 	return func(ctx context.Context) error {
-		return jetstream.Remove(ctx, r.cfg.Journal.URL.Reveal(), name, engine.Quiet)
+		url := r.cfg.Journal.URL
+		return jetstream.RemoveWith(ctx, url.Reveal(), jetstream.Config{Stream: name, RenewableURL: url.Renewable()}, engine.Quiet)
 	}
 }
 

@@ -147,7 +147,7 @@ func (s *State) publish(ctx context.Context, msgs ...*nats.Msg) (revision uint64
 	case code == codeBatchTooLarge:
 		return 0, fmt.Errorf("%w: %w: set the servers' batch limit to at least %d messages", control.ErrTooLarge, err, batchMax)
 	case err != nil:
-		return 0, err
+		return 0, natsconn.ExplainSize(err)
 	}
 	s.settle()
 	return ack.Sequence, nil

@@ -36,7 +36,8 @@ func (s *State) Log(ctx context.Context, fence cluster.Fence) (journal.Log, erro
 }
 
 func (s *State) openShared(ctx context.Context) (*jetstream.Shared, error) {
-	return jetstream.OpenShared(ctx, s.js, jetstream.Config{Stream: s.cfg.Stream, Replicas: s.cfg.Replicas}, s.log)
+	cfg := jetstream.Config{Stream: s.cfg.Stream, Replicas: s.cfg.Replicas, MaxBytes: s.cfg.MaxBytes}
+	return jetstream.OpenShared(ctx, s.js, cfg, s.log)
 }
 
 // enter sets the fence of a term, unless this log has done that.

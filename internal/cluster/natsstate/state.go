@@ -32,6 +32,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -61,10 +62,14 @@ const (
 type Config struct {
 	// URL has the addresses of the servers, separated by commas.
 	URL string
+	// RenewableURL supplies another login after the servers have refused one. Default: the login never changes.
+	RenewableURL *secret.Value
 	// Stream is the name of the journal's stream and of the control bucket. Default "LANTERNIST".
 	Stream string
 	// Replicas is how many servers keep a stream that is created. Default 1.
 	Replicas int
+	// MaxBytes limits the bucket and each stream, as in the journal's own configuration. Default: no limit.
+	MaxBytes int64
 }
 
 // State is the shared state of a deployment. All its stores use one connection. It implements cluster.Backend.
@@ -92,7 +97,7 @@ type State struct {
 // server answers.
 func Open(ctx context.Context, cfg Config, log *slog.Logger) (*State, error) {
 	cfg.Stream, cfg.Replicas = cmp.Or(cfg.Stream, "LANTERNIST"), max(cfg.Replicas, 1)
-	conn, err := natsconn.Connect(cfg.URL, "lanternist cluster "+cfg.Stream, log,
+	conn, err := natsconn.Open(cfg.URL, cfg.RenewableURL, "lanternist cluster "+cfg.Stream, log,
 		nats.ReconnectWait(reconnectWait), nats.FlusherTimeout(flushTimeout))
 	if errors.Is(err, nats.ErrNoServers) {
 		err = fmt.Errorf("%w: %w", journal.ErrUnreachable, err)
@@ -146,10 +151,13 @@ func (s *State) bind(ctx context.Context) error {
 			Name: natsconn.BucketStream + s.cfg.Stream, Description: "Lanternist control state",
 			Subjects: []string{natsconn.BucketSubject + s.cfg.Stream + ".>"}, Storage: jetstream.FileStorage,
 			Replicas: s.cfg.Replicas, Discard: jetstream.DiscardNew, AllowRollup: true, DenyDelete: true,
+			MaxBytes: s.cfg.MaxBytes,
 		}))
+	} else if err == nil {
+		stream, err = natsconn.Grow(ctx, s.js, stream, s.cfg.MaxBytes)
 	}
 	if err != nil {
-		return err
+		return natsconn.ExplainSize(err)
 	}
 	c := stream.CachedInfo().Config
 	if c.MaxAge != 0 {

@@ -53,7 +53,10 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 		}
 		return state, nil
 	case j.OnNATS():
-		state, err := natsstate.Open(ctx, natsstate.Config{URL: j.URL.Reveal(), Stream: j.Stream, Replicas: j.Replicas}, log)
+		state, err := natsstate.Open(ctx, natsstate.Config{
+			URL: j.URL.Reveal(), RenewableURL: j.URL.Renewable(),
+			Stream: j.Stream, Replicas: j.Replicas, MaxBytes: int64(j.StreamSize),
+		}, log)
 		if err != nil {
 			return nil, err
 		}

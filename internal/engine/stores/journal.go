@@ -77,7 +77,7 @@ func openBackendLog(ctx context.Context, cfg *config.Config, o Options) (journal
 
 func openLogOn(ctx context.Context, d *disk.Disk, c *config.Config, log *slog.Logger) (entries journal.Log, err error) {
 	if url := c.Journal.URL.Reveal(); url != "" {
-		entries, err = jetstream.Open(ctx, url, jetstream.Config{Stream: c.Journal.Stream, Replicas: c.Journal.Replicas}, log)
+		entries, err = jetstream.Open(ctx, url, streamConfig(c.Journal), log)
 	} else {
 		entries, err = segments.Open(c.Path(c.Journal.Dir), segments.Config{Disk: d}, log)
 	}
@@ -85,6 +85,12 @@ func openLogOn(ctx context.Context, d *disk.Disk, c *config.Config, log *slog.Lo
 		return nil, fmt.Errorf("open journal: %w", err)
 	}
 	return entries, nil
+}
+
+func streamConfig(j config.Journal) jetstream.Config {
+	return jetstream.Config{
+		Stream: j.Stream, Replicas: j.Replicas, MaxBytes: int64(j.StreamSize), RenewableURL: j.URL.Renewable(),
+	}
 }
 
 func openLog(ctx context.Context, s *Stores) (err error) {
@@ -163,7 +169,7 @@ func (s *Stores) ReplaceLog(ctx context.Context, id string) error {
 	}
 	s.Log = nil
 	if url := s.cfg.Journal.URL.Reveal(); url != "" {
-		if err := jetstream.Remove(ctx, url, s.cfg.Journal.Stream, s.log); err != nil {
+		if err := jetstream.RemoveWith(ctx, url, streamConfig(s.cfg.Journal), s.log); err != nil {
 			return err
 		}
 		s.log.Warn("journal removed", "stream", s.cfg.Journal.Stream, "journal", id)

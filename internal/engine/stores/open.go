@@ -149,7 +149,9 @@ func openControl(ctx context.Context, s *Stores) (err error) {
 	case c.URL.IsZero():
 		s.Control, err = control.OpenPebbleOn(s.disks.control, s.cfg.Path(s.cfg.Control.Dir), s.log)
 	default:
-		s.Control, err = control.OpenJetStream(ctx, c.URL.Reveal(), c.Stream, c.Replicas, s.log)
+		s.Control, err = control.OpenJetStreamWith(ctx, c.URL.Reveal(), control.JetStreamConfig{
+			Bucket: c.Stream, Replicas: c.Replicas, MaxBytes: int64(c.StreamSize), RenewableURL: c.URL.Renewable(),
+		}, s.log)
 	}
 	if err == nil {
 		s.OnClose(s.Control.Close)

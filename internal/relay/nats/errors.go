@@ -8,6 +8,7 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
+	"github.com/lanternist/lanternist/internal/cloud/natsconn"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -21,10 +22,8 @@ const (
 
 // connectError returns the error of a connection with its class.
 func connectError(err error) error {
-	for _, refused := range []error{nats.ErrAuthorization, nats.ErrAuthExpired, nats.ErrAuthRevoked, nats.ErrAccountAuthExpired} {
-		if errors.Is(err, refused) {
-			return projectors.Fatalf("check the user and password in the URL, or its creds_file", "%w", err)
-		}
+	if natsconn.LoginRefused(err) {
+		return projectors.Fatalf("check the user and password in the URL, or its creds_file", "%w", err)
 	}
 	return err
 }
