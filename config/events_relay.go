@@ -73,6 +73,14 @@ func (r *Relay) Target() (kind, url string) {
 	return "", ""
 }
 
+// Address returns the address of the target.
+func (r *Relay) Address() Secret {
+	if kind, _ := r.Target(); kind != "" {
+		return *r.targets()[kind]
+	}
+	return Secret{}
+}
+
 // The URLs of an SQS queue and of a Service Bus namespace. Other URLs with sqs or servicebus in their host are webhooks.
 const (
 	queueURL     = `^https://sqs[.-]([^/]*/([^?]*/)?[0-9]{12}/|[^/]*\.(amazonaws\.(com|com\.cn|eu)|api\.aws|localstack\.cloud)[:/])`
@@ -94,8 +102,7 @@ func (r *Relay) UnmarshalYAML(n *yaml.Node) error {
 	}
 	for _, b := range beginnings {
 		if regexp.MustCompile(b.pattern).MatchString(n.Value) {
-			*r.targets()[b.kind] = NewSecret(n.Value)
-			return nil
+			return r.targets()[b.kind].UnmarshalYAML(n)
 		}
 	}
 	return &yaml.TypeError{Errors: []string{fmt.Sprintf("line %d: to: the address does not say what it is of; write {NAME: address} with one of %s",

@@ -76,6 +76,9 @@ func New(cfg Config, target Target) *Relay {
 // Configure sets what the relay needs of its projector, and takes the attempts, the backoff and Confirm from it.
 func (r *Relay) Configure(cfg *stream.Config) {
 	if cfg.Confirm != nil {
+		if t, ok := r.target.(*renewing); ok {
+			t.confirm = cfg.Confirm // it can make a second request
+		}
 		r.target = confirmedTarget{r.target, cfg.Confirm}
 	}
 	cfg.OnRefusal, cfg.Order, cfg.MaxAttempts = stream.Hold, r.order, cmp.Or(cfg.MaxAttempts, 3)
