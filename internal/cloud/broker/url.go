@@ -1,3 +1,4 @@
+// Package broker has what the addresses of several brokers have in common: the parts and options of a URL.
 package broker
 
 import (
