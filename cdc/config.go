@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"regexp"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/secret"
 )
 
 // Config says which tables of which database are captured, and how. A zero value of a field that names a
@@ -15,6 +17,8 @@ type Config struct {
 	// URL of the database as libpq understands it, with host, user, password, database and TLS settings
 	// (sslmode, sslrootcert, …). Required.
 	URL string `yaml:"url"`
+	// RenewableURL replaces URL, and is read again after a refused login. Default: none.
+	RenewableURL *secret.Value `yaml:"-" json:"-"`
 	// Slot is the name of the logical replication slot: lower-case letters, digits and underscores, at most 63.
 	// Each reader needs its own. Default: lanternist.
 	Slot string `yaml:"slot"`
@@ -60,7 +64,7 @@ type Config struct {
 	// server. Default: 4 times BatchBytes.
 	QueueBytes int `yaml:"queue_bytes"`
 
-	// ConnectTimeout bounds one attempt to connect. Default: 10s.
+	// ConnectTimeout bounds one attempt to connect, unless the URL has connect_timeout. Default: 10s.
 	ConnectTimeout time.Duration `yaml:"connect_timeout"`
 	// ReceiveTimeout is how long the server may be silent before the connection counts as lost. In this time the server
 	// is asked for an answer three times. Default: 60s.

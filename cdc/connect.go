@@ -6,13 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // sessionSettings are set on every connection. The first group determines the text form of values, and must be the same
@@ -45,16 +46,14 @@ var sessionSettings = map[string]string{
 // everything and forward nothing; then the network reports no error.
 const catalogTimeout = time.Minute
 
-// dialer detects within a minute that a server has disappeared without closing the connection, also while a long
-// statement runs.
-var dialer = net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 10 * time.Second, Count: 4}}
-
 // readBufferSize is how much one read may take from the network on connections that copy tables.
 const readBufferSize = 64 << 10
 
-func prepare(cfg Config, pc *pgconn.Config) error {
-	if err := takeParameters(pc.RuntimeParams); err != nil {
-		return err
+// normalConfig returns the configuration of a connection for queries.
+func normalConfig(cfg Config) (*pgconnect.Config, error) {
+	pc, err := pgconnect.Parse(cfg.RenewableURL.Or(cfg.URL))
+	if err != nil {
+		return nil, err
 	}
 	pc.RuntimeParams["application_name"] = strings.TrimSpace(cfg.ApplicationName + " " + pc.RuntimeParams["application_name"])
 	if pc.RuntimeParams["application_name"] == "" {
@@ -70,26 +69,11 @@ func prepare(cfg Config, pc *pgconn.Config) error {
 	for name, value := range sessionSettings {
 		pc.RuntimeParams[name] = value
 	}
-	pc.ConnectTimeout, pc.DialFunc = cfg.ConnectTimeout, dialer.DialContext
-	for _, f := range pc.Fallbacks {
-		if pc.ValidateConnect == nil && (f.Host != pc.Host || f.Port != pc.Port) {
-			// The URL names several servers, and any of them may be the primary now.
-			pc.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
-		}
-	}
+	pc.DefaultTimeout = cfg.ConnectTimeout
 	pc.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
 		return pgproto3.NewFrontend(bufio.NewReaderSize(r, readBufferSize), w)
 	}
-	return nil
-}
-
-// normalConfig returns the configuration of a connection for queries.
-func normalConfig(cfg Config) (*pgx.ConnConfig, error) {
-	pc, err := pgx.ParseConfig(cfg.URL)
-	if err != nil {
-		return nil, err
-	}
-	return pc, prepare(cfg, &pc.Config)
+	return pc, nil
 }
 
 // Connect opens a connection for queries, with the session settings that all of the package's connections have. The
@@ -101,7 +85,7 @@ func Connect(ctx context.Context, cfg Config) (*pgx.Conn, error) {
 	if err != nil {
 		return nil, fatal{err}
 	}
-	conn, err := pgx.ConnectConfig(ctx, pc)
+	conn, err := pc.Connect(ctx)
 	if err != nil {
 		return nil, explainPooler(&pc.Config, fmt.Errorf("connect: %w", err))
 	}
@@ -150,11 +134,8 @@ const encodingNone = "SQL_ASCII"
 // connectReplication opens a replication connection to the database. The wire is the reader that the
 // connection's own protocol code reads from: once the connection streams, the caller reads from it directly.
 func connectReplication(ctx context.Context, cfg Config) (*pgconn.PgConn, *wire, error) {
-	pc, err := pgconn.ParseConfig(cfg.URL)
+	pc, err := normalConfig(cfg)
 	if err != nil {
-		return nil, nil, fatal{err}
-	}
-	if err := prepare(cfg, pc); err != nil {
 		return nil, nil, fatal{err}
 	}
 	pc.RuntimeParams["replication"] = "database"
@@ -163,11 +144,12 @@ func connectReplication(ctx context.Context, cfg Config) (*pgconn.PgConn, *wire,
 		w = &wire{r: r} // one per attempt; the last is the one that is connected
 		return pgproto3.NewFrontend(w, out)
 	}
-	conn, err := pgconn.ConnectConfig(ctx, pc)
+	opened, err := pc.Connect(ctx)
 	if err != nil {
-		return nil, nil, explainPooler(pc, fmt.Errorf("connect for replication: %w", err))
+		return nil, nil, explainPooler(&pc.Config, fmt.Errorf("connect for replication: %w", err))
 	}
-	if err := applySettings(ctx, pc, conn); err != nil {
+	conn := opened.PgConn()
+	if err := applySettings(ctx, &pc.Config, conn); err != nil {
 		closeConn(conn)
 		return nil, nil, err
 	}

@@ -3,9 +3,6 @@ package cdc
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
-	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -50,34 +47,6 @@ func applySettings(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) 
 		if _, err := conn.Exec(ctx, sql).ReadAll(); err != nil {
 			return fmt.Errorf("%s: %w", sql, err)
 		}
-	}
-	return nil
-}
-
-// libpqParameters are parameters of libpq that have no counterpart here. A parameter with a list is accepted only with
-// the values of the list, because any other value requires something that is not supported. The others change nothing
-// that matters.
-var libpqParameters = map[string][]string{
-	"keepalives": nil, "keepalives_idle": nil, "keepalives_interval": nil, "keepalives_count": nil, "tcp_user_timeout": nil,
-	"gssencmode": {"disable", "prefer"}, "gsslib": nil, "gssdelegation": {"0"},
-	"sslcompression": {"0"}, "ssl_min_protocol_version": {"", "TLSv1", "TLSv1.1", "TLSv1.2"},
-	"load_balance_hosts": {"disable"}, "fallback_application_name": nil, "client_encoding": nil,
-}
-
-// takeParameters removes libpq's own parameters from those that are sent to the server.
-func takeParameters(params map[string]string) error {
-	for _, name := range slices.Sorted(maps.Keys(params)) {
-		accepted, known := libpqParameters[name]
-		if !known {
-			continue
-		}
-		if accepted != nil && !slices.Contains(accepted, params[name]) {
-			return fmt.Errorf("%s=%s is not supported: remove it, or use one of: %s", name, params[name], strings.TrimSpace(strings.Join(accepted, " ")))
-		}
-		if name == "fallback_application_name" && params["application_name"] == "" {
-			params["application_name"] = params[name]
-		}
-		delete(params, name)
 	}
 	return nil
 }

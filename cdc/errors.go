@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/lanternist/lanternist/internal/base/secret"
 )
 
 // Errors that callers can distinguish. Of these, a Reader retries only after ErrStandby.
@@ -62,6 +64,9 @@ func retryable(err error) bool {
 	}
 	if f := (fatal{}); errors.As(err, &f) {
 		return false
+	}
+	if errors.Is(err, secret.ErrRotating) {
+		return true
 	}
 	var refusal *pgconn.PgError
 	if !errors.As(err, &refusal) {

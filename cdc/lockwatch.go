@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // lockWatchEvery is how often work that holds locks on tables checks whether another session waits for them.
@@ -92,7 +93,7 @@ func (w *lockWatch) blocks(ctx context.Context, worker *pgx.Conn) (blocks bool) 
 	defer cancel()
 	var err error
 	if w.conn == nil {
-		w.conn, err = pgx.ConnectConfig(ctx, worker.Config())
+		w.conn, err = pgconnect.Another(ctx, worker)
 	}
 	if err == nil {
 		err = w.conn.QueryRow(ctx, blocksQuery, int32(worker.PgConn().PID())).Scan(&blocks)

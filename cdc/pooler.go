@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // ErrPooler means that the URL leads to a connection pooler. The text of the error has the fix.
@@ -37,24 +38,16 @@ func newPoolerError(pc *pgconn.Config, evidence string) error {
 
 // explainPooler returns an ErrPooler if a pooler has refused the settings of a new connection, or else err.
 func explainPooler(pc *pgconn.Config, err error) error {
-	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && strings.Contains(refusal.Message, "unsupported startup parameter") {
-		return newPoolerError(pc, refusal.Message)
+	if message, ok := pgconnect.PoolerRefusal(err); ok {
+		return newPoolerError(pc, message)
 	}
 	return err
 }
 
 // Pooled reports whether the session of a connection may be shared with other clients. It leaves no state in the
-// session.
-//
-// A pooler announces a process ID of its own. So do some proxies that share nothing. These start the session with the
-// client's parameters, which a pooler cannot do. So pc, the configuration of conn, must have an application_name.
+// session. pc, the configuration of conn, must have an application_name.
 func Pooled(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) (bool, error) {
-	pid, err := queryText(ctx, conn, `SELECT pg_catalog.pg_backend_pid()`)
-	if err != nil || pid == strconv.FormatUint(uint64(conn.PID()), 10) {
-		return false, err
-	}
-	name, err := queryText(ctx, conn, `SELECT source || ' ' || setting FROM pg_catalog.pg_settings WHERE name = 'application_name'`)
-	return err == nil && name != "client "+pc.RuntimeParams["application_name"], err
+	return pgconnect.Pooled(ctx, pc, conn)
 }
 
 // refusePooler returns an ErrPooler if a pooler has accepted a new connection.
@@ -64,16 +57,4 @@ func refusePooler(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) e
 		return newPoolerError(pc, "its sessions are not started for this client")
 	}
 	return err
-}
-
-// queryText returns the single value of a query, without preparing a statement.
-func queryText(ctx context.Context, conn *pgconn.PgConn, sql string) (string, error) {
-	results, err := conn.Exec(ctx, sql).ReadAll()
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", sql, err)
-	}
-	if len(results) != 1 || len(results[0].Rows) != 1 || len(results[0].Rows[0]) != 1 {
-		return "", fmt.Errorf("%s: the answer is not one value", sql)
-	}
-	return string(results[0].Rows[0][0]), nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/suggest"
 )
 
@@ -66,7 +67,7 @@ func (r *Report) connection(ctx context.Context, cfg Config, err error) {
 var quotedName = regexp.MustCompile(`"([^"]+)"`)
 
 // unknownParameters reports all parameters of the URL that the server does not know. The server names one at a time.
-func (r *Report) unknownParameters(ctx context.Context, cfg Config, pc *pgx.ConnConfig, refusal *pgconn.PgError) {
+func (r *Report) unknownParameters(ctx context.Context, cfg Config, pc *pgconnect.Config, refusal *pgconn.PgError) {
 	var names []string
 	for {
 		found := quotedName.FindStringSubmatch(refusal.Message)
@@ -75,7 +76,7 @@ func (r *Report) unknownParameters(ctx context.Context, cfg Config, pc *pgx.Conn
 		}
 		names = append(names, found[1])
 		delete(pc.RuntimeParams, found[1])
-		conn, err := pgx.ConnectConfig(ctx, pc)
+		conn, err := pc.Connect(ctx)
 		if err == nil {
 			closeConn(conn.PgConn())
 			break
@@ -97,15 +98,7 @@ func (r *Report) unknownParameters(ctx context.Context, cfg Config, pc *pgx.Conn
 }
 
 // addresses returns the servers that are tried, in order.
-func addresses(pc *pgconn.Config) string {
-	all := []string{net.JoinHostPort(pc.Host, fmt.Sprint(pc.Port))}
-	for _, f := range pc.Fallbacks {
-		if at := net.JoinHostPort(f.Host, fmt.Sprint(f.Port)); !slices.Contains(all, at) {
-			all = append(all, at)
-		}
-	}
-	return strings.Join(all, ", ")
-}
+func addresses(pc *pgconn.Config) string { return strings.Join(pgconnect.Addresses(pc), ", ") }
 
 // reason returns the cause of a connection error, without the text that pgconn adds.
 func reason(err error) string {
@@ -128,7 +121,7 @@ func otherDatabases(ctx context.Context, cfg Config) []string {
 		return nil
 	}
 	pc.Database = "postgres"
-	conn, err := pgx.ConnectConfig(ctx, pc)
+	conn, err := pc.Connect(ctx)
 	if err != nil {
 		return nil
 	}

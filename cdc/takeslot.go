@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // takeSlot terminates the connection that holds the slot, if Config.TakeSlot allows it. It returns only errors of
@@ -53,8 +55,10 @@ type slotSession struct {
 func findSlotSession(ctx context.Context, conn *pgx.Conn, cfg Config) (r slotSession, found bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)
 	defer cancel()
-	err = conn.QueryRow(ctx, `SELECT a.pid, a.backend_start FROM pg_replication_slots s JOIN pg_stat_activity a ON a.pid = s.active_pid
+	err = pgconnect.AsLogin(ctx, conn, func() error {
+		return conn.QueryRow(ctx, `SELECT a.pid, a.backend_start FROM pg_replication_slots s JOIN pg_stat_activity a ON a.pid = s.active_pid
 		WHERE s.slot_name = $1 AND s.database = current_database()`, cfg.Slot).Scan(&r.pid, &r.started)
+	})
 	if errors.Is(err, pgx.ErrNoRows) {
 		return r, false, nil
 	}
@@ -65,7 +69,9 @@ func findSlotSession(ctx context.Context, conn *pgx.Conn, cfg Config) (r slotSes
 func (r slotSession) terminate(ctx context.Context, conn *pgx.Conn, cfg Config) error {
 	ctx, cancel := context.WithTimeout(ctx, cfg.ConnectTimeout)
 	defer cancel()
-	_, err := conn.Exec(ctx, `SELECT pg_terminate_backend(a.pid) FROM pg_replication_slots s JOIN pg_stat_activity a ON a.pid = s.active_pid
+	return pgconnect.AsLogin(ctx, conn, func() error {
+		_, err := conn.Exec(ctx, `SELECT pg_terminate_backend(a.pid) FROM pg_replication_slots s JOIN pg_stat_activity a ON a.pid = s.active_pid
 		WHERE s.slot_name = $1 AND a.pid = $2 AND a.backend_start IS NOT DISTINCT FROM $3`, cfg.Slot, r.pid, r.started)
-	return err
+		return err
+	})
 }

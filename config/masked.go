@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -67,7 +68,8 @@ func (c *Config) withHiddenEndpoints() *Config {
 	return &shown
 }
 
-// HiddenChanges returns the settings that look the same in both configurations, but differ in a masked part.
+// HiddenChanges returns the settings that look the same in both configurations, but differ in a masked part. It
+// leaves out a login that c reads again from its file.
 func (c *Config) HiddenChanges(next *Config) ([]Setting, error) {
 	shown, err := c.Settings()
 	if err != nil {
@@ -80,8 +82,16 @@ func (c *Config) HiddenChanges(next *Config) ([]Setting, error) {
 	was, is := map[string]Secret{}, map[string]Secret{}
 	collectSecrets(was, "", reflect.ValueOf(c))
 	collectSecrets(is, "", reflect.ValueOf(next))
-	return slices.DeleteFunc(shown, func(s Setting) bool { return was[s.Name].text == is[s.Name].text || !slices.Contains(nextShown, s) }), nil
+	return slices.DeleteFunc(shown, func(s Setting) bool {
+		old, text := was[s.Name], is[s.Name].text
+		renewed := renewedLogin.MatchString(s.Name) && old.value != nil && old.value.IsStored(text) && connurl.Mask(old.text) == connurl.Mask(text)
+		return old.text == text || renewed || !slices.Contains(nextShown, s)
+	}), nil
 }
+
+// renewedLogin matches the settings that apply cannot change, but that are read again after a refused login.
+var renewedLogin = regexp.MustCompile(
+	`^((source|journal|postgres|redis|events\.store)\.url|elasticsearch\..*|embedders\..*\.key|telemetry\.traces\.headers\..*|deadletters\.alert\.secret)$`)
 
 // SecretDigests returns a digest of each secret that is set, by the names that Settings gives them. A short secret can
 // be guessed from its digest, so they are only for comparisons in memory.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/rules"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 )
@@ -62,6 +63,8 @@ type Config struct {
 	// SourceURL is where to ask for the state of a transaction that a token names. Default: none. Then only
 	// transactions that have been read from the log are known.
 	SourceURL string
+	// RenewableSourceURL replaces SourceURL, and is read again after a refused login. Default: none.
+	RenewableSourceURL *secret.Value
 	// Version is the program's, for /v1/status and OpenAPI. Default "unknown".
 	Version string
 

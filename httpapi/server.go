@@ -157,7 +157,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
 		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),
 		waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
-		follower: newTransactions(parts.Journal, cfg.SourceURL, log), strangers: strangers{idle: strangerIdleTimeout},
+		follower: newTransactions(parts.Journal, cfg.RenewableSourceURL.Or(cfg.SourceURL), log), strangers: strangers{idle: strangerIdleTimeout},
 	}
 	if s.node, s.registry = parts.Node, parts.Metrics; s.node != nil {
 		s.views.node, s.views.elsewhere, s.handlers = s.node, s.node.View, newHandlerGroup(context.Background())

@@ -124,7 +124,7 @@ func (c *Config) logEnd(ctx context.Context) (end pglogrepl.LSN, err error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, sourceTimeout)
 	defer cancel()
-	conn, err := cdc.Connect(ctx, cdc.Config{URL: c.SourceURL}) // it accepts the same URLs as the stream, and finds the primary
+	conn, err := cdc.Connect(ctx, cdc.Config{URL: c.SourceURL, RenewableURL: c.RenewableSourceURL})
 	if err != nil {
 		return 0, err
 	}

@@ -15,6 +15,8 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -40,7 +42,7 @@ type resolver interface {
 // transactions knows where transactions committed: the newest ones from the journal, others by asking the source.
 type transactions struct {
 	journal *journal.Journal
-	url     string // of the source; "" when it is not to be asked
+	url     *secret.Value // of the source; empty when it is not to be asked
 	log     *slog.Logger
 
 	mu     sync.RWMutex
@@ -59,7 +61,7 @@ const transactionsKept = 1 << 16
 // sourceTimeout bounds one question to the source.
 const sourceTimeout = 5 * time.Second
 
-func newTransactions(j *journal.Journal, url string, log *slog.Logger) *transactions {
+func newTransactions(j *journal.Journal, url *secret.Value, log *slog.Logger) *transactions {
 	return &transactions{
 		journal: j, url: url, log: log,
 		ends: map[uint32]pglogrepl.LSN{}, recent: make([]uint32, transactionsKept), asking: make(chan struct{}, 1),
@@ -139,7 +141,7 @@ func (t *transactions) resolve(ctx context.Context, xid uint64) (Outcome, pglogr
 
 // question asks the source, one caller at a time. It asks once more if the connection was lost.
 func (t *transactions) question(ctx context.Context, xid uint64) (Outcome, wal, error) {
-	if t.url == "" {
+	if t.url.First() == "" {
 		return 0, wal{}, errUnresolved
 	}
 	select {
@@ -249,12 +251,12 @@ func (t *transactions) connect(ctx context.Context) error {
 	if t.conn != nil && !t.conn.IsClosed() {
 		return nil
 	}
-	conf, err := pgx.ParseConfig(t.url)
+	conf, err := pgconnect.Parse(t.url)
 	if err != nil {
 		return fmt.Errorf("connect to the source: %w", err)
 	}
 	conf.RuntimeParams["application_name"] = "lanternist: tokens"
-	conn, err := pgx.ConnectConfig(ctx, conf)
+	conn, err := conf.Connect(ctx)
 	if err != nil {
 		return fmt.Errorf("connect to the source: %w", err)
 	}

@@ -10,7 +10,9 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/connurl"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // configFlag is the one flag that every command with a configuration has.
@@ -34,13 +36,7 @@ func connectDatabase(ctx context.Context, url string) (*pgx.Conn, error) {
 	if err := connurl.Check(url); err != nil {
 		return nil, badInput(fmt.Errorf("the database's URL is %w", err))
 	}
-	conf, err := pgx.ParseConfig(url)
-	if err != nil {
-		return nil, badInput(fmt.Errorf("connect to the database: %w", err))
-	}
-	conf.RuntimeParams["client_encoding"] = "UTF8"
-	conf.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // a named statement would stay in the session of a pooler
-	conn, err := pgx.ConnectConfig(ctx, conf)
+	conn, err := pgconnect.Connect(ctx, secret.Fixed(url))
 	if err != nil {
 		return nil, badInput(fmt.Errorf("connect to the database: %w", err))
 	}

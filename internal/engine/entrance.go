@@ -4,11 +4,10 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // startupAPI answers the API's requests while the daemon starts.
@@ -29,7 +28,7 @@ func listenForStartup(ctx context.Context, cfg *config.Config, log *slog.Logger,
 // startupConfig returns the configuration of the API as far as it is known without the source.
 func startupConfig(cfg *config.Config, version string, a *accessControl) httpapi.Config {
 	c := apiConfig(cfg, version, a)
-	if source, err := pgx.ParseConfig(cfg.Source.URL.Reveal()); err == nil {
+	if source, err := pgconnect.Parse(cfg.Source.URL.Renewable()); err == nil {
 		c.Deployment = "/" + source.Database + "/" + cfg.Source.Slot // the system identifier is known later
 	}
 	return c

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 )
@@ -36,18 +37,17 @@ func newEventStore(h *host) (*eventstore.Store, error) {
 }
 
 func eventStorePool(c *config.Config) (*pgxpool.Pool, error) {
-	conf, err := pgxpool.ParseConfig(c.Events.Store.URL.Reveal())
+	conf, err := pgconnect.Parse(c.Events.Store.URL.Renewable())
 	if err != nil {
-		return nil, fmt.Errorf("events.store.url: %w", err) // pgx leaves the password out
+		return nil, fmt.Errorf("events.store.url: %w", err)
 	}
-	conf.MaxConns = int32(min(c.Events.Store.Connections, 1<<15))
-	conf.ConnConfig.RuntimeParams["application_name"] = "lanternist: event store"
+	conf.RuntimeParams["application_name"] = "lanternist: event store"
 	if c.Cluster != nil { // a take-over ends these connections, whose transactions lock streams
-		conf.ConnConfig.RuntimeParams["application_name"] = cluster.ApplicationName(c.Source.Slot, c.Cluster.Node) + " event store"
+		conf.RuntimeParams["application_name"] = cluster.ApplicationName(c.Source.Slot, c.Cluster.Node) + " event store"
 	}
-	conf.ConnConfig.RuntimeParams["client_encoding"] = "UTF8"
-	conf.BeforeConnect = (&poolerProbe{}).configure
-	pool, err := pgxpool.NewWithConfig(context.Background(), conf)
+	pool, err := conf.Pool(func(pool *pgxpool.Config) {
+		pool.MaxConns, pool.BeforeConnect = int32(min(c.Events.Store.Connections, 1<<15)), (&poolerProbe{url: conf}).configure
+	})
 	if err != nil {
 		return nil, fmt.Errorf("events.store.url: %w", err)
 	}
@@ -55,19 +55,22 @@ func eventStorePool(c *config.Config) (*pgxpool.Pool, error) {
 }
 
 // poolerProbe finds out whether the connections of a pool lead to a connection pooler.
-type poolerProbe struct{ pooled atomic.Pointer[bool] }
+type poolerProbe struct {
+	url    *pgconnect.Config
+	pooled atomic.Pointer[bool]
+}
 
 // configure makes a connection behind a pooler use unnamed statements. Named ones would stay in the shared session,
 // where they collide with those of other clients.
 func (p *poolerProbe) configure(ctx context.Context, conf *pgx.ConnConfig) error {
 	pooled := p.pooled.Load()
 	if pooled == nil {
-		conn, err := pgx.ConnectConfig(ctx, conf)
+		conn, err := p.url.Connect(ctx)
 		if err != nil {
 			return err
 		}
 		defer capture.CloseQuietly(conn)
-		found, err := cdc.Pooled(ctx, &conf.Config, conn.PgConn())
+		found, err := pgconnect.Pooled(ctx, &conf.Config, conn.PgConn())
 		if err != nil {
 			return err
 		}

@@ -42,7 +42,7 @@ func (e *evictor) node(ctx context.Context, other cluster.Node) error {
 	others.Go(func() { e.from(ctx, other, sinks.Postgres) })
 	others.Go(func() { e.from(ctx, other, eventStoreService) })
 	if state := e.settings.get().cfg.Journal; state.InPostgres() {
-		return e.evict(ctx, other, "state", state.URL.Reveal())
+		return e.evict(ctx, other, "state", state.URL)
 	}
 	return nil
 }
@@ -73,14 +73,14 @@ func (e *evictor) from(ctx context.Context, other cluster.Node, service string) 
 	}
 	limited, cancel := context.WithTimeout(ctx, evictLimit)
 	defer cancel()
-	if err := e.evict(limited, other, service, url.Reveal()); err != nil && ctx.Err() == nil {
+	if err := e.evict(limited, other, service, url); err != nil && ctx.Err() == nil {
 		e.log.Warn("connections of another node not ended", "other", other.Name, "service", service, "error", err)
 	}
 }
 
-func (e *evictor) evict(ctx context.Context, other cluster.Node, service, url string) error {
+func (e *evictor) evict(ctx context.Context, other cluster.Node, service string, url config.Secret) error {
 	_, err, _ := e.calls.Do(service+" "+other.Name, func() (any, error) {
-		return nil, evict.Node(ctx, url, cluster.ApplicationName(e.settings.get().cfg.Source.Slot, other.Name))
+		return nil, evict.Node(ctx, url.Renewable(), cluster.ApplicationName(e.settings.get().cfg.Source.Slot, other.Name))
 	})
 	return err
 }

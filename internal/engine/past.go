@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/jackc/pglogrepl"
-	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/asof"
@@ -18,6 +17,8 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
@@ -49,7 +50,7 @@ func pastKind() kind {
 
 // openPast opens the store of copies of the mirror, and the views as of moments.
 func openPast(ctx context.Context, h *host) (*past, error) {
-	p := &past{source: newSourceClock(h.cfg.Source.URL.Reveal()), mirror: h.Mirror, state: h.state, file: h.cfg.File}
+	p := &past{source: newSourceClock(h.cfg.Source.URL.Renewable()), mirror: h.Mirror, state: h.state, file: h.cfg.File}
 	seal, unseal := sealCopies(h.Stores)
 	parts := asof.Parts{
 		Control: h.Control, Schemas: h.Registry, Letters: h.Letters, Stores: frozenStores(&h.Sinks),
@@ -210,7 +211,7 @@ func sealCopies(s *stores.Stores) (seal func(context.Context, string) (checkpoin
 
 // sourceClock implements asof.Source.
 type sourceClock struct {
-	url       string
+	url       *secret.Value
 	keepalive func()        // asks for one; nil before a daemon is created
 	sessions  chan struct{} // has a token for each open connection
 }
@@ -218,7 +219,7 @@ type sourceClock struct {
 // clockSessions limits the connections to the source that requests for the past open.
 const clockSessions = 2
 
-func newSourceClock(url string) *sourceClock {
+func newSourceClock(url *secret.Value) *sourceClock {
 	return &sourceClock{url: url, sessions: make(chan struct{}, clockSessions)}
 }
 
@@ -230,7 +231,7 @@ func (c *sourceClock) Now(ctx context.Context) (now time.Time, end pglogrepl.LSN
 	case <-ctx.Done():
 		return now, 0, context.Cause(ctx)
 	}
-	conn, err := pgx.Connect(ctx, c.url)
+	conn, err := pgconnect.Connect(ctx, c.url)
 	if err != nil {
 		return now, 0, fmt.Errorf("connect to the source: %w", err)
 	}

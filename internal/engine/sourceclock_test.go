@@ -5,11 +5,13 @@ import (
 	"errors"
 	"testing"
 	"testing/synctest"
+
+	"github.com/lanternist/lanternist/internal/base/secret"
 )
 
 func TestSourceClockLimitsItsSessions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		clock := newSourceClock("not a URL") // an attempt to connect fails at once
+		clock := newSourceClock(secret.Fixed("not a URL")) // an attempt to connect fails at once
 		for range clockSessions {
 			if _, _, err := clock.Now(t.Context()); err == nil {
 				t.Fatal("no error")

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -12,6 +13,8 @@ type Config struct {
 	// URL of the database, as libpq takes it. It leads to the server, or to a pooler in session or transaction mode.
 	// Required.
 	URL string
+	// RenewableURL replaces URL, and is read again after a refused login. Default: none.
+	RenewableURL *secret.Value
 	// Schema holds all tables and SQL views. The user needs the right to create it, or to create tables in it. Default
 	// "lanternist_views".
 	Schema string

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strconv"
 	"sync"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
+
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // pool runs statements with fixedSettings. It is safe for concurrent use.
@@ -20,6 +20,7 @@ import (
 // transaction that has the settings, and nothing remains in the session.
 type pool struct {
 	conns *pgxpool.Pool
+	url   *pgconnect.Config
 	// inspect is called before a session of the server is first used.
 	inspect func(context.Context, *pgx.Conn) error
 	// configureSession and beginPooled are the results of the functions with these names.
@@ -40,37 +41,34 @@ const (
 
 // newPool returns a pool that connects when it is first used.
 func newPool(cfg Config, inspect func(context.Context, *pgx.Conn) error) (*pool, error) {
-	settings, err := pgxpool.ParseConfig(cfg.URL)
+	conn, err := pgconnect.Parse(cfg.RenewableURL.Or(cfg.URL))
 	if err != nil {
-		return nil, errors.New("postgres url: not a URL or connection string of Postgres") // pgx quotes parts of the password
+		return nil, fmt.Errorf("postgres url: %w", err)
 	}
 	p := &pool{
-		inspect: inspect, inspected: map[string]bool{},
+		url: conn, inspect: inspect, inspected: map[string]bool{},
 		configureSession: configureSession(cfg.ApplicationName), beginPooled: beginPooled(cfg.ApplicationName),
 	}
-	settings.MaxConns, settings.MinConns, settings.AfterConnect = int32(cfg.Connections), 0, p.connected
-	conn := settings.ConnConfig
 	delete(conn.RuntimeParams, "application_name")             // PgBouncer would leave it to clients that have none
 	conn.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // prepares no named statement
 	conn.StatementCacheCapacity, conn.DescriptionCacheCapacity = statementsMax, statementsMax
-	if conn.ConnectTimeout == 0 {
-		conn.ConnectTimeout = 10 * time.Second
-	}
-	if p.conns, err = pgxpool.NewWithConfig(context.Background(), settings); err != nil {
+	p.conns, err = conn.Pool(func(settings *pgxpool.Config) {
+		settings.MaxConns, settings.MinConns, settings.AfterConnect = int32(cfg.Connections), 0, p.connected
+	})
+	if err != nil {
 		return nil, fmt.Errorf("postgres url: %w", err)
 	}
 	return p, nil
 }
 
-// connected prepares a new connection. A server greets its client with the id of the session's process. A pooler
-// invents one, because the client has no session yet.
+// connected prepares a new connection.
 func (p *pool) connected(ctx context.Context, conn *pgx.Conn) error {
 	registerArrays(conn.TypeMap())
-	pid, err := lastValue(ctx, conn, `SELECT pg_catalog.pg_backend_pid()`)
+	direct, err := pgconnect.Direct(ctx, conn.PgConn())
 	if err != nil {
 		return fmt.Errorf("identify session: %w", err)
 	}
-	if pid != strconv.FormatUint(uint64(conn.PgConn().PID()), 10) {
+	if !direct {
 		return nil
 	}
 	conn.PgConn().CustomData()[directKey] = true
@@ -130,7 +128,7 @@ func (l lease) end(ctx context.Context, err error) error {
 func (p *pool) acquire(ctx context.Context) (lease, error) {
 	conn, err := p.conns.Acquire(ctx)
 	if err != nil {
-		return lease{}, err
+		return lease{}, p.url.Explain(err)
 	}
 	l := lease{conn}
 	if l.isDirect() {

@@ -8,18 +8,23 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 )
 
 // Value is the present text of a secret. It is safe for concurrent use. A nil Value is empty and never changes.
 type Value struct {
-	read func() (string, error) // nil if the text is fixed
+	read     func() (string, error) // nil if the text is fixed
+	first    string
+	accepted atomic.Bool
 
 	mu   sync.Mutex
 	text string
 }
 
 // New returns a secret that begins with text, and gets later texts from read.
-func New(text string, read func() (string, error)) *Value { return &Value{text: text, read: read} }
+func New(text string, read func() (string, error)) *Value {
+	return &Value{first: text, text: text, read: read}
+}
 
 // Fixed returns a secret that never changes.
 func Fixed(text string) *Value { return New(text, nil) }
@@ -40,6 +45,44 @@ func (v *Value) Text() string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.text
+}
+
+// First returns the text that the secret began with.
+func (v *Value) First() string {
+	if v == nil {
+		return ""
+	}
+	return v.first
+}
+
+// IsStored reports whether reading the secret again would give text. It does not change the secret.
+func (v *Value) IsStored(text string) bool {
+	if v == nil || v.read == nil {
+		return text == v.First()
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	stored, err := v.read()
+	return err == nil && stored == text
+}
+
+// MarkAccepted records that a service has accepted the secret.
+func (v *Value) MarkAccepted() {
+	if v != nil {
+		v.accepted.Store(true)
+	}
+}
+
+// ErrRotating is part of the refusal of a secret that is from a file and has worked before. A service often gets a new
+// secret earlier than the file, so a later attempt can succeed.
+var ErrRotating = errors.New("the secret is read from its file again at the next attempt")
+
+// Refusal returns the error of a service that has refused the secret, with ErrRotating if that applies.
+func (v *Value) Refusal(err error) error {
+	if v == nil || v.read == nil || !v.accepted.Load() || errors.Is(err, ErrRotating) {
+		return err
+	}
+	return fmt.Errorf("%w; %w", err, ErrRotating)
 }
 
 // Renew reads the secret again after a service has refused a text. It reports whether Text now differs from that one,

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -33,11 +34,11 @@ func viewsRole(ctx context.Context, cfg *config.Config) (role string, inSource b
 	if cfg.Postgres == nil || cfg.Postgres.URL.IsZero() {
 		return "", false
 	}
-	views, err := pgx.ParseConfig(cfg.Postgres.URL.Reveal())
+	views, err := pgconnect.Parse(cfg.Postgres.URL.Renewable())
 	if err != nil {
 		return "", false
 	}
-	source, err := pgx.ParseConfig(cfg.Source.URL.Reveal())
+	source, err := pgconnect.Parse(cfg.Source.URL.Renewable())
 	if err != nil {
 		return "", false
 	}
@@ -55,8 +56,8 @@ func viewsRole(ctx context.Context, cfg *config.Config) (role string, inSource b
 }
 
 // identify returns the role of a connection, and an identifier of its database that does not depend on the address.
-func identify(ctx context.Context, conf *pgx.ConnConfig) (role, database string, err error) {
-	conn, err := pgx.ConnectConfig(ctx, conf)
+func identify(ctx context.Context, conf *pgconnect.Config) (role, database string, err error) {
+	conn, err := conf.Connect(ctx)
 	if err != nil {
 		return "", "", err
 	}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
@@ -18,7 +20,7 @@ import (
 // compareShop waits until every projector has applied all commits. Then it compares every document in every sink with
 // one snapshot of the source. Nothing may write to the shop meanwhile.
 func compareShop(ctx context.Context, url string, d deployment) (*Summary, error) {
-	conn, err := pgx.Connect(ctx, url)
+	conn, err := pgconnect.Connect(ctx, secret.Fixed(url))
 	if err != nil {
 		return nil, fmt.Errorf("connect to the source: %w", err)
 	}

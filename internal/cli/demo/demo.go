@@ -14,12 +14,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
@@ -118,7 +119,7 @@ func (c *demonstration) deploy(ctx context.Context, dir, database string) (s *Su
 
 // createDatabase creates a database on the server of a URL, and returns its URL.
 func createDatabase(ctx context.Context, server, name string) (string, error) {
-	admin, err := pgx.Connect(ctx, server)
+	admin, err := pgconnect.Connect(ctx, secret.Fixed(server))
 	if err != nil {
 		return "", fmt.Errorf("connect to Postgres: %w", err)
 	}
@@ -140,7 +141,7 @@ func (c *demonstration) createShop(ctx context.Context, server string) (string, 
 	if err != nil {
 		return "", err
 	}
-	conn, err := pgx.Connect(ctx, database)
+	conn, err := pgconnect.Connect(ctx, secret.Fixed(database))
 	if err != nil {
 		return "", fmt.Errorf("connect to the shop: %w", err)
 	}
@@ -229,7 +230,7 @@ func (c *demonstration) perform(ctx context.Context, n deployment) (*Summary, er
 	say("Redis and Elasticsearch are starting, and join when they are up.")
 	services.start(ctx, n)
 
-	pool, err := c.pool(ctx)
+	pool, err := c.pool()
 	if err != nil {
 		return nil, err
 	}
@@ -263,13 +264,12 @@ func (c *demonstration) perform(ctx context.Context, n deployment) (*Summary, er
 	return s, nil
 }
 
-func (c *demonstration) pool(ctx context.Context) (*pgxpool.Pool, error) {
-	cfg, err := pgxpool.ParseConfig(c.cfg.Source.URL.Reveal())
+func (c *demonstration) pool() (*pgxpool.Pool, error) {
+	cfg, err := pgconnect.Parse(c.cfg.Source.URL.Renewable())
 	if err != nil {
 		return nil, err
 	}
-	cfg.MaxConns = int32(c.Workers) + 1
-	return pgxpool.NewWithConfig(ctx, cfg)
+	return cfg.Pool(func(pool *pgxpool.Config) { pool.MaxConns = int32(c.Workers) + 1 })
 }
 
 // trafficFor generates traffic for a limited time or until ctx ends, and shows the lag of the projectors.

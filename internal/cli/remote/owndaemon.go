@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
@@ -97,12 +98,11 @@ func (it *DaemonIdentity) Place() Place {
 // placeOf returns the place of a configuration. It reads the source's system identifier only if the other properties
 // are equal.
 func placeOf(ctx context.Context, cfg *config.Config, it DaemonIdentity) Place {
-	url := cfg.Source.URL.Reveal()
-	if url == "" {
+	if cfg.Source.URL.IsZero() {
 		return Place{} // a configuration for clients
 	}
 	p := Place{Slot: cfg.Source.Slot}
-	parsed, err := pgx.ParseConfig(url)
+	parsed, err := pgconnect.Parse(cfg.Source.URL.Renewable())
 	if err != nil {
 		return p
 	}
@@ -113,7 +113,7 @@ func placeOf(ctx context.Context, cfg *config.Config, it DaemonIdentity) Place {
 	ctx, cancel := context.WithTimeout(ctx, SourceQuestion)
 	defer cancel()
 	parsed.DefaultQueryExecMode = pgx.QueryExecModeExec // a named statement would stay in the session of a pooler
-	conn, err := pgx.ConnectConfig(ctx, parsed)
+	conn, err := parsed.Connect(ctx)
 	if err != nil {
 		return p
 	}

@@ -9,14 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -193,7 +192,7 @@ func (r *Remover) ownRecord() error {
 		return nil
 	}
 	s := r.record.Source
-	parsed, err := pgx.ParseConfig(r.cfg.Source.URL.Reveal())
+	parsed, err := pgconnect.Parse(r.cfg.Source.URL.Renewable())
 	if err != nil {
 		return badinput.Mark(fmt.Errorf("source.url: %w", err))
 	}

@@ -10,8 +10,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // timeout limits one call of Node.
@@ -20,7 +20,7 @@ const timeout = 5 * time.Second
 // Node terminates the sessions whose application_name is applicationName, or begins with it and a space. It covers the
 // user and the database of url, because a copy of a deployment in another database has the same names. It does not wait
 // for the sessions to end.
-func Node(ctx context.Context, url, applicationName string) error {
+func Node(ctx context.Context, url *secret.Value, applicationName string) error {
 	if applicationName == "" {
 		return errors.New("evict: no application name")
 	}
@@ -30,22 +30,18 @@ func Node(ctx context.Context, url, applicationName string) error {
 	return nil
 }
 
-func terminate(ctx context.Context, url, applicationName string) (err error) {
+func terminate(ctx context.Context, url *secret.Value, applicationName string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	parsed, err := pgxpool.ParseConfig(url) // also accepts the parameters of a pool
-	if err != nil {
-		return errors.New("not a URL or connection string of Postgres") // pgx quotes parts of the password
-	}
-	cfg := parsed.ConnConfig
-	cfg.DefaultQueryExecMode = pgx.QueryExecModeExec // a pooler may not support prepared statements
-	conn, err := pgx.ConnectConfig(ctx, cfg)
+	conn, err := pgconnect.Connect(ctx, url)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, conn.Close(ctx)) }()
-	_, err = conn.Exec(ctx, `SELECT pg_catalog.pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity
+	return pgconnect.AsLogin(ctx, conn, func() error {
+		_, err := conn.Exec(ctx, `SELECT pg_catalog.pg_terminate_backend(pid) FROM pg_catalog.pg_stat_activity
 		WHERE usename = session_user AND datname = pg_catalog.current_database() AND pid <> pg_catalog.pg_backend_pid()
 		  AND pg_catalog.starts_with(application_name || ' ', $1::text || ' ')`, applicationName)
-	return err
+		return err
+	})
 }

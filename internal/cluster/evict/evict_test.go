@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/goleak"
 
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -29,7 +30,7 @@ func TestNode(t *testing.T) {
 	if _, err := elsewhere.Exec(ctx, `SELECT set_config('application_name', $1, false)`, name); err != nil {
 		t.Fatal(err)
 	}
-	if err := Node(ctx, db.URL(), name); err != nil {
+	if err := Node(ctx, secret.Fixed(db.URL()), name); err != nil {
 		t.Fatal(err)
 	}
 	for _, conn := range evicted {
@@ -51,7 +52,7 @@ func TestNode(t *testing.T) {
 func TestInvalidArguments(t *testing.T) {
 	const url = "postgres://app:secret@127.0.0.1:port/shop"
 	for _, name := range []string{"", "node"} {
-		if err := Node(t.Context(), url, name); err == nil || strings.Contains(err.Error(), "secret") {
+		if err := Node(t.Context(), secret.Fixed(url), name); err == nil || strings.Contains(err.Error(), "secret") {
 			t.Errorf("name %q: %v", name, err)
 		}
 	}

@@ -2,18 +2,14 @@ package pgstate
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"net"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 const (
@@ -22,8 +18,6 @@ const (
 	// statementsMax is how many prepared statements a connection keeps. Each journal table needs its own.
 	statementsMax = 128
 )
-
-var dialer = net.Dialer{KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 10 * time.Second, Count: 4}}
 
 // configureSession overrides the settings of server, database and role. It skips those that the server does not have.
 // Sequential scans are off because a journal table is never analyzed, and its statements are planned while it is small.
@@ -38,31 +32,21 @@ SELECT pg_catalog.set_config(name, wanted, false)
  WHERE (enumvals IS NULL OR wanted = ANY (enumvals)) AND setting <> 'remote_apply'`
 
 // parseURL returns the settings of all connections.
-func parseURL(url, application string) (*pgx.ConnConfig, error) {
-	c, err := pgx.ParseConfig(url)
-	if err != nil { // its text quotes parts of the password
-		return nil, badinput.Mark(errors.New("journal.url is not a valid URL of Postgres, or a file that it names cannot be read"))
+func parseURL(url *secret.Value, application string) (*pgconnect.Config, error) {
+	c, err := pgconnect.Parse(url)
+	if err != nil {
+		return nil, badinput.Mark(fmt.Errorf("journal.url: %w", err))
 	}
-	c.RuntimeParams["application_name"], c.RuntimeParams["client_encoding"] = application, "UTF8"
+	c.RuntimeParams["application_name"], c.DefaultTimeout = application, connectTimeout
 	c.DefaultQueryExecMode, c.StatementCacheCapacity = pgx.QueryExecModeCacheStatement, statementsMax
-	c.DialFunc = dialer.DialContext
-	if c.ConnectTimeout == 0 {
-		c.ConnectTimeout = connectTimeout
-	}
-	for _, f := range c.Fallbacks {
-		if c.ValidateConnect == nil && (f.Host != c.Host || f.Port != c.Port) {
-			c.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
-		}
-	}
 	return c, nil
 }
-
-func address(c *pgx.ConnConfig) string { return net.JoinHostPort(c.Host, strconv.Itoa(int(c.Port))) }
 
 // session identifies a process of the server. Process IDs alone are reused.
 type session struct {
 	pid     int32
 	started time.Time
+	user    uint32
 }
 
 // connection is an open connection of a pool.
@@ -76,8 +60,8 @@ type connection struct {
 func (s *State) connect(ctx context.Context) (*connection, error) {
 	c := &connection{breaks: s.breaks.Load()}
 	var err error
-	if c.Conn, err = pgx.ConnectConfig(ctx, s.settings); err != nil {
-		if e, ok := errors.AsType[*pgconn.PgError](err); ok && strings.Contains(e.Message, "unsupported startup parameter") {
+	if c.Conn, err = s.settings.Connect(ctx); err != nil {
+		if _, ok := pgconnect.PoolerRefusal(err); ok {
 			return nil, errPooler
 		}
 		return nil, lostUnlessRefused(err)
@@ -94,7 +78,7 @@ func (s *State) connect(ctx context.Context) (*connection, error) {
 
 // prepare refuses a pooler and a standby, and configures the session. It leaves no state in a pooler's session.
 func (s *State) prepare(ctx context.Context, c *connection) error {
-	pooled, err := cdc.Pooled(ctx, &s.settings.Config, c.PgConn())
+	pooled, err := pgconnect.Pooled(ctx, &s.settings.Config, c.PgConn())
 	if err != nil {
 		return err
 	}
@@ -105,8 +89,10 @@ func (s *State) prepare(ctx context.Context, c *connection) error {
 		return fmt.Errorf("configure session: %w", err)
 	}
 	var readOnly bool
-	err = c.QueryRow(ctx, `SELECT current_setting('transaction_read_only')::bool, pid, backend_start FROM pg_stat_get_activity(pg_backend_pid())`,
-		pgx.QueryExecModeExec).Scan(&readOnly, &c.session.pid, &c.session.started)
+	err = pgconnect.AsLogin(ctx, c.Conn, func() error {
+		return c.QueryRow(ctx, `SELECT current_setting('transaction_read_only')::bool, pid, backend_start, usesysid FROM pg_stat_get_activity(pg_backend_pid())`,
+			pgx.QueryExecModeExec).Scan(&readOnly, &c.session.pid, &c.session.started, &c.session.user)
+	})
 	if err != nil {
 		return fmt.Errorf("identify session: %w", err)
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -147,16 +148,18 @@ func (s *State) unblock(ctx context.Context, pid int32) (stop func() error) {
 
 func (s *State) terminateBlockers(ctx context.Context, pid int32) error {
 	err := s.once(ctx, s.reads, requestTimeout, func(ctx context.Context, conn *connection) error {
-		rows, err := conn.Query(ctx, terminateStopped, pid)
-		if err != nil {
+		return pgconnect.AsLogin(ctx, conn.Conn, func() error {
+			rows, err := conn.Query(ctx, terminateStopped, pid)
+			if err != nil {
+				return err
+			}
+			var name string
+			_, err = pgx.ForEachRow(rows, []any{&name, nil}, func() error {
+				s.log.Warn("session of a stopped writer terminated", "application", name)
+				return nil
+			})
 			return err
-		}
-		var name string
-		_, err = pgx.ForEachRow(rows, []any{&name, nil}, func() error {
-			s.log.Warn("session of a stopped writer terminated", "application", name)
-			return nil
 		})
-		return err
 	})
 	if err != nil {
 		return fmt.Errorf("terminate stopped writers: %w", err)

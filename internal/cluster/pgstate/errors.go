@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -29,9 +30,10 @@ type lostError struct{ error }
 
 func (e lostError) Unwrap() error { return e.error }
 
-// lostUnlessRefused returns a lostError unless the server has answered with an error.
+// lostUnlessRefused returns a lostError unless the server has answered with an error. A login that is being
+// rotated counts as lost.
 func lostUnlessRefused(err error) error {
-	if code(err) != "" {
+	if code(err) != "" && !errors.Is(err, secret.ErrRotating) {
 		return err
 	}
 	return lostError{err}

@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
+
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // request uses a connection. It must leave no transaction open.
@@ -78,7 +81,7 @@ func (p *pool) take(ctx context.Context) (*connection, error) {
 
 func (p *pool) open(ctx context.Context) (*connection, error) {
 	s := p.state
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout+time.Duration(1+len(s.settings.Fallbacks))*s.settings.ConnectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout+time.Duration(1+len(s.settings.Fallbacks))*s.settings.HostTimeout())
 	defer cancel()
 	c, err := s.connect(ctx)
 	if err != nil || !p.ordered {
@@ -92,11 +95,20 @@ func (p *pool) open(ctx context.Context) (*connection, error) {
 	return c, nil
 }
 
+// terminateSession returns a row while a session exists. After a change of the user, the server may hide when the
+// session began. It cannot be terminated then, but must still be awaited, because it may commit.
+const terminateSession = `SELECT CASE WHEN backend_start = $2 THEN pg_terminate_backend(pid) END FROM pg_stat_get_activity($1)
+	WHERE backend_start = $2 OR backend_start IS NULL AND usesysid = $3`
+
 // endSession terminates a session, and blocks until it has ended.
 func endSession(ctx context.Context, conn *connection, old session) error {
 	delay := backoff.New(backoff.Config{Min: time.Millisecond, Max: 100 * time.Millisecond})
 	for old.pid != 0 {
-		found, err := conn.Exec(ctx, `SELECT pg_terminate_backend(pid) FROM pg_stat_get_activity($1) WHERE backend_start = $2`, old.pid, old.started)
+		var found pgconn.CommandTag
+		err := pgconnect.AsLogin(ctx, conn.Conn, func() (err error) {
+			found, err = conn.Exec(ctx, terminateSession, old.pid, old.started, old.user)
+			return err
+		})
 		if err != nil || found.RowsAffected() == 0 {
 			return err
 		}

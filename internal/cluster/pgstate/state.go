@@ -10,8 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/jackc/pgx/v5"
-
+	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -19,6 +19,8 @@ import (
 type Config struct {
 	// URL of the database, without a pooler. It may name several hosts. Required.
 	URL string
+	// RenewableURL replaces URL, and is read again after a refused login. Default: none.
+	RenewableURL *secret.Value
 	// Schema has the tables. Default "lanternist_state".
 	Schema string
 	// Deployment and Node name the connections; see cluster.ApplicationName.
@@ -39,7 +41,7 @@ const (
 // State is the open state of a deployment. It is safe for concurrent use.
 type State struct {
 	schema   string
-	settings *pgx.ConnConfig
+	settings *pgconnect.Config
 	log      *slog.Logger
 	sql      statements
 
@@ -73,7 +75,7 @@ func Open(ctx context.Context, cfg Config, log *slog.Logger) (*State, error) {
 }
 
 func newState(cfg Config, log *slog.Logger) (*State, error) {
-	settings, err := parseURL(cfg.URL, cluster.ApplicationName(cfg.Deployment, cfg.Node))
+	settings, err := parseURL(cfg.RenewableURL.Or(cfg.URL), cluster.ApplicationName(cfg.Deployment, cfg.Node))
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +92,7 @@ func newState(cfg Config, log *slog.Logger) (*State, error) {
 
 // Place describes where the state is, without secrets.
 func (s *State) Place() string {
-	return fmt.Sprintf("schema %s of database %s at %s", s.schema, cmp.Or(s.settings.Database, s.settings.User), address(s.settings))
+	return fmt.Sprintf("schema %s of database %s at %s", s.schema, cmp.Or(s.settings.Database, s.settings.User), pgconnect.Addresses(&s.settings.Config)[0])
 }
 
 // writer returns the connection for the writes of a duty.

@@ -68,7 +68,7 @@ func OpenSource(ctx context.Context, cfg *config.Config, open *stores.Stores, de
 // SourceConfig returns how the source is read.
 func SourceConfig(c *config.Config) cdc.Config {
 	s := cdc.DefaultConfig()
-	s.URL, s.LeaveAtShutdown = c.Source.URL.Reveal(), c.Journal.InPostgres()
+	s.URL, s.RenewableURL, s.LeaveAtShutdown = c.Source.URL.Reveal(), c.Source.URL.Renewable(), c.Journal.InPostgres()
 	s.Slot = c.Source.Slot
 	s.Publication = c.Source.Publication
 	s.Tables, s.NamedTables, s.ExcludeColumns = c.Source.Tables, c.Source.Tables, c.Source.ExcludeColumns

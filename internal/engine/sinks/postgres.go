@@ -33,7 +33,8 @@ func openPostgresSink(c *config.Config, circuit *projectors.Circuit, log *slog.L
 // PostgresClient returns the client of the schema with the views. circuit may be nil.
 func PostgresClient(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (*postgres.Client, error) {
 	cfg := postgres.Config{
-		URL: c.Postgres.URL.Reveal(), Schema: c.Postgres.Schema, Connections: c.Postgres.Connections, Timeout: c.Postgres.Timeout.D(), Circuit: circuit,
+		URL: c.Postgres.URL.Reveal(), RenewableURL: c.Postgres.URL.Renewable(),
+		Schema: c.Postgres.Schema, Connections: c.Postgres.Connections, Timeout: c.Postgres.Timeout.D(), Circuit: circuit,
 	}
 	if c.Cluster != nil {
 		cfg.ApplicationName = cluster.ApplicationName(c.Source.Slot, c.Cluster.Node) + " views"

@@ -67,7 +67,7 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 
 // StateConfig returns the settings of a state in Postgres.
 func StateConfig(cfg *config.Config) pgstate.Config {
-	return pgstate.Config{URL: cfg.Journal.URL.Reveal(), Schema: cfg.Journal.Schema, Deployment: cfg.Source.Slot, Node: processName(cfg)}
+	return pgstate.Config{RenewableURL: cfg.Journal.URL.Renewable(), Schema: cfg.Journal.Schema, Deployment: cfg.Source.Slot, Node: processName(cfg)}
 }
 
 // processName returns the name under which other processes see this one.

@@ -23,6 +23,8 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/examples/storefront"
+	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine"
 )
 
@@ -46,7 +48,11 @@ type Server struct {
 
 // Start creates the tables, writes the daemon's files, and starts the backend on a free port.
 func Start(ctx context.Context, o Options) (_ *Server, err error) {
-	pool, err := pgxpool.New(ctx, o.Database)
+	database, err := pgconnect.Parse(secret.Fixed(o.Database))
+	if err != nil {
+		return nil, fmt.Errorf("the page's database: %w", err)
+	}
+	pool, err := database.Pool(func(*pgxpool.Config) {})
 	if err != nil {
 		return nil, fmt.Errorf("connect to the page's database: %w", err)
 	}
