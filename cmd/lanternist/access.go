@@ -14,6 +14,8 @@ import (
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -92,11 +94,11 @@ func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.D
 	if err != nil {
 		return nil, badInput(fmt.Errorf("read the tables of the source: %w; see: lanternist check", err))
 	}
-	contracts, err := engine.LoadContracts(cfg)
+	contracts, err := events.LoadContracts(cfg)
 	if err != nil {
 		return nil, badInput(err)
 	}
-	declared, err := engine.DeclaredFolds(cfg, contracts, tables)
+	declared, err := events.DeclaredFolds(cfg, contracts, tables)
 	if err != nil {
 		return nil, badInput(err)
 	}
@@ -108,7 +110,7 @@ func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.D
 }
 
 func sourceTables(ctx context.Context, cfg *config.Config) ([]*row.Schema, error) {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	source := capture.SourceConfig(cfg)
 	conn, err := cdc.Connect(ctx, source)

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/past"
 )
 
 // asofAnswer is the API's status of a view that is being built as of a moment.
@@ -115,7 +116,7 @@ func (c *rebuildCmd) drop(a *app, cfg *config.Config, client *remote.Client) err
 	err := client.Do(a.ctx, http.MethodDelete, "/v1/views/"+url.PathEscape(c.View)+"/asof", nil, &answer)
 	if errors.Is(err, remote.ErrNoDaemon) {
 		answer.Dropped = c.View
-		err = engine.DropAsOf(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View)
+		err = past.DropAsOf(a.ctx, cfg, a.logger(config.Log{Level: "warn"}), c.View)
 	}
 	switch {
 	case err != nil:

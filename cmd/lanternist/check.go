@@ -8,7 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/check"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
 type checkCmd struct {
@@ -83,7 +83,7 @@ func verdict(r *check.Report) string {
 	return "Nothing is wrong. Next: " + next
 }
 
-func printProblems(out io.Writer, problems []engine.Problem) {
+func printProblems(out io.Writer, problems []kind.Problem) {
 	for i, p := range problems {
 		kind := ""
 		if p.Warning {

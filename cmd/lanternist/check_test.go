@@ -5,17 +5,17 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/cli/check"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/plan"
 )
 
 func TestCheckEndsWithItsVerdict(t *testing.T) {
-	problem, warning := engine.Problem{Where: "source", What: "a"}, engine.Problem{Where: "views", What: "b", Warning: true}
+	problem, warning := kind.Problem{Where: "source", What: "a"}, kind.Problem{Where: "views", What: "b", Warning: true}
 	for want, r := range map[string]*check.Report{
-		"Nothing is wrong. Next: lanternist run":                                   {Plan: &plan.Plan{}, Notes: []engine.Problem{{What: "c", Fix: "d"}}},
+		"Nothing is wrong. Next: lanternist run":                                   {Plan: &plan.Plan{}, Notes: []kind.Problem{{What: "c", Fix: "d"}}},
 		"Found no problem, but 1 warning. Next: lanternist apply":                  {Plan: &plan.Plan{Warnings: []string{"e"}}, Against: check.AgainstDaemon},
-		"Found 1 problem. Next: correct the above, and check again":                {Plan: &plan.Plan{}, Problems: []engine.Problem{problem}},
-		"Found 2 problems and 1 warning. Next: correct the above, and check again": {Problems: []engine.Problem{problem, warning, problem}},
+		"Found 1 problem. Next: correct the above, and check again":                {Plan: &plan.Plan{}, Problems: []kind.Problem{problem}},
+		"Found 2 problems and 1 warning. Next: correct the above, and check again": {Problems: []kind.Problem{problem, warning, problem}},
 	} {
 		var out strings.Builder
 		printReport(&out, r)

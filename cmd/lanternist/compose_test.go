@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 )
 
@@ -77,11 +78,11 @@ func TestComposeConfiguration(t *testing.T) {
 	if err != nil || len(defs) != len(shop.Views()) {
 		t.Errorf("%d views, want %d: %v", len(defs), len(shop.Views()), err)
 	}
-	types, err := engine.LoadContracts(cfg)
+	types, err := events.LoadContracts(cfg)
 	if err != nil || !types.Has("order.placed") {
 		t.Errorf("event types: %v", err)
 	}
-	if err := engine.CheckEvents(cfg, types, nil); err != nil || len(cfg.Events.Rules) == 0 {
+	if err := events.Check(cfg, types, nil); err != nil || len(cfg.Events.Rules) == 0 {
 		t.Errorf("%d files of rules: %v", len(cfg.Events.Rules), err)
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 )
 
 type schemasUsageCmd struct {
@@ -23,11 +23,11 @@ type schemasUsageCmd struct {
 
 // storedConsumers returns the configured consumers, without a daemon.
 func storedConsumers(cfg *config.Config) (*consumers.Set, error) {
-	registry, err := engine.LoadContracts(cfg)
+	registry, err := events.LoadContracts(cfg)
 	if err != nil {
 		return nil, badInput(err)
 	}
-	set, err := engine.NewConsumers(cfg, registry)
+	set, err := events.NewConsumers(cfg, registry)
 	if err != nil {
 		return nil, badInput(err)
 	}

@@ -10,7 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/escape"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 )
 
 type eventsMatchCmd struct {
@@ -29,7 +29,7 @@ func (c *eventsMatchCmd) Run(a *app) (err error) {
 	if err != nil {
 		return err
 	}
-	unselected, err := engine.Selection(a.ctx, cfg, c.Consumer)
+	unselected, err := events.Selection(a.ctx, cfg, c.Consumer)
 	if err != nil {
 		return badInput(err)
 	}

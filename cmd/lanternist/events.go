@@ -17,8 +17,8 @@ import (
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/cli/causes"
 	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -210,11 +210,11 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 		if o, err := event.ParseOffset(c.From); err == nil && o > 0 {
 			span.After = max(span.After, o-1) // the event, not its whole transaction
 		}
-		types, err := engine.LoadContracts(cfg)
+		types, err := events.LoadContracts(cfg)
 		if err != nil {
 			return err
 		}
-		translator, err := engine.NewTranslator(cfg, types, source, s.Journal, s.Registry.Tables)
+		translator, err := events.NewTranslator(cfg, types, source, s.Journal, s.Registry.Tables)
 		if err != nil {
 			return err
 		}
@@ -231,7 +231,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 			found = found || len(envelopes) > 0
 			if errors.Is(err, io.EOF) {
 				if !found {
-					return engine.CheckFilterNames(ctx, s, translator, types, c.filter(), a.stderr)
+					return events.CheckFilterNames(ctx, s, translator, types, c.filter(), a.stderr)
 				}
 				return nil
 			}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/examples/shop"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -42,7 +42,7 @@ func TestStrictEventTypes(t *testing.T) {
 	} {
 		cfg := configure(step.strict)
 		if step.strict && step.prints == "others are refused" {
-			if got := fmt.Sprint(engine.CheckEventStore(t.Context(), cfg)); !strings.Contains(got, "lanternist migrations apply") {
+			if got := fmt.Sprint(events.CheckStore(t.Context(), cfg)); !strings.Contains(got, "lanternist migrations apply") {
 				t.Errorf("check does not tell that the database allows every type: %s", got)
 			}
 		}
@@ -50,7 +50,7 @@ func TestStrictEventTypes(t *testing.T) {
 		if code != 0 || !strings.Contains(out, step.prints) {
 			t.Fatalf("strict %t: exit code %d, %s%s; want %q", step.strict, code, out, problems, step.prints)
 		}
-		if got := engine.CheckEventStore(t.Context(), cfg); len(got) != 0 {
+		if got := events.CheckStore(t.Context(), cfg); len(got) != 0 {
 			t.Errorf("strict %t: check says %v", step.strict, got)
 		}
 		conn := db.Conn(t.Context())

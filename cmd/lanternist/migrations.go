@@ -12,7 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/migrations"
 )
 
@@ -52,7 +52,7 @@ func (c *migrationsPrintCmd) Run(a *app) error {
 
 // Run applies what is missing.
 func (c *migrationsApplyCmd) Run(a *app) error {
-	types, known, err := engine.WritableTypes(c.File)
+	types, known, err := events.WritableTypes(c.File)
 	if err != nil {
 		return badInput(err)
 	}

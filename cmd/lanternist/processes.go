@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/inspect"
 	"github.com/lanternist/lanternist/internal/process/processfile"
@@ -154,7 +154,7 @@ func parseProcesses(files ...string) (all []*process.Process, _ error) {
 }
 
 func configuredProcess(cfg *config.Config, name string) (*process.Process, error) {
-	all, err := engine.DeclaredProcesses(cfg)
+	all, err := events.DeclaredProcesses(cfg)
 	if err != nil {
 		return nil, badInput(err)
 	}

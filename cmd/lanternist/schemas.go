@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -60,7 +61,7 @@ func (c *schemasListCmd) Run(a *app) error {
 	if c.Types {
 		return c.listTypes(a, cfg)
 	}
-	declared, err := engine.LoadContracts(cfg)
+	declared, err := events.LoadContracts(cfg)
 	if err != nil {
 		return badInput(err)
 	}
@@ -114,7 +115,7 @@ func (c *schemasShowCmd) Run(a *app) error {
 	if c.Version != 0 {
 		return c.showVersion(a, cfg)
 	}
-	declared, err := engine.LoadContracts(cfg)
+	declared, err := events.LoadContracts(cfg)
 	if err != nil {
 		return badInput(err)
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
@@ -30,7 +30,7 @@ func (c *schemasDiffCmd) Run(a *app) error {
 	if err != nil {
 		return err
 	}
-	registry, err := engine.LoadContracts(cfg)
+	registry, err := events.LoadContracts(cfg)
 	if err != nil {
 		return badInput(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -20,7 +20,7 @@ import (
 // eventTypes returns all event types. Declared types come from the current files. Those of tables come from the running
 // daemon, or else from the control store.
 func eventTypes(ctx context.Context, cfg *config.Config) ([]listing.Entry, error) {
-	declared, err := engine.LoadContracts(cfg)
+	declared, err := events.LoadContracts(cfg)
 	if err != nil {
 		return nil, badInput(err)
 	}
@@ -33,7 +33,7 @@ func eventTypes(ctx context.Context, cfg *config.Config) ([]listing.Entry, error
 	}
 	if err = client.Get(ctx, "/v1/event-types", nil, &answer); errors.Is(err, remote.ErrNoDaemon) {
 		err = withCaptured(ctx, cfg, func(registry *schemas.Registry, captured []*row.Schema) (err error) {
-			answer.Types, err = engine.DerivedTypes(registry, captured)
+			answer.Types, err = events.DerivedTypes(registry, captured)
 			return err
 		})
 	}

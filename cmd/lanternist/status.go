@@ -12,8 +12,8 @@ import (
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -59,7 +59,7 @@ func (c *statusCmd) whyNot(a *app) error {
 	if err != nil || !stores.AnyExist(cfg) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(a.ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(a.ctx, kind.CheckTimeout)
 	defer cancel()
 	report, err := capture.Examine(ctx, cfg)
 	if err != nil || !report.Findings.Stops() {

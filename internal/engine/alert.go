@@ -5,21 +5,22 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter/alert"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
 // alertKind is the sender of alerts about dead letters.
-func alertKind() kind { return kind{open: openAlert} }
+func alertKind() kindEntry { return kindEntry{open: openAlert} }
 
-func openAlert(_ context.Context, h *host) (service, error) {
-	c := h.cfg.DeadLetters.Alert
+func openAlert(_ context.Context, h *host) (kind.Service, error) {
+	c := h.Config.DeadLetters.Alert
 	if c == nil {
-		return service{}, nil
+		return kind.Service{}, nil
 	}
-	a, err := alert.New(alert.Config{URL: c.URL.Reveal(), Secret: c.Secret.Reveal(), Depth: c.Depth, Age: c.Age.D()}, h.Letters, h.Control, h.log)
+	a, err := alert.New(alert.Config{URL: c.URL.Reveal(), Secret: c.Secret.Reveal(), Depth: c.Depth, Age: c.Age.D()}, h.Letters, h.Control, h.Logger)
 	if err != nil {
-		return service{}, err
+		return kind.Service{}, err
 	}
-	return service{jobs: []func(context.Context) error{a.Run}, expose: func(parts *httpapi.Parts) error {
+	return kind.Service{Jobs: []func(context.Context) error{a.Run}, Expose: func(parts *httpapi.Parts) error {
 		parts.Alert = a
 		return nil
 	}}, nil

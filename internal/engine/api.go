@@ -11,6 +11,9 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -28,11 +31,11 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	if err := projectors.RegisterSinks(registry, n.stores.Sinks.Statuses); err != nil {
 		return nil, err
 	}
-	store, err := newEventStore(n.host)
+	store, err := events.NewStore(n.host.Host)
 	if err != nil {
 		return nil, err
 	}
-	translator, err := NewTranslator(n.cfg, n.contracts, n.host.source, n.stores.Journal, n.host.tablesNow)
+	translator, err := events.NewTranslator(n.cfg, n.contracts, n.host.Source, n.stores.Journal, n.host.TablesNow)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +47,7 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	}
 	// A table may have changed since a rule was written. This does not stop the daemon. If the rule cannot make an event,
 	// the metadata of the change's event lists the problem.
-	if err := CheckEvents(n.cfg, n.contracts, n.state.get().tables.captured()); err != nil {
+	if err := events.Check(n.cfg, n.contracts, n.state.get().tables.captured()); err != nil {
 		n.log.Error("declared events do not fit the tables; see: lanternist check", "error", err)
 	}
 	cfg := apiConfig(n.cfg, n.options.Version, n.options.access)
@@ -79,15 +82,15 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 }
 
 // apiConfig returns the configuration of the API.
-func apiConfig(c *config.Config, version string, a *accessControl) httpapi.Config {
-	connections, live := places(openFiles(), c.HTTP.MaxLive, c.Cluster != nil)
+func apiConfig(c *config.Config, version string, a *callers.Control) httpapi.Config {
+	connections, live := resources.Connections(c)
 	return httpapi.Config{
 		Listen: c.HTTP.Listen, Token: c.HTTP.Token.Reveal(), TLSCert: c.Path(c.HTTP.TLSCert), TLSKey: c.Path(c.HTTP.TLSKey),
 		Prefix: c.HTTP.Prefix, CORS: c.HTTP.CORS, SourceURL: c.Source.URL.Reveal(), RenewableSourceURL: c.Source.URL.Renewable(), Version: version,
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: connections,
 		MaxLive: live, LiveMemory: int64(c.HTTP.LiveMemory),
-		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.authenticator(), Tuning: a.tuningOf,
-		Policy: a.policyOf, MaxStaleness: a.maxStaleness,
+		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.Authenticator(), Tuning: a.TuningOf,
+		Policy: a.PolicyOf, MaxStaleness: a.MaxStaleness,
 	}
 }
 

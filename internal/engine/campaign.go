@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 )
@@ -136,11 +137,11 @@ func (n *node) prepareAdoption(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	types, err := LoadContracts(cfg)
+	types, err := events.LoadContracts(cfg)
 	if err != nil {
 		return err
 	}
-	if _, err := NewConsumers(cfg, types); err != nil || now.stored.Target == nil {
+	if _, err := events.NewConsumers(cfg, types); err != nil || now.stored.Target == nil {
 		return err
 	}
 	open, err := stores.Open(ctx, cfg, stores.Options{Parts: stores.Registry, Create: true, Backend: n.backend, Fence: cluster.ReadOnly})
@@ -152,7 +153,7 @@ func (n *node) prepareAdoption(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	declared, err := DeclaredFolds(cfg, types, tables)
+	declared, err := events.DeclaredFolds(cfg, types, tables)
 	if err != nil {
 		return err
 	}

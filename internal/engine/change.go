@@ -13,7 +13,10 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -49,13 +52,13 @@ func (t *target) existing(tables []*row.Schema) []*row.Schema {
 func (n *Daemon) Deployed() *plan.Deployment {
 	now := n.state.get()
 	deployed := n.reconciler.recorder.deployed(now)
-	addBacklogs(deployed, now)
+	addBacklogs(deployed, now, n.stores.Letters)
 	inForce := n.stores.Sinks.InForce(cmp.Or(now.config, n.cfg))
-	if n.options.access.authority != nil { // also after the section was removed
+	if n.options.access.Authority() != nil { // also after the section was removed
 		inForce.Access = &config.Access{}
 	}
-	deployed.Settings, _ = settings(inForce) // it has succeeded before
-	deployed.Access, deployed.Searches = n.options.access.describe(), n.options.access.tunings.Load().describe()
+	deployed.Settings, _ = kind.Settings(inForce) // it has succeeded before
+	deployed.Access, deployed.Searches = n.options.access.Describe(), n.options.access.DescribeSearches()
 	return deployed
 }
 
@@ -70,18 +73,18 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 		return nil, err
 	}
 	p := plan.New(n.Deployed(), t.wanted, o)
-	if problems := n.options.access.exposures(p.Views, t.defs); len(problems) > 0 {
+	if problems := n.options.access.Exposures(p.Views, t.defs); len(problems) > 0 {
 		return nil, &httpapi.RefusedError{Problems: problems}
 	}
 	p.Restart = append(p.Restart, t.restart...)
 	p.Searches = append(p.Searches, embedderChanges(n.state.get().config, t.config)...)
 	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
 	p.Warnings = append(p.Warnings, t.warnings...)
-	if n.options.access.authority != nil && t.sinks.Access == nil {
-		p.Warnings = append(p.Warnings, removalWarning(t.sinks))
+	if n.options.access.Authority() != nil && t.sinks.Access == nil {
+		p.Warnings = append(p.Warnings, callers.RemovalWarning(t.sinks))
 	}
 	for _, object := range t.objects {
-		p.Warnings = append(p.Warnings, object.wanted.warnings...)
+		p.Warnings = append(p.Warnings, object.wanted.Warnings...)
 	}
 	leader := n.options.leader
 	if leader != nil {
@@ -101,8 +104,8 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 	leader := n.options.leader
 	if leader == nil {
-		n.options.access.setRules(t.defs)
-		if err := n.options.access.setCallers(t.sinks.Access); err != nil {
+		n.options.access.SetRules(t.defs)
+		if err := n.options.access.SetCallers(t.sinks.Access); err != nil {
 			return err
 		}
 		n.logAccess(p)
@@ -135,7 +138,7 @@ func (n *Daemon) logAccess(p *plan.Plan) {
 // the start.
 func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	add := func(err error) {
-		for _, one := range Flatten(err) {
+		for _, one := range kind.Flatten(err) {
 			problems = append(problems, one.Error())
 		}
 	}
@@ -149,7 +152,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	running := n.stores.Sinks.InForce(adopted)
 	merged := *running
 	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access
-	add(n.options.access.checkAdded(cfg))
+	add(n.options.access.CheckAdded(cfg))
 	var defs []*views.Definition
 	var files *nodeFiles
 	if l := n.options.leader; l == nil {
@@ -172,13 +175,13 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	}
 	add(checkNewTenants(running, now.tables, tables))
 	sinks.AddSections(&merged, cfg)
-	objects, err := n.host.objects.wanted(ctx, objectTarget{cfg: adopted, file: cfg, tables: tables, now: now})
+	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now})
 	add(err)
 	compiled, err := CompileViews(&merged, defs, slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects))))
 	add(err)
 	add(CheckOverrides(cfg, compiled))
-	problems = append(problems, refusedRules(compiled)...)
-	add(n.host.past.checkNames(compiled))
+	problems = append(problems, callers.RefusedRules(compiled)...)
+	add(n.host.past.CheckNames(compiled))
 	add(errors.Join(n.checkNeededEmbedders(ctx, cfg, compiled), n.checkServedTexts(cfg, compiled)))
 	if len(problems) > 0 {
 		return nil, problems
@@ -186,8 +189,8 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
-		wanted.Objects, wanted.Access, wanted.Searches = describeDefinitions(objects), DescribeAccess(cfg, defs), DescribeSearches(defs)
-		wanted.Settings, err = settings(cfg)
+		wanted.Objects, wanted.Access, wanted.Searches = describeDefinitions(objects), callers.Describe(cfg, defs), callers.DescribeSearches(defs)
+		wanted.Settings, err = kind.Settings(cfg)
 		add(err)
 	}
 	hidden, err := running.HiddenChanges(cfg)
@@ -198,14 +201,14 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	}
 	return &target{
 		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged,
-		restart: append(restart, n.host.rules.changedFiles(running)...), config: adopted, objects: objects, files: files,
-		warnings: slices.Concat(AccessWarnings(cfg, defs, time.Now()), ruleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry)),
+		restart: append(restart, n.host.rules.ChangedFiles(running)...), config: adopted, objects: objects, files: files,
+		warnings: slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry)),
 	}, problems
 }
 
 // capturable checks the tables of a configuration, and whether the daemon may add them to the publication.
 func capturable(ctx context.Context, source cdc.Config) (tables []*row.Schema, problems []string) {
-	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	report, err := cdc.PreflightTables(ctx, source, source.Tables)
 	if err != nil {
@@ -250,11 +253,11 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 			d.Projectors = append(d.Projectors, plan.Describe(v, sink))
 		}
 	}
-	d.Folds, d.Consumers = foldsOf(compiled), wantedConsumers(cfg)
+	d.Folds, d.Consumers = events.FoldsOf(compiled), events.WantedConsumers(cfg)
 	if d.Objects, err = describeWanted(cfg); err != nil {
 		return nil, err
 	}
-	d.Settings, err = settings(cfg)
+	d.Settings, err = kind.Settings(cfg)
 	return d, err
 }
 

@@ -12,6 +12,8 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cluster/front"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -19,9 +21,9 @@ import (
 )
 
 // consoleKind gives the API the components that the web console needs.
-func consoleKind() kind {
-	return kind{open: func(_ context.Context, h *host) (service, error) {
-		return service{expose: func(parts *httpapi.Parts) error {
+func consoleKind() kindEntry {
+	return kindEntry{open: func(_ context.Context, h *host) (kind.Service, error) {
+		return kind.Service{Expose: func(parts *httpapi.Parts) error {
 			parts.Designer, parts.Events = &designer{host: h}, h.pump.Events
 			parts.Personal = func(s *row.Schema) []string { return h.Sealing.Rules.Columns(s, h.Registry) }
 			return nil
@@ -82,14 +84,14 @@ func (d *designer) CompileContext(ctx context.Context, text string) (*views.View
 	if len(defs) > 1 {
 		return nil, views.Problems{{File: draftFile, Line: defs[1].Line, Text: "a second view is declared here; send one view at a time"}}
 	}
-	inForce := cmp.Or(d.host.state.get().config, d.host.cfg)
+	inForce := cmp.Or(d.host.state.get().config, d.host.Config)
 	useModels(inForce, defs)
 	compiled, compiling := views.CompileContext(ctx, defs, d.Tables())
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
 	if len(compiled) > 0 {
-		compiling = errors.Join(d.host.Sinks.Names().MissingSinks(compiled[0], d.host.cfg.File), checkEmbeddings(inForce, d.host.Registry, compiled))
+		compiling = errors.Join(d.host.Sinks.Names().MissingSinks(compiled[0], d.host.Config.File), checkEmbeddings(inForce, d.host.Registry, compiled))
 	}
 	var problems views.Problems
 	for _, err := range []error{parsing, compiling} {
@@ -117,7 +119,7 @@ func (d *designer) Plan(v *views.View, rows map[uint32]int64) *plan.Plan {
 			wanted.Tables[i].Rows = n
 		}
 	}
-	wanted.Folds = slices.Concat(deployed.Folds, foldsOf(compiled))
+	wanted.Folds = slices.Concat(deployed.Folds, events.FoldsOf(compiled))
 	wanted.Projectors = slices.DeleteFunc(slices.Clone(deployed.Projectors), func(p plan.Projector) bool { return p.View == v.Name() })
 	for _, sink := range d.host.Sinks.Names().Of(v) {
 		wanted.Projectors = append(wanted.Projectors, plan.Describe(compiled[0], sink))
@@ -125,7 +127,7 @@ func (d *designer) Plan(v *views.View, rows map[uint32]int64) *plan.Plan {
 	return plan.New(deployed, &wanted, plan.Options{})
 }
 
-func (d *designer) Editable() bool { return d.host.cfg.Views.Editable }
+func (d *designer) Editable() bool { return d.host.Config.Views.Editable }
 
 func (d *designer) Save(view, text string, replace bool) (string, error) {
 	return d.SaveContext(context.Background(), view, text, replace)
@@ -135,13 +137,13 @@ func (d *designer) Save(view, text string, replace bool) (string, error) {
 func (d *designer) SaveContext(ctx context.Context, view, text string, replace bool) (string, error) {
 	d.saving.Lock()
 	defer d.saving.Unlock()
-	if err := d.host.past.checkName(view); err != nil {
+	if err := d.host.past.CheckName(view); err != nil {
 		return "", refuseSave("%v", err)
 	}
 	if l := d.host.leader; l != nil && front.Origin(ctx) != "" {
 		return l.peers.saveView(ctx, front.Origin(ctx), viewDraft{view, text, replace})
 	}
-	cfg, err := config.Load(d.host.cfg.File) // views.files may have changed since the start
+	cfg, err := config.Load(d.host.Config.File) // views.files may have changed since the start
 	if err != nil {
 		return "", refuseSave("%v", err)
 	}

@@ -11,7 +11,11 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/past"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
@@ -48,7 +52,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 	var defs []*views.Definition
 	var err error
 	if o.access == nil {
-		if o.access, err = newAccessControl(cfg, log); err != nil {
+		if o.access, err = callers.NewControl(cfg, log); err != nil {
 			return nil, badinput.Mark(err)
 		}
 	}
@@ -61,7 +65,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 	if o.embedders == nil {
 		d.options.embedders = newEmbedders(func() *config.Config { return cmp.Or(d.state.get().config, cfg) })
 	}
-	if d.contracts, err = LoadContracts(cfg); err != nil {
+	if d.contracts, err = events.LoadContracts(cfg); err != nil {
 		return nil, badinput.Mark(err)
 	}
 	// The journal is opened later, because an accepted gap may replace its log.
@@ -88,7 +92,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 // until everything that depends on it is stored.
 func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition) error {
 	if d.options.leader == nil { // a node follows the stored views
-		d.options.access.setRules(defs)
+		d.options.access.SetRules(defs)
 	}
 	if err := d.Migrate(ctx); err != nil {
 		return err
@@ -124,7 +128,7 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 		confirm = l.lease.Confirm
 	}
 	return d.source.SetUp(ctx, capture.SetUpOptions{
-		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: UsedTables(d.cfg, defs),
+		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: events.UsedTables(d.cfg, defs),
 		CheckFirstStart: func(tables []*row.Schema) error { return checkFirstStart(ctx, d.cfg, d.contracts, defs, tables) },
 	})
 }
@@ -133,8 +137,11 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definition) error {
 	lineage := d.source.Lineage()
 	d.host = &host{
-		Stores: d.Stores, cfg: d.cfg, log: d.log, version: d.options.Version, contracts: d.contracts, state: d.state,
-		source: lineage.Source, epoch: lineage.Epoch, deployments: lineage.Deployments, embedders: d.options.embedders,
+		Host: &kind.Host{
+			Stores: d.Stores, Config: d.cfg, Logger: d.log, Contracts: d.contracts, State: d.state.forKinds,
+			Source: lineage.Source, Epoch: lineage.Epoch, Deployments: lineage.Deployments,
+		},
+		version: d.options.Version, state: d.state, embedders: d.options.embedders,
 	}
 	r := newReconciler(d.cfg, d.Stores, d.state, d.source, d.log)
 	d.reconciler, r.host = r, d.host
@@ -156,7 +163,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 		return badinput.Mark(err)
 	}
 	now := d.state.get()
-	logRuleProblems(d.log, defs, now.wantedViews())
+	callers.LogRuleProblems(d.log, defs, now.wantedViews())
 	unknown := CheckOverrides(d.cfg, now.wantedViews())
 	if unknown != nil && d.stored { // the files may have views that are not applied yet
 		d.log.Warn("settings name projectors that the cluster does not run", "error", unknown)
@@ -166,7 +173,7 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	if err := errors.Join(unknown, embeddings, CheckPrivacy(d.cfg, now.tables.usable(), d.Registry)); err != nil {
 		return badinput.Mark(err)
 	}
-	if err := checkFrozen(ctx, d.host); err != nil {
+	if err := past.CheckFrozen(ctx, d.host.Host); err != nil {
 		return err
 	}
 	return d.OpenSinks()
@@ -178,8 +185,8 @@ func (d *Deployment) openJournal(ctx context.Context) error {
 	if err := d.source.OpenJournal(ctx, d.options.Version, captured(), func() event.Offset { return d.highestOffset(ctx) }); err != nil {
 		return err
 	}
-	d.host.startedOver = d.source.StartedOver
-	if err := d.folds.Attach(d.Mirror, func() *row.Schema { return eventStoreOf(captured()) }); err != nil {
+	d.host.StartedOver = d.source.StartedOver
+	if err := d.folds.Attach(d.Mirror, func() *row.Schema { return events.StoreTable(captured()) }); err != nil {
 		return err
 	}
 	return d.reconciler.definitions.openIndexes(ctx)
@@ -189,7 +196,7 @@ func (d *Deployment) openJournal(ctx context.Context) error {
 func (d *Deployment) highestOffset(ctx context.Context) event.Offset {
 	highest := d.reconciler.definitions.highestOffset(ctx)
 	if d.cfg.Events.Audit != nil {
-		last, err := audit.New(AuditConfig(d.cfg.Events.Audit), audit.Parts{Client: d.Sinks.Elasticsearch()}).Last(ctx)
+		last, err := audit.New(events.AuditConfig(d.cfg.Events.Audit), audit.Parts{Client: d.Sinks.Elasticsearch()}).Last(ctx)
 		if err != nil {
 			d.log.Warn("audit index did not say what it has seen", "error", err)
 		}
@@ -200,13 +207,13 @@ func (d *Deployment) highestOffset(ctx context.Context) event.Offset {
 
 // createProjectors opens the views as of moments, and creates and records the projectors of the configured views.
 func (d *Deployment) createProjectors(ctx context.Context) (err error) {
-	if d.host.past, err = openPast(ctx, d.host); err != nil {
+	if d.host.past, err = past.Open(ctx, d.host.Host); err != nil {
 		return err
 	}
 	d.host.tracer = newTracer(d.host)
 	runners := d.reconciler.runners
 	runners.lineage, runners.tracer, runners.vectors = d.source.Lineage(), d.host.tracer, d.host.vectors().forProjectors()
-	d.options.access.restrict(runners)
+	runners.restrict(d.options.access)
 	_, err = runners.create(ctx, false)
 	return err
 }

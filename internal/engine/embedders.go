@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
@@ -75,11 +76,11 @@ func personalPaths(cfg *config.Config, versions privacy.Versions, v *views.View)
 }
 
 // probeEmbedders sends the probe to each configured embedder. The daemon runs without them, so failures are warnings.
-func probeEmbedders(ctx context.Context, cfg *config.Config) []Problem {
-	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
+func probeEmbedders(ctx context.Context, cfg *config.Config) []kind.Problem {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	set, names := newEmbedders(func() *config.Config { return cfg }), slices.Sorted(maps.Keys(cfg.Embedders))
-	problems := make([]Problem, len(names))
+	problems := make([]kind.Problem, len(names))
 	var probing sync.WaitGroup
 	for i, name := range names {
 		e := cfg.Embedders[name]
@@ -88,7 +89,7 @@ func probeEmbedders(ctx context.Context, cfg *config.Config) []Problem {
 		}
 		probing.Go(func() {
 			if _, err := set.Probe(ctx, &embedding.Settings{Embedder: name, Model: e.Model, Dimensions: e.Dimensions}); err != nil {
-				problems[i] = Problem{
+				problems[i] = kind.Problem{
 					Where: "embedders", What: err.Error(), Warning: true,
 					Fix: "see that the service runs, and that url, model and dimensions are right; until then documents get no vectors",
 				}
@@ -96,12 +97,12 @@ func probeEmbedders(ctx context.Context, cfg *config.Config) []Problem {
 		})
 	}
 	probing.Wait()
-	return slices.DeleteFunc(problems, func(p Problem) bool { return p.What == "" })
+	return slices.DeleteFunc(problems, func(p kind.Problem) bool { return p.What == "" })
 }
 
 // checkNeededEmbedders refuses a configuration that takes an embedder from a generation of a view that stays.
 func (n *Daemon) checkNeededEmbedders(ctx context.Context, next *config.Config, staying []*views.View) error {
-	ctx, cancel := context.WithTimeout(ctx, CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	now := n.state.get()
 	removed := slices.DeleteFunc(slices.Sorted(maps.Keys(now.config.Embedders)), func(name string) bool {

@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 )
 
 // startupAPI answers the API's requests while the daemon starts.
@@ -26,7 +27,7 @@ func listenForStartup(ctx context.Context, cfg *config.Config, log *slog.Logger,
 }
 
 // startupConfig returns the configuration of the API as far as it is known without the source.
-func startupConfig(cfg *config.Config, version string, a *accessControl) httpapi.Config {
+func startupConfig(cfg *config.Config, version string, a *callers.Control) httpapi.Config {
 	c := apiConfig(cfg, version, a)
 	if source, err := pgconnect.Parse(cfg.Source.URL.Renewable()); err == nil {
 		c.Deployment = "/" + source.Database + "/" + cfg.Source.Slot // the system identifier is known later

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/erasing"
+	"github.com/lanternist/lanternist/internal/engine/past"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/privacy"
 )
@@ -55,7 +56,7 @@ func (e *nodeErasures) openFollower(ctx context.Context, local localVectors) (jo
 	}
 	// A leader that was killed may have left copies of its mirror, which no erasure reaches.
 	for _, what := range []string{"asof", "verify", "checkpoint"} {
-		if err := os.RemoveAll(mirrorSiblingDir(e.cfg, what)); err != nil {
+		if err := os.RemoveAll(past.MirrorSiblingDir(e.cfg, what)); err != nil {
 			return nil, fmt.Errorf("remove a copy of the mirror: %w", err)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
@@ -24,24 +25,24 @@ import (
 
 // erasureKind erases subjects on request, and finishes erasures that a crash interrupted. It is opened after the audit
 // index.
-func erasureKind() kind { return kind{open: openErasures} }
+func erasureKind() kindEntry { return kindEntry{open: openErasures} }
 
 // openErasures creates the service that erases subjects from all stores, if there is a privacy section.
-func openErasures(ctx context.Context, h *host) (service, error) {
+func openErasures(ctx context.Context, h *host) (kind.Service, error) {
 	if h.Sealing.Keys == nil {
-		return service{}, nil
+		return kind.Service{}, nil
 	}
-	timing := erasureTiming{pump: h.pump, keeper: h.past.keeper, source: h.past.source, mirror: h.Mirror}
+	timing := erasureTiming{pump: h.pump, keeper: h.past.Keeper, source: h.past.Source(), mirror: h.Mirror}
 	steps := erasure.Parts{
 		Rules: h.Sealing.Rules, Keys: h.Sealing.Keys, Control: h.Control, Journal: h.Journal, Schemas: h.Registry, Mirror: h.Mirror,
 		Between: timing.between, Arrive: timing.arrive, Stores: erasedStores(h), Definitions: h.Registry,
 	}
 	jobs, err := h.erasures.lead(ctx, h.vectors(), &steps)
 	if err != nil {
-		return service{}, err
+		return kind.Service{}, err
 	}
-	erasures := erasure.New(steps, h.log)
-	return service{jobs: append(jobs, erasures.Run), expose: func(parts *httpapi.Parts) error {
+	erasures := erasure.New(steps, h.Logger)
+	return kind.Service{Jobs: append(jobs, erasures.Run), Expose: func(parts *httpapi.Parts) error {
 		parts.Erasures = erasures
 		return nil
 	}}, nil
@@ -55,11 +56,11 @@ func erasedStores(h *host) []erasure.Store {
 	tables := func() []*row.Schema { return h.state.get().tables.usable() }
 	all := []erasure.Store{{Name: "mirror", Eraser: erasure.Mirror{Mirror: h.Mirror, Sealer: h.Sealing.Sealer, Tables: tables}}}
 	all = append(all, erasure.Store{Name: "vectors", Eraser: h.vectors()})
-	if h.past.keeper != nil {
-		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.keeper, Rules: h.Sealing.Rules}})
+	if h.past.Keeper != nil {
+		all = append(all, erasure.Store{Name: "mirror checkpoints", Eraser: erasure.Checkpoints{Keeper: h.past.Keeper, Rules: h.Sealing.Rules}})
 	}
 	letters := erasure.ChosenLetters{Letters: h.Letters, Control: h.Control, Chosen: personalLetters(h.Stores)}
-	if h.cfg.Journal.InPostgres() {
+	if h.Config.Journal.InPostgres() {
 		letters.Unpurged = "Postgres keeps deleted data in its files, its WAL and its backups for a while"
 	}
 	if h.Sealing.Keys.Shared() {
@@ -67,9 +68,9 @@ func erasedStores(h *host) []erasure.Store {
 	}
 	all = append(all,
 		erasure.Store{Name: lettersStore, Eraser: letters},
-		erasure.Store{Name: "views", Eraser: keptViews{control: h.Control, sealer: h.Sealing.Sealer, frozen: h.past.views, state: h.state, mirror: h.Mirror}})
+		erasure.Store{Name: "views", Eraser: keptViews{control: h.Control, sealer: h.Sealing.Sealer, frozen: h.past.Views, state: h.state, mirror: h.Mirror}})
 	if h.audit != nil {
-		all = append(all, erasure.Store{Name: "audit index", Eraser: h.audit.index})
+		all = append(all, erasure.Store{Name: "audit index", Eraser: h.audit})
 	}
 	return all
 }
@@ -115,7 +116,7 @@ func (k sharedKeys) Erase(ctx context.Context, who privacy.Subject) (erasure.Fou
 type erasureTiming struct {
 	pump   *ingest.Pump
 	keeper *checkpoint.Keeper // nil without an archive
-	source *sourceClock
+	source asof.Source
 	mirror *mirror.Mirror
 }
 

@@ -7,6 +7,8 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -16,7 +18,7 @@ import (
 // checkFirstStart returns errors that would end a first start after it has created the replication slot. They are found
 // before, because Postgres retains WAL for a slot that no daemon reads.
 func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.Registry, defs []*views.Definition, tables []*row.Schema) error {
-	declared, err := DeclaredFolds(cfg, types, tables)
+	declared, err := events.DeclaredFolds(cfg, types, tables)
 	if err != nil {
 		return err
 	}
@@ -26,5 +28,5 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 		return err
 	}
 	var open sinks.Set
-	return errors.Join(CheckOverrides(cfg, compiled), CheckPrivacy(cfg, usable, nil), checkProcessStore(ctx, cfg), open.Open(cfg, Quiet), open.Close())
+	return errors.Join(CheckOverrides(cfg, compiled), CheckPrivacy(cfg, usable, nil), processes.CheckStore(ctx, cfg), open.Open(cfg, Quiet), open.Close())
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
@@ -64,7 +66,7 @@ func (n *node) follow(ctx context.Context, notBefore time.Time) (*cluster.Lease,
 		// A signal waits for a leader, which may be this node.
 		for !n.hasLeader() && delay.For(role, watchEvery) == nil {
 		}
-		n.options.HangUps.serve(role, n.options.access.auditHangUp(n.hangUp))
+		n.options.HangUps.serve(role, n.options.access.AuditHangUp(n.hangUp))
 	})
 	lease, err := n.campaign(role, notBefore)
 	if role.Err() != nil {
@@ -176,10 +178,10 @@ func (f *follower) runOnce(ctx context.Context) error {
 
 func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks stores.Disks) (err error) {
 	s := &standby{cfg: cfg}
-	if s.contracts, err = LoadContracts(cfg); err != nil {
+	if s.contracts, err = events.LoadContracts(cfg); err != nil {
 		return err
 	}
-	declared, err := DeclaredFolds(cfg, s.contracts, nil)
+	declared, err := events.DeclaredFolds(cfg, s.contracts, nil)
 	if err != nil {
 		return err
 	}
@@ -220,7 +222,7 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 	defer f.open.Store(nil)
 	f.log.Info("following", "leader", f.member.Roster().Duty(cluster.Source).Node)
 	g, ctx := errgroup.WithContext(ctx)
-	for _, run := range []func(context.Context) error{s.capture.Run, s.indexes.run, s.views.run, erase, tidy, s.Mirror.RunSummaries, keepMemory} {
+	for _, run := range []func(context.Context) error{s.capture.Run, s.indexes.run, s.views.run, erase, tidy, s.Mirror.RunSummaries, resources.KeepMemory} {
 		g.Go(func() error { return run(ctx) })
 	}
 	return g.Wait()

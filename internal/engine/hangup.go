@@ -3,14 +3,12 @@ package engine
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"os/signal"
 	"slices"
 	"syscall"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/plan"
 )
 
@@ -37,20 +35,6 @@ func (h HangUps) serve(ctx context.Context, apply func(context.Context) error) {
 			}
 		case <-ctx.Done():
 		}
-	}
-}
-
-// auditHangUp returns apply with an audit record before and after it. Without an access section, it returns apply.
-func (a *accessControl) auditHangUp(apply func(context.Context) error) func(context.Context) error {
-	if a.authority == nil {
-		return apply
-	}
-	return func(ctx context.Context) error {
-		operation := slog.String("operation", "SIGHUP")
-		access.Audit(ctx, a.log, slog.String("phase", "begin"), operation)
-		err := apply(ctx)
-		access.Audit(ctx, a.log, slog.String("phase", "end"), operation, slog.Bool("accepted", err == nil))
-		return err
 	}
 }
 

@@ -1,42 +1,33 @@
 package engine
 
 import (
-	"context"
-	"log/slog"
+	"slices"
 
+	"github.com/lanternist/lanternist/audit"
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/consumers"
-	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/ingest"
-	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/past"
 	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 	"github.com/lanternist/lanternist/internal/tracing"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
-	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
-// host has what the kinds of deployed objects use of a deployment.
+// host is a kind.Host with the parts that only this package uses: the whole state, the cluster, and the open kinds.
 type host struct {
-	*stores.Stores
-	cfg       *config.Config // of the start
-	log       *slog.Logger
+	*kind.Host
 	version   string // of the program
-	contracts *contracts.Registry
 	state     *stateStore
 	embedders *embedder.Set
-
-	source      event.Source // that events name
-	epoch       string       // of the source's history
-	deployments []string     // the present and the earlier names of this deployment
-	startedOver bool         // this start has begun the journal with a gap, because all earlier state was removed
 
 	// These are nil without a cluster.
 	leader   *leadership
 	erasures *nodeErasures
-	confirm  func(context.Context) error // of the leader's lease
 
 	// These are set when a daemon is created.
 	pump       *ingest.Pump
@@ -44,17 +35,60 @@ type host struct {
 	deployed   func() *plan.Deployment // what is deployed now
 	consumers  *consumers.Set
 	folds      *folds.Set
-	rules      *eventRules
+	rules      *events.Rules
 	objects    *objectSet
 
 	// These are opened by one kind, and used by others.
-	audit  *auditing // nil without an audit index
-	past   *past
+	audit  *audit.Index // nil without one
+	past   *past.Past
 	tracer *tracing.Tracer // nil if traces are off
 }
 
-// tablesNow returns the captured tables as the source's catalog has them, and then the last registered definitions of
-// all tables. These may be older, and include tables that no longer exist.
-func (h *host) tablesNow() []*row.Schema {
-	return append(h.state.get().tables.captured(), h.Registry.Tables()...)
+// forKinds returns the present state as kinds see it.
+func (s *stateStore) forKinds() kind.State { return s.get() }
+
+// ConfigInForce implements kind.State.
+func (s *state) ConfigInForce() *config.Config { return s.config }
+
+// HasView implements kind.State.
+func (s *state) HasView(name string) bool {
+	v := s.view(name)
+	return v.wanted != nil || len(v.projectors) > 0
+}
+
+// CapturedTables implements kind.State.
+func (s *state) CapturedTables() []*row.Schema { return s.tables.captured() }
+
+// FoldTables implements kind.State.
+func (s *state) FoldTables() []*row.Schema { return s.tables.ofFolds() }
+
+// UsableTables implements kind.State.
+func (s *state) UsableTables() []*row.Schema { return s.tables.usable() }
+
+// HasTables implements kind.State.
+func (s *state) HasTables(tables []*row.Schema) bool {
+	return !slices.ContainsFunc(tables, func(t *row.Schema) bool { return s.tables.latest[t.OID] == nil })
+}
+
+// TableProblems implements kind.State.
+func (s *state) TableProblems() map[string]string { return s.tables.problems }
+
+// kind.ObjectStatus implements kind.State.
+func (s *state) ObjectStatus(name string) kind.ObjectStatus {
+	o := s.object(name)
+	status := kind.ObjectStatus{Wanted: o.wanted != nil, Current: o.isCurrent(), Kept: o.intent.Keep}
+	if o.open != nil {
+		status.Open = &o.open.Definition.Object
+	}
+	return status
+}
+
+// InstanceValues implements kind.State.
+func (s *state) InstanceValues() (all []any) {
+	for _, o := range s.objects {
+		if o.open != nil {
+			all = append(all, o.open.Value)
+		}
+	}
+	return all
 }

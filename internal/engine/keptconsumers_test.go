@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/plan"
@@ -17,11 +18,11 @@ func (m *consumerModel) warnings(p *modelDaemon, t modelConsumers) string {
 	tables, err := m.source.matching(t.names())
 	m.check(err)
 	file, now := m.load(t), p.state.get()
-	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: adoptSettings(now, file), file: file, tables: tables, now: now})
+	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: adoptSettings(now, file), File: file, Tables: tables, Now: now})
 	m.check(err)
 	var all []string
 	for _, o := range wanted {
-		all = append(all, o.wanted.warnings...)
+		all = append(all, o.wanted.Warnings...)
 	}
 	return strings.Join(all, "\n")
 }
@@ -135,7 +136,7 @@ func TestRemovedRelayKeepsUnsentEventsAndLetters(t *testing.T) {
 	m.publish()
 	m.mustApply(p, withConsumers(map[string]string{"slow": aRelay, "bad": aRelay}), plan.Options{})
 	m.publish()
-	m.check(guardedProjector{p.state.get().object("relay.bad").open}.Redrive(p.ctx, m.lettersOf("relay.bad")))
+	m.check(kind.GuardedProjector{Handle: p.state.get().object("relay.bad").open}.Redrive(p.ctx, m.lettersOf("relay.bad")))
 	m.delivered(p, "slow", 1, 1)
 	m.delivered(p, "bad", 1, 1)
 }

@@ -137,7 +137,7 @@ func (l *leadership) watchLease(ctx context.Context) {
 
 // attach connects a deployment that is being opened with the cluster.
 func (l *leadership) attach(d *Deployment) {
-	d.host.leader, d.host.erasures, d.host.confirm = l, l.erasures, l.lease.Confirm
+	d.host.leader, d.host.erasures, d.host.Lease, d.host.Confirm = l, l.erasures, l.lease, l.lease.Confirm
 	d.Letters.Share(func(view string) control.Store {
 		if holder := l.member.Roster().Duty(cluster.ViewDuty(view)).Node; holder != "" && holder != l.name {
 			return nil

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
@@ -223,7 +224,7 @@ func (m *model) start(t modelTarget, killAt int) *modelDaemon {
 	open := &stores.Stores{Control: modelControl{p: p}, Registry: m.registry, Journal: m.journal, Mirror: m.mirror, Letters: m.letters}
 	p.reconciler = newReconciler(m.cfg, open, &stateStore{}, p.capture, Quiet)
 	p.tables, p.runners.serving = p.capture, p.serve
-	p.host = &host{Stores: open, cfg: m.cfg, log: Quiet, state: p.state}
+	p.host = &host{Host: &kind.Host{Stores: open, Config: m.cfg, Logger: Quiet, State: p.state.forKinds}, state: p.state}
 	opening := open.Sinks.OpenWith(m.cfg, func(name string, _ *projectors.Circuit) (sinks.Sink, error) {
 		return modelSink{modelDaemon: p, name: name}, nil
 	})

@@ -21,6 +21,8 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/queue"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/plan"
@@ -128,16 +130,16 @@ func (m *consumerModel) start(t modelConsumers, killAt int) *modelDaemon {
 	}
 	m.openObjects = func(p *modelDaemon) (err error) {
 		h := p.host
-		h.cfg, h.Sealing.Schemas = m.load(t), m.registry
-		h.contracts, err = LoadContracts(h.cfg)
+		h.Config, h.Sealing.Schemas = m.load(t), m.registry
+		h.Contracts, err = events.LoadContracts(h.Config)
 		m.check(err)
-		h.rules, err = readEventRules(h.cfg, h.contracts)
+		h.rules, err = events.ReadRules(h.Config, h.Contracts)
 		m.check(err)
-		h.consumers, err = NewConsumers(h.cfg, h.contracts)
+		h.consumers, err = events.NewConsumers(h.Config, h.Contracts)
 		m.check(err)
-		s, err := openConsumers(p.ctx, h)
+		s, err := events.OpenConsumers(h.Host, h.rules, h.consumers)
 		m.check(err)
-		h.objects, err = openObjects(p.ctx, h, s.objects)
+		h.objects, err = openObjects(p.ctx, h, s.Objects)
 		return err
 	}
 	return m.model.start(t.modelTarget, killAt)
@@ -151,7 +153,7 @@ func (m *consumerModel) begin(p *modelDaemon, t modelConsumers, o plan.Options) 
 	}
 	file, now := m.load(t), p.state.get()
 	cfg := adoptSettings(now, file)
-	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: cfg, file: file, tables: tables, now: now})
+	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: cfg, File: file, Tables: tables, Now: now})
 	if err != nil {
 		return err
 	}
@@ -178,8 +180,11 @@ func (m *consumerModel) mustApply(p *modelDaemon, t modelConsumers, o plan.Optio
 
 // queueOf returns the open queue of a consumer, or nil.
 func (p *modelDaemon) queueOf(consumer string) *queue.Queue {
-	if open := p.state.get().object(queue.Prefix + consumer).open; open != nil {
-		return open.value.(*openConsumer).queue
+	_, queues := events.ConsumerParts(p.state.get())
+	for _, q := range queues {
+		if q.Name() == consumer {
+			return q
+		}
 	}
 	return nil
 }
@@ -234,7 +239,7 @@ func (m *consumerModel) delivered(p *modelDaemon, consumer string, oldest, from 
 func (m *consumerModel) onlyHas(p *modelDaemon, t modelConsumers) {
 	m.t.Helper()
 	cfg := m.load(t)
-	wanted := slices.Concat(relayNames(cfg), queueNames(cfg))
+	wanted := events.ConsumerKind().Names(cfg)
 	p.await(func() error {
 		var names []string
 		for _, o := range p.state.get().objects {
@@ -255,7 +260,7 @@ func (m *consumerModel) onlyHas(p *modelDaemon, t modelConsumers) {
 			names = append(names, key[strings.LastIndexByte(key, '/')+1:])
 		}
 		for _, name := range names {
-			if isConsumer(name) && !slices.Contains(wanted, strings.TrimSuffix(name, " (messages)")) {
+			if events.IsConsumer(name) && !slices.Contains(wanted, strings.TrimSuffix(name, " (messages)")) {
 				return fmt.Errorf("something of %s is left", name)
 			}
 		}

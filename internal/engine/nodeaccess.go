@@ -3,10 +3,12 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 )
 
@@ -25,8 +27,9 @@ var (
 // issuers come from the node's files, and are valid only while these match the stored digest. It is safe for concurrent
 // use.
 type nodeAccess struct {
-	*accessControl
+	*callers.Control
 	settings func() *settingsState
+	log      *slog.Logger
 
 	following sync.Mutex
 	target    *shared.Target // whose rules are in force
@@ -38,10 +41,10 @@ type nodeAccess struct {
 }
 
 // newNodeAccess returns the access control of a node that has not read the stored settings yet.
-func newNodeAccess(control *accessControl, settings func() *settingsState) *nodeAccess {
-	a := &nodeAccess{accessControl: control, settings: settings, refusal: errAccessUnknown}
-	if a.authority != nil {
-		a.authority.Suspend(a.refusal)
+func newNodeAccess(control *callers.Control, settings func() *settingsState, log *slog.Logger) *nodeAccess {
+	a := &nodeAccess{Control: control, settings: settings, log: log, refusal: errAccessUnknown}
+	if a.Authority() != nil {
+		a.Authority().Suspend(a.refusal)
 	}
 	return a
 }
@@ -80,12 +83,12 @@ func (a *nodeAccess) follow() {
 	was := a.refusal
 	a.refusal = a.reasonToRefuse(now)
 	switch {
-	case a.authority == nil, !changed && errors.Is(a.refusal, was):
+	case a.Authority() == nil, !changed && errors.Is(a.refusal, was):
 	case a.refusal != nil:
-		a.authority.Suspend(a.refusal)
+		a.Authority().Suspend(a.refusal)
 		a.log.Warn("keys and JWTs are answered with 503", "why", a.refusal.Error())
 	default:
-		if err := a.setCallers(a.own); err != nil {
+		if err := a.SetCallers(a.own); err != nil {
 			a.log.Error("keys and JWTs are answered with 503", "error", err)
 		} else if was != nil && !errors.Is(was, errAccessUnknown) {
 			a.log.Info("keys and JWTs are accepted again")
@@ -104,9 +107,9 @@ func (a *nodeAccess) followRules(target *shared.Target) {
 		a.log.Error("rules of the stored views not read; restricted callers see no view on this node", "error", err)
 	}
 	a.target = target
-	a.setRules(defs)
-	if a.authority != nil {
-		a.authority.Notify()
+	a.SetRules(defs)
+	if a.Authority() != nil {
+		a.Authority().Notify()
 	}
 }
 

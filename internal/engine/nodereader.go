@@ -34,7 +34,7 @@ func (r *nodeReader) update(ctx context.Context) error {
 	if r.stop != nil && !affectsReader(r.opened, now.digest) {
 		return nil
 	}
-	api := startupConfig(now.cfg, r.version, r.settings.access.accessControl)
+	api := startupConfig(now.cfg, r.version, r.settings.access.Control)
 	api.Embed = r.embedders.Query
 	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{Control: r.settings.store, API: api, Positions: r.front.Positions}, r.log)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 )
 
@@ -49,11 +50,11 @@ type settingsState struct {
 }
 
 // newNodeSettings returns the settings of a node that has not read the stored ones yet.
-func newNodeSettings(cfg *config.Config, a *accessControl, log *slog.Logger) (*nodeSettings, error) {
+func newNodeSettings(cfg *config.Config, a *callers.Control, log *slog.Logger) (*nodeSettings, error) {
 	digest, err := shared.DigestOf(cfg)
 	s := &nodeSettings{log: log}
 	s.now.Store(&settingsState{cfg: cfg, digest: digest, opened: digest, hashed: time.Now()})
-	s.access = newNodeAccess(a, s.get)
+	s.access = newNodeAccess(a, s.get, log)
 	return s, err
 }
 
@@ -104,7 +105,7 @@ func (s *nodeSettings) refresh(ctx context.Context) error {
 	}
 	next.known, next.stored, next.sum = true, stored, stored.Digest.Sum()
 	if next.sum != was.sum || time.Since(was.hashed) > filesEvery {
-		next.readFiles(s.access.accessControl)
+		next.readFiles(s.access.Control)
 	}
 	if !s.now.CompareAndSwap(was, &next) { // a newer state stays
 		return nil
@@ -116,7 +117,7 @@ func (s *nodeSettings) refresh(ctx context.Context) error {
 }
 
 // readFiles computes the digest again, because a new leader reads the files of rules, folds and processes.
-func (s *settingsState) readFiles(a *accessControl) {
+func (s *settingsState) readFiles(a *callers.Control) {
 	s.hashed = time.Now()
 	if s.digest, s.invalid = shared.DigestOf(s.cfg); s.mismatch() != nil && !s.adopting() {
 		cfg, digest, err := reloadNode(s.cfg, a)
@@ -157,7 +158,7 @@ func warnOfFiles(log *slog.Logger, stored, files *shared.Target, err error) {
 
 // reloadNode reads the configuration of a running node again. The settings of the parts that a node opens only once keep
 // their values.
-func reloadNode(running *config.Config, a *accessControl) (*config.Config, shared.Digest, error) {
+func reloadNode(running *config.Config, a *callers.Control) (*config.Config, shared.Digest, error) {
 	cfg, err := config.Reload(running.File)
 	if err != nil {
 		return nil, nil, err
@@ -165,7 +166,7 @@ func reloadNode(running *config.Config, a *accessControl) (*config.Config, share
 	if cfg.Cluster == nil {
 		return nil, nil, errors.New(running.File + " has no cluster section")
 	}
-	if err := a.checkAdded(cfg); err != nil {
+	if err := a.CheckAdded(cfg); err != nil {
 		return nil, nil, err
 	}
 	section, journal := *running.Cluster, running.Journal

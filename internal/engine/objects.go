@@ -14,6 +14,8 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
 // objectIntents begins the keys of objectIntent in the control store. The name of the object follows.
@@ -64,20 +66,17 @@ const objectStopLimit = 10 * time.Second
 // objectSet sets the target of all objects in the state, and has the steps that reach it. It is safe for concurrent use.
 type objectSet struct {
 	host      *host
-	kinds     []*objectKind
+	kinds     []*kind.ObjectKind
 	stopLimit time.Duration
 	mu        sync.Mutex // held while objects of the state are changed, and their intents are stored
 }
 
 // openObjects makes the objects of the configuration the target, and opens them. So they have their places in the
 // journal before ingest runs, and the API has them from its first request. It leaves all removals to steps.
-func openObjects(ctx context.Context, h *host, kinds []*objectKind) (*objectSet, error) {
+func openObjects(ctx context.Context, h *host, kinds []*kind.ObjectKind) (*objectSet, error) {
 	s := &objectSet{host: h, kinds: kinds, stopLimit: objectStopLimit}
-	for _, k := range kinds {
-		k.set = s
-	}
 	h.OnClose(s.close)
-	wanted, err := s.wanted(ctx, objectTarget{cfg: h.cfg, now: h.state.get()})
+	wanted, err := s.wanted(ctx, kind.Target{Config: h.Config, Now: h.state.get()})
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +87,7 @@ func openObjects(ctx context.Context, h *host, kinds []*objectKind) (*objectSet,
 	if err != nil {
 		return nil, err
 	}
-	s.adopt(h.cfg, next)
+	s.adopt(h.Config, next)
 	var errs []error
 	for _, o := range next {
 		errs = append(errs, s.open(ctx, o.name, true))
@@ -105,13 +104,13 @@ func (s *objectSet) load(ctx context.Context) error {
 	var found []deployedObject
 	for _, k := range s.kinds {
 		var names []string
-		if k.stored != nil {
-			if names, err = k.stored(ctx); err != nil {
+		if k.Stored != nil {
+			if names, err = k.Stored(ctx); err != nil {
 				return err
 			}
 		}
 		for name := range intents {
-			if strings.HasPrefix(name, k.name+".") {
+			if strings.HasPrefix(name, k.Name+".") {
 				names = append(names, name)
 			}
 		}
@@ -125,10 +124,10 @@ func (s *objectSet) load(ctx context.Context) error {
 }
 
 // wanted returns the objects of a configuration, and the problems of all kinds.
-func (s *objectSet) wanted(ctx context.Context, t objectTarget) (all []deployedObject, err error) {
+func (s *objectSet) wanted(ctx context.Context, t kind.Target) (all []deployedObject, err error) {
 	var errs []error
 	for _, k := range s.kinds {
-		defs, err := k.wanted(ctx, t)
+		defs, err := k.Wanted(ctx, t)
 		errs = append(errs, err)
 		for _, def := range defs {
 			all = append(all, deployedObject{name: def.Name, kind: k, wanted: def})
@@ -172,8 +171,8 @@ func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData 
 		o := now.object(w.name)
 		if isNew := o.kind == nil || o.wanted == nil && (o.intent.Keep || o.intent.Remove && o.intent.Journal == ""); isNew {
 			o.intent.Keep, o.intent.After, o.intent.Journal = false, s.host.Journal.Head().Offset, s.host.Journal.Identity()
-			if before := now.object(w.wanted.Succeeds); (leaves(before) || before.intent.Keep) && before.kind.finished != nil {
-				at, found, err := before.kind.finished(ctx, before.name)
+			if before := now.object(w.wanted.Succeeds); (leaves(before) || before.intent.Keep) && before.kind.Finished != nil {
+				at, found, err := before.kind.Finished(ctx, before.name)
 				if err != nil {
 					return nil, err
 				}
@@ -184,7 +183,7 @@ func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData 
 				}
 			}
 		}
-		o.kind, o.wanted, o.intent.Remove = w.kind, w.wanted, o.intent.Remove && !w.kind.resumes
+		o.kind, o.wanted, o.intent.Remove = w.kind, w.wanted, o.intent.Remove && !w.kind.Resumes
 		next = append(next, o)
 	}
 	for _, o := range now.objects {
@@ -209,9 +208,9 @@ func (s *objectSet) next(ctx context.Context, wanted []deployedObject, keepData 
 func (o deployedObject) keepsData(ctx context.Context, asked, hasSuccessor bool) (bool, error) {
 	switch {
 	case !hasSuccessor:
-		return o.kind.detach != nil || asked && o.kind.forget != nil, nil
-	case o.kind.hasOnlyCopies != nil:
-		return o.kind.hasOnlyCopies(ctx, o.name)
+		return o.kind.Detach != nil || asked && o.kind.Forget != nil, nil
+	case o.kind.HasOnlyCopies != nil:
+		return o.kind.HasOnlyCopies(ctx, o.name)
 	}
 	return false, nil
 }
@@ -219,8 +218,8 @@ func (o deployedObject) keepsData(ctx context.Context, asked, hasSuccessor bool)
 // adopt puts a configuration and its objects into the state.
 func (s *objectSet) adopt(cfg *config.Config, objects []deployedObject) {
 	for _, k := range s.kinds {
-		if k.adopted != nil {
-			k.adopted(cfg)
+		if k.Adopted != nil {
+			k.Adopted(cfg)
 		}
 	}
 	s.publish(func(next *state) { next.config = cfg }, objects...)
@@ -265,7 +264,7 @@ func (s *objectSet) storeIntents(ctx context.Context, objects ...deployedObject)
 		if err != nil {
 			return err
 		}
-		if o.kind.forget != nil {
+		if o.kind.Forget != nil {
 			ops = append(ops, control.Op{Key: objectIntents + o.name, Value: value, Delete: o.intent == objectIntent{}})
 		}
 	}
@@ -285,8 +284,8 @@ func (s *objectSet) close() error {
 	var errs []error
 	for _, o := range s.host.state.get().objects {
 		if o.open != nil {
-			o.open.shut()
-			errs = append(errs, o.open.closeError())
+			o.open.Shut()
+			errs = append(errs, o.open.CloseError())
 		}
 	}
 	return errors.Join(errs...)
@@ -297,14 +296,10 @@ func (s *objectSet) parts() (all httpapi.Objects) {
 	now := s.host.state.get()
 	all.Kept = s.keptBacklogs
 	for _, o := range now.objects {
-		if o.open != nil && o.open.projector != nil {
-			all.Streams = append(all.Streams, guardedProjector{o.open})
+		if o.open != nil && o.open.Projector != nil {
+			all.Streams = append(all.Streams, kind.GuardedProjector{Handle: o.open})
 		}
 	}
-	for _, c := range instancesOf[*openConsumer](now) {
-		if all.ExistingRows = append(all.ExistingRows, c.sender); c.queue != nil {
-			all.Queues = append(all.Queues, c.queue)
-		}
-	}
+	all.ExistingRows, all.Queues = events.ConsumerParts(now)
 	return all
 }

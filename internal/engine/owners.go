@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
@@ -18,7 +19,7 @@ import (
 
 // CheckOwners returns a problem for each view whose name another deployment uses in one of its sinks. It leaves out
 // the projectors for which follows returns true, and sinks that do not answer, which other checks report.
-func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View, follows func(projector string) bool) (problems []Problem) {
+func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View, follows func(projector string) bool) (problems []kind.Problem) {
 	if cfg.Postgres != nil && cfg.Postgres.URL.IsZero() || cfg.Redis != nil && cfg.Redis.URL.IsZero() ||
 		cfg.Elasticsearch != nil && cfg.Elasticsearch.URL.IsZero() {
 		return nil // a problem of the configuration
@@ -43,11 +44,11 @@ func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View
 			}
 			if names == nil {
 				if names, err = deploymentNames(ctx, cfg); err != nil {
-					return []Problem{{Where: "views", What: "the owners of the views in the sinks were not checked: " + err.Error(), Warning: true}}
+					return []kind.Problem{{Where: "views", What: "the owners of the views in the sinks were not checked: " + err.Error(), Warning: true}}
 				}
 			}
 			if err := projectors.Owned(live, v.Name(), sink, names); err != nil {
-				problems = append(problems, Problem{
+				problems = append(problems, kind.Problem{
 					Where: "views", What: fmt.Sprintf("view %s in %s: %v", v.Name(), sinks.Titles[sink], err), Fix: projectors.Hint(err),
 				})
 			}

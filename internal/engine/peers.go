@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 )
 
@@ -100,7 +101,7 @@ func problemTexts(err error) (texts []string) {
 	if refused, ok := errors.AsType[*httpapi.RefusedError](err); ok {
 		return refused.Problems
 	}
-	for _, one := range Flatten(err) {
+	for _, one := range kind.Flatten(err) {
 		texts = append(texts, one.Error())
 	}
 	return texts

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/domain"
-	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/processes"
 )
 
 func TestRefusedChangesOfProcesses(t *testing.T) {
@@ -19,7 +19,7 @@ func TestRefusedChangesOfProcesses(t *testing.T) {
 	m.shop.Text(`SELECT count(*) FROM lanternist.append('cart-1', NULL, '[{"type": "item.added"}]')`)
 	deployed, err := StoredProcesses(p.ctx, p.host.Control)
 	m.check(err)
-	m.check(admitAtStart(p.ctx, m.load(old), p.host.Control))
+	m.check(processes.AdmitAtStart(p.ctx, m.load(old), p.host.Control))
 
 	for want, next := range map[string]modelProcesses{
 		"job is not configured any more, which would strand 1 instance (1)": {"other": endsAtOnce},
@@ -28,7 +28,7 @@ func TestRefusedChangesOfProcesses(t *testing.T) {
 		_, applied := m.prepare(p, next)
 		cfg := m.load(next)
 		for by, got := range map[string]any{
-			"apply": applied, "check": CheckProcessChanges(p.ctx, cfg, deployed), "a start": admitAtStart(p.ctx, cfg, p.host.Control),
+			"apply": applied, "check": processes.CheckChanges(p.ctx, cfg, deployed), "a start": processes.AdmitAtStart(p.ctx, cfg, p.host.Control),
 		} {
 			if !strings.Contains(fmt.Sprint(got), want) {
 				t.Errorf("%s says %v, want %s", by, got, want)
@@ -42,19 +42,12 @@ func TestRefusedChangesOfProcesses(t *testing.T) {
 	}
 
 	file, now := m.load(modelProcesses{"job": waits, "new": waits}), p.state.get()
-	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: adoptSettings(now, file), file: file, now: now})
+	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: adoptSettings(now, file), File: file, Now: now})
 	m.check(err)
 	for _, o := range wanted {
-		if warns := strings.Contains(fmt.Sprint(o.wanted.warnings), "has no timer"); warns != (o.name == "process.new") {
-			t.Errorf("%s has the warnings %q", o.name, o.wanted.warnings)
+		if warns := strings.Contains(fmt.Sprint(o.wanted.Warnings), "has no timer"); warns != (o.name == "process.new") {
+			t.Errorf("%s has the warnings %q", o.name, o.wanted.Warnings)
 		}
-	}
-}
-
-func TestFoldsOfCategory(t *testing.T) {
-	all := []*domain.Fold{{Name: "cart", Category: "cart"}, {Name: "carts", Category: "cart"}, {Name: "orders", Category: "order"}}
-	if got := foldsOfCategory(&process.Process{Name: "cart"}, all); len(got) != 1 || !got[0].Warning || !strings.Contains(got[0].What, "fold carts") {
-		t.Errorf("got %v, want a warning of carts", got)
 	}
 }
 
@@ -70,7 +63,7 @@ func TestDrainProcess(t *testing.T) {
 	m.settled(p, all)
 	m.started(p, "other", m.publish())
 	p.await(func() error {
-		if lag := p.state.get().object("process.job").open.projector.Status().LagEvents; lag > 0 {
+		if lag := p.state.get().object("process.job").open.Projector.Status().LagEvents; lag > 0 {
 			return fmt.Errorf("job has not read %d events", lag)
 		}
 		return nil
@@ -92,7 +85,7 @@ func TestAppliedServiceRepeatsBlockedCalls(t *testing.T) {
 	m.check(err)
 	now := p.state.get()
 	cfg := adoptSettings(now, file)
-	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: cfg, file: file, now: now})
+	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: cfg, File: file, Now: now})
 	m.check(err)
 	m.check(p.host.objects.setTarget(p.ctx, cfg, wanted, false))
 	p.steps.wake()

@@ -4,6 +4,10 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/processes"
 )
 
 func TestApplyComparesProcessWithOpenInstances(t *testing.T) {
@@ -20,19 +24,19 @@ func TestApplyComparesProcessWithOpenInstances(t *testing.T) {
 	if _, err := m.prepare(p, swapped); err == nil || !strings.Contains(err.Error(), again) {
 		t.Errorf("apply: %v", err)
 	}
-	if problems := checkProcesses(t.Context(), m.load(swapped)); !strings.Contains(fmt.Sprint(problems), again) {
+	if problems := processes.Kind().Check(t.Context(), m.load(swapped)); !strings.Contains(fmt.Sprint(problems), again) {
 		t.Errorf("check: %v", problems)
 	}
-	if err := admitAtStart(p.ctx, m.load(swapped), p.host.Control); err == nil || !strings.Contains(err.Error(), again) {
+	if err := processes.AdmitAtStart(p.ctx, m.load(swapped), p.host.Control); err == nil || !strings.Contains(err.Error(), again) {
 		t.Errorf("a start: %v", err)
 	}
 
 	file, now := m.load(job("bigint", "{first: {emit: {job.seen: {}}, undo: none}}", charge, wait)), p.state.get()
-	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: adoptSettings(now, file), file: file, now: now})
+	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: adoptSettings(now, file), File: file, Now: now})
 	m.check(err)
 	var warnings []string
 	for _, object := range wanted {
-		warnings = append(warnings, object.wanted.warnings...)
+		warnings = append(warnings, object.wanted.Warnings...)
 	}
 	for _, want := range []string{`the step "first" of job will not run for 1 instance (1)`, "the column v from text to bigint"} {
 		if !strings.Contains(fmt.Sprint(warnings), want) {
@@ -42,11 +46,11 @@ func TestApplyComparesProcessWithOpenInstances(t *testing.T) {
 	p.stop()
 
 	// The swapped definition is deployed, as an earlier release allowed, and the instance is not upgraded yet.
-	declared, err := DeclaredProcesses(m.load(swapped))
+	declared, err := events.DeclaredProcesses(m.load(swapped))
 	m.check(err)
 	record := fmt.Sprintf(`{"definition": %q, "start": "job.added"}`, declared[0].Hash())
 	m.mu.Lock()
-	m.control[processRecords+"job"] = []byte(record)
+	m.control["processes/job"] = []byte(record)
 	m.mu.Unlock()
 	p = m.start(swapped, -1)
 	m.settled(p, swapped)

@@ -12,6 +12,9 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/process/executor"
 	"github.com/lanternist/lanternist/internal/process/processtest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
@@ -59,7 +62,7 @@ func (m *processModel) load(all modelProcesses) *config.Config {
 		"events: {store: {url: '${EVENT_STORE}'}, processes: [definitions.yaml]}\n"), 0o600))
 	cfg, err := config.Load(filepath.Join(dir, "processes.yaml"))
 	if err == nil {
-		_, err = DeclaredProcesses(cfg)
+		_, err = events.DeclaredProcesses(cfg)
 	}
 	if err != nil {
 		m.t.Fatal(err)
@@ -76,13 +79,13 @@ func (m *processModel) start(all modelProcesses, killAt int) *modelDaemon {
 	m.executor = executor.New(executor.Config{}, m.shop.Pool, slog.New(slog.DiscardHandler))
 	m.openObjects = func(p *modelDaemon) (err error) {
 		h := p.host
-		h.cfg, h.Sealing.Schemas = m.load(all), m.registry
-		h.contracts, err = LoadContracts(h.cfg)
+		h.Config, h.Sealing.Schemas = m.load(all), m.registry
+		h.Contracts, err = events.LoadContracts(h.Config)
 		m.check(err)
-		h.rules, err = readEventRules(h.cfg, h.contracts)
+		h.rules, err = events.ReadRules(h.Config, h.Contracts)
 		m.check(err)
-		objects := &processObjects{host: h, executor: m.executor, isStoreCaptured: func() bool { return true }}
-		h.objects, err = openObjects(p.ctx, h, objects.kinds())
+		objects := processes.ObjectKinds(h.Host, h.rules, m.executor, func() bool { return true })
+		h.objects, err = openObjects(p.ctx, h, objects)
 		return err
 	}
 	return m.model.start(tablesOfProcesses, killAt)
@@ -92,7 +95,7 @@ func (m *processModel) start(all modelProcesses, killAt int) *modelDaemon {
 func (m *processModel) prepare(p *modelDaemon, all modelProcesses) (begin func() error, err error) {
 	file, now := m.load(all), p.state.get()
 	cfg := adoptSettings(now, file)
-	wanted, err := p.host.objects.wanted(p.ctx, objectTarget{cfg: cfg, file: file, now: now})
+	wanted, err := p.host.objects.wanted(p.ctx, kind.Target{Config: cfg, File: file, Now: now})
 	return func() error {
 		defer p.steps.wake()
 		return p.host.objects.setTarget(p.ctx, cfg, wanted, false)
@@ -118,16 +121,16 @@ func (m *processModel) settled(p *modelDaemon, all modelProcesses) {
 			}
 		}
 		for _, running := range m.executor.Processes() {
-			names = append(names, processPrefix+running.Name)
+			names = append(names, processes.Prefix+running.Name)
 		}
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		for key := range m.control {
-			key = strings.Replace(key, processRecords, processPrefix, 1)
+			key = strings.Replace(key, "processes/", processes.Prefix, 1)
 			names = append(names, key[strings.LastIndexByte(key, '/')+1:])
 		}
 		for _, name := range names {
-			if name, ok := strings.CutPrefix(name, processPrefix); ok && all[name] == "" {
+			if name, ok := strings.CutPrefix(name, processes.Prefix); ok && all[name] == "" {
 				return fmt.Errorf("something of %s is left", name)
 			}
 		}
@@ -175,7 +178,7 @@ func TestCrashAtEveryStepOfChangedProcesses(t *testing.T) {
 		} else if _, err = p.applyTarget(tablesOfProcesses, plan.Options{}); err != nil && p.ctx.Err() == nil {
 			t.Fatal(err)
 		}
-		if p.state.get().object("process.same").open != same || same.isStopped() {
+		if p.state.get().object("process.same").open != same || same.IsStopped() {
 			t.Fatal("an unchanged process was stopped")
 		}
 		killed = p.stop()

@@ -3,6 +3,8 @@ package engine
 import (
 	"context"
 	"fmt"
+
+	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
 // objectStepName returns the name of the step that opens, replaces or removes an object. There is one for each object,
@@ -10,10 +12,10 @@ import (
 func objectStepName(object string) string { return "change " + object }
 
 // changeObjects opens, replaces and removes objects.
-func changeObjects(_ *reconciler, now *state) (due []step) {
+func changeObjects(r *reconciler, now *state) (due []step) {
 	for _, o := range now.objects {
 		var run func(context.Context, string) error
-		switch set := o.kind.set; {
+		switch set := r.host.objects; {
 		case o.isSettled():
 			continue
 		case o.wanted == nil || o.intent.Remove:
@@ -38,8 +40,8 @@ func changeObjects(_ *reconciler, now *state) (due []step) {
 // runObjects runs the tasks of the open objects until they are stopped.
 func runObjects(_ *reconciler, now *state) (due []step) {
 	for _, o := range now.objects {
-		if o.open != nil && !o.open.isStopped() && !o.intent.Remove && len(o.open.tasks) > 0 {
-			due = append(due, step{name: "run " + o.name, background: true, run: o.open.run})
+		if o.open != nil && !o.open.IsStopped() && !o.intent.Remove && len(o.open.Tasks) > 0 {
+			due = append(due, step{name: "run " + o.name, background: true, run: o.open.Run})
 		}
 	}
 	return due
@@ -53,20 +55,20 @@ func (s *objectSet) get(name string) deployedObject {
 }
 
 // stop stops and closes an instance, if there is one. next is nil if it has no successor.
-func (s *objectSet) stop(ctx context.Context, open *instance, next *definition) error {
+func (s *objectSet) stop(ctx context.Context, open *kind.Handle, next *kind.Definition) error {
 	if open == nil {
 		return nil
 	}
-	if open.retire != nil && !open.isStopped() {
-		if err := open.retire(ctx, next); err != nil {
+	if open.Retire != nil && !open.IsStopped() {
+		if err := open.Retire(ctx, next); err != nil {
 			return err
 		}
 	}
-	if err := open.stop(ctx, s.stopLimit); err != nil {
+	if err := open.Stop(ctx, s.stopLimit); err != nil {
 		return err
 	}
-	if err := open.closeError(); err != nil {
-		s.host.log.Warn("not closed cleanly", "object", open.definition.Name, "error", err)
+	if err := open.CloseError(); err != nil {
+		s.host.Logger.Warn("not closed cleanly", "object", open.Definition.Name, "error", err)
 	}
 	return nil
 }
@@ -85,9 +87,9 @@ func (s *objectSet) replace(ctx context.Context, name string) error {
 		return err
 	}
 	if o.open == nil {
-		s.host.log.Info("object added", "object", name)
+		s.host.Logger.Info("object added", "object", name)
 	} else {
-		s.host.log.Info("object changed", "object", name)
+		s.host.Logger.Info("object changed", "object", name)
 	}
 	return nil
 }
@@ -98,19 +100,22 @@ func (s *objectSet) open(ctx context.Context, name string, starting bool) error 
 	if o.wanted == nil || o.intent.Remove || !o.isReady(s.host.state.get()) {
 		return nil
 	}
-	args := opening{after: journal.Head().Offset, previous: o.open, starting: starting}
-	if o.intent.Journal == journal.Identity() {
-		args.after = min(args.after, o.intent.After)
+	args := kind.Opening{After: journal.Head().Offset, Starting: starting}
+	if o.open != nil {
+		args.Previous = o.open.Instance
 	}
-	opened, err := o.wanted.open(ctx, args)
+	if o.intent.Journal == journal.Identity() {
+		args.After = min(args.After, o.intent.After)
+	}
+	made, err := o.wanted.Open(ctx, args)
 	if err != nil {
 		return err
 	}
-	opened.init(o.wanted)
+	opened := kind.NewHandle(o.wanted, made)
 	s.mu.Lock()
 	now := s.host.state.get().object(name)
 	if now.wanted != o.wanted { // it may have been built from parts of both targets
-		opened.cancel()
+		opened.Cancel()
 	}
 	now.kind, now.open = o.kind, opened
 	s.publish(nil, now)
@@ -145,11 +150,11 @@ func (s *objectSet) changeIntent(ctx context.Context, name string, change func(*
 // keep detaches the data of a stopped object, and stores that it is kept.
 func (s *objectSet) keep(ctx context.Context, o deployedObject) (err error) {
 	if o.needsDetaching() {
-		if o.kept, err = o.kind.detach(ctx, o.name); err != nil {
+		if o.kept, err = o.kind.Detach(ctx, o.name); err != nil {
 			return err
 		}
 	}
-	s.host.log.Info("object removed; its data is kept", "object", o.name)
+	s.host.Logger.Info("object removed; its data is kept", "object", o.name)
 	return s.changeIntent(ctx, o.name, func(now *deployedObject) bool {
 		now.kept = o.kept
 		return now.intent.Keep
@@ -166,8 +171,8 @@ func (s *objectSet) remove(ctx context.Context, name string) error {
 		return err
 	}
 	if o.open != nil {
-		if o.open.release != nil {
-			o.open.release()
+		if o.open.Release != nil {
+			o.open.Release()
 		}
 		s.mu.Lock()
 		now := s.host.state.get().object(name)
@@ -179,16 +184,16 @@ func (s *objectSet) remove(ctx context.Context, name string) error {
 	if !o.intent.Remove {
 		return s.keep(ctx, o)
 	}
-	if o.kind.forget != nil {
+	if o.kind.Forget != nil {
 		// A start has not stored the intent. Without it, a crash could leave a part for an object of the same name.
 		if err := s.changeIntent(ctx, name, func(*deployedObject) bool { return true }); err != nil {
 			return err
 		}
-		if err := o.kind.forget(ctx, name); err != nil {
+		if err := o.kind.Forget(ctx, name); err != nil {
 			return err
 		}
 	}
-	s.host.log.Info("object removed", "object", name)
+	s.host.Logger.Info("object removed", "object", name)
 	return s.changeIntent(ctx, name, func(o *deployedObject) bool {
 		o.intent.Remove = false
 		return true

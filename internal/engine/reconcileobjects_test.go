@@ -4,14 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/plan"
 )
 
@@ -137,7 +136,7 @@ func TestChangedConsumersKeepTheirWork(t *testing.T) {
 	same := p.state.get().object("relay.same").open
 
 	m.mustApply(p, withConsumers(map[string]string{"same": aRelay, "fixed": aRelay, "stuck": aRelay, "work": "{queue: {lease: 1s}}"}), plan.Options{})
-	if p.state.get().object("relay.same").open != same || same.isStopped() {
+	if p.state.get().object("relay.same").open != same || same.IsStopped() {
 		t.Error("an unchanged relay was stopped")
 	}
 	if refused, err := p.queueOf("work").Ack(p.ctx, []string{leased[0].LeaseID}); err != nil || len(refused) > 0 {
@@ -147,7 +146,7 @@ func TestChangedConsumersKeepTheirWork(t *testing.T) {
 	m.delivered(p, "stuck", 1, 1)
 	m.delivered(p, "work", 2, 2)
 	p.await(func() error { return m.hasLetters("relay.fixed", 2) }) // the key is still held
-	m.check(guardedProjector{p.state.get().object("relay.fixed").open}.Redrive(p.ctx, m.lettersOf("relay.fixed")))
+	m.check(kind.GuardedProjector{Handle: p.state.get().object("relay.fixed").open}.Redrive(p.ctx, m.lettersOf("relay.fixed")))
 	m.delivered(p, "fixed", 1, 1)
 }
 
@@ -214,37 +213,13 @@ func TestInvalidConsumersChangeNothing(t *testing.T) {
 	}
 }
 
-func TestConsumerOfANewRuleNeedsARestart(t *testing.T) {
-	m := newConsumerModel(newModel(t))
-	cfg := m.load(withConsumers(map[string]string{"big": "{types: [order.big]}"}))
-	cfg.Events.Rules = []string{"rules.yaml"}
-	write := func(event string) {
-		text := "event: " + event + "\non: public.a\ndata: after\n"
-		m.check(os.WriteFile(filepath.Join(filepath.Dir(cfg.File), "rules.yaml"), []byte(text), 0o600))
-	}
-	write("order.small")
-	types, err := LoadContracts(cfg)
-	m.check(err)
-	rules, err := readEventRules(cfg, types)
-	if err := errors.Join(err, rules.checkNeeds(cfg, "big", nil)); err != nil || len(rules.changedFiles(cfg)) > 0 {
-		t.Fatalf("with the rules of the start: %v, %v", err, rules.changedFiles(cfg))
-	}
-	write("order.big")
-	if err := rules.checkNeeds(cfg, "big", nil); err == nil || !strings.Contains(err.Error(), "order.big is made by a new rule") {
-		t.Errorf("with a new rule: %v", err)
-	}
-	if changed := rules.changedFiles(cfg); len(changed) != 1 || changed[0].Name != "events.rules" {
-		t.Errorf("changed are %v", changed)
-	}
-}
-
 // An object that does not stop fails the apply, gets no successor, and delays no other.
 func TestObjectThatDoesNotStop(t *testing.T) {
 	m := newConsumerModel(newModel(t))
 	p := m.start(withConsumers(map[string]string{"stuck": aRelay}), -1)
 	stuck, began, release := p.state.get().object("relay.stuck").open, make(chan struct{}), make(chan struct{})
 	p.running.Go(func() {
-		m.check(stuck.use(p.ctx, func(context.Context) error {
+		m.check(stuck.Use(p.ctx, func(context.Context) error {
 			close(began)
 			<-release
 			return nil

@@ -8,9 +8,10 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
@@ -121,7 +122,7 @@ func (r *recorder) deployed(now *state) *plan.Deployment {
 		found.Projectors, shown = append(found.Projectors, p), append(shown, one.view())
 	}
 	found.Projectors = append(found.Projectors, now.removed...)
-	found.Folds, found.Objects = foldsOf(shown), now.describeObjects()
+	found.Folds, found.Objects = events.FoldsOf(shown), now.DescribeObjects()
 	return found
 }
 
@@ -150,15 +151,13 @@ func (r *recorder) recordAndUpdate(ctx context.Context, change func(next *state)
 	return nil
 }
 
-// settings returns the settings that the daemon cannot change while it runs.
-func settings(cfg *config.Config) ([]plan.Setting, error) {
-	list, err := cfg.Settings()
+// StoredProcesses returns the processes and services that the last daemon has left.
+func StoredProcesses(ctx context.Context, store control.Store) (processes.Deployed, error) {
+	record, err := ReadRecord(ctx, store)
 	if err != nil {
-		return nil, err
+		return processes.Deployed{}, err
 	}
-	all := make([]plan.Setting, len(list))
-	for i, s := range list {
-		all[i] = plan.Setting(s)
-	}
-	return all, nil
+	d := processes.Among(record.Objects)
+	d.Names, err = processes.Recorded(ctx, store) // the record of an older release names no objects
+	return d, err
 }

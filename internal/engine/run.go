@@ -16,6 +16,8 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/schemas/contracts"
@@ -68,9 +70,9 @@ func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
 		stores: d.Stores, disks: d.disks, source: d.source, capture: c, state: d.state, reconciler: d.reconciler, host: d.host,
 	}
 	n.reconciler.tables = c.Tables
-	d.host.past.source.keepalive = c.Reader.RequestKeepalive
+	d.host.past.SetKeepalive(c.Reader.RequestKeepalive)
 	d.host.pump, d.host.folds, d.host.thisSource, d.host.deployed = c.Pump, d.folds, d.source.PinnedConfig, n.Deployed
-	if n.host.consumers, err = NewConsumers(d.cfg, d.contracts); err != nil {
+	if n.host.consumers, err = events.NewConsumers(d.cfg, d.contracts); err != nil {
 		return nil, badinput.Mark(err)
 	}
 	n.host.warnOfConsumers(context.Background())
@@ -93,7 +95,7 @@ func (n *Daemon) run(ctx context.Context) error {
 	ingesting := start(failed, n.runIngest)
 	listening, stopListening := context.WithCancel(ctx)
 	var hangUps sync.WaitGroup
-	hangUps.Go(func() { n.options.HangUps.serve(listening, n.options.access.auditHangUp(n.hangUp)) })
+	hangUps.Go(func() { n.options.HangUps.serve(listening, n.options.access.AuditHangUp(n.hangUp)) })
 	defer hangUps.Wait()
 	leader := n.options.leader
 	if leader != nil {
@@ -230,8 +232,8 @@ func (n *Daemon) drain(limit time.Duration) {
 func (n *Daemon) project(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
-	for _, s := range n.services {
-		for _, task := range s.tasks {
+	for _, s := range n.services.list {
+		for _, task := range s.Tasks {
 			running.Go(func() { task(ctx) })
 		}
 	}
@@ -241,11 +243,11 @@ func (n *Daemon) project(ctx context.Context) error {
 // runIngest runs the capture, and the jobs that stop with it.
 func (n *Daemon) runIngest(ctx context.Context) error {
 	jobs := []func(context.Context) error{
-		n.runFolds, n.stores.Sinks.Watch, keepMemory,
+		n.runFolds, n.stores.Sinks.Watch, resources.KeepMemory,
 		func(ctx context.Context) error { return n.host.consumers.Run(ctx, n.stores.Control, n.log) },
 	}
-	for _, s := range n.services {
-		jobs = append(jobs, s.jobs...)
+	for _, s := range n.services.list {
+		jobs = append(jobs, s.Jobs...)
 	}
 	r := n.reconciler
 	hooks := capture.Hooks{OnDefinition: r.pauses.onDefinition, OnTables: r.onTables, OnGone: r.pauses.onGone, Jobs: jobs, Load: n.options.Load}

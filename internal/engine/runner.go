@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -21,7 +22,7 @@ type runner struct {
 	state *stateStore
 	duty  *viewDuty // nil without a cluster
 
-	access   *accessControl // nil: no view has rules
+	access   *callers.Control // nil: no view has rules
 	registry *schemas.Registry
 	tenants  atomic.Pointer[tenantCheck] // the last one; may be nil
 
@@ -78,7 +79,7 @@ func (p *runner) Status() projectors.Status {
 		}
 	}
 	if p.access != nil && s.Generation != 0 {
-		if why := p.access.policyOf(s.View).Affected(p.view().Declared()); why != "" {
+		if why := p.access.PolicyOf(s.View).Affected(p.view().Declared()); why != "" {
 			s.Warnings = append(slices.Clip(s.Warnings), "end users may get 503, or what the earlier version showed them, until a generation of the view's file is live: "+why)
 		}
 	}
@@ -104,7 +105,7 @@ func (p *runner) CheckRollback() error {
 	if p.access == nil || target == nil || target.Same(p.view()) {
 		return nil
 	}
-	if why := p.access.policyOf(target.Name()).Affected(target.Declared()); why != "" {
+	if why := p.access.PolicyOf(target.Name()).Affected(target.Declared()); why != "" {
 		return fmt.Errorf("the previous generation of view %s would change what end users see: %s; "+
 			"correct the view's file and apply it, or pass --allow-access-change (allow_access_change=true)", target.Name(), why)
 	}

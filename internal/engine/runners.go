@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -36,7 +37,7 @@ type runners struct {
 	lineage capture.Lineage
 	tracer  *tracing.Tracer // nil if traces are off
 	vectors *projectors.Vectors
-	access  *accessControl // nil: no view has rules
+	access  *callers.Control // nil: no view has rules
 	// serving makes the API read a view from its present projectors. It is set before any of them runs.
 	serving func(view string)
 }
@@ -127,7 +128,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 		},
 	}
 	if rs.access != nil {
-		cfg.Restricted = func() bool { return rs.access.rulesOf(name) != nil }
+		cfg.Restricted = func() bool { return rs.access.RulesOf(name) != nil }
 	}
 	if rs.tracer != nil {
 		cfg.Tracer = rs.tracer
@@ -182,4 +183,28 @@ func (rs *runners) dropOwn(ctx context.Context, s *sinks.OpenSink, view string) 
 		return nil
 	}
 	return s.DropUnder(ctx, view, rs.duties.of(view).asLease())
+}
+
+// recordRules stores the rules in force. At a start, it first reads the earlier ones.
+func (rs *runners) recordRules(ctx context.Context, starting bool) error {
+	if rs.access == nil {
+		return nil
+	}
+	if starting {
+		if err := rs.access.LoadVersions(ctx, rs.stores.Control); err != nil {
+			return err
+		}
+	}
+	return rs.access.StoreVersions(ctx, rs.stores.Control)
+}
+
+// restrict makes the projectors follow the rules. Call it before the first one is created.
+func (rs *runners) restrict(a *callers.Control) {
+	rs.access = a
+	now := rs.state // a outlasts the role, and must not hold its other parts
+	a.OnFirstRule(func(view string) {
+		for _, p := range now.get().view(view).projectors {
+			p.Recheck()
+		}
+	})
 }

@@ -2,15 +2,16 @@ package engine
 
 import (
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sensitive"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/row"
 )
 
 // SensitiveColumns warns of captured columns that probably should be excluded or encrypted.
-func SensitiveColumns(cfg *config.Config, tables []*row.Schema) (warnings []Problem) {
+func SensitiveColumns(cfg *config.Config, tables []*row.Schema) (warnings []kind.Problem) {
 	for _, w := range sensitive.Warnings(cfg, tables, nil) {
-		warnings = append(warnings, Problem{Where: w.Where, What: w.What, Fix: w.Fix, Warning: true})
+		warnings = append(warnings, kind.Problem{Where: w.Where, What: w.What, Fix: w.Fix, Warning: true})
 	}
 	return warnings
 }

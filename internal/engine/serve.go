@@ -10,7 +10,9 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 )
@@ -25,17 +27,17 @@ type Options struct {
 	// while another node leads.
 	Adopt bool
 
-	leader    *leadership    // set for the leader of a cluster
-	access    *accessControl // of the process; if it is nil, a deployment makes its own
-	embedders *embedder.Set  // of a node; if it is nil, a deployment makes its own
+	leader    *leadership      // set for the leader of a cluster
+	access    *callers.Control // of the process; if it is nil, a deployment makes its own
+	embedders *embedder.Set    // of a node; if it is nil, a deployment makes its own
 }
 
 // Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion or an upgrade of the
 // source it opens everything again, with the changes that were applied meanwhile.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
-	boundMemory(cfg)
-	logLoweredLive(cfg, log)
-	if o.access, err = newAccessControl(cfg, log); err != nil {
+	resources.BoundMemory(cfg)
+	resources.LogLoweredLive(cfg, log)
+	if o.access, err = callers.NewControl(cfg, log); err != nil {
 		return badinput.Mark(err)
 	}
 	switch {

@@ -6,102 +6,99 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
-	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/past"
+	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// kind is a kind of deployed object other than a view, such as relays. Each kind has one file, and one entry in kinds.
-// Every function may be nil.
-type kind struct {
+// kindEntry is a kind of deployed object other than a view, and the function that opens it.
+type kindEntry struct {
+	kind.Kind
 	// open creates what the kind needs, and starts nothing. host.OnClose releases their resources.
-	open func(context.Context, *host) (service, error)
-	// names returns the names of the configured projectors, which projectors.overrides may use.
-	names func(*config.Config) []string
-	// check returns the problems that "lanternist check" reports.
-	check func(context.Context, *config.Config) []Problem
-	// adopt copies the settings that apply can change from next to running. It replaces maps, and does not write into them.
-	adopt func(running, next *config.Config)
-	// describe returns the objects of a configuration that apply can change. It needs no daemon.
-	describe func(*config.Config) ([]plan.Object, error)
+	open func(context.Context, *host) (kind.Service, error)
 }
 
-// kinds returns all kinds, in the order in which they are opened.
-func kinds() []kind {
-	return []kind{
-		alertKind(), archiveKind(), pastKind(), auditKind(), erasureKind(), summaryKind(),
-		consumerKind(), foldKind(), processKind(), consoleKind(), telemetryKind(), vectorKind(), tableWarningKind(),
+// kinds returns all kinds, in the order in which they are opened. A kind in another package gets a kind.Host, and what
+// it needs of other kinds as arguments.
+func kinds() []kindEntry {
+	return []kindEntry{
+		alertKind(),
+		{open: func(_ context.Context, h *host) (kind.Service, error) { return past.ArchiveService(h.Host), nil }},
+		{open: func(_ context.Context, h *host) (kind.Service, error) { return h.past.Service(), nil }},
+		{events.AuditKind(), func(_ context.Context, h *host) (s kind.Service, err error) {
+			s, h.audit, err = events.OpenAudit(h.Host)
+			return s, err
+		}},
+		erasureKind(),
+		summaryKind(),
+		{events.ConsumerKind(), func(_ context.Context, h *host) (kind.Service, error) {
+			return events.OpenConsumers(h.Host, h.rules, h.consumers)
+		}},
+		{events.FoldKind(), func(_ context.Context, h *host) (kind.Service, error) {
+			return events.FoldService(h.Host, h.folds), nil
+		}},
+		{processes.Kind(), func(_ context.Context, h *host) (kind.Service, error) {
+			return processes.Open(h.Host, h.rules)
+		}},
+		consoleKind(),
+		telemetryKind(),
+		vectorKind(),
+		tableWarningKind(),
 	}
 }
 
-// service has the open objects of one kind. The zero value does nothing.
-type service struct {
-	// objects make the objects that apply can change. The remaining fields are for what is the same until the daemon stops.
-	objects []*objectKind
-	// projectors appear in status and metrics. The API replays them and redrives their dead letters.
-	projectors []httpapi.Replayer
-	// tasks start and stop with the projectors of views. Each blocks until its context ends, and reports its own errors.
-	tasks []func(context.Context)
-	// jobs start and stop with ingest, before the projectors. Each blocks until its context ends. Its error stops the
-	// daemon.
-	jobs []func(context.Context) error
-	// expose adds components and metrics to the parts of the API; may be nil.
-	expose func(*httpapi.Parts) error
-
-	changing func() httpapi.Objects // is set only by openServices
+// services has the services of a daemon, and the objects that they make.
+type services struct {
+	list    []kind.Service
+	objects *objectSet
 }
-
-// services has the services of a daemon.
-type services []service
 
 // openServices opens the objects of all kinds.
 func openServices(ctx context.Context, h *host) (all services, err error) {
-	if h.rules, err = readEventRules(h.cfg, h.contracts); err != nil {
-		return nil, badinput.Mark(err)
+	if h.rules, err = events.ReadRules(h.Config, h.Contracts); err != nil {
+		return services{}, badinput.Mark(err)
 	}
-	var objects []*objectKind
+	var objects []*kind.ObjectKind
 	for _, k := range kinds() {
-		if k.open == nil {
-			continue
-		}
 		s, err := k.open(ctx, h)
 		if err != nil {
-			return nil, err
+			return services{}, err
 		}
-		all, objects = append(all, s), append(objects, s.objects...)
+		all.list, objects = append(all.list, s), append(objects, s.Objects...)
 	}
 	if h.objects, err = openObjects(ctx, h, objects); err != nil {
-		return nil, err
+		return services{}, err
 	}
-	return append(all, service{changing: h.objects.parts}), nil
+	all.objects = h.objects
+	return all, nil
 }
 
 // expose adds all services to the parts of the API.
 func (all services) expose(parts *httpapi.Parts) error {
-	for _, s := range all {
-		parts.Streams = append(parts.Streams, s.projectors...)
-		if s.changing != nil {
-			parts.Objects = s.changing
-		}
-		if s.expose == nil {
+	for _, s := range all.list {
+		parts.Streams = append(parts.Streams, s.Projectors...)
+		if s.Expose == nil {
 			continue
 		}
-		if err := s.expose(parts); err != nil {
+		if err := s.Expose(parts); err != nil {
 			return err
 		}
 	}
+	parts.Objects = all.objects.parts
 	return nil
 }
 
 // statuses returns the status of each projector of events.
 func (all services) statuses() (statuses []projectors.Status) {
-	for _, s := range all {
-		streams := s.projectors
-		if s.changing != nil {
-			streams = s.changing().Streams
-		}
-		for _, p := range streams {
+	for _, s := range all.list {
+		for _, p := range s.Projectors {
 			statuses = append(statuses, p.Status())
 		}
+	}
+	for _, p := range all.objects.parts().Streams {
+		statuses = append(statuses, p.Status())
 	}
 	return statuses
 }
@@ -109,18 +106,18 @@ func (all services) statuses() (statuses []projectors.Status) {
 // serviceProjectors returns the names of the configured projectors of events.
 func serviceProjectors(cfg *config.Config) (names []string) {
 	for _, k := range kinds() {
-		if k.names != nil {
-			names = append(names, k.names(cfg)...)
+		if k.Names != nil {
+			names = append(names, k.Names(cfg)...)
 		}
 	}
 	return names
 }
 
 // CheckServices returns the problems of all deployed objects other than views.
-func CheckServices(ctx context.Context, cfg *config.Config) (problems []Problem) {
+func CheckServices(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
 	for _, k := range kinds() {
-		if k.check != nil {
-			problems = append(problems, k.check(ctx, cfg)...)
+		if k.Check != nil {
+			problems = append(problems, k.Check(ctx, cfg)...)
 		}
 	}
 	return problems

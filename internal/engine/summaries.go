@@ -8,6 +8,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -15,12 +16,12 @@ import (
 const summarySweepInterval = time.Minute
 
 // summaryKind is the mirror's summaries of large groups.
-func summaryKind() kind { return kind{open: openSummaries} }
+func summaryKind() kindEntry { return kindEntry{open: openSummaries} }
 
-func openSummaries(_ context.Context, h *host) (service, error) {
-	return service{
-		jobs:   []func(context.Context) error{h.Mirror.RunSummaries, h.sweepSummaries},
-		expose: func(parts *httpapi.Parts) error { return RegisterSummaries(parts.Metrics, h.Mirror) },
+func openSummaries(_ context.Context, h *host) (kind.Service, error) {
+	return kind.Service{
+		Jobs:   []func(context.Context) error{h.Mirror.RunSummaries, h.sweepSummaries},
+		Expose: func(parts *httpapi.Parts) error { return RegisterSummaries(parts.Metrics, h.Mirror) },
 	}, nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
@@ -62,8 +64,8 @@ func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 			captured = append(captured, s)
 		}
 	}
-	derived, err := DerivedTypes(a.stores.Registry, captured)
-	if len(instancesOf[*processFeed](a.state.get())) > 0 {
+	derived, err := events.DerivedTypes(a.stores.Registry, captured)
+	if processes.AnyOpen(a.state.get()) {
 		derived = append(derived, processfile.Listing()...)
 	}
 	return listing.Join(listing.Declared(a.contracts), derived, listing.BuiltIn()), err

@@ -7,17 +7,21 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sensitive"
 	"github.com/lanternist/lanternist/row"
 )
 
 // tableWarningKind logs the settings that do not fit the captured tables: at the start, and after a migration.
-func tableWarningKind() kind {
-	return kind{
-		open: func(_ context.Context, h *host) (service, error) {
-			return service{tasks: []func(context.Context){h.logTableWarnings}}, nil
+func tableWarningKind() kindEntry {
+	return kindEntry{
+		open: func(_ context.Context, h *host) (kind.Service, error) {
+			return kind.Service{Tasks: []func(context.Context){h.logTableWarnings}}, nil
 		},
-		adopt: func(running, next *config.Config) { running.Source.ReviewedColumns = next.Source.ReviewedColumns },
+		Kind: kind.Kind{
+			Adopt: func(running, next *config.Config) { running.Source.ReviewedColumns = next.Source.ReviewedColumns },
+		},
 	}
 }
 
@@ -35,17 +39,17 @@ func (h *host) logTableWarnings(ctx context.Context) {
 			for _, w := range sensitive.Warnings(&cfg, tables, h.Registry) {
 				lines = append(lines, line{w.What, "fix", w.Fix})
 			}
-			for _, p := range CheckEventNames(&cfg, h.contracts, tables) {
+			for _, p := range events.CheckNames(&cfg, h.Contracts, tables) {
 				lines = append(lines, line{"event type or column not known", "detail", p.What})
 			}
 			for _, l := range lines {
 				if !slices.Contains(logged, l) {
-					h.log.Warn(l.message, l.key, l.value)
+					h.Logger.Warn(l.message, l.key, l.value)
 				}
 			}
 			examined, logged = tables, lines
 		}
-		if delay.For(ctx, time.Duration(h.cfg.Source.SchemaCheck)) != nil {
+		if delay.For(ctx, time.Duration(h.Config.Source.SchemaCheck)) != nil {
 			return
 		}
 	}

@@ -5,15 +5,16 @@ import (
 	"os"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/tracing"
 )
 
 // telemetryKind is the export of traces.
-func telemetryKind() kind { return kind{open: openTelemetry} }
+func telemetryKind() kindEntry { return kindEntry{open: openTelemetry} }
 
 // newTracer returns the tracer of a deployment whose journal is open, or nil if traces are off.
 func newTracer(h *host) *tracing.Tracer {
-	traces := h.cfg.Telemetry.Traces
+	traces := h.Config.Telemetry.Traces
 	headers := map[string]string{}
 	for name, value := range traces.Headers {
 		headers[name] = value.Reveal()
@@ -26,22 +27,22 @@ func newTracer(h *host) *tracing.Tracer {
 	}
 	cfg, err := cfg.WithEnvironment(os.Getenv)
 	if err != nil {
-		h.log.Warn("variables of OpenTelemetry ignored", "error", err)
+		h.Logger.Warn("variables of OpenTelemetry ignored", "error", err)
 	}
 	if cfg.URL == "" {
 		return nil
 	}
-	return tracing.New(cfg, h.log)
+	return tracing.New(cfg, h.Logger)
 }
 
 // openTelemetry connects the tracer to the pump and the metrics. Projectors receive it when they are created.
-func openTelemetry(_ context.Context, h *host) (service, error) {
+func openTelemetry(_ context.Context, h *host) (kind.Service, error) {
 	if h.tracer == nil {
-		return service{}, nil
+		return kind.Service{}, nil
 	}
 	h.pump.OnJournaled(h.tracer.Journaled)
-	return service{
-		tasks:  []func(context.Context){h.tracer.Run},
-		expose: func(parts *httpapi.Parts) error { return tracing.Register(parts.Metrics, h.tracer) },
+	return kind.Service{
+		Tasks:  []func(context.Context){h.tracer.Run},
+		Expose: func(parts *httpapi.Parts) error { return tracing.Register(parts.Metrics, h.tracer) },
 	}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -12,7 +13,7 @@ func TestEnvironmentTurnsTracesOn(t *testing.T) {
 	for _, name := range []string{"OTEL_SDK_DISABLED", "OTEL_TRACES_EXPORTER", "OTEL_EXPORTER_OTLP_PROTOCOL", "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT"} {
 		t.Setenv(name, "")
 	}
-	h := &host{cfg: &config.Config{}, Stores: &stores.Stores{Journal: &journal.Journal{}}, log: Quiet}
+	h := &host{Host: &kind.Host{Config: &config.Config{}, Stores: &stores.Stores{Journal: &journal.Journal{}}, Logger: Quiet}}
 	for endpoint, want := range map[string]bool{"": false, "http://collector.invalid": true} { // a tracer sends nothing until it runs
 		t.Setenv("OTEL_EXPORTER_OTLP_ENDPOINT", endpoint)
 		if on := newTracer(h) != nil; on != want {

@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
@@ -23,16 +24,18 @@ import (
 const tidyEvery = 3 * time.Second
 
 // vectorKind is the embedders and the vector store. The projectors of views use them.
-func vectorKind() kind {
-	return kind{
-		open: func(_ context.Context, h *host) (service, error) {
+func vectorKind() kindEntry {
+	return kindEntry{
+		open: func(_ context.Context, h *host) (kind.Service, error) {
 			tidy := func(ctx context.Context) error {
 				return h.vectors().tidy(ctx, func(view string) bool { return h.state.get().view(view).wanted != nil })
 			}
-			return service{jobs: []func(context.Context) error{tidy}}, nil
+			return kind.Service{Jobs: []func(context.Context) error{tidy}}, nil
 		},
-		check: probeEmbedders,
-		adopt: func(running, next *config.Config) { running.Embedders = next.Embedders },
+		Kind: kind.Kind{
+			Check: probeEmbedders,
+			Adopt: func(running, next *config.Config) { running.Embedders = next.Embedders },
+		},
 	}
 }
 
@@ -46,7 +49,7 @@ type localVectors struct {
 }
 
 func (h *host) vectors() localVectors {
-	return localVectors{cfg: h.cfg, stores: h.Stores, state: h.state, embedders: h.embedders, log: h.log}
+	return localVectors{cfg: h.Config, stores: h.Stores, state: h.state, embedders: h.embedders, log: h.Logger}
 }
 
 // forProjectors returns projectors.Config.Vectors.

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
@@ -76,7 +77,7 @@ func comparedSink(open *sinks.Set, r *runner) verify.Sink {
 // a mirror.
 func (n verifier) copiedFolds() map[uint32]verify.Fold {
 	made, tables := map[uint32]verify.Fold{}, n.state.get().tables
-	events := eventStoreOf(tables.captured())
+	events := events.StoreTable(tables.captured())
 	for _, s := range tables.ofFolds() {
 		if events != nil {
 			made[s.OID] = verify.Fold{Of: events.OID, Make: func(ctx context.Context, m *mirror.Mirror) error { return n.folds().Fill(ctx, m, s.OID, events.OID) }}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -30,7 +31,7 @@ func saveView(cfg *config.Config, view, text string, replace bool) (string, erro
 		return "", fs.ErrExist
 	case hasRules(defs[i]) && !declares(text, hasRules): // the API shows definitions without their rules
 		return "", refuseSave("view %s has access rules, which would be lost; add its access section to the text, or edit the file yourself", view)
-	case isTuned(defs[i]) && !declares(text, isTuned): // and without these
+	case callers.IsTuned(defs[i]) && !declares(text, callers.IsTuned): // and without these
 		return "", refuseSave("view %s has synonyms, shared_statistics or min_similarity, which would be lost; add them to the text, or edit the file yourself", view)
 	default:
 		file = defs[i].File

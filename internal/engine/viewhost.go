@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cluster/front"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
@@ -45,7 +46,7 @@ func newViewHost(f *follower, s *standby) *viewHost {
 		hosted: map[string]*hostedView{}, newest: map[uint32]uint32{},
 		runners: &runners{cfg: s.cfg, log: f.log, stores: s.Stores, state: d.state, steps: newScheduler(), definitions: d, duties: &viewDuties{}},
 	}
-	f.settings.access.restrict(h.runners)
+	h.runners.restrict(f.settings.access.Control)
 	s.Letters.Share(h.lettersOf)
 	return h
 }
@@ -184,13 +185,13 @@ func (h *viewHost) newAPI(ctx context.Context) (*httpapi.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	translator, err := NewTranslator(s.cfg, s.contracts, lineage.Source, s.Journal, s.capture.Tables)
+	translator, err := events.NewTranslator(s.cfg, s.contracts, lineage.Source, s.Journal, s.capture.Tables)
 	err = errors.Join(err, projectors.Register(registry, h.state.heldProjectors, func() []projectors.Status { return nil }),
 		deadletter.Register(registry, s.Letters), projectors.RegisterSinks(registry, s.Sinks.Statuses), RegisterSummaries(registry, s.Mirror))
 	if err != nil {
 		return nil, err
 	}
-	cfg := apiConfig(s.cfg, h.version, h.settings.access.accessControl)
+	cfg := apiConfig(s.cfg, h.version, h.settings.access.Control)
 	cfg.Epoch, cfg.Deployment, cfg.Embed = lineage.Epoch, lineage.Deployment, h.embedders.Query
 	check := verifier{cfg: s.cfg, log: h.log, stores: s.Stores, state: h.state, source: source, folds: s.capture.Folds, ask: s.capture.RequestPosition}
 	api, err := httpapi.New(cfg, httpapi.Parts{

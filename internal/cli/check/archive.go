@@ -8,17 +8,17 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal/archive"
 )
 
 // checkArchive tests that the archive can be listed, written and read. It leaves no file there.
-func checkArchive(ctx context.Context, cfg *config.Config) (problems []engine.Problem) {
+func checkArchive(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
 	if cfg.Archive == nil || bloburl.Validate(cfg.Archive.URL.Reveal()) != nil {
 		return nil // the problems of the configuration name an invalid URL
 	}
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	isFolder, err := bloburl.ProbeFolder(cfg.Archive.URL.Reveal(), cfg.Dir)
 	if !isFolder {
@@ -26,11 +26,11 @@ func checkArchive(ctx context.Context, cfg *config.Config) (problems []engine.Pr
 	}
 	switch {
 	case errors.Is(err, bloburl.ErrNotDeleted):
-		problems = append(problems, engine.Problem{
+		problems = append(problems, kind.Problem{
 			Where: "archive", What: err.Error(), Fix: "allow deleting in the archive; otherwise old copies of the mirror stay", Warning: true,
 		})
 	case err != nil:
-		problems = append(problems, engine.Problem{
+		problems = append(problems, kind.Problem{
 			Where: "archive", What: err.Error(),
 			Fix: "see that archive.url is right, and that this user may list, write, read and delete there; until then the journal only grows",
 		})
@@ -39,13 +39,13 @@ func checkArchive(ctx context.Context, cfg *config.Config) (problems []engine.Pr
 }
 
 // probeBucket probes the place in the bucket that the daemon would use.
-func probeBucket(ctx context.Context, cfg *config.Config) (warnings []engine.Problem, err error) {
+func probeBucket(ctx context.Context, cfg *config.Config) (warnings []kind.Problem, err error) {
 	address := cfg.Archive.URL.Reveal()
 	var id string
 	var folders []string
 	if _, hasPath := bloburl.Root(address); hasPath {
 		if id, err = ownJournal(ctx, cfg); err != nil {
-			warnings = append(warnings, engine.Problem{
+			warnings = append(warnings, kind.Problem{
 				Where: "archive", What: "the root of the bucket was not searched for an archive of an earlier release: " + err.Error(), Warning: true,
 			})
 		} else if id != "" {
@@ -58,7 +58,7 @@ func probeBucket(ctx context.Context, cfg *config.Config) (warnings []engine.Pro
 	}
 	if atRoot {
 		what, fix := stores.ArchiveAtRoot(id)
-		warnings = append(warnings, engine.Problem{Where: "archive", What: what, Fix: fix, Warning: true})
+		warnings = append(warnings, kind.Problem{Where: "archive", What: what, Fix: fix, Warning: true})
 	}
 	return warnings, errors.Join(bloburl.Probe(ctx, b, archive.Prefix), b.Close())
 }

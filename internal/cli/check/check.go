@@ -11,6 +11,10 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -18,10 +22,10 @@ import (
 
 // check examines configuration, views, source and sinks. It returns the tables that it found and, if the configuration
 // names a source, what it found there.
-func check(ctx context.Context, file string, daemon *daemonQuery) (problems, notes []engine.Problem, catalog []*row.Schema, source *examinedSource) {
+func check(ctx context.Context, file string, daemon *daemonQuery) (problems, notes []kind.Problem, catalog []*row.Schema, source *examinedSource) {
 	add := func(where string, err error) {
-		for _, one := range engine.Flatten(err) {
-			problems = append(problems, engine.Problem{Where: where, What: one.Error()})
+		for _, one := range kind.Flatten(err) {
+			problems = append(problems, kind.Problem{Where: where, What: one.Error()})
 		}
 	}
 	cfg, err := config.Load(file)
@@ -30,47 +34,47 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 		return problems, nil, nil, nil
 	}
 	for _, p := range cfg.Overlooked() {
-		problems = append(problems, engine.Problem{Where: "configuration", What: p.Error(), Warning: true})
+		problems = append(problems, kind.Problem{Where: "configuration", What: p.Error(), Warning: true})
 	}
 	defs, err := engine.ParseViews(cfg)
 	add("views", err)
-	if !slices.ContainsFunc(problems, func(p engine.Problem) bool { return !p.Warning }) { // otherwise keys or views may be missing
-		for _, warning := range engine.AccessWarnings(cfg, defs, time.Now()) {
-			problems = append(problems, engine.Problem{Where: "access", What: warning, Warning: true})
+	if !slices.ContainsFunc(problems, func(p kind.Problem) bool { return !p.Warning }) { // otherwise keys or views may be missing
+		for _, warning := range callers.Warnings(cfg, defs, time.Now()) {
+			problems = append(problems, kind.Problem{Where: "access", What: warning, Warning: true})
 		}
 	}
-	add("contracts", engine.CheckContracts(cfg))
+	add("contracts", events.CheckContracts(cfg))
 	add("consumers", checkConsumers(cfg))
 	problems = append(problems, engine.CheckServices(ctx, cfg)...)
 	problems = append(problems, checkProcessChanges(ctx, cfg, daemon)...)
 	if !cfg.Source.URL.IsZero() {
 		source = &examinedSource{cfg: cfg}
-		var some []engine.Problem
-		some, notes, source.report = checkSource(ctx, cfg, daemon, engine.UsedTables(cfg, defs))
+		var some []kind.Problem
+		some, notes, source.report = checkSource(ctx, cfg, daemon, events.UsedTables(cfg, defs))
 		catalog = source.report.Tables
 		problems = append(problems, some...)
 		problems = checkIdentity(ctx, cfg, problems)
-		if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p engine.Problem) bool { return p.Where == "identity" }) {
+		if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Where == "identity" }) {
 			problems = append(problems, checkStartOver(ctx, cfg)...)
 		}
 		problems = append(problems, checkChangedExclusions(ctx, cfg, daemon)...)
-		problems = append(problems, engine.CheckEventStore(ctx, cfg)...)
+		problems = append(problems, events.CheckStore(ctx, cfg)...)
 	}
-	types, err := engine.LoadContracts(cfg)
+	types, err := events.LoadContracts(cfg)
 	if err != nil {
 		types = nil // CheckContracts has reported it
 	}
-	add("events", engine.CheckEvents(cfg, types, catalog))
-	declared, err := engine.DeclaredFolds(cfg, types, catalog)
+	add("events", events.Check(cfg, types, catalog))
+	declared, err := events.DeclaredFolds(cfg, types, catalog)
 	problems = append(problems, foldProblems(cfg, err)...)
-	problems = append(problems, engine.EventWarnings(cfg, catalog)...)
+	problems = append(problems, events.Warnings(cfg, catalog)...)
 	if len(catalog) > 0 {
 		usable := slices.Concat(catalog, folds.Definitions(declared))
 		add("privacy", engine.CheckPrivacy(cfg, usable, nil))
 		problems = append(problems, engine.SensitiveColumns(cfg, catalog)...)
-		problems = append(problems, engine.CheckEventNames(cfg, types, catalog)...)
-		problems = append(problems, engine.ClearFolds(cfg, declared)...)
-		problems = append(problems, engine.CheckProcessTables(cfg, usable)...)
+		problems = append(problems, events.CheckNames(cfg, types, catalog)...)
+		problems = append(problems, events.ClearFolds(cfg, declared)...)
+		problems = append(problems, processes.CheckTables(cfg, usable)...)
 		compiled, err := engine.CompileViews(cfg, defs, usable)
 		add("views", err)
 		if err == nil {
@@ -89,45 +93,45 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	return append(problems, checkSinks(ctx, cfg)...), notes, catalog, source
 }
 
-func lookAtSource(ctx context.Context, source cdc.Config, used []string) (problems, notes []engine.Problem, report *cdc.Report) {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+func lookAtSource(ctx context.Context, source cdc.Config, used []string) (problems, notes []kind.Problem, report *cdc.Report) {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	report, err := cdc.Preflight(ctx, source, used...)
 	if err != nil {
-		return []engine.Problem{{Where: "source", What: err.Error()}}, nil, &cdc.Report{}
+		return []kind.Problem{{Where: "source", What: err.Error()}}, nil, &cdc.Report{}
 	}
 	for _, p := range report.Problems {
-		problems = append(problems, engine.Problem{Where: "source", What: p.What, Fix: p.Fix, Warning: p.Severity == cdc.Warning, Code: p.Code})
+		problems = append(problems, kind.Problem{Where: "source", What: p.What, Fix: p.Fix, Warning: p.Severity == cdc.Warning, Code: p.Code})
 	}
 	for _, n := range report.Notes {
-		notes = append(notes, engine.Problem{Where: "source", What: n.What, Fix: n.Fix, Code: n.Code})
+		notes = append(notes, kind.Problem{Where: "source", What: n.What, Fix: n.Fix, Code: n.Code})
 	}
 	return problems, notes, report
 }
 
-func checkSinks(ctx context.Context, cfg *config.Config) []engine.Problem {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+func checkSinks(ctx context.Context, cfg *config.Config) []kind.Problem {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	var problems []engine.Problem
+	var problems []kind.Problem
 	if cfg.Elasticsearch != nil && !cfg.Elasticsearch.URL.IsZero() {
 		if err := pingSearch(ctx, cfg); err != nil {
-			problems = append(problems, engine.Problem{Where: "elasticsearch", What: err.Error(),
+			problems = append(problems, kind.Problem{Where: "elasticsearch", What: err.Error(),
 				Fix: cmp.Or(projectors.Hint(err), "see that elasticsearch.url is right") + "; try: curl " + cfg.Elasticsearch.URL.String() + "/_cluster/health"})
 		}
 	}
 	if cfg.Redis != nil && !cfg.Redis.URL.IsZero() {
 		if err := pingCache(ctx, cfg); err != nil {
-			problems = append(problems, engine.Problem{Where: "redis", What: err.Error(),
+			problems = append(problems, kind.Problem{Where: "redis", What: err.Error(),
 				Fix: cmp.Or(projectors.Hint(err), "see that redis.url is right and that it runs: redis-cli -u "+cfg.Redis.URL.String()+" ping")})
 		}
 	}
 	if cfg.Postgres != nil && !cfg.Postgres.URL.IsZero() {
 		warnings, err := checkPostgres(ctx, cfg)
 		for _, warning := range warnings {
-			problems = append(problems, engine.Problem{Where: "postgres", What: warning, Warning: true})
+			problems = append(problems, kind.Problem{Where: "postgres", What: warning, Warning: true})
 		}
 		if err != nil {
-			problems = append(problems, engine.Problem{Where: "postgres", What: err.Error(), Fix: cmp.Or(projectors.Hint(err), "see that postgres.url is right and that the server runs")})
+			problems = append(problems, kind.Problem{Where: "postgres", What: err.Error(), Fix: cmp.Or(projectors.Hint(err), "see that postgres.url is right and that the server runs")})
 		}
 	}
 	return problems
@@ -163,10 +167,10 @@ func pingCache(ctx context.Context, cfg *config.Config) error {
 // checkConsumers returns an error if consumers name types or versions that are not declared. Problems of the
 // declarations themselves are reported elsewhere.
 func checkConsumers(cfg *config.Config) error {
-	registry, err := engine.LoadContracts(cfg)
+	registry, err := events.LoadContracts(cfg)
 	if err != nil {
 		return nil //nolint:nilerr // see above
 	}
-	_, err = engine.NewConsumers(cfg, registry)
+	_, err = events.NewConsumers(cfg, registry)
 	return err
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/expr/exprtest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -53,7 +53,7 @@ func TestWarningOfADivision(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	problems := append(engine.EventWarnings(cfg, tables), viewWarnings(compiled)...)
+	problems := append(events.Warnings(cfg, tables), viewWarnings(compiled)...)
 	var places []string
 	for _, p := range problems {
 		if !p.Warning || !strings.Contains(p.What, "write / 2.0") {

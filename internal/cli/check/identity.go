@@ -9,8 +9,8 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -18,11 +18,11 @@ import (
 // checkIdentity adds the differences between source and stored identity. It does nothing if nothing has run before, or
 // while a daemon runs, which compares them itself. Its problems with the slot replace those that were found without the
 // stored identity.
-func checkIdentity(ctx context.Context, cfg *config.Config, problems []engine.Problem) []engine.Problem {
+func checkIdentity(ctx context.Context, cfg *config.Config, problems []kind.Problem) []kind.Problem {
 	if !stores.AnyExist(cfg) {
 		return problems
 	}
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	report, err := capture.Examine(ctx, cfg)
 	switch {
@@ -33,22 +33,22 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []engine.Pr
 	case err != nil && len(problems) > 0:
 		return problems // most probably the same problem
 	case err != nil:
-		return append(problems, engine.Problem{Where: "identity", What: err.Error(), Warning: true})
+		return append(problems, kind.Problem{Where: "identity", What: err.Error(), Warning: true})
 	}
 	for _, f := range report.Findings {
 		if strings.HasPrefix(string(f.Code), "slot-") {
-			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return slices.Contains(capture.AboutIdentity, p.Code) })
+			problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return slices.Contains(capture.AboutIdentity, p.Code) })
 		}
 		if strings.HasPrefix(string(f.Code), "publication-") && !f.Heals {
-			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == "slot-before-publication" })
+			problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return p.Code == "slot-before-publication" })
 		}
 		if f.Code == identity.SlotInUse {
-			problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == "slot-active" })
+			problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return p.Code == "slot-active" })
 		}
-		problems = append(problems, engine.Problem{Where: "identity", What: string(f.Code) + ": " + f.What, Fix: f.Next, Warning: f.Heals, Code: string(f.Code)})
+		problems = append(problems, kind.Problem{Where: "identity", What: string(f.Code) + ": " + f.What, Fix: f.Next, Warning: f.Heals, Code: string(f.Code)})
 	}
 	if report.Pending {
-		problems = append(problems, engine.Problem{Where: "identity", What: "a gap was accepted and is not finished", Fix: "lanternist run", Warning: true})
+		problems = append(problems, kind.Problem{Where: "identity", What: "a gap was accepted and is not finished", Fix: "lanternist run", Warning: true})
 	}
 	return problems
 }

@@ -9,14 +9,15 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
 
 // checkOwners finds views whose names another deployment uses in a sink. A running daemon knows the earlier names of
 // its deployment, so the generations that it has accepted are not compared.
-func checkOwners(ctx context.Context, cfg *config.Config, compiled []*views.View) []engine.Problem {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+func checkOwners(ctx context.Context, cfg *config.Config, compiled []*views.View) []kind.Problem {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	running := sync.OnceValue(func() []projectors.Status { return runningProjectors(ctx, cfg) })
 	return engine.CheckOwners(ctx, cfg, compiled, func(projector string) bool {

@@ -10,6 +10,9 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/callers"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/plan"
@@ -18,11 +21,11 @@ import (
 
 // Report is the result of a check, as --json prints it.
 type Report struct {
-	Problems []engine.Problem `json:"problems"`
-	Notes    []engine.Problem `json:"notes,omitempty"`         // what will happen in cases that have not occurred yet
-	Plan     *plan.Plan       `json:"plan,omitempty"`          // absent if a problem must be solved first
-	Against  string           `json:"compared_with,omitempty"` // what the plan is compared with
-	SQL      string           `json:"sql,omitempty"`           // with --sql
+	Problems []kind.Problem `json:"problems"`
+	Notes    []kind.Problem `json:"notes,omitempty"`         // what will happen in cases that have not occurred yet
+	Plan     *plan.Plan     `json:"plan,omitempty"`          // absent if a problem must be solved first
+	Against  string         `json:"compared_with,omitempty"` // what the plan is compared with
+	SQL      string         `json:"sql,omitempty"`           // with --sql
 }
 
 // Values of Report.Against.
@@ -43,7 +46,7 @@ func Run(ctx context.Context, file string, withSQL bool) *Report {
 	if ctx.Err() != nil {
 		return r
 	}
-	var problems []engine.Problem
+	var problems []kind.Problem
 	r.Plan, r.Against, problems = planFor(ctx, file, daemon, r.Problems, tables)
 	r.Problems = append(r.Problems, problems...)
 	if withSQL && source != nil {
@@ -53,21 +56,21 @@ func Run(ctx context.Context, file string, withSQL bool) *Report {
 }
 
 // planFor returns what would change, unless there is a problem that the daemon would refuse.
-func planFor(ctx context.Context, file string, daemon *daemonQuery, problems []engine.Problem, tables []*row.Schema) (*plan.Plan, string, []engine.Problem) {
+func planFor(ctx context.Context, file string, daemon *daemonQuery, problems []kind.Problem, tables []*row.Schema) (*plan.Plan, string, []kind.Problem) {
 	for _, p := range problems {
 		if !p.Warning && !slices.Contains([]string{"elasticsearch", "redis", "postgres", "http"}, p.Where) {
-			return nil, "", []engine.Problem{}
+			return nil, "", []kind.Problem{}
 		}
 	}
 	made, against, err := compare(ctx, file, daemon, tables)
 	if err != nil {
-		return nil, "", []engine.Problem{{Where: "plan", What: err.Error(), Warning: true}}
+		return nil, "", []kind.Problem{{Where: "plan", What: err.Error(), Warning: true}}
 	}
-	return made, against, []engine.Problem{}
+	return made, against, []kind.Problem{}
 }
 
 func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*row.Schema) (*plan.Plan, string, error) {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	cfg, _, err := remote.Connect(file)
 	if err != nil {
@@ -77,11 +80,11 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 	if err != nil {
 		return nil, "", err
 	}
-	types, err := engine.LoadContracts(cfg)
+	types, err := events.LoadContracts(cfg)
 	if err != nil {
 		return nil, "", err
 	}
-	declared, err := engine.DeclaredFolds(cfg, types, tables)
+	declared, err := events.DeclaredFolds(cfg, types, tables)
 	if err != nil {
 		return nil, "", err
 	}
@@ -93,7 +96,7 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 	if err != nil {
 		return nil, "", err
 	}
-	wanted.Access, wanted.Searches = engine.DescribeAccess(cfg, defs), engine.DescribeSearches(defs)
+	wanted.Access, wanted.Searches = callers.Describe(cfg, defs), callers.DescribeSearches(defs)
 	deployed, against, err := whatIsDeployed(ctx, cfg, daemon)
 	if err != nil {
 		return nil, "", err

@@ -10,14 +10,14 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cli/remote"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
 // checkDaemon adds a problem if another program uses the port. If the daemon of this configuration runs, it removes the
 // warnings that the slot is in use and has been read, because that daemon reads it.
-func checkDaemon(ctx context.Context, cfg *config.Config, problems []engine.Problem) []engine.Problem {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+func checkDaemon(ctx context.Context, cfg *config.Config, problems []kind.Problem) []kind.Problem {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	running := stores.Locked(ctx, cfg) != nil
 	client, err := remote.NewClient(cfg)
@@ -35,13 +35,13 @@ func checkDaemon(ctx context.Context, cfg *config.Config, problems []engine.Prob
 		problems = append(problems, portProblem(cfg, "another program"))
 	}
 	if running {
-		problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == "slot-active" || p.Code == codeStartOver })
+		problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return p.Code == "slot-active" || p.Code == codeStartOver })
 	}
 	return problems
 }
 
-func portProblem(cfg *config.Config, user string) engine.Problem {
-	return engine.Problem{
+func portProblem(cfg *config.Config, user string) kind.Problem {
+	return kind.Problem{
 		Where: "http", What: cfg.HTTP.Listen + " is in use by " + user,
 		Fix: "set http.listen in " + cfg.File + " to another port, such as 127.0.0.1:8081",
 	}

@@ -4,19 +4,19 @@ import (
 	"fmt"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/views"
 )
 
 // checkIndexed warns of fields that searches cannot use, and of the parts of a view that have no effect in Postgres.
-func checkIndexed(cfg *config.Config, compiled []*views.View) (problems []engine.Problem) {
+func checkIndexed(cfg *config.Config, compiled []*views.View) (problems []kind.Problem) {
 	for _, v := range compiled {
 		if v.Search() == nil && v.Postgres() == nil {
 			continue
 		}
 		warn := func(what, fix string) {
-			problems = append(problems, engine.Problem{Where: "views", What: fmt.Sprintf("view %s: %s", v.Name(), what), Fix: fix, Warning: true})
+			problems = append(problems, kind.Problem{Where: "views", What: fmt.Sprintf("view %s: %s", v.Name(), what), Fix: fix, Warning: true})
 		}
 		for _, path := range v.UntypedFields() {
 			warn(fmt.Sprintf("%q is not indexed, because the type of its expression is not known", path),

@@ -10,8 +10,8 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 )
 
@@ -36,18 +36,18 @@ func (r *Report) NextStep() string {
 	return "lanternist run"
 }
 
-func hasCode(problems []engine.Problem, code string) bool {
-	return slices.ContainsFunc(problems, func(p engine.Problem) bool { return p.Code == code })
+func hasCode(problems []kind.Problem, code string) bool {
+	return slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Code == code })
 }
 
 // checkChangedExclusions warns if the running daemon excludes other columns than the configuration.
-func checkChangedExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery) []engine.Problem {
+func checkChangedExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery) []kind.Problem {
 	set := func(entries []string) []string { return slices.Compact(slices.Sorted(slices.Values(entries))) }
 	inForce, answered := daemon.exclusions(ctx, cfg)
 	if !answered || slices.Equal(set(inForce), set(cfg.Source.ExcludeColumns)) {
 		return nil
 	}
-	return []engine.Problem{{
+	return []kind.Problem{{
 		Where: "source", Code: codeExclusionsChanged, Warning: true,
 		What: "source.exclude_columns has changed, and takes effect only at a start; until then apply is refused",
 		Fix:  "restart the daemon, which also applies the other changes",
@@ -55,8 +55,8 @@ func checkChangedExclusions(ctx context.Context, cfg *config.Config, daemon *dae
 }
 
 // checkStartOver warns if a daemon has read the slot, and this configuration does not have its state.
-func checkStartOver(ctx context.Context, cfg *config.Config) []engine.Problem {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+func checkStartOver(ctx context.Context, cfg *config.Config) []kind.Problem {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	fresh, err := hasNoState(ctx, cfg)
 	read := false
@@ -65,11 +65,11 @@ func checkStartOver(ctx context.Context, cfg *config.Config) []engine.Problem {
 	}
 	switch {
 	case err != nil:
-		return []engine.Problem{{Where: "source", What: "cannot tell whether a start here starts over: " + err.Error(), Warning: true}}
+		return []kind.Problem{{Where: "source", What: "cannot tell whether a start here starts over: " + err.Error(), Warning: true}}
 	case !read:
 		return nil
 	}
-	return []engine.Problem{{
+	return []kind.Problem{{
 		Where: "source", Code: codeStartOver, Warning: true,
 		What: fmt.Sprintf("replication slot %s has been read, and this configuration has no state. A start here starts over: "+
 			"it takes the slot and the views, and the earlier daemon cannot continue afterwards", cfg.Source.Slot),
@@ -110,7 +110,7 @@ func slotWasRead(ctx context.Context, source cdc.Config) (bool, error) {
 
 // warnOfForgottenColumns turns the notes about entries that match nothing into warnings if a start starts over. The
 // earlier daemon may have excluded their columns under other names.
-func warnOfForgottenColumns(problems, notes []engine.Problem) (allProblems, otherNotes []engine.Problem) {
+func warnOfForgottenColumns(problems, notes []kind.Problem) (allProblems, otherNotes []kind.Problem) {
 	if !hasCode(problems, codeStartOver) {
 		return problems, notes
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -29,7 +29,7 @@ func TestCheckWarnsOfAStartOver(t *testing.T) {
 	db.Exec(`SELECT count(*) FROM pg_logical_slot_get_binary_changes('` + db.Name() + `', NULL, NULL, 'proto_version', '1', 'publication_names', 'lanternist')`)
 	problems, notes, _, _ = check(t.Context(), file, &daemonQuery{})
 	for _, code := range []string{codeStartOver, "exclude-missing"} {
-		if !slices.ContainsFunc(problems, func(p engine.Problem) bool { return p.Code == code && p.Warning }) || hasCode(notes, code) {
+		if !slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Code == code && p.Warning }) || hasCode(notes, code) {
 			t.Errorf("%s is not a warning: problems %v, notes %v", code, problems, notes)
 		}
 	}
@@ -43,7 +43,7 @@ func TestNextStep(t *testing.T) {
 		{"slot-active", againstNone, "stop the other reader of the slot or set another source.slot, and check again"},
 		{codeStartOver, againstNone, "lanternist run, if you want to start over"},
 	} {
-		r := Report{Against: c.against, Problems: []engine.Problem{{Code: c.code, Warning: true}}}
+		r := Report{Against: c.against, Problems: []kind.Problem{{Code: c.code, Warning: true}}}
 		if got := r.NextStep(); got != c.want {
 			t.Errorf("with %q against %s: %s, want %s", c.code, c.against, got, c.want)
 		}

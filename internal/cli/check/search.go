@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -13,7 +13,7 @@ import (
 
 // checkSearch asks Elasticsearch whether the user has the necessary privileges, and whether it would create the index
 // of each view. If the server does not answer, it returns nothing, because checkSinks reports that.
-func checkSearch(ctx context.Context, cfg *config.Config, compiled []*views.View) []engine.Problem {
+func checkSearch(ctx context.Context, cfg *config.Config, compiled []*views.View) []kind.Problem {
 	if cfg.Elasticsearch == nil || cfg.Elasticsearch.URL.IsZero() {
 		return nil
 	}
@@ -21,16 +21,16 @@ func checkSearch(ctx context.Context, cfg *config.Config, compiled []*views.View
 	if err != nil {
 		return nil // checkSinks makes the same client
 	}
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	problems := searchProblems(ctx, cfg, client, compiled)
 	if err := client.Close(ctx); err != nil {
-		problems = append(problems, engine.Problem{Where: "elasticsearch", What: err.Error()})
+		problems = append(problems, kind.Problem{Where: "elasticsearch", What: err.Error()})
 	}
 	return problems
 }
 
-func searchProblems(ctx context.Context, cfg *config.Config, client *search.Client, compiled []*views.View) []engine.Problem {
+func searchProblems(ctx context.Context, cfg *config.Config, client *search.Client, compiled []*views.View) []kind.Problem {
 	if client.Ping(ctx) != nil {
 		return nil
 	}
@@ -46,11 +46,11 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 	}
 	mayCheck, err := client.CheckRights(ctx, stores, audit)
 	if err != nil {
-		return []engine.Problem{searchProblem("elasticsearch", err)}
+		return []kind.Problem{searchProblem("elasticsearch", err)}
 	}
 	problems := indexWarnings(ctx, stores)
 	if !mayCheck {
-		return append(problems, engine.Problem{
+		return append(problems, kind.Problem{
 			Where: "elasticsearch", What: "the search sections of the views were not checked, because the user may not simulate an index",
 			Fix: "grant the user manage_index_templates on the cluster", Warning: true,
 		})
@@ -64,18 +64,18 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 }
 
 // indexWarnings names the mapped fields that live indices lack. Maintain only reads, because these stores write nothing.
-func indexWarnings(ctx context.Context, stores []*search.Store) (problems []engine.Problem) {
+func indexWarnings(ctx context.Context, stores []*search.Store) (problems []kind.Problem) {
 	for _, s := range stores {
 		if err := s.Maintain(ctx, nil); err != nil {
 			problems = append(problems, searchProblem("elasticsearch", err))
 		}
 		for _, warning := range s.Warnings() {
-			problems = append(problems, engine.Problem{Where: "elasticsearch", What: warning, Warning: true})
+			problems = append(problems, kind.Problem{Where: "elasticsearch", What: warning, Warning: true})
 		}
 	}
 	return problems
 }
 
-func searchProblem(where string, err error) engine.Problem {
-	return engine.Problem{Where: where, What: err.Error(), Fix: projectors.Hint(err)}
+func searchProblem(where string, err error) kind.Problem {
+	return kind.Problem{Where: where, What: err.Error(), Fix: projectors.Hint(err)}
 }

@@ -8,14 +8,14 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
 // checkSource is lookAtSource with the withheld columns that a daemon remembers. It also checks source.exclude_columns.
-func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, used []string) (problems, notes []engine.Problem, report *cdc.Report) {
+func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, used []string) (problems, notes []kind.Problem, report *cdc.Report) {
 	source := capture.SourceConfig(cfg)
-	limited, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	limited, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	var err error
 	source.Columns, err = capture.StoredColumns(limited, cfg) // checkIdentity reports a store that cannot be read
@@ -25,7 +25,7 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 
 	problems, notes, report = lookAtSource(ctx, source, used)
 	if err != nil && len(report.Tables) > 0 { // else the problems explain it
-		excluded = append(excluded, engine.Problem{Where: "source", What: err.Error()})
+		excluded = append(excluded, kind.Problem{Where: "source", What: err.Error()})
 	}
 	for i := range problems {
 		if running && problems[i].Code == "publication-tables" {
@@ -37,7 +37,7 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 
 // checkExclusions checks the entries of source.exclude_columns. The memory of a running daemon cannot be read. Its
 // entries were right at its start, so that their problems are only warnings.
-func checkExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config, running bool) (problems, notes []engine.Problem, err error) {
+func checkExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuery, source cdc.Config, running bool) (problems, notes []kind.Problem, err error) {
 	var accepted []string
 	if running && len(source.ExcludeColumns) > 0 {
 		accepted, _ = daemon.exclusions(ctx, cfg)
@@ -53,10 +53,10 @@ func checkExclusions(ctx context.Context, cfg *config.Config, daemon *daemonQuer
 			if inForce && p.Code == "exclude-missing" {
 				p.What += "; if it was renamed, the running daemon still excludes it"
 			}
-			problems = append(problems, engine.Problem{Where: "source", What: p.What, Fix: p.Fix, Warning: inForce || p.Severity == cdc.Warning, Code: p.Code})
+			problems = append(problems, kind.Problem{Where: "source", What: p.What, Fix: p.Fix, Warning: inForce || p.Severity == cdc.Warning, Code: p.Code})
 		}
 		for _, n := range report.Notes {
-			notes = append(notes, engine.Problem{Where: "source", What: n.What, Fix: n.Fix, Code: n.Code})
+			notes = append(notes, kind.Problem{Where: "source", What: n.What, Fix: n.Fix, Code: n.Code})
 		}
 	}
 	return problems, notes, nil

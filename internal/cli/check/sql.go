@@ -8,8 +8,8 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/projectors/postgres"
 )
 
@@ -45,7 +45,7 @@ func viewsRole(ctx context.Context, cfg *config.Config) (role string, inSource b
 	if views.Host == source.Host && views.Port == source.Port && views.Database != "" && views.Database == source.Database {
 		return views.User, true // the role may not exist yet
 	}
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	role, there, err := identify(ctx, views)
 	if err != nil {

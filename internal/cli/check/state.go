@@ -8,14 +8,14 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/cluster/pgstate"
-	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 )
 
 // checkState tests the database of journal.url, and reports a move that keeps the daemon from starting.
-func checkState(ctx context.Context, cfg *config.Config) (problems []engine.Problem) {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+func checkState(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	if cfg.Journal.InPostgres() {
 		report, err := pgstate.Check(ctx, stores.StateConfig(cfg))
@@ -39,26 +39,26 @@ func checkState(ctx context.Context, cfg *config.Config) (problems []engine.Prob
 }
 
 // withState adds the problems of the state. If one of them keeps the daemon from starting, it does not start over.
-func withState(problems, ofState []engine.Problem) []engine.Problem {
-	if slices.ContainsFunc(ofState, func(p engine.Problem) bool { return !p.Warning }) {
-		problems = slices.DeleteFunc(problems, func(p engine.Problem) bool { return p.Code == codeStartOver })
+func withState(problems, ofState []kind.Problem) []kind.Problem {
+	if slices.ContainsFunc(ofState, func(p kind.Problem) bool { return !p.Warning }) {
+		problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return p.Code == codeStartOver })
 	}
 	return append(problems, ofState...)
 }
 
-func stateProblems(err error) (problems []engine.Problem) {
+func stateProblems(err error) (problems []kind.Problem) {
 	if errors.Is(err, journal.ErrUnreachable) || errors.Is(err, context.DeadlineExceeded) {
-		return []engine.Problem{{Where: "journal", What: err.Error(), Fix: "see that journal.url is right and that the server runs"}}
+		return []kind.Problem{{Where: "journal", What: err.Error(), Fix: "see that journal.url is right and that the server runs"}}
 	}
-	for _, one := range engine.Flatten(err) {
-		problems = append(problems, engine.Problem{Where: "journal", What: one.Error()})
+	for _, one := range kind.Flatten(err) {
+		problems = append(problems, kind.Problem{Where: "journal", What: one.Error()})
 	}
 	return problems
 }
 
-func stateWarnings(r pgstate.Report) (problems []engine.Problem) {
+func stateWarnings(r pgstate.Report) (problems []kind.Problem) {
 	warn := func(what, fix string) {
-		problems = append(problems, engine.Problem{Where: "journal", What: what, Fix: fix, Warning: true})
+		problems = append(problems, kind.Problem{Where: "journal", What: what, Fix: fix, Warning: true})
 	}
 	if !r.Fsync {
 		warn("the server of journal.url has fsync off, so a power failure loses changes that the source has already discarded",

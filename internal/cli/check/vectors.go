@@ -7,13 +7,14 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/views"
 )
 
 // checkVectors asks Postgres for pgvector, if it is to have a view with an embedding section. If the server does not
 // answer, it returns nothing, because checkSinks reports that.
-func checkVectors(ctx context.Context, cfg *config.Config, compiled []*views.View) []engine.Problem {
+func checkVectors(ctx context.Context, cfg *config.Config, compiled []*views.View) []kind.Problem {
 	needs := func(v *views.View) bool {
 		return v.Embedding() != nil && slices.Contains(sinks.Configured(cfg).Of(v), sinks.Postgres)
 	}
@@ -24,13 +25,13 @@ func checkVectors(ctx context.Context, cfg *config.Config, compiled []*views.Vie
 	if err != nil {
 		return nil // checkSinks makes the same client
 	}
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	if client.Ping(ctx) == nil {
 		err = client.CheckVectors(ctx)
 	}
 	if err = errors.Join(err, client.Close()); err != nil {
-		return []engine.Problem{searchProblem("postgres", err)}
+		return []kind.Problem{searchProblem("postgres", err)}
 	}
 	return nil
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/lanternist/lanternist/audit"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
@@ -32,7 +34,7 @@ func (r *Remover) lookSinks(ctx context.Context) {
 		if r.sinks.Find(sink.name) == nil {
 			continue
 		}
-		limited, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+		limited, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 		if err := sink.look(limited); err != nil {
 			r.unreachable(sink.place, err)
 		}
@@ -74,7 +76,7 @@ func (r *Remover) lookAudit(ctx context.Context, client *search.Client) error {
 	if r.cfg.Events.Audit == nil {
 		return nil
 	}
-	index := audit.New(engine.AuditConfig(r.cfg.Events.Audit), audit.Parts{Client: client})
+	index := audit.New(events.AuditConfig(r.cfg.Events.Audit), audit.Parts{Client: client})
 	held, err := index.Held(ctx)
 	if err != nil || len(held) == 0 {
 		return err

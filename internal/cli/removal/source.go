@@ -12,8 +12,8 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/output"
-	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/migrations"
 )
 
@@ -29,7 +29,7 @@ func (r *Remover) onSource(ctx context.Context, do func(context.Context, *pgx.Co
 
 // lookSource finds the slot, the publication and the SQL schema.
 func (r *Remover) lookSource(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, engine.CheckTimeout)
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	err := r.onSource(ctx, func(ctx context.Context, conn *pgx.Conn) error {
 		if err := r.recognizeSource(ctx, conn); err != nil {

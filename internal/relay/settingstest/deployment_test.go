@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
 )
@@ -114,7 +115,7 @@ func (d *deployment) open(tr *trial) error {
 		return err
 	}
 	consumer := cfg.Events.Consumers[tr.name]
-	target, _, err := engine.OpenRelay(d.t.Context(), tr.name, &consumer)
+	target, _, err := events.OpenRelay(d.t.Context(), tr.name, &consumer)
 	if target != nil {
 		must(d.t, target.Close())
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -83,7 +84,7 @@ func TestNoSettingIsIgnored(t *testing.T) {
 	problems := engine.CheckServices(t.Context(), d.configure(accepted...))
 	d.run(accepted)
 	for _, tr := range accepted {
-		i := slices.IndexFunc(problems, func(p engine.Problem) bool { return strings.HasPrefix(p.What, "events.consumers."+tr.name+".") })
+		i := slices.IndexFunc(problems, func(p kind.Problem) bool { return strings.HasPrefix(p.What, "events.consumers."+tr.name+".") })
 		if i < 0 {
 			t.Run(tr.kind+"/"+labels[tr], func(t *testing.T) {
 				devstack.Eventually(t, time.Until(d.deadline), func() error { return d.compare(tr, services[tr.kind]) })

@@ -1,0 +1,66 @@
+package events
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/consumers"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/schemas/contracts"
+	"github.com/lanternist/lanternist/schemas/listing"
+)
+
+// LoadContracts reads the declared event types. Its error holds every problem of every file.
+func LoadContracts(c *config.Config) (*contracts.Registry, error) {
+	return contracts.Load(contracts.Config{Dir: c.Path(c.Events.Contracts.Dir), Compatibility: contracts.Mode(c.Events.Contracts.Compatibility)})
+}
+
+// CheckContracts returns the errors of the declared event types. It also returns an error for each consumer that wants
+// a version to which some events cannot be converted.
+func CheckContracts(c *config.Config) error {
+	registry, err := LoadContracts(c)
+	if err != nil {
+		return err
+	}
+	var problems []error
+	for _, name := range slices.Sorted(maps.Keys(c.Events.Consumers)) {
+		types := c.Events.Consumers[name].Types
+		for _, typ := range slices.Sorted(maps.Keys(types)) {
+			version := types[typ]
+			t, err := registry.Type(typ)
+			if err != nil || version == 0 {
+				continue // NewConsumers checks the types of consumers
+			}
+			if err := t.Gives(version); err != nil {
+				problems = append(problems, fmt.Errorf("consumer %s wants %s in version %d: %w", name, typ, version, err))
+			}
+		}
+	}
+	return errors.Join(problems...)
+}
+
+// DerivedTypes returns the event types that follow from tables.
+func DerivedTypes(registry *schemas.Registry, tables []*row.Schema) ([]listing.Entry, error) {
+	var all []listing.Entry
+	for _, s := range tables {
+		entries, err := listing.Derived(registry.Versions(s.OID))
+		if err != nil {
+			return nil, fmt.Errorf("event types of %s: %w", s.QualifiedName(), err)
+		}
+		all = append(all, entries...)
+	}
+	return all, nil
+}
+
+// NewConsumers returns the configured consumers with the event types and versions that they read.
+func NewConsumers(cfg *config.Config, registry *contracts.Registry) (*consumers.Set, error) {
+	configs := map[string]consumers.Config{}
+	for name, c := range cfg.Events.Consumers {
+		configs[name] = consumers.Config{Types: c.Types, Mode: consumers.Mode(c.Mode)}
+	}
+	return consumers.New(configs, registry)
+}

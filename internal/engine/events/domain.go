@@ -1,0 +1,63 @@
+package events
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas/contracts"
+)
+
+// NewTranslator returns a translator of the journal's events into those that consumers see. It uses the outboxes and
+// rules of the configuration. tables returns the captured tables.
+func NewTranslator(cfg *config.Config, types *contracts.Registry, source event.Source, j *journal.Journal, tables func() []*row.Schema) (*domain.Translator, error) {
+	d, err := DeclaredRules(cfg)
+	if err != nil {
+		return nil, err
+	}
+	d.Contracts, d.Tables = types, tables
+	return domain.New(d, source, j)
+}
+
+// DeclaredRules returns the configured outboxes and rules. Together with an error, it returns those that are valid.
+func DeclaredRules(cfg *config.Config) (domain.Config, error) {
+	d := domain.Config{Strict: cfg.Events.Contracts.Strict}
+	for _, o := range cfg.Events.Outbox {
+		d.Outboxes = append(d.Outboxes, domain.Outbox{Table: o.Table, Columns: o.Columns})
+	}
+	var errs []error
+	files, err := cfg.RuleFiles()
+	errs = append(errs, err)
+	for _, file := range files {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("read rules: %w", err))
+			continue
+		}
+		rules, err := domain.ParseRules(file, data)
+		d.Rules = append(d.Rules, rules...)
+		errs = append(errs, err)
+	}
+	return d, errors.Join(errs...)
+}
+
+// Check checks outboxes, rules and consumers against the captured tables. types are nil if they have errors of
+// their own.
+func Check(cfg *config.Config, types *contracts.Registry, tables []*row.Schema) error {
+	d, err := DeclaredRules(cfg)
+	d.Contracts = types
+	errs := []error{err}
+	if err == nil {
+		_, err := domain.New(d, event.Source{}, nil)
+		errs = append(errs, err)
+	}
+	if len(tables) > 0 {
+		errs = append(errs, domain.CheckRules(d.Rules, tables), domain.CheckOutboxes(d.Outboxes, tables), checkFromExisting(cfg, tables))
+	}
+	return errors.Join(errs...)
+}

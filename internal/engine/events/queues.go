@@ -1,0 +1,117 @@
+package events
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/queue"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/stream"
+)
+
+func queueNames(cfg *config.Config) (names []string) {
+	for name, consumer := range cfg.Events.Consumers {
+		if consumer.Queue != nil {
+			names = append(names, queue.Prefix+name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}
+
+// queueProjector is the projector that fills a queue. The queue owns the dead letters.
+type queueProjector struct {
+	*stream.Projector
+	queue *queue.Queue
+}
+
+// Status implements httpapi.Replayer.
+func (p queueProjector) Status() projectors.Status { return p.queue.Status(p.Projector.Status()) }
+
+// Redrive implements httpapi.Redriver.
+func (p queueProjector) Redrive(ctx context.Context, letters []deadletter.Letter) error {
+	return p.queue.Redrive(ctx, letters)
+}
+
+// openQueue opens a queue. A changed one is not loaded again, so workers notice nothing but the new settings.
+func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*kind.Instance, error) {
+	route, err := consumerRoute(spec.name, &spec.Consumer)
+	if err != nil {
+		return nil, badinput.Mark(err)
+	}
+	consumer, err := c.consumers.Get(spec.name)
+	if err != nil {
+		return nil, err
+	}
+	translator, err := c.rules.NewTranslator(c.Host)
+	if err != nil {
+		return nil, err
+	}
+	cfg, sender, err := c.openStream(ctx, spec)
+	if err != nil {
+		return nil, err
+	}
+	cfg.Select = func() func(*event.Event) bool { return translator.Candidates(consumer.Wants) }
+	settings := queue.Config{
+		Consumer: consumer, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
+		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
+	}
+	q := spec.previousParts().queue
+	if q != nil {
+		err = q.Reconfigure(ctx, settings)
+	} else {
+		q, err = queue.Open(ctx, settings, queue.Parts{
+			Journal: c.Journal, Schemas: c.Sealing.Schemas, Translator: translator, Control: c.Control, Letters: c.Letters, Now: time.Now,
+		}, c.Logger)
+	}
+	if err != nil {
+		return nil, err
+	}
+	filling, err := stream.New(cfg, q, stream.Parts{Journal: c.Journal, Control: c.Control, Mirror: c.Mirror}, c.Logger)
+	if err != nil {
+		if spec.Previous == nil {
+			q.Close()
+		}
+		return nil, err
+	}
+	return &kind.Instance{
+		Projector: queueProjector{filling, q}, Value: &openConsumer{sender: sender, queue: q},
+		Tasks: []func(context.Context){
+			func(ctx context.Context) { c.ServeStream(ctx, spec.projector, filling.Run) },
+			func(ctx context.Context) { c.ServeStream(ctx, spec.projector, q.Run) },
+		},
+		Release: func() {
+			sender.Close()
+			q.Close()
+		},
+		Backlog: func() plan.Backlog {
+			stats := q.Stats()
+			return plan.Backlog{Events: filling.Status().LagEvents, Messages: stats.Waiting + stats.Leased + stats.Held, Letters: c.Letters.Count(spec.projector)}
+		},
+	}, nil
+}
+
+// checkQueues checks the rules of all queues.
+func checkQueues(cfg *config.Config) (problems []kind.Problem) {
+	for _, projector := range queueNames(cfg) {
+		name := strings.TrimPrefix(projector, queue.Prefix)
+		c := cfg.Events.Consumers[name]
+		route, err := consumerRoute(name, &c)
+		for _, one := range kind.Flatten(err) {
+			problems = append(problems, kind.Problem{Where: "queues", What: one.Error()})
+		}
+		if err == nil {
+			problems = append(problems, impossibleRules("queues", name, &c, route)...)
+		}
+	}
+	return problems
+}

@@ -1,6 +1,0 @@
-//go:build !unix
-
-package engine
-
-// openFiles returns 0, because the limit of open files is unknown.
-func openFiles() int { return 0 }

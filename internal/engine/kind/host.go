@@ -1,0 +1,74 @@
+package kind
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/plan"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas/contracts"
+)
+
+// Host has what kinds use of a deployment.
+type Host struct {
+	*stores.Stores
+	Config    *config.Config // of the start
+	Logger    *slog.Logger
+	Contracts *contracts.Registry
+	// State returns the present state of the deployment.
+	State func() State
+
+	Source      event.Source // that events name
+	Epoch       string       // of the source's history
+	Deployments []string     // the present and the earlier names of this deployment
+	StartedOver bool         // this start has begun the journal with a gap, because all earlier state was removed
+
+	// These are nil without a cluster.
+	Lease   projectors.Lease            // of the leader
+	Confirm func(context.Context) error // of that lease
+}
+
+// TablesNow returns the captured tables as the source's catalog has them, and then the last registered definitions of
+// all tables. These may be older, and include tables that no longer exist.
+func (h *Host) TablesNow() []*row.Schema {
+	return append(h.State().CapturedTables(), h.Registry.Tables()...)
+}
+
+// State is what is deployed at one moment. It is immutable, and its methods do no I/O.
+type State interface {
+	// ConfigInForce returns the settings of the start, with the wanted ones of objects. It returns nil until the
+	// objects are opened.
+	ConfigInForce() *config.Config
+	// HasView reports whether a view with this name is configured, or still has projectors.
+	HasView(name string) bool
+
+	// CapturedTables returns the captured tables, in the order of their OIDs.
+	CapturedTables() []*row.Schema
+	// FoldTables returns the tables of folds.
+	FoldTables() []*row.Schema
+	// UsableTables returns the captured tables and those of folds.
+	UsableTables() []*row.Schema
+	// HasTables reports whether all of some tables are captured.
+	HasTables([]*row.Schema) bool
+	// TableProblems returns why the changes of tables cannot be followed, by their names.
+	TableProblems() map[string]string
+
+	// ObjectStatus returns the zero value for an unknown name.
+	ObjectStatus(name string) ObjectStatus
+	// DescribeObjects returns the objects that are open or kept, without their backlogs.
+	DescribeObjects() []plan.Object
+	// InstanceValues returns Instance.Value of each open object, in the order of their names.
+	InstanceValues() []any
+}
+
+// ObjectStatus describes one object of a State.
+type ObjectStatus struct {
+	Open    *plan.Object // from which the open instance was built; nil if there is none
+	Wanted  bool         // it is configured
+	Current bool         // the open instance has the wanted definition
+	Kept    bool         // it was removed, and its data stays
+}

@@ -1,6 +1,0 @@
-//go:build !cgo
-
-package engine
-
-// cacheOutside reports whether the mirror's cache lies outside of Go's memory.
-const cacheOutside = false

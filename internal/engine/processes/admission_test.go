@@ -1,0 +1,16 @@
+package processes
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/process"
+)
+
+func TestFoldsOfCategory(t *testing.T) {
+	all := []*domain.Fold{{Name: "cart", Category: "cart"}, {Name: "carts", Category: "cart"}, {Name: "orders", Category: "order"}}
+	if got := foldsOfCategory(&process.Process{Name: "cart"}, all); len(got) != 1 || !got[0].Warning || !strings.Contains(got[0].What, "fold carts") {
+		t.Errorf("got %v, want a warning of carts", got)
+	}
+}

@@ -1,0 +1,222 @@
+package processes
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/internal/process/executor"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/projectors/stream"
+)
+
+// processRecords begins the keys of processRecord in the control store. The name of the process follows.
+const processRecords = "processes/"
+
+// processRecord is what the control store has about a deployed process.
+type processRecord struct {
+	Definition string `json:"definition"` // its hash
+	Start      string `json:"start"`      // the event type
+	Timeline   string `json:"timeline"`   // of the source
+	// Since is from when on events start instances. Recovery reads no older ones.
+	Since time.Time `json:"since"`
+	// Recover reports that the journal has lost events that the event store must supply.
+	Recover bool `json:"recover,omitempty"`
+}
+
+// load reads the record of a process, and reports whether the control store has one.
+func (r *processRecord) load(ctx context.Context, store control.Store, name string) (found bool, err error) {
+	value, found, err := store.Get(ctx, processRecords+name)
+	if err == nil && found {
+		err = json.Unmarshal(value, r)
+	}
+	if err != nil {
+		return false, fmt.Errorf("read its record: %w", err)
+	}
+	return found, nil
+}
+
+// processFeed hands the events of the journal to the decider of a process.
+type processFeed struct {
+	host            *kind.Host
+	rules           *events.Rules
+	isStoreCaptured func() bool
+	process         *process.Process
+	policy          config.Policy
+	wantedSince     time.Time // when the configuration with the process was read
+	decider         *executor.Decider
+	rewound         bool // the checkpoint was lost, so the projector begins with the oldest event
+
+	// These are set by open.
+	translator    *domain.Translator
+	projector     *stream.Projector
+	record        processRecord
+	storeHasRules bool // rules derive events from rows of the event store
+}
+
+// open stores the record and creates the projector. A new process begins after an offset.
+func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) {
+	h := f.host
+	if f.translator, err = f.rules.NewTranslator(h); err != nil {
+		return err
+	}
+	f.storeHasRules = slices.ContainsFunc(f.rules.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
+	cfg := stream.Config{Name: f.name(), Source: h.Source, Backoff: backoff.Config{Min: f.policy.BackoffFirst.D(), Max: f.policy.BackoffMax.D()}}
+	cfg.Confirm = h.Confirm
+	cfg.BatchEvents = 4000 // about one in five is an input
+	if err := f.position(ctx, after); err != nil {
+		return err
+	}
+	f.projector, err = stream.New(cfg, f, stream.Parts{Journal: h.Journal, Control: h.Control, Mirror: h.Mirror}, h.Logger)
+	return err
+}
+
+func (f *processFeed) name() string { return Prefix + f.process.Name }
+
+// position determines where the projector begins. If the event store is not captured yet, the journal will lack the
+// events until it is, so they are recovered.
+func (f *processFeed) position(ctx context.Context, after event.Offset) error {
+	h := f.host
+	known, err := f.record.load(ctx, h.Control, f.process.Name)
+	if err != nil {
+		return err
+	}
+	if _, err := h.DropUnusable(ctx, f.name()); err != nil {
+		return err
+	}
+	_, continues, err := stream.LoadCheckpoint(ctx, h.Control, f.name())
+	if err != nil {
+		return err
+	}
+	if f.record.Start != f.process.Start {
+		f.record.Start, f.record.Since = f.process.Start, f.wantedSince
+	}
+	lost := known && !continues
+	f.rewound = f.rewound || lost
+	f.record.Definition, f.record.Recover = f.process.Hash(), f.record.Recover || lost || !f.isStoreCaptured()
+	if !known && !continues && !f.process.FromBeginning {
+		if err := f.host.PutStreamCheckpoint(ctx, f.name(), after); err != nil {
+			return err
+		}
+	}
+	return f.save(ctx)
+}
+
+func (f *processFeed) save(ctx context.Context) error {
+	value, err := json.Marshal(f.record)
+	if err != nil {
+		return err
+	}
+	return f.host.Control.Put(ctx, processRecords+f.process.Name, value)
+}
+
+// failoverCheckInterval is how often the timeline of the source is compared.
+const failoverCheckInterval = 5 * time.Second
+
+// run runs the projector until the context ends.
+func (f *processFeed) run(ctx context.Context) {
+	var serving sync.WaitGroup
+	defer serving.Wait()
+	f.retry(ctx, "recover inputs", f.recoverInputs)
+	serving.Go(func() { f.host.ServeStream(ctx, f.name(), f.projector.Serve) })
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(failoverCheckInterval):
+			f.retry(ctx, "recover inputs", f.recoverInputs)
+		}
+	}
+}
+
+// recoverInputs reads the inputs from the event store if the journal has lost some, or a failover may have lost
+// decisions that the checkpoint covers.
+func (f *processFeed) recoverInputs(ctx context.Context) error {
+	if f.record.Recover && !f.isStoreCaptured() {
+		return errors.New("lanternist.events is not captured yet")
+	}
+	timeline, err := f.decider.Timeline(ctx)
+	if err != nil || timeline == f.record.Timeline && !f.record.Recover {
+		return err
+	}
+	if f.record.Recover || f.record.Timeline != "" {
+		if err := f.decider.Recover(ctx, f.record.Since); err != nil {
+			return err
+		}
+	}
+	f.record.Recover, f.record.Timeline = false, timeline
+	return f.save(ctx)
+}
+
+// upgrade adapts the waiting instances to the definition.
+func (f *processFeed) upgrade(ctx context.Context) {
+	f.retry(ctx, "upgrade instances", f.decider.Upgrade)
+}
+
+// retry calls work until it succeeds or the context ends.
+func (f *processFeed) retry(ctx context.Context, task string, work func(context.Context) error) {
+	waits := backoff.New(backoff.Config{Min: time.Second, Max: 15 * time.Second})
+	for err := work(ctx); err != nil && waits.Wait(ctx) == nil; err = work(ctx) {
+		f.host.Logger.Warn("retrying", "projector", f.name(), "task", task, "error", err)
+	}
+}
+
+// Handle implements stream.Handler.
+func (f *processFeed) Handle(ctx context.Context, events []event.Event) (err error) {
+	if sabotage.Off(sabotage.DecideFirst) {
+		if err := f.host.PutStreamCheckpoint(ctx, f.name(), events[len(events)-1].Offset); err != nil {
+			return err
+		}
+	}
+	var envelopes []event.Envelope
+	for i := range events {
+		switch ev := &events[i]; {
+		case ev.Op == event.Gap:
+			f.host.Logger.Warn("the journal has a gap; inputs are read from the event store, and those of rules and outboxes are lost", "projector", f.name())
+			if err = f.decide(ctx, envelopes); err == nil {
+				envelopes, err = nil, f.decider.Recover(ctx, f.record.Since)
+			}
+		case !f.skips(ev):
+			envelopes, err = f.translator.Append(ctx, envelopes, ev)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return f.decide(ctx, envelopes)
+}
+
+// decide hands events to the decider. Reading the journal again starts no instances for events from before the process.
+func (f *processFeed) decide(ctx context.Context, events []event.Envelope) error {
+	if (f.rewound || stream.Replaying(ctx)) && !f.process.FromBeginning {
+		events = slices.DeleteFunc(events, func(e event.Envelope) bool { return e.Type == f.process.Start && e.Time.Before(f.record.Since) })
+	}
+	err := f.decider.Handle(ctx, events)
+	if errors.Is(err, executor.ErrRetired) { // the feed is about to stop, and its successor gets these events
+		<-ctx.Done()
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// skips reports whether an event is a row of the event store that the process does not read. Most rows are, and
+// translating them costs more than deciding.
+func (f *processFeed) skips(ev *event.Event) bool {
+	if f.storeHasRules || ev.Op != event.Insert || ev.Schema == nil || !domain.IsEventStore(ev.Schema) {
+		return false
+	}
+	typ, name := ev.Schema.Column("type"), ev.Schema.Column("stream")
+	return typ >= 0 && name >= 0 && !f.decider.Reads(string(ev.After.Column(typ).Text), string(ev.After.Column(name).Text))
+}

@@ -1,0 +1,100 @@
+package processes
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/process/executor"
+)
+
+// Prefix begins the names of the projectors of processes.
+const Prefix = "process."
+
+// Kind has the processes, and the services that they call.
+func Kind() kind.Kind {
+	return kind.Kind{
+		Names: processNames, Check: checkProcesses, Describe: describeProcesses,
+		Adopt: func(running, next *config.Config) {
+			running.Events.Processes, running.Processes = next.Events.Processes, next.Processes
+		},
+	}
+}
+
+func processNames(cfg *config.Config) (names []string) {
+	all, _ := events.DeclaredProcesses(cfg) // events.DeclaredFolds reports the error
+	for _, p := range all {
+		names = append(names, Prefix+p.Name)
+	}
+	return names
+}
+
+// executorServices returns the services of a configuration, by name.
+func executorServices(cfg *config.Config) map[string]executor.Service {
+	services := map[string]executor.Service{}
+	for name, s := range cfg.Processes.Services {
+		headers := map[string]string{}
+		for header, value := range s.Headers {
+			headers[header] = value.Reveal()
+		}
+		services[name] = executor.Service{
+			URL: s.URL.Reveal(), Headers: headers, Timeout: s.Timeout.D(), Concurrency: s.Concurrency, IdempotencyHeader: s.IdempotencyHeader,
+		}
+	}
+	return services
+}
+
+// newExecutor returns an executor on the event store of a configuration, without connecting. The caller must close its
+// pool.
+func newExecutor(cfg *config.Config, with executor.Config, log *slog.Logger) (*executor.Executor, error) {
+	wider := *cfg
+	wider.Events.Store.Connections += 4 // so that slow SQL steps delay neither decisions nor timers
+	pool, err := events.StorePool(&wider)
+	if err != nil {
+		return nil, err
+	}
+	with.SQLConcurrency = cfg.Events.Store.Connections
+	return executor.New(with, pool, log), nil
+}
+
+// newChecker returns an executor of the valid processes that is only used to check them. The caller must close its pool.
+func newChecker(cfg *config.Config) (*executor.Executor, error) {
+	all, _ := events.DeclaredProcesses(cfg) // events.DeclaredFolds reports the error
+	return newExecutor(cfg, executor.Config{Processes: all, Services: executorServices(cfg)}, slog.New(slog.DiscardHandler))
+}
+
+// Open opens the executor, to which the objects add processes and services. Without them, it serves locks.
+func Open(h *kind.Host, rules *events.Rules) (s kind.Service, err error) {
+	isStoreCaptured := func() bool { return events.StoreTable(h.State().CapturedTables()) != nil }
+	if h.Config.Events.Store.URL.IsZero() {
+		return kind.Service{Objects: ObjectKinds(h, rules, nil, isStoreCaptured)}, nil
+	}
+	x, err := newExecutor(h.Config, executor.Config{Rows: newProcessRows(h).read, Marks: h.Control}, h.Logger)
+	if err != nil {
+		return s, badinput.Mark(err)
+	}
+	s.Objects = ObjectKinds(h, rules, x, isStoreCaptured)
+	h.OnClose(func() error {
+		x.Pool().Close()
+		return nil
+	})
+	s.Tasks = append(s.Tasks, func(ctx context.Context) { h.ServeStream(ctx, "processes", x.Run) })
+	s.Expose = func(parts *httpapi.Parts) error {
+		return errors.Join(x.Register(parts.Metrics), exposeProcesses(h, x, parts))
+	}
+	return s, nil
+}
+
+// AnyOpen reports whether a state has an open process.
+func AnyOpen(now kind.State) bool {
+	return slices.ContainsFunc(now.InstanceValues(), func(value any) bool {
+		_, ok := value.(*processFeed)
+		return ok
+	})
+}

@@ -1,0 +1,6 @@
+//go:build !cgo || !linux
+
+package resources
+
+// giveBack does nothing: only glibc needs it.
+func giveBack() {}
