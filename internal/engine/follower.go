@@ -203,8 +203,9 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 	if f.settings.get().stored.Target == nil {
 		f.wait("no leader has started yet")
 	}
-	s.indexes = newStandbyIndexes(s, f.settings, f.log)
-	s.views = newViewHost(f, s)
+	parts := newViewParts(cfg, s.Stores, &stateStore{}, f.log)
+	s.indexes = newStandbyIndexes(s, parts.definitions, f.settings, f.log)
+	s.views = newViewHost(f, s, parts)
 	s.capture, err = capture.OpenFollower(ctx, cfg, s.Stores, capture.FollowOptions{
 		Leader: f.leaderAddress, Client: f.peers.client, Folds: func() []*domain.Fold { return declared }, OnDefinition: s.views.onDefinition,
 	}, f.log)

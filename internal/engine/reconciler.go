@@ -16,40 +16,25 @@ import (
 //
 // It has the rules, which decide what is due. Its parts do the work.
 type reconciler struct {
+	viewParts
 	cfg    *config.Config
 	log    *slog.Logger
 	stores *stores.Stores
-	state  *stateStore
-	steps  *scheduler
 
 	catalog catalog
 	tables  capturedTables // set before reconcile runs
 	host    *host          // of the objects other than views; set before reconcile runs
 
-	compiler    *compiler
-	pauses      *pauser
-	definitions *definitions
-	recorder    *recorder
-	runners     *runners
-	joinRepair  *joinRepair
-	placer      *placer // nil without a cluster
+	joinRepair *joinRepair
+	placer     *placer // nil without a cluster
 }
 
 // newReconciler returns the reconciler of a state. It does no I/O.
 func newReconciler(cfg *config.Config, open *stores.Stores, now *stateStore, source catalog, log *slog.Logger) *reconciler {
-	r := &reconciler{
-		cfg: cfg, log: log, stores: open, state: now, steps: newScheduler(), catalog: source,
-		compiler:    &compiler{cfg: cfg, stores: open, state: now},
-		pauses:      &pauser{cfg: cfg, stores: open, state: now},
-		definitions: &definitions{log: log, stores: open, state: now},
-		joinRepair:  &joinRepair{log: log, stores: open},
-		recorder:    &recorder{stores: open, state: now, clustered: cfg.Cluster != nil},
+	return &reconciler{
+		viewParts: newViewParts(cfg, open, now, log), cfg: cfg, log: log, stores: open, catalog: source,
+		joinRepair: &joinRepair{log: log, stores: open},
 	}
-	r.runners = &runners{
-		cfg: cfg, log: log, stores: open, state: now, steps: r.steps,
-		definitions: r.definitions, compiler: r.compiler, pauses: r.pauses, recorder: r.recorder,
-	}
-	return r
 }
 
 // loadCatalog reads and registers the definitions of the configured tables, and of those that were captured before,

@@ -31,8 +31,8 @@ type standbyIndexes struct {
 	problem atomic.Pointer[string]        // why the last attempt has failed; may be nil
 }
 
-func newStandbyIndexes(s *standby, settings *nodeSettings, log *slog.Logger) *standbyIndexes {
-	return &standbyIndexes{standby: s, settings: settings, log: log, definitions: &definitions{log: log, stores: s.Stores, state: &stateStore{}}}
+func newStandbyIndexes(s *standby, d *definitions, settings *nodeSettings, log *slog.Logger) *standbyIndexes {
+	return &standbyIndexes{standby: s, settings: settings, log: log, definitions: d}
 }
 
 // missing returns why the mirror lacks indexes, or "".

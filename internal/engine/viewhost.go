@@ -39,13 +39,12 @@ type viewHost struct {
 	newest map[uint32]uint32 // by OID: the ID of the newest definition that has arrived
 }
 
-func newViewHost(f *follower, s *standby) *viewHost {
-	d := s.indexes.definitions
+func newViewHost(f *follower, s *standby, parts viewParts) *viewHost {
 	h := &viewHost{
-		nodeParts: f.nodeParts, version: f.version, standby: s, state: d.state, woken: make(chan struct{}, 1),
-		hosted: map[string]*hostedView{}, newest: map[uint32]uint32{},
-		runners: &runners{cfg: s.cfg, log: f.log, stores: s.Stores, state: d.state, steps: newScheduler(), definitions: d, duties: &viewDuties{}},
+		nodeParts: f.nodeParts, version: f.version, standby: s, state: parts.state, runners: parts.runners,
+		woken: make(chan struct{}, 1), hosted: map[string]*hostedView{}, newest: map[uint32]uint32{},
 	}
+	h.runners.duties = &viewDuties{}
 	h.runners.restrict(f.settings.access.Control)
 	s.Letters.Share(h.lettersOf)
 	return h
