@@ -105,8 +105,8 @@ func (a *auditing) run(ctx context.Context) {
 	})
 }
 
-// dropStaleCheckpoint removes the checkpoint if this journal cannot continue from it. All events are then written again, which
-// leaves existing documents unchanged.
+// dropStaleCheckpoint removes the checkpoint if this journal cannot continue from it. All events are then written
+// again, which leaves existing documents unchanged.
 func (a *auditing) dropStaleCheckpoint(ctx context.Context) error {
 	_, err := a.DropUnusable(ctx, auditor)
 	return err

@@ -245,8 +245,8 @@ func (c *consumerObjects) validate(ctx context.Context, t kind.Target, name stri
 	return warnings, errors.Join(errs...)
 }
 
-// removedTableWarnings warns of each event type that a consumer stops receiving because its table is removed or renamed.
-// If validated is set, it skips the types that validate has already reported.
+// removedTableWarnings warns of each event type that a consumer stops receiving because its table is removed or
+// renamed. If validated is set, it skips the types that validate has already reported.
 func (c *consumerObjects) removedTableWarnings(t kind.Target, name string, validated bool) (warnings []string) {
 	for _, table := range t.Now.CapturedTables() {
 		names, why := []*row.Schema{table}, "is no longer captured"

@@ -20,8 +20,8 @@ import (
 // fromExisting is the value of from with which a new consumer gets the existing rows.
 const fromExisting = "existing"
 
-// openSender opens the sender of a consumer, and starts it if the consumer is new and begins with existing rows. A changed
-// consumer keeps its sender, so that no request is lost.
+// openSender opens the sender of a consumer, and starts it if the consumer is new and begins with existing rows. A
+// changed consumer keeps its sender, so that no request is lost.
 func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*existing.Sender, error) {
 	selection, err := existingSelection(&spec.Consumer)
 	if err != nil {

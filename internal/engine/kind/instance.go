@@ -27,8 +27,8 @@ type Instance struct {
 	// Retire is called before the instance is stopped. next is nil if it has no successor. After an error the instance
 	// keeps running, and Retire is called again.
 	Retire func(ctx context.Context, next *Definition) error
-	// Close releases connections. It is called once: after tasks, replays and redrives have ended, or to end them if they
-	// do not stop in time.
+	// Close releases connections. It is called once: after tasks, replays and redrives have ended, or to end them if
+	// they do not stop in time.
 	Close func() error
 	// Release frees the resources that a replacement would reuse. The engine calls it after Close when it removes
 	// the object.

@@ -28,8 +28,8 @@ type ObjectKind struct {
 	Forget func(ctx context.Context, name string) error
 	// Finished returns the offset up to which an object has no work left. Its successor begins there.
 	Finished func(ctx context.Context, name string) (at event.Offset, found bool, err error)
-	// Detach makes the data of a removed object independent of the journal, and describes it. Each start calls it again.
-	// The data of a kind that has it is deleted only on request, or if a successor continues all of its work.
+	// Detach makes the data of a removed object independent of the journal, and describes it. Each start calls it
+	// again. The data of a kind that has it is deleted only on request, or if a successor continues all of its work.
 	Detach func(ctx context.Context, name string) (*KeptBacklog, error)
 	// HasOnlyCopies reports whether an object has work that a successor cannot read from the journal.
 	HasOnlyCopies func(ctx context.Context, name string) (bool, error)
@@ -55,8 +55,8 @@ func (t Target) Changes(o *plan.Object) bool {
 type Definition struct {
 	// Object has the name, and every setting that the object is built from. If they differ, the object is replaced.
 	plan.Object
-	// Open returns an instance and starts nothing. It deletes nothing but a checkpoint that cannot be used. After an error
-	// it has released everything, and is called again.
+	// Open returns an instance and starts nothing. It deletes nothing but a checkpoint that cannot be used. After an
+	// error it has released everything, and is called again.
 	Open func(context.Context, Opening) (*Instance, error)
 	// Ready reports whether Open can be called. Until then an earlier instance keeps running. It must not block, and
 	// may be nil.

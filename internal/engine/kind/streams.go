@@ -17,8 +17,8 @@ import (
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
-// ServeStream calls serve for a projector of events until the context ends. After a fatal error it returns, or waits and
-// tries again, as configured. The status of the projector has the error.
+// ServeStream calls serve for a projector of events until the context ends. After a fatal error it returns, or waits
+// and tries again, as configured. The status of the projector has the error.
 func (h *Host) ServeStream(ctx context.Context, projector string, serve func(context.Context) error) {
 	policy := cmp.Or(h.State().ConfigInForce(), h.Config).Projectors.Policy(projector)
 	waits := backoff.New(backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()})

@@ -29,8 +29,8 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// Past has what a deployment knows of earlier moments: the views as of moments, the history of documents, and the copies
-// of the mirror. It is opened with the deployment, because commands use it without a daemon.
+// Past has what a deployment knows of earlier moments: the views as of moments, the history of documents, and the
+// copies of the mirror. It is opened with the deployment, because commands use it without a daemon.
 type Past struct {
 	Views  *asof.Service
 	Keeper *checkpoint.Keeper // nil without an archive
@@ -171,8 +171,8 @@ func MirrorSiblingDir(cfg *config.Config, what string) string {
 	return filepath.Clean(cfg.Path(cfg.Mirror.Dir)) + "-" + what
 }
 
-// frozenStores returns the function that finds the stores of a view as of a moment, by sink. If in is empty, it uses the
-// sinks of the present view.
+// frozenStores returns the function that finds the stores of a view as of a moment, by sink. If in is empty, it uses
+// the sinks of the present view.
 func frozenStores(open *sinks.Set) func(v *views.View, in []string) (map[string]projectors.Store, error) {
 	return func(v *views.View, in []string) (map[string]projectors.Store, error) {
 		if len(in) == 0 {

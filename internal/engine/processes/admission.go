@@ -159,8 +159,8 @@ func foldsOfCategory(p *process.Process, all []*domain.Fold) (warnings []kind.Pr
 	return warnings
 }
 
-// checkChanged returns what "lanternist check" says of a process that an apply adds or changes. all are the processes of
-// the target.
+// checkChanged returns what "lanternist check" says of a process that an apply adds or changes. all are the processes
+// of the target.
 func (p *processObjects) checkChanged(
 	ctx context.Context, t kind.Target, one *process.Process, all []*process.Process, isNew bool,
 ) (warnings []string, err error) {

@@ -63,7 +63,8 @@ func newExecutor(cfg *config.Config, with executor.Config, log *slog.Logger) (*e
 	return executor.New(with, pool, log), nil
 }
 
-// newChecker returns an executor of the valid processes that is only used to check them. The caller must close its pool.
+// newChecker returns an executor of the valid processes that is only used to check them. The caller must close its
+// pool.
 func newChecker(cfg *config.Config) (*executor.Executor, error) {
 	all, _ := events.DeclaredProcesses(cfg) // events.DeclaredFolds reports the error
 	return newExecutor(cfg, executor.Config{Processes: all, Services: executorServices(cfg)}, slog.New(slog.DiscardHandler))

@@ -13,8 +13,8 @@ const (
 	ampleFiles = 4096
 )
 
-// maxConnections returns how many client connections are allowed if the process can open this many files. That is half of
-// them, or fewer if the daemon would not have ownFiles left, but at least an eighth. 0 means no limit.
+// maxConnections returns how many client connections are allowed if the process can open this many files. That is half
+// of them, or fewer if the daemon would not have ownFiles left, but at least an eighth. 0 means no limit.
 func maxConnections(files int) int {
 	if files == 0 {
 		return 0
