@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 )
 
 // ErrFingerprint means that the server's certificates do not match TLS.Fingerprint.
@@ -89,11 +90,22 @@ func (t TLS) certificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) 
 	return &pair, nil
 }
 
+// verifyFingerprint follows the signatures from the server's own certificate. Anyone can send a copy of the others.
 func (t TLS) verifyFingerprint(state tls.ConnectionState) error {
-	for _, cert := range state.PeerCertificates {
-		if sum := sha256.Sum256(cert.Raw); bytes.Equal(sum[:], t.Fingerprint) {
+	sent := state.PeerCertificates[:min(len(state.PeerCertificates), chainMax)]
+	chain := slices.Clone(sent[:min(len(sent), 1)])
+	for i := 0; i < len(chain); i++ {
+		if sum := sha256.Sum256(chain[i].Raw); bytes.Equal(sum[:], t.Fingerprint) {
 			return nil
+		}
+		for _, signer := range sent {
+			if !slices.Contains(chain, signer) && chain[i].CheckSignatureFrom(signer) == nil {
+				chain = append(chain, signer)
+			}
 		}
 	}
 	return ErrFingerprint
 }
+
+// chainMax is how many certificates of a server are compared with a fingerprint.
+const chainMax = 16
