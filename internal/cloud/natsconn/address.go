@@ -13,6 +13,7 @@ type address struct {
 	ownLogins bool     // the servers have different logins, which stay in their URLs and are not renewed
 	login     credentials
 	files     Files
+	ignored   []string // why options have no effect
 }
 
 // credentials are a user with a password, or a token.
@@ -55,7 +56,8 @@ func parseAddress(text string) (a address, err error) {
 		a.servers, a.login = anonymous, logins[0]
 	}
 	a.ownLogins = len(logins) > 1
-	if problems := a.files.Read(strings.Join(slices.Compact(queries), "&"), scheme, len(logins) > 0); len(problems) > 0 {
+	var problems []string
+	if a.ignored, problems = a.files.read(strings.Join(slices.Compact(queries), "&"), scheme, len(logins) > 0); len(problems) > 0 {
 		return address{}, errors.New(strings.Join(problems, "; "))
 	}
 	return a, nil

@@ -21,15 +21,20 @@ type Files struct{ creds, ca, cert, key string }
 
 // Read reads the options of a URL. hasUser reports whether the URL has a user or a token.
 func (f *Files) Read(query, scheme string, hasUser bool) (problems []string) {
+	return slices.Concat(f.read(query, scheme, hasUser))
+}
+
+// read returns unknown options apart. A journal only warns of them, because releases have accepted them.
+func (f *Files) read(query, scheme string, hasUser bool) (unknown, problems []string) {
 	options, err := url.ParseQuery(query)
 	if err != nil {
-		return []string{"the options are not a list of name=value, separated by &"}
+		return nil, []string{"the options are not a list of name=value, separated by &"}
 	}
 	known := map[string]*string{"creds_file": &f.creds, "ca_file": &f.ca, "cert_file": &f.cert, "key_file": &f.key}
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		switch file := known[name]; {
 		case file == nil:
-			problems = append(problems, "there is no option "+strconv.Quote(name)+"; the options are "+strings.Join(slices.Sorted(maps.Keys(known)), ", "))
+			unknown = append(unknown, "there is no option "+strconv.Quote(name)+"; the options are "+strings.Join(slices.Sorted(maps.Keys(known)), ", "))
 		case len(options[name]) > 1:
 			problems = append(problems, "the option "+name+" is there twice")
 		default:
@@ -42,7 +47,7 @@ func (f *Files) Read(query, scheme string, hasUser bool) (problems []string) {
 	if f.creds != "" && hasUser {
 		problems = append(problems, "there are both a user and creds_file")
 	}
-	return problems
+	return unknown, problems
 }
 
 // Options checks the files, and returns the options of a connection. The credentials and the client certificate are

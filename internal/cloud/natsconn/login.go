@@ -20,6 +20,9 @@ func Open(urls string, renewable *secret.Value, name string, log *slog.Logger, o
 	if err != nil {
 		return nil, badinput.Mark(fmt.Errorf("journal.url: %w", err))
 	}
+	for _, why := range a.ignored {
+		log.Warn("option of journal.url ignored", "why", why)
+	}
 	all, err := a.files.Options()
 	if err != nil {
 		return nil, badinput.Mark(fmt.Errorf("journal.url: %w", err))

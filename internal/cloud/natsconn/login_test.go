@@ -18,15 +18,15 @@ import (
 
 func TestParseAddress(t *testing.T) {
 	for text, want := range map[string]string{
-		"a:1, nats://b":                               "{[a:1 nats://b] false {  } {   }}",
-		"nats://u:p%40@a,b":                           "{[nats://a b] false {u p@ } {   }}",
-		"nats://t@a,nats://t@[::1]:2":                 "{[nats://a nats://[::1]:2] false {  t} {   }}",
-		"nats://t@a,nats://other@b":                   "{[nats://t@a nats://other@b] true {  } {   }}",
-		"wss://a/path?ca_file=x,wss://b?ca_file=x":    "{[wss://a/path wss://b] false {  } { x  }}",
+		"a:1, nats://b":                               "{[a:1 nats://b] false {  } {   } []}",
+		"nats://u:p%40@a,b":                           "{[nats://a b] false {u p@ } {   } []}",
+		"nats://t@a,nats://t@[::1]:2":                 "{[nats://a nats://[::1]:2] false {  t} {   } []}",
+		"nats://t@a,nats://other@b":                   "{[nats://t@a nats://other@b] true {  } {   } []}",
+		"wss://a/path?ca_file=x,wss://b?ca_file=x":    "{[wss://a/path wss://b] false {  } { x  } []}",
 		"nats://a?creds_file=x,nats://b?creds_file=y": "creds_file is there twice",
 		"nats://hidden@a,b?creds_file=x":              "both a user and creds_file",
 		"nats://a?ca_file=x":                          "need tls://",
-		"nats://a?creds=x":                            `no option "creds"`,
+		"nats://a?creds=x":                            `[there is no option "creds"`,
 		"nats://u:hidden/@a":                          "not a URL",
 	} {
 		if got := fmt.Sprint(parseAddress(text)); !strings.Contains(got, want) || strings.Contains(got, "hidden") {
