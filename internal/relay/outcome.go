@@ -27,8 +27,12 @@ func (o outcome) hasClass(class projectors.ErrorClass) bool {
 }
 
 // annotated adds the text of a note to each error. The errors keep their classes.
-func (o outcome) annotated(note error) (result outcome) {
-	add := func(err error) error { return fmt.Errorf("%w; %s", err, note.Error()) }
+func (o outcome) annotated(note error) outcome {
+	return o.wrapped(func(err error) error { return fmt.Errorf("%w; %s", err, note.Error()) })
+}
+
+// wrapped passes each error through add.
+func (o outcome) wrapped(add func(error) error) (result outcome) {
 	if o.err != nil {
 		return outcome{err: add(o.err)}
 	}

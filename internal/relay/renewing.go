@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -92,7 +93,25 @@ func (r *renewing) Send(ctx context.Context, messages []Message) ([]Rejected, er
 	if r.mayBeRefusal(result) && ctx.Err() == nil {
 		result = r.sendAgain(ctx, messages, used.address, result)
 	}
+	if result.hasClass(projectors.Fatal) {
+		result = result.wrapped(r.untilChanged)
+	}
 	return result.rejected, result.err
+}
+
+// untilChanged makes a relay that err stops run again when its files have other secrets than the current target.
+func (r *renewing) untilChanged(err error) error {
+	r.mu.Lock()
+	refused := r.current.address
+	r.mu.Unlock()
+	return secret.UntilChanged(err, func() bool {
+		address, err := r.Read()
+		return err == nil && !sameSecrets(address, refused)
+	})
+}
+
+func sameSecrets(a, b Address) bool {
+	return a.URL == b.URL && a.Secret == b.Secret && maps.Equal(a.SecretHeaders, b.SecretHeaders)
 }
 
 func (r *renewing) mayBeRefusal(o outcome) bool {
@@ -111,7 +130,7 @@ func (r *renewing) sendAgain(ctx context.Context, messages []Message, used Addre
 	if err != nil {
 		return first.annotated(err)
 	}
-	if address.URL == used.URL && address.Secret == used.Secret && maps.Equal(address.SecretHeaders, used.SecretHeaders) {
+	if sameSecrets(address, used) {
 		return first
 	}
 	target, err := r.Open(ctx, address)

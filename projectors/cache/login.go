@@ -68,12 +68,14 @@ func (l *login) retry(ctx context.Context, send redis.ProcessHook, used credenti
 	}
 	renewed, err := l.renew()
 	if err != nil {
-		return fmt.Errorf("%w; %w", result, err)
+		result = fmt.Errorf("%w; %w", result, err)
+	} else if renewed != used {
+		result = send(ctx, renewed.command(ctx))
 	}
-	if renewed == used {
-		return result
+	if result == nil {
+		return nil
 	}
-	return send(ctx, renewed.command(ctx))
+	return l.url.Refusal(result)
 }
 
 func (c credentials) command(ctx context.Context) redis.Cmder {

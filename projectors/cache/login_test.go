@@ -1,6 +1,8 @@
 package cache
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -87,10 +89,14 @@ func changePasswords(t *testing.T, pattern string, require func(password string)
 
 	must(t, os.Remove(file))
 	require("third")
-	if err := c.Ping(t.Context()); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), file) {
-		t.Errorf("refusal with a missing file: %v", err)
+	var stopped interface{ Corrected(context.Context) bool }
+	if err := c.Ping(t.Context()); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), file) || !errors.As(err, &stopped) {
+		t.Fatalf("refusal with a missing file: %v", err)
 	}
 	must(t, os.WriteFile(file, []byte("third"), 0o600))
+	if !stopped.Corrected(t.Context()) {
+		t.Error("the projector stays stopped after the file has changed")
+	}
 	must(t, c.Check(t.Context()))
 	wantDocument(t, s, "1", "2 @2")
 }

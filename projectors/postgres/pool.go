@@ -267,11 +267,11 @@ func (p *pool) vacuum(ctx context.Context, table string) error {
 	if state := code(err); state == codeCanceled || state == codeLockNotAvailable || state == codeTransactionTimeout {
 		_, err = p.Exec(ctx, `ANALYZE `+table)
 	}
-	return err
+	return p.url.Explain(err)
 }
 
 // Ping returns an error if the server does not answer.
-func (p *pool) Ping(ctx context.Context) error { return p.conns.Ping(ctx) }
+func (p *pool) Ping(ctx context.Context) error { return p.url.Explain(p.conns.Ping(ctx)) }
 
 // Close closes all connections.
 func (p *pool) Close() { p.conns.Close() }

@@ -2,7 +2,6 @@ package outgoing
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -140,18 +139,8 @@ func (l *Login) Explain(err error) error {
 	if l.problem != nil {
 		err = fmt.Errorf("%w; %w", err, l.problem)
 	}
-	return &refusalError{err, l}
-}
-
-type refusalError struct {
-	error
-	login *Login
-}
-
-func (e *refusalError) Unwrap() error { return e.error }
-
-// Corrected reports whether a secret differs from the refused one.
-func (e *refusalError) Corrected(context.Context) bool {
-	changed, _ := e.login.renew() // an unreadable file corrects nothing
-	return changed
+	return secret.UntilChanged(err, func() bool {
+		changed, _ := l.renew() // an unreadable file corrects nothing
+		return changed
+	})
 }

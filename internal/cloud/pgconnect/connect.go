@@ -43,8 +43,7 @@ func (c *Config) Connect(ctx context.Context) (*pgx.Conn, error) {
 	return conn, nil
 }
 
-// Explain adds secret.ErrRotating to a refused login that a new file can repair. Connect does this itself, but a pool
-// does not.
+// Explain passes a refused login to secret.Value.Refusal. Connect does this itself, but a pool does not.
 func (c *Config) Explain(err error) error {
 	if _, failed := errors.AsType[*pgconn.ConnectError](err); failed && isRefusedLogin(err) || errors.Is(err, errUnusable) {
 		return c.url.Refusal(err)
