@@ -42,6 +42,9 @@ linters:
         linters: [forbidigo]  # TestMain exits
       - path: cdc/feedback_test\.go
         linters: [forbidigo]  # it sleeps in a synctest bubble, in no time
+      - path: _test\.go|test/|^(bench|client|examples|internal/(testing|tools|cloud/(outgoing|pgconnect)))/
+        text: connect with package
+        linters: [forbidigo]  # those packages, and code outside the daemon and its commands
   settings:
     errcheck:
       exclude-functions:
@@ -57,6 +60,10 @@ linters:
           msg: return the error; slog is passed in
         - pattern: ^os\.Exit$
           msg: only main exits
+        - pattern: ^(pgx|pgconn|pgxpool)\.((Connect|ParseConfig)(Config|WithOptions)?|New|NewWithConfig)$
+          msg: connect with package pgconnect
+        - pattern: ^(http\.(DefaultClient|DefaultTransport|Get|Head|Post|PostForm)|x509\.(NewCertPool|SystemCertPool))$
+          msg: connect with package outgoing
     govet:
       enable: [nilness, sortslice, unusedwrite]
     nolintlint:

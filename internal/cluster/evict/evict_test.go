@@ -18,19 +18,28 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 func TestNode(t *testing.T) {
 	db, ctx := devstack.Postgres(t), t.Context()
 	name := db.Name() + ":a"
+	url := db.LoginWithRole()
 	session := func(application string) *pgx.Conn {
-		conn := db.Conn(ctx)
+		conn, err := pgx.Connect(ctx, url)
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { conn.Close(ctx) })
 		if _, err := conn.Exec(ctx, `SELECT set_config('application_name', $1, false)`, application); err != nil {
 			t.Fatal(err)
 		}
 		return conn
 	}
 	evicted, other := []*pgx.Conn{session(name), session(name + " views")}, session(name+"b")
-	elsewhere := devstack.Postgres(t).Conn(ctx)
+	elsewhere, err := pgx.Connect(ctx, url+"&dbname="+devstack.Postgres(t).Name())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer elsewhere.Close(ctx)
 	if _, err := elsewhere.Exec(ctx, `SELECT set_config('application_name', $1, false)`, name); err != nil {
 		t.Fatal(err)
 	}
-	if err := Node(ctx, secret.Fixed(db.URL()), name); err != nil {
+	if err := Node(ctx, secret.Fixed(url), name); err != nil {
 		t.Fatal(err)
 	}
 	for _, conn := range evicted {

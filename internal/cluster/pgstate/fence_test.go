@@ -70,7 +70,7 @@ func TestOldTermWritesNothing(t *testing.T) {
 // TestSwapEndsStoppedHolder stops a holder after it has checked its term, and before it commits.
 func TestSwapEndsStoppedHolder(t *testing.T) {
 	t.Parallel()
-	ctx, url := t.Context(), devstack.Postgres(t).URL()
+	ctx, url := t.Context(), devstack.Postgres(t).LoginWithRole()
 	old, next := open(t, url, ""), open(t, url, "")
 	fence := take(t, old)
 	stopped, resume, ended := make(chan struct{}), make(chan struct{}), make(chan error, 1)
