@@ -18,7 +18,8 @@ import (
 func TestFaultVectorsKilled(t *testing.T) {
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		faults.Cause(t, faults.Fault{
-			ID: "vectors-killed-" + filepath.Base(t.Name()), Area: "Process", Fault: "The daemon is killed at each step of computing vectors",
+			ID: "vectors-killed-" + filepath.Base(t.Name()), Area: "Process",
+			Fault:   "The daemon is killed at each step of computing vectors for " + filepath.Base(t.Name()),
 			Promise: "No document has the vector of an older text, and all get their vectors after the next start.",
 			Answer:  "`lanternist run`", Heavy: true,
 		})
@@ -66,7 +67,8 @@ func TestFaultVectorsKilled(t *testing.T) {
 func TestFaultEmbedderStopped(t *testing.T) {
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		result := faults.Cause(t, faults.Fault{
-			ID: "embedder-stopped-" + filepath.Base(t.Name()), Area: "Process", Fault: "The embedder hangs, and then fails",
+			ID: "embedder-stopped-" + filepath.Base(t.Name()), Area: "Process",
+			Fault:   "The embedder of a view in " + filepath.Base(t.Name()) + " hangs, and then fails",
 			Promise: "Documents and tokens do not wait for it. All documents get their vectors when it works again.",
 			Answer:  "Repair the embedder; `lanternist status` has its error", Heavy: true,
 		})
