@@ -22,7 +22,7 @@ func TestBenchmark(t *testing.T) {
 	t.Setenv("LANTERNIST_REDIS_URL", space.URL())
 	var stdout, stderr bytes.Buffer
 	others := slices.DeleteFunc(workloadNames(), func(name string) bool {
-		return slices.Contains([]string{lineRelays, lineAccess, lineLive}, name) || slices.Contains(clusterWorkloads, name)
+		return slices.Contains([]string{lineRelays, lineAccess, lineLive, "vectors"}, name) || slices.Contains(clusterWorkloads, name)
 	})
 	args := strings.Fields("-only " + strings.Join(others, ",") + " -changes 2000 -rows 1000 -load-rows 3000 -orders 200 -transaction-rows 3000 -traffic 100ms -views 4 -json")
 	if code := realMain(t.Context(), args, &stdout, &stderr); code != 0 {
@@ -74,11 +74,20 @@ func TestEndUsers(t *testing.T) {
 	wantOnRedis(t, "-only access,live -users 20", "open read, read with a rule of open, one subscriber, subscribe, all subscribers of one subscriber")
 }
 
-// wantOnRedis runs workloads that need only Postgres and Redis, and checks their lines.
+// TestVectors runs the workload of vectors with small numbers.
+func TestVectors(t *testing.T) {
+	devstack.NeedMicromamba(t, "pgvector")
+	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", devstack.Elasticsearch(t).URL())
+	const lines = "words load @, vectors load @ of words, words prices @, vectors prices @ of words, " +
+		"words texts @, vectors texts @ of words, vectors token @, vectors token @, stopped of running"
+	wantOnRedis(t, "-only vectors -rows 1000", strings.ReplaceAll(lines, "@", "postgres")+", "+strings.ReplaceAll(lines, "@", "elasticsearch"))
+}
+
+// wantOnRedis runs workloads with the shared Redis, and checks their lines.
 func wantOnRedis(t *testing.T, flags, want string) {
 	t.Setenv("LANTERNIST_REDIS_URL", devstack.Redis(t).URL())
 	var stdout, stderr bytes.Buffer
-	args := strings.Fields(flags + " -changes 400 -rows 100 -traffic 100ms -json")
+	args := strings.Fields("-changes 400 -rows 100 -traffic 100ms -json " + flags)
 	if binary := os.Getenv("LANTERNIST_E2E_BINARY"); binary != "" {
 		args = append(args, "-daemon", binary)
 	}
@@ -106,11 +115,10 @@ func wantOnRedis(t *testing.T, flags, want string) {
 
 // TestRelays sends a few events to each broker. The workers check what has arrived.
 func TestRelays(t *testing.T) {
-	for _, program := range []string{"mvn", "micromamba"} {
-		if _, err := exec.LookPath(program); err != nil {
-			devstack.Missing(t, program, err)
-		}
+	if _, err := exec.LookPath("mvn"); err != nil {
+		devstack.Missing(t, "mvn", err)
 	}
+	devstack.NeedMicromamba(t, "RabbitMQ")
 	t.Setenv("LANTERNIST_REDIS_URL", devstack.Redis(t).URL())
 	var stdout, stderr bytes.Buffer
 	if code := realMain(t.Context(), strings.Fields("-only relays -changes 400 -rows 100 -json"), &stdout, &stderr); code != 0 {
@@ -165,10 +173,6 @@ var wantLines = []string{
 	"raw orders new", "raw orders replace", "orders load, of new, of replace",
 	"orders item update", "orders customer update, of new, of replace", "orders items truncated, of new, of replace",
 	"orders bulk in traffic, of new, of replace", "rebuild, of new, of replace", "rebuild item update, of no rebuild",
-	"words load postgres", "vectors load postgres, of words", "words prices postgres", "vectors prices postgres, of words",
-	"words texts postgres", "vectors texts postgres, of words", "vectors token postgres", "vectors token postgres, stopped, of running",
-	"words load elasticsearch", "vectors load elasticsearch, of words", "words prices elasticsearch", "vectors prices elasticsearch, of words",
-	"words texts elasticsearch", "vectors texts elasticsearch, of words", "vectors token elasticsearch", "vectors token elasticsearch, stopped, of running",
 	"sales inserts", "sales inserts, trigger, of no totals", "sales inserts, view, of no totals",
 	"sales totals, trigger, of refresh", "sales totals, refresh, of trigger", "sales totals, view, of trigger, of refresh",
 	"rows 100", "rows 1,000", "rows 10,000", "size 100", "size 1,000", "size 10,000", "size 100,000",

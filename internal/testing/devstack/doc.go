@@ -21,7 +21,8 @@
 //
 // Programs that are missing on this machine are downloaded, except Redis. LANTERNIST_MAVEN_URL names the Maven
 // repository that has the binaries of Postgres, such as a company's mirror (default https://repo1.maven.org/maven2).
-// Postgres with pgvector ([WithVectors]) comes from conda-forge, and needs micromamba on the PATH.
+// Postgres with pgvector ([WithVectors]) comes from conda-forge, and needs micromamba on the PATH. Without it,
+// such tests are skipped, unless LANTERNIST_REQUIRE_SERVICES is 1.
 // Tests that import package imitation have an imitation of Redis instead.
 //
 // Postgres and Elasticsearch refuse to run as root. If this process is root, every server runs as the user nobody.

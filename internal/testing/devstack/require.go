@@ -23,14 +23,14 @@ func needServices(t testing.TB) {
 }
 
 // requireService fails the test if starting a service returned an error. With LANTERNIST_REQUIRE_SERVICES=0, a service
-// that is not available skips the test instead.
+// that is not available skips the test instead. So does one that needs a missing micromamba, unless the variable is 1.
 func requireService(t testing.TB, service string, err error) {
 	t.Helper()
-	switch {
+	switch required := os.Getenv("LANTERNIST_REQUIRE_SERVICES"); {
 	case err == nil:
 	case !errors.Is(err, ErrUnavailable):
 		t.Fatalf("no %s: %v", service, err)
-	case os.Getenv("LANTERNIST_REQUIRE_SERVICES") == "0":
+	case required == "0", required != "1" && strings.Contains(err.Error(), needsMicromamba):
 		t.Skipf("no %s: %s", service, strings.ReplaceAll(err.Error(), "\n", "; "))
 	default:
 		t.Fatalf("no %s: %v\n`make test` installs or names what is missing; LANTERNIST_REQUIRE_SERVICES=0 skips such tests", service, err)

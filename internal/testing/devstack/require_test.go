@@ -53,6 +53,8 @@ func TestServiceThatCannotBeHad(t *testing.T) {
 		{err: missing, required: "0", skips: true},
 		{err: unavailable(missing.Error()), required: "0", skips: true},
 		{err: missing, fails: true},
+		{err: unavailable("pgvector " + needsMicromamba), skips: true},
+		{err: unavailable("pgvector " + needsMicromamba), required: "1", fails: true},
 		{err: crashed, required: "0", fails: true},
 		{err: missing, required: "1", fails: true},
 		{err: crashed, fails: true},

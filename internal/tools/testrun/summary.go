@@ -13,7 +13,8 @@ import (
 
 const (
 	slowestShown = 20
-	namesShown   = 3 // of the tests that were skipped for one reason
+	namesShown   = 3 // of the heavy tests that one command runs
+	heavyTitle   = "heavy; run with: "
 )
 
 // results are the outcomes of all lanes. add and fail are safe for concurrent use.
@@ -92,7 +93,7 @@ func (r *results) printSkipped(out io.Writer, list []*heavy, strict bool) {
 		}
 		title := t.reason
 		if i := slices.IndexFunc(list, func(h *heavy) bool { return h.matches(t) }); i >= 0 {
-			title = "heavy; run with: " + list[i].command
+			title = heavyTitle + list[i].command
 		} else if strict {
 			r.fail(fmt.Sprintf("%s was skipped, and the plan does not list it as heavy: %s", t, t.reason))
 		}
@@ -104,10 +105,10 @@ func (r *results) printSkipped(out io.Writer, list []*heavy, strict bool) {
 	for _, title := range slices.Sorted(maps.Keys(groups)) {
 		names := groups[title]
 		more := ""
-		if len(names) > namesShown {
-			more = fmt.Sprintf(" and %d more", len(names)-namesShown)
+		if len(names) > namesShown && strings.HasPrefix(title, heavyTitle) {
+			names, more = names[:namesShown], fmt.Sprintf(" and %d more", len(names)-namesShown)
 		}
-		fmt.Fprintf(out, "%6d  %s\n        %s%s\n", len(names), title, strings.Join(names[:min(len(names), namesShown)], ", "), more)
+		fmt.Fprintf(out, "%6d  %s\n        %s%s\n", len(groups[title]), title, strings.Join(names, ", "), more)
 	}
 }
 
