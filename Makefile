@@ -9,7 +9,13 @@ ENGINES    := $(abspath build/engines)
 CASES      := $(abspath build/cases)
 TESTRUN     = LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) run ./internal/tools/testrun
 
-.PHONY: help build test programs e2e-binary examples short race vet lint fuzz engines engines-table relays bench idle-cost relevance demo verify release clean
+# Releases have no cgo, so tests and benchmarks have none. Only the race detector needs it.
+export CGO_ENABLED := 0
+WITH_RACE   = GOFLAGS="$(GOFLAGS) -race" $(MAKE) --no-print-directory CGO_ENABLED=1 E2E_BINARY=$(abspath build/race/lanternist)
+RACE_WHOLE := ./journal ./internal/cluster/... ./internal/access/...
+RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine/...
+
+.PHONY: help build test programs e2e-binary examples short race race-core race-compile vet lint fuzz engines engines-table relays bench idle-cost relevance demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -19,7 +25,7 @@ build: ## build the binary
 
 test: programs e2e-binary ## all tests, on real services; ONLY names stages, lanes or packages, RUN tests
 	@rm -f $(CASES)
-	LANTERNIST_CASES=$(CASES) LANTERNIST_ENGINES_DIR=$(ENGINES) \
+	$(if $(CI),LANTERNIST_REQUIRE_SERVICES=1) LANTERNIST_CASES=$(CASES) LANTERNIST_ENGINES_DIR=$(ENGINES) \
 		$(TESTRUN) $(if $(CI),-strict) $(if $(value RUN),-run '$(value RUN)') .ci/test.plan $(ONLY)
 
 programs: ## install the programs that the tests need, or print the commands that do
@@ -35,16 +41,21 @@ examples: e2e-binary ## run the examples of the manual; PAGE names pages, UPDATE
 short: ## the tests that need no service
 	$(GO) test -short ./...
 
-race: ## all tests with the race detector
-	$(GO) test -race -p 1 -timeout 3h ./...
+race: ## make test with the race detector, also in the daemon
+	$(WITH_RACE) test
+
+race-core: ## the race detector on the packages with the most concurrency, as in CI
+	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=20m $(RACE_WHOLE)
+	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=20m -short $(RACE_SHORT)
+
+race-compile: ## only compile the packages of race-core
+	CGO_ENABLED=1 $(GO) list -race -export -test $(RACE_WHOLE) $(RACE_SHORT) >/dev/null
 
 vet: ## go vet
 	$(GO) vet ./...
 
-# With -trimpath, the linter shares compiled packages with all checkouts, but cached cgo files can name another checkout.
-# A flag that has this folder keeps the only package with cgo apart.
 lint: ## the linter, fetched at its pinned version
-	GOFLAGS="$(GOFLAGS) '-gcflags=./internal/engine=-I=$(CURDIR)'" $(GO) run $(LINTER) run ./...
+	$(GO) run $(LINTER) run ./...
 
 fuzz: ## fuzz every target in turn, for FUZZTIME each
 	@grep -rn --include='*_test.go' '^func Fuzz' . | sed -E 's#^(.*)/[^/]*:[0-9]+:func (Fuzz[A-Za-z0-9]*).*#\1 \2#' | sort | \

@@ -7,12 +7,13 @@ FAULTS_ENV  = LANTERNIST_FAULTS=all LANTERNIST_FAULTS_FOR=$(FOR) LANTERNIST_FAUL
 FAULTS_PLAN = $(FAULTS_ENV) $(TESTRUN) -strict -record $(FAULTS)/tests.jsonl .ci/faults.plan
 FAULTS_TEST = $(FAULTS_ENV) LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 0 -v
 
-.PHONY: faults faults-lane faults-one faults-random faults-report
+.PHONY: faults faults-lane faults-one faults-random faults-race faults-report
 
 faults: programs e2e-binary ## cause every fault, heavy ones too, and write the results to build/faults/report.md
 	rm -rf $(FAULTS)
 	mkdir -p $(FAULTS)
-	$(FAULTS_PLAN); failed=$$?; $(MAKE) --no-print-directory faults-report && exit $$failed
+	$(FAULTS_PLAN); failed=$$?; $(MAKE) --no-print-directory faults-race || failed=1; \
+		$(MAKE) --no-print-directory faults-report && exit $$failed
 
 faults-lane: programs e2e-binary ## run one LANE of the fault suite: memory, storms, waiting or rest
 	$(if $(LANE),,$(error name a lane, as in: make faults-lane LANE=memory))
@@ -27,6 +28,9 @@ faults-one: e2e-binary ## run the fault tests of PKG (default ./e2e) that match 
 faults-random: e2e-binary ## cause faults at random for FOR, under traffic, and judge everything
 	mkdir -p $(FAULTS)
 	$(FAULTS_TEST) -run '^TestFaultRandom$$' ./e2e
+
+faults-race: ## faults-random on a daemon with the race detector
+	$(WITH_RACE) faults-random FAULTS=$(FAULTS)/race
 
 faults-report: ## write the stored results of faults to build/faults/report.md
 	$(GO) run ./internal/testing/faults/report $(FAULTS) > $(FAULTS)/report.md

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/gobuild"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -112,7 +112,7 @@ func (s *session) buildDaemon(ctx context.Context) error {
 		return nil
 	}
 	s.binary = filepath.Join(s.dir, "lanternist")
-	build := exec.CommandContext(ctx, "go", "build", "-o", s.binary, "github.com/lanternist/lanternist/cmd/lanternist")
+	build := gobuild.Command(ctx, "github.com/lanternist/lanternist/cmd/lanternist", s.binary)
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build the daemon: %w\n%s", err, out)
 	}

@@ -2,12 +2,12 @@ package docs
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
 )
 
@@ -19,7 +19,7 @@ func TestExamples(t *testing.T) {
 	if testing.Short() {
 		t.Skip("starts servers")
 	}
-	opts := pagetest.Options{Binary: binary(t), Update: *update}
+	opts := pagetest.Options{Binary: devstack.Binary(t), Update: *update}
 	running := make(chan struct{}, pagesAtOnce)
 	eachPage(t, func(t *testing.T, page *pagetest.Page) {
 		if !page.Example {
@@ -62,17 +62,4 @@ func eachPage(t *testing.T, test func(*testing.T, *pagetest.Page)) {
 			test(t, page)
 		})
 	}
-}
-
-// binary returns the path of the program. It builds the program, unless LANTERNIST_E2E_BINARY names it.
-func binary(t *testing.T) string {
-	t.Helper()
-	if file := os.Getenv("LANTERNIST_E2E_BINARY"); file != "" {
-		return file
-	}
-	file := filepath.Join(t.TempDir(), "lanternist")
-	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", file, "../cmd/lanternist").CombinedOutput(); err != nil {
-		t.Fatalf("build the binary: %v\n%s", err, out)
-	}
-	return file
 }

@@ -1,11 +1,11 @@
 package e2e
 
 import (
+	"context"
 	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -17,6 +17,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/lanternist/lanternist/internal/base/gobuild"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
 )
 
@@ -79,8 +80,8 @@ var binaryPath = sync.OnceValues(func() (string, error) {
 // buildBinary builds the daemon in a folder and returns its path.
 func buildBinary(dir string, flags ...string) (string, error) {
 	file := filepath.Join(dir, "lanternist")
-	args := slices.Concat([]string{"build", "-buildvcs=false", "-o", file}, buildFlags, flags) // answers contain the version
-	build := exec.Command("go", append(args, "github.com/lanternist/lanternist/cmd/lanternist")...)
+	args := slices.Concat([]string{"-buildvcs=false"}, buildFlags, flags) // answers contain the version
+	build := gobuild.Command(context.Background(), "github.com/lanternist/lanternist/cmd/lanternist", file, args...)
 	if out, err := build.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the binary: %w\n%s", err, out)
 	}

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // resource has the fields of all kinds that the tests read.
@@ -98,7 +100,7 @@ type pod struct {
 // newPods returns the pods of the StatefulSet. They share the Secret and the ConfigMap.
 func newPods(t *testing.T) (pods []*pod) {
 	t.Helper()
-	all, program := resources(t, manifestFile), binary(t)
+	all, program := resources(t, manifestFile), devstack.Binary(t)
 	set := all["StatefulSet"]
 	for i := range set.Spec.Replicas {
 		p := &pod{
@@ -137,19 +139,6 @@ func (p *pod) listenLocally() {
 }
 
 func (p *pod) localized(text string) string { return strings.NewReplacer(p.local...).Replace(text) }
-
-// binary builds the daemon, unless LANTERNIST_E2E_BINARY names it.
-func binary(t *testing.T) string {
-	t.Helper()
-	if file := os.Getenv("LANTERNIST_E2E_BINARY"); file != "" {
-		return file
-	}
-	file := filepath.Join(t.TempDir(), "lanternist")
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", file, "../../cmd/lanternist").CombinedOutput(); err != nil {
-		t.Fatalf("build the binary: %v\n%s", err, out)
-	}
-	return file
-}
 
 // mountConfigMap writes the files as the kubelet does. Each is a link into ..data, which is a link to the directory of
 // the current version. The directory of the previous version is removed.

@@ -2,9 +2,10 @@ package devstack
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/base/gobuild"
 )
 
 // Binary returns the path of the program lanternist. It builds the program, unless LANTERNIST_E2E_BINARY names it.
@@ -14,7 +15,7 @@ func Binary(t testing.TB) string {
 		return file
 	}
 	file := filepath.Join(t.TempDir(), "lanternist")
-	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", file, "github.com/lanternist/lanternist/cmd/lanternist")
+	build := gobuild.Command(t.Context(), "github.com/lanternist/lanternist/cmd/lanternist", file, "-buildvcs=false")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the binary: %v\n%s", err, out)
 	}

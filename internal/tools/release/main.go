@@ -17,6 +17,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/gobuild"
 )
 
 //go:embed files
@@ -72,8 +74,8 @@ func run(ctx context.Context, out string, targets []string) error {
 // build compiles the program for a platform and packs it. It returns the names of the created files.
 func (p *product) build(ctx context.Context, goos, arch string) ([]string, error) {
 	binary := filepath.Join(p.out, "bin", goos+"-"+arch, "lanternist")
-	cmd := exec.CommandContext(ctx, "go", "build", "-buildvcs=true", "-trimpath", "-ldflags=-s -w", "-o", binary, "./cmd/lanternist")
-	cmd.Env = append(os.Environ(), "GOFLAGS=", "CGO_ENABLED=0", "GOOS="+goos, "GOARCH="+arch)
+	cmd := gobuild.Command(ctx, "./cmd/lanternist", binary, "-buildvcs=true", "-trimpath", "-ldflags=-s -w")
+	cmd.Env = append(cmd.Env, "GOFLAGS=", "GOOS="+goos, "GOARCH="+arch)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {
 		return nil, fmt.Errorf("build: %w", err)

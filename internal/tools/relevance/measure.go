@@ -9,12 +9,12 @@ import (
 	"net/http/httptest"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/base/gobuild"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -70,7 +70,7 @@ func (s *session) buildDaemon(ctx context.Context) error {
 		return nil
 	}
 	s.daemon = filepath.Join(s.dir, "lanternist")
-	build := exec.CommandContext(ctx, "go", "build", "-o", s.daemon, "github.com/lanternist/lanternist/cmd/lanternist")
+	build := gobuild.Command(ctx, "github.com/lanternist/lanternist/cmd/lanternist", s.daemon)
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build the daemon: %w\n%s", err, out)
 	}

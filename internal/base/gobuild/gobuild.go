@@ -1,0 +1,20 @@
+// Package gobuild compiles a program in the same way for releases, tests and benchmarks.
+package gobuild
+
+import (
+	"context"
+	"os/exec"
+	"slices"
+)
+
+// Command returns the command that builds a package into a file. It turns cgo off, unless a flag asks for the race
+// detector, which needs it. With cgo, the mirror's cache would be in other memory than in a release.
+func Command(ctx context.Context, pkg, file string, flags ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-o", file}, flags, []string{pkg})...)
+	cgo := "CGO_ENABLED=0"
+	if slices.Contains(flags, "-race") {
+		cgo = "CGO_ENABLED=1"
+	}
+	cmd.Env = append(cmd.Environ(), cgo)
+	return cmd
+}
