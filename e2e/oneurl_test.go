@@ -30,7 +30,7 @@ func TestOneURL(t *testing.T) {
 	store("first")
 	c := installCluster(t, clusterOptions{
 		database: db, tables: []string{"public.notes", "lanternist.events"},
-		views: map[string][]byte{"notes": []byte("view: notes\nfrom: public.notes\nfields: [id]\npostgres: {}\n")},
+		views: map[string][]byte{"notes": []byte("view: notes\nfrom: public.notes\nfields: {id: }\npostgres: {}\n")},
 		more:  "events: {store: {url: \"${DATABASE_URL}\"}}\n",
 	})
 	same := strings.NewReplacer("DATABASE_URL", "file:"+file, "VIEWS_URL", "file:"+file, "STATE_URL", "file:"+file)
@@ -74,7 +74,7 @@ func (n *node) useEveryConnection(id int) {
 		if err != nil || a.status != http.StatusOK {
 			return fmt.Errorf("read: %d %s: %w", a.status, a.body, err)
 		}
-		res, err := client.Post(n.base+"/v1/streams/note", "application/json", strings.NewReader(`{"expected_version": "any", "events": [{"type": "noted", "data": {}}]}`))
+		res, err := client.Post(n.base+"/v1/streams/note", "application/json", strings.NewReader(`{"expected_version": -1, "events": [{"type": "noted", "data": {}}]}`))
 		if err != nil {
 			return err
 		}
