@@ -286,6 +286,8 @@ type Alert struct {
 	Depth int `yaml:"depth"`
 	// Age is how old a projector's oldest dead letter may become before the alert is triggered. Default none.
 	Age Duration `yaml:"age"`
+	// CAFile is a PEM file with the authority that signed the receiver's certificate. Default the system's.
+	CAFile string `yaml:"ca_file,omitempty"`
 }
 
 // Snapshot bounds the first load of a table.

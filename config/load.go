@@ -430,6 +430,7 @@ func (p *parser) validateAlert(a *Alert) {
 	if a.Secret.IsZero() {
 		p.missing("deadletters.alert.secret", "the key that the alert is signed with, for example ${LANTERNIST_ALERT_SECRET}")
 	}
+	p.validateCAFile("deadletters.alert", a.CAFile, a.URL.Reveal())
 	p.atLeast("deadletters.alert.depth", a.Depth, 0)
 }
 

@@ -16,7 +16,10 @@ func openAlert(_ context.Context, h *host) (kind.Service, error) {
 	if c == nil {
 		return kind.Service{}, nil
 	}
-	a, err := alert.New(alert.Config{URL: c.URL.Reveal(), Secret: c.Secret.Reveal(), Depth: c.Depth, Age: c.Age.D()}, h.Letters, h.Control, h.Logger)
+	a, err := alert.New(alert.Config{
+		URL: c.URL.Reveal(), Secret: c.Secret.Reveal(), Depth: c.Depth, Age: c.Age.D(), CAFile: h.Config.Path(c.CAFile),
+		RenewableURL: c.URL.Renewable(), RenewableSecret: c.Secret.Renewable(),
+	}, h.Letters, h.Control, h.Logger)
 	if err != nil {
 		return kind.Service{}, err
 	}

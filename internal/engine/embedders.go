@@ -24,10 +24,12 @@ import (
 // newEmbedders returns the embedders of the configuration that inForce returns at each use.
 func newEmbedders(inForce func() *config.Config) *embedder.Set {
 	return embedder.NewSet(func(name string) (embedder.Config, bool) {
-		e, ok := inForce().Embedders[name]
+		cfg := inForce()
+		e, ok := cfg.Embedders[name]
 		return embedder.Config{
 			URL: e.URL.Reveal(), Key: e.Key.Reveal(), Batch: e.Batch, Concurrency: e.Concurrency, RequestsPerMinute: e.RequestsPerMinute,
-			QueryTimeout: e.QueryTimeout.D(), Personal: e.Personal,
+			QueryTimeout: e.QueryTimeout.D(), Personal: e.Personal, CAFile: cfg.Path(e.CAFile),
+			Renewable: embedder.Secrets{URL: e.URL.Renewable(), Key: e.Key.Renewable()},
 		}, ok
 	})
 }
@@ -174,7 +176,7 @@ func embedderChanges(was, next *config.Config) (changes []plan.ObjectChange) {
 			change.Action, change.Summary = plan.Add, "can be used by views"
 		case !has:
 			change.Action, change.Summary = plan.Remove, "is no longer called"
-		case before != after:
+		case !before.Equal(after):
 			change.Action, change.Summary = plan.Change, "is called with its new settings"
 		default:
 			continue

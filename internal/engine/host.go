@@ -73,7 +73,7 @@ func (s *state) HasTables(tables []*row.Schema) bool {
 // TableProblems implements kind.State.
 func (s *state) TableProblems() map[string]string { return s.tables.problems }
 
-// kind.ObjectStatus implements kind.State.
+// ObjectStatus implements kind.State.
 func (s *state) ObjectStatus(name string) kind.ObjectStatus {
 	o := s.object(name)
 	status := kind.ObjectStatus{Wanted: o.wanted != nil, Current: o.isCurrent(), Kept: o.intent.Keep}

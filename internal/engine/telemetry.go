@@ -5,6 +5,7 @@ import (
 	"os"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/tracing"
 )
@@ -15,11 +16,12 @@ func telemetryKind() kindEntry { return kindEntry{open: openTelemetry} }
 // newTracer returns the tracer of a deployment whose journal is open, or nil if traces are off.
 func newTracer(h *host) *tracing.Tracer {
 	traces := h.Config.Telemetry.Traces
-	headers := map[string]string{}
+	headers, renewable := map[string]string{}, map[string]*secret.Value{}
 	for name, value := range traces.Headers {
-		headers[name] = value.Reveal()
+		headers[name], renewable[name] = value.Reveal(), value.Renewable()
 	}
 	cfg := tracing.Config{
+		RenewableURL: traces.URL.Renewable(), RenewableHeaders: renewable,
 		Headers: headers, Service: traces.Service, Attributes: traces.Attributes, Version: h.version, Journal: h.Journal.Identity(),
 	}
 	if !traces.URL.IsZero() {

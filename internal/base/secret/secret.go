@@ -5,7 +5,6 @@
 package secret
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"sync"
@@ -66,46 +65,6 @@ func (v *Value) IsStored(text string) bool {
 	stored, err := v.read()
 	return err == nil && stored == text
 }
-
-// MarkAccepted records that a service has accepted the secret.
-func (v *Value) MarkAccepted() {
-	if v != nil {
-		v.accepted.Store(true)
-	}
-}
-
-// ErrRotating is part of the refusal of a secret that is from a file and has worked before. A service often gets a new
-// secret earlier than the file, so a later attempt can succeed.
-var ErrRotating = errors.New("a new secret in the file needs no restart")
-
-// Refusal returns the error of a service that has refused the present text, with ErrRotating if that applies. A
-// projector that the result stops runs again when the file changes.
-func (v *Value) Refusal(err error) error {
-	if _, again := errors.AsType[*refusal](err); again || v == nil || v.read == nil {
-		return err
-	}
-	if v.accepted.Load() {
-		err = fmt.Errorf("%w; %w", err, ErrRotating)
-	}
-	refused := v.Text()
-	return UntilChanged(err, func() bool {
-		changed, _ := v.Renew(refused) // an unreadable file corrects nothing
-		return changed
-	})
-}
-
-// UntilChanged returns an error that stops a projector only until changed reports that it has another secret.
-func UntilChanged(err error, changed func() bool) error { return &refusal{err, changed} }
-
-type refusal struct {
-	error
-	changed func() bool
-}
-
-func (e *refusal) Unwrap() error { return e.error }
-
-// Corrected is called by a projector that the error has stopped.
-func (e *refusal) Corrected(context.Context) bool { return e.changed() }
 
 // Renew reads the secret again after a service has refused a text. It reports whether Text now differs from that one,
 // so that another attempt can succeed. If the secret cannot be read or is empty, the old text stays.

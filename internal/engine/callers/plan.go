@@ -28,6 +28,7 @@ func Describe(cfg *config.Config, defs []*views.Definition) []plan.Object {
 func describeAccess(section *config.Access, sets ruleSets) (all []plan.Object) {
 	keys, issuers, limits := section.Resolve()
 	for _, s := range issuers {
+		s.CAFile = section.Issuers[s.Name].CAFile // as written: the resolved path depends on the working directory
 		all = append(all, describeIssuer(s))
 	}
 	for _, key := range keys {
@@ -80,6 +81,7 @@ func describeIssuer(s issuer.Settings) plan.Object {
 	addSetting(&o, "issuer", s.Issuer)
 	addSetting(&o, "audience", s.Audience)
 	addSetting(&o, "jwks", connurl.Mask(s.JWKS))
+	addSetting(&o, "ca_file", s.CAFile)
 	addSetting(&o, "require", s.Require)
 	if s.Secret != "" {
 		addSetting(&o, "secret", "****")

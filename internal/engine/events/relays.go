@@ -49,8 +49,7 @@ func OpenRelay(ctx context.Context, name string, c *config.Consumer) (target rel
 	if c.To == nil {
 		return nil, nil, nil
 	}
-	targetKind, url := c.To.Target()
-	target, opening := targets.Open(ctx, targetKind, relayAddress(url, c.To))
+	target, opening := targets.OpenConfigured(ctx, c.To)
 	route, compiling := relay.NewRoute(consumerRules(c))
 	if opening != nil {
 		opening = fmt.Errorf("to: %w", opening)
@@ -64,21 +63,6 @@ func OpenRelay(ctx context.Context, name string, c *config.Consumer) (target rel
 		return nil, nil, consumerError(name, err)
 	}
 	return target, route, nil
-}
-
-// relayAddress returns the settings that concern a relay's target.
-func relayAddress(url string, to *config.Relay) relay.Address {
-	address := relay.Address{
-		URL: url, Secret: to.Secret.Reveal(), Endpoint: to.Endpoint, Mode: relay.Mode(to.Mode), Timeout: time.Duration(to.Timeout),
-		Concurrency: to.Concurrency, Tombstones: to.Tombstones,
-	}
-	if len(to.SecretHeaders) > 0 {
-		address.SecretHeaders = map[string]string{}
-	}
-	for name, value := range to.SecretHeaders {
-		address.SecretHeaders[name] = value.Reveal()
-	}
-	return address
 }
 
 // openRelay opens a relay, which continues from its checkpoint and with its dead letters.

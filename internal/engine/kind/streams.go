@@ -12,18 +12,20 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
 // ServeStream calls serve for a projector of events until the context ends. After a fatal error it returns, or waits
-// and tries again, as configured. The status of the projector has the error.
+// and tries again, as configured. After a refused login it waits for another secret in any case.
+// The status of the projector has the error.
 func (h *Host) ServeStream(ctx context.Context, projector string, serve func(context.Context) error) {
 	policy := cmp.Or(h.State().ConfigInForce(), h.Config).Projectors.Policy(projector)
 	waits := backoff.New(backoff.Config{Min: policy.BackoffFirst.D(), Max: policy.BackoffMax.D()})
 	for ctx.Err() == nil {
-		if err := serve(ctx); projectors.Class(err) == projectors.Fatal && policy.OnFatal == config.Stop {
+		if err := serve(ctx); projectors.Class(err) == projectors.Fatal && policy.OnFatal == config.Stop && !secret.AwaitChange(ctx, err) {
 			return
 		}
 		if waits.Wait(ctx) != nil {

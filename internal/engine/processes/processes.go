@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process/executor"
@@ -39,12 +40,13 @@ func processNames(cfg *config.Config) (names []string) {
 func executorServices(cfg *config.Config) map[string]executor.Service {
 	services := map[string]executor.Service{}
 	for name, s := range cfg.Processes.Services {
-		headers := map[string]string{}
+		headers, renewable := map[string]string{}, map[string]*secret.Value{}
 		for header, value := range s.Headers {
-			headers[header] = value.Reveal()
+			headers[header], renewable[header] = value.Reveal(), value.Renewable()
 		}
 		services[name] = executor.Service{
 			URL: s.URL.Reveal(), Headers: headers, Timeout: s.Timeout.D(), Concurrency: s.Concurrency, IdempotencyHeader: s.IdempotencyHeader,
+			CAFile: cfg.Path(s.CAFile), RenewableURL: s.URL.Renewable(), RenewableHeaders: renewable,
 		}
 	}
 	return services
