@@ -242,7 +242,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/views, desc: views is a higher layer; see ARCHITECTURE.md}
         base:
           files:
-            - '${config-path}/{row,event,internal/expr,internal/access,internal/text,internal/cloud,internal/tracing,internal/testing,internal/base,backoff,suggest}/**'
+            - '${config-path}/{row,event,internal/expr,internal/access,internal/query,internal/text,internal/cloud,internal/tracing,internal/testing,internal/base,backoff,suggest}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
             - '!${config-path}/internal/access/live/**'
