@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/projectors"
@@ -33,6 +34,7 @@ type renewing struct {
 	capabilities Capabilities
 	warnings     []string
 	confirm      func(context.Context) error // see confirmedTarget; may be nil
+	unproven     atomic.Bool                 // new secrets were taken after a fatal error, and no call has succeeded since
 
 	mu       sync.Mutex
 	current  *opened
@@ -95,6 +97,8 @@ func (r *renewing) Send(ctx context.Context, messages []Message) ([]Rejected, er
 	}
 	if result.hasClass(projectors.Fatal) {
 		result = result.wrapped(r.untilChanged)
+	} else if result.err == nil && len(result.rejected) < len(messages) {
+		r.unproven.Store(false)
 	}
 	return result.rejected, result.err
 }
@@ -104,7 +108,7 @@ func (r *renewing) untilChanged(err error) error {
 	r.mu.Lock()
 	refused := r.current.address
 	r.mu.Unlock()
-	return secret.UntilChanged(err, func() bool {
+	return secret.UntilChanged(err, r.unproven.Load(), func() bool {
 		address, err := r.Read()
 		return err == nil && !sameSecrets(address, refused)
 	})
@@ -146,6 +150,7 @@ func (r *renewing) sendAgain(ctx context.Context, messages []Message, used Addre
 		target = confirmedTarget{target, r.confirm}
 	}
 	if first.hasClass(projectors.Fatal) {
+		r.unproven.Store(true)
 		r.adopt(next) // first, so that the old client repeats nothing meanwhile
 		second, _ := first.repeat(ctx, target, messages)
 		return second

@@ -19,7 +19,7 @@ func (v *Value) MarkAccepted() {
 var ErrRotating = errors.New("a new secret in the file needs no restart")
 
 // Refusal returns the error of a service that has refused the present text, with ErrRotating if that applies. A
-// projector that the result stops runs again when the file changes.
+// projector that the result stops runs again; see UntilChanged.
 func (v *Value) Refusal(err error) error {
 	if _, again := errors.AsType[*refusal](err); again || v == nil || v.read == nil {
 		return err
@@ -28,14 +28,21 @@ func (v *Value) Refusal(err error) error {
 		err = fmt.Errorf("%w; %w", err, ErrRotating)
 	}
 	refused := v.Text()
-	return UntilChanged(err, func() bool {
+	return UntilChanged(err, refused != v.first, func() bool {
 		changed, _ := v.Renew(refused) // an unreadable file corrects nothing
 		return changed
 	})
 }
 
-// UntilChanged returns an error that stops a projector only until changed reports that it has another secret.
-func UntilChanged(err error, changed func() bool) error { return &refusal{err, changed} }
+// retryRenewed is how long a projector stays stopped after a renewed secret was refused.
+const retryRenewed = 10 * time.Second
+
+// UntilChanged returns an error that stops a projector only until changed reports that it has another secret. If the
+// refused secret was renewed before, the service may not know it yet. Then the error also ends after retryRenewed.
+func UntilChanged(err error, renewed bool, changed func() bool) error {
+	since := time.Now()
+	return &refusal{err, func() bool { return changed() || renewed && time.Since(since) >= retryRenewed }}
+}
 
 type refusal struct {
 	error

@@ -1,11 +1,14 @@
 package secret
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestRenew(t *testing.T) {
@@ -45,4 +48,25 @@ func TestIsNotPrinted(t *testing.T) {
 	if text := fmt.Sprintf("%v %+[1]v %#[1]v %[1]s", struct{ V *Value }{Fixed("hunter2")}); strings.Contains(text, "hunter2") {
 		t.Error(text)
 	}
+}
+
+func TestOnlyARenewedSecretIsTriedAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		stored := "old"
+		v := New(stored, func() (string, error) { return stored, nil })
+		resumes := func() bool {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			return AwaitChange(ctx, v.Refusal(errors.New("refused")))
+		}
+		if resumes() {
+			t.Error("the first secret is tried again")
+		}
+		if stored = "new"; !resumes() {
+			t.Error("a changed file is not tried")
+		}
+		if !resumes() {
+			t.Error("a new secret that the service did not know yet is not tried again")
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/connurl"
@@ -139,7 +140,8 @@ func (l *Login) Explain(err error) error {
 	if l.problem != nil {
 		err = fmt.Errorf("%w; %w", err, l.problem)
 	}
-	return secret.UntilChanged(err, func() bool {
+	renewed := slices.ContainsFunc(l.used, func(s usedSecret) bool { return s.text != s.value.First() })
+	return secret.UntilChanged(err, renewed, func() bool {
 		changed, _ := l.renew() // an unreadable file corrects nothing
 		return changed
 	})
