@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/connurl"
 	"github.com/lanternist/lanternist/internal/base/retryafter"
 	"github.com/lanternist/lanternist/internal/base/secret"
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
@@ -114,15 +116,29 @@ func (c *client) send(ctx context.Context, one *call) outcome {
 		return outcome{class: failed, reason: withoutURL(err), open: !isUnsent(err)}
 	}
 	defer resp.Body.Close()
-	o := readOutcome(resp, one)
+	o := readOutcome(resp, one, c.secretsOf(req))
 	if login.Refused() {
 		o.reason = login.Explain(errors.New(o.reason)).Error()
 	}
 	return o
 }
 
-// readOutcome reads the response to a call.
-func readOutcome(resp *http.Response, one *call) outcome {
+// secretsOf returns the secrets of a request, the longest first. Of a header it takes the last word, such as a token.
+func (c *client) secretsOf(req *http.Request) (secrets []string) {
+	if password, ok := req.URL.User.Password(); ok {
+		secrets = append(secrets, password, base64.StdEncoding.EncodeToString([]byte(req.URL.User.Username()+":"+password)))
+	}
+	for name := range c.Headers {
+		if value := req.Header.Get(name); connurl.IsSecretHeader(name, value) {
+			secrets = append(secrets, value[strings.LastIndexByte(value, ' ')+1:])
+		}
+	}
+	slices.SortFunc(secrets, func(a, b string) int { return len(b) - len(a) })
+	return slices.DeleteFunc(secrets, func(s string) bool { return s == "" })
+}
+
+// readOutcome reads the response to a call. Its reason does not repeat the secrets.
+func readOutcome(resp *http.Response, one *call, secrets []string) outcome {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	if err != nil {
 		return outcome{class: failed, reason: "read the response: " + err.Error()}
@@ -133,6 +149,9 @@ func readOutcome(resp *http.Response, one *call) outcome {
 	if o.class != answered && one.Personal {
 		o.reason = strings.TrimSpace(strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode))
 	} else if o.class != answered {
+		for _, s := range secrets {
+			body = bytes.ReplaceAll(body, []byte(s), []byte("****"))
+		}
 		o.reason = strings.TrimSuffix(resp.Status+": "+string(body[:min(len(body), maxExcerpt)]), ": ")
 	} else if len(body) > maxAnswer {
 		o.reason = fmt.Sprintf("it has more than %d bytes", maxAnswer)
