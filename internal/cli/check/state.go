@@ -32,8 +32,8 @@ func checkState(ctx context.Context, cfg *config.Config) (problems []kind.Proble
 	switch {
 	case errors.Is(err, stores.ErrNothingStored):
 		err = stores.CheckMove(ctx, cfg, nil)
-	case errors.Is(err, control.ErrLocked), !opened && !stores.HasBackend(cfg):
-		err = nil // checkIdentity reports a store that cannot be opened
+	case errors.Is(err, control.ErrLocked), !opened && cfg.Journal.URL.IsZero():
+		err = nil // checkIdentity reports a folder that cannot be opened
 	}
 	return append(problems, stateProblems(err)...)
 }

@@ -42,7 +42,10 @@ func (t TLS) Config() (*tls.Config, error) {
 			return nil, fmt.Errorf("ca_file: %w", err)
 		}
 	}
-	if t.CertFile != "" || t.KeyFile != "" {
+	if (t.CertFile == "") != (t.KeyFile == "") {
+		return nil, errors.New("cert_file and key_file: one is missing; set both or neither")
+	}
+	if t.CertFile != "" {
 		if _, err := t.certificate(nil); err != nil {
 			return nil, err
 		}
