@@ -68,8 +68,7 @@ func (c *Config) withHiddenEndpoints() *Config {
 	return &shown
 }
 
-// HiddenChanges returns the settings that look the same in both configurations, but differ in a masked part. It
-// leaves out a login that c reads again from its file.
+// HiddenChanges returns the settings that look the same in both configurations, but differ in a masked part.
 func (c *Config) HiddenChanges(next *Config) ([]Setting, error) {
 	shown, err := c.Settings()
 	if err != nil {
@@ -82,12 +81,27 @@ func (c *Config) HiddenChanges(next *Config) ([]Setting, error) {
 	was, is := map[string]Secret{}, map[string]Secret{}
 	collectSecrets(was, "", reflect.ValueOf(c))
 	collectSecrets(is, "", reflect.ValueOf(next))
-	return slices.DeleteFunc(shown, func(s Setting) bool {
-		old, text := was[s.Name], is[s.Name].text
-		renewed := renewedLogin.MatchString(s.Name) && old.value != nil && old.value.IsStored(text) && connurl.Mask(old.text) == connurl.Mask(text)
-		return old.text == text || renewed || !slices.Contains(nextShown, s)
-	}), nil
+	return slices.DeleteFunc(shown, func(s Setting) bool { return was[s.Name].text == is[s.Name].text || !slices.Contains(nextShown, s) }), nil
 }
+
+// RenewedLogins returns the settings in which next differs at most by a login that c reads again from its file. They
+// need no restart.
+func (c *Config) RenewedLogins(next *Config) (names []string) {
+	was, is := map[string]Secret{}, map[string]Secret{}
+	collectSecrets(was, "", reflect.ValueOf(c))
+	collectSecrets(is, "", reflect.ValueOf(next))
+	for name, old := range was {
+		text := is[name].text
+		if renewedLogin.MatchString(name) && old.value != nil && old.value.IsStored(text) &&
+			(!isURL(name) || loginPart.ReplaceAllString(old.text, "@") == loginPart.ReplaceAllString(text, "@")) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// loginPart matches user and password in a URL or a connection string.
+var loginPart = regexp.MustCompile(`://[^/?@]*@|\b(user|username|password)=[^& ]*`)
 
 // renewedLogin matches the settings that apply cannot change, but that are read again after a refused login.
 var renewedLogin = regexp.MustCompile(

@@ -38,3 +38,26 @@ func TestSecretIsReadAgain(t *testing.T) {
 		t.Errorf("renewed %s, loaded %s", text, c.Source.URL.Reveal())
 	}
 }
+
+func TestRenewedLogins(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "url")
+	load := func(url string) *Config {
+		if err := os.WriteFile(file, []byte(url), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, err := Parse("lanternist.yaml", []byte("views: [a.yaml]\nsource: {url: '${file:"+file+"}', tables: [public.a]}\n"), os.LookupEnv)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	running := load("postgres://a:1@db/shop")
+	for url, want := range map[string]string{
+		"postgres://a:2@db/shop": "source.url", "postgres://b:2@db/shop": "source.url",
+		"postgres://a:2@other/shop": "", "postgres://a:2@db/shop?sslmode=require": "",
+	} {
+		if got := strings.Join(running.RenewedLogins(load(url)), " "); got != want {
+			t.Errorf("%s: %q, want %q", url, got, want)
+		}
+	}
+}

@@ -31,6 +31,7 @@ type target struct {
 	wanted  *plan.Deployment
 	sinks   *config.Config       // all that is to be in force, with the sections of sinks that the daemon is to open
 	restart []plan.SettingChange // changes of files and secrets, which the settings do not show
+	renewed []string             // settings whose new login needs no restart
 	config  *config.Config       // for state.config
 	objects []deployedObject
 	files   *nodeFiles // of the node that was asked; nil without a cluster
@@ -76,7 +77,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	if problems := n.options.access.Exposures(p.Views, t.defs); len(problems) > 0 {
 		return nil, &httpapi.RefusedError{Problems: problems}
 	}
-	p.Restart = append(p.Restart, t.restart...)
+	p.Restart = slices.DeleteFunc(append(p.Restart, t.restart...), func(s plan.SettingChange) bool { return slices.Contains(t.renewed, s.Name) })
 	p.Searches = append(p.Searches, embedderChanges(n.state.get().config, t.config)...)
 	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
 	p.Warnings = append(p.Warnings, t.warnings...)
@@ -200,7 +201,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		restart = append(restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}
 	return &target{
-		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged,
+		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged, renewed: running.RenewedLogins(cfg),
 		restart: append(restart, n.host.rules.ChangedFiles(running)...), config: adopted, objects: objects, files: files,
 		warnings: slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry)),
 	}, problems
