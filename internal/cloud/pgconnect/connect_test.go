@@ -41,6 +41,7 @@ func parsed(t *testing.T, url *secret.Value) *Config {
 func TestInvalidURLs(t *testing.T) {
 	for url, want := range map[string]string{
 		"postgres://a:hunter/2@db/shop":                               "not a valid URL",
+		"host=db sslcrl=revoked.pem":                                  "sslcrl=revoked.pem is not supported: remove it",
 		"host=db password='hunter":                                    "not a valid URL",
 		"postgres://a:hunter@db/shop?sslmode=always":                  "sslmode is invalid",
 		"postgres://a:hunter@db/shop?keepalives=y&gssencmode=require": "whole number\ngssencmode=require is not supported",
@@ -52,8 +53,8 @@ func TestInvalidURLs(t *testing.T) {
 }
 
 func TestKeepalives(t *testing.T) {
-	d, err := takeDialer(map[string]string{"keepalives_idle": "30", "keepalives_count": "2"})
-	if want := (net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 10 * time.Second, Count: 2}); err != nil || d.KeepAliveConfig != want {
+	d, err := takeDialer(map[string]string{"keepalives_idle": "30", "keepalives_count": "1000"})
+	if want := (net.KeepAliveConfig{Enable: true, Idle: 30 * time.Second, Interval: 10 * time.Second, Count: 127}); err != nil || d.KeepAliveConfig != want {
 		t.Errorf("%+v, %v", d.KeepAliveConfig, err)
 	}
 	if d, err = takeDialer(map[string]string{"keepalives": "0"}); err != nil || d.KeepAliveConfig.Enable || d.KeepAlive >= 0 {

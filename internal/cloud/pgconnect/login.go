@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -38,6 +39,8 @@ func (c *Config) setLogin(attempt *pgx.ConnConfig, text string) error {
 	return nil
 }
 
+var refusedByPgBouncer = regexp.MustCompile(`authentication failed|no such user|server login has been failing|not permitted to log in`)
+
 // isRefusedLogin reports whether another user or password can help after a failed attempt. The error has a part for
 // each host.
 func isRefusedLogin(err error) bool {
@@ -45,7 +48,7 @@ func isRefusedLogin(err error) bool {
 	case *pgconn.PgError:
 		const invalidAuthorization, mayNotConnect, fromPgBouncer = "28", "42501", "08P01"
 		return strings.HasPrefix(e.Code, invalidAuthorization) || e.Code == mayNotConnect ||
-			e.Code == fromPgBouncer && (strings.Contains(e.Message, "authentication failed") || strings.Contains(e.Message, "no such user"))
+			e.Code == fromPgBouncer && refusedByPgBouncer.MatchString(e.Message)
 	case interface{ Unwrap() []error }:
 		return slices.ContainsFunc(e.Unwrap(), isRefusedLogin)
 	case interface{ Unwrap() error }:

@@ -17,7 +17,8 @@ import (
 var libpqParameters = map[string][]string{
 	"gssencmode": {"disable", "prefer"}, "gsslib": nil, "gssdelegation": {"0"},
 	"sslcompression": {"0"}, "ssl_min_protocol_version": {"", "TLSv1", "TLSv1.1", "TLSv1.2"},
-	"load_balance_hosts": {"disable"}, "fallback_application_name": nil,
+	"load_balance_hosts": {"disable"}, "fallback_application_name": nil, "ssl_max_protocol_version": {"", "TLSv1.3"},
+	"hostaddr": {""}, "sslcrl": {""}, "sslcrldir": {""}, "requirepeer": {""},
 }
 
 // takeParameters removes libpqParameters from those that are sent to the server.
@@ -29,8 +30,11 @@ func takeParameters(params map[string]string) error {
 			continue
 		}
 		if accepted != nil && !slices.Contains(accepted, params[name]) {
-			problems = append(problems, fmt.Errorf("%s=%s is not supported: remove it, or use one of: %s",
-				name, params[name], strings.TrimSpace(strings.Join(accepted, " "))))
+			fix := "remove it"
+			if others := strings.TrimSpace(strings.Join(accepted, " ")); others != "" {
+				fix += ", or use one of: " + others
+			}
+			problems = append(problems, fmt.Errorf("%s=%s is not supported: %s", name, params[name], fix))
 		}
 		if name == "fallback_application_name" && params["application_name"] == "" {
 			params["application_name"] = params[name]
@@ -53,13 +57,14 @@ func takeDialer(params map[string]string) (*net.Dialer, error) {
 		}
 		return max(0, int(n))
 	}
+	const secondsMax, countMax = 32767, 127 // Linux would keep its own setting instead of a larger value
 	d := &net.Dialer{
 		KeepAlive: -1, // without Enable
 		KeepAliveConfig: net.KeepAliveConfig{
 			Enable:   take("keepalives", "1") != 0,
-			Idle:     time.Duration(take("keepalives_idle", "15")) * time.Second,
-			Interval: time.Duration(take("keepalives_interval", "10")) * time.Second,
-			Count:    take("keepalives_count", "4"),
+			Idle:     time.Duration(min(take("keepalives_idle", "15"), secondsMax)) * time.Second,
+			Interval: time.Duration(min(take("keepalives_interval", "10"), secondsMax)) * time.Second,
+			Count:    min(take("keepalives_count", "4"), countMax),
 		},
 	}
 	if millis := take("tcp_user_timeout", "0"); millis > 0 {
