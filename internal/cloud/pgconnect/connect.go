@@ -72,6 +72,13 @@ func (c *Config) connectAs(ctx context.Context, text string) (*pgx.Conn, error) 
 	if deadline, ok := ctx.Deadline(); ok && hosts > 1 { // a silent host must leave time for the others
 		attempt.ConnectTimeout = min(attempt.ConnectTimeout, time.Until(deadline)/time.Duration(hosts))
 	}
+	if !c.url.IsStored(text) { // a pooler reports the server's refusal only at the first statement
+		attempt.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+			ctx, cancel := context.WithTimeout(ctx, attempt.ConnectTimeout)
+			defer cancel()
+			return conn.Ping(ctx)
+		}
+	}
 	return pgx.ConnectConfig(ctx, attempt)
 }
 

@@ -121,6 +121,22 @@ func TestRotationBehindPooler(t *testing.T) {
 	must(t, ping(t.Context(), parsed(t, secret.New(strings.Replace(url, ":first@", ":old@", 1), func() (string, error) { return url, nil }))))
 }
 
+func TestUserThatOnlyThePoolerAccepts(t *testing.T) {
+	t.Parallel()
+	db := devstack.Postgres(t)
+	first := devstack.PgBouncer(t, db.LoginWithRole(), "transaction")
+	db.Exec("ALTER ROLE "+db.Name()+" NOLOGIN", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = current_database()")
+	url := secret.New(first, func() (string, error) { return strings.Replace(first, ":first@", "_b:first@", 1), nil })
+	c := parsed(t, url)
+	c.DefaultTimeout = time.Second
+	devstack.Eventually(t, time.Minute, func() error {
+		if err := ping(t.Context(), c); url.Text() == first {
+			return errors.Join(errors.New("the file was not read again"), err)
+		}
+		return nil
+	})
+}
+
 func TestPassfileIsReadAgain(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "pgpass")
 	must(t, os.WriteFile(file, []byte("*:*:*:*:old\n"), 0o600))
