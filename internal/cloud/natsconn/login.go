@@ -40,7 +40,10 @@ func Open(urls string, renewable *secret.Value, name string, log *slog.Logger, o
 	conn, err := Connect(strings.Join(a.servers, ","), name, log, all...)
 	changed, err := l.renewAfter(err)
 	if changed {
-		return Connect(strings.Join(a.servers, ","), name, log, all...)
+		conn, err = Connect(strings.Join(a.servers, ","), name, log, all...)
+	}
+	if err != nil && len(a.ignored) > 0 { // a misspelled option may be the cause
+		err = fmt.Errorf("%w; journal.url: %s", err, strings.Join(a.ignored, "; "))
 	}
 	return conn, err
 }
