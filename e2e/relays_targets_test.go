@@ -159,7 +159,11 @@ func newRedisTarget(t *testing.T) *relayTarget {
 	}
 	client := redis.NewClient(o)
 	t.Cleanup(func() { client.Close() })
-	r.kill, r.start = stack.KillRedis, func() error { return stack.StartRedis(context.WithoutCancel(t.Context())) }
+	// By default, Redis answers before it writes its file while an earlier fsync runs. A kill then loses entries.
+	ctx := context.WithoutCancel(t.Context())
+	durable := func() error { return client.ConfigSet(ctx, "appendfsync", "always").Err() }
+	check(t, durable())
+	r.kill, r.start = stack.KillRedis, func() error { return errors.Join(stack.StartRedis(ctx), durable()) }
 	last := "-"
 	r.read = func() error {
 		entries, err := client.XRange(t.Context(), "items", last, "+").Result()
