@@ -3,8 +3,10 @@ package gobuild
 
 import (
 	"context"
+	"os"
 	"os/exec"
 	"slices"
+	"strings"
 )
 
 // Command returns the command that builds a package into a file. It turns cgo off, unless a flag asks for the race
@@ -12,7 +14,7 @@ import (
 func Command(ctx context.Context, pkg, file string, flags ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-o", file}, flags, []string{pkg})...)
 	cgo := "CGO_ENABLED=0"
-	if slices.Contains(flags, "-race") {
+	if slices.Contains(append(strings.Fields(os.Getenv("GOFLAGS")), flags...), "-race") {
 		cgo = "CGO_ENABLED=1"
 	}
 	cmd.Env = append(cmd.Environ(), cgo)
