@@ -111,7 +111,7 @@ func (c *Catalog) nearest(path string) string {
 // suggestBytesMax bounds the work done for a name that is wrong anyway.
 const suggestBytesMax = 128
 
-// field returns the field with a path. If there is none, the error suggests what was probably meant.
+// field returns the field with a path. For an unknown path, the error suggests a similar one.
 func (c *Catalog) field(path string) (*Field, error) {
 	if f := c.Find(path); f != nil {
 		return f, nil

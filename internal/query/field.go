@@ -41,7 +41,7 @@ type Field struct {
 
 // Nesting describes the nested list around a field.
 type Nesting struct {
-	Nest  string // path of the innermost nested list; "" when there is none
+	Nest  string // path of the innermost nested list; "" for a field outside of such lists
 	Apart bool   // only the list's elements have the field's values, not the document (no include_in_root)
 }
 

@@ -67,7 +67,7 @@ type State interface {
 
 // ObjectStatus describes one object of a State.
 type ObjectStatus struct {
-	Open    *plan.Object // from which the open instance was built; nil if there is none
+	Open    *plan.Object // the definition of the open instance; nil if no instance is open
 	Wanted  bool         // it is configured
 	Current bool         // the open instance has the wanted definition
 	Kept    bool         // it was removed, and its data stays
