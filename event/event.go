@@ -81,6 +81,9 @@ type Transaction struct {
 	// Count is how many changes of the transaction the journal has, without those that are derived or only give its
 	// Context. It is 0 if that is not known, because the transaction is in more than one batch.
 	Count uint32
+	// Recovered reports that no application made the transaction. Its changes are differences that the daemon found
+	// between its copy of a table and the source, and its time is when they were found.
+	Recovered bool
 }
 
 // Event is one change of one row, one TRUNCATE of one table, one logical message, or a gap: see GapOf.

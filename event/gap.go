@@ -21,6 +21,10 @@ type GapInfo struct {
 	Before   string    `json:"epoch_before"`      // of From; "" when not known
 	Journal  string    `json:"journal,omitempty"` // the journal before this one, if this one was begun at the gap
 	Accepted time.Time `json:"accepted"`
+	// Table is the qualified name of the only table that has missed changes, or "" if all may have. Nobody has to accept
+	// the gap of a table. Its differences follow in transactions that are Recovered.
+	Table string `json:"table,omitempty"`
+	OID   uint32 `json:"oid,omitempty"` // of Table
 }
 
 // NewGap returns a Gap without its transaction.
