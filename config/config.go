@@ -85,10 +85,11 @@ type Source struct {
 	Create *bool `yaml:"create"`
 	// BatchBytes bounds what one batch takes from the stream. Default 1MiB, at most 64MiB.
 	BatchBytes Size `yaml:"batch_bytes"`
-	// SchemaChange is what happens to the views of a table that has changed, until the change is acknowledged. "evolve"
-	// pauses those that use what has changed, "halt" pauses all views of the table. Default evolve.
+	// SchemaChange is what happens to the views of a table that has changed. "follow" continues those that can still be
+	// compiled. Until the change is acknowledged, "evolve" pauses those that use what has changed, and "halt" pauses all
+	// views of the table. Default evolve.
 	SchemaChange string `yaml:"schema_change"`
-	// SchemaChangeExcept lists the tables that have the other value of SchemaChange. Default none.
+	// SchemaChangeExcept lists the tables that use "halt", or "evolve" if SchemaChange is "halt". Default none.
 	SchemaChangeExcept []string `yaml:"schema_change_except"`
 	// SchemaCheck is how often the catalog is checked for changes that the stream does not send. Default 5s.
 	SchemaCheck Duration `yaml:"schema_check"`

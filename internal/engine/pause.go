@@ -82,7 +82,7 @@ func (s *state) isAsked(v *views.View) bool {
 func (ps *pauser) halted(v *views.View, now *state, used *row.Schema) (reasons []string) {
 	name, latest := used.QualifiedName(), now.tables.latest[used.OID]
 	accepted, known := ps.stores.Registry.Schema(now.view(v.Name()).accepted.seen(used.OID))
-	if !ps.pausesOnEveryChange(name) || !known || latest == nil && !now.tables.isTaken(name) {
+	if !ps.cfg.Source.Halts(name) || !known || latest == nil && !now.tables.isTaken(name) {
 		return nil
 	}
 	changes := []string{"table dropped and made again"}
@@ -93,11 +93,6 @@ func (ps *pauser) halted(v *views.View, now *state, used *row.Schema) (reasons [
 		reasons = append(reasons, fmt.Sprintf("%s: %s; `lanternist schemas ack %s` goes on", name, change, name))
 	}
 	return reasons
-}
-
-// pausesOnEveryChange reports whether every change of a table pauses its views.
-func (ps *pauser) pausesOnEveryChange(table string) bool {
-	return (ps.cfg.Source.SchemaChange == "halt") != slices.Contains(ps.cfg.Source.SchemaChangeExcept, table)
 }
 
 // refusalOf returns why a view cannot be compiled with its tables as they are, or "".
