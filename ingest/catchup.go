@@ -67,6 +67,11 @@ func Apply(m *mirror.Mirror, b *journal.Batch) error {
 	var ev event.Event // a copy, because the mirror completes what it is given
 	for i := range b.Parts {
 		part := &b.Parts[i]
+		note, err := mirror.DoubtNoteOf(&part.Transaction)
+		if err != nil {
+			return err
+		}
+		batch.Note(note)
 		for _, ev = range part.Events {
 			if ev.After != nil && ev.After.HasErased() {
 				batch.Forsake(ev.Schema.OID, errErased)

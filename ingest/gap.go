@@ -123,10 +123,10 @@ func crossGap(m *mirror.Mirror, b *journal.Batch) error {
 	return nil
 }
 
-// HasGap reports whether a batch has a gap.
+// HasGap reports whether a batch has a gap of all tables. The gap of one table does not count.
 func HasGap(b *journal.Batch) bool {
 	for ev := range eventsOf(b.Parts) {
-		if ev.Op == event.Gap {
+		if ev.Op == event.Gap && !ev.Transaction.Recovered {
 			return true
 		}
 	}

@@ -99,7 +99,7 @@ func (d *decoder) part(p *Part, sequence uint64) error {
 	if end != 0 {
 		p.EndLSN = d.lsn + pglogrepl.LSN(end)
 	}
-	p.First, p.Complete = uint32(first), flags&partComplete != 0
+	p.First, p.Complete, p.Recovered = uint32(first), flags&partComplete != 0, flags&partRecovered != 0
 	if flags&partThrough != 0 {
 		if p.Through, err = d.through(); err != nil {
 			return fmt.Errorf("through: %w", err)

@@ -12,7 +12,7 @@ import (
 //	part   = flags XID CommitLSN EndLSN ±commit time, first ordinal, events [ through ] [ context ] { event }
 //	event  = op flags schema ordinal [ before ] [ after ] [ prefix content ]
 //
-//	flags of a part:   1 complete, 2 has context, 4 has through
+//	flags of a part:   1 complete, 2 has context, 4 has through, 8 is recovered; readers ignore others
 //	CommitLSN          minus the CommitLSN of the part before; in the first part, of the header's first
 //	EndLSN             minus CommitLSN; 0 when it is not known yet
 //	commit time        minus that of the part before; in the first part, the header's lowest
@@ -29,9 +29,10 @@ import (
 //
 // op and flags are single bytes.
 const (
-	partComplete = 1 << 0
-	partContext  = 1 << 1
-	partThrough  = 1 << 2
+	partComplete  = 1 << 0
+	partContext   = 1 << 1
+	partThrough   = 1 << 2
+	partRecovered = 1 << 3
 
 	eventBefore         = 1 << 0
 	eventBeforeComplete = 1 << 1
@@ -79,6 +80,9 @@ func appendParts(dst []byte, h *header, parts []Part) []byte {
 		}
 		if p.Through.LSN != 0 {
 			flags |= partThrough
+		}
+		if p.Recovered {
+			flags |= partRecovered
 		}
 		var end uint64
 		if p.EndLSN != 0 {

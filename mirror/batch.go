@@ -21,6 +21,7 @@ type Batch struct {
 	stages []*stage // of the tables that the batch has changed; their locks are held
 	last   *stage
 	lsn    pglogrepl.LSN // commit LSN of the newest event
+	notes  []DoubtNote
 	over   bool
 	failed error
 
@@ -326,8 +327,15 @@ func (b *Batch) commit(offset event.Offset, lsn pglogrepl.LSN, whole bool) error
 	if err := b.kv.Set(metaKey(metaPosition), pos.encode(), nil); err != nil {
 		return err
 	}
+	doubts, err := b.sealDoubts(pos.progress)
+	if err != nil {
+		return err
+	}
 	if err := m.db.Apply(b.kv, pebble.NoSync); err != nil {
 		return err
+	}
+	for oid, d := range doubts {
+		m.doubts.Store(oid, d)
 	}
 	m.setPosition(pos)
 	return nil

@@ -15,6 +15,7 @@ import (
 
 // The mirror's own records, under m ┆ 0 ┆ name:
 //
+//	doubt     followed by the OID of a table; JSON: its Doubt
 //	format    1 byte: the version of the keyspaces
 //	identity  text: random, so that no other mirror is taken for this one
 //	journal   text: the identity of the journal that the position is in
@@ -22,6 +23,7 @@ import (
 //	loads     8 bytes: see LoadNumber; only in a cluster
 //	position  position, below
 const (
+	metaDoubt    = "doubt"
 	metaFormat   = "format"
 	metaIdentity = "identity"
 	metaJournal  = "journal"

@@ -46,6 +46,8 @@ type Mirror struct {
 
 	summaries summaries
 
+	doubts sync.Map // Doubt by OID; written under writer
+
 	loads Loads // guarded by writer; nil if no other mirror has the same loads
 
 	damage *damage
@@ -98,6 +100,9 @@ func (m *Mirror) restore() error {
 		}
 	}
 	if err := m.restoreTables(); err != nil {
+		return err
+	}
+	if err := m.restoreDoubts(); err != nil {
 		return err
 	}
 	if err := m.restoreIndexes(); err != nil {

@@ -1,0 +1,137 @@
+package mirror
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Doubt describes whether the rows of a table may differ from the source's, because they changed without events. Only
+// the journal begins and ends a doubt, so all its mirrors agree. The zero value means that there never was one.
+type Doubt struct {
+	// Open reports that the journal may still lack differences.
+	Open bool `json:"open,omitempty"`
+	// Why is the reason of the last doubt, for a person.
+	Why string `json:"why,omitempty"`
+	// Columns has the numbers of the only columns that may differ. If it is empty, whole rows may be wrong or missing.
+	Columns []int16 `json:"columns,omitempty"`
+	// Since and Noticed are where and when the last doubt began. The migration may be before or after that position.
+	Since   Progress  `json:"since,omitzero"`
+	Noticed time.Time `json:"noticed,omitzero"`
+	// Ended is where the last doubt that is over has ended. A reader that has reached its offset, or its LSN, has all
+	// differences of that doubt.
+	Ended Progress `json:"ended,omitzero"`
+}
+
+// Covers reports whether the doubt is open, and the values of a column may be wrong.
+func (d Doubt) Covers(c *row.Column) bool {
+	return d.Open && (len(d.Columns) == 0 || c.Number == 0 || slices.Contains(d.Columns, c.Number))
+}
+
+// Doubt returns the doubt about a table. It does not block. It changes just before the Progress that has the change,
+// so call it after Progress or Snapshot, and compare their position with Ended.
+func (m *Mirror) Doubt(oid uint32) Doubt {
+	value, _ := m.doubts.Load(oid)
+	d, _ := value.(Doubt)
+	return d
+}
+
+// Doubted returns the tables whose doubt is open, in ascending order. It does not block.
+func (m *Mirror) Doubted() (oids []uint32) {
+	for key := range m.doubts.Range {
+		if oid, ok := key.(uint32); ok && m.Doubt(oid).Open {
+			oids = append(oids, oid)
+		}
+	}
+	slices.Sort(oids)
+	return oids
+}
+
+// DoubtNote begins, changes or ends the doubt about tables. In the journal, its JSON is the Context of a recovered
+// transaction without events, which is alone in its batch.
+type DoubtNote struct {
+	Tables  []uint32  `json:"tables"`
+	Open    bool      `json:"open,omitempty"`
+	Why     string    `json:"why,omitempty"`
+	Columns []int16   `json:"columns,omitempty"`
+	Noticed time.Time `json:"noticed,omitzero"`
+}
+
+// DoubtNoteOf returns the note that a transaction has. Most have none, and the note is then without tables.
+func DoubtNoteOf(tx *event.Transaction) (DoubtNote, error) {
+	if !tx.Recovered || tx.Context == nil {
+		return DoubtNote{}, nil
+	}
+	var note DoubtNote
+	if err := json.Unmarshal(tx.Context, &note); err != nil {
+		return note, fmt.Errorf("read the doubt at %s: %w", tx.CommitLSN, err)
+	}
+	return note, nil
+}
+
+// Note stages a note. It takes effect at the position of Commit.
+func (b *Batch) Note(note DoubtNote) {
+	if len(note.Tables) > 0 {
+		b.notes = append(b.notes, note)
+	}
+}
+
+// sealDoubts writes the doubts that the notes change into the batch, and returns them.
+func (b *Batch) sealDoubts(at Progress) (map[uint32]Doubt, error) {
+	if len(b.notes) == 0 {
+		return nil, nil
+	}
+	changed := map[uint32]Doubt{}
+	for _, note := range b.notes {
+		for _, oid := range note.Tables {
+			d, ok := changed[oid]
+			if !ok {
+				d = b.m.Doubt(oid)
+			}
+			changed[oid] = d.after(note, at)
+			if err := setJSON(b.kv, doubtKey(oid), changed[oid]); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return changed, nil
+}
+
+// after returns the doubt after a note at a position.
+func (d Doubt) after(note DoubtNote, at Progress) Doubt {
+	if !note.Open {
+		d.Open, d.Ended = false, at
+		return d
+	}
+	if !d.Open {
+		d.Since, d.Noticed = at, note.Noticed
+	}
+	d.Open, d.Why, d.Columns = true, note.Why, note.Columns
+	return d
+}
+
+func doubtKey(oid uint32) []byte { return binary.BigEndian.AppendUint32(metaKey(metaDoubt), oid) }
+
+// restoreDoubts reads the stored doubts.
+func (m *Mirror) restoreDoubts() error {
+	prefix := metaKey(metaDoubt)
+	it, err := m.db.NewIter(&pebble.IterOptions{LowerBound: prefix, UpperBound: appendAfter(nil, prefix)})
+	if err != nil {
+		return err
+	}
+	for it.First(); it.Valid(); it.Next() {
+		var d Doubt
+		if err := json.Unmarshal(it.Value(), &d); err != nil {
+			return closeWith(it, fmt.Errorf("%w: doubt: %w", ErrCorrupt, err))
+		}
+		m.doubts.Store(binary.BigEndian.Uint32(it.Key()[len(prefix):]), d)
+	}
+	return it.Close()
+}
