@@ -12,9 +12,10 @@ import (
 type catalogStamp struct {
 	conn     *pgx.Conn // another connection may lead to another server
 	snapshot string    // differs after any transaction of the server has written and ended
-	horizon  uint64    // see Shape.Horizon
-	digest   string    // see digestQuery
-	reads    int       // full reads that the caller has completed since the digest changed
+	moment   Moment    // of the last call
+	settler  settler
+	digest   string // see digestQuery
+	reads    int    // full reads that the caller has completed since the digest changed
 }
 
 // readsPerChange is how many full reads follow a change. The first can overlap a further change that is undone before
@@ -33,9 +34,9 @@ func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn, parts []st
 	if err != nil {
 		return false, err
 	}
-	snapshot, digest := "", s.digest
-	err = conn.QueryRow(ctx, `SELECT s::text, pg_snapshot_xmin(s)::text::bigint FROM pg_current_snapshot() s`).Scan(&snapshot, &s.horizon)
-	if err == nil && snapshot != s.snapshot {
+	digest := s.digest
+	err = conn.QueryRow(ctx, `SELECT `+momentColumns+` FROM pg_current_snapshot() s`).Scan(s.moment.targets()...)
+	if err == nil && s.moment.snapshot != s.snapshot {
 		err = conn.QueryRow(ctx, digestQuery(version, parts)).Scan(&digest)
 	}
 	if err != nil {
@@ -44,7 +45,8 @@ func (s *catalogStamp) unchanged(ctx context.Context, conn *pgx.Conn, parts []st
 	if digest != s.digest {
 		s.reads = 0
 	}
-	s.snapshot, s.digest = snapshot, digest
+	s.settler.settle(&s.moment)
+	s.snapshot, s.digest = s.moment.snapshot, digest
 	return s.reads >= readsPerChange, nil
 }
 

@@ -17,6 +17,7 @@ type ShapeWatch struct {
 	oids     []uint32
 	withheld []byte // the state of Config.Columns before the last read
 	shapes   map[uint32]*Shape
+	signs    map[uint32]*Sign
 }
 
 // Load returns what LoadCapturedShapes would return, and reports whether it has read the catalog. The caller may assign
@@ -34,7 +35,7 @@ func (w *ShapeWatch) Load(ctx context.Context, conn *pgx.Conn, cfg Config, oids 
 		return nil, false, err
 	}
 	if !unchanged {
-		if w.shapes, err = LoadCapturedShapes(ctx, conn, cfg, oids); err != nil {
+		if err := w.read(ctx, conn, cfg.withDefaults()); err != nil {
 			return nil, false, err
 		}
 		w.stamp.reads++
@@ -42,11 +43,26 @@ func (w *ShapeWatch) Load(ctx context.Context, conn *pgx.Conn, cfg Config, oids 
 	shapes = make(map[uint32]*Shape, len(w.shapes))
 	for oid, s := range w.shapes {
 		now := *s
-		now.Horizon = max(now.Horizon, w.stamp.horizon)
+		now.Horizon = max(now.Horizon, w.stamp.moment.oldest)
 		shapes[oid] = &now
 	}
 	return shapes, !unchanged, nil
 }
+
+// read reads the shapes and their signs from one snapshot.
+func (w *ShapeWatch) read(ctx context.Context, conn *pgx.Conn, cfg Config) error {
+	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
+	defer cancel()
+	return pgx.BeginTxFunc(ctx, conn, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(pgx.Tx) (err error) {
+		if w.shapes, err = loadShapes(ctx, conn, cfg, w.oids); err == nil {
+			w.signs, err = loadSigns(ctx, conn, cfg.Publication, w.shapes)
+		}
+		return err
+	})
+}
+
+// Signs returns the signs of the shapes that Load has just returned, by OID, and the moment at which it began.
+func (w *ShapeWatch) Signs() (map[uint32]*Sign, Moment) { return w.signs, w.stamp.moment }
 
 // WritableWatch repeats KeepWritable for one Config, and reads the catalog only after it has changed. The zero value is
 // ready for use by one goroutine.

@@ -111,12 +111,17 @@ func (w *watcher) checkTables(ctx context.Context) error {
 	if err := w.begin(ctx); err != nil {
 		return err
 	}
+	number := w.checks.begun.Add(1)
 	states, err := w.tables(ctx)
 	w.end()
-	if err == nil && w.changed != nil {
+	if err != nil {
+		return err
+	}
+	if w.changed != nil {
 		w.changed(states)
 	}
-	return err
+	w.publishCheck(number, states)
+	return nil
 }
 
 // tables checks every captured table, and corrects what it can. An error of one table does not affect the others.

@@ -34,6 +34,7 @@ type Tables struct {
 	captured *capturedTables // guarded by turn
 	// shapes caches the stored shapes, because the control store may be in the source. It is guarded by turn.
 	shapes map[uint32]*cdc.Shape
+	checks checks // see LastCheck
 
 	mu    sync.Mutex
 	names []string // as in cdc.Config.Tables; written with both the turn and mu

@@ -1,0 +1,70 @@
+package ingest
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/delay"
+)
+
+// Check is a check of the catalog that Watch has completed. The mirror and WatchConfig.Changed know of every change
+// that it has found. It is immutable.
+type Check struct {
+	cdc.Moment
+	Tables map[uint32]CheckedTable // the captured ones, by OID
+
+	number uint64
+}
+
+// CheckedTable is the result of a Check for one table.
+type CheckedTable struct {
+	TableState
+	Sign   *cdc.Sign // nil if the table is gone
+	Failed bool      // it may have a change that was not handled
+}
+
+// checks has the last Check. It is safe for concurrent use.
+type checks struct {
+	begun atomic.Uint64 // the number of the last one that has begun
+
+	mu      sync.Mutex
+	last    Check
+	changed chan struct{} // nil while no caller waits
+}
+
+// LastCheck returns the last completed check, and a channel that is closed after the next. Before the first, the result
+// has no tables.
+func (t *Tables) LastCheck() (Check, <-chan struct{}) {
+	c := &t.checks
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.changed == nil {
+		c.changed = make(chan struct{})
+	}
+	return c.last, c.changed
+}
+
+// CheckNow is like Look, and blocks until a check that began after the call is complete.
+func (t *Tables) CheckNow(ctx context.Context) error {
+	before := t.checks.begun.Load()
+	t.Look()
+	return delay.Until(ctx, t.LastCheck, func(c Check) bool { return c.number > before })
+}
+
+// publishCheck makes a check the result of LastCheck.
+func (w *watcher) publishCheck(number uint64, states []TableState) {
+	signs, moment := w.catalog.Signs()
+	check := Check{Moment: moment, Tables: make(map[uint32]CheckedTable, len(states)), number: number}
+	for _, s := range states {
+		check.Tables[s.OID] = CheckedTable{TableState: s, Sign: signs[s.OID], Failed: w.failed[s.OID] != ""}
+	}
+	c := &w.checks
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.last = check; c.changed != nil {
+		close(c.changed)
+		c.changed = nil
+	}
+}
