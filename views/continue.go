@@ -1,0 +1,67 @@
+package views
+
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Continuation reports whether the documents of an earlier compilation can become those of v one by one, while they
+// are read. That needs the same definition, fields, lookups and form of ids. changed has the tenants whose documents
+// may differ, sorted: the added, the removed, and those with other tables, columns or types.
+func (v *View) Continuation(earlier *View) (changed []string, ok bool) {
+	sameText := v.source != "" && v.source == earlier.source
+	if !sameText || v.prepared != earlier.prepared || !sameFields(v.fields, earlier.fields) || !v.sameLookups(earlier) {
+		return nil, false
+	}
+	if !v.tenants && !slices.EqualFunc(v.Roots(), earlier.Roots(), sameKeyNames) {
+		return nil, false
+	}
+	for _, name := range slices.Concat(v.Tenants(), earlier.Tenants()) {
+		if now, was := v.Tenant(name), earlier.Tenant(name); now == nil || was == nil || !now.Same(was) {
+			changed = append(changed, name)
+		}
+	}
+	slices.Sort(changed)
+	return slices.Compact(changed), true
+}
+
+func sameKeyNames(a, b *row.Schema) bool { return slices.Equal(keyColumns(a), keyColumns(b)) }
+
+func sameFields(a, b []Field) bool {
+	return slices.EqualFunc(a, b, func(a, b Field) bool {
+		return a.Path == b.Path && a.As == b.As && a.Many == b.Many && shownAlike(&a.Type, &b.Type) &&
+			sameFields(a.Children, b.Children)
+	})
+}
+
+func (v *View) sameLookups(other *View) bool {
+	return slices.EqualFunc(v.lookups, other.lookups, func(a, b lookupPath) bool {
+		return a.lookup.Name() == b.lookup.Name() && slices.EqualFunc(a.lookup.types, b.lookup.types, shownAlike)
+	})
+}
+
+// ShowsLookups reports whether all lookups are of fields that documents show. Equal bodies then have equal lookups.
+func (v *View) ShowsLookups() bool {
+	return !slices.ContainsFunc(v.lookups, func(l lookupPath) bool {
+		return slices.ContainsFunc(l.lookup.Fields, func(path string) bool { return !showsPath(v.fields, path) })
+	})
+}
+
+func showsPath(fields []Field, path string) bool {
+	return slices.ContainsFunc(fields, func(f Field) bool { return f.Path == path || showsPath(f.Children, path) })
+}
+
+// InDoubt reports whether the doubt about a table is open, and concerns rows or columns that the view uses.
+func (v *View) InDoubt(oid uint32, d mirror.Doubt) bool {
+	return d.Open && len(v.byTable[oid]) > 0 &&
+		(len(d.Columns) == 0 || slices.ContainsFunc(d.Columns, func(number int16) bool { return v.UsesColumn(oid, number) }))
+}
+
+// UsesColumn reports whether the view may read the column of a table that has a row.Column.Number.
+func (v *View) UsesColumn(oid uint32, number int16) bool {
+	return slices.ContainsFunc(v.byTable[oid], func(o *object) bool {
+		return slices.ContainsFunc(o.slots, func(s slot) bool { return s.column.Number == number || s.column.Number == 0 })
+	})
+}
