@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/lanternist/lanternist/views"
 )
 
 // Progress receives the progress of a build: the number of root rows that were composed, and about how many there are.
@@ -17,13 +19,13 @@ type errAsked struct{ request switchRequest }
 
 func (errAsked) Error() string { return "another definition was asked for" }
 
-// waitForLoad waits until the mirror has all rows of every table that the view depends on. A request that arrives on
-// asked ends it with an errAsked; asked may be nil.
+// waitForLoad waits until the mirror has all rows of every table that the view depends on, and none is in doubt. A
+// request that arrives on asked ends it with an errAsked; asked may be nil.
 func (gs *generationSet) waitForLoad(ctx context.Context, def *definition, asked <-chan switchRequest) error {
-	if !gs.loaded(def) {
+	if !gs.hasRows(def.View) {
 		gs.log.Info("waiting for the initial load")
 	}
-	for !gs.loaded(def) {
+	for !gs.hasRows(def.View) || gs.doubted(def.View, gs.mirror.Position()) != nil {
 		// A table can become complete without a change of the mirror's progress, so this looks again.
 		timer := time.NewTimer(50 * time.Millisecond)
 		_, changed := gs.mirror.Progress()
@@ -42,8 +44,9 @@ func (gs *generationSet) waitForLoad(ctx context.Context, def *definition, asked
 	return nil
 }
 
-func (p *projector) loaded(def *definition) bool {
-	for oid := range def.tables {
+// hasRows reports whether all tables of a view are loaded.
+func (p *projector) hasRows(v *views.View) bool {
+	for _, oid := range v.Tables() {
 		if !p.mirror.Loaded(oid) {
 			return false
 		}
@@ -54,10 +57,10 @@ func (p *projector) loaded(def *definition) bool {
 // stillLoaded returns an error if a table of the view is being loaded again. No event says what that changes, and a
 // document must not be composed from a part of a table.
 func (p *projector) stillLoaded(def *definition) error {
-	if p.loaded(def) {
+	if p.hasRows(def.View) {
 		return nil
 	}
-	return fmt.Errorf("a table is being loaded again: %w", errReloaded)
+	return errLoading
 }
 
 // build fills a new generation and lets it catch up with the mirror. Readers do not see it. After a failure nothing of
@@ -225,6 +228,8 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 		return err
 	}
 	gs.setReachable(f.info, f.def, true)
+	gs.stale.Store(nil)
+	gs.watermark.wake()
 	gs.observers.open(f)
 	shown := f.generation
 	gs.shown.Store(&shown)

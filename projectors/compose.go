@@ -32,9 +32,10 @@ type Composed struct {
 // It fails unless the runner follows the live generation, and can continue to do so. The error wraps views.ErrTooLarge
 // if the documents together have more than 20,000 rows or 4 MiB, and views.ErrEvaluate if one cannot be composed.
 func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err error) {
-	// All three are read before the snapshot and checked after it, so the checks hold for the snapshot.
+	// All four are read before the snapshot and checked after it, so the checks hold for the snapshot.
 	live, def := r.following.Load(), r.generations.served.Load()
 	mark, _ := r.watermark.Progress()
+	stale := r.Stale()
 	snapshot, err := r.snapshotNow(ctx)
 	if err != nil {
 		return Composed{}, err
@@ -48,7 +49,7 @@ func (r *Runner) Compose(ctx context.Context, ids []string) (_ Composed, err err
 	if len(r.paused()) > 0 && !sabotage.Off(sabotage.ReadUnpaused) {
 		return Composed{}, errPaused
 	}
-	if err := r.checkLoads(def, mark); err != nil && !sabotage.Off(sabotage.ReadLoaded) {
+	if err := r.checkTenants(def.View, ids, &stale, mark, snapshot); err != nil && !sabotage.Off(sabotage.ReadLoaded) {
 		return Composed{}, err
 	}
 	// After a crash, the sink can have documents from a later state than the mirror's.
@@ -84,13 +85,36 @@ func (r *Runner) checkLive(live *liveContext, def *definition) error {
 	return nil
 }
 
+// checkTenants returns an error unless the snapshot has the right rows for the tenants of some ids. stale and mark are
+// from before the snapshot.
+func (r *Runner) checkTenants(v *views.View, ids []string, stale *Stale, mark mirror.Progress, s *mirror.Snapshot) error {
+	paused := r.pauses.ofBranches()
+	for i, id := range ids {
+		name := v.TenantOf(id)
+		branch := v.Tenant(name)
+		if branch == nil || i > 0 && name == v.TenantOf(ids[i-1]) {
+			continue
+		}
+		if _, ok := paused[name]; ok || stale.has(name) {
+			return staleError(id)
+		}
+		if err := r.checkLoads(branch, mark); err != nil {
+			return err
+		}
+		if table := r.doubted(branch, s.Progress().Offset); table != nil {
+			return fmt.Errorf("%w: %s is being compared with the source", ErrMirrorNotReady, table.QualifiedName())
+		}
+	}
+	return nil
+}
+
 // checkLoads returns an error if a table is being loaded, or was loaded after the watermark. The follower notices that
 // only between rounds. No offset counts what a load changes, so one version would stand for two documents.
-func (p *projector) checkLoads(def *definition, mark mirror.Progress) error {
-	if err := p.stillLoaded(def); err != nil {
-		return err
+func (p *projector) checkLoads(v *views.View, mark mirror.Progress) error {
+	if !p.hasRows(v) {
+		return errLoading
 	}
-	for oid := range def.tables {
+	for _, oid := range v.Tables() {
 		state, _, err := p.mirror.LoadState(oid)
 		if err != nil {
 			return err

@@ -60,6 +60,10 @@ type Config struct {
 	// done for the existing letters before the next round; Recheck makes that prompt. It must not wait. Default: the
 	// older state stays.
 	Restricted func() bool
+	// InPlace keeps the live generation when a table is loaded again. The documents of the tenants that use the table,
+	// or else all, are then compared with the sink; see Stale. Continue and PauseBranches need it. Default: another
+	// generation is built.
+	InPlace bool
 	// Tracer receives a span for each traced transaction that affects the live generation. Default none.
 	Tracer Tracer
 	// Vectors gives documents their vectors, if the view has an embedding section and the generation is a VectorHolder.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -114,6 +116,15 @@ func (c *compiled) put(info Info, found compilation) {
 func (c *compiled) keep(def *definition) {
 	c.put(Info{Hash: def.hash, Binding: def.binding}, compilation{def: def})
 	c.put(Info{Hash: def.hash}, compilation{def: def})
+}
+
+// keepOnly forgets the definitions that no generation has.
+func (c *compiled) keepOnly(held []heldGeneration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	maps.DeleteFunc(c.known, func(key compiledKey, _ compilation) bool {
+		return !slices.ContainsFunc(held, func(g heldGeneration) bool { return key == compiledKey{g.info.Hash, g.info.Binding} })
+	})
 }
 
 // Definition returns the definition of the documents that readers see. Before the sink was asked, it is the configured

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
 )
 
 // errCannotFollow means that the journal no longer has what follows the follower's position. The generation must be
@@ -21,6 +23,8 @@ var errCannotFollow = errors.New("generation cannot follow the journal")
 type follower struct {
 	set        *generationSet // that has the generation
 	def        *definition    // the generation's own
+	view       *views.View    // that of def, which ignores the suspended tenants
+	stale      staleTenants
 	generation Generation
 	info       Info
 	letters    letterbox
@@ -49,7 +53,7 @@ type follower struct {
 // newFollower continues from a checkpoint. The journal keeps everything from there.
 func (gs *generationSet) newFollower(def *definition, g Generation, info Info, cp Checkpoint) *follower {
 	f := &follower{
-		set: gs, def: def, generation: g, info: info, live: info.Live, served: info.Live || cp.Served, letters: gs.letterbox(info.Number, !info.Live),
+		set: gs, def: def, view: def.View, generation: g, info: info, live: info.Live, served: info.Live || cp.Served, letters: gs.letterbox(info.Number, !info.Live),
 		position: cp.Offset, round: cp.Round, mark: cp.promise(), next: cp.Offset.Sequence(), vectors: gs.vectorsOf(def.View, g),
 	}
 	if f.next == 0 { // at the journal's beginning
@@ -61,6 +65,9 @@ func (gs *generationSet) newFollower(def *definition, g Generation, info Info, c
 		gs.inventory.saved(info.Number, cp)
 	})
 	gs.inventory.saved(info.Number, cp)
+	if f.stale.restore(cp); cp.Stale != nil {
+		f.publishStale()
+	}
 	if f.served && !cp.Served { // as when the process died between the promotion and the next checkpoint
 		f.saver.offer(f.checkpoint(cp.LSN), 0, true)
 	}
@@ -74,7 +81,7 @@ func (gs *generationSet) newFollower(def *definition, g Generation, info Info, c
 
 // promise returns the watermark of a checkpoint. In the middle of a round its offset is unknown.
 func (cp Checkpoint) promise() mirror.Progress {
-	if cp.Round > cp.Offset {
+	if cp.Round > cp.Offset || cp.Stale.has("") {
 		return mirror.Progress{LSN: cp.LSN}
 	}
 	return mirror.Progress{Offset: cp.Offset, LSN: cp.LSN}
@@ -113,6 +120,7 @@ func (f *follower) stopSaving() {
 // stop ends the follower, and the journal no longer keeps anything for it. With save it first saves the last
 // checkpoint, which takes at most Config.StopTimeout, even if the context has ended.
 func (f *follower) stop(ctx context.Context, save bool) {
+	f.stale.stopComparing()
 	f.stopPasses()
 	f.stopSaving()
 	f.pool.resetRetries()
@@ -144,9 +152,12 @@ func (f *follower) behind(progress mirror.Progress) bool {
 // advanceWatermark records the end of a round and, if readers see this generation, moves the watermark there. The LSN never
 // decreases: after a start, the mirror does not know the idle positions of the source that it had passed.
 func (f *follower) advanceWatermark(progress mirror.Progress) {
-	progress.LSN = max(progress.LSN, f.mark.LSN)
-	f.mark = progress
 	f.reached()
+	if f.stale.saved.has("") || f.set.holdsWatermark(f.def.View, progress.Offset) {
+		return
+	}
+	progress.LSN = max(progress.LSN, f.mark.LSN)
+	f.mark, f.stale.covered = progress, time.Now()
 	if f.live {
 		f.set.watermark.advance(progress)
 		f.uncertain.Store(false)
@@ -163,7 +174,7 @@ func (f *follower) reached() {
 
 // checkpoint returns a checkpoint at the follower's position. lsn is its watermark.
 func (f *follower) checkpoint(lsn pglogrepl.LSN) Checkpoint {
-	return Checkpoint{Offset: f.position, Round: max(f.round, f.position), LSN: lsn, JournalID: f.set.journalID, Served: f.served}
+	return Checkpoint{Offset: f.position, Round: max(f.round, f.position), LSN: lsn, JournalID: f.set.journalID, Served: f.served, Stale: f.stale.saved}
 }
 
 // catchUp runs rounds until the follower has reached the progress that the mirror had at the call.

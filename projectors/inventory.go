@@ -84,6 +84,15 @@ func (s *inventory) saved(number int, cp Checkpoint) {
 	}
 }
 
+// relabel records another definition of a generation.
+func (s *inventory) relabel(info Info) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	g := s.held[info.Number]
+	g.info = info
+	s.held[info.Number] = g
+}
+
 // promoted records which generation readers see.
 func (s *inventory) promoted(number int) {
 	s.mu.Lock()
@@ -136,6 +145,8 @@ func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
 	switch {
 	case !cp.Served:
 		return errBuild{"was never live, or could not be looked at"}
+	case cp.Stale != nil:
+		return errStale
 	case !gs.sameHistory(info.Epoch):
 		return errBuild{fmt.Sprintf("is of epoch %q, the source is of %q", info.Epoch, gs.cfg.Epoch)}
 	}

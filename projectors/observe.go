@@ -16,6 +16,7 @@ import (
 // Reasons why an observation ends, besides the errors that end a follower.
 var (
 	errPromoted  = errors.New("another generation was promoted")
+	errRelabeled = errors.New("the generation continues with another definition")
 	errUncertain = errors.New("it is unknown whether the sink has applied a write")
 )
 

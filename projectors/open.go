@@ -15,6 +15,8 @@ type errBuild struct{ reason string }
 
 func (e errBuild) Error() string { return e.reason }
 
+var errStale = errBuild{"has documents that were not compared with their changed tables"}
+
 // errRedefined means that the view has another definition, and that the live generation cannot be followed by its own.
 type errRedefined struct{ errBuild }
 
@@ -61,6 +63,9 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 		def = gs.wanted.Load() // its store opens every generation
 	}
 	generation, cp, err := gs.resume(ctx, def, live)
+	if err == nil {
+		gs.stale.Store(cp.Stale)
+	}
 	gs.setReachable(live, def, changed == nil && gs.sameTables(live, def, cp))
 	if sabotage.Off(sabotage.FenceFirst) {
 		gs.fenced.Store(false)
@@ -86,6 +91,8 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 	switch {
 	case err != nil:
 		return nil, err
+	case cp.Stale != nil && !gs.cfg.InPlace:
+		return nil, errStale
 	case !gs.sameHistory(live.Epoch):
 		return nil, errBuild{fmt.Sprintf("the generation is of epoch %q, the source is of %q", live.Epoch, gs.cfg.Epoch)}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +21,9 @@ type pauses struct {
 	hint    string
 	since   time.Time     // zero without reasons
 	changed chan struct{} // closed when the reasons change; nil until someone waits
+
+	branches      map[string]string // reasons by tenant; replaced, and never changed
+	branchesSince time.Time         // since when a tenant is paused
 }
 
 // Pause makes the runner write nothing and stop following the journal until Resume. Only a round whose snapshot was
@@ -37,6 +41,39 @@ func (r *Runner) Pause(reasons []string, hint string) {
 
 // Resume ends a pause. The runner continues where it was.
 func (r *Runner) Resume() { r.pauses.set(r.log, nil, "") }
+
+// PauseBranches is Pause for single tenants, with the reason of each. It replaces those of the last call, and needs
+// Config.InPlace. Their documents stay, and the watermark moves on without them. They are Stale until they have resumed
+// and were compared with the sink. A build still needs the tables of all tenants.
+func (r *Runner) PauseBranches(reasons map[string]string) {
+	p := &r.pauses
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if maps.Equal(p.branches, reasons) {
+		return
+	}
+	for name, why := range reasons {
+		if p.branches[name] != why {
+			r.log.Warn("tenant paused", "tenant", name, "because", why)
+		}
+	}
+	if len(p.branches) == 0 {
+		p.branchesSince = time.Now()
+	}
+	p.branches = maps.Clone(reasons)
+	p.notify()
+	r.watermark.wake()
+}
+
+// PausedBranches returns the reasons of the last PauseBranches. The result must not be changed.
+func (r *Runner) PausedBranches() map[string]string { return r.pauses.ofBranches() }
+
+// ofBranches returns the reasons of the paused tenants.
+func (p *pauses) ofBranches() map[string]string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.branches
+}
 
 // Paused returns why the runner is paused; nothing if it is not.
 func (r *Runner) Paused() []string {
@@ -73,6 +110,10 @@ func (p *pauses) set(log *slog.Logger, reasons []string, hint string) {
 		p.since = time.Time{}
 	}
 	p.reasons = reasons
+	p.notify()
+}
+
+func (p *pauses) notify() {
 	if p.changed != nil {
 		close(p.changed)
 		p.changed = nil

@@ -24,6 +24,7 @@ type projector struct {
 	repetitions repetitions
 	status      state
 	watermark   Watermark
+	stale       atomic.Pointer[Stale] // of the live generation; may be nil
 	vectors     vectorState
 	observers   observers
 	counters    counters

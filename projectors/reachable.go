@@ -27,7 +27,7 @@ func (r *Runner) Reachable() ([]Reachable, bool) {
 // sameTables reports whether a generation was built from the tables of def, and not from others of their names. Without
 // a binding, as in Redis, that is known only of the configured definition, and only if no table was loaded since.
 func (gs *generationSet) sameTables(info Info, def *definition, cp Checkpoint) bool {
-	return info.Binding != "" || def.is(gs.wanted.Load()) && gs.checkLoads(def, mirror.Progress{LSN: cp.LSN}) == nil
+	return info.Binding != "" || def.is(gs.wanted.Load()) && gs.checkLoads(def.View, mirror.Progress{LSN: cp.LSN}) == nil
 }
 
 // setReachable records the live generation. built reports that def has its definition and its tables.

@@ -72,6 +72,7 @@ type switchRequest struct {
 
 	allowMissing bool // see AllowMissing
 	beside       bool // the live generation is followed meanwhile
+	inPlace      bool // the live generation gets def, if it can
 }
 
 func (v switchRequest) why() string {
@@ -224,6 +225,15 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 		switch {
 		case live.ctx != nil && r.generations.adopt(request):
 			return nil
+		case live.ctx != nil && request.inPlace && request.def.continues(r.generations.served.Load()):
+			select {
+			case r.continuations <- sent:
+				return <-sent.done // once begun, it is finished, like a promotion
+			case <-live.replaced:
+				continue
+			case <-ctx.Done():
+				return context.Cause(ctx)
+			}
 		case live.ctx != nil:
 			bound, cancel := bind(ctx, live.ctx)
 			err := r.replace(bound, request)

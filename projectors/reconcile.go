@@ -23,7 +23,7 @@ func (r *round) composeAll() error {
 // reconcileBranches reconciles those branches of a union that use a table, once in a round. The other branches still
 // need the remaining events.
 func (r *round) reconcileBranches(ctx context.Context, table *row.Schema) error {
-	view := r.f.def.View
+	view := r.f.view
 	if !r.composed && !r.composedUsing[table.OID] {
 		if r.composedUsing == nil {
 			r.composedUsing = map[uint32]bool{}
@@ -46,10 +46,15 @@ func (r *round) removeOrphans(ctx context.Context) error {
 		return nil
 	}
 	r.listed = true
+	return r.f.set.visitIDs(ctx, r.f.generation.IDs, r.removeOrphan)
+}
+
+// visitIDs calls list, such as Generation.IDs, until the sink has answered. An error of visit ends it.
+func (p *projector) visitIDs(ctx context.Context, list func(context.Context, func(string) error) error, visit func(id string) error) error {
 	var own error // error that is not from the sink, and must not be repeated here
-	err := r.f.set.repeat(ctx, "visit document ids", func() error {
-		err := r.f.generation.IDs(ctx, func(id string) error {
-			own = r.removeOrphan(id)
+	err := p.repeat(ctx, "visit document ids", func() error {
+		err := list(ctx, func(id string) error {
+			own = visit(id)
 			return own
 		})
 		if own != nil {
@@ -89,6 +94,9 @@ func (r *round) removeOrphan(id string) error {
 	key, err := view.Key(id)
 	if err != nil {
 		return r.f.pool.remove(id)
+	}
+	if r.f.skips(key) {
+		return nil
 	}
 	found, err := view.Exists(r.snapshot, key)
 	if err != nil {

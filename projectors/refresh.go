@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
@@ -40,6 +41,10 @@ func (r *Runner) askRefresh(ctx context.Context, ids []string) error {
 	live, err := r.followed(ctx)
 	if err != nil {
 		return err
+	}
+	stale, view := r.Stale(), r.Definition().View
+	if i := slices.IndexFunc(ids, func(id string) bool { return stale.has(view.TenantOf(id)) }); i >= 0 {
+		return staleError(ids[i])
 	}
 	return r.sendRefreshWhile(ctx, live, refreshRequest{ids: ids, done: make(chan error, 1)})
 }

@@ -13,15 +13,21 @@ import (
 // errReloaded is the errCannotFollow of a generation with a table that is or was loaded again.
 var errReloaded = fmt.Errorf("%w", errCannotFollow)
 
+var errLoading = fmt.Errorf("a table is being loaded again: %w", errReloaded)
+
 // stillLoaded returns an error if a table of the generation is being loaded again, or was loaded again after the
 // follower's last whole round. No event says what a load changed, and a load can be over before it is noticed. For a
-// live generation, it also returns errPaused during a pause.
+// live generation, it also returns errPaused during a pause. With Config.InPlace, a load suspends tenants instead.
 //
 // Call it after reading the mirror's progress and before moving the watermark there. Then no checkpoint claims changes
 // that only the load brought.
 func (f *follower) stillLoaded() error {
 	if f.live && len(f.set.paused()) > 0 {
 		return errPaused
+	}
+	if f.inPlace() {
+		f.suspendUnready()
+		return nil
 	}
 	if err := f.set.stillLoaded(f.def); err != nil {
 		return err

@@ -216,6 +216,9 @@ func (r *round) batch(ctx context.Context, batch *journal.Batch) error {
 			if ev.Offset > r.end.Offset {
 				return nil
 			}
+			if isAnnouncement(ev) {
+				continue
+			}
 			if ev.Op == event.Gap {
 				return fmt.Errorf("there is a gap in the journal at %s: %w", ev.Offset, errCannotFollow)
 			}
@@ -257,7 +260,7 @@ func (r *round) event(ctx context.Context, ev *event.Event) error {
 	if r.composed && !root {
 		return nil
 	}
-	if r.f.def.View.ByRow() && r.snapshot == nil {
+	if r.f.view.ByRow() && r.snapshot == nil {
 		if told, err := r.row(ctx, ev); told || err != nil {
 			return err
 		}
@@ -265,11 +268,11 @@ func (r *round) event(ctx context.Context, ev *event.Event) error {
 	if err := r.begin(ctx); err != nil {
 		return err
 	}
-	all, err := r.f.def.View.Affected(r.snapshot, ev, r.joins.add, r.emit)
+	all, err := r.f.view.Affected(r.snapshot, ev, r.joins.add, r.emit)
 	if err != nil || !all {
 		return err
 	}
-	if !r.f.def.View.UsedByAll(ev.Schema.OID) {
+	if !r.f.view.UsedByAll(ev.Schema.OID) {
 		return r.reconcileBranches(ctx, ev.Schema)
 	}
 	// Only a change of the root table leaves documents without a root row. Listing a sink's ids to find them is slow.
@@ -301,6 +304,7 @@ func (r *round) begin(ctx context.Context) error {
 		}
 	}
 	r.snapshot, r.end = snapshot, snapshot.Progress()
+	r.f.suspendUnready() // before a worker reads the snapshot
 	r.seen = newKeySet(r.f.set.cfg.RoundKeys, r.f.set.cfg.Memory.keys)
 	r.joins = newKeySet(r.f.set.cfg.RoundKeys, r.f.set.cfg.Memory.keys)
 	if err := r.saveCheckpointEarly(ctx); err != nil {

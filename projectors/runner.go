@@ -39,6 +39,7 @@ type Runner struct {
 	interruptions      chan switchRequest          // from Redefine, while the runner builds another definition by itself
 	recheck            chan struct{}               // from Recheck
 	refreshes          chan refreshRequest         // from Refresh
+	continuations      chan switchRequest          // from Continue
 }
 
 // NewRunner returns a runner of a view in a sink. The mirror must have the view's indexes before Run is called, and the
@@ -52,7 +53,7 @@ func NewRunner(cfg Config, view *views.View, store Store, m *mirror.Mirror, j *j
 		projector: p, generations: newGenerationSet(p, Definition{View: view, Store: store}),
 		handover: make(chan handover), switches: make(chan switchRequest), definitionSwitches: make(chan switchRequest),
 		recheck: make(chan struct{}, 1), rewrites: make(chan rewrite), refreshes: make(chan refreshRequest),
-		interruptions: make(chan switchRequest),
+		interruptions: make(chan switchRequest), continuations: make(chan switchRequest),
 	}
 	r.following.Store(&liveContext{replaced: make(chan struct{})})
 	return r, nil
@@ -358,13 +359,16 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 			return f, err
 		}
 		progress, changed := r.mirror.Progress()
-		if reasons, resumed := r.pauses.get(); len(reasons) > 0 {
+		reasons, resumed := r.pauses.get()
+		if len(reasons) > 0 {
 			f.pool.resetRetries() // a round that ended early is not repeated
 			r.oldest.Store(0)
 			r.status.enter(StatePaused)
 			select {
 			case h := <-r.handover:
 				f, at, err = r.takeOver(ctx, f, at, h)
+			case request := <-r.continuations:
+				err = f.continueWith(at, request)
 			case q := <-r.refreshes:
 				q.done <- errPaused
 			case w := <-r.rewrites:
@@ -384,6 +388,7 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 		if err := f.stillLoaded(); err != nil {
 			return f, err
 		}
+		poll := r.resumeReady(ctx, f)
 		behind := f.behind(progress)
 		if !behind {
 			r.oldest.Store(0)
@@ -395,6 +400,12 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 			err = f.rewrite(at, w)
 		case <-r.recheck:
 			err = f.recheck(at)
+		case request := <-r.continuations:
+			err = f.continueWith(at, request)
+		case result := <-f.stale.compared:
+			err = f.finishComparing(result)
+		case <-poll:
+		case <-resumed:
 		case <-watch.C:
 			err = f.stillLive(at)
 		case q := <-r.refreshes:

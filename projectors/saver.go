@@ -17,6 +17,7 @@ type saver struct {
 	generation Generation
 	saved      func(Checkpoint) // called after each save
 	wake       chan struct{}
+	saving     sync.Mutex // held during a call of the sink
 
 	mu       sync.Mutex
 	kept     event.Offset // of the checkpoint that the sink has, as far as is known
@@ -106,6 +107,8 @@ func (s *saver) due() (time.Duration, bool) {
 // save saves what was offered last.
 func (s *saver) save(ctx context.Context) error {
 	return s.projector.ask(ctx, "save checkpoint", func() error {
+		s.saving.Lock()
+		defer s.saving.Unlock()
 		s.mu.Lock()
 		cp, events := s.wanted, s.events
 		wrote := s.wrote
@@ -123,7 +126,7 @@ func (s *saver) save(ctx context.Context) error {
 			return err
 		}
 		s.at, s.atEvents, s.kept = now, events, cp.Offset
-		s.unsaved = s.wanted.Offset != cp.Offset || s.wanted.Round != cp.Round || s.wanted.Served != cp.Served
+		s.unsaved = s.wanted.Offset != cp.Offset || s.wanted.Round != cp.Round || s.wanted.Served != cp.Served || s.wanted.Stale != cp.Stale
 		s.moved = s.wanted.LSN != cp.LSN
 		s.saved(cp)
 		return nil

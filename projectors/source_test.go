@@ -28,7 +28,7 @@ var (
 	items     = table(3, 103, "items", []int{0, 1}, "order_id", "line", "sku")
 	unrelated = table(4, 104, "unrelated", []int{0}, "id")
 	seats     = full(table(6, 106, "seats", []int{0}, "id", "guest"))
-	catalog   = schemaList{customers, orders, items, unrelated, ordersAgain, seats}
+	catalog   = schemaList{customers, orders, items, unrelated, ordersAgain, seats, notesA, notesB, notesC, notesBAgain}
 )
 
 func table(id, oid uint32, name string, key []int, columns ...string) *row.Schema {

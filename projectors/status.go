@@ -19,7 +19,7 @@ type State string
 const (
 	StateStopped  State = "stopped"  // not running; Status.Error says why when it stopped by itself
 	StateStarting State = "starting" // asking the sink what it holds
-	StateWaiting  State = "waiting"  // for the initial load of the view's tables
+	StateWaiting  State = "waiting"  // for a load of the view's tables, or for a comparison
 	StateBuilding State = "building" // a generation, because none can be continued
 	StateRunning  State = "running"  // following the journal
 	StatePaused   State = "paused"   // serving, but not following, until Resume or another live generation; see Status.Paused
@@ -69,7 +69,7 @@ type Status struct {
 	Pending string `json:"pending,omitempty"`
 	// Refused is the error that prevented the promotion after the last change. It is nil if nothing was refused.
 	Refused *MissingError `json:"refused,omitempty"`
-	// Warnings say where an SQL view or an index differs from the documents, or why vectors wait.
+	// Warnings say where an SQL view or an index differs from the documents, or why tokens or vectors wait.
 	Warnings []string `json:"warnings,omitempty"`
 	// Paused says why the projector is paused, each reason with file and line of the view; empty when it is not.
 	Paused []string `json:"paused,omitempty"`
@@ -104,6 +104,7 @@ func (r *Runner) Status() Status {
 	r.counters.fill(&s)
 	state, err := r.status.get()
 	s.State = state
+	r.showWaits(&s)
 	if since, reason := r.repetitions.state(); reason != nil && state != StateStopped {
 		s.State, s.RetryingSince, err = StateRetrying, since, reason
 	}

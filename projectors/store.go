@@ -62,6 +62,8 @@ type Checkpoint struct {
 	// without it are half built. Those with it are kept, because readers were sent back from them.
 	Served bool      `json:"served,omitempty"`
 	Time   time.Time `json:"time"` // when it was saved
+	// Stale has the tenants that the checkpoint does not cover; nil if it covers all.
+	Stale *Stale `json:"stale,omitempty"`
 }
 
 // Store stores the generations of one view in one sink. Its methods may be called concurrently.

@@ -30,6 +30,7 @@ type vectorPass struct {
 	set     *generationSet
 	def     *definition
 	letters letterbox
+	inPlace bool // see follower.inPlace
 	// write runs a round of the follower with the request.
 	write func(context.Context, refreshRequest) error
 	// wait blocks before a failed step is repeated.
@@ -38,7 +39,7 @@ type vectorPass struct {
 }
 
 func (f *follower) newPass(write func(context.Context, refreshRequest) error) *vectorPass {
-	return &vectorPass{followerVectors: f.vectors, set: f.set, def: f.def, letters: f.letters, write: write, wait: delay.For}
+	return &vectorPass{followerVectors: f.vectors, set: f.set, def: f.def, letters: f.letters, inPlace: f.inPlace(), write: write, wait: delay.For}
 }
 
 // startPasses keeps the vectors of the live generation current until stopPasses. It may be called again meanwhile.
@@ -217,14 +218,14 @@ func (p *vectorPass) page(ctx context.Context, pending []string) error {
 	return nil
 }
 
-// compose returns the present texts of some documents. It leaves out dead letters, which cannot be written.
+// compose returns the present texts of some documents. It leaves out dead letters and stale tenants.
 func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts []string, err error) {
 	snapshot, err := p.set.mirror.Snapshot(ctx)
 	if err != nil {
 		return nil, nil, fmt.Errorf("take a snapshot: %w", err)
 	}
 	defer func() { err = errors.Join(err, snapshot.Close()) }()
-	if err := p.set.stillLoaded(p.def); err != nil {
+	if err := p.set.stillLoaded(p.def); err != nil && !p.inPlace {
 		return nil, nil, err
 	}
 	// After a crash, the sink can have later versions than the mirror, and would ignore the writes.
@@ -238,7 +239,7 @@ func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts 
 		if err != nil {
 			return nil, nil, err
 		}
-		if parked {
+		if parked || p.inPlace && p.set.stale.Load().has(p.def.View.TenantOf(id)) {
 			continue
 		}
 		text := "" // the follower deletes a document without a key, and parks one that cannot be composed

@@ -67,6 +67,17 @@ func (w *Watermark) set(to mirror.Progress) {
 		return
 	}
 	w.progress = to
+	w.notify()
+}
+
+// wake wakes those that wait, although the watermark has not moved.
+func (w *Watermark) wake() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.notify()
+}
+
+func (w *Watermark) notify() {
 	if w.changed != nil {
 		close(w.changed)
 		w.changed = nil

@@ -127,6 +127,9 @@ func (w *worker) release() {
 // composing the same rows again would fail again.
 func (w *worker) compose(ctx context.Context, snapshot *mirror.Snapshot, version event.Offset, i int) error {
 	key := w.piece.key(i)
+	if w.follower.skips(key) {
+		return nil
+	}
 	var document views.Document
 	var err error
 	if w.rows != nil {

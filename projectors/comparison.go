@@ -1,0 +1,191 @@
+package projectors
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/lanternist/lanternist/deadletter"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
+)
+
+// compareBatch is how many documents a comparison reads back, or hands to a round, at once.
+const compareBatch = 1000
+
+// PrefixLister is implemented by a Generation that lists some of its ids for less than all cost.
+type PrefixLister interface {
+	// IDsWithPrefix is like Generation.IDs, for the ids that begin with prefix.
+	IDsWithPrefix(ctx context.Context, prefix string, visit func(id string) error) error
+}
+
+// comparison finds the documents of some tenants that differ between one snapshot and the sink. It runs beside the
+// follower, which writes them in its rounds from newer snapshots. So versions, observers, vectors and dead letters work
+// as for any change.
+type comparison struct {
+	set        *generationSet
+	view       *views.View
+	generation Generation
+	tenants    map[string]*staleTenant
+	write      func(context.Context, refreshRequest) error
+	cancel     context.CancelFunc
+
+	snapshot  *mirror.Snapshot
+	ids       []string // that differ, and are not written yet
+	different int
+}
+
+func (c *comparison) run(ctx context.Context) (err error) {
+	if c.snapshot, err = c.set.mirror.Snapshot(ctx); err != nil {
+		return fmt.Errorf("take a snapshot: %w", err)
+	}
+	defer func() { err = errors.Join(err, c.snapshot.Close()) }()
+	if err := c.findParked(ctx); err != nil {
+		return err
+	}
+	for name := range c.tenants {
+		if err := c.findChanged(ctx, name); err != nil {
+			return err
+		}
+	}
+	if err := c.findOrphans(ctx); err != nil {
+		return err
+	}
+	if err := c.flush(ctx); err != nil {
+		return err
+	}
+	// The offset may not have moved, so a search would not know that it must wait for these writes.
+	if holder, ok := c.generation.(VectorHolder); ok {
+		return c.set.ask(ctx, "show writes", func() error { return holder.ShowWrites(ctx) })
+	}
+	return nil
+}
+
+// findParked adds the documents that have dead letters. Their rows may have changed, or be gone.
+func (c *comparison) findParked(ctx context.Context) error {
+	for next := (deadletter.Filter{Projector: c.set.cfg.Name, Limit: compareBatch}); ; {
+		var ids []string
+		var last string
+		err := c.set.repeat(ctx, "list dead letters", func() error {
+			ids, last = nil, ""
+			return c.set.letters.List(ctx, next, func(l deadletter.Letter) error {
+				// A letter that is newer than the snapshot is from the present rows.
+				if last = l.ID; l.Class != deadletter.Damaged && l.Offset <= c.snapshot.Progress().Offset &&
+					c.tenants[c.view.TenantOf(l.DocumentID)] != nil {
+					ids = append(ids, l.DocumentID)
+				}
+				return nil
+			})
+		})
+		if err != nil || last == "" {
+			return err
+		}
+		if err := c.add(ctx, ids...); err != nil {
+			return err
+		}
+		next.After = last
+	}
+}
+
+// findChanged adds the documents of a tenant's root rows that the sink lacks, or has with another body.
+func (c *comparison) findChanged(ctx context.Context, tenant string) error {
+	_, readable := c.generation.(Readable)
+	all := c.tenants[tenant].empty || !readable || !c.view.ShowsLookups()
+	composer := c.view.Composer()
+	composer.SetContext(ctx)
+	var composed []views.Document
+	size := 0
+	err := c.view.TenantKeys(c.snapshot, tenant, func(key []byte, rec mirror.Record) error {
+		if all {
+			return c.add(ctx, c.view.ID(key))
+		}
+		d, err := composer.ComposeRow(c.snapshot, key, rec)
+		if err != nil && Class(err) != Permanent {
+			return err
+		}
+		if err != nil {
+			d.Body = []byte(err.Error()) // no sink has that, so a round parks the document
+		}
+		if composed, size = append(composed, d), size+len(d.Body); len(composed) < compareBatch && size < verifyBytes {
+			return nil
+		}
+		err = c.readBack(ctx, composed)
+		composer.Reset()
+		composed, size = composed[:0], 0
+		return err
+	})
+	if err != nil || len(composed) == 0 {
+		return err
+	}
+	return c.readBack(ctx, composed)
+}
+
+// readBack adds those documents that the sink does not have as they are. An expired one is written for its lookups.
+func (c *comparison) readBack(ctx context.Context, composed []views.Document) error {
+	ids := make([]string, len(composed))
+	for i := range composed {
+		ids[i] = composed[i].ID
+	}
+	held, err := c.set.readBack(ctx, c.generation, ids)
+	if err != nil {
+		return err
+	}
+	var different []string
+	for i, id := range ids {
+		if !bytes.Equal(held[i].Body, composed[i].Body) {
+			different = append(different, id)
+		}
+	}
+	return c.add(ctx, different...)
+}
+
+// findOrphans adds the documents in the sink that have no root row.
+func (c *comparison) findOrphans(ctx context.Context) error {
+	visit := func(id string) error {
+		if c.tenants[c.view.TenantOf(id)] == nil {
+			return nil
+		}
+		if key, err := c.view.Key(id); err == nil {
+			if found, err := c.view.Exists(c.snapshot, key); found || err != nil {
+				return err
+			}
+		}
+		return c.add(ctx, id)
+	}
+	lister, byPrefix := c.generation.(PrefixLister)
+	for name, t := range c.tenants {
+		if t.empty {
+			continue
+		}
+		if !byPrefix {
+			return c.set.visitIDs(ctx, c.generation.IDs, visit)
+		}
+		list := func(ctx context.Context, visit func(string) error) error {
+			return lister.IDsWithPrefix(ctx, c.view.TenantPrefix(name), visit)
+		}
+		if err := c.set.visitIDs(ctx, list, visit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// add notes documents that must be written, and writes them when there are enough.
+func (c *comparison) add(ctx context.Context, ids ...string) error {
+	if c.ids = append(c.ids, ids...); len(c.ids) < compareBatch {
+		return context.Cause(ctx)
+	}
+	return c.flush(ctx)
+}
+
+func (c *comparison) flush(ctx context.Context) error {
+	if len(c.ids) == 0 {
+		return nil
+	}
+	slices.Sort(c.ids)
+	q := refreshRequest{ids: slices.Compact(c.ids), done: make(chan error, 1)}
+	c.ids, c.different = nil, c.different+len(q.ids)
+	return c.write(ctx, q)
+}

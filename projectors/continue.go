@@ -1,0 +1,75 @@
+package projectors
+
+import (
+	"context"
+	"fmt"
+)
+
+// Continuer is implemented by a Store whose live generation can get another definition in place.
+type Continuer interface {
+	// Fits reports whether this store and that of an earlier definition create generations with the same mapping.
+	Fits(earlier Store) bool
+	// Relabel replaces Hash, Binding and Definition of the live generation in one step. It is called on the store of the
+	// new definition, and may be repeated. A Generation that is open stays valid.
+	Relabel(ctx context.Context, earlier Store, info Info) error
+}
+
+// Continue is like Redefine, but keeps the live generation if Config.InPlace, views.View.Continuation and the store
+// allow that. It then returns as soon as the generation has the new definition. The tenants whose documents may differ
+// are Stale until the runner has compared them with the sink.
+func (r *Runner) Continue(ctx context.Context, d Definition, progress Progress) error {
+	if err := r.change(ctx, switchRequest{def: define(d), progress: progress, inPlace: r.cfg.InPlace}); err != nil {
+		return fmt.Errorf("continue %s: %w", r.cfg.Name, err)
+	}
+	return nil
+}
+
+// continues reports whether a generation of an earlier definition can get this one in place.
+func (d *definition) continues(earlier *definition) bool {
+	store, ok := d.Store.(Continuer)
+	_, alike := d.View.Continuation(earlier.View)
+	return ok && alike && store.Fits(earlier.Store)
+}
+
+// continueWith gives the live generation the requested definition, between two rounds. The checkpoint names the changed
+// tenants first. So after a crash they are compared by whichever definition the generation has.
+func (f *follower) continueWith(ctx context.Context, request switchRequest) (err error) {
+	defer func() { request.answer(err) }()
+	gs, was, def := f.set, f.def, request.def
+	if !def.continues(was) {
+		request.answer(errNotFollowing) // another generation has become live since the request
+		return nil
+	}
+	changed, _ := def.View.Continuation(was.View)
+	for _, name := range changed {
+		f.stale.redefine(name, was.View.Tenant(name), def.View.Tenant(name))
+	}
+	f.publishStale()
+	if err := f.saver.save(ctx); err != nil {
+		return err
+	}
+	info := f.info
+	info.Hash, info.Binding, info.Definition = def.hash, def.binding, def.View.Stored()
+	gs.unsettled = request
+	err = gs.ask(ctx, fmt.Sprintf("store the definition of generation %d", info.Number), func() error {
+		if err := gs.confirm(ctx); err != nil {
+			return err
+		}
+		return def.Store.(Continuer).Relabel(ctx, was.Store, info)
+	})
+	if err != nil {
+		return err
+	}
+	f.stopPasses()
+	f.def, f.info = def, info
+	f.publishStale()
+	gs.inventory.relabel(info)
+	gs.setReachable(info, def, true)
+	gs.refused.Store(nil)
+	gs.observers.close(errRelabeled)
+	gs.observers.open(f)
+	gs.settle(def)
+	gs.compiled.keepOnly(gs.inventory.list())
+	gs.log.Info("generation continued with another definition", "generation", info.Number, "changed", len(changed))
+	return nil
+}

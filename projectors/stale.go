@@ -1,0 +1,201 @@
+package projectors
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/views"
+)
+
+// Stale names the tenants whose documents the watermark does not cover: they are paused, their tables are being loaded,
+// or they are being compared with the sink. A view without tenants has the name "", and its watermark stays meanwhile.
+// The lists are sorted, and must not be changed.
+type Stale struct {
+	Branches []string `json:"branches"`
+	// Foreign has those that may still have documents of another root table. Access rules must not grant these.
+	Foreign []string `json:"foreign,omitempty"`
+	// Since has, by tenant, when the watermark last covered it.
+	Since map[string]time.Time `json:"since"`
+}
+
+// has reports whether a tenant is stale. s may be nil.
+func (s *Stale) has(tenant string) bool { return s != nil && slices.Contains(s.Branches, tenant) }
+
+// Stale returns the stale tenants of the live generation, with those of PauseBranches. Call it after Watermark, whose
+// channel is also closed when the result changes. It does no I/O.
+func (r *Runner) Stale() Stale {
+	paused := r.pauses.ofBranches()
+	stale := *cmp.Or(r.stale.Load(), &Stale{})
+	if len(paused) > 0 {
+		stale.Branches = slices.AppendSeq(slices.Clone(stale.Branches), maps.Keys(paused))
+		slices.Sort(stale.Branches)
+		stale.Branches = slices.Compact(stale.Branches)
+	}
+	return stale
+}
+
+// StaleSince returns the earliest time since which one of some tenants is Stale, or the zero time if none is.
+func (r *Runner) StaleSince(includes func(tenant string) bool) (since time.Time) {
+	stale := r.Stale()
+	r.pauses.mu.Lock()
+	paused := r.pauses.branchesSince
+	r.pauses.mu.Unlock()
+	for _, name := range stale.Branches {
+		if own := cmp.Or(stale.Since[name], paused); includes(name) && (since.IsZero() || own.Before(since)) {
+			since = own
+		}
+	}
+	return since
+}
+
+// staleError refuses work on a document of a stale tenant.
+func staleError(id string) error {
+	return fmt.Errorf("document %s waits for a comparison with its changed tables", id)
+}
+
+// staleTenant is the state of one stale tenant. It is first suspended: rounds skip its documents. When its tables are
+// ready and the follower has passed all earlier events, rounds write them again, and a comparison finds the others.
+type staleTenant struct {
+	readyAt *event.Offset // the mirror's position since which its tables are ready; nil while they are not
+	since   time.Time     // see Stale.Since
+	resumed bool
+	foreign bool // see Stale.Foreign
+	empty   bool // it is new, so the sink has none of its documents
+}
+
+// staleTenants is the part of a live follower that Config.InPlace needs. Workers only read suspended.
+type staleTenants struct {
+	tenants   map[string]*staleTenant
+	suspended atomic.Pointer[map[string]bool]
+	saved     *Stale                   // for checkpoints; nil without stale tenants
+	loads     map[uint32]pglogrepl.LSN // by table, the last load that has suspended its tenants
+	covered   time.Time                // when the watermark last moved
+
+	running  *comparison // nil if none runs
+	compared chan error  // receives its result; nil if none runs
+	retryAt  time.Time   // no comparison begins earlier
+}
+
+// restore begins with the stale tenants of a checkpoint.
+func (s *staleTenants) restore(cp Checkpoint) {
+	saved := cp.Stale
+	s.covered = cmp.Or(cp.Time, time.Now())
+	s.tenants, s.loads, s.saved = map[string]*staleTenant{}, map[uint32]pglogrepl.LSN{}, saved
+	for _, name := range cmp.Or(saved, &Stale{}).Branches {
+		s.tenants[name] = &staleTenant{since: saved.Since[name], foreign: slices.Contains(saved.Foreign, name)}
+	}
+}
+
+// suspend makes a tenant wait for its tables again, and reports whether rounds wrote its documents until now. A
+// comparison that has begun no longer counts for it.
+func (s *staleTenants) suspend(name string) bool {
+	was := s.tenants[name]
+	if was != nil && !was.resumed {
+		was.readyAt = nil
+		return false
+	}
+	was = cmp.Or(was, &staleTenant{since: s.covered})
+	s.tenants[name] = &staleTenant{since: was.since, foreign: was.foreign}
+	return true
+}
+
+// redefine suspends a tenant that gets another branch. Either branch may be nil.
+func (s *staleTenants) redefine(name string, was, now *views.View) {
+	added := was == nil && s.tenants[name] == nil
+	s.suspend(name)
+	t := s.tenants[name]
+	t.empty = t.empty || added
+	t.foreign = t.foreign || name != "" && was != nil && (now == nil || now.Root().OID != was.Root().OID)
+}
+
+// skips reports whether the document of a key belongs to a suspended tenant.
+func (f *follower) skips(key []byte) bool {
+	suspended := f.stale.suspended.Load()
+	return suspended != nil && len(*suspended) > 0 && (*suspended)[f.def.View.TenantOf(f.def.View.ID(key))]
+}
+
+// inPlace reports whether a load suspends tenants, instead of ending the follower.
+func (f *follower) inPlace() bool { return f.live && f.set.cfg.InPlace }
+
+// suspendUnready suspends the tenants that are paused, or have a table that is or was loaded again.
+func (f *follower) suspendUnready() {
+	if !f.inPlace() {
+		return
+	}
+	var loaded []uint32
+	for oid := range f.def.tables {
+		state, _, err := f.set.mirror.LoadState(oid)
+		if err != nil || !state.Complete || state.LoadedAt > f.mark.LSN && state.LoadedAt != f.stale.loads[oid] {
+			loaded, f.stale.loads[oid] = append(loaded, oid), state.LoadedAt
+		}
+	}
+	paused, changed := f.set.pauses.ofBranches(), false
+	if len(loaded) == 0 && len(paused) == 0 {
+		return
+	}
+	slices.Sort(loaded)
+	isLoaded := func(oid uint32) bool {
+		_, found := slices.BinarySearch(loaded, oid)
+		return found
+	}
+	for _, name := range f.def.View.Tenants() {
+		if _, ok := paused[name]; ok || slices.ContainsFunc(f.def.View.Tenant(name).Tables(), isLoaded) {
+			changed = f.stale.suspend(name) || changed
+		}
+	}
+	if changed {
+		f.publishStale()
+	}
+}
+
+// publishStale passes the stale tenants on to rounds, readers and the next checkpoint.
+func (f *follower) publishStale() {
+	s, suspended := &f.stale, map[string]bool{}
+	s.saved = &Stale{Branches: slices.Sorted(maps.Keys(s.tenants)), Since: map[string]time.Time{}}
+	for _, name := range s.saved.Branches {
+		if s.saved.Since[name] = s.tenants[name].since; !s.tenants[name].resumed {
+			suspended[name] = true
+		}
+		if s.tenants[name].foreign {
+			s.saved.Foreign = append(s.saved.Foreign, name)
+		}
+	}
+	if len(s.tenants) == 0 {
+		s.saved = nil
+	}
+	s.suspended.Store(&suspended)
+	f.view = f.def.View.Ignoring(suspended)
+	f.set.stale.Store(s.saved)
+	f.set.watermark.wake()
+	f.saver.offer(f.checkpoint(f.mark.LSN), f.events, true)
+}
+
+// staleWarnings returns a sentence for each paused tenant, and one for the other stale ones.
+func (r *Runner) staleWarnings() (warnings []string) {
+	const shown = 5
+	paused := r.pauses.ofBranches()
+	var others []string
+	for _, name := range r.Stale().Branches {
+		if why, ok := paused[name]; ok {
+			warnings = append(warnings, fmt.Sprintf("tenant %s is paused: %s", name, why))
+		} else {
+			others = append(others, name)
+		}
+	}
+	if len(others) == 0 {
+		return warnings
+	}
+	if len(others) > shown {
+		others = append(others[:shown], fmt.Sprintf("%d more", len(others)-shown))
+	}
+	of := cmp.Or(strings.Join(others, ", "), "the view")
+	return append(warnings, "reads with a token wait until the documents of "+of+" are compared with their tables")
+}
