@@ -134,6 +134,9 @@ func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 		if err != nil {
 			return nil, s.classify("list generations", err)
 		}
+		if p := s.live.Load(); p != nil && p.number == number && p.record.Hash != r.Hash { // it was relabeled
+			s.live.CompareAndSwap(p, nil)
+		}
 		infos = append(infos, projectors.Info{
 			Number: number, Hash: r.Hash, Definition: r.Definition, Epoch: r.Epoch, Deployment: r.Deployment, Created: r.Created,
 			Binding: r.Binding, Live: live.Val() == pointerText(number, r.Identity),

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -258,13 +259,21 @@ const idsPage = 10_000
 
 // IDs implements projectors.Generation.
 func (g *generation) IDs(ctx context.Context, visit func(id string) error) error {
-	after := "" // no document has an empty id
+	return g.IDsWithPrefix(ctx, "", visit)
+}
+
+// IDsWithPrefix implements projectors.PrefixLister. Ids are ordered by their bytes.
+func (g *generation) IDsWithPrefix(ctx context.Context, prefix string, visit func(id string) error) error {
+	from := prefix
 	for {
-		ids, err := g.idsAfter(ctx, after)
+		ids, err := g.idsFrom(ctx, from)
 		if err != nil {
 			return fmt.Errorf("list documents of %s: %w", g.store.view, g.readError(err))
 		}
 		for _, id := range ids {
+			if !strings.HasPrefix(id, prefix) {
+				return nil
+			}
 			if err := visit(id); err != nil {
 				return err
 			}
@@ -272,14 +281,14 @@ func (g *generation) IDs(ctx context.Context, visit func(id string) error) error
 		if len(ids) < idsPage {
 			return nil
 		}
-		after = ids[len(ids)-1]
+		from = ids[len(ids)-1] + "\x01" // the next possible id, because text has no zero byte
 	}
 }
 
-func (g *generation) idsAfter(ctx context.Context, after string) ([]string, error) {
+func (g *generation) idsFrom(ctx context.Context, from string) ([]string, error) {
 	ctx, cancel := g.store.client.bounded(ctx)
 	defer cancel()
-	rows, err := g.store.client.pool.Query(ctx, `SELECT _id FROM `+g.table+` WHERE _deleted IS NULL AND _id > $1 ORDER BY _id LIMIT $2`, after, idsPage)
+	rows, err := g.store.client.pool.Query(ctx, `SELECT _id FROM `+g.table+` WHERE _deleted IS NULL AND _id >= $1 ORDER BY _id LIMIT $2`, from, idsPage)
 	if err != nil {
 		return nil, err
 	}

@@ -45,6 +45,8 @@ type Client struct {
 	closed    error // what Close returned
 
 	outsizePatience time.Duration
+
+	origins sync.Map // by the hash of a definition; see Store.origin
 }
 
 // NewClient makes a client. It reads the CA file and the configuration of AWS; it does not connect.

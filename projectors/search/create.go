@@ -54,7 +54,11 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 }
 
 func (s *Store) create(ctx context.Context, g *Generation, info projectors.Info) error {
-	body := s.index.filling(g.names.writer, meta{Format: metaFormat, View: s.view, Enabled: s.index.enabled, Info: info})
+	origin, about := s.origin(), meta{Format: metaFormat, View: s.view, Enabled: s.index.enabled, Info: info}
+	if origin != s.hash {
+		about.Origin = origin
+	}
+	body := s.indexFor(origin).filling(g.names.writer, about)
 	if g.term != 0 {
 		delete(body, "aliases")
 	}

@@ -19,6 +19,8 @@ type sharedState struct {
 	promoting sync.Mutex
 	term      atomic.Uint64 // see UseTerm
 	repeats   repeats
+	// Warnings about the aliases of users, from the last promotion and the last listing. Both may be nil.
+	refusedAliases, leftAliases atomic.Pointer[[]string]
 
 	mu      sync.Mutex
 	stores  map[string]*Store // by the hash of their definition

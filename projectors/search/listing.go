@@ -21,6 +21,8 @@ type meta struct {
 	View   string `json:"view"`
 	// Enabled is indexDefinition.enabled. Earlier versions store none, and ignore it.
 	Enabled []string `json:"enabled,omitempty"`
+	// Origin is the hash in the name of idField, if Relabel has made it differ from Hash.
+	Origin string `json:"origin,omitempty"`
 	projectors.Info
 }
 
@@ -109,8 +111,13 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 			return nil, projectors.Fatalf("delete or rename the index, or use another prefix",
 				"index %s was not made by this version of Lanternist for view %s", name, s.view)
 		}
-		s.saw(name, state.Mappings.Meta.Lanternist.Hash)
+		about := state.Mappings.Meta.Lanternist
+		s.saw(name, about.Hash)
+		if _, live := state.Aliases[s.names.alias]; live {
+			s.client.origins.Store(about.Hash, about.origin())
+		}
 		states[name] = state
 	}
+	s.noteLeftAliases(states)
 	return states, nil
 }

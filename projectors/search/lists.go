@@ -27,7 +27,7 @@ func (s *Store) searchFor(ctx context.Context, p *plan, body object) (*searchAns
 }
 
 func (s *Store) byScoreAndID() []any {
-	return []any{object{query.ScoreField: object{"order": "desc"}}, object{s.idField: object{"order": "asc"}}}
+	return []any{object{query.ScoreField: object{"order": "desc"}}, object{s.idField(): object{"order": "asc"}}}
 }
 
 // listBody returns the parts that the requests of both lists have in common.

@@ -20,7 +20,7 @@ func (g *Generation) Pending(ctx context.Context, after string, limit int) ([]st
 	}
 	body := object{
 		"size": limit, "_source": false, "track_total_hits": false, "query": inState(statePending),
-		"sort": []any{object{g.store.idField: object{"order": "asc"}}}, "search_after": []string{after},
+		"sort": []any{object{g.store.idField(): object{"order": "asc"}}}, "search_after": []string{after},
 	}
 	var answer searchAnswer
 	err := g.store.client.do(ctx, call{method: http.MethodPost, path: "/" + g.names.writer + "/_search", body: body}, &answer)

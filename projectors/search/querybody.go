@@ -193,9 +193,9 @@ func (p *plan) sortBody() []any {
 // byID returns the sort key of the id. It has the direction of the first field, as in Postgres.
 func (s *Store) byID(p *plan) object {
 	if len(p.Sorts) > 0 && p.Sorts[0].On != nil && p.Sorts[0].Descending {
-		return object{s.idField: object{"order": "desc"}}
+		return object{s.idField(): object{"order": "desc"}}
 	}
-	return object{s.idField: object{"order": "asc"}}
+	return object{s.idField(): object{"order": "asc"}}
 }
 
 // totalOrder returns the sort clause of a search without a restriction. Where several pages may be read, it ends with a

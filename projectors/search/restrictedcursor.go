@@ -32,7 +32,7 @@ func hashOfSort(values json.RawMessage) []byte {
 
 // cursorAfter returns the cursor of a page that ends with a hit.
 func (s *Store) cursorAfter(p *plan, last *answerHit, matches total) (string, error) {
-	c := restrictedCursor{After: last.Sort, Query: p.fingerprint(), Total: matches, Definition: s.hash}
+	c := restrictedCursor{After: last.Sort, Query: p.fingerprint(), Total: matches, Definition: s.origin()}
 	if len(c.After) > afterBytesMax {
 		c.After, c.ID, c.Hash = nil, last.ID, hashOfSort(last.Sort)
 	}
@@ -54,7 +54,7 @@ func (s *Store) continueFrom(ctx context.Context, p *plan) (c restrictedCursor, 
 		return c, errForeignCursor
 	case !slices.Equal(c.Query, p.fingerprint()):
 		return c, errOtherQuery
-	case c.Definition != s.hash:
+	case c.Definition != s.origin():
 		return c, fmt.Errorf("%w: the view's definition has changed", ErrCursorExpired)
 	case c.ID != "":
 		c.After, err = s.sortValues(ctx, p, c)

@@ -30,10 +30,8 @@ type Store struct {
 	ruled    *views.View // nil unless it is prepared for restricted searches
 	nameFail error       // the view's name cannot be an index name
 
-	// idField orders documents by their ids; "" if they do not have idMember. Its name has the hash of the definition. So an
-	// index of another definition refuses the sort, also if another process has just promoted it.
-	idField string
-	terms   *termsWriter // nil without a text section
+	storesIDs bool         // documents have idMember
+	terms     *termsWriter // nil without a text section
 
 	hash string // of the definition; "" if it is unknown
 	*sharedState
@@ -198,10 +196,18 @@ func (s *Store) awaitCopies(ctx context.Context, g *Generation) error {
 
 // Promote implements projectors.Store. The index is refreshed first, so that the first reader sees every document.
 func (s *Store) Promote(ctx context.Context, number int) error {
-	if _, err := s.state(ctx, number); err != nil {
+	if s.nameFail != nil {
+		return s.nameFail
+	}
+	states, err := s.heldStates(ctx)
+	if err != nil {
 		return err
 	}
 	g := s.generation(number)
+	state, ok := states[g.names.index]
+	if !ok {
+		return fmt.Errorf("promote %s: %w", g.names.index, projectors.ErrNoGeneration)
+	}
 	if s.prepared.Load() != int64(number) {
 		if err := s.goLive(ctx, g); err != nil {
 			return fmt.Errorf("promote %s: %w", g.names.index, err)
@@ -214,7 +220,10 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 	s.promoting.Lock()
 	defer s.promoting.Unlock()
 	s.begin(s, g.names.index)
-	err := s.change(ctx, removeAlias(s.names.pattern, s.names.alias, false), addAlias(g.names.index, s.names.alias, false))
+	err = s.moveAliases(ctx, states, g.names.index)
+	if about := state.Mappings.Meta.Lanternist; err == nil {
+		s.client.origins.Store(about.Hash, about.origin())
+	}
 	s.end(s, err)
 	if isKind(err, "invalid_alias_name_exception") { // an index of that name was created after the view's indices were listed
 		if listed, listErr := s.list(ctx); listErr == nil {

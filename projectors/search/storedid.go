@@ -3,6 +3,7 @@ package search
 import (
 	"bytes"
 	"encoding/json"
+	"maps"
 
 	"github.com/lanternist/lanternist/views"
 )
@@ -22,10 +23,8 @@ func defined(c *Client, view *views.View) *Store {
 	if !view.Prepared() && view.Text() == nil {
 		return s
 	}
-	own := properties{"id": object{
-		"type": "keyword", "index": false, "doc_values": false, "fields": object{view.Hash(): object{"type": "keyword"}},
-	}}
-	s.idField, s.index.properties[idObject] = idMember+"."+view.Hash(), object{"properties": own}
+	own := properties{"id": idMapping(view.Hash())}
+	s.storesIDs, s.index.properties[idObject] = true, object{"properties": own}
 	if view.Prepared() {
 		s.ruled = view
 	}
@@ -37,6 +36,25 @@ func defined(c *Client, view *views.View) *Store {
 		s.index.settings[sourceVectorsSetting] = false
 	}
 	return s
+}
+
+// idField returns the field that orders documents by their ids. Its name has the hash of the definition, or of one that
+// it continues. So an index of another definition refuses the sort, also if another process has just promoted it.
+func (s *Store) idField() string { return idMember + "." + s.origin() }
+
+func idMapping(origin string) object {
+	return object{"type": "keyword", "index": false, "doc_values": false, "fields": object{origin: object{"type": "keyword"}}}
+}
+
+// indexFor returns the definition of the store's indices with a given hash in the name of idField.
+func (s *Store) indexFor(origin string) indexDefinition {
+	index := s.index
+	if s.storesIDs {
+		own := maps.Clone(index.properties[idObject].(object)["properties"].(properties))
+		own["id"], index.properties = idMapping(origin), maps.Clone(index.properties)
+		index.properties[idObject] = object{"properties": own}
+	}
+	return index
 }
 
 // appendIDMember appends the member with the id, and the end of the document.

@@ -43,15 +43,15 @@ func (s *Store) unindexedPaths(ctx context.Context) ([]string, error) {
 	return nil, nil
 }
 
-// Warnings names the mapped fields that the live index lacks, as far as Maintain or a search has found them. It does no
-// I/O.
+// Warnings names the mapped fields that the live index lacks, as far as Maintain or a search has found them. It also
+// names the aliases of users that are not on that index. It does no I/O.
 func (s *Store) Warnings() (warnings []string) {
 	if known := s.unindexed.Load(); known != nil && known.moves == s.visible.moves() {
 		for _, path := range known.paths {
 			warnings = append(warnings, s.notIndexed(path))
 		}
 	}
-	return warnings
+	return append(warnings, s.aliasWarnings()...)
 }
 
 func (s *Store) notIndexed(path string) string {

@@ -38,6 +38,8 @@ func Run(t *testing.T, open func(t *testing.T, view *views.View) Sink) {
 		{"ids", ids},
 		{"values", values},
 		{"concurrent writes", concurrentWrites},
+		{"relabel", relabel},
+		{"ids with a prefix", idsWithPrefix},
 		{"drop", drop},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(t, open(t, View(t))) })

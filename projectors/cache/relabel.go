@@ -1,0 +1,51 @@
+package cache
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/lanternist/lanternist/projectors"
+)
+
+var _ projectors.Continuer = (*Store)(nil)
+
+// Fits implements projectors.Continuer.
+func (s *Store) Fits(earlier projectors.Store) bool {
+	other, ok := earlier.(*Store)
+	return ok && s.ttl == other.ttl && slices.Equal(s.lookups, other.lookups)
+}
+
+// Relabel implements projectors.Continuer.
+func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info projectors.Info) error {
+	if err := s.relabel(ctx, info); err != nil {
+		return s.classify("relabel generation", err)
+	}
+	s.live.Store(nil)
+	if other, ok := earlier.(*Store); ok && other.hash != s.hash {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		delete(s.readers, other.hash)
+	}
+	return nil
+}
+
+func (s *Store) relabel(ctx context.Context, info projectors.Info) error {
+	select {
+	case s.checking <- struct{}{}: // a check of evictions writes the record, too
+		defer func() { <-s.checking }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	r, ok, err := s.record(ctx, info.Number)
+	if !ok {
+		return cmp.Or(err, errGone(info.Number))
+	}
+	r.Hash, r.Binding, r.Definition = info.Hash, info.Binding, info.Definition
+	text, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return s.change(ctx, command{"hset", s.generationsKey(), info.Number, text})
+}

@@ -1,0 +1,74 @@
+package search
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"reflect"
+
+	"github.com/lanternist/lanternist/projectors"
+)
+
+var _ projectors.Continuer = (*Store)(nil)
+
+// Fits implements projectors.Continuer.
+func (s *Store) Fits(earlier projectors.Store) bool {
+	other, ok := earlier.(*Store)
+	return ok && reflect.DeepEqual(s.indexFor(s.hash), other.indexFor(s.hash))
+}
+
+// Relabel implements projectors.Continuer. It changes the index through the writers' alias, which a higher term removes.
+func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info projectors.Info) error {
+	state, err := s.state(ctx, info.Number)
+	if errors.Is(err, projectors.ErrNoGeneration) {
+		return fmt.Errorf("%w: %w", err, projectors.ErrLost)
+	} else if err != nil {
+		return err
+	}
+	about := *state.Mappings.Meta.Lanternist
+	about.Origin = about.origin()
+	about.Hash, about.Binding, about.Definition = info.Hash, info.Binding, info.Definition
+	s.client.origins.Store(s.hash, about.Origin)
+	var answer struct {
+		Acknowledged bool `json:"acknowledged"`
+	}
+	g, body := s.generation(info.Number), object{"_meta": object{"lanternist": about}}
+	err = s.client.do(ctx, call{method: http.MethodPut, path: "/" + g.names.writer + "/_mapping", body: body}, &answer)
+	if err == nil && !answer.Acknowledged {
+		err = errNotAcknowledged
+	}
+	if err != nil {
+		return fmt.Errorf("relabel %s: %w", g.names.index, g.explain(ctx, classify(err)))
+	}
+	s.saw(g.names.index, s.hash)
+	if other, ok := earlier.(*Store); ok {
+		s.succeed(other)
+	}
+	return nil
+}
+
+// succeed makes the store answer the searches and cursors of an earlier one with the same mapping.
+func (s *Store) succeed(earlier *Store) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for hash, other := range s.stores {
+		if other.hash == earlier.hash {
+			s.stores[hash] = s
+		}
+	}
+	s.live, s.asked = s, s.visible.moves()
+}
+
+// origin returns the hash in the name of the index's idField.
+func (m *meta) origin() string { return cmp.Or(m.Origin, m.Hash) }
+
+// origin returns meta.origin of the indices of the store's definition. A rebuild keeps that of the live index, so
+// searches can sort both.
+func (s *Store) origin() string {
+	if hash, ok := s.client.origins.Load(s.hash); ok {
+		return hash.(string)
+	}
+	return s.hash
+}
