@@ -24,6 +24,8 @@ type Event struct {
 	CausationID   string          `json:"causation_id"`
 	TraceParent   string          `json:"traceparent"`
 	Offset        string          `json:"offset"` // its place in the journal; use it as From to continue after it
+	// Recovered reports that the daemon has found the event by comparing a table with the source.
+	Recovered bool `json:"recovered,omitempty"`
 }
 
 // EventQuery selects events. An event must match every field that is set.

@@ -26,6 +26,9 @@ type Consumer struct {
 	// From is where a relay or queue begins when it is new: now, beginning for all stored events, or existing for the
 	// rows that its tables have, and their changes from now on. Default now.
 	From string `yaml:"from,omitempty"`
+	// Recovered makes a relay or queue also get the differences of a table that has changed without events, for example
+	// in a migration. Default false: it gets only the gap.
+	Recovered bool `yaml:"recovered,omitempty"`
 }
 
 // validateDelivery checks the settings that make a consumer a relay or a queue.
@@ -39,7 +42,7 @@ func (p *parser) validateDelivery(at string, c *Consumer) {
 	case c.Queue != nil || named:
 		p.validateQueue(at+".queue", c.Queue)
 	default:
-		for name, set := range map[string]bool{"when": c.When != "", "pattern": c.Pattern != nil, "from": c.From != ""} {
+		for name, set := range map[string]bool{"when": c.When != "", "pattern": c.Pattern != nil, "from": c.From != "", "recovered": c.Recovered} {
 			if set {
 				p.add(p.line(at+"."+name), "%s.%s is for consumers that events are sent to; add to: with an address, or queue: {}", at, name)
 			}

@@ -108,7 +108,7 @@ func (c *Consumer) Give(e event.Envelope) event.Envelope {
 	written := e.Version
 	var failed error
 	if c.cfg.Mode == Notification {
-		e = event.Envelope{ID: e.ID, Type: e.Type, Source: e.Source, Subject: e.Subject, Key: e.Key, Place: e.Place}
+		e = event.Envelope{ID: e.ID, Type: e.Type, Source: e.Source, Subject: e.Subject, Key: e.Key, Place: e.Place, Recovered: e.Recovered}
 	} else {
 		e, failed = c.cast(e)
 	}
@@ -160,6 +160,9 @@ func appendNotification(dst []byte, e *event.Envelope) []byte {
 		dst = append(dst, "null"...)
 	}
 	dst = append(dst, e.Key...)
+	if e.Recovered {
+		dst = append(dst, `,"recovered":true`...)
+	}
 	dst = append(dst, `,"offset":"`...)
 	dst = append(dst, e.Place.String()...)
 	return append(dst, `"}`...)

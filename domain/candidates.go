@@ -13,13 +13,19 @@ const rememberedTypes = 4096
 // Candidates returns a function that reports whether an event may have an envelope of a wanted type. It costs much less
 // than Append. The function is not safe for concurrent use.
 func (t *Translator) Candidates(wants func(eventType string) bool) func(*event.Event) bool {
-	c := &candidates{translator: t, wants: wants, changes: map[changeKind]candidacy{}, types: map[string]bool{}}
+	return t.CandidatesWith(wants, false)
+}
+
+// CandidatesWith is like Candidates. If recovered is set, it also selects recovered changes, for AppendWithRecovered.
+func (t *Translator) CandidatesWith(wants func(eventType string) bool, recovered bool) func(*event.Event) bool {
+	c := &candidates{translator: t, wants: wants, recovered: recovered, changes: map[changeKind]candidacy{}, types: map[string]bool{}}
 	return c.has
 }
 
 type candidates struct {
 	translator *Translator
 	wants      func(string) bool
+	recovered  bool
 	changes    map[changeKind]candidacy
 	types      map[string]bool
 	lastKind   changeKind
@@ -38,7 +44,12 @@ type candidacy struct {
 }
 
 func (c *candidates) has(ev *event.Event) bool {
-	if ev.Schema == nil || c.translator.see != nil {
+	switch {
+	case ev.Op == event.Gap:
+		return c.translator.misses(ev.GapTable(), c.wants)
+	case !c.recovered && c.translator.isRecoveredChange(ev):
+		return false
+	case ev.Schema == nil || c.translator.see != nil:
 		return true
 	}
 	if kind := (changeKind{ev.Schema, ev.Op}); kind != c.lastKind {

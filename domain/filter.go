@@ -10,8 +10,8 @@ import (
 	"github.com/lanternist/lanternist/projectors/stream"
 )
 
-// Filter selects envelopes: those that match all fields that are set. The zero value selects all of them. Gaps are
-// always selected, because a reader must know that events are missing.
+// Filter selects envelopes: those that match all fields that are set. The zero value selects all of them. A gap is
+// selected if such events may be missing in it.
 type Filter struct {
 	// Tables are schema.table, or schema.* for all of a schema: only envelopes of events of these tables.
 	Tables []string
@@ -38,14 +38,18 @@ func (f *Filter) Validate() error {
 // events returns the part of the filter that applies before an event is translated.
 func (f *Filter) events() stream.Filter { return stream.Filter{Tables: f.Tables} }
 
-func (f *Filter) wants(e *event.Envelope) bool {
+func (f *Filter) wants(t *Translator, e *event.Envelope) bool {
 	if e.Type == event.Type(event.Gap, nil) {
-		return true
+		return t.Gives(e, f.wantsType) || f.wantsType(e.Type)
 	}
-	return (len(f.Types) == 0 || slices.ContainsFunc(f.Types, func(pattern string) bool { return matches(pattern, e.Type) })) &&
+	return f.wantsType(e.Type) &&
 		(f.Subject == "" || f.Subject == e.Subject) &&
 		(f.Key == "" || f.Key == e.KeyText()) &&
 		(f.CorrelationID == "" || f.CorrelationID == e.CorrelationID)
+}
+
+func (f *Filter) wantsType(name string) bool {
+	return len(f.Types) == 0 || slices.ContainsFunc(f.Types, func(pattern string) bool { return matches(pattern, name) })
 }
 
 // matches reports whether a type is the pattern, or is under it when that ends in ".*".

@@ -81,7 +81,7 @@ func (r *Reader) Read(ctx context.Context, bounds stream.Bounds) ([]event.Envelo
 		}
 		r.buf = all[:from]
 		for _, envelope := range all[from:] {
-			if envelope.Place.Compare(r.after) > 0 && r.filter.wants(&envelope) {
+			if envelope.Place.Compare(r.after) > 0 && r.filter.wants(r.translator, &envelope) {
 				r.buf = append(r.buf, envelope)
 			}
 		}

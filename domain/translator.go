@@ -88,11 +88,21 @@ func (t *Translator) now(then *row.Schema) *row.Schema {
 }
 
 // Append appends the envelopes of an event of the journal, in order of place. There are none for the context of a
-// transaction, and for the deletion of an outbox's rows. If a row or message should be an event and is not a valid one,
-// its envelope is that of the change or message, with the reason in its metadata: see ProblemsMember.
+// transaction, for a recovered change, and for the deletion of an outbox's rows. If a row or message should be an event
+// and is not a valid one, its envelope is that of the change or message, with the reason in its metadata: see
+// ProblemsMember.
 //
 // A rule may need other rows of the transaction. Then an error can wrap ErrIncomplete, or come from the journal.
 func (t *Translator) Append(ctx context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error) {
+	if t.isRecoveredChange(ev) {
+		return dst, nil
+	}
+	return t.AppendWithRecovered(ctx, dst, ev)
+}
+
+// AppendWithRecovered is like Append, and also appends the envelope of a recovered change. Rules make no events of it,
+// because the application may have reached that state in several steps, or not by a write at all.
+func (t *Translator) AppendWithRecovered(ctx context.Context, dst []event.Envelope, ev *event.Event) ([]event.Envelope, error) {
 	if ev.GivesContext() || ev.Derived { // the change of a fold's row only repeats the event
 		return dst, nil
 	}
@@ -105,7 +115,7 @@ func (t *Translator) Append(ctx context.Context, dst []event.Envelope, ev *event
 		return dst, nil
 	}
 	dst = append(dst, e)
-	if ev.Schema == nil {
+	if ev.Schema == nil || ev.Transaction.Recovered {
 		return dst, nil
 	}
 	if m := t.meaning(ev.Schema); len(m.rules) > 0 {

@@ -19,10 +19,10 @@ import (
 
 // cloudAttribute is an attribute of a CloudEvent. get returns its text, or "" for none, and set parses it.
 type cloudAttribute struct {
-	name   string
-	number bool // an Integer, which is no string in JSON
-	get    func(e *Envelope) string
-	set    func(e *Envelope, text string) error
+	name string
+	bare bool // an Integer or a Boolean, which is no string in JSON
+	get  func(e *Envelope) string
+	set  func(e *Envelope, text string) error
 }
 
 // cloudAttributes are all attributes but specversion and datacontenttype. Names have lower-case letters and digits
@@ -41,7 +41,7 @@ var cloudAttributes = []cloudAttribute{
 		e.Time, err = time.Parse(time.RFC3339Nano, text)
 		return err
 	}},
-	{name: "eventversion", number: true, get: func(e *Envelope) string { return omitIf(e.Version == 0, strconv.Itoa(e.Version)) }, set: func(e *Envelope, text string) (err error) {
+	{name: "eventversion", bare: true, get: func(e *Envelope) string { return omitIf(e.Version == 0, strconv.Itoa(e.Version)) }, set: func(e *Envelope, text string) (err error) {
 		e.Version, err = strconv.Atoi(text)
 		return err
 	}},
@@ -58,6 +58,10 @@ var cloudAttributes = []cloudAttribute{
 		return omitIf(e.Transaction.LSN == 0, string(appendLSN(make([]byte, 0, 17), e.Transaction.LSN)))
 	}, set: func(e *Envelope, text string) (err error) {
 		e.Transaction.LSN, err = parseLSN(text)
+		return err
+	}},
+	{name: "recovered", bare: true, get: func(e *Envelope) string { return omitIf(!e.Recovered, "true") }, set: func(e *Envelope, text string) (err error) {
+		e.Recovered, err = strconv.ParseBool(text)
 		return err
 	}},
 	// These are strings: an Integer of CloudEvents has 31 bits.
@@ -115,7 +119,7 @@ func (e *Envelope) AppendCloudEvent(dst []byte) []byte {
 		dst = append(dst, `,"`...)
 		dst = append(dst, a.name...)
 		dst = append(dst, `":`...)
-		if a.number {
+		if a.bare {
 			dst = append(dst, value...)
 		} else {
 			dst = row.AppendJSONString(dst, []byte(value))

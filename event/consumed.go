@@ -32,6 +32,9 @@ type Envelope struct {
 	// AggregateType and AggregateID are the parts of the subject of an event from an outbox or a stream of the event store,
 	// "order" and "42". They are "" for other events, and no members of the JSON.
 	AggregateType, AggregateID string
+	// Recovered reports that a comparison with the source has found the event. Time and Transaction are then those of
+	// the comparison.
+	Recovered bool
 }
 
 // TransactionInfo describes an envelope's transaction.
@@ -49,7 +52,8 @@ var null = []byte("null")
 
 // AppendJSON appends the native form: one line of JSON with the members event_id, event_type, event_version, timestamp,
 // source, subject, key, data, metadata, correlation_id, causation_id, traceparent, offset and transaction. What is not
-// known is null. The offset is a string: it does not fit a JSON number everywhere.
+// known is null. The offset is a string: it does not fit a JSON number everywhere. Only a recovered event has the
+// member recovered.
 func (e *Envelope) AppendJSON(dst []byte) []byte {
 	dst = append(dst, `{"event_id":`...)
 	dst = row.AppendJSONString(dst, []byte(e.ID))
@@ -69,6 +73,9 @@ func (e *Envelope) AppendJSON(dst []byte) []byte {
 	dst = appendOptional(dst, "correlation_id", e.CorrelationID)
 	dst = appendOptional(dst, "causation_id", e.CausationID)
 	dst = appendOptional(dst, "traceparent", e.TraceParent)
+	if e.Recovered {
+		dst = append(dst, `,"recovered":true`...)
+	}
 	dst = append(dst, `,"offset":"`...)
 	dst = e.Place.append(dst)
 	dst = append(dst, `","transaction":{"xid":`...)
@@ -112,6 +119,7 @@ func (e *Envelope) Attribute(ev *Event, source Source) {
 	tx := ev.Transaction
 	e.Time, e.Source, e.Place.Offset = tx.CommitTime, source.String(), ev.Offset
 	e.Transaction = TransactionInfo{XID: tx.XID, LSN: tx.CommitLSN, Index: ev.Ordinal, Count: tx.Count}
+	e.Recovered = tx.Recovered && ev.Op != Gap
 	if tx.Context == nil {
 		return
 	}

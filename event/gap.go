@@ -9,9 +9,8 @@ import (
 // GapPrefix is the Prefix of every Gap.
 const GapPrefix = "lanternist.gap"
 
-// GapInfo describes a Gap: changes that are missing in the journal, which an operator has accepted. The tables were
-// loaded again after it, so views are correct. Consumers of events have missed some changes; the source has the current
-// rows.
+// GapInfo describes a Gap: changes that are missing in the journal. The tables are read again after it, so views become
+// correct. Consumers of events have missed some changes; the source has the current rows.
 type GapInfo struct {
 	Reasons  []string  `json:"reasons"`           // codes: "slot-lost", …
 	What     []string  `json:"what"`              // the same as sentences, with their ranges
@@ -45,4 +44,28 @@ func GapOf(e *Event) (info GapInfo, err error) {
 		return info, fmt.Errorf("decode gap %s: %w", e.Offset, err)
 	}
 	return info, nil
+}
+
+// GapTable returns GapInfo.Table of a gap, and "" for any other event.
+func (e *Event) GapTable() string {
+	if e.Op != Gap {
+		return ""
+	}
+	return gapTable(e.Content)
+}
+
+// GapTable is like Event.GapTable.
+func (e *Envelope) GapTable() string {
+	if e.Type != Type(Gap, nil) || e.Subject != GapPrefix {
+		return ""
+	}
+	return gapTable(e.Data)
+}
+
+func gapTable(content []byte) string {
+	var info GapInfo
+	if json.Unmarshal(content, &info) != nil {
+		return "" // any table may be meant
+	}
+	return info.Table
 }

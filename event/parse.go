@@ -25,6 +25,7 @@ func ParseEnvelope(text []byte) (Envelope, error) {
 		CorrelationID string          `json:"correlation_id"`
 		CausationID   string          `json:"causation_id"`
 		TraceParent   string          `json:"traceparent"`
+		Recovered     bool            `json:"recovered"`
 		Place         Place           `json:"offset"`
 		Transaction   struct {
 			XID   uint32 `json:"xid"`
@@ -45,7 +46,7 @@ func ParseEnvelope(text []byte) (Envelope, error) {
 	}
 	return Envelope{
 		ID: e.ID, Type: e.Type, Version: e.Version, Time: e.Time, Source: e.Source, Subject: e.Subject,
-		Key: orNil(e.Key), Data: e.Data, Metadata: orNil(e.Metadata),
+		Key: orNil(e.Key), Data: e.Data, Metadata: orNil(e.Metadata), Recovered: e.Recovered,
 		CorrelationID: e.CorrelationID, CausationID: e.CausationID, TraceParent: e.TraceParent, Place: e.Place,
 		Transaction: TransactionInfo{XID: e.Transaction.XID, LSN: lsn, Index: e.Transaction.Index, Count: e.Transaction.Count},
 	}, nil

@@ -56,7 +56,7 @@ func (s *eventRoutes) auditedEvents(ctx context.Context, in *eventsInput, feed *
 			return nil, s.auditProblem(ctx, err)
 		}
 		if feed.consumer != nil {
-			envelopes = slices.DeleteFunc(envelopes, func(e event.Envelope) bool { return !feed.consumer.Wants(e.Type) })
+			envelopes = slices.DeleteFunc(envelopes, func(e event.Envelope) bool { return !feed.translator.Gives(&e, feed.consumer.Wants) })
 		}
 	}
 	ended := len(envelopes) == 0 && page.next.Place.Offset >= q.Upto

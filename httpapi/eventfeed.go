@@ -22,17 +22,19 @@ const (
 // feed reads events for one client, in the form that the client's consumer receives.
 type feed struct {
 	*domain.Reader
-	filter   domain.Filter
-	consumer *consumers.Consumer // nil: events as they are
-	cloud    bool                // they are written as CloudEvents
-	notes    []string            // names in the request that may be mistakes
+	translator *domain.Translator
+	filter     domain.Filter
+	consumer   *consumers.Consumer // nil: events as they are
+	cloud      bool                // they are written as CloudEvents
+	notes      []string            // names in the request that may be mistakes
 }
 
 // feed returns the feed that a request asks for. begin must be called before it is read.
 func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error) {
 	f := &feed{
-		filter: domain.Filter{Tables: in.Table, Types: in.Type, Subject: in.Subject, Key: in.Key, CorrelationID: in.CorrelationID},
-		cloud:  strings.Contains(in.Accept, cloudEvents),
+		translator: s.translator,
+		filter:     domain.Filter{Tables: in.Table, Types: in.Type, Subject: in.Subject, Key: in.Key, CorrelationID: in.CorrelationID},
+		cloud:      strings.Contains(in.Accept, cloudEvents),
 	}
 	if err := f.filter.Validate(); err != nil {
 		return nil, problem(http.StatusUnprocessableEntity, "%v", err)
@@ -65,7 +67,7 @@ func (f *feed) begin(s *eventRoutes, from domain.Cursor, span stream.Span) {
 func (f *feed) Read(ctx context.Context, bounds stream.Bounds) ([]event.Envelope, error) {
 	envelopes, err := f.Reader.Read(ctx, bounds)
 	if f.consumer != nil {
-		envelopes = slices.DeleteFunc(envelopes, func(e event.Envelope) bool { return !f.consumer.Wants(e.Type) })
+		envelopes = slices.DeleteFunc(envelopes, func(e event.Envelope) bool { return !f.translator.Gives(&e, f.consumer.Wants) })
 	}
 	return envelopes, err
 }

@@ -220,7 +220,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 		}
 		write := func(dst []byte, e *event.Envelope) []byte { return append(e.AppendJSON(dst), '\n') }
 		if c.Consumer != "" {
-			if write, err = c.consumer(cfg); err != nil {
+			if write, err = c.consumer(cfg, translator); err != nil {
 				return err
 			}
 		}
@@ -253,7 +253,7 @@ func (c *eventsExportCmd) stored(a *app, cfg *config.Config, r stream.Range, out
 
 // consumer returns a function that appends an event as the consumer receives it. It appends nothing if the consumer
 // does not read the event.
-func (f *eventsFilter) consumer(cfg *config.Config) (write func(dst []byte, e *event.Envelope) []byte, err error) {
+func (f *eventsFilter) consumer(cfg *config.Config, t *domain.Translator) (write func(dst []byte, e *event.Envelope) []byte, err error) {
 	all, err := storedConsumers(cfg)
 	if err != nil {
 		return nil, err
@@ -263,7 +263,7 @@ func (f *eventsFilter) consumer(cfg *config.Config) (write func(dst []byte, e *e
 		return nil, badInput(err)
 	}
 	return func(dst []byte, e *event.Envelope) []byte {
-		if !consumer.Wants(e.Type) {
+		if !t.Gives(e, consumer.Wants) {
 			return dst
 		}
 		return append(consumer.Append(dst, *e), '\n')

@@ -131,7 +131,7 @@ func (f *feed) follow(ctx context.Context) error {
 
 // handle stores the decisions, and then the checkpoint.
 func (f *feed) handle(ctx context.Context, batch []event.Envelope) error {
-	if gap := slices.IndexFunc(batch, func(e event.Envelope) bool { return e.Type == event.Type(event.Gap, nil) }); gap >= 0 {
+	if gap := slices.IndexFunc(batch, isGapOfStore); gap >= 0 {
 		if err := f.decider.Handle(ctx, batch[:gap]); err != nil {
 			return err
 		}
@@ -143,6 +143,11 @@ func (f *feed) handle(ctx context.Context, batch []event.Envelope) error {
 		return err
 	}
 	return f.save(ctx, batch[len(batch)-1].Place.String())
+}
+
+// isGapOfStore reports whether events of the event store may be missing before an event.
+func isGapOfStore(e event.Envelope) bool {
+	return e.Type == event.Type(event.Gap, nil) && (e.GapTable() == "" || e.GapTable() == "lanternist.events")
 }
 
 // retry calls work until it succeeds or the context ends.

@@ -53,7 +53,7 @@ func (r *events) envelope(ctx context.Context, m *message) (event.Envelope, rela
 	if err != nil {
 		return event.Envelope{}, relay.Change{}, fmt.Errorf("read event %s: %w", m.Offset, err)
 	}
-	envelopes, err := r.parts.Translator.Append(ctx, nil, &ev)
+	envelopes, err := r.parts.Translator.AppendWithRecovered(ctx, nil, &ev)
 	if err != nil {
 		return event.Envelope{}, relay.Change{}, err
 	}

@@ -21,6 +21,7 @@ import (
 var eventEnv = sync.OnceValue(func() *expr.Env {
 	declared := map[string]*cel.Type{
 		"event_version": cel.IntType, "timestamp": cel.TimestampType, "key": cel.DynType, "data": cel.DynType, "metadata": cel.DynType,
+		"recovered": cel.BoolType,
 	}
 	for _, name := range []string{"event_id", "event_type", "source", "subject", "correlation_id", "causation_id", "aggregate_type", "aggregate_id"} {
 		declared[name] = cel.StringType
@@ -139,6 +140,8 @@ func (v *variables) ResolveName(name string) (any, bool) {
 		return e.CorrelationID, true
 	case "causation_id":
 		return e.CausationID, true
+	case "recovered":
+		return e.Recovered, true
 	case "aggregate_type":
 		return e.AggregateType, true
 	case "aggregate_id":

@@ -24,6 +24,8 @@ type Config struct {
 	Preset     Preset
 	Mode       Mode
 	Tombstones bool // a tombstone follows the event that ends a key
+	// Recovered also sends recovered changes.
+	Recovered bool
 	// KeepsCopy reports whether the consumer keeps a copy of a table. Only then does a gap that fails hold later
 	// changes. Default: it keeps none.
 	KeepsCopy func() bool
@@ -82,7 +84,9 @@ func (r *Relay) Configure(cfg *stream.Config) {
 		r.target = confirmedTarget{r.target, cfg.Confirm}
 	}
 	cfg.OnRefusal, cfg.Order, cfg.MaxAttempts = stream.Hold, r.order, cmp.Or(cfg.MaxAttempts, 3)
-	cfg.Select = func() func(*event.Event) bool { return r.cfg.Translator.Candidates(r.cfg.Consumer.Wants) }
+	cfg.Select = func() func(*event.Event) bool {
+		return r.cfg.Translator.CandidatesWith(r.cfg.Consumer.Wants, r.cfg.Recovered)
+	}
 	cfg.BatchEvents = min(max(1000, 8*r.batch.limits.MaxMessages), 16_000) // several full rounds
 	if r.batch.limits.Concurrency > 0 {
 		r.dispatcher = newDispatcher(r.target, newHealth(cfg.MaxAttempts, cfg.Backoff))
@@ -110,7 +114,7 @@ func (r *Relay) order(ctx context.Context, ev *event.Event) (all stream.Order, e
 	if r.mayOvertake(ev) {
 		return all, nil
 	}
-	envelopes, err := r.cfg.Translator.Append(ctx, nil, ev)
+	envelopes, err := r.cfg.Translator.AppendWithRecovered(ctx, nil, ev)
 	if err != nil && projectors.Class(err) != projectors.Permanent {
 		return all, fmt.Errorf("event %s: %w", ev.Offset, err)
 	}
@@ -205,7 +209,7 @@ func (r *Relay) sendRounds(ctx context.Context, events []event.Event, p progress
 // add adds the messages of an event to the batch. If an expression fails, the event is refused and blocks its keys.
 func (r *Relay) add(ctx context.Context, index int, ev *event.Event, p progress) (err error) {
 	var refusal error
-	if r.envelopes, err = r.cfg.Translator.Append(ctx, r.envelopes[:0], ev); err != nil {
+	if r.envelopes, err = r.cfg.Translator.AppendWithRecovered(ctx, r.envelopes[:0], ev); err != nil {
 		if refusal = fmt.Errorf("event %s: %w", ev.Offset, err); projectors.Class(err) != projectors.Permanent {
 			return refusal
 		}

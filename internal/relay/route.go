@@ -137,6 +137,7 @@ func patternForm(e *event.Envelope) map[string]any {
 		"source": e.Source, "detail-type": e.Type, "time": e.Time.UTC().Format("2006-01-02T15:04:05Z"), "resources": []any{e.Subject}, "detail": data,
 		"event_id": e.ID, "event_type": e.Type, "event_version": json.Number(fmt.Sprint(e.Version)), "subject": e.Subject, "data": data,
 		"metadata": decode(e.Metadata), "key": decode(e.Key), "correlation_id": e.CorrelationID, "causation_id": e.CausationID,
+		"recovered": e.Recovered,
 	}
 }
 

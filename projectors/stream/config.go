@@ -21,8 +21,9 @@ type Config struct {
 	Start Position
 	// Filter selects the events that are handed on. Default: all.
 	Filter Filter
-	// Select returns a function that narrows Filter: events for which it returns false are not handed on, except gaps.
-	// Each reader of the journal calls Select once, so the function need not be safe for concurrent use. Default: none.
+	// Select returns a function that narrows Filter: events for which it returns false are not handed on, except gaps of
+	// all tables. Each reader of the journal calls Select once, so the function need not be safe for concurrent use.
+	// Default: none.
 	Select func() func(*event.Event) bool
 	// Existing supplies rows of tables that are handed on between the events of the journal. Default: none.
 	Existing ExistingRows

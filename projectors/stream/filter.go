@@ -10,7 +10,7 @@ import (
 )
 
 // Filter selects events. The zero value selects all. If it has tables, an event must be of one of them. If it has
-// types, an event must be of one of them. Gaps are always selected.
+// types, an event must be of one of them. A gap is selected unless it is of one table, which Tables leaves out.
 type Filter struct {
 	// Tables are schema.table, or schema.* for all of a schema. Logical messages belong to no table.
 	Tables []string
@@ -49,10 +49,11 @@ type selected struct {
 
 func newSelection(f Filter) *selection { return &selection{filter: f, known: map[selected]bool{}} }
 
-// wants reports whether the event is selected. A gap always is, because consumers must know that events are missing.
+// wants reports whether the event is selected.
 func (s *selection) wants(ev *event.Event) bool {
 	if ev.Op == event.Gap {
-		return true
+		table := ev.GapTable()
+		return table == "" || (len(s.filter.Tables) == 0 || among(s.filter.Tables, table)) && (s.narrow == nil || s.narrow(ev))
 	}
 	if s.narrow != nil && !s.narrow(ev) {
 		return false

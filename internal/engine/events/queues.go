@@ -60,7 +60,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	if err != nil {
 		return nil, err
 	}
-	cfg.Select = func() func(*event.Event) bool { return translator.Candidates(consumer.Wants) }
+	cfg.Select = func() func(*event.Event) bool { return translator.CandidatesWith(consumer.Wants, spec.Recovered) }
 	settings := queue.Config{
 		Consumer: consumer, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
 		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),

@@ -89,7 +89,7 @@ func (c *consumerObjects) openRelay(ctx context.Context, spec *consumerSpec) (op
 	}
 	r := &relaying{relay: relay.New(relay.Config{
 		Consumer: consumer, Translator: c.translator, Route: route, Preset: presetOf(spec.To), Mode: relay.Mode(spec.To.Mode),
-		Tombstones: spec.To.Tombstones, KeepsCopy: spec.keepsCopy(sender),
+		Tombstones: spec.To.Tombstones, Recovered: spec.Recovered, KeepsCopy: spec.keepsCopy(sender),
 	}, target)}
 	r.relay.Configure(&cfg)
 	r.Projector, err = stream.New(cfg, r.relay, stream.Parts{

@@ -183,6 +183,8 @@ func (f *processFeed) Handle(ctx context.Context, events []event.Event) (err err
 	var envelopes []event.Envelope
 	for i := range events {
 		switch ev := &events[i]; {
+		case ev.GapTable() != "" && ev.GapTable() != domain.EventStoreTable:
+			// The event store has nothing that was missed, and the rows of an outbox follow as recovered events.
 		case ev.Op == event.Gap:
 			f.host.Logger.Warn("the journal has a gap; inputs are read from the event store, and those of rules and outboxes are lost", "projector", f.name())
 			if err = f.decide(ctx, envelopes); err == nil {
