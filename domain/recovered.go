@@ -11,7 +11,10 @@ import (
 // isRecoveredChange reports whether an event is a difference between two states of a table. A row of an outbox or of
 // the event store is more than that: it is an event of the application, however late it was found.
 func (t *Translator) isRecoveredChange(ev *event.Event) bool {
-	return ev.Schema != nil && ev.Transaction.Recovered && (ev.Op != event.Insert || t.meaning(ev.Schema).written == nil)
+	if ev.Schema == nil || ev.Transaction == nil || !ev.Transaction.Recovered {
+		return false
+	}
+	return ev.Op != event.Insert || t.meaning(ev.Schema).written == nil
 }
 
 // Gives reports whether an envelope is for a reader of the wanted types. A gap is, unless it is of a table that has no
