@@ -236,13 +236,14 @@ func TestLargeParentComposesInBoundedMemory(t *testing.T) {
 		n = 50_000
 	}
 	v := compileView(t, orderView(`latest: {ITEMS, order_by: -line_no, limit: 2, value: line_no}, n: {count: latest}, sum: {sum: latest.price}, last: {max: latest.line_no}`))
-	w := newWorld(t, v)
+	// Without cgo the cache is in the heap, and a compaction can empty it at any time. So it must be below the limit.
+	w := newWorldWith(t, mirror.Config{Dir: t.TempDir(), CacheSize: 6 << 20, MemTableSize: 2 << 20}, v)
 	w.commit(w.insert("orders", record{"id": "1"}))
 	w.fill(orderItems, n, func(i int) record { return record{"order_id": "1", "line_no": strconv.Itoa(i + 1), "price": "2.00"} })
 	want := fmt.Sprintf(`{"id":1,"latest":[%[1]d,%[2]d],"n":%[1]d,"sum":%[3]d.00,"last":%[1]d}`, n, n-1, 2*n)
 	c := scanning(v)
 	c.Limit(256 << 10)
-	if got, err := w.scanned(c, "1"); err != nil || got != want { // this also fills the mirror's cache
+	if got, err := w.scanned(c, "1"); err != nil || got != want {
 		t.Fatalf("%s, %v; want %s", got, err, want)
 	}
 	c = scanning(v)

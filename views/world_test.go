@@ -36,12 +36,17 @@ func (w *world) Schema(id uint32) (*row.Schema, bool) {
 // newWorld opens an empty mirror with the indexes of the views.
 func newWorld(t testing.TB, list ...*View) *world {
 	t.Helper()
+	return newWorldWith(t, mirror.Config{Dir: t.TempDir()}, list...)
+}
+
+func newWorldWith(t testing.TB, cfg mirror.Config, list ...*View) *world {
+	t.Helper()
 	w := &world{t: t, schemas: map[uint32]*row.Schema{}, tables: map[string]map[string]record{}}
 	for _, s := range catalog {
 		w.schemas[s.ID] = s
 		w.tables[s.Name] = map[string]record{}
 	}
-	m, err := mirror.Open(mirror.Config{Dir: t.TempDir()}, w, slog.New(slog.DiscardHandler))
+	m, err := mirror.Open(cfg, w, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
