@@ -118,7 +118,7 @@ func (l *login) takeOverSentinels(o *redis.FailoverOptions) {
 			if conn.AuthACL(ctx, cmp.Or(user, "default"), password).Err() != nil {
 				used := credentials{user, password}
 				if err := l.retry(ctx, conn.Process, used, conn.Process(ctx, used.command(ctx))); err != nil {
-					return err
+					return fmt.Errorf("log in at a sentinel: %w", err) // the client removes the outermost error
 				}
 			}
 		}

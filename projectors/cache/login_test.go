@@ -89,13 +89,12 @@ func changePasswords(t *testing.T, pattern string, require func(password string)
 
 	must(t, os.Remove(file))
 	require("third")
-	resumes := !strings.Contains(pattern, "+sentinel") // the client keeps only the text of a sentinel's error
 	var stopped interface{ Corrected(context.Context) bool }
-	if err := c.Ping(t.Context()); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), file) || errors.As(err, &stopped) != resumes {
+	if err := c.Ping(t.Context()); projectors.Class(err) != projectors.Fatal || !strings.Contains(err.Error(), file) || !errors.As(err, &stopped) {
 		t.Fatalf("refusal with a missing file: %v", err)
 	}
 	must(t, os.WriteFile(file, []byte("third"), 0o600))
-	if resumes && !stopped.Corrected(t.Context()) {
+	if !stopped.Corrected(t.Context()) {
 		t.Error("the projector stays stopped after the file has changed")
 	}
 	must(t, c.Check(t.Context()))
