@@ -14,6 +14,8 @@ export CGO_ENABLED := 0
 WITH_RACE   = GOFLAGS="$(GOFLAGS) -race" $(MAKE) --no-print-directory CGO_ENABLED=1 E2E_BINARY=$(abspath build/race/lanternist)
 RACE_WHOLE := ./journal ./internal/cluster/... ./internal/access/...
 RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine/...
+# These repeat the same concurrent code for minutes. make race runs them.
+RACE_SKIP  := ^Test(CrashAtEveryStep(OfChangedConsumers|BetweenRandomTargets)|SummariesFollowRandomChanges|NonInterference.*)$$
 
 .PHONY: help build test programs e2e-binary examples short race race-core race-compile vet lint fuzz engines engines-table relays bench idle-cost relevance demo verify release clean
 
@@ -46,7 +48,7 @@ race: ## make test with the race detector, also in the daemon
 
 race-core: ## the race detector on the packages with the most concurrency, as in CI
 	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=20m $(RACE_WHOLE)
-	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=20m -short $(RACE_SHORT)
+	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=20m -short -skip '$(RACE_SKIP)' $(RACE_SHORT)
 
 race-compile: ## only compile the packages of race-core
 	CGO_ENABLED=1 $(GO) list -race -export -test $(RACE_WHOLE) $(RACE_SHORT) >/dev/null
