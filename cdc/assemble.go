@@ -27,8 +27,9 @@ type assembler struct {
 	expectLast bool           // the transaction at position must be received again first: see recognize
 	place      event.LogPlace // of the current message, if it is a change
 
-	tables map[uint32]*described // by OID, from the connection's Relation messages
-	values []row.Value           // scratch space
+	tables        map[uint32]*described // by OID, from the connection's Relation messages
+	lastDescribed uint32                // of the last Relation message since the last change
+	values        []row.Value           // scratch space
 
 	// The content of the next Delivery: closed transactions, whose changes come first, then the changes of the open
 	// one.
@@ -95,6 +96,7 @@ func (a *assembler) message(ctx context.Context, m *message, at pglogrepl.LSN, s
 		return a.commit(m.lsn, m.endLSN)
 	case kindRelation:
 		a.tables[m.relation] = &described{definition: bytes.Clone(m.definition)}
+		a.lastDescribed = m.relation
 	case kindTruncate:
 		return a.truncate(ctx, m.relations, size)
 	case kindMessage:
@@ -186,6 +188,10 @@ func (a *assembler) change(ctx context.Context, op event.Op, m *message, size in
 		return err
 	}
 	c := Change{Op: op, Schema: table.schema, Before: m.before, After: m.after}
+	if a.lastDescribed != m.relation && table.schema.Partitioned { // the server describes the table, then the partition
+		c.Partition = a.lastDescribed
+	}
+	a.lastDescribed = 0
 	sent := max(len(table.schema.Columns), len(table.hidden))
 	for _, r := range [2]row.Row{c.Before, c.After} {
 		if r != nil && r.Len() != sent {
@@ -199,6 +205,7 @@ func (a *assembler) change(ctx context.Context, op event.Op, m *message, size in
 }
 
 func (a *assembler) truncate(ctx context.Context, relations []byte, size int) error {
+	a.lastDescribed = 0
 	for at := 0; at < len(relations); at += 4 {
 		table, err := a.table(ctx, binary.BigEndian.Uint32(relations[at:]))
 		if err != nil {

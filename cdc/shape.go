@@ -3,11 +3,9 @@ package cdc
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -23,16 +21,25 @@ type Shape struct {
 	// File changes when the table is rewritten, Attributes when a column's definition is written.
 	File       uint32 `json:"file"`
 	Attributes string `json:"attributes"`
+	// Written has the transaction that last wrote the definition of each column, by its number.
+	Written map[int16]uint32 `json:"written,omitempty"`
 	// Published identifies the table's entry in the publication. It is 0 if the publication does not have the
 	// table. A table that was taken out and added again has another one. Options lists what the publication sends.
 	Published uint32 `json:"published"`
 	Options   string `json:"options"`
+	// OptionsWritten is the transaction that last wrote the publication's options, name or owner.
+	OptionsWritten uint32 `json:"options_written,omitempty"`
 	// Filtered reports that the publication has a row filter for the table.
 	Filtered bool `json:"filtered,omitempty"`
 	// Partitions are those that hold rows, with the file of each.
 	Partitions map[uint32]uint32 `json:"partitions,omitempty"`
 	// Attachments has the transaction that attached each partition, at all levels.
 	Attachments map[uint32]uint32 `json:"attachments,omitempty"`
+	// PartitionColumn is the number of the only column that the table is partitioned by. It is 0 for expressions, and for
+	// columns that are compared in another way than their type's.
+	PartitionColumn int16 `json:"partition_column,omitempty"`
+	// Bounds has the SQL of each partition's bound. A partition of a partition has that of the top one.
+	Bounds map[uint32]string `json:"bounds,omitempty"`
 	// Unlogged is the SQL name of a partition whose changes are not in the log, or "".
 	Unlogged string `json:"unlogged,omitempty"`
 	// Labels has the labels of the enums among the columns' types, by OID.
@@ -84,7 +91,12 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 		       c.relreplident = 'i' AND EXISTS (SELECT FROM pg_index pk, pg_index ri WHERE pk.indrelid = c.oid AND pk.indisprimary AND ri.indrelid = c.oid
 		                AND ri.indisreplident AND NOT (pk.indkey::int2[])[0:pk.indnkeyatts - 1] <@ ri.indkey::int2[]),
 		       CASE WHEN c.relispartition THEN pg_partition_root(c.oid)::text ELSE '' END,
-		       coalesce((SELECT to_jsonb(pr) ->> 'prqual' IS NOT NULL FROM pg_publication_rel pr WHERE pr.prpubid = p.oid AND pr.prrelid = c.oid), false)
+		       coalesce((SELECT to_jsonb(pr) ->> 'prqual' IS NOT NULL FROM pg_publication_rel pr WHERE pr.prpubid = p.oid AND pr.prrelid = c.oid), false),
+		       coalesce(p.xmin, '0'),
+		       (SELECT jsonb_object_agg(a.attnum, a.xmin::text::bigint) FROM pg_attribute a WHERE a.attrelid = c.oid AND a.attnum > 0),
+		       coalesce((SELECT t.partattrs[0] FROM pg_partitioned_table t WHERE t.partrelid = c.oid AND t.partnatts = 1
+		                 AND (SELECT opcdefault FROM pg_opclass WHERE oid = t.partclass[0])
+		                 AND (SELECT collisdeterministic FROM pg_collation WHERE oid = t.partcollation[0]) IS NOT FALSE), 0)
 		  FROM pg_class c LEFT JOIN pg_publication p ON p.pubname = $2
 		 WHERE c.oid = ANY($1::oid[])`, oids, cfg.Publication)
 	if err != nil {
@@ -93,7 +105,8 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 	shapes := map[uint32]*Shape{}
 	var oid uint32
 	var s Shape
-	_, err = pgx.ForEachRow(rows, []any{&oid, &s.Kind, &s.File, &s.Horizon, &s.Attributes, &s.Published, &s.Options, &s.Uncovered, &s.PartitionOf, &s.Filtered}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&oid, &s.Kind, &s.File, &s.Horizon, &s.Attributes, &s.Published, &s.Options, &s.Uncovered, &s.PartitionOf, &s.Filtered,
+		&s.OptionsWritten, &s.Written, &s.PartitionColumn}, func() error {
 		if definitions[oid] != nil {
 			shape := s
 			shape.Definition = definitions[oid]
@@ -102,6 +115,7 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 			}
 			shapes[oid] = &shape
 		}
+		s.Written = nil // the next row needs a map of its own
 		return nil
 	})
 	if err != nil {
@@ -134,14 +148,14 @@ func loadPartitions(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shap
 	for oid, s := range shapes {
 		if s.Kind == "p" {
 			roots = append(roots, oid)
-			s.Partitions, s.Attachments = map[uint32]uint32{}, map[uint32]uint32{}
+			s.Partitions, s.Attachments, s.Bounds = map[uint32]uint32{}, map[uint32]uint32{}, map[uint32]string{}
 		}
 	}
 	if len(roots) == 0 {
 		return nil
 	}
 	rows, err := conn.Query(ctx, withPartitions+`
-		SELECT r.root, c.oid, c.relfilenode, c.relkind <> 'p', i.xmin,
+		SELECT r.root, c.oid, c.relfilenode, c.relkind <> 'p', i.xmin, i.inhparent, coalesce(pg_get_expr(c.relpartbound, 0), ''),
 		       CASE c.relpersistence WHEN 'u' THEN format('%s.%I', c.relnamespace::regnamespace, c.relname) ELSE '' END,
 		       coalesce((SELECT array_agg(ra.attnum) FROM pg_attribute a JOIN pg_attribute ra ON ra.attrelid = r.root AND ra.attname = a.attname
 		                  WHERE a.attrelid = c.oid AND a.atthasmissing AND NOT ra.attisdropped), '{}')
@@ -150,13 +164,14 @@ func loadPartitions(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shap
 	if err != nil {
 		return fmt.Errorf("read partitions: %w", err)
 	}
-	var root, partition, file, attachment uint32
+	var root, partition, file, attachment, parent uint32
+	parents := map[uint32]uint32{}
 	var leaf bool
-	var unlogged string
+	var unlogged, bound string
 	var owed []int16
-	_, err = pgx.ForEachRow(rows, []any{&root, &partition, &file, &leaf, &attachment, &unlogged, &owed}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&root, &partition, &file, &leaf, &attachment, &parent, &bound, &unlogged, &owed}, func() error {
 		s := shapes[root]
-		s.Attachments[partition] = attachment
+		s.Attachments[partition], s.Bounds[partition], parents[partition] = attachment, bound, parent
 		if !leaf {
 			return nil
 		}
@@ -170,6 +185,16 @@ func loadPartitions(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shap
 	})
 	if err != nil {
 		return fmt.Errorf("read partitions: %w", err)
+	}
+	for _, root := range roots {
+		bounds := shapes[root].Bounds
+		for partition := range bounds {
+			top := partition
+			for parents[top] != root {
+				top = parents[top]
+			}
+			bounds[partition] = bounds[top]
+		}
 	}
 	return nil
 }
@@ -211,169 +236,4 @@ func (s *Shape) Sends() bool {
 		}
 	}
 	return s.Kind != "p" || strings.Contains(s.Options, "root")
-}
-
-// Rewritten returns the reason why rows of a table may have changed without an event in the stream since the table had
-// the shape was. It returns "" if they have not.
-func Rewritten(ctx context.Context, conn *pgx.Conn, was, now *Shape) (why string, err error) {
-	return now.rewritten(was, probe{
-		attached: func(partition uint32) (bool, error) { return Attached(ctx, conn, partition) },
-		kept:     func(table uint32) (bool, error) { return hasRowFrom(ctx, conn, table, was.Horizon) },
-	})
-}
-
-// probe queries the source about rows. Both functions are called only if the catalog is not sufficient.
-type probe struct {
-	attached func(partition uint32) (bool, error) // whether a new partition had rows when it was attached
-	kept     func(table uint32) (bool, error)     // whether a table with a new file certainly has the rows of the old file
-}
-
-// Rewritten is like the function Rewritten, for a caller that can only report whether a new partition had rows when it
-// was attached.
-func (s *Shape) Rewritten(was *Shape, attached func(partition uint32) (bool, error)) (string, error) {
-	return s.rewritten(was, probe{attached: attached, kept: func(uint32) (bool, error) { return false, nil }})
-}
-
-func (s *Shape) rewritten(was *Shape, ask probe) (string, error) {
-	if why, err := s.rewrittenColumns(was, ask); why != "" || err != nil {
-		return why, err
-	}
-	for label, text := range was.Labels {
-		if now, ok := s.Labels[label]; ok && now != text {
-			return fmt.Sprintf("label %q of an enum is now %q", text, now), nil
-		}
-	}
-	return s.rewrittenPartitions(was, ask)
-}
-
-// rewrittenPartitions is the part of rewritten that compares partitions.
-func (s *Shape) rewrittenPartitions(was *Shape, ask probe) (string, error) {
-	for partition, xid := range was.Attachments {
-		if now, ok := s.Attachments[partition]; ok && now != xid {
-			return "a partition was detached and attached again", nil
-		}
-	}
-	for leaf, file := range was.Partitions {
-		now, ok := s.Partitions[leaf]
-		if !ok {
-			return "a partition was detached or dropped", nil
-		}
-		if now == file {
-			continue
-		}
-		if kept, err := ask.kept(leaf); err != nil || !kept {
-			return "a partition was truncated or rewritten", err
-		}
-	}
-	for leaf := range s.Partitions {
-		if _, ok := was.Partitions[leaf]; ok {
-			continue
-		}
-		if brought, err := ask.attached(leaf); err != nil || brought {
-			return "a partition with rows was attached", err
-		}
-	}
-	return "", nil
-}
-
-// rewrittenColumns is the part of rewritten that compares columns and the table's own file. A new column alone changes
-// no row, because older rows have its Missing value. VACUUM FULL and CLUSTER write a new file with the same rows, and
-// remove Missing values.
-func (s *Shape) rewrittenColumns(was *Shape, ask probe) (string, error) {
-	moved := s.File != was.File
-	if why := s.changedColumn(was, moved); why != "" || !moved || s.Attributes == was.Attributes {
-		return why, nil
-	}
-	if kept, err := ask.kept(s.Definition.OID); err != nil || !kept {
-		return "it was rewritten when a column was changed", err
-	}
-	return "", nil
-}
-
-// changedColumn returns the reason why a column may have other values than the stream has sent, or "". It compares
-// definitions only. moved reports that the table has a new file.
-func (s *Shape) changedColumn(was *Shape, moved bool) string {
-	for i := range s.Definition.Columns {
-		c := &s.Definition.Columns[i]
-		at, presence := was.Definition.Place(c)
-		switch {
-		case presence == row.NotYet && moved:
-			return fmt.Sprintf("it was rewritten when column %s was added", c.Name)
-		case presence == row.NotYet && c.Missing == nil && slices.Contains(s.Owed, c.Number):
-			return fmt.Sprintf("column %s was added with a default", c.Name)
-		case presence == row.NotYet && was.Definition.Column(c.Name) >= 0:
-			return fmt.Sprintf("column %s was dropped and added again", c.Name)
-		case presence == row.Dropped:
-			return fmt.Sprintf("column %s was not captured before", c.Name)
-		case presence != row.Present:
-			continue
-		}
-		old := &was.Definition.Columns[at]
-		if old.Type.OID != c.Type.OID && (moved || old.Type.Class != c.Type.Class) {
-			return fmt.Sprintf("column %s was %s and is now %s", c.Name, old.Type.Name, c.Type.Name)
-		}
-		if old.Name != c.Name && was.Definition.Column(c.Name) >= 0 {
-			return fmt.Sprintf("column %s was renamed from %s", c.Name, old.Name)
-		}
-	}
-	return ""
-}
-
-// searchedRows is how many rows hasRowFrom reads at most. A rewritten table begins with its oldest rows.
-const searchedRows = 10_000
-
-// hasRowFrom reports whether a table has a row that was written before the transaction horizon. A TRUNCATE, and an
-// ALTER TABLE that computes rows again, leave none. It returns false if it cannot find out.
-func hasRowFrom(ctx context.Context, conn *pgx.Conn, table uint32, horizon uint64) (bool, error) {
-	name, err := readableName(ctx, conn, table)
-	if err != nil || name == "" || horizon == 0 {
-		return false, err
-	}
-	var has bool
-	err = readTables(ctx, conn, func() error {
-		return conn.QueryRow(ctx, fmt.Sprintf(`SELECT EXISTS (SELECT FROM (SELECT xmin FROM ONLY %s LIMIT %d) t
-		WHERE age(t.xmin) > age($1::text::xid8::xid))`, name, searchedRows), strconv.FormatUint(horizon, 10)).Scan(&has)
-	})
-	if isRefusal(err) {
-		return false, nil // such as for row-level security
-	}
-	if err != nil {
-		return false, fmt.Errorf("look for older rows of %s: %w", name, err)
-	}
-	return has, nil
-}
-
-// readableName returns the quoted name of a table, or "" if it does not exist or the session may not read it.
-func readableName(ctx context.Context, conn *pgx.Conn, table uint32) (name string, err error) {
-	err = conn.QueryRow(ctx, `SELECT quote_ident(n.nspname) || '.' || quote_ident(c.relname)
-		FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-		WHERE c.oid = $1 AND has_table_privilege(c.oid, 'SELECT') AND has_schema_privilege(n.oid, 'USAGE')`, table).Scan(&name)
-	if errors.Is(err, pgx.ErrNoRows) {
-		return "", nil
-	}
-	if err != nil {
-		return "", fmt.Errorf("read the name of table %d: %w", table, err)
-	}
-	return name, nil
-}
-
-// Attached reports whether a partition may have had rows when it was attached. A partition that was created as one had
-// none.
-func Attached(ctx context.Context, conn *pgx.Conn, partition uint32) (bool, error) {
-	table, err := readableName(ctx, conn, partition)
-	if err != nil || table == "" {
-		return true, nil //nolint:nilerr // what cannot be read may have brought rows
-	}
-	var brought bool
-	err = readTables(ctx, conn, func() error {
-		return conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM ONLY `+table+` t, pg_inherits i WHERE i.inhrelid = $1
-		AND age(t.xmin) >= age(i.xmin) AND NOT (t.xmin = i.xmin AND t.cmin::text::bigint >= i.cmin::text::bigint))`, partition).Scan(&brought)
-	})
-	if isRefusal(err) {
-		return true, nil // the same
-	}
-	if err != nil {
-		return false, fmt.Errorf("look for older rows of %s: %w", table, err)
-	}
-	return brought, nil
 }

@@ -25,6 +25,9 @@ type Change struct {
 	Prefix  string // of a Message
 	Content []byte // of a Message
 	Place   event.LogPlace
+	// Partition is the OID of the row's partition, at least in the first change of each partition on a connection.
+	// Otherwise it is 0.
+	Partition uint32
 }
 
 // Transaction is a committed transaction, or one bounded part of one that is larger than a Delivery. A logical

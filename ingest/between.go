@@ -61,3 +61,10 @@ func (p *Pump) Do(ctx context.Context, f func(ctx context.Context) error) error 
 	}
 	return f(ctx)
 }
+
+// between is like Do, for changes of the pump's own fields. It also works after the stream has ended.
+func (p *Pump) between(f func()) {
+	p.turn <- struct{}{}
+	defer func() { <-p.turn }()
+	f()
+}

@@ -42,14 +42,15 @@ type WatchConfig struct {
 	Gone func(tables []TableState)
 }
 
-// Watch checks the source's catalog regularly, and whenever Look is called, until ctx ends. It loads a table again if
-// rows changed without events. A table that has left the publication is put back and loaded again. If a table was
+// Watch checks the source's catalog regularly, and whenever Look is called, until ctx ends. If rows changed without
+// events, it appends the differences to the journal. A table that has left the publication is put back. If a table was
 // dropped and another one created with its name, Watch captures the new one. It runs after Start, and waits for a
 // source that is unavailable.
 func (t *Tables) Watch(ctx context.Context, cfg WatchConfig) error {
 	every := cmp.Or(cfg.Every, 5*time.Second)
 	w := &watcher{Tables: t, changed: cfg.Changed, gone: cfg.Gone, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}, refused: map[uint32]string{}}
 	defer w.disconnect()
+	defer t.stopRecoveries()
 	for {
 		err := w.checkTables(ctx)
 		switch {
@@ -91,6 +92,8 @@ type watcher struct {
 	// last has the shapes of the last check. If one equals the stored shape, it is used in its place, because its
 	// Horizon is newer.
 	last map[uint32]*cdc.Shape
+	// streamed has the partitions that only the stream had named when the current check began.
+	streamed map[uint32][]uint32
 	// unpublished has the tables that have left the publication, so that each is logged once.
 	unpublished map[uint32]bool
 	// failed has the last error of each table whose check fails, so that it is logged once.
@@ -131,6 +134,11 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 			return nil, err
 		}
 	}
+	w.stalled, w.streamed = false, w.pump.partitions.list()
+	if err := w.tidyRecoveries(ctx); err != nil {
+		return nil, err
+	}
+	before, _ := w.mirror.Progress()
 	oids := slices.Sorted(maps.Keys(w.captured.since))
 	shapes, read, err := w.catalog.Load(ctx, w.conn, w.source, oids)
 	if err != nil {
@@ -153,13 +161,18 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 		}
 		states = append(states, state)
 	}
+	if !slices.ContainsFunc(oids, func(oid uint32) bool { return w.failed[oid] != "" }) {
+		if err := w.checked.advance(ctx, w.pump.control, before.LSN); err != nil {
+			return nil, err
+		}
+	}
 	if err := w.successors(ctx, states); err != nil {
 		return nil, err
 	}
 	return states, w.replace(ctx, states)
 }
 
-// table compares the current shape of a table with the stored one, and has the table loaded again if necessary.
+// table compares the current shape of a table with the stored one, and corrects what it can.
 func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsaken string) (TableState, error) {
 	was, err := w.shape(ctx, oid)
 	if err != nil {
@@ -167,59 +180,38 @@ func (w *watcher) table(ctx context.Context, oid uint32, now *cdc.Shape, forsake
 	}
 	state := TableState{OID: oid, Name: w.nameOf(oid, was)}
 	if now == nil {
-		return state, nil
+		w.interrupt(oid)
+		return state, w.loader.Remove(ctx, oid)
 	}
 	if state.Now, err = w.register(ctx, now); err != nil {
 		return state, err
 	}
+	if err := w.claimName(ctx, state.Now); err != nil {
+		return state, err
+	}
 	if !now.Sends() {
+		if err := w.suspend(ctx, state.Now); err != nil {
+			return state, err
+		}
 		state.Problem, err = w.publishAgain(ctx, now)
 		if err != nil && ctx.Err() == nil {
 			state.Problem = fmt.Sprintf("%s is not in the publication, and could not be added: %v", state.Now.QualifiedName(), err)
 		}
 		if err != nil || state.Problem != "" {
-			return state, errors.Join(err, w.dropUnpublished(ctx, state.Now, now))
+			return state, errors.Join(err, w.leaveUnpublished(ctx, state.Now))
 		}
 		// publishAgain has read the shape again. The table may have a key now that the first shape lacked.
 		if state.Now, err = w.register(ctx, now); err != nil {
 			return state, err
 		}
-		return state, w.reloadTable(ctx, state.Now, now, "it was not in the publication", true)
 	}
 	delete(w.unpublished, oid)
 	if state.Problem = unfollowed(now); state.Problem != "" && forsaken != "" {
+		w.interrupt(oid)
 		return state, nil
 	}
 	state.Problem = ""
-	hole := was != nil && (was.Published != now.Published || !was.Sends())
-	why := forsaken
-	if hole {
-		why = "it was not in the publication, or not with all of its changes, for a while"
-	}
-	if why == "" && was != nil {
-		if last := w.last[oid]; last != nil && sameShape(last, was) {
-			was = last
-		}
-		why, err = cdc.Rewritten(ctx, w.conn, was, now)
-		if err != nil {
-			return state, err
-		}
-	}
-	if why == "" && was != nil && len(excludedSince(was.Definition, now.Definition)) > 0 {
-		why = "a column is now excluded; " + earlierValues
-	}
-	if why == "" && was != nil && !sameShape(withAttachments(was, now), now) && w.confusable(now.Definition) {
-		why = "a column was dropped and a similar one was added, and earlier changes do not show which of the two they contain"
-	}
-	if why != "" {
-		return state, w.reloadTable(ctx, state.Now, now, why, hole)
-	}
-	w.last[oid] = now
-	w.loader.Add(state.Now) // has an effect only if its load was ended before
-	if was == nil || !sameShape(was, now) {
-		return state, w.putShape(ctx, oid, now)
-	}
-	return state, nil
+	return state, w.reconcile(ctx, state.Now, was, now, forsaken)
 }
 
 // register registers the definition in a shape.
@@ -234,13 +226,6 @@ func (w *watcher) register(ctx context.Context, now *cdc.Shape) (*row.Schema, er
 // confusable reports whether earlier changes could be taken for changes of a new definition.
 func (w *watcher) confusable(now *row.Schema) bool {
 	return slices.ContainsFunc(w.registry.Versions(now.OID), func(s *row.Schema) bool { return cdc.Confusable(s, now) })
-}
-
-// withAttachments returns was with the attachments of now, which a shape of format 1 lacks.
-func withAttachments(was, now *cdc.Shape) *cdc.Shape {
-	s := *was
-	s.Attachments = now.Attachments
-	return &s
 }
 
 func sameShape(a, b *cdc.Shape) bool {
@@ -263,20 +248,6 @@ func unfollowed(s *cdc.Shape) string {
 	return ""
 }
 
-// dropUnpublished makes the mirror drop a table whose changes are missed, until they are sent again.
-func (w *watcher) dropUnpublished(ctx context.Context, s *row.Schema, now *cdc.Shape) error {
-	if err := w.loader.Remove(ctx, s.OID); err != nil {
-		return err
-	}
-	if _, begun, err := w.mirror.LoadState(s.OID); err != nil || !begun {
-		return err
-	}
-	if err := w.putShape(ctx, s.OID, now); err != nil {
-		return err
-	}
-	return w.forget(ctx, []*row.Schema{s})
-}
-
 // nameOf returns the name by which a table was captured.
 func (w *watcher) nameOf(oid uint32, was *cdc.Shape) string {
 	if was != nil {
@@ -286,28 +257,6 @@ func (w *watcher) nameOf(oid uint32, was *cdc.Shape) string {
 		return s.QualifiedName()
 	}
 	return strconv.Itoa(int(oid))
-}
-
-// reloadTable loads a table again. If there is a hole in its changes, the table is captured from now on. Its shape is stored
-// after the mirror has dropped the table, so a crash in between only causes a second load.
-func (w *watcher) reloadTable(ctx context.Context, s *row.Schema, now *cdc.Shape, why string, hole bool) error {
-	w.log.Warn("table is loaded again", "table", s.QualifiedName(), "why", why)
-	if err := w.loader.Remove(ctx, s.OID); err != nil {
-		return err
-	}
-	if hole {
-		err := w.startCapture(ctx, w.names, []*row.Schema{s})
-		if err != nil {
-			return err
-		}
-	} else if err := w.forget(ctx, []*row.Schema{s}); err != nil {
-		return err
-	}
-	if err := w.putShape(ctx, s.OID, now); err != nil {
-		return err
-	}
-	w.loader.Add(s)
-	return nil
 }
 
 // publishAgain puts a table back into the publication, with the column list that it had. If it cannot, it returns the
@@ -377,6 +326,10 @@ func (t *Tables) Forget(ctx context.Context, oid uint32) error {
 	err := t.pump.Do(ctx, func(ctx context.Context) error {
 		if err := t.captured.remove(ctx, oid); err != nil {
 			return err
+		}
+		if t.isReplaced(oid) {
+			t.leftRows = true
+			return nil
 		}
 		return t.mirror.DropTable(oid)
 	})

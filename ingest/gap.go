@@ -79,10 +79,17 @@ func StartAfterGap(ctx context.Context, store control.Store, at pglogrepl.LSN, s
 			return fmt.Errorf("write captured tables: %w", err)
 		}
 	}
-	if !sameDatabase {
-		if err := control.DeleteAll(ctx, store, keyShape); err != nil {
-			return fmt.Errorf("delete the shapes of captured tables: %w", err)
+	// All tables are loaded again, and this gap includes those of single tables.
+	for _, prefix := range []string{keyShape, keyHolder, keyRecovery, keyPartition, keyChecked} {
+		if prefix == keyShape && sameDatabase {
+			continue
 		}
+		if err := control.DeleteAll(ctx, store, prefix); err != nil {
+			return fmt.Errorf("delete %s: %w", prefix, err)
+		}
+	}
+	if err := outdateShapes(ctx, store); err != nil {
+		return err
 	}
 	return SetAcknowledged(ctx, store, at)
 }

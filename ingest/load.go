@@ -190,7 +190,10 @@ func (l *Loader) wait(ctx context.Context) error {
 
 // Add starts the load of tables that are not complete in the mirror, from snapshots that are taken after the call. A
 // table that is already being loaded continues as it is.
-func (l *Loader) Add(schemas ...*row.Schema) {
+func (l *Loader) Add(schemas ...*row.Schema) { l.add(nil, schemas...) }
+
+// add is like Add. If scope is not nil, only its rows are loaded.
+func (l *Loader) add(scope *cdc.Scope, schemas ...*row.Schema) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now, added := time.Now(), 0
@@ -202,7 +205,9 @@ func (l *Loader) Add(schemas ...*row.Schema) {
 			l.loading, l.started, l.tables, l.sessions, l.longest = true, now, nil, 0, 0
 		}
 		l.tables = slices.DeleteFunc(l.tables, func(t *table) bool { return t.schema.OID == s.OID })
-		l.tables = append(l.tables, newTable(s, now, l.cfg.Retry))
+		t := newTable(s, now, l.cfg.Retry)
+		t.scope = scope
+		l.tables = append(l.tables, t)
 		added++
 	}
 	if added > 0 {
@@ -238,6 +243,13 @@ func (l *Loader) Remove(ctx context.Context, oid uint32) error {
 	l.tables = slices.DeleteFunc(l.tables, func(have *table) bool { return have == t })
 	l.change()
 	return nil
+}
+
+// changes returns a channel that is closed when a table is added, removed, or changes its state.
+func (l *Loader) changes() <-chan struct{} {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.changed
 }
 
 // change wakes the goroutines that wait for a change of a table, and ends the load when all tables are complete. The

@@ -288,7 +288,7 @@ func (s *loadSession) load(ctx, reading context.Context, p piece) error {
 	defer bulk.Close()
 	var count int64
 	var paced, took time.Duration
-	err := s.Copy(copying, p.schema, p.rng, func(rows []row.Row) error {
+	err := s.copyRange(copying, p, func(rows []row.Row) error {
 		from := time.Now()
 		if err := s.pace(copying, len(rows)); err != nil {
 			return err
@@ -336,6 +336,13 @@ func (s *loadSession) load(ctx, reading context.Context, p piece) error {
 		"paced", paced, "waiting", spent.Waiting, "writing", spent.Writing, "ingesting", spent.Ingesting,
 		"one_by_one", spent.OneByOne, "loading", spent.Loading, "syncing", time.Since(from))
 	return nil
+}
+
+func (s *loadSession) copyRange(ctx context.Context, p piece, rows func([]row.Row) error) error {
+	if p.table.scope != nil {
+		return s.CopyScope(ctx, p.schema, p.table.scope, rows)
+	}
+	return s.Copy(ctx, p.schema, p.rng, rows)
 }
 
 // refill copies the rows of a piece's keys.

@@ -29,6 +29,7 @@ const (
 // table is a table that is being loaded. The Loader's mu guards it.
 type table struct {
 	schema  *row.Schema
+	scope   *cdc.Scope // the only rows that are loaded, as one range; nil for all. It never changes
 	state   stateOfTable
 	planned bool    // todo has what is left
 	todo    []piece // pieces that were not begun
@@ -180,7 +181,7 @@ func (l *Loader) plan(ctx context.Context, s *cdc.Planner, t *table) error {
 		return &fatal{fmt.Errorf("read load state of %s: %w", schema.QualifiedName(), err)}
 	}
 	if !begun {
-		if state, err = l.begin(ctx, s, schema); err != nil {
+		if state, err = l.begin(ctx, s, schema, t.scope); err != nil {
 			return err
 		}
 	}
@@ -202,8 +203,11 @@ func (l *Loader) plan(ctx context.Context, s *cdc.Planner, t *table) error {
 }
 
 // begin divides a table into ranges.
-func (l *Loader) begin(ctx context.Context, s *cdc.Planner, schema *row.Schema) (mirror.LoadState, error) {
-	ranges, err := s.Ranges(ctx, schema, l.cfg.RangeRows)
+func (l *Loader) begin(ctx context.Context, s *cdc.Planner, schema *row.Schema, scope *cdc.Scope) (_ mirror.LoadState, err error) {
+	ranges := []cdc.Range{{}}
+	if scope == nil {
+		ranges, err = s.Ranges(ctx, schema, l.cfg.RangeRows)
+	}
 	if err != nil {
 		return mirror.LoadState{}, fmt.Errorf("divide into ranges: %w", err)
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -43,6 +42,10 @@ type PumpConfig struct {
 	Captures func(*row.Schema) bool
 	// Deriver makes further changes from those of the source. nil: nothing is derived.
 	Deriver Deriver
+	// Role returns the role of a table. nil: all are Ordinary.
+	Role func(*row.Schema) Role
+	// Epoch is that of the source, for the gaps of tables.
+	Epoch string
 }
 
 // Pump is the only writer of journal and mirror while the daemon runs.
@@ -54,10 +57,16 @@ type Pump struct {
 	control control.Store
 	log     *slog.Logger
 
-	turn          chan struct{} // held by a delivery, or by a function of Do
-	failed        error         // of a delivery; guarded by turn
-	captures      atomic.Pointer[captures]
-	onTableFailed func() // called when the mirror stops following a table; may be nil
+	turn     chan struct{} // held by a delivery, or by a function of Do
+	failed   error         // of a delivery; guarded by turn
+	captures atomic.Pointer[captures]
+	look     func() // requests a check of the catalog
+
+	waiting    atomic.Pointer[insertion]
+	scratch    *scratch             // guarded by turn; may be nil
+	withheld   map[uint32]*withheld // guarded by turn
+	lastCommit time.Time            // of the journal's last transaction; guarded by turn
+	partitions streamedPartitions
 
 	onJournaled func(*event.Transaction, uint64) // may be nil
 
@@ -69,6 +78,7 @@ type Pump struct {
 // NewPump returns a pump that uses these components. The journal, the mirror and the control store are open.
 func NewPump(cfg PumpConfig, reader *cdc.Reader, j *journal.Journal, m *mirror.Mirror, c control.Store, log *slog.Logger) *Pump {
 	p := &Pump{cfg: cfg, reader: reader, journal: j, mirror: m, control: c, log: log, turn: make(chan struct{}, 1)}
+	p.look, p.withheld = func() {}, map[uint32]*withheld{}
 	p.SetCaptures(nil)
 	if cfg.Captures != nil {
 		p.SetCaptures(func(s *row.Schema) (bool, pglogrepl.LSN) { return cfg.Captures(s), 0 })
@@ -108,12 +118,18 @@ func (p *Pump) start(ctx context.Context) (cdc.Start, error) {
 	if err != nil {
 		return start, fmt.Errorf("read the journal's last transaction: %w", err)
 	}
-	if n := len(last.Parts); n > 0 { // not in a new journal
-		start.CommitTime, start.Through = last.Parts[n-1].CommitTime, last.Parts[n-1].Through
-		start.Gap = slices.ContainsFunc(last.Parts[n-1].Events, func(e event.Event) bool { return e.Op == event.Gap })
-	}
 	if p.acknowledged, err = Acknowledged(ctx, p.control); err != nil {
 		return start, err
+	}
+	if n := len(last.Parts); n > 0 { // not in a new journal
+		part := &last.Parts[n-1]
+		start.CommitTime, start.Through, start.Gap, p.lastCommit = part.CommitTime, part.Through, hasGap(part), part.CommitTime
+		if part.Recovered {
+			p.acknowledged = max(p.acknowledged, head.EndLSN)
+			if start, err = p.beforeRecovered(ctx, head); err != nil {
+				return start, err
+			}
+		}
 	}
 	p.mirror.Advance(p.acknowledged) // the mirror does not store this position, and an idle source reports it once
 	start.EndLSN = max(start.EndLSN, p.acknowledged)
@@ -135,6 +151,15 @@ func (p *Pump) deliver(ctx context.Context, d *cdc.Delivery) error {
 // take is deliver for the holder of turn.
 func (p *Pump) take(ctx context.Context, d *cdc.Delivery) error {
 	txs := d.Transactions
+	// The position of a message outside of a transaction is the end of its record, and must not be acknowledged yet.
+	if len(txs) > 0 && txs[0].XID != 0 {
+		if err := p.insertBefore(ctx, txs[0].CommitLSN); err != nil {
+			return err
+		}
+	}
+	if err := p.notePartitions(ctx, txs); err != nil {
+		return err
+	}
 	// A part of a large transaction is written alone, so that the complete transactions before it are visible at once.
 	if n := len(txs); n > 1 && !txs[n-1].Last {
 		if err := p.write(ctx, txs[:n-1]); err != nil {
@@ -164,6 +189,13 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 	if err := p.expected(parts); err != nil {
 		return err
 	}
+	if p.scratch != nil {
+		if err := p.scratch.follow(parts, last); err != nil {
+			return err
+		}
+	}
+	p.withhold(parts)
+	p.lastCommit = last.CommitTime
 	batch, forsook := p.mirror.Begin(), p.mirror.Forsook()
 	if err := batch.Expect(eventsOf(parts)); err != nil {
 		batch.Discard()
@@ -198,8 +230,8 @@ func (p *Pump) write(ctx context.Context, txs []cdc.Transaction) error {
 		return fmt.Errorf("advance mirror to %v: %w", offset, err)
 	}
 	faultpoint.Hit("ingest", "mirrored")
-	if p.onTableFailed != nil && p.mirror.Forsook() != forsook {
-		p.onTableFailed()
+	if p.mirror.Forsook() != forsook {
+		p.look()
 	}
 	for i := range parts {
 		p.events.Add(uint64(len(parts[i].Events)))
@@ -231,6 +263,12 @@ func (p *Pump) expected(parts []journal.Part) error {
 // idle advances to a position before which everything is in the journal. The position is made durable before it is
 // acknowledged. If a slot is ahead of both the journal and this position at the next start, it has lost something.
 func (p *Pump) idle(ctx context.Context, lsn pglogrepl.LSN, now bool) error {
+	if err := p.insertBefore(ctx, lsn); err != nil {
+		return err
+	}
+	if p.scratch != nil {
+		p.scratch.mirror.Advance(lsn)
+	}
 	if !sabotage.Off(sabotage.Keepalives) {
 		p.mirror.Advance(lsn)
 	}

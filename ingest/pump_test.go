@@ -37,6 +37,7 @@ type deployment struct {
 	dir     string
 	slot    pglogrepl.LSN
 	catalog []*row.Schema
+	role    func(*row.Schema) Role
 
 	control control.Store
 	schemas *schemas.Registry
@@ -99,7 +100,7 @@ func (d *deployment) open() {
 	check(err)
 	d.reader, err = cdc.NewReader(d.cfg, registry, log)
 	check(err)
-	d.pump = NewPump(PumpConfig{Slot: d.slot, MaxBatch: 128 << 10}, d.reader, d.journal, d.mirror, d.control, log)
+	d.pump = NewPump(PumpConfig{Slot: d.slot, MaxBatch: 128 << 10, Role: d.role}, d.reader, d.journal, d.mirror, d.control, log)
 	d.loader = NewLoader(LoadConfig{Workers: 2, RangeRows: 500}, d.cfg, registry, d.mirror, d.reader.RequestPosition, log)
 }
 

@@ -17,7 +17,8 @@ import (
 const keyShape = "ingest/shape/"
 
 // shapeFormat is the format of stored shapes. Format 1 has no number, and lacks Filtered, Attachments and Unlogged.
-const shapeFormat = 2
+// Format 2 lacks Written, OptionsWritten, PartitionColumn and Bounds.
+const shapeFormat = 3
 
 type storedShape struct {
 	Format int `json:"format"`
@@ -82,13 +83,31 @@ func storedShapes(ctx context.Context, store control.Store) (map[uint32]*cdc.Sha
 	return shapes, wrapped("read the shapes of captured tables", err)
 }
 
+// outdateShapes marks all stored shapes, because their rows are dropped. Their definitions are still needed.
+func outdateShapes(ctx context.Context, store control.Store) error {
+	shapes, err := storedShapes(ctx, store)
+	if err != nil {
+		return err
+	}
+	for oid, s := range shapes {
+		s.Kind = ""
+		if err := storeShape(ctx, store, oid, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isOutdated reports whether a stored shape is missing, or describes no rows of the mirror.
+func isOutdated(s *cdc.Shape) bool { return s == nil || s.Kind == "" }
+
 // noteShapes stores the shapes of tables that are about to be loaded, unless they are stored already.
 func (t *Tables) noteShapes(ctx context.Context, tables []*row.Schema) error {
 	var oids []uint32
 	for _, s := range tables {
 		if known, err := t.shape(ctx, s.OID); err != nil {
 			return err
-		} else if known == nil {
+		} else if isOutdated(known) {
 			oids = append(oids, s.OID)
 		}
 	}
@@ -107,7 +126,7 @@ func (t *Tables) noteShapes(ctx context.Context, tables []*row.Schema) error {
 	for oid, s := range shapes {
 		for _, loaded := range tables {
 			if loaded.OID == oid && !slices.EqualFunc(loaded.Columns, s.Definition.Columns, func(a, b row.Column) bool { return a.Number == b.Number && a.Name == b.Name }) {
-				s.Definition, s.File, s.Attributes = loaded, 0, "" // it has just been changed, and its rows may have been, too
+				s.Definition, s.File, s.Attributes, s.Written = loaded, 0, "", nil // it has just been changed, and its rows may have been, too
 			}
 		}
 		if err := t.putShape(ctx, oid, s); err != nil {

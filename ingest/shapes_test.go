@@ -19,10 +19,10 @@ func TestShapeOfFormat1CausesNoLoad(t *testing.T) {
 	}
 	now := *was
 	now.Attachments = map[uint32]uint32{16390: 740}
-	if why, err := now.Rewritten(was, nil); why != "" || err != nil || !sameShape(withAttachments(was, &now), &now) {
+	if why, err := now.Rewritten(was, nil); why != "" || err != nil {
 		t.Errorf("the table counts as changed: %q, %v", why, err)
 	}
-	if _, err := decodeShape([]byte(`{"format":3}`)); err == nil {
+	if _, err := decodeShape([]byte(`{"format":4}`)); err == nil {
 		t.Error("a newer format is accepted")
 	}
 }

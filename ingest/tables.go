@@ -36,6 +36,16 @@ type Tables struct {
 	shapes map[uint32]*cdc.Shape
 	checks checks // see LastCheck
 
+	// These are guarded by turn, too.
+	recoveries map[uint32]*recovery
+	holders    map[string]uint32 // by holderKey
+	checked    checkedPosition
+	leftRows   bool // the mirror may have tables that are not captured: see dropReplaced
+	stalled    bool // the stream has not taken a note in this check, so other tables do not wait for it
+
+	inserter inserter
+	space    scratchSpace
+
 	mu    sync.Mutex
 	names []string // as in cdc.Config.Tables; written with both the turn and mu
 }
@@ -46,9 +56,11 @@ func NewTables(source cdc.Config, registry *schemas.Registry, pump *Pump, loader
 	t := &Tables{
 		source: source, registry: registry, pump: pump, loader: loader, mirror: m, log: log, initial: slices.Clone(catalog),
 		turn: make(chan struct{}, 1), look: make(chan struct{}, 1), names: slices.Clone(source.Tables), shapes: map[uint32]*cdc.Shape{},
+		recoveries: map[uint32]*recovery{}, holders: map[string]uint32{}, leftRows: true,
+		inserter: inserter{source: source, pump: pump, turn: make(chan struct{}, 1)},
 	}
 	t.turn <- struct{}{} // until Open has succeeded
-	pump.onTableFailed = t.Look
+	pump.look = t.Look
 	return t
 }
 
@@ -75,6 +87,9 @@ func (t *Tables) Open(ctx context.Context) error {
 		return err
 	}
 	t.captured = captured
+	if err := t.openRecoveries(ctx); err != nil {
+		return err
+	}
 	t.setCaptures(configured)
 	t.end()
 	return nil
@@ -206,7 +221,7 @@ func (t *Tables) startCapture(ctx context.Context, names []string, tables []*row
 	if err != nil {
 		return err
 	}
-	return t.pump.Do(ctx, func(ctx context.Context) error {
+	err = t.pump.Do(ctx, func(ctx context.Context) error {
 		// Transactions that arrived in the meantime were taken without these tables.
 		progress, _ := t.mirror.Progress()
 		since := max(since, progress.LSN)
@@ -221,6 +236,15 @@ func (t *Tables) startCapture(ctx context.Context, names []string, tables []*row
 		t.setCaptures(configured)
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+	for _, s := range tables {
+		if err := t.claimName(ctx, s); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // settle waits until the source sends every change of new tables. If the publication may not be changed, it logs that

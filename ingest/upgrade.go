@@ -37,7 +37,7 @@ func KeepPublished(ctx context.Context, source cdc.Config, store control.Store) 
 		if is := now[oid]; is == nil || !is.Sends() || !s.Sends() {
 			continue
 		}
-		s.Published, s.Attachments = now[oid].Published, now[oid].Attachments
+		s.Published, s.Attachments, s.OptionsWritten = now[oid].Published, now[oid].Attachments, now[oid].OptionsWritten
 		if err := storeShape(ctx, store, oid, s); err != nil {
 			return err
 		}

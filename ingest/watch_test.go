@@ -18,8 +18,15 @@ import (
 // watch runs a deployment and watches its tables until end is called. await waits until the
 // reported state of a table passes a check.
 func (d *deployment) watch(db *devstack.Database) (await func(name string, check func(TableState) bool), end func()) {
+	tables, await, end := d.startWatch()
+	d.equal(db, tables)
+	return await, end
+}
+
+// startWatch is like watch, and does not wait for the tables.
+func (d *deployment) startWatch() (tables *Tables, await func(name string, check func(TableState) bool), end func()) {
 	d.open()
-	tables := d.openTables()
+	tables = d.openTables()
 	d.catalog = nil
 	stop := d.begin()
 	d.must(tables.Start(d.t.Context()))
@@ -38,8 +45,7 @@ func (d *deployment) watch(db *devstack.Database) (await func(name string, check
 		stop()
 		d.close()
 	}
-	d.equal(db, tables)
-	return func(name string, check func(TableState) bool) {
+	return tables, func(name string, check func(TableState) bool) {
 		d.t.Helper()
 		devstack.Eventually(d.t, time.Minute, func() error {
 			states := last.Load()

@@ -53,7 +53,7 @@ func (b *Batch) Apply(ev *event.Event) error {
 		return b.refuse()
 	}
 	if ev.Op == event.Message || ev.Op == event.Gap {
-		return nil // the reader of a gap has already dropped the tables
+		return nil // the reader of a gap of all tables has already dropped them
 	}
 	if err := b.follow(ev); err != nil {
 		b.failed = fmt.Errorf("apply %s to %s in transaction %s, change %d: %w",
@@ -78,8 +78,11 @@ func (b *Batch) follow(ev *event.Event) error {
 	if s.isForsaken() {
 		return nil
 	}
+	if ev.Transaction.CommitLSN < s.skip {
+		return b.complete(s, ev, stored{}, false)
+	}
 	err := b.apply(s, ev)
-	if errors.Is(err, ErrNoKey) || errors.Is(err, ErrKeyChanged) || errors.Is(err, ErrUnknownValue) {
+	if errors.Is(err, ErrNoKey) || errors.Is(err, ErrKeyChanged) || errors.Is(err, ErrUnknownValue) || errors.Is(err, errStaleKey) {
 		s.stopFollowing(err)
 		return nil
 	}
@@ -90,6 +93,9 @@ func (b *Batch) apply(s *stage, ev *event.Event) error {
 	p, err := s.plan(ev.Schema)
 	if err != nil {
 		return err
+	}
+	if ev.Transaction.Recovered && !ev.Derived {
+		return b.applyRecovered(s, p, ev)
 	}
 	switch ev.Op {
 	case event.Insert:
@@ -138,7 +144,7 @@ func (b *Batch) insert(s *stage, p *plan, ev *event.Event) error {
 		return fmt.Errorf("%w: the new row's key is null", ErrNoKey)
 	}
 	rec := stored{lsn: ev.Transaction.CommitLSN, schema: p.schema.ID, row: ev.After}
-	if s.load == nil && len(s.t.indexes) == 0 && !tracksKeys(ev.Schema) && !s.t.isSummarized(key) {
+	if s.load == nil && !s.doubted && len(s.t.indexes) == 0 && !tracksKeys(ev.Schema) && !s.t.isSummarized(key) {
 		return s.put(p, key, stored{}, false, rec) // nothing to clean up, should there be a row
 	}
 	old, found, err := s.get(key)
@@ -149,9 +155,12 @@ func (b *Batch) insert(s *stage, p *plan, ev *event.Event) error {
 		return s.loadingInsert(p, key, old, found, rec)
 	}
 	if found && tracksKeys(ev.Schema) {
-		if err := s.displace(p, key, old); err != nil {
-			return err
-		}
+		err = s.displace(p, key, old)
+	} else if found {
+		err = b.setBefore(s, ev, old)
+	}
+	if err != nil {
+		return err
 	}
 	return s.put(p, key, old, found, rec)
 }
@@ -184,6 +193,9 @@ func (b *Batch) update(s *stage, p *plan, ev *event.Event) error {
 	if s.load != nil {
 		return s.loadingUpdate(p, oldKey, newKey, ev.Before, old, found, rec)
 	}
+	if !found && s.doubted && rec.row.HasUnchanged() {
+		return nil // the comparison brings the row
+	}
 	if rec.row.HasUnchanged() && !sabotage.Off(sabotage.UnknownValue) {
 		return fmt.Errorf("%w: row %s; the table must be loaded again", ErrUnknownValue, printKey(newKey))
 	}
@@ -200,7 +212,10 @@ func (b *Batch) update(s *stage, p *plan, ev *event.Event) error {
 	if old, found, err = s.get(newKey); err != nil {
 		return err
 	}
-	if found && tracksKeys(ev.Schema) {
+	if found && !tracksKeys(ev.Schema) {
+		return fmt.Errorf("%w: %s", errStaleKey, printKey(newKey))
+	}
+	if found {
 		if err := s.displace(p, newKey, old); err != nil {
 			return err
 		}
@@ -263,6 +278,9 @@ func (b *Batch) complete(s *stage, ev *event.Event, old stored, found bool) erro
 			ev.After = b.arena.keep(row.Fill(b.arena.take(len(ev.After)+len(ev.Before)), ev.After, ev.Before))
 		}
 	}
+	if s.load == nil && !ev.Derived {
+		ev.BeforeComplete = false // readers know the stored row, which may be stale or missing
+	}
 	if !found || s.newer(old, ev.Transaction.CommitLSN) {
 		return nil
 	}
@@ -276,11 +294,7 @@ func (b *Batch) complete(s *stage, ev *event.Event, old stored, found bool) erro
 	if ev.BeforeComplete || (s.load != nil && old.row.HasUnchanged()) {
 		return nil
 	}
-	ev.BeforeComplete = true
-	if ev.Before = old.row; mp != nil {
-		ev.Before = b.arena.keep(mp.convert(b.arena.take(mp.convertRoom(old.row)), old.row))
-	}
-	return nil
+	return b.setBefore(s, ev, old)
 }
 
 // Commit applies the changes to the mirror, and moves its position with them. offset is that of the last event of the
@@ -305,7 +319,7 @@ func (b *Batch) Commit(offset event.Offset, lsn pglogrepl.LSN, whole bool) error
 
 func (b *Batch) commit(offset event.Offset, lsn pglogrepl.LSN, whole bool) error {
 	for _, s := range b.stages {
-		s.settleDisplaced()
+		s.settleDisplaced(whole)
 		if err := s.seal(); err != nil {
 			return err
 		}

@@ -77,11 +77,15 @@ func (s *stage) setDisplaced(k []byte, rows []displaced) {
 }
 
 // settleDisplaced stops following the table if two rows still have the same key, because the transaction continues in
-// another batch.
-func (s *stage) settleDisplaced() {
+// another batch. If the transaction is whole, one of the rows is stale.
+func (s *stage) settleDisplaced(whole bool) {
+	why := errDisplaced
+	if whole {
+		why = fmt.Errorf("%w: %w", errDisplaced, errStaleKey)
+	}
 	for k := range s.displaced {
 		if !s.isForsaken() {
-			s.stopFollowing(fmt.Errorf("%w: %s", errDisplaced, printKey([]byte(k))))
+			s.stopFollowing(fmt.Errorf("%w: %s", why, printKey([]byte(k))))
 		}
 		return
 	}

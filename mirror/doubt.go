@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/row"
@@ -28,7 +29,25 @@ type Doubt struct {
 	// Ended is where the last doubt that is over has ended. A reader that has reached its offset, or its LSN, has all
 	// differences of that doubt.
 	Ended Progress `json:"ended,omitzero"`
+	// Right is a position before the last doubt at which the table was certainly right. It is 0 if none is known.
+	Right pglogrepl.LSN `json:"right,omitempty"`
+	// Skip is a position after the migration, if the table is loaded again for it. The load ignores earlier changes. They
+	// may have another key, or bring rows that were removed without an event.
+	Skip pglogrepl.LSN `json:"skip,omitempty"`
+	// Past has Why, Columns, Right and Ended of the doubts that have ended after a gap, the oldest first.
+	Past []Doubt `json:"past,omitempty"`
 }
+
+// pastDoubts limits Doubt.Past. Beyond it, the oldest two are merged.
+const pastDoubts = 256
+
+// The reasons in the gap of a table.
+const (
+	// GapTableChanged is followed by the differences to the table's earlier rows.
+	GapTableChanged = "table-changed"
+	// GapTableReplaced is followed by the differences to the table that had the name, or by a TRUNCATE and all rows.
+	GapTableReplaced = "table-replaced"
+)
 
 // Covers reports whether the doubt is open, and the values of a column may be wrong.
 func (d Doubt) Covers(c *row.Column) bool {
@@ -57,11 +76,15 @@ func (m *Mirror) Doubted() (oids []uint32) {
 // DoubtNote begins, changes or ends the doubt about tables. In the journal, its JSON is the Context of a recovered
 // transaction without events, which is alone in its batch.
 type DoubtNote struct {
-	Tables  []uint32  `json:"tables"`
-	Open    bool      `json:"open,omitempty"`
-	Why     string    `json:"why,omitempty"`
-	Columns []int16   `json:"columns,omitempty"`
-	Noticed time.Time `json:"noticed,omitzero"`
+	Tables  []uint32      `json:"tables"`
+	Open    bool          `json:"open,omitempty"`
+	Why     string        `json:"why,omitempty"`
+	Columns []int16       `json:"columns,omitempty"`
+	Noticed time.Time     `json:"noticed,omitzero"`
+	Right   pglogrepl.LSN `json:"right,omitempty"`
+	Skip    pglogrepl.LSN `json:"skip,omitempty"`
+	// Differed reports that the doubt which ends may have had a gap.
+	Differed bool `json:"differed,omitempty"`
 }
 
 // DoubtNoteOf returns the note that a transaction has. Most have none, and the note is then without tables.
@@ -107,13 +130,20 @@ func (b *Batch) sealDoubts(at Progress) (map[uint32]Doubt, error) {
 // after returns the doubt after a note at a position.
 func (d Doubt) after(note DoubtNote, at Progress) Doubt {
 	if !note.Open {
+		if d.Open && note.Differed {
+			d.Past = append(slices.Clip(d.Past), Doubt{Why: d.Why, Columns: d.Columns, Right: d.Right, Ended: at})
+		}
+		if len(d.Past) > pastDoubts {
+			d.Past[1].Right, d.Past[1].Columns = d.Past[0].Right, nil
+			d.Past = d.Past[1:]
+		}
 		d.Open, d.Ended = false, at
 		return d
 	}
 	if !d.Open {
-		d.Since, d.Noticed = at, note.Noticed
+		d.Since, d.Noticed, d.Right = at, note.Noticed, note.Right
 	}
-	d.Open, d.Why, d.Columns = true, note.Why, note.Columns
+	d.Open, d.Why, d.Columns, d.Skip = true, note.Why, note.Columns, note.Skip
 	return d
 }
 

@@ -39,6 +39,7 @@ func (m *Mirror) shareLoad(oid uint32, state *tableState) error {
 	if err != nil || at == state.LoadedAt {
 		return err
 	}
+	state.CopiedAt = state.LoadedAt
 	state.LoadedAt, state.LoadedBy, state.Ranges = at, by, slices.Clone(state.Ranges)
 	for i := range state.Ranges {
 		state.Ranges[i].ConsistentPoint = at // Describe and Past read these

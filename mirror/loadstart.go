@@ -30,6 +30,8 @@ type LoadState struct {
 	LoadedAt pglogrepl.LSN
 	// LoadedBy is when that load had ended. It is zero if that is not known.
 	LoadedBy time.Time
+	// CopiedAt is the newest snapshot of a table that is a copy of another mirror's load, and otherwise 0.
+	CopiedAt pglogrepl.LSN
 }
 
 // StartLoad begins the initial load of a table, durably. Rows that the stream has already brought are kept.
@@ -105,15 +107,11 @@ func (m *Mirror) floor() pglogrepl.LSN {
 
 // LoadState returns the progress of a table's initial load, and reports whether it was ever begun. It does not block.
 func (m *Mirror) LoadState(oid uint32) (LoadState, bool, error) {
-	t := m.known(oid)
-	if t == nil {
-		return LoadState{}, false, nil
-	}
-	shown := t.shown.Load()
+	shown := m.shownState(oid)
 	if shown == nil {
 		return LoadState{}, false, nil
 	}
-	return LoadState{Ranges: slices.Clone(shown.Ranges), Complete: shown.Complete, LoadedAt: shown.LoadedAt, LoadedBy: shown.LoadedBy}, true, nil
+	return LoadState{Ranges: slices.Clone(shown.Ranges), Complete: shown.Complete, LoadedAt: shown.LoadedAt, LoadedBy: shown.LoadedBy, CopiedAt: shown.CopiedAt}, true, nil
 }
 
 // Loaded reports whether the table's initial load is complete. It does not block.

@@ -25,6 +25,7 @@ type Schemas interface {
 // Locks are taken in this order: writer, a table's mu (the batch holds those of all its tables), commit, posMu.
 type Mirror struct {
 	cfg     Config
+	given   Config // without defaults
 	schemas Schemas
 	log     *slog.Logger
 	db      *pebble.DB
@@ -50,6 +51,9 @@ type Mirror struct {
 
 	loads Loads // guarded by writer; nil if no other mirror has the same loads
 
+	scratchMu sync.Mutex
+	scratch   *Mirror // may be nil
+
 	damage *damage
 
 	forsook atomic.Uint64 // tables
@@ -64,6 +68,7 @@ type Mirror struct {
 
 // Open opens the mirror in cfg.Dir, or begins a new one. It returns ErrLocked when the folder is in use.
 func Open(cfg Config, schemas Schemas, log *slog.Logger) (*Mirror, error) {
+	given := cfg
 	cfg = cfg.withDefaults()
 	damage := newDamage()
 	db, lock, err := openDB(cfg, damage, log)
@@ -71,7 +76,7 @@ func Open(cfg Config, schemas Schemas, log *slog.Logger) (*Mirror, error) {
 		return nil, err
 	}
 	m := &Mirror{
-		cfg: cfg, schemas: schemas, log: log, db: db, lock: lock, damage: damage,
+		cfg: cfg, given: given, schemas: schemas, log: log, db: db, lock: lock, damage: damage,
 		tables: map[uint32]*table{}, changed: make(chan struct{}), ensuring: make(chan struct{}, 1),
 	}
 	m.summaries.queue.added = make(chan struct{}, 1)

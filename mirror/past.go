@@ -122,6 +122,9 @@ func (p *Past) Unknown() (n int) {
 // Changes of tables that the Past does not have are ignored. If the event does not have what was there before, reading
 // the table is an error from then on.
 func (p *Past) Undo(ev *event.Event) error {
+	if ev.Op == event.Gap && ev.Transaction.Recovered {
+		return p.undoGap(ev)
+	}
 	if ev.Schema == nil {
 		return nil
 	}
@@ -146,6 +149,15 @@ func (p *Past) Undo(ev *event.Event) error {
 	return nil
 }
 
+// undoGap ends the past of a table at GapTableReplaced, because the events after it do not have its own earlier rows.
+func (p *Past) undoGap(ev *event.Event) error {
+	info, err := event.GapOf(ev)
+	if t := p.undone.tables[info.OID]; t != nil && t.isKnown() && slices.Contains(info.Reasons, GapTableReplaced) {
+		t.unknown = fmt.Errorf("%w: %s was replaced, or loaded again, before %s", ErrNotKnown, t.name, ev.Transaction.CommitLSN)
+	}
+	return err
+}
+
 func (p *Past) undo(t *undoneTable, ev *event.Event) error {
 	var oldKey, newKey []byte
 	if ev.Op != event.Delete {
@@ -155,7 +167,7 @@ func (p *Past) undo(t *undoneTable, ev *event.Event) error {
 		}
 		newKey = key
 	}
-	if ev.Op != event.Insert {
+	if ev.Op != event.Insert || ev.BeforeComplete { // an insert may have replaced a stale row
 		var ok bool
 		if oldKey, ok = ev.Schema.AppendKey(nil, ev.Before); !ok {
 			return fmt.Errorf("%w: key of the old row", ErrNoKey)

@@ -40,7 +40,7 @@ func (m *Mirror) Purge(ctx context.Context, oids ...uint32) error {
 	if err := disk.Purge(ctx, m.db, m.cfg.fs, m.cfg.Dir, ranges...); err != nil {
 		return fmt.Errorf("mirror: %w", err)
 	}
-	return nil
+	return m.purgeScratch(ctx, oids)
 }
 
 // removeOldManifests deletes the manifests that Pebble keeps for debugging. It has begun a new one at its start.

@@ -34,7 +34,9 @@ type stage struct {
 
 	cleared bool // rows in the database are hidden: the table was truncated
 	total   int64
-	state   *tableState // changed state, or nil
+	doubted bool          // rows may be stale
+	skip    pglogrepl.LSN // Doubt.Skip, while the table is loading
+	state   *tableState   // changed state, or nil
 
 	key, entry, oldEntry []byte // scratch
 }
@@ -49,8 +51,10 @@ type stagedRow struct {
 func (s *stage) begin(kv *pebble.Batch, a *arena) {
 	s.kv, s.arena = kv, a
 	s.total = s.t.rows
+	doubt := s.m.Doubt(s.t.oid)
+	s.doubted, s.skip = doubt.Open, 0
 	if s.t.load != nil {
-		s.load = newStagedLoad()
+		s.load, s.skip = newStagedLoad(), doubt.Skip
 	}
 }
 
@@ -129,6 +133,9 @@ func (s *stage) plan(schema *row.Schema) (*plan, error) {
 	if state.Key == nil {
 		state = s.edit()
 		state.Name, state.Key, state.KeyNumbers = schema.QualifiedName(), keyNames(schema), keyNumbers(schema)
+	}
+	if name := schema.QualifiedName(); name != state.lastName() {
+		s.edit().Renamed = name
 	}
 	t.current = t.planOf(schema)
 	return t.current, nil

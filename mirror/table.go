@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -18,8 +19,8 @@ import (
 // table is what is kept in memory of one table.
 type table struct {
 	oid      uint32
-	complete atomic.Bool // loaded; written under the mirror's writer lock and mu
-	shown    atomic.Pointer[LoadState]
+	complete atomic.Bool                // loaded; written under the mirror's writer lock and mu
+	shown    atomic.Pointer[tableState] // once the load has begun
 
 	mu        sync.Mutex // guards all that follows, and the table's rows; a batch holds it from its first change on
 	state     tableState
@@ -46,13 +47,25 @@ type tableState struct {
 	LoadedAt    pglogrepl.LSN `json:"loaded_at,omitempty"`    // the newest snapshot that it was loaded from, when Complete
 	LoadedBy    time.Time     `json:"loaded_by,omitzero"`     // when that load had ended, by this machine's clock
 	Forsaken    string        `json:"forsaken,omitempty"`     // why it is not followed any more, until it is dropped
+	CopiedAt    pglogrepl.LSN `json:"copied_at,omitempty"`    // see LoadState
+	Renamed     string        `json:"renamed,omitempty"`      // the name at the last change, if that was ever another one
 }
 
-// setState sets the table's state for readers that hold mu, and its load state for readers without a lock.
+func (s *tableState) lastName() string { return cmp.Or(s.Renamed, s.Name) }
+
+// shownState returns the state of a table whose load has begun, or nil. It does not block.
+func (m *Mirror) shownState(oid uint32) *tableState {
+	if t := m.known(oid); t != nil {
+		return t.shown.Load()
+	}
+	return nil
+}
+
+// setState sets the table's state for readers that hold mu, and for those without a lock.
 func (t *table) setState(state tableState) {
 	t.state = state
 	if state.Started {
-		t.shown.Store(&LoadState{Ranges: state.Ranges, Complete: state.Complete, LoadedAt: state.LoadedAt, LoadedBy: state.LoadedBy})
+		t.shown.Store(&state)
 	}
 }
 

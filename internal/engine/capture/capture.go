@@ -3,12 +3,14 @@ package capture
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/cluster"
@@ -37,11 +39,24 @@ func New(s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, err
 	c, pinned := &Capture{Reader: reader, source: s}, s.PinnedConfig()
 	// A batch is one received piece with the rows before the changes, and never more than the log can store as one entry.
 	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
-	c.Pump = ingest.NewPump(ingest.PumpConfig{Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver},
+	c.Pump = ingest.NewPump(ingest.PumpConfig{Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver, Role: s.roleOf, Epoch: s.epoch()},
 		reader, open.Journal, open.Mirror, open.Control, s.log)
 	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
 	return c, nil
+}
+
+// roleOf returns what the rows of a table mean to consumers.
+func (s *Source) roleOf(table *row.Schema) ingest.Role {
+	name := table.QualifiedName()
+	isNamed := func(o config.Outbox) bool { return o.Table == name }
+	switch {
+	case domain.IsEventStore(table):
+		return ingest.EventStore
+	case name == "lanternist.outbox" || slices.ContainsFunc(s.cfg.Events.Outbox, isNamed):
+		return ingest.Outbox
+	}
+	return ingest.Ordinary
 }
 
 func loadConfig(cfg *config.Config) ingest.LoadConfig {
@@ -173,7 +188,11 @@ func (c *Capture) warnOfHolder(h *cdc.SlotHolder, retained uint64) {
 }
 
 // LoadStatus returns the progress of loading tables.
-func (c *Capture) LoadStatus() httpapi.LoadStatus { return loadStatus(c.loader.Progress()) }
+func (c *Capture) LoadStatus() httpapi.LoadStatus {
+	p := c.loader.Progress()
+	p.Failing = append(p.Failing, c.Tables.Failing()...)
+	return loadStatus(p)
+}
 
 func loadStatus(p ingest.LoadProgress) httpapi.LoadStatus {
 	s := httpapi.LoadStatus{Loading: p.Loading, Rows: p.Rows, Total: p.Total}

@@ -15,17 +15,18 @@ import (
 
 // leaderState is what a follower has read of the leader's tables. It never changes.
 type leaderState struct {
-	loads    *loads.Record
-	numbered bool          // loads is valid: the last writer was a node of a cluster
-	mirror   string        // otherwise, the identity of that writer's mirror
-	tables   []*row.Schema // see Follower.Tables
+	loads     *loads.Record
+	numbered  bool          // loads is valid: the last writer was a node of a cluster
+	mirror    string        // otherwise, the identity of that writer's mirror
+	tables    []*row.Schema // see Follower.Tables
+	postponed []uint32      // see Follower.readPostponed
 }
 
 // complete returns the loads that a follower must have, by OID.
 func (l *leaderState) complete() map[uint32]loads.Table {
 	complete := map[uint32]loads.Table{}
 	for oid, t := range l.loads.Tables {
-		if t.Complete() && !slices.Contains(l.loads.Stopped, oid) {
+		if t.Complete() && !slices.Contains(l.loads.Stopped, oid) && !slices.Contains(l.postponed, oid) {
 			complete[oid] = t
 		}
 	}
@@ -53,12 +54,26 @@ func (f *Follower) readLeader(ctx context.Context, all bool) error {
 	if l.tables, err = f.readTables(ctx, l.loads); err != nil {
 		return err
 	}
+	if l.postponed, err = f.readPostponed(ctx, l.tables); err != nil {
+		return err
+	}
 	f.leader.Store(l)
 	f.unsettled = true
 	if f.options.OnTables != nil && before != nil && !slices.Equal(before.tables, l.tables) {
 		f.options.OnTables(l.tables)
 	}
 	return nil
+}
+
+// readPostponed returns the missing tables whose doubt began before this mirror did. They are loaded when it has ended,
+// because views on this node would not wait for it.
+func (f *Follower) readPostponed(ctx context.Context, tables []*row.Schema) ([]uint32, error) {
+	m := f.stores.Mirror
+	if !slices.ContainsFunc(tables, func(s *row.Schema) bool { return !m.Loaded(s.OID) }) {
+		return nil, nil
+	}
+	oids, err := ingest.Recovering(ctx, f.stores.Control)
+	return slices.DeleteFunc(oids, func(oid uint32) bool { return m.Loaded(oid) || m.Doubt(oid).Open }), err
 }
 
 // readTables returns the definitions of the captured tables, and of the folds that are complete or declared. A table

@@ -1,0 +1,29 @@
+package cdc
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/jackc/pglogrepl"
+	"github.com/jackc/pgx/v5"
+)
+
+// AdvanceLog commits a transaction without changes, and returns a position just before its commit. Every earlier
+// transaction has committed before that position, and a reader passes it even if nothing else is written. After an error
+// the connection must be closed.
+func AdvanceLog(ctx context.Context, conn *pgx.Conn) (pglogrepl.LSN, error) {
+	ctx, cancel := context.WithTimeout(ctx, catalogTimeout)
+	defer cancel()
+	// The server writes a commit to disk at once only if the transaction has logged something. No reader of the log gets
+	// a message that was rolled back. A role that may not send one waits for wal_writer_delay instead.
+	_, err := conn.Exec(ctx, `BEGIN; SET LOCAL synchronous_commit = local; SAVEPOINT s;
+		SELECT pg_logical_emit_message(true, 'lanternist', '')`)
+	if err != nil && !isRefusal(err) {
+		return 0, fmt.Errorf("advance the log: %w", err)
+	}
+	results, err := conn.PgConn().Exec(ctx, `ROLLBACK TO s; SELECT pg_current_wal_insert_lsn(), pg_current_xact_id(); COMMIT`).ReadAll()
+	if err != nil {
+		return 0, fmt.Errorf("advance the log: %w", err)
+	}
+	return pglogrepl.ParseLSN(string(results[1].Rows[0][0]))
+}

@@ -1,0 +1,100 @@
+package ingest
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Consumers know a table by its name. keyHolder and the hash of a name are the key of the OID of the last captured table
+// that had the name. The functions of this file need the turn of Tables.
+const keyHolder = "ingest/holder/"
+
+func holderKey(table *row.Schema) string {
+	sum := sha256.Sum256([]byte(table.Namespace + "\x00" + table.Name))
+	return fmt.Sprintf("%s%x", keyHolder, sum[:16])
+}
+
+// readHolders reads the holders of names. Older releases stored none, but their shapes have the names.
+func (t *Tables) readHolders(ctx context.Context, shapes map[uint32]*cdc.Shape) error {
+	err := t.pump.control.List(ctx, keyHolder, func(key string, value []byte) error {
+		oid, err := strconv.ParseUint(string(value), 10, 32)
+		t.holders[key] = uint32(oid)
+		return wrapped(key, err)
+	})
+	if err != nil {
+		return fmt.Errorf("read the names of captured tables: %w", err)
+	}
+	for _, oid := range slices.Backward(slices.Sorted(maps.Keys(shapes))) { // the newer of two tables first
+		if s := shapes[oid].Definition; !isOutdated(shapes[oid]) && t.admitted(s) && t.holders[holderKey(s)] == 0 {
+			if err := t.putHolder(ctx, s); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (t *Tables) putHolder(ctx context.Context, table *row.Schema) error {
+	if err := t.pump.control.Put(ctx, holderKey(table), strconv.AppendUint(nil, uint64(table.OID), 10)); err != nil {
+		return fmt.Errorf("write the name of %s: %w", table.QualifiedName(), err)
+	}
+	t.holders[holderKey(table)] = table.OID
+	return nil
+}
+
+// claimName makes a captured table the holder of its name. If another table had the name, it stores a task.
+func (t *Tables) claimName(ctx context.Context, table *row.Schema) error {
+	former := t.holders[holderKey(table)]
+	if former == table.OID {
+		return nil
+	}
+	if former != 0 {
+		task := recoveryTask{Why: "another table has taken its name", Hole: true, Resend: true, Replaces: former}
+		if r := t.unfinished(former); r != nil && r.task.Resend {
+			task.Replaces = 0 // consumers never got all of its rows
+		}
+		if err := t.storeTask(ctx, table.OID, t.nextTask(table.OID, task)); err != nil {
+			return err
+		}
+		t.Look()
+	}
+	return t.putHolder(ctx, table)
+}
+
+// isReplaced reports whether a task still needs the rows of a table whose name another one has taken.
+func (t *Tables) isReplaced(oid uint32) bool {
+	for _, r := range t.recoveries {
+		if r.task.Replaces == oid && !r.finished.Load() {
+			return true
+		}
+	}
+	return false
+}
+
+// dropReplaced drops the rows that Forget has left for tasks, when these are finished.
+func (t *Tables) dropReplaced(ctx context.Context) error {
+	if !t.leftRows {
+		return nil
+	}
+	var unused []*row.Schema
+	needed := false
+	for _, have := range t.mirror.Tables() {
+		switch s := (&row.Schema{OID: have.OID}); {
+		case t.admitted(s) || t.pump.derives(s.OID):
+		case t.isReplaced(s.OID):
+			needed = true
+		default:
+			unused = append(unused, s)
+		}
+	}
+	err := t.forget(ctx, unused)
+	t.leftRows = needed || err != nil
+	return err
+}

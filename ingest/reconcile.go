@@ -1,0 +1,150 @@
+package ingest
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
+)
+
+const whyUnpublished = "it was not in the publication, or not with all of its changes, for a while"
+
+// reconcile has a table compared or loaded again if it needs that, and stores its shape. The source sends all of its
+// changes. was may be nil. The shape is stored last, so a crash only repeats the steps before.
+func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cdc.Shape, forsaken string) error {
+	task, err := w.missed(ctx, was, now)
+	if err != nil {
+		return err
+	}
+	if task.Why != "" {
+		if err := w.requestComparison(ctx, table, task); err != nil {
+			return err
+		}
+	}
+	if why, lossy := w.reloadReason(table, was, now, forsaken); why != "" {
+		if err := w.reloadTable(ctx, table, why, lossy); err != nil {
+			return err
+		}
+	}
+	if was == nil || !sameShape(was, now) {
+		if err := w.putShape(ctx, table.OID, now); err != nil {
+			return err
+		}
+	}
+	w.last[table.OID] = now
+	if err := w.resume(ctx, table); err != nil {
+		return err
+	}
+	w.loader.Add(table) // has an effect only if it was dropped, or its load was ended
+	return w.pump.partitions.settle(ctx, w.pump.control, now, w.streamed[table.OID])
+}
+
+// missed returns which rows may have changed without events between two shapes. If none have, the task has no reason.
+func (w *watcher) missed(ctx context.Context, was, now *cdc.Shape) (recoveryTask, error) {
+	if was == nil {
+		return recoveryTask{}, nil
+	}
+	oid := now.Definition.OID
+	isUnknown := func(partition uint32) bool { return was.Partitions[partition] == 0 && now.Partitions[partition] == 0 }
+	switch {
+	case was.Published != now.Published || !was.Sends():
+		return recoveryTask{Why: whyUnpublished, Hole: true}, nil
+	case was.OptionsWritten != 0 && was.OptionsWritten != now.OptionsWritten:
+		return recoveryTask{Why: "the publication was altered, and may have left out changes"}, nil
+	case slices.ContainsFunc(w.streamed[oid], isUnknown):
+		return recoveryTask{Why: "a partition was added, written and removed between two checks"}, nil
+	case was.Attributes != now.Attributes && w.confusable(now.Definition):
+		return recoveryTask{Why: "a column was dropped and a similar one was added, and earlier changes do not show which of the two they contain"}, nil
+	}
+	if last := w.last[oid]; last != nil && sameShape(last, was) {
+		was = last
+	}
+	found, err := cdc.FindRewrite(ctx, w.conn, was, now)
+	return recoveryTask{Why: found.Why, Columns: found.Columns, Scope: found.Scope}, err
+}
+
+// requestComparison stores a task that compares the rows that the mirror has now.
+func (w *watcher) requestComparison(ctx context.Context, table *row.Schema, task recoveryTask) error {
+	state, _, err := w.mirror.LoadState(table.OID)
+	if err != nil {
+		return err
+	}
+	if state.Complete {
+		w.log.Warn("table is compared with the source", "table", table.QualifiedName(), "why", task.Why)
+	}
+	task.Compare, task.Load = true, state.LoadedAt
+	if w.pump.roleOf(table) == EventStore {
+		task.Columns = nil // the doubt is also that of the folds, which have other columns
+	}
+	return w.storeTask(ctx, table.OID, w.nextTask(table.OID, task))
+}
+
+// reloadReason returns why the mirror cannot keep the rows of a table, or "". lossy reports that consumers have missed
+// changes, or know the rows by another key.
+func (w *watcher) reloadReason(table *row.Schema, was, now *cdc.Shape, forsaken string) (why string, lossy bool) {
+	switch r := w.unfinished(table.OID); {
+	case len(table.Key) > 0 && w.mirror.HasOtherKey(table):
+		return "it has another key", true
+	case forsaken != "":
+		return forsaken, mirror.MissedChanges(forsaken)
+	case r != nil && r.task.Compare && !w.canCompare(table, r.task):
+		return r.task.Why, true
+	case was != nil && len(excludedSince(was.Definition, now.Definition)) > 0:
+		return "a column is now excluded; " + earlierValues, false
+	}
+	return "", false
+}
+
+// reloadTable drops a table, so that it is loaded again. If its rows were in doubt, consumers then get all of them.
+func (w *watcher) reloadTable(ctx context.Context, table *row.Schema, why string, lossy bool) error {
+	w.log.Warn("table is loaded again", "table", table.QualifiedName(), "why", why)
+	if err := w.loader.Remove(ctx, table.OID); err != nil {
+		return err
+	}
+	task := w.nextTask(table.OID, recoveryTask{Why: why, Resend: lossy})
+	if !lossy && !task.Compare {
+		return w.forget(ctx, []*row.Schema{table})
+	}
+	skip, err := w.inserter.position(ctx)
+	if err != nil {
+		return err
+	}
+	// Until the rows are dropped, the task asks for a comparison that is impossible. A crash then leads here again.
+	task = recoveryTask{Why: why, Right: task.Right, Hole: task.Hole, Resend: true, Skip: skip, Compare: true, Load: never}
+	if err := w.storeTask(ctx, table.OID, task); err != nil {
+		return err
+	}
+	if err := w.openDoubt(ctx, table); err != nil {
+		return err
+	}
+	if err := w.forget(ctx, []*row.Schema{table}); err != nil {
+		return err
+	}
+	task.Compare, task.Load = false, 0
+	return w.storeTask(ctx, table.OID, task)
+}
+
+// suspend records that the source does not send all changes of a table. Its rows are kept for a comparison.
+func (w *watcher) suspend(ctx context.Context, table *row.Schema) error {
+	w.interrupt(table.OID)
+	if err := w.loader.Remove(ctx, table.OID); err != nil {
+		return err
+	}
+	if r := w.unfinished(table.OID); r != nil && r.task.Hole && r.task.Compare && r.task.Scope == nil {
+		return nil
+	}
+	return w.requestComparison(ctx, table, recoveryTask{Why: whyUnpublished, Hole: true})
+}
+
+// leaveUnpublished opens the doubt about a table that cannot be published now. No erasure would reach its rows, so an
+// erasable mirror drops them.
+func (w *watcher) leaveUnpublished(ctx context.Context, table *row.Schema) error {
+	_, begun, err := w.mirror.LoadState(table.OID)
+	if err == nil && begun && w.mirror.Erasable() {
+		err = w.forget(ctx, []*row.Schema{table})
+	}
+	return errors.Join(err, w.openDoubt(ctx, table))
+}

@@ -1,0 +1,198 @@
+package mirror
+
+import (
+	"bytes"
+	"errors"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Comparison finds the changes that turn the rows of one table into those of another. Both are complete, and have the
+// same key. Columns are matched by name if the OIDs differ. Equal texts are no difference, whatever their types. A
+// Comparison is not safe for concurrent use.
+type Comparison struct {
+	Old, New *Mirror
+	// OldTable is nil if there are no old rows.
+	OldTable, NewTable *row.Schema
+	// Since is a position after NewTable was read. Differences have that definition, but rows that were written or loaded
+	// since keep their own, which may be newer.
+	Since pglogrepl.LSN
+	// Within reports whether a key is compared. If it is nil, all are.
+	Within func(key []byte) bool
+
+	mappings map[[2]uint32]mapping
+}
+
+// Pass reads both tables of a Comparison as they were when it was begun.
+type Pass struct {
+	c        *Comparison
+	old, new *pebble.Iterator
+}
+
+// Begin begins a pass over the keys after one, or over all if that is nil. Both mirrors must be at the same position
+// during the call. The caller must call Keys.
+func (c *Comparison) Begin(after []byte) (*Pass, error) {
+	old, err := c.Old.rowsAfter(c.oldOID(), after)
+	if err != nil {
+		return nil, err
+	}
+	now, err := c.New.rowsAfter(c.NewTable.OID, after)
+	if err != nil {
+		return nil, closeWith(old, err)
+	}
+	return &Pass{c: c, old: old, new: now}, nil
+}
+
+// oldOID returns the OID of OldTable, or 0, which no table has.
+func (c *Comparison) oldOID() uint32 {
+	if c.OldTable == nil {
+		return 0
+	}
+	return c.OldTable.OID
+}
+
+func (m *Mirror) rowsAfter(oid uint32, after []byte) (*pebble.Iterator, error) {
+	lower, upper := bounds(spaceRow, oid)
+	if after != nil {
+		lower = slices.Concat(lower, after, []byte{0})
+	}
+	return m.db.NewIter(&pebble.IterOptions{LowerBound: lower, UpperBound: upper})
+}
+
+// passRows limits the rows of a pass, because its iterators keep old files on the disk.
+const passRows = 1 << 18
+
+// Keys returns the first keys whose rows differ, in order, and ends the pass. It stops at most keys, or when their rows
+// have maxBytes. last is the last key that was read, or nil at the end of both tables.
+func (p *Pass) Keys(most, maxBytes int) (keys [][]byte, last []byte, err error) {
+	defer func() { err = errors.Join(err, p.old.Close(), p.new.Close()) }()
+	p.old.First()
+	p.new.First()
+	for rows := 1; p.old.Valid() || p.new.Valid(); rows++ {
+		key, was, is := p.current()
+		if _, differs, err := p.c.difference(key, was, is); err != nil {
+			return nil, nil, err
+		} else if differs {
+			keys, maxBytes = append(keys, bytes.Clone(key)), maxBytes-len(was)-len(is)
+		}
+		if len(keys) >= most || maxBytes <= 0 || rows >= passRows {
+			return keys, bytes.Clone(key), nil
+		}
+		if was != nil {
+			p.old.Next()
+		}
+		if is != nil {
+			p.new.Next()
+		}
+	}
+	return keys, nil, nil
+}
+
+// current returns the lower key of the two iterators, and its records. A table that lacks the key has nil.
+func (p *Pass) current() (key, was, is []byte) {
+	order := 1
+	if !p.new.Valid() {
+		order = -1
+	} else if p.old.Valid() {
+		order = bytes.Compare(p.old.Key()[prefixLen:], p.new.Key()[prefixLen:])
+	}
+	if order <= 0 {
+		key, was = p.old.Key()[prefixLen:], p.old.Value()
+	}
+	if order >= 0 {
+		key, is = p.new.Key()[prefixLen:], p.new.Value()
+	}
+	return key, was, is
+}
+
+// Difference returns the change of one key as the tables are now, without a transaction, and reports whether there is
+// one. Both mirrors must be at the same position during the call.
+func (c *Comparison) Difference(key []byte) (event.Event, bool, error) {
+	was, errOld := c.Old.value(spaceKey(spaceRow, c.oldOID(), key))
+	is, errNew := c.New.value(spaceKey(spaceRow, c.NewTable.OID, key))
+	if err := errors.Join(errOld, errNew); err != nil {
+		return event.Event{}, false, err
+	}
+	return c.difference(key, was, is)
+}
+
+// difference compares two records. The event may share their memory.
+func (c *Comparison) difference(key, was, is []byte) (ev event.Event, differs bool, err error) {
+	if c.Within != nil && !c.Within(key) {
+		return ev, false, nil
+	}
+	ev.Op, ev.Schema = event.Update, c.NewTable
+	if is == nil {
+		ev.Op = event.Delete
+	} else if ev.Schema, ev.After, err = c.newRow(is); err != nil {
+		return ev, false, err
+	}
+	if was == nil {
+		ev.Op = event.Insert
+		return ev, is != nil, nil
+	}
+	rec, err := decodeRecord(was)
+	if err != nil {
+		return ev, false, err
+	}
+	ev.BeforeComplete = true
+	ev.Before, err = c.convert(rec, ev.Schema)
+	return ev, !bytes.Equal(ev.Before, ev.After), err
+}
+
+// newRow returns a row of the new table, and the definition that its difference has.
+func (c *Comparison) newRow(record []byte) (*row.Schema, row.Row, error) {
+	rec, err := decodeRecord(record)
+	if err != nil {
+		return nil, nil, err
+	}
+	if rec.lsn >= c.Since {
+		schema, err := c.New.schema(rec.schema)
+		return schema, rec.row, err
+	}
+	r, err := c.convert(rec, c.NewTable)
+	return c.NewTable, r, err
+}
+
+// convert returns a row of either table in the columns of a definition of the new one.
+func (c *Comparison) convert(rec stored, to *row.Schema) (row.Row, error) {
+	ids := [2]uint32{rec.schema, to.ID}
+	mp, known := c.mappings[ids]
+	if !known {
+		from, err := c.Old.schema(rec.schema)
+		if err != nil {
+			return nil, err
+		}
+		if from.OID == to.OID {
+			mp = newMapping(from, to)
+		} else {
+			mp = mappingByName(from, c.OldTable, to)
+		}
+		if c.mappings == nil {
+			c.mappings = map[[2]uint32]mapping{}
+		}
+		c.mappings[ids] = mp
+	}
+	if mp == nil {
+		return rec.row, nil
+	}
+	return mp.convert(make([]byte, 0, mp.convertRoom(rec.row)), rec.row), nil
+}
+
+// mappingByName returns where the columns of another table are in rows of from. named is the version of from's table
+// whose names count.
+func mappingByName(from, named, to *row.Schema) mapping {
+	mp := make(mapping, len(to.Columns))
+	for i := range to.Columns {
+		mp[i] = origin{at: -1, missing: row.Value{Kind: row.Null}}
+		if at := named.Column(to.Columns[i].Name); at >= 0 {
+			mp[i] = originOf(&named.Columns[at], from)
+		}
+	}
+	return mp
+}

@@ -1,0 +1,86 @@
+package mirror
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/row"
+)
+
+// A stored row is stale if the source has changed or removed it without an event. The journal's readers know the stale
+// row. So an event that replaces it must name it as its Before: no later comparison finds that difference.
+
+// errStaleKey means that a row has replaced a stale one, and its event cannot name that.
+var errStaleKey = errors.New("a row has taken the key of one that was removed without an event")
+
+// MissedChanges reports whether a reason that Forsaken returns shows that rows have changed without events.
+func MissedChanges(why string) bool {
+	return strings.Contains(why, ErrUnknownValue.Error()) || strings.Contains(why, errStaleKey.Error())
+}
+
+// setBefore makes a stored row the Before of an event.
+func (b *Batch) setBefore(s *stage, ev *event.Event, old stored) error {
+	mp, err := s.t.mapping(old.schema, ev.Schema)
+	if err != nil {
+		return err
+	}
+	ev.BeforeComplete = true
+	if ev.Before = old.row; mp != nil {
+		ev.Before = b.arena.keep(mp.convert(b.arena.take(mp.convertRoom(old.row)), old.row))
+	}
+	return nil
+}
+
+// applyRecovered applies a difference, and leaves the event as it is. The mirror may have its result already. A
+// recovered TRUNCATE is only meant for consumers, who then get the rows that the mirror has.
+func (b *Batch) applyRecovered(s *stage, p *plan, ev *event.Event) error {
+	if ev.Op == event.Truncate {
+		return nil
+	}
+	rec := stored{lsn: ev.Transaction.CommitLSN, schema: p.schema.ID, row: ev.After}
+	if ev.Op == event.Delete {
+		rec.row = ev.Before
+	}
+	key, ok := p.schema.AppendKey(b.newKey[:0], rec.row)
+	if b.newKey = key; !ok {
+		return fmt.Errorf("%w: the key of a difference is null", ErrNoKey)
+	}
+	old, found, err := s.get(key)
+	if err != nil || found && s.newer(old, rec.lsn) {
+		return err
+	}
+	switch {
+	case s.load != nil:
+		s.t.load.noteChange(key)
+		if ev.Op == event.Delete {
+			return s.removeWithTombstone(key, old, found, rec.lsn)
+		}
+		return s.replace(p, key, old, found, rec, formerKeys{})
+	case ev.Op != event.Delete:
+		return s.put(p, key, old, found, rec)
+	case found:
+		return s.remove(key, old)
+	}
+	return nil
+}
+
+// HasOtherKey reports whether the rows of a table are stored by other columns than the key of a definition. It does not
+// block. It reports false before the table's load has begun.
+func (m *Mirror) HasOtherKey(schema *row.Schema) bool {
+	state := m.shownState(schema.OID)
+	return state != nil && !state.sameKey(schema)
+}
+
+// LastName returns the qualified name that a table had at its last change or load. It does not block. It returns ""
+// before the table's load has begun.
+func (m *Mirror) LastName(oid uint32) string {
+	if state := m.shownState(oid); state != nil {
+		return state.lastName()
+	}
+	return ""
+}
+
+// Erasable returns Config.Erasable.
+func (m *Mirror) Erasable() bool { return m.cfg.Erasable }
