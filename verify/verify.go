@@ -145,7 +145,7 @@ func (r *run) reach(ctx context.Context, s *Sink, lsn pglogrepl.LSN) error {
 		status := s.Projector.Status()
 		switch {
 		case err == nil:
-			return nil
+			return awaitTenants(ctx, s.Projector)
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case waits(status) != nil:
