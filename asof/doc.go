@@ -20,4 +20,5 @@
 //
 // A column that did not exist yet has the value that older rows of the table have now: its default, or null. The view
 // has its present definition, compiled against the present definitions of its tables. Both are stored with the view.
+// But a column has the kind of type that it had then, and a tenant that came later is left out.
 package asof

@@ -37,7 +37,7 @@ var (
 	ordersThen = table(2, 102, "orders", "id", "customer_id", "status")
 	orders     = table(3, 102, "orders", "id", "customer_id", "status", "note")
 	stray      = table(4, 103, "stray", "id")
-	catalog    = schemaList{customers, ordersThen, orders, stray}
+	catalog    = schemaList{customers, ordersThen, orders, stray, billsA, billsB, billsRetyped, billsAgain}
 )
 
 func table(id, oid uint32, name string, columns ...string) *row.Schema {

@@ -75,7 +75,7 @@ func (s *Service) make(ctx context.Context, p *Plan, progress func(Progress)) (_
 	defer s.Journal.Release(reader)
 	v := &View{Definition: fixed, Stores: stores, Record: Record{
 		Name: p.Name, View: p.View.Name(), State: Making, At: p.Moment.String(), Epoch: s.cfg.Epoch, JournalID: s.Journal.Identity(),
-		Sinks: slices.Sorted(maps.Keys(stores)), Source: p.View.Source(), Made: time.Now().UTC(),
+		Sinks: slices.Sorted(maps.Keys(stores)), Source: p.View.Stored(), Types: p.types, Made: time.Now().UTC(),
 	}}
 	for _, schema := range fixed.Schemas() {
 		v.Schemas = append(v.Schemas, schema.ID)

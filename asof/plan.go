@@ -19,7 +19,7 @@ import (
 // Plan is a view to be made. Everything that it needs was available when the plan was made.
 type Plan struct {
 	Name   string
-	View   *views.View // that it is made of
+	View   *views.View // that it is made of, with the tenants and types of the moment
 	Moment Moment
 	// Offset is where the moment is in the journal: the documents reflect every event up to it, and none after it.
 	Offset event.Offset
@@ -27,6 +27,7 @@ type Plan struct {
 	from []*checkpoint.Manifest
 	// since is Parts.Since.
 	since map[uint32]pglogrepl.LSN
+	types []uint32 // see Record.Types
 }
 
 // Checkpoint returns the copy of the mirror from which the view is made, unless that is damaged.
@@ -65,7 +66,16 @@ func (s *Service) Plan(ctx context.Context, view *views.View, moment Moment, nam
 		}
 		return nil, err
 	}
-	return p, s.choose(ctx, p, list)
+	if err := s.leaveOutLaterTenants(ctx, p, list); err != nil {
+		return nil, err
+	}
+	if err := s.choose(ctx, p, list); err != nil {
+		return nil, err
+	}
+	if err := CheckDoubts(ctx, s.Mirror, s.Journal, p.View, moment, p.Offset); err != nil {
+		return nil, err
+	}
+	return p, s.useEarlierTypes(ctx, p)
 }
 
 // free returns an error if a new view cannot have a name.

@@ -63,6 +63,9 @@ type Record struct {
 
 	Source  string   `json:"source"`  // text of the view's definition
 	Schemas []uint32 `json:"schemas"` // that it was compiled against
+	// Types are earlier definitions of those tables whose columns had other kinds of types at the moment. Older versions
+	// store none, and ignore them.
+	Types []uint32 `json:"types,omitempty"`
 }
 
 func (r *Record) key() string { return recordPrefix + r.Name }
@@ -103,12 +106,18 @@ func Records(ctx context.Context, store control.Store) ([]Record, error) {
 // compile returns the view of the record.
 func (r *Record) compile(schemas mirror.Schemas) (*views.View, error) {
 	var tables []*row.Schema
-	for _, id := range r.Schemas {
+	for _, id := range slices.Concat(r.Schemas, r.Types) {
 		s, ok := schemas.Schema(id)
 		if !ok {
 			return nil, fmt.Errorf("view %s: schema %d of one of its tables is not known", r.Name, id)
 		}
 		tables = append(tables, s)
+	}
+	tables, earlier := tables[:len(r.Schemas)], tables[len(r.Schemas):]
+	for _, was := range earlier {
+		for i := range tables {
+			tables[i] = withTypes(tables[i], was)
+		}
 	}
 	v, err := views.Fixed(r.Name, r.Source, tables)
 	if err != nil {

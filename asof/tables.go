@@ -146,6 +146,11 @@ func (t *tables) applyBatch(batch *journal.Batch, until, at event.Offset, of map
 	whole := true
 	for i := range batch.Parts {
 		part := &batch.Parts[i]
+		note, err := mirror.DoubtNoteOf(&part.Transaction)
+		if err != nil {
+			return at, err
+		}
+		b.Note(note)
 		for k := range part.Events {
 			ev := part.Events[k] // the journal's own is shared, and Apply completes what it is given
 			if ev.Offset > until {

@@ -78,8 +78,11 @@ type place struct {
 	offset event.Offset
 }
 
+// present is the offset of now.
+const present = event.Offset(1<<63 - 1)
+
 // now returns the mirror's present at the time when a walk begins.
-func now() place { return place{asof.Moment{Time: time.Now().UTC()}, event.Offset(1<<63 - 1)} }
+func now() place { return place{asof.Moment{Time: time.Now().UTC()}, present} }
 
 // locate returns the place of a moment. If the journal no longer has it, the error is asof.ErrUnavailable.
 func (s *Service) locate(ctx context.Context, v *views.View, m asof.Moment) (place, error) {

@@ -20,6 +20,7 @@ import (
 type walk struct {
 	cfg      *Config
 	journal  *journal.Journal
+	mirror   *mirror.Mirror
 	view     *views.View
 	key      []byte
 	past     *mirror.Past
@@ -66,7 +67,7 @@ func (s *Service) begin(ctx context.Context, v *views.View, id string) (w *walk,
 		return nil, errors.Join(err, snapshot.Close())
 	}
 	w = &walk{
-		cfg: &s.cfg, journal: s.journal, view: v, key: key, past: past, composer: v.Composer(), reads: v.Reads(), admit: s.admit,
+		cfg: &s.cfg, journal: s.journal, mirror: s.mirror, view: v, key: key, past: past, composer: v.Composer(), reads: v.Reads(), admit: s.admit,
 		sequence: past.Progress().Offset.Sequence() + 1, began: time.Now(),
 		release: func() error {
 			s.release()
@@ -144,6 +145,11 @@ func (w *walk) undo(tx *transaction, p *journal.Part) error {
 		if ev.Schema == nil || !slices.Contains(w.view.Tables(), ev.Schema.OID) {
 			continue
 		}
+		if p.Recovered {
+			if err := w.endAtLoad(ev); err != nil {
+				return err
+			}
+		}
 		if w.reads.Touched(ev) {
 			if name := typeOf(p.Events, i); len(tx.types) == 0 || tx.types[len(tx.types)-1] != name {
 				tx.types = append(slices.DeleteFunc(tx.types, func(other string) bool { return other == name }), name)
@@ -154,6 +160,20 @@ func (w *walk) undo(tx *transaction, p *journal.Part) error {
 		}
 	}
 	return nil
+}
+
+// endAtLoad ends the past of a table at a difference whose doubt has loaded the table. Such an event only repeats a
+// loaded row for consumers, and does not have what the table was before.
+func (w *walk) endAtLoad(ev *event.Event) error {
+	d := w.mirror.Doubt(ev.Schema.OID)
+	if i := slices.IndexFunc(d.Past, func(past mirror.Doubt) bool { return ev.Offset <= past.Ended.Offset }); i >= 0 {
+		d = d.Past[i]
+	}
+	state, _, err := w.mirror.LoadState(ev.Schema.OID)
+	if state.LoadedAt > d.Right {
+		w.past.Before(state.LoadedAt - 1)
+	}
+	return err
 }
 
 // typeOf returns the type by which an event is named. A derived event has the type of the stream's event that it is

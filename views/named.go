@@ -34,11 +34,12 @@ func (v *View) Fixed(name string) (*View, error) {
 }
 
 // Fixed compiles the view that source declares against these definitions of tables, and returns it as View.Fixed does.
+// source may be from View.Stored. A view with schemas gets the tenants that the tables have.
 func Fixed(name, source string, schemas []*row.Schema) (*View, error) {
 	if !IsName(name) {
 		return nil, fmt.Errorf("%q is not a name: %s", name, ident.Rule)
 	}
-	defs, err := Parse(name, []byte(source))
+	defs, err := ParseStored(name, source)
 	if err != nil {
 		return nil, err
 	}
@@ -47,6 +48,7 @@ func Fixed(name, source string, schemas []*row.Schema) (*View, error) {
 	}
 	def := *defs[0]
 	def.Name, def.access, def.rules = name, nil, nil // end users cannot read such a view
+	def.expanded = nil
 	if def.cache != nil {
 		cache := *def.cache
 		cache.ttl = 0

@@ -1,0 +1,78 @@
+package asof
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
+)
+
+// CheckDoubts returns ErrUnavailable if rows that a view uses are not known as of a moment, which is at an offset. A
+// migration can change rows without events. The journal then lacks these changes from some time after the table's last
+// check until the end of its comparison.
+func CheckDoubts(ctx context.Context, m *mirror.Mirror, j *journal.Journal, v *views.View, at Moment, offset event.Offset) error {
+	for _, table := range v.Schemas() {
+		last := m.Doubt(table.OID)
+		doubts := slices.Clip(last.Past)
+		if last.Open {
+			doubts = append(doubts, last)
+		}
+		for _, d := range doubts {
+			if !v.InDoubt(table.OID, mirror.Doubt{Open: true, Columns: d.Columns}) {
+				continue
+			}
+			if inside, err := isInside(ctx, j, d, at, offset); err != nil {
+				return err
+			} else if inside {
+				return fmt.Errorf("%w: view %s as of %s: %s may have changed without events by then (%s); %s",
+					ErrUnavailable, v.Name(), at, table.QualifiedName(), d.Why, momentsAround(d))
+			}
+		}
+	}
+	return nil
+}
+
+// isInside reports whether a moment may be after the migration of a doubt, and is before its last difference.
+func isInside(ctx context.Context, j *journal.Journal, d mirror.Doubt, at Moment, offset event.Offset) (bool, error) {
+	switch {
+	case at.LSN != 0:
+		return at.LSN > d.Right && (d.Open || at.LSN < d.Ended.LSN), nil
+	case !d.Open && offset >= d.Ended.Offset:
+		return false, nil
+	}
+	order, err := compareWith(ctx, j, offset, d.Right)
+	if err != nil || order < 0 || d.Open {
+		return order >= 0, err
+	}
+	order, err = compareWith(ctx, j, offset, d.Ended.LSN)
+	return order < 0, err
+}
+
+// compareWith compares an offset that the journal has with the place of a position.
+func compareWith(ctx context.Context, j *journal.Journal, offset event.Offset, lsn pglogrepl.LSN) (int, error) {
+	place, err := j.SeekLSN(ctx, lsn)
+	if errors.Is(err, journal.ErrTrimmed) {
+		return 1, nil
+	}
+	return cmp.Compare(offset, place), err
+}
+
+// momentsAround names the nearest moments outside a doubt.
+func momentsAround(d mirror.Doubt) string {
+	after := fmt.Sprintf("one from %s on", d.Ended.LSN)
+	if d.Open {
+		after = "one after the table's comparison, which is still running"
+	}
+	if d.Right == 0 {
+		return "instead of this moment, use " + after
+	}
+	return fmt.Sprintf("use a moment up to %s, or %s", d.Right, after)
+}
