@@ -179,7 +179,7 @@ func (s *documentRoutes) findDocuments(ctx context.Context, r *viewReader, ids [
 			return read.run(ctx, f, least, nil)
 		}
 	}
-	pos, err := s.wait.reach(ctx, r.projector(), f, least)
+	pos, err := s.wait.reach(ctx, r.projector(), r.scope().byIDs(ids...), f, least)
 	if err != nil {
 		return readResult{}, err
 	}
@@ -306,7 +306,7 @@ func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupIn
 	if err != nil {
 		return nil, err
 	}
-	pos, err := s.wait.reach(ctx, r.projector(), in.Freshness, 0)
+	pos, err := s.wait.reach(ctx, r.projector(), r.scope().byLookup(lookup, values), in.Freshness, 0)
 	if err != nil {
 		return nil, err
 	}

@@ -76,7 +76,7 @@ func (st *liveStream) begin(ctx context.Context, lastEvent string) error {
 	if q.projector.Status().Generation == 0 {
 		return notBuilt(q.reader.view, q.projector)
 	}
-	if _, err := s.wait.reach(ctx, q.projector, q.fresh, 0); err != nil {
+	if _, err := s.wait.reach(ctx, q.projector, q.scope, q.fresh, 0); err != nil {
 		return err
 	}
 	if st.subscription, err = s.hubs.Subscribe(q.projector, q.subscription()); err != nil {

@@ -47,6 +47,7 @@ var _ liveProjector = (*projectors.Runner)(nil)
 type liveQuery struct {
 	*liveRequest
 	reader     *viewReader
+	scope      readScope
 	projector  liveProjector  // of the sink that gives the first result
 	definition *views.View    // of that sink's documents
 	filter     *filter.Filter // nil: all documents
@@ -84,6 +85,7 @@ func (q *liveQuery) follow(p Projector) error {
 }
 
 func (q *liveQuery) selectID() error {
+	q.scope = q.reader.scope().byIDs(q.id)
 	q.read = func(ctx context.Context, _ event.Offset, add func(live.Document) error) error {
 		doc, err := q.reader.get(ctx, q.id)
 		if errors.Is(err, query.ErrNotFound) {
@@ -106,6 +108,7 @@ func (q *liveQuery) selectByLookup(given url.Values) error {
 	if err != nil {
 		return err
 	}
+	q.scope = r.scope().byLookup(lookup, values)
 	if q.filter, err = filter.OfLookup(r.view.Definition, lookup, values); err != nil {
 		return err
 	}
@@ -167,6 +170,7 @@ func (q *liveQuery) selectByFilter(text string) error {
 	if err != nil {
 		return err
 	}
+	q.scope = r.scope().byFilters(filters)
 	if q.filter, err = r.liveFilter(q.definition, filters); err != nil {
 		return err
 	}

@@ -92,9 +92,10 @@ func (r *mirrorRead) run(ctx context.Context, f Freshness, least event.Offset, a
 	}
 	waiting, drained := untilDrained(ctx, r.wait.ending)
 	defer drained()
-	waiting, cancel := context.WithTimeout(waiting, wait)
+	scope := r.reader.scope().byIDs(r.ids...)
+	waiting, cancel := context.WithDeadline(waiting, scope.deadline(wait))
 	defer cancel()
-	if r.want, err = r.wait.goalOf(waiting, r.projector, f.After, least); err != nil {
+	if r.want, err = r.wait.goalOf(waiting, r.projector, scope, f.After, least); err != nil {
 		return readResult{}, err
 	}
 	r.repeats = accept != nil
@@ -155,7 +156,9 @@ var errLeftToSink = errors.New("the documents were not composed")
 // ends when the watermark has reached r.want; the result then has only the position.
 func (r *mirrorRead) await(ctx, waiting context.Context, orSink bool, answered <-chan struct{}) (readResult, error) {
 	progress, _ := r.projector.Watermark()
-	sink := func() readResult { return readResult{pos: r.wait.position(r.projector, progress), from: fromSink} }
+	sink := func() readResult {
+		return readResult{pos: r.wait.position(r.projector, r.want.scope, progress), from: fromSink}
+	}
 	if orSink && r.want.reached(progress) {
 		return sink(), nil
 	}
@@ -254,6 +257,7 @@ func (r *mirrorRead) compose(ctx context.Context) (readResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.cfg.ReadTimeout)
 	defer cancel()
 	asOf, _ := r.wait.lastHeard() // before the snapshot, which is therefore not older
+	asOf = r.want.scope.currentAt(r.projector, r.mirror, asOf)
 	composed, err := r.reader.compose(ctx, r.projector, r.ids)
 	if err != nil {
 		return readResult{}, r.notComposed(err)

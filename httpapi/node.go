@@ -75,11 +75,11 @@ func (s *Server) Positions() map[string]Position {
 		for _, p := range v.projectors() {
 			status := p.Status()
 			progress, _ := p.Watermark()
-			pos := s.wait.position(p, progress)
+			pos := s.wait.position(p, readScope{}, progress)
 			tenants, known := tenantsOf(p)
 			all[status.Projector] = Position{
 				Generation: status.Generation, Offset: pos.offset, LSN: pos.lsn, Time: pos.at,
-				Current: beforePause(p, s.views.clock.currentAt(pos.lsn)), Withholds: !known || len(tenants.gone) > 0,
+				Current: readScope{}.currentAt(p, s.mirror, s.views.clock.currentAt(pos.lsn)), Withholds: !known || len(tenants.gone) > 0,
 			}
 		}
 	}
@@ -108,13 +108,18 @@ func (s *Server) runOnNode(ctx context.Context) error {
 // startBackground starts the goroutines of the server. stop ends them and the jobs. No request may be running then.
 func (s *Server) startBackground(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
+	confirming, stopConfirming := context.WithCancel(context.WithoutCancel(ctx)) // requests in flight need it
 	var running sync.WaitGroup
 	head := s.journal.Head().Offset
 	running.Go(func() { s.follower.run(ctx, head) })
 	running.Go(func() { s.watch.run(ctx, s) })
 	running.Go(func() { s.live.run(ctx) })
 	running.Go(func() { s.views.clock.run(ctx) })
+	if s.runConfirmer != nil {
+		running.Go(func() { s.runConfirmer(confirming) })
+	}
 	return func() {
+		stopConfirming()
 		s.mirrorReads.sinkReads.stop()
 		s.liveQueries.hubs.Close()
 		s.liveQueries.detached.Wait()

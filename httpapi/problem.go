@@ -25,7 +25,9 @@ type Problem struct {
 	Stream         string `json:"stream,omitempty" doc:"The stream that does not have the expected version, after a conflict."`
 	CurrentVersion *int64 `json:"current_version,omitempty" doc:"The version that the stream has, after a conflict."`
 
-	headers http.Header
+	headers  http.Header
+	public   string // the Detail for a restricted caller; "" for the fixed text of the status
+	replaced bool   // the view was replaced, and the request may succeed with the new one
 }
 
 // GetHeaders implements huma.HeadersError.

@@ -25,7 +25,7 @@ func (s *documentRoutes) findRowVersion(ctx context.Context, r *viewReader, in *
 		return []document{doc}, err
 	})
 	if read == nil {
-		if _, err := s.wait.reach(ctx, r.projector(), in.Freshness, least); err != nil {
+		if _, err := s.wait.reach(ctx, r.projector(), r.scope().byIDs(in.ID), in.Freshness, least); err != nil {
 			return readResult{}, err
 		}
 		doc, pos, err := s.readRowVersion(ctx, r, in)
@@ -73,7 +73,7 @@ func (s *documentRoutes) readRowVersion(ctx context.Context, r *viewReader, in *
 	pauses := rowVersionPauses()
 	for {
 		progress, _ := projector.Watermark()
-		pos := s.wait.position(projector, progress)
+		pos := s.wait.position(projector, r.scope().byIDs(in.ID), progress)
 		doc, err := s.readVersioned(ctx, r, in, pos)
 		shown := rowVersion(doc.Body, r.versionField())
 		if shown >= in.MinRow || err != nil {
@@ -93,7 +93,7 @@ func (s *documentRoutes) readRowVersion(ctx context.Context, r *viewReader, in *
 
 // rowProblem returns the problem of a request that waited in vain for a version of a row.
 func (s *documentRoutes) rowProblem(ctx context.Context, r *viewReader, in *getInput, shown int64, pos position, err error) error {
-	if !errors.Is(err, context.DeadlineExceeded) {
+	if !errors.Is(err, context.DeadlineExceeded) || len(r.projector().Status().Paused) > 0 {
 		return s.wait.problem(ctx, r.projector(), goal{}, pos, err)
 	}
 	if shown == 0 {

@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/mirror"
 )
 
 // searchRoutes answers searches.
@@ -50,19 +51,20 @@ func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *search
 	if err != nil {
 		return nil, sinkProblem(ctx, s.log, r.view, sink.Projector, err)
 	}
+	scope := r.scope().bySearch(request)
 	if in.Vectors != "" && r.view.Definition.Embedding() != nil { // without the section, the sink refuses meaning
-		if err := s.wait.reachVectors(ctx, sink.Projector, in.Freshness); err != nil {
+		if err := s.wait.reachVectors(ctx, sink.Projector, scope, in.Freshness); err != nil {
 			return nil, err
 		}
 	}
 	q := &request.Query
 	var pos, shown position
 	if in.Cursor == "" {
-		pos, err = s.indexPosition(ctx, sink, in.Freshness, q)
+		pos, err = s.indexPosition(ctx, sink, scope, in.Freshness, q)
 		shown = pos
-	} else if pos, err = s.cursorPosition(ctx, sink, in, q); err == nil && r.restricted() {
+	} else if pos, err = s.cursorPosition(ctx, sink, scope, in, q); err == nil && r.restricted() {
 		// Such a page has no point in time. A cursor must not get an older index than a first page does.
-		shown, err = s.indexPosition(ctx, sink, Freshness{}, q)
+		shown, err = s.indexPosition(ctx, sink, scope, Freshness{}, q)
 	}
 	if err != nil {
 		return nil, err
@@ -100,14 +102,16 @@ func (c *Config) searchBox(view string) searchbox.Box {
 
 // indexPosition decides what the index has to reflect, and waits for it. A search without a token sees the index as it
 // is, unless that is older than Config.SearchAge.
-func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, fresh Freshness, q *query.Query) (position, error) {
-	pos, err := s.wait.reach(ctx, sink.Projector, fresh, 0)
+func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, scope readScope, fresh Freshness, q *query.Query) (position, error) {
+	pos, err := s.wait.reach(ctx, sink.Projector, scope, fresh, 0)
 	if err != nil {
 		return pos, err
 	}
 	if fresh.After == "" {
 		if shown := sink.shown.Load(); shown != nil && time.Since(shown.at) < s.cfg.SearchAge && shown.offset <= pos.offset {
-			return *shown, nil
+			earlier := *shown
+			earlier.at = earliest(shown.at, pos.at) // it may have been recorded for another tenant
+			return earlier, nil
 		}
 	}
 	q.After = pos.offset
@@ -120,7 +124,7 @@ func (s *searchRoutes) indexPosition(ctx context.Context, sink *SearchSink, fres
 }
 
 // cursorPosition returns the position of the first page. Every later page reflects it, too.
-func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, in *searchInput, q *query.Query) (position, error) {
+func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, scope readScope, in *searchInput, q *query.Query) (position, error) {
 	pos, inner, err := decodeSearchCursor(in.Cursor)
 	if err != nil {
 		return pos, badQuery("cursor", in.Cursor, "not a cursor of a search")
@@ -140,7 +144,13 @@ func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, in 
 	if err != nil {
 		return pos, err
 	}
-	if lsn > pos.lsn {
+	var floor mirror.Progress
+	if lsn <= pos.lsn {
+		if floor, err = s.wait.floorOf(ctx, sink.Projector, scope, in.Freshness); err != nil {
+			return pos, err
+		}
+	}
+	if max(lsn, floor.LSN) > pos.lsn || floor.Offset > pos.offset {
 		return pos, problem(http.StatusConflict, "the pages of this cursor reflect %s: begin with the first page to see %s", pos.lsn, in.After)
 	}
 	return pos, nil

@@ -100,6 +100,10 @@ type Parts struct {
 	Personal func(*row.Schema) []string
 	// Node is set in a cluster. Run then opens no port, and Handler does not check the client. Optional.
 	Node Node
+	// Confirmer finds the migrations before a token. Default: Node, if that is one. Without one, positions are trusted.
+	Confirmer Confirmer
+	// RunConfirmer runs while the server answers requests. Optional.
+	RunConfirmer func(context.Context)
 }
 
 // Server is the API.
@@ -120,6 +124,7 @@ type Server struct {
 
 	follower     *transactions
 	wait         *waiter
+	runConfirmer func(context.Context) // may be nil
 	mirrorReads  *mirrorReader
 	ending       context.Context // ends when the server begins to stop: what is waited for will not come
 	end          context.CancelFunc
@@ -173,7 +178,10 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	}
 	s.wait = &waiter{
 		cfg: &cfg, log: log, source: parts.Source, transactions: s.follower, places: make(chan struct{}, cfg.MaxWaiters),
-		waited: s.metrics.waits, ending: s.ending, started: s.started,
+		waited: s.metrics.waits, ending: s.ending, started: s.started, mirror: parts.Mirror, confirmer: parts.Confirmer,
+	}
+	if s.runConfirmer = parts.RunConfirmer; parts.Confirmer == nil {
+		s.wait.confirmer, _ = parts.Node.(Confirmer)
 	}
 	s.views.clock = &sourceClock{wait: s.wait, logEnd: cfg.logEnd}
 	s.mirrorReads = &mirrorReader{

@@ -141,22 +141,14 @@ func (r *viewReader) checkMirror(ctx context.Context) error {
 
 func (r *viewReader) checkPosition(ctx context.Context, p Projector, lsn func() pglogrepl.LSN) error {
 	bound := r.staleAfter()
-	if bound == 0 || r.views.clock != nil && time.Since(beforePause(p, time.Now())) <= bound && r.views.clock.within(ctx, bound, lsn) {
+	if bound == 0 {
+		return nil
+	}
+	if r.views.clock != nil && time.Since(r.scope().currentAt(p, r.views.mirror, time.Now())) <= bound && r.views.clock.within(ctx, bound, lsn) {
 		return nil
 	}
 	r.views.warn("restricted reads refused until the view has caught up; see: lanternist status", r.name(), reasonStale)
 	return r.unavailable(reasonStale)
-}
-
-// beforePause returns at, or the beginning of the projector's pause if that is earlier. The position of a paused view
-// proves nothing: the stream continues without the changes of a table that was replaced or is no longer published.
-func beforePause(p Projector, at time.Time) time.Time {
-	if pausing, ok := p.(interface{ PausedSince() time.Time }); ok {
-		if since := pausing.PausedSince(); !since.IsZero() && since.Before(at) {
-			return since
-		}
-	}
-	return at
 }
 
 // warnEvery is how often the same refusal of reads is logged.

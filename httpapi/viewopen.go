@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
@@ -12,14 +13,20 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
-// readView calls read with the caller's reader of a view, and conceals the error from a restricted caller.
+// readView calls read with the caller's reader of a view, and conceals the error from a restricted caller. It calls
+// read again if the view was replaced while a token was confirmed.
 func readView[T any](ctx context.Context, views *servedViews, name string, read func(*viewReader) (*T, error)) (*T, error) {
-	r, err := views.open(ctx, name)
-	if err != nil {
-		return nil, err
+	for began := time.Now(); ; {
+		r, err := views.open(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		r.began = began
+		out, err := read(r)
+		if p, ok := errors.AsType[*Problem](err); !ok || !p.replaced || views.own(name) == nil {
+			return out, r.conceal(err)
+		}
 	}
-	out, err := read(r)
-	return out, r.conceal(err)
 }
 
 // open returns the reader of a view for the principal of ctx. Its error is a Problem.

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/query"
@@ -24,6 +25,7 @@ type viewReader struct {
 	view  *View
 	views *servedViews
 	log   *slog.Logger
+	began time.Time // of the request; may be zero
 
 	// These are nil unless the caller is restricted.
 	grant  *rules.Grant
@@ -56,6 +58,15 @@ func (r *viewReader) admit(body []byte) []byte {
 
 // impossibleID is the id of no document, because a text of Postgres cannot contain NUL.
 const impossibleID = "\x00"
+
+// impossibleLike returns an impossible id that is composed from the same tables as another id.
+func (r *viewReader) impossibleLike(id string) string {
+	if _, hasTenants := r.view.Definition.Declared().Tenancy(); !hasTenants {
+		return impossibleID
+	}
+	tenant, _, _ := strings.Cut(id, ":")
+	return tenant + ":" + impossibleID
+}
 
 // get reads a document from the sink. It returns query.ErrNotFound if the caller gets none, a Problem, or an error of
 // the sink.
@@ -90,7 +101,7 @@ func (r *viewReader) getAdmitted(ctx context.Context, id string) (document, erro
 	// Redis needs the mirror to know that a document is missing. That fails while a table is being loaded, and on a node
 	// that only reads the sinks. A forbidden document must fail in the same way.
 	if c := r.view.Cache; c != nil && c.Projector != r.view.Postgres && !sabotage.Off(sabotage.RuleAbsence) {
-		if _, err := read(ctx, impossibleID); err != nil && !errors.Is(err, query.ErrNotFound) {
+		if _, err := read(ctx, r.impossibleLike(id)); err != nil && !errors.Is(err, query.ErrNotFound) {
 			return document{}, err
 		}
 	}
@@ -163,6 +174,8 @@ func (r *viewReader) conceal(err error) error {
 	switch {
 	case p.Status < http.StatusInternalServerError, r.isPublic(p):
 		return p
+	case p.public != "":
+		fixed.Detail = p.public
 	case p.Status == http.StatusServiceUnavailable:
 		fixed.Detail = fmt.Sprintf("view %s cannot be read now", r.name())
 	case p.Status == http.StatusGatewayTimeout:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -29,6 +30,8 @@ type waiter struct {
 	log          *slog.Logger
 	source       Source
 	transactions resolver
+	mirror       *mirror.Mirror
+	confirmer    Confirmer            // may be nil
 	places       chan struct{}        // has an element for each request that waits
 	waited       prometheus.Histogram // of seconds
 	ending       context.Context      // ends when the server begins to stop
@@ -46,13 +49,22 @@ const (
 type goal struct {
 	lsn    pglogrepl.LSN
 	offset event.Offset
+	xid    uint64 // that lsn stands for, or 0
+
+	scope     readScope
+	projector Projector // may be nil
+	confirmed Confirmation
 }
 
-func (g goal) reached(p mirror.Progress) bool { return p.LSN >= g.lsn && p.Offset >= g.offset }
+// reached reports whether a position that was just read satisfies the goal.
+func (g goal) reached(p mirror.Progress) bool {
+	floor := g.confirmed.Floor
+	return p.LSN >= max(g.lsn, floor.LSN) && p.Offset >= max(g.offset, floor.Offset) && g.scope.staleTenant(g.projector) == ""
+}
 
 // reach waits until the view shows what the request asks for, and returns the position that it shows then. Its error is
 // a Problem.
-func (w *waiter) reach(ctx context.Context, p Projector, f Freshness, minVersion event.Offset) (position, error) {
+func (w *waiter) reach(ctx context.Context, p Projector, scope readScope, f Freshness, minVersion event.Offset) (position, error) {
 	wait, err := w.cfg.waitTime(f.Wait)
 	if err != nil {
 		return position{}, err
@@ -67,35 +79,45 @@ func (w *waiter) reach(ctx context.Context, p Projector, f Freshness, minVersion
 	}
 	if f.After == "" && minVersion == 0 {
 		progress, _ := p.Watermark()
-		return w.position(p, progress), nil
+		return w.position(p, scope, progress), nil
 	}
 	ctx, drained := untilDrained(ctx, w.ending)
 	defer drained()
-	ctx, cancel := context.WithTimeout(ctx, wait)
+	ctx, cancel := context.WithDeadline(ctx, scope.deadline(wait))
 	defer cancel()
-	want, err := w.goalOf(ctx, p, f.After, minVersion)
+	want, err := w.goalOf(ctx, p, scope, f.After, minVersion)
 	if err != nil {
 		return position{}, err
 	}
 	progress, err := w.await(ctx, p, want)
-	pos := w.position(p, progress)
+	pos := w.position(p, scope, progress)
 	if err == nil {
 		return pos, nil
 	}
 	return pos, w.problem(ctx, p, want, pos, err)
 }
 
-// goalOf returns the goal of a token, which may be "", and an offset. Its error is a Problem.
-func (w *waiter) goalOf(ctx context.Context, p Projector, after string, minVersion event.Offset) (goal, error) {
-	if after == "" {
-		return goal{offset: minVersion}, nil
+// goalOf returns the confirmed goal of a token, which may be "", and an offset. Its error is a Problem.
+func (w *waiter) goalOf(ctx context.Context, p Projector, scope readScope, after string, minVersion event.Offset) (goal, error) {
+	want := goal{offset: minVersion, scope: scope, projector: p}
+	if after == "" && minVersion == 0 {
+		return want, nil
 	}
-	token, err := w.cfg.token(after)
-	if err != nil {
-		return goal{}, err
+	if after != "" {
+		token, err := w.cfg.token(after)
+		if err != nil {
+			return want, err
+		}
+		if want.lsn, err = w.resolve(ctx, p, token); err != nil {
+			return want, err
+		}
+		want.xid = token.XID
 	}
-	lsn, err := w.resolve(ctx, p, token)
-	return goal{lsn: lsn, offset: minVersion}, err
+	if err := w.confirm(ctx, p, &want); err != nil {
+		progress, _ := p.Watermark()
+		return want, w.problem(ctx, p, want, w.position(p, scope, progress), err)
+	}
+	return want, nil
 }
 
 // reachFrozen reports at once whether a view as of a moment reflects what a request asks for, because the view does not
@@ -186,12 +208,12 @@ const nudgeAge = 250 * time.Millisecond
 // position returns how far a projector's documents are, and as of when. A projector that has reached the position of
 // the last keepalive was complete at the time of that keepalive; another one is as old as the oldest change that it has
 // not applied.
-func (w *waiter) position(p Projector, progress mirror.Progress) position {
+func (w *waiter) position(p Projector, scope readScope, progress mirror.Progress) position {
 	if f, ok := p.(*Frozen); ok {
 		return f.position()
 	}
 	heard, end := w.lastHeard()
-	pos := position{lsn: progress.LSN, epoch: w.cfg.Epoch, offset: progress.Offset, at: heard}
+	pos := position{lsn: progress.LSN, epoch: w.cfg.Epoch, offset: progress.Offset, at: scope.currentAt(p, w.mirror, heard)}
 	if progress.LSN < end {
 		lag := time.Now().Add(-time.Duration(p.Status().LagSeconds * float64(time.Second)))
 		if lag.Before(pos.at) {
@@ -219,10 +241,19 @@ func (w *waiter) lastHeard() (time.Time, pglogrepl.LSN) {
 func (w *waiter) problem(ctx context.Context, p Projector, want goal, pos position, err error) error {
 	status := p.Status()
 	refused := w.refusal(ctx, status, err)
-	switch {
+	const late = "view %s has not reached the position in time"
+	switch held, tenant := want.confirmed, want.scope.staleTenant(p); {
 	case refused != nil:
-	case want.lsn > pos.lsn:
-		refused = problem(http.StatusGatewayTimeout, "view %s has not reached the position in time", status.View)
+	case held.Paused:
+		refused = pausedProblem(status.View, held.Hold)
+	case len(status.Paused) > 0:
+		refused = pausedProblem(status.View, strings.Join(status.Paused, "; "))
+	case held.Hold != "" && !held.Early && w.source.Stats().HeldBy == "":
+		refused = problem(http.StatusGatewayTimeout, late+": %s", status.View, held.Hold)
+	case tenant != "":
+		refused = problem(http.StatusGatewayTimeout, late+": the documents of tenant %s are being written", status.View, tenant)
+	case want.lsn > pos.lsn || want.offset <= pos.offset:
+		refused = problem(http.StatusGatewayTimeout, late, status.View)
 		if slots := w.source.Stats().HeldBy; slots != "" {
 			refused.Detail += ": Postgres holds changes back until the standby at slot " + slots + " has them"
 		}
@@ -241,6 +272,10 @@ func (w *waiter) refusal(ctx context.Context, status projectors.Status, err erro
 	switch {
 	case errors.Is(err, errBusy):
 		return problem(http.StatusServiceUnavailable, "%d requests are waiting already", w.cfg.MaxWaiters)
+	case errors.Is(err, errReplaced):
+		changed := problem(http.StatusServiceUnavailable, "view %s has changed during the request", status.View)
+		changed.replaced = true
+		return changed
 	case errors.Is(err, errEnding):
 		return problem(http.StatusServiceUnavailable, "the daemon is stopping")
 	case ctx.Err() != nil && !errors.Is(err, context.DeadlineExceeded):
@@ -289,7 +324,7 @@ func (w *waiter) unfinished(ctx context.Context, p Projector, token Token) error
 		return problem(statusClientGone, "the client has gone")
 	}
 	progress, _ := p.Watermark()
-	pos := w.position(p, progress)
+	pos := w.position(p, readScope{}, progress)
 	late := problem(http.StatusGatewayTimeout, "transaction %d has not ended in time", token.XID)
 	late.Wanted, late.Reached = token.String(), pos.token()
 	return late.at(pos).retryAfter(time.Second)

@@ -137,7 +137,7 @@ func TestClientGoesAway(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		_, err := w.server.wait.reach(ctx, w.cache, Freshness{After: "0/20", Wait: "30s"}, 0)
+		_, err := w.server.wait.reach(ctx, w.cache, readScope{}, Freshness{After: "0/20", Wait: "30s"}, 0)
 		done <- err
 	}()
 	devstack.Eventually(t, time.Minute, func() error {
@@ -156,7 +156,9 @@ func TestClientGoesAway(t *testing.T) {
 func TestStaleness(t *testing.T) {
 	w := newWorld(t, nil)
 	w.cache.advance(0x20, 9)
-	stale := func() time.Duration { return time.Since(w.server.wait.position(w.cache, w.cache.progress).at) }
+	stale := func() time.Duration {
+		return time.Since(w.server.wait.position(w.cache, readScope{}, w.cache.progress).at)
+	}
 
 	w.source.stats.Keepalive.Time, w.source.stats.Keepalive.WALEnd = time.Now().Add(-time.Hour), 0x20
 	if d := stale(); d < time.Hour || d > 2*time.Hour {

@@ -21,12 +21,12 @@ type byVectors struct{ vectorProjector }
 func (p byVectors) Watermark() (mirror.Progress, <-chan struct{}) { return p.VectorWatermark() }
 
 // reachVectors waits until the vectors reflect the token of a request. The documents then do, too. Its error is a Problem.
-func (w *waiter) reachVectors(ctx context.Context, p Projector, f Freshness) error {
+func (w *waiter) reachVectors(ctx context.Context, p Projector, scope readScope, f Freshness) error {
 	keeper, ok := p.(vectorProjector)
 	if !ok {
 		return problem(http.StatusUnprocessableEntity, "vectors=wait: the vectors of this view do not follow the source; leave it out")
 	}
-	_, err := w.reach(ctx, byVectors{keeper}, f, 0)
+	_, err := w.reach(ctx, byVectors{keeper}, scope, f, 0)
 	if late, ok := errors.AsType[*Problem](err); ok && late.Status == http.StatusGatewayTimeout {
 		late.Detail += "; with vectors=wait, that includes its vectors: see lanternist status for errors of the embedder"
 	}

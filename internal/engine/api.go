@@ -67,6 +67,8 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 		Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
 		Translator: translator, Consumers: n.host.consumers,
 	}
+	confirmer := newConfirmer(n)
+	parts.Confirmer, parts.RunConfirmer = confirmer, confirmer.Run
 	if l := n.options.leader; l != nil {
 		parts.Node = l.front
 	}

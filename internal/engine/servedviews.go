@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors/cache"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -66,10 +67,10 @@ func (s *servedViews) view(v deployedView) (served *httpapi.View) {
 }
 
 // composeFor returns a function that composes documents from the mirror if they are missing in the cache. The function
-// returns cache.ErrUnavailable while a table of the view is being loaded.
+// returns cache.ErrUnavailable while a table of these documents is being loaded.
 func composeFor(m *mirror.Mirror, v *views.View) cache.Compose {
-	loading := func() error {
-		for _, s := range v.Schemas() {
+	loading := func(ids []string) error {
+		for _, s := range tablesOf(v, ids) {
 			if !m.Loaded(s.OID) {
 				return fmt.Errorf("%w: %s is being loaded", cache.ErrUnavailable, s.QualifiedName())
 			}
@@ -77,7 +78,7 @@ func composeFor(m *mirror.Mirror, v *views.View) cache.Compose {
 		return nil
 	}
 	return func(ctx context.Context, ids []string) (docs []views.Document, version event.Offset, err error) {
-		if err := loading(); err != nil {
+		if err := loading(ids); err != nil {
 			return nil, 0, err
 		}
 		s, err := m.Snapshot(ctx)
@@ -89,7 +90,7 @@ func composeFor(m *mirror.Mirror, v *views.View) cache.Compose {
 				err = closing
 			}
 		}()
-		if err := loading(); err != nil { // it may have begun before the snapshot
+		if err := loading(ids); err != nil { // it may have begun before the snapshot
 			return nil, 0, err
 		}
 		composer := v.Composer()
@@ -105,4 +106,15 @@ func composeFor(m *mirror.Mirror, v *views.View) cache.Compose {
 		}
 		return docs, s.Progress().Offset, nil
 	}
+}
+
+// tablesOf returns the tables that documents are composed from. It leaves out those of other tenants.
+func tablesOf(v *views.View, ids []string) (tables []*row.Schema) {
+	seen := map[*views.View]bool{}
+	for _, id := range ids {
+		if part := v.Tenant(v.TenantOf(id)); part != nil && !seen[part] {
+			seen[part], tables = true, append(tables, part.Schemas()...)
+		}
+	}
+	return tables
 }

@@ -1,0 +1,156 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/mirror"
+)
+
+// Confirmer finds the migrations before a token that have sent nothing through the stream. A position alone does not
+// prove that a view reflects these.
+type Confirmer interface {
+	// Confirm makes one attempt. It returns a Confirmation with a Hold if ctx ends.
+	Confirm(ctx context.Context, q ConfirmRequest) Confirmation
+}
+
+// ConfirmRequest is a token and what is read with it. Nodes exchange its JSON.
+type ConfirmRequest struct {
+	Projector string        `json:"projector"`
+	Tenants   []string      `json:"tenants"` // whose documents are read; nil for all documents
+	LSN       pglogrepl.LSN `json:"lsn"`
+	XID       uint64        `json:"xid,omitempty"` // if the token is a transaction
+	Remote    bool          `json:"-"`             // a follower asks
+}
+
+// Confirmation is the answer of a Confirmer. Nodes exchange its JSON.
+type Confirmation struct {
+	// Floor is the position from which the documents reflect the migrations before the token. It is valid without a Hold.
+	Floor mirror.Progress `json:"floor"`
+	// Hold is why the token cannot be confirmed yet, or "". It may name tables and columns.
+	Hold   string `json:"hold,omitempty"`
+	Paused bool   `json:"paused,omitempty"` // Hold is the reason of a pause
+	Early  bool   `json:"early,omitempty"`  // the source's log has not reached the token
+}
+
+// Confirm answers a follower. Without Parts.Confirmer it confirms every token.
+func (s *Server) Confirm(ctx context.Context, q ConfirmRequest) Confirmation {
+	if s.wait.confirmer == nil {
+		return Confirmation{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	q.Remote = true
+	return s.wait.confirmer.Confirm(ctx, q)
+}
+
+const (
+	// confirmTimeout bounds one attempt to confirm a token.
+	confirmTimeout = 2 * time.Second
+	// confirmGrace is the time that the first attempt gets if the wait is shorter, and the position is reached. So
+	// wait=0s can succeed.
+	confirmGrace = time.Second
+)
+
+// errReplaced means that a view got another definition, or left the node, while a request waited.
+var errReplaced = errors.New("the view was replaced")
+
+// confirm waits until the migrations before a goal are known, and raises the goal to the position that reflects them.
+// The projector works meanwhile, so this wait overlaps with that for the position. The error is why the wait has ended.
+func (w *waiter) confirm(ctx context.Context, p Projector, want *goal) error {
+	if w.confirmer == nil {
+		return nil
+	}
+	q := ConfirmRequest{Projector: p.Status().Projector, Tenants: want.scope.tenants, LSN: want.lsn, XID: want.xid}
+	if want.offset != 0 {
+		at, err := w.await(ctx, mirrored{w.mirror}, goal{offset: want.offset})
+		if err != nil {
+			return err
+		}
+		q.LSN = max(q.LSN, at.LSN)
+	}
+	var err error
+	if want.confirmed = w.firstAttempt(ctx, q); want.confirmed.Hold != "" {
+		err = w.repeatAttempts(ctx, q, want)
+	}
+	if err == nil && want.scope.isReplaced() {
+		return errReplaced
+	}
+	return err
+}
+
+func (w *waiter) firstAttempt(ctx context.Context, q ConfirmRequest) Confirmation {
+	limit := confirmTimeout
+	if at, _ := w.mirror.Progress(); at.LSN < q.LSN {
+		w.source.RequestKeepalive()
+	} else if end, _ := ctx.Deadline(); time.Until(end) < confirmGrace {
+		ctx, limit = context.WithoutCancel(ctx), confirmGrace
+	}
+	return w.attempt(ctx, q, limit)
+}
+
+func (w *waiter) attempt(ctx context.Context, q ConfirmRequest, limit time.Duration) Confirmation {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return w.confirmer.Confirm(ctx, q)
+}
+
+// repeatAttempts returns when the goal is confirmed, or the view was replaced.
+func (w *waiter) repeatAttempts(ctx context.Context, q ConfirmRequest, want *goal) error {
+	if want.confirmed.Early {
+		if _, err := w.await(ctx, mirrored{w.mirror}, goal{lsn: q.LSN}); err != nil {
+			return err
+		}
+	}
+	leave, err := w.enter()
+	if err != nil {
+		return err
+	}
+	defer leave()
+	pauses := backoff.New(backoff.Config{Min: 2 * time.Millisecond, Max: nudgeIntervalMax})
+	for want.confirmed.Hold != "" {
+		if pauses.Wait(ctx) != nil {
+			return context.Cause(ctx)
+		}
+		if want.scope.isReplaced() {
+			return errReplaced
+		}
+		w.source.RequestKeepalive()
+		if next := w.attempt(ctx, q, confirmTimeout); next.Hold == "" || ctx.Err() == nil { // else the earlier reason stays
+			want.confirmed = next
+		}
+	}
+	return nil
+}
+
+// floorOf returns the position from which a view reflects the migrations before a token. Its error is a Problem.
+func (w *waiter) floorOf(ctx context.Context, p Projector, scope readScope, f Freshness) (mirror.Progress, error) {
+	wait, err := w.cfg.waitTime(f.Wait)
+	if _, frozen := p.(*Frozen); frozen || err != nil {
+		return mirror.Progress{}, err
+	}
+	ctx, drained := untilDrained(ctx, w.ending)
+	defer drained()
+	ctx, cancel := context.WithDeadline(ctx, scope.deadline(wait))
+	defer cancel()
+	want, err := w.goalOf(ctx, p, scope, f.After, 0)
+	return want.confirmed.Floor, err
+}
+
+// mirrored is as far as the mirror is.
+type mirrored struct{ mirror *mirror.Mirror }
+
+func (m mirrored) Watermark() (mirror.Progress, <-chan struct{}) { return m.mirror.Progress() }
+
+// pausedProblem returns the problem of a request that has waited in vain for a paused view.
+func pausedProblem(view, reason string) *Problem {
+	p := problem(http.StatusGatewayTimeout, "view %s is paused, and has not reached the position in time", view)
+	p.public = p.Detail
+	p.Detail += ": " + reason + "; see: lanternist status"
+	return p
+}

@@ -1,0 +1,34 @@
+package engine
+
+import "github.com/lanternist/lanternist/internal/engine/confirm"
+
+// newConfirmer creates the part that confirms tokens. The API runs it.
+func newConfirmer(n *Daemon) *confirm.Confirmer {
+	return confirm.New(confirm.Config{
+		Source: n.source.PinnedConfig(), Tables: n.capture.Tables, Mirror: n.stores.Mirror, Deployment: n.state,
+		AddsTenants: n.cfg.Source.Follows(),
+	}, n.log)
+}
+
+// ProjectorNames implements confirm.Deployment.
+func (s *stateStore) ProjectorNames() (names []string) {
+	for _, p := range s.get().projectors() {
+		names = append(names, p.Name())
+	}
+	return names
+}
+
+// ProjectorState implements confirm.Deployment.
+func (s *stateStore) ProjectorState(name string) (confirm.Projector, bool) {
+	now := s.get()
+	p := now.projector(name)
+	if p == nil {
+		return confirm.Projector{}, false
+	}
+	found := confirm.Projector{Paused: p.Paused(), PausedTenants: p.PausedBranches(), View: p.view(), Local: p.duty.held()}
+	v := now.view(found.View.Name())
+	if v.switching != nil && v.wanted != nil && v.wanted.Source() == found.View.Source() && !now.tables.areUnchanged(found.View) {
+		found.Next = v.wanted
+	}
+	return found, true
+}

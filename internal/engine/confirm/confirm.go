@@ -1,0 +1,169 @@
+// Package confirm keeps a token from passing a migration that has sent nothing through the stream, such as a rewrite.
+//
+// A token is confirmed after a look at the catalog that began after the request. The look compares the signs of the
+// view's tables with those of ingest's last check. If one differs, ingest checks again. The mirror and the projector
+// then know of every migration before the token, and their state decides what the request waits for.
+//
+// It runs on the leader, and sends no query unless a request asks. Waiting is left to package httpapi.
+package confirm
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
+)
+
+// Projector is the state of a view in a sink at one moment.
+type Projector struct {
+	View   *views.View // of the documents that readers see
+	Paused []string    // the reasons; read before View
+	// PausedTenants has the reason for each tenant that is paused alone.
+	PausedTenants map[string]string
+	// Next is the definition that replaces View because a table has changed, or nil.
+	Next  *views.View
+	Local bool // this node runs it
+}
+
+// Deployment has the projectors. It must be safe for concurrent use.
+type Deployment interface {
+	ProjectorNames() []string
+	ProjectorState(name string) (Projector, bool)
+}
+
+// Config has what a Confirmer uses.
+type Config struct {
+	Source     cdc.Config
+	Tables     *ingest.Tables
+	Mirror     *mirror.Mirror
+	Deployment Deployment
+	// AddsTenants reports that views get new tenants without an apply. A read of all tenants then waits for them.
+	AddsTenants bool
+}
+
+// Confirmer implements httpapi.Confirmer. It is safe for concurrent use.
+type Confirmer struct {
+	cfg     Config
+	looks   *looker
+	covered coverage
+}
+
+// New returns a Confirmer that confirms nothing before Run.
+func New(cfg Config, log *slog.Logger) *Confirmer {
+	return &Confirmer{cfg: cfg, looks: newLooker(cfg.Source, log)}
+}
+
+// Run looks at the catalog on request, until ctx ends.
+func (c *Confirmer) Run(ctx context.Context) {
+	var looking sync.WaitGroup
+	defer looking.Wait()
+	looking.Go(func() { c.looks.run(ctx) })
+	c.coverChecks(ctx)
+}
+
+// coverChecks remembers the position of each regular check for the views that it has found intact. So older tokens stay
+// valid when a view pauses.
+func (c *Confirmer) coverChecks(ctx context.Context) {
+	for {
+		check, next := c.cfg.Tables.LastCheck()
+		current := map[string]*views.View{}
+		for _, name := range c.cfg.Deployment.ProjectorNames() {
+			if s, ok := c.scopeOf(httpapi.ConfirmRequest{Projector: name}); ok {
+				if current[name] = s.View; s.isChecked(check) {
+					c.covered.add(s, check.Moment, s.verdict(c.cfg.Mirror))
+				}
+			}
+		}
+		c.covered.keep(current)
+		select {
+		case <-next:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func hold(reason string) httpapi.Confirmation { return httpapi.Confirmation{Hold: reason} }
+
+const (
+	holdMoving    = "it is being moved or changed"
+	holdUnchecked = "its tables have not been checked for migrations yet"
+	holdAway      = "the source has not answered whether there was a migration"
+)
+
+// Confirm implements httpapi.Confirmer.
+func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpapi.Confirmation {
+	s, ok := c.scopeOf(q)
+	if !ok {
+		return hold(holdMoving)
+	}
+	if floor, ok := c.covered.floor(s, q.LSN, c.looks.isAway()); ok {
+		return httpapi.Confirmation{Floor: floor}
+	}
+	if known := s.verdict(c.cfg.Mirror); known.Hold != "" {
+		return known
+	}
+	check, _ := c.cfg.Tables.LastCheck()
+	_, wasSeen := c.covered.floor(s, q.LSN, true)
+	seen, ok := c.looks.look(ctx, s.signs(check), s.names(check), wasSeen || q.LSN <= check.Flushed)
+	switch {
+	case !ok:
+		return c.withoutSource(q, s, check)
+	case seen.Inserted < q.LSN:
+		return httpapi.Confirmation{Hold: "the source has not reached it", Early: true}
+	case q.XID != 0 && seen.Running(q.XID):
+		return hold("its transaction is not visible yet")
+	}
+	if tenant := s.newTenant(seen.named, c.cfg.Tables); tenant != "" {
+		return c.awaitTenant(tenant)
+	}
+	if !s.isUnchanged(check, seen) {
+		if c.cfg.Tables.CheckNow(ctx) != nil {
+			return hold(holdUnchecked)
+		}
+		check, _ = c.cfg.Tables.LastCheck()
+	}
+	return c.conclude(q, s, check, seen.Moment)
+}
+
+// conclude returns the verdict on a scope whose migrations up to a moment are known to a check.
+func (c *Confirmer) conclude(q httpapi.ConfirmRequest, looked scope, check ingest.Check, at cdc.Moment) httpapi.Confirmation {
+	s, ok := c.scopeOf(q)
+	if !ok || !s.same(looked) {
+		return hold(holdMoving)
+	}
+	verdict := s.verdict(c.cfg.Mirror)
+	if verdict.Hold == "" && !s.isChecked(check) {
+		return hold(holdUnchecked)
+	}
+	c.covered.add(s, at, verdict)
+	return verdict
+}
+
+// withoutSource confirms a token that an earlier look or check has covered, if the source is away.
+func (c *Confirmer) withoutSource(q httpapi.ConfirmRequest, s scope, check ingest.Check) httpapi.Confirmation {
+	if !c.looks.isAway() {
+		return hold(holdAway)
+	}
+	if floor, ok := c.covered.floor(s, q.LSN, true); ok {
+		return httpapi.Confirmation{Floor: floor}
+	}
+	if q.LSN > check.Flushed || len(s.unknown) > 0 {
+		return hold(holdAway)
+	}
+	return c.conclude(q, s, check, check.Moment)
+}
+
+// awaitTenant returns the hold for a tenant that the source has, and the view lacks.
+func (c *Confirmer) awaitTenant(name string) httpapi.Confirmation {
+	if !c.cfg.AddsTenants {
+		return hold("tenant " + name + " is not part of it yet; run `lanternist apply`")
+	}
+	c.cfg.Tables.Look()
+	return hold("tenant " + name + " is not part of it yet")
+}

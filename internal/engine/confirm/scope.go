@@ -1,0 +1,176 @@
+package confirm
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/tablename"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+// scope is the part of a projector's view that a request reads.
+type scope struct {
+	Projector
+	name     string
+	tenants  []string      // nil for all documents
+	parts    []*views.View // the view, or the branches of the tenants
+	tables   []*row.Schema // of the parts, without those of folds
+	unknown  []string      // the tenants that are no branch
+	awaitNew bool          // every new tenant belongs to it
+}
+
+// scopeOf reports false if the node that asks does not run the projector.
+func (c *Confirmer) scopeOf(q httpapi.ConfirmRequest) (scope, bool) {
+	p, ok := c.cfg.Deployment.ProjectorState(q.Projector)
+	if !ok || q.Remote && p.Local {
+		return scope{}, false
+	}
+	s := scope{Projector: p, name: q.Projector, tenants: q.Tenants}
+	if _, hasTenants := p.View.Declared().Tenancy(); !hasTenants || q.Tenants == nil {
+		s.tenants, s.parts, s.awaitNew = nil, []*views.View{p.View}, hasTenants && c.cfg.AddsTenants
+	}
+	for _, name := range s.tenants {
+		if branch := p.View.Tenant(name); branch != nil {
+			s.parts = append(s.parts, branch)
+		} else {
+			s.unknown = append(s.unknown, name)
+		}
+	}
+	for _, part := range s.parts {
+		s.tables = append(s.tables, part.Schemas()...)
+	}
+	s.tables = slices.DeleteFunc(s.tables, func(t *row.Schema) bool { return folds.Owns(t.OID) })
+	return s, true
+}
+
+func (s scope) same(other scope) bool {
+	return slices.EqualFunc(s.parts, other.parts, (*views.View).Same)
+}
+
+// signs returns the signs that a check has for the tables.
+func (s scope) signs(check ingest.Check) (signs []*cdc.Sign) {
+	for _, t := range s.tables {
+		if sign := check.Tables[t.OID].Sign; sign != nil {
+			signs = append(signs, sign)
+		}
+	}
+	return signs
+}
+
+// names returns the names under which a new table would change the documents: those that renamed tables have in the
+// view, and that of the tenants' root table.
+func (s scope) names(check ingest.Check) (names []string) {
+	for _, t := range s.tables {
+		if isRenamed(t, check) {
+			names = append(names, t.Name)
+		}
+	}
+	if s.awaitNew || len(s.unknown) > 0 {
+		tenancy, _ := s.View.Declared().Tenancy()
+		names = append(names, tenancy.Table)
+	}
+	return names
+}
+
+func isRenamed(t *row.Schema, check ingest.Check) bool {
+	now := check.Tables[t.OID].Now
+	return now != nil && !sameName(t, now)
+}
+
+func sameName(a, b *row.Schema) bool { return a.Name == b.Name && a.Namespace == b.Namespace }
+
+// isChecked reports whether a check has found and handled all tables.
+func (s scope) isChecked(check ingest.Check) bool {
+	return !slices.ContainsFunc(s.tables, func(t *row.Schema) bool {
+		found := check.Tables[t.OID]
+		return found.Sign == nil || found.Failed
+	})
+}
+
+// isUnchanged reports whether a look has found nothing that a check does not know.
+func (s scope) isUnchanged(check ingest.Check, seen *look) bool {
+	return s.isChecked(check) && !slices.ContainsFunc(s.tables, func(t *row.Schema) bool {
+		known := check.Tables[t.OID]
+		tookName := func(other *row.Schema) bool {
+			return sameName(t, other) && !slices.ContainsFunc(known.Successors, func(next *row.Schema) bool { return next.OID == other.OID })
+		}
+		return !seen.Unchanged(known.Sign) || isRenamed(t, check) && slices.ContainsFunc(seen.named, tookName)
+	})
+}
+
+// newTenant returns a tenant of the scope that is no branch, and whose root table is among the named ones, or "".
+func (s scope) newTenant(named []*row.Schema, tables *ingest.Tables) string {
+	tenancy, _ := s.View.Declared().Tenancy()
+	for _, t := range named {
+		wanted := s.awaitNew && s.View.Tenant(t.Namespace) == nil || slices.Contains(s.unknown, t.Namespace)
+		if !wanted || t.Name != tenancy.Table {
+			continue
+		}
+		pattern := strings.TrimSuffix(s.View.Declared().Uses()[0], "."+tenancy.Table) // the root comes first
+		if !tablename.MatchSchema(pattern, t.Namespace) {
+			continue
+		}
+		if captures, err := cdc.Captures(tables.Names()); err != nil || captures(t) {
+			return t.Namespace
+		}
+	}
+	return ""
+}
+
+// verdict returns what the known migrations demand of a read.
+func (s scope) verdict(m *mirror.Mirror) (c httpapi.Confirmation) {
+	if reason := s.pause(); reason != "" {
+		return httpapi.Confirmation{Hold: reason, Paused: true}
+	}
+	if s.isSwitching() {
+		return hold("it is being rebuilt after a migration")
+	}
+	for _, part := range s.parts {
+		for _, t := range part.Schemas() {
+			doubt := m.Doubt(t.OID)
+			if part.InDoubt(t.OID, doubt) {
+				return hold(t.QualifiedName() + " is being compared with the source: " + doubt.Why)
+			}
+			load, _, err := m.LoadState(t.OID)
+			if err != nil || !load.Complete {
+				return hold(t.QualifiedName() + " is being loaded")
+			}
+			c.Floor.Offset, c.Floor.LSN = max(c.Floor.Offset, doubt.Ended.Offset), max(c.Floor.LSN, load.LoadedAt)
+		}
+	}
+	return c
+}
+
+// pause returns why the view or one of the tenants is paused, or "".
+func (s scope) pause() string {
+	for tenant, reason := range s.PausedTenants {
+		if s.tenants == nil || slices.Contains(s.tenants, tenant) {
+			return "tenant " + tenant + ": " + reason
+		}
+	}
+	return strings.Join(s.Paused, "; ")
+}
+
+// isSwitching reports whether the next definition makes other documents of the present tenants.
+func (s scope) isSwitching() bool {
+	if s.Next == nil {
+		return false
+	}
+	if _, hasTenants := s.View.Declared().Tenancy(); !hasTenants {
+		return !s.Next.Same(s.View)
+	}
+	tenants := s.tenants
+	if tenants == nil {
+		tenants = s.View.Branches()
+	}
+	return slices.ContainsFunc(tenants, func(name string) bool {
+		now, next := s.View.Tenant(name), s.Next.Tenant(name)
+		return now != nil && (next == nil || !next.Same(now))
+	})
+}
