@@ -7,7 +7,7 @@ FAULTS_ENV  = LANTERNIST_FAULTS=all LANTERNIST_FAULTS_FOR=$(FOR) LANTERNIST_FAUL
 FAULTS_PLAN = $(FAULTS_ENV) $(TESTRUN) -strict -record $(FAULTS)/tests.jsonl .ci/faults.plan
 FAULTS_TEST = $(FAULTS_ENV) LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 0 -v
 
-.PHONY: faults faults-lane faults-one faults-random faults-race faults-report
+.PHONY: faults faults-lane faults-one faults-random faults-race faults-report migrations wagtail
 
 faults: programs e2e-binary ## cause every fault, heavy ones too, and write the results to build/faults/report.md
 	rm -rf $(FAULTS)
@@ -34,3 +34,15 @@ faults-race: ## faults-random on a daemon with the race detector
 
 faults-report: ## write the stored results of faults to build/faults/report.md
 	$(GO) run ./internal/testing/faults/report $(FAULTS) > $(FAULTS)/report.md
+
+# The comment of TestMigrations in e2e/migrations_test.go describes the variables. AT_ONCE sequences run in parallel.
+migrations: e2e-binary ## run COUNT (default 1000) generated sequences of migrations from SEED, with steps of KINDS
+	rm -rf build/migrations
+	$(foreach name,SEED KINDS SEQUENCE SEARCH,LANTERNIST_MIGRATIONS_$(name)='$($(name))') \
+		LANTERNIST_MIGRATIONS_COUNT=$(or $(COUNT),1000) LANTERNIST_MIGRATIONS_PATIENCE=$(or $(PATIENCE),20s) \
+		LANTERNIST_MIGRATIONS_REDUCE=$(or $(REDUCE),2m) LANTERNIST_MIGRATIONS_DIR=$(abspath build/migrations) \
+		LANTERNIST_E2E_BINARY=$(E2E_BINARY) \
+		$(GO) test -count=1 -timeout 0 -v -parallel $(or $(AT_ONCE),4) -run '^TestMigrations$$' ./e2e
+
+wagtail: e2e-binary ## upgrade Wagtail from 2.16 beside a daemon, under reads and writes; needs python3 and PyPI
+	LANTERNIST_WAGTAIL=1 LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 1h -v -run '^TestWagtail$$' ./e2e

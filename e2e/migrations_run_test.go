@@ -1,0 +1,262 @@
+package e2e
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/migrationgen"
+)
+
+// migrationRun is a daemon with its source and the receiver of its relay.
+type migrationRun struct {
+	t        *testing.T
+	sequence migrationgen.Sequence
+	counts   *migrationCounts
+	patience time.Duration
+	in, user *installation // with the credentials of an operator and of an end user
+	sections string        // of the configuration, except source
+	source   *pgx.Conn
+	receiver *migrationReceiver
+
+	daemon  *daemon // the latest
+	logs    string  // of the earlier ones
+	commits int
+	token   string              // of the last commit
+	ids     map[string][]string // of all documents that each view has had
+}
+
+// migrationRegion is the claim of the end user.
+const migrationRegion = "v1"
+
+func newMigrationRun(t *testing.T, s migrationgen.Sequence, counts *migrationCounts) *migrationRun {
+	inTime(t, roomForAny)
+	db, cache, address := devstack.Postgres(t), devstack.Redis(t), freeAddress(t)
+	in := &installation{t: t, dir: t.TempDir(), database: db, base: "http://" + address, credential: access.NewKey()}
+	in.file = filepath.Join(in.dir, "lanternist.yaml")
+	in.environment = append(os.Environ(), "DATABASE_URL="+db.URL(), "REDIS_URL="+cache.URL(), "TOKEN="+in.credential)
+	r := &migrationRun{
+		t: t, sequence: s, counts: counts, patience: migrationDuration(t, "PATIENCE", "2m"), in: in, user: in.of(t),
+		source: db.Conn(t.Context()), receiver: &migrationReceiver{}, ids: map[string][]string{},
+	}
+	r.user.credential = access.NewKey()
+	hook := httptest.NewServer(r.receiver)
+	t.Cleanup(hook.Close)
+	rate := 0
+	if s.Has(migrationgen.Throttled) {
+		rate = 100
+	}
+	r.sections = fmt.Sprintf(`%s
+redis: {url: "${REDIS_URL}", prefix: %q}
+http: {listen: %q, token: "${TOKEN}", read_timeout: 60s}
+access: {keys: {user: {sha256: [%q], claims: {region: %s}}}}
+events: {consumers: {copy: {from: existing, recovered: true, to: {webhook: %q, mode: structured}}}}
+snapshot: {workers: 1, rate: %d}
+projectors: {backoff_max: 1s, rebuild_rate: %[7]d}
+views: [views/*.yaml]
+`, migrationEngine(t), cache.Prefix(), address, hashOfKey(r.user.credential), migrationRegion, hook.URL, rate)
+	return r
+}
+
+// migrationEngine returns the section of the engine for searches.
+func migrationEngine(t *testing.T) string {
+	engine := migrationSetting("SEARCH", "postgres")
+	if engine == "elasticsearch" {
+		cluster := devstack.Elasticsearch(t)
+		return fmt.Sprintf("elasticsearch: {url: %q, prefix: %q}", cluster.URL(), cluster.Prefix())
+	}
+	if engine != "postgres" {
+		t.Fatalf("SEARCH is %q; write postgres or elasticsearch", engine)
+	}
+	return `postgres: {url: "${DATABASE_URL}", connections: 4}`
+}
+
+func (r *migrationRun) writeFiles(f migrationgen.Files) {
+	interval := "250ms"
+	if r.sequence.Has(migrationgen.Unwatched) {
+		interval = "3s"
+	}
+	r.in.write("lanternist.yaml", fmt.Appendf(nil, `source:
+  url: ${DATABASE_URL}
+  slot: %s
+  tables: [%s]
+  exclude_columns: [%s]
+  schema_change: follow
+  schema_check: %s
+%s`, r.in.database.Name(), strings.Join(f.Tables, ", "), strings.Join(f.Excluded, ", "), interval, r.sections))
+	for name, text := range f.Views {
+		r.in.put(name, text)
+	}
+}
+
+// run returns the first failure, which wraps a migrationFault.
+func (r *migrationRun) run() error {
+	script := r.sequence.Script()
+	check(r.t, r.commit(script.Create))
+	r.writeFiles(script.Files)
+	for i, a := range script.Actions {
+		if r.daemon != nil {
+			fmt.Fprintf(r.daemon.log, "-- %s action %d: %s\n%s", time.Now().UTC().Format("15:04:05.000"), i, a.Verb,
+				strings.ReplaceAll(a.SQL, migrationgen.Secret, "…"))
+		}
+		if err := r.perform(a); err != nil {
+			return fmt.Errorf("action %d (%s): %w", i, a.Verb, err)
+		}
+	}
+	r.daemon.kill()
+	_, bodies := r.receiver.received()
+	for place, text := range map[string]string{"an event": bodies, "the log": r.log(), "a file": filesIn(r.t, r.in.dir)} {
+		if strings.Contains(text, migrationgen.Secret) {
+			return fmt.Errorf("%w in %s", faultLeak, place)
+		}
+	}
+	return nil
+}
+
+func (r *migrationRun) perform(a migrationgen.Action) error {
+	switch a.Verb {
+	case migrationgen.Commit:
+		return r.commit(a.SQL)
+	case migrationgen.Read:
+		return r.read(a.Views)
+	case migrationgen.Settle:
+		return r.settle(a)
+	case migrationgen.Apply:
+		return r.apply(a.Files)
+	case migrationgen.Start:
+		return r.start()
+	case migrationgen.Rebuild:
+		return r.rebuild(a.Views)
+	}
+	err := r.alive()
+	if err == nil && a.Verb == migrationgen.Stop {
+		r.daemon.stop()
+	}
+	r.daemon.kill()
+	return err
+}
+
+// commit runs a transaction, and keeps its token. It alternates between the two forms of a token.
+func (r *migrationRun) commit(sql string) error {
+	ctx := r.t.Context()
+	r.counts.commits.Add(1)
+	err := pgx.BeginFunc(ctx, r.source, func(tx pgx.Tx) error {
+		if _, err := tx.Exec(ctx, sql); err != nil {
+			return err
+		}
+		return tx.QueryRow(ctx, "SELECT 'xid:' || pg_current_xact_id()").Scan(&r.token)
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %w", faultFailedSQL, err)
+	}
+	if r.commits++; r.commits%2 == 0 {
+		check(r.t, r.source.QueryRow(ctx, "SELECT pg_current_wal_flush_lsn()::text").Scan(&r.token))
+	}
+	return nil
+}
+
+// start starts the daemon, and waits until it has compiled the views. It may still be loading.
+func (r *migrationRun) start() error {
+	path, err := binaryPath()
+	check(r.t, err)
+	if r.daemon != nil {
+		r.logs = r.log()
+	}
+	r.daemon, err = r.in.launch(path)
+	check(r.t, err)
+	r.t.Cleanup(r.daemon.kill)
+	return r.await(faultNoDaemon, func() error {
+		_, err := r.in.projectorsOf(r.in.views[0])
+		return err
+	})
+}
+
+func (r *migrationRun) log() string { return r.logs + r.daemon.log.text() }
+
+func (r *migrationRun) alive() error {
+	select {
+	case <-r.daemon.ended:
+		return fmt.Errorf("%w: it exited with %d:\n%s", faultNoDaemon, r.daemon.code, tail(r.log(), 4))
+	default:
+		return nil
+	}
+}
+
+// await polls until try returns nil or a migrationFault. Another error becomes the given fault when the patience ends.
+func (r *migrationRun) await(fault migrationFault, try func() error) (final error) {
+	err := until(r.t.Context(), time.Now().Add(r.patience), func() error {
+		err := r.alive()
+		if err == nil {
+			err = try()
+		}
+		if _, isFinal := errors.AsType[migrationFault](err); isFinal {
+			final, err = err, nil
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("%w: %w", fault, err)
+	}
+	return final
+}
+
+func (r *migrationRun) apply(f migrationgen.Files) error {
+	r.writeFiles(f)
+	if code, stdout, stderr := r.in.run("apply", "--wait"); code != 0 {
+		return fmt.Errorf("%w: apply exited with %d:\n%s%s", faultFailedFix, code, stdout, stderr)
+	}
+	return nil
+}
+
+// rebuild asks for rebuilds. The daemon may refuse them, because a view is paused or is being built.
+func (r *migrationRun) rebuild(views []migrationgen.View) error {
+	for _, v := range views {
+		a, err := r.in.ask(http.MethodPost, "/v1/views/"+v.Name+"/rebuild", nil)
+		if err != nil {
+			return fmt.Errorf("%w: %w", faultNoDaemon, err)
+		}
+		if a.status != http.StatusAccepted && a.status != http.StatusConflict && a.status != http.StatusServiceUnavailable {
+			return fmt.Errorf("%w: rebuild of %s: status %d: %s", faultStuckView, v.Name, a.status, a.body)
+		}
+	}
+	return nil
+}
+
+// migrationReceiver stores the events of a webhook.
+type migrationReceiver struct {
+	mu     sync.Mutex
+	events []migrationgen.Event
+	bodies strings.Builder
+}
+
+func (m *migrationReceiver) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	var e migrationgen.Event
+	body, err := io.ReadAll(r.Body)
+	if err = errors.Join(err, json.Unmarshal(body, &e)); err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.events = append(m.events, e)
+	fmt.Fprintf(&m.bodies, "%s\n", body)
+}
+
+func (m *migrationReceiver) received() (events []migrationgen.Event, bodies string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.events, m.bodies.String()
+}
