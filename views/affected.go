@@ -3,6 +3,7 @@ package views
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
@@ -94,20 +95,16 @@ func (w *climber) isKnown(o *object, ev *event.Event, complete bool) bool {
 		if complete && (w.before == nil || w.old[i].Kind != row.Unchanged) {
 			continue
 		}
-		if ev.Schema.Identity == 'i' || !isKeyColumn(ev.Schema, o.slots[i].name) || (w.before != nil && w.old[i].Kind != row.Text) {
+		if ev.Schema.Identity == 'i' || !isKeyColumn(ev.Schema, &o.slots[i].column) || (w.before != nil && w.old[i].Kind != row.Text) {
 			return false
 		}
 	}
 	return true
 }
 
-func isKeyColumn(s *row.Schema, name string) bool {
-	for _, i := range s.Key {
-		if s.Columns[i].Name == name {
-			return true
-		}
-	}
-	return false
+func isKeyColumn(s *row.Schema, c *row.Column) bool {
+	at, _ := s.Place(c)
+	return slices.Contains(s.Key, at)
 }
 
 // source returns the slots of the values that lead to the rows above: for a root, its key.

@@ -82,8 +82,11 @@ func (t *celTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 		if f == nil {
 			return nil, false
 		}
-		if f.kind == joinField {
+		switch f.kind {
+		case joinField:
 			f.join.inExpr = true
+		case columnField:
+			o.input(f.slot)
 		}
 		return documentField(f), true
 	}

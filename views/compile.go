@@ -24,14 +24,11 @@ func Compile(defs []*Definition, catalog []*row.Schema) ([]*View, error) {
 func CompileContext(ctx context.Context, defs []*Definition, catalog []*row.Schema) ([]*View, error) {
 	var problems diag.List
 	checkNames(defs, &problems)
-	tables := make(map[string]*row.Schema, len(catalog))
-	for _, s := range slices.Backward(catalog) { // the first of a name counts
-		tables[s.QualifiedName()] = s
-	}
+	tables := tablesByName(catalog)
 	var list []*View
 	for _, def := range defs {
 		c := &compiler{ctx: ctx, def: def, catalog: catalog, tables: tables, problems: &problems}
-		list = append(list, c.view())
+		list = append(list, c.viewAfterPrecedent())
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -40,6 +37,13 @@ func CompileContext(ctx context.Context, defs []*Definition, catalog []*row.Sche
 		return nil, err
 	}
 	return list, nil
+}
+
+// CheckNames returns Problems if two definitions have the same name. Compile does that, too.
+func CheckNames(defs []*Definition) error {
+	var problems diag.List
+	checkNames(defs, &problems)
+	return diag.Err[Problems](problems)
 }
 
 // checkNames reports names that two views have, at both places.
@@ -62,6 +66,7 @@ type compiler struct {
 	catalog  []*row.Schema
 	tables   map[string]*row.Schema // the catalog by qualified name
 	scope    *branchScope           // nil unless def is a branch of a union
+	survey   *survey                // nil if the result is final
 	made     *View
 	env      *celTypes
 
@@ -110,6 +115,7 @@ func (c *compiler) view() *View {
 		v.cache = &CacheOptions{TTL: c.def.cache.ttl}
 		c.lookups(v.root, c.def.cache)
 	}
+	c.checkDropped(v)
 	if len(*c.problems) > 0 {
 		return v
 	}
@@ -185,6 +191,12 @@ func (c *compiler) object(schema *row.Schema, parent *object, path string) *obje
 	o := &object{number: uint32(len(c.made.objects)), schema: schema, parent: parent, path: path, slotNames: map[string]int{}, lines: map[string]int{}, line: c.tableLines[schema.OID]}
 	if c.scope != nil {
 		o.number += uint32(c.scope.firstObject)
+		if c.scope.union.schemas != nil && schema.Namespace == c.scope.schema {
+			o.tenant = c.scope.schema
+		}
+	}
+	if c.survey != nil {
+		c.survey.objects = append(c.survey.objects, o)
 	}
 	c.env.add(o)
 	c.made.objects = append(c.made.objects, o)

@@ -63,7 +63,7 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 		a.path = append(a.path, j)
 	}
 	if a.slot = j.value; a.slot >= 0 {
-		a.of = j.target.slots[a.slot].typ
+		a.of = j.target.slots[j.target.input(a.slot)].typ
 	} else if a.op != "count" || a.distinct {
 		what := a.op
 		if a.distinct {
@@ -145,7 +145,7 @@ func joinNames(defs []*fieldDef) []string {
 func (c *compiler) memberSlot(o *object, w word) int {
 	for _, f := range o.fields {
 		if f.name == w.text && f.kind == columnField {
-			return f.slot
+			return o.input(f.slot)
 		}
 	}
 	i := c.column(o, w)

@@ -141,7 +141,7 @@ func (c *compiler) columnField(o *object, def *fieldDef) *field {
 	if i < 0 {
 		return nil
 	}
-	slot := o.slot(i)
+	slot := o.shownSlot(i)
 	return &field{name: def.name.text, kind: columnField, as: def.as, slot: slot, typ: o.slots[slot].typ}
 }
 

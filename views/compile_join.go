@@ -48,7 +48,7 @@ func (c *compiler) joinContent(j *join, d *joinDef) {
 	c.fields(j.target, d.fields)
 	if d.value.text != "" {
 		if i := c.column(j.target, d.value); i >= 0 {
-			j.value = j.target.slot(i)
+			j.value = j.target.shownSlot(i)
 		}
 	}
 	c.joinFilters(j, d)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/base/diag"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -26,6 +27,25 @@ func (c *compiler) rules() {
 	rules := c.def.Rules()
 	c.ruleOrder(rules)
 	c.ruleLists(rules)
+}
+
+// CheckRulesOf returns the problems that the rules of another definition have with the fields of this view. It skips
+// the fields that the view lacks; Drift reports those.
+func (v *View) CheckRulesOf(other *Definition) error {
+	if other.rules == nil {
+		return nil
+	}
+	def := *v.def
+	def.File = other.File
+	c := &compiler{def: &def, made: v, problems: &diag.List{}}
+	for _, r := range other.rules.list {
+		for _, condition := range r.rows {
+			if fieldAt(v.fields, condition.field.text) != nil {
+				c.ruleRow(r, condition.field)
+			}
+		}
+	}
+	return diag.Err[Problems](*c.problems)
 }
 
 // ruleField returns the field of the document that a rule names. After a problem it returns nil.

@@ -13,6 +13,7 @@ const branchesMax = 1000
 
 // branchScope is what the compiler of one branch knows of its union.
 type branchScope struct {
+	union       *Definition
 	name        string
 	schema      string // of tables that are named without one
 	firstObject int    // the number of its first object; numbers are unique in the union
@@ -70,8 +71,8 @@ func (c *compiler) declaredBranches(v *View) {
 
 // branch compiles one branch and adds it to the view. It returns what it has to report.
 func (c *compiler) branch(v *View, def *Definition, scope branchScope) (problems diag.List, warnings Problems) {
-	scope.firstObject = len(v.objects)
-	own := &compiler{ctx: c.ctx, def: def, catalog: c.catalog, tables: c.tables, problems: &problems, scope: &scope}
+	scope.union, scope.firstObject, def.precedent = c.def, len(v.objects), Precedent{}
+	own := &compiler{ctx: c.ctx, def: def, catalog: c.catalog, tables: c.tables, problems: &problems, scope: &scope, survey: c.survey}
 	made := own.view()
 	if made.root != nil && c.ctx.Err() == nil {
 		v.branches = append(v.branches, &branch{name: scope.name, view: made})

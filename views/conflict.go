@@ -61,6 +61,9 @@ func (c *conflicts) table(o *object, now *row.Schema) {
 	case now == nil && taken:
 		c.replaced.Addf(file, o.line, "table %s was dropped and created again", was)
 		return
+	case now == nil && o.tenant != "" && o.parent == nil:
+		c.open.Addf(file, o.line, "table %s no longer exists: `lanternist apply`, without an edit, removes the tenant", was)
+		return
 	case now == nil:
 		c.open.Addf(file, o.line, "table %s no longer exists", was)
 		return
@@ -84,7 +87,7 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	at, presence := now.Place(&s.column)
 	named := now.Column(s.name)
 	switch {
-	case presence == row.NotYet:
+	case presence == row.NotYet && !s.isDropped():
 		return // the column is newer than this definition
 	case at < 0 && named < 0 && unsent(now, s.name) != "":
 		c.open.Addf(file, line, "column %q of %s %s", s.name, table, unsent(now, s.name))
@@ -149,7 +152,7 @@ func (v *View) Continues(earlier *View) bool {
 	}
 	for i, o := range v.objects {
 		before := earlier.objects[i]
-		if before.schema.QualifiedName() != o.schema.QualifiedName() || !slices.Equal(keyColumns(before.schema), keyColumns(o.schema)) {
+		if before.schema.QualifiedName() != o.schema.QualifiedName() || !sameKeyColumns(before.schema, o.schema) {
 			return false
 		}
 		for k := range o.slots {

@@ -32,7 +32,8 @@ type Definition struct {
 	union   []branchDef // if there are branches, from, fields and where are empty
 	schemas *schemasDef // nil unless the view has schemas
 
-	expanded []string // the schemas that a stored definition was built for, in place of the pattern; else nil
+	expanded  []string // the schemas that a stored definition was built for, in place of the pattern; else nil
+	precedent Precedent
 }
 
 // groupDef is the group_by and rows of a view. Such a view has one document for each group of rows.

@@ -9,7 +9,13 @@ import (
 // FieldsOf returns the paths of the fields that may show the value of certain columns. columns returns their names for
 // a table. A computed field counts if it can read such a column, unless it is a boolean or a number.
 func (v *View) FieldsOf(columns func(*row.Schema) []string) (paths []string) {
-	is := func(o *object, slot int) bool { return slices.Contains(columns(o.schema), o.slots[slot].name) }
+	is := func(o *object, slot int) bool {
+		s := &o.slots[slot]
+		return slices.ContainsFunc(columns(o.schema), func(name string) bool {
+			at := o.column(name) // a renamed column can have two names
+			return name == s.name || at >= 0 && s.column.Number != 0 && o.schema.Columns[at].Number == s.column.Number
+		})
+	}
 	reaches := map[*object]bool{}
 	for _, o := range v.objects {
 		for slot := range o.slots {

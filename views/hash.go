@@ -17,8 +17,9 @@ const hashFormat = "view 1"
 // hashOf returns the hash of a compiled view. It covers what was declared in the order it was declared, since fields
 // have an order in a document, and for each table its name, its key and the types of the columns in use. Line
 // numbers, comments and columns not in use do not change it.
-func hashOf(v *View, def *Definition) string {
-	h := hasher{sha256.New()}
+func hashOf(v *View, def *Definition) string { return hasher{sha256.New()}.view(v, def) }
+
+func (h hasher) view(v *View, def *Definition) string {
 	h.add(hashFormat, def.Name)
 	for _, o := range v.objects {
 		h.add("table", o.path, o.schema.QualifiedName())
@@ -87,6 +88,9 @@ type hasher struct{ hash.Hash }
 func (h hasher) add(values ...any) {
 	for _, v := range values {
 		text := fmt.Sprint(v)
+		if m, ok := h.Hash.(masked); ok {
+			text = m.mask(text)
+		}
 		fmt.Fprintf(h, "%d:%s", len(text), text)
 	}
 	h.Write([]byte{'\n'})
@@ -119,7 +123,11 @@ func (h hasher) shape(v *View, def *Definition) {
 		h.add("schemas", s.like.text, s.field.text)
 	}
 	for _, b := range v.branches {
-		h.add("branch", b.name, b.view.hash)
+		own := b.view.hash
+		if m, ok := h.Hash.(masked); ok {
+			own = hashWithout(m.names, b.view)
+		}
+		h.add("branch", b.name, own)
 	}
 }
 

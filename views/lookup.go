@@ -142,7 +142,8 @@ func (c *compiler) lookupPart(root *object, w word) (lookupPart, bool) {
 				c.noLookup(o, w, name)
 				return part, false
 			}
-			slot := o.slot(column)
+			o.names(name, w.line)
+			slot := o.shownSlot(column)
 			part.field = &field{kind: columnField, slot: slot, typ: o.slots[slot].typ}
 			return part, true
 		case f == nil:

@@ -17,12 +17,15 @@ type object struct {
 	parent *object
 	number uint32 // among the view's objects
 	isLink bool   // a link table: it has no fields, and one child
+	tenant string // the tenant whose own table it is, or ""
 
 	line      int            // where the definition names the table
 	lines     map[string]int // where it first names a column
 	slots     []slot         // the columns that the view uses here; other columns of a row are ignored
 	slotNames map[string]int // index into slots by column name
 	keySlots  []int          // slots of the primary key in its order; only where rows are ordered or named by it
+	shown     []int          // the slot of each place that only shows a column
+	inputs    []int          // the slot of each other use of a column
 
 	fields  []*field // in document order; nil for a link table
 	joins   []*join
@@ -50,7 +53,22 @@ type slot struct {
 
 // slot returns the index of the slot for a column of the table, and adds the slot if there is none. It is called only
 // during compilation.
-func (o *object) slot(column int) int {
+func (o *object) slot(column int) int { return o.input(o.addSlot(column)) }
+
+// input notes that more than a shown value depends on a slot, and returns the slot.
+func (o *object) input(slot int) int {
+	o.inputs = append(o.inputs, slot)
+	return slot
+}
+
+// shownSlot is like slot, for a place that only shows the column.
+func (o *object) shownSlot(column int) int {
+	slot := o.addSlot(column)
+	o.shown = append(o.shown, slot)
+	return slot
+}
+
+func (o *object) addSlot(column int) int {
 	c := o.schema.Columns[column]
 	if i, ok := o.slotNames[c.Name]; ok {
 		return i
@@ -89,6 +107,7 @@ type layout struct {
 	schema  *row.Schema
 	slots   []int32     // by column, up to the last one that is used; -1 for one that is not
 	missing []row.Value // by slot: the value in rows that do not have the column
+	twins   [][2]int32  // a slot, and the earlier one that has the same column under another name
 	gone    error       // a column no longer exists: the documents of such rows cannot be found
 	misfit  error       // why no document can be made of such rows: gone, or a type of another kind
 }
@@ -131,7 +150,9 @@ func (l *layout) place(i int, s *slot) {
 	for len(l.slots) <= at {
 		l.slots = append(l.slots, -1)
 	}
-	if at >= 0 {
+	if at >= 0 && l.slots[at] >= 0 {
+		l.twins = append(l.twins, [2]int32{int32(i), l.slots[at]})
+	} else if at >= 0 {
 		l.slots[at] = int32(i)
 	}
 	switch {
@@ -168,5 +189,8 @@ func (o *object) appendSlots(dst []row.Value, r row.Row, s *row.Schema) []row.Va
 	from := len(dst)
 	dst = append(dst, l.missing...)
 	r.Pick(dst[from:], l.slots)
+	for _, twin := range l.twins {
+		dst[from+int(twin[0])] = dst[from+int(twin[1])]
+	}
 	return dst
 }

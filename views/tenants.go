@@ -1,6 +1,7 @@
 package views
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +13,7 @@ import (
 
 // tenants compiles one branch for each schema of a view with schemas.
 func (c *compiler) tenants(v *View) {
+	before := len(*c.problems)
 	reported := map[Problem]bool{}
 	// A mistake in the definition would be reported for each schema.
 	isNew := func(p Problem, schema string) bool {
@@ -28,6 +30,9 @@ func (c *compiler) tenants(v *View) {
 			def.fields = append([]*fieldDef{constant}, def.fields...)
 		}
 		problems, warnings := c.branch(v, &def, branchScope{name: schema, schema: schema, lacks: func(string) bool { return false }})
+		if len(problems) > 0 && c.leaveOut(v, schema, problems[0].Text) {
+			continue
+		}
 		for _, p := range problems {
 			if isNew(p, schema) {
 				*c.problems = append(*c.problems, p)
@@ -42,6 +47,11 @@ func (c *compiler) tenants(v *View) {
 			return
 		}
 	}
+	if len(*c.problems) > before && c.survey != nil {
+		clear(c.survey.unfit) // a required tenant has failed, and the final attempt must not leave it out
+		return
+	}
+	c.leaveOutOtherTypes(v)
 }
 
 // tenantSchemas returns the schemas that match the pattern and have the root table, sorted. For a stored definition it
@@ -107,31 +117,46 @@ func someOf(names []string) string {
 // expandedComment begins the last line of the stored text of a view with schemas. Their quoted names follow.
 const expandedComment = "\n# schemas: "
 
+// aliasesComment begins the line of a stored text that has the view's Aliases, in format 1.
+const aliasesComment = "\n# aliases 1: "
+
 // Stored returns the text that a generation stores, and that ParseStored reads. It is Source, followed for a view with
-// schemas by a comment that lists them. So the generation keeps its tenants when the pattern matches others.
+// schemas by a comment that lists them. So the generation keeps its tenants when the pattern matches others. Another
+// comment has the Aliases, if there are any.
 func (v *View) Stored() string {
-	if v.source == "" || !v.tenants {
-		return v.source
+	source := v.source
+	if source != "" && len(v.aliases) > 0 {
+		text, _ := json.Marshal(v.aliases) // texts and numbers do not fail
+		source = strings.TrimSuffix(source, "\n") + aliasesComment + string(text) + "\n"
+	}
+	if source == "" || !v.tenants {
+		return source
 	}
 	quoted := make([]string, len(v.branches))
 	for i, b := range v.branches {
 		quoted[i] = strconv.QuoteToASCII(b.name)
 	}
-	return strings.TrimSuffix(v.source, "\n") + expandedComment + strings.Join(quoted, " ") + "\n"
+	return strings.TrimSuffix(source, "\n") + expandedComment + strings.Join(quoted, " ") + "\n"
 }
 
 // ParseStored is like Parse, for a text that View.Stored has returned in this or an earlier release.
 func ParseStored(file, stored string) ([]*Definition, error) {
 	source, list, expanded := strings.Cut(stored, expandedComment)
-	if !expanded {
+	source, aliases, aliased := strings.Cut(source, aliasesComment)
+	if !expanded && !aliased {
 		return Parse(file, []byte(RepairSource(stored)))
 	}
 	defs, err := Parse(file, []byte(source+"\n"))
 	if err != nil {
 		return defs, err
 	}
-	if len(defs) != 1 || defs[0].schemas == nil {
-		return nil, fmt.Errorf("%s: it lists schemas, but is not one view with schemas", file)
+	if len(defs) != 1 || expanded && defs[0].schemas == nil {
+		return nil, fmt.Errorf("%s: it lists schemas or aliases, but is not one view with schemas or aliases", file)
+	}
+	if aliased {
+		if err := json.Unmarshal([]byte(aliases), &defs[0].precedent.Names); err != nil {
+			return nil, fmt.Errorf("%s: aliases: %w", file, err)
+		}
 	}
 	for list = strings.TrimSpace(list); list != ""; {
 		quoted, err := strconv.QuotedPrefix(list)

@@ -43,6 +43,9 @@ type View struct {
 
 	refusedRules Problems
 
+	aliases Names
+	unfit   map[string]string
+
 	text      *terms.Settings
 	embedding *embedding.Settings
 

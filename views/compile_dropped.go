@@ -1,0 +1,64 @@
+package views
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+func (s *slot) isDropped() bool { return s.column.Number == droppedNumber }
+
+// checkDropped reports the dropped columns that are more than shown. Null in their place would change rows, joins,
+// order, computed values or access.
+func (c *compiler) checkDropped(v *View) {
+	for _, o := range v.objects {
+		for i, s := range o.slots {
+			if s.isDropped() && (slices.Contains(o.inputs, i) || c.isReadAsField(o, i)) {
+				c.failf(cmp.Or(s.line, o.line), "column %q of %s no longer exists, and the view does not only show it: "+
+					"remove or replace it in the view's file, and run `lanternist apply`", s.name, o.schema.QualifiedName())
+			}
+		}
+	}
+}
+
+// isReadAsField reports whether a rule, the version, a merge or an expression may read a field that shows a slot.
+func (c *compiler) isReadAsField(o *object, slot int) bool {
+	inExpr := false
+	for below := o; below.parent != nil; below = below.owner() {
+		for _, f := range below.owner().fields {
+			switch {
+			case f.kind == mergeField && f.merge.join.target == below:
+				return true
+			case f.kind != joinField || f.join.target != below:
+			case below == o && f.join.value == slot:
+				if f.join.inExpr || c.isCompared(o.path) {
+					return true
+				}
+			default:
+				inExpr = inExpr || f.join.inExpr
+			}
+		}
+	}
+	expressions := newComparison(c.def.declaredRoot()).expressions // dyn() hides from the checker which fields are read
+	return slices.ContainsFunc(o.fields, func(f *field) bool {
+		path := joinPath(o.path, f.name)
+		return f.kind == columnField && f.slot == slot &&
+			(path == c.made.version || c.isCompared(path) || inExpr && strings.Contains(expressions, f.name))
+	})
+}
+
+// isCompared reports whether a rule compares the field at a path.
+func (c *compiler) isCompared(path string) bool {
+	def := c.def
+	if c.scope != nil {
+		def = c.scope.union
+	}
+	for _, rule := range def.Rules() {
+		for _, condition := range rule.Rows {
+			if condition.Field == path {
+				return true
+			}
+		}
+	}
+	return false
+}
