@@ -40,6 +40,8 @@ type WatchConfig struct {
 	// Gone is called with the tables that no longer exist, before other tables with their names are captured. It must
 	// not call methods of Tables other than Look. Optional.
 	Gone func(tables []TableState)
+	// Adopter selects new tables for capture. Optional.
+	Adopter Adopter
 }
 
 // Watch checks the source's catalog regularly, and whenever Look is called, until ctx ends. If rows changed without
@@ -49,6 +51,7 @@ type WatchConfig struct {
 func (t *Tables) Watch(ctx context.Context, cfg WatchConfig) error {
 	every := cmp.Or(cfg.Every, 5*time.Second)
 	w := &watcher{Tables: t, changed: cfg.Changed, gone: cfg.Gone, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}, refused: map[uint32]string{}}
+	w.adoption.Adopter = cfg.Adopter
 	defer w.disconnect()
 	defer t.stopRecoveries()
 	for {
@@ -100,6 +103,8 @@ type watcher struct {
 	failed map[uint32]string
 	// refused has the reasons why tables may not be published again. They are valid until the catalog changes.
 	refused map[uint32]string
+
+	adoption adoption
 }
 
 func (w *watcher) disconnect() {
@@ -146,6 +151,7 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 	}
 	if read {
 		clear(w.refused)
+		w.adoption.done = time.Time{}
 	}
 	forsaken := w.mirror.Forsaken()
 	for _, oid := range oids {
@@ -169,7 +175,10 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 	if err := w.successors(ctx, states); err != nil {
 		return nil, err
 	}
-	return states, w.replace(ctx, states)
+	if err := w.replace(ctx, states); err != nil {
+		return nil, err
+	}
+	return w.withAdopted(ctx, states)
 }
 
 // table compares the current shape of a table with the stored one, and corrects what it can.

@@ -24,6 +24,10 @@ type Deployment struct {
 	Searches []Object `json:"searches,omitempty" doc:"Synonyms and other settings of the searches of views, such as search.products."`
 	// Settings are all but the tables and the files of views. Secrets are masked.
 	Settings []Setting `json:"settings,omitempty"`
+	// Names is not recorded.
+	Names string `json:"names,omitempty" doc:"For the commands of the same version: what the names in the files have referred to."`
+	// Respelled has the wanted views whose files were only corrected after renames.
+	Respelled []string `json:"-"`
 }
 
 // Table is a captured table.

@@ -185,6 +185,9 @@ func viewNames(deployments ...*Deployment) []string {
 	return slices.Compact(names)
 }
 
+// reasonRespelled is the reason of a change that builds no generation.
+const reasonRespelled = "the file now has the new names: the documents stay as they are"
+
 // view returns the change of one view. It has no sinks if there is nothing to do.
 func (p *Plan) view(name string, deployed, wanted *Deployment) ViewChange {
 	c := ViewChange{View: name, Rows: -1}
@@ -205,6 +208,9 @@ func (p *Plan) view(name string, deployed, wanted *Deployment) ViewChange {
 			reason := "the definition has changed"
 			if len(differences) == 0 {
 				reason = "documents are now composed in a different way"
+			}
+			if slices.Contains(wanted.Respelled, name) {
+				reason = reasonRespelled
 			}
 			c.Sinks = append(c.Sinks, SinkChange{Projector: next.Name, Sink: next.Sink, Action: Rebuild, Reason: reason})
 			c.note(differences)

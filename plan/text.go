@@ -155,7 +155,9 @@ func (c *ViewChange) rows(row func(cells ...string)) {
 		case Add:
 			what += ": built from " + about(c.Rows, "row", "rows")
 		case Rebuild:
-			what += ": rebuilt from " + about(c.Rows, "row", "rows") + " while readers see the current documents"
+			if reason != reasonRespelled {
+				what += ": rebuilt from " + about(c.Rows, "row", "rows") + " while readers see the current documents"
+			}
 		case Remove:
 			what += ": no longer served"
 			if len(deleted) > 0 {

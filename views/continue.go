@@ -11,6 +11,9 @@ import (
 // are read. That needs the same definition, fields, lookups and form of ids. changed has the tenants whose documents
 // may differ, sorted: the added, the removed, and those with other tables, columns or types.
 func (v *View) Continuation(earlier *View) (changed []string, ok bool) {
+	if v.Respells(earlier) {
+		return nil, true
+	}
 	sameText := v.source != "" && v.source == earlier.source
 	if !sameText || v.prepared != earlier.prepared || !sameFields(v.fields, earlier.fields) || !v.sameLookups(earlier) {
 		return nil, false

@@ -11,10 +11,12 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/cli/check"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
@@ -90,7 +92,11 @@ func definitionNamed(cfg *config.Config, name string) (*views.Definition, error)
 
 // compileWithSource compiles views with the tables that the source has now, and with those of folds.
 func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.Definition) ([]*views.View, error) {
-	tables, err := sourceTables(ctx, cfg)
+	var memory follow.Memory
+	if cfg.Source.Follows() {
+		memory = check.Memory(ctx, cfg)
+	}
+	tables, err := sourceTables(ctx, cfg, memory.Tables)
 	if err != nil {
 		return nil, badInput(fmt.Errorf("read the tables of the source: %w; see: lanternist check", err))
 	}
@@ -102,14 +108,14 @@ func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.D
 	if err != nil {
 		return nil, badInput(err)
 	}
-	compiled, err := views.CompileContext(ctx, defs, slices.Concat(tables, folds.Definitions(declared)))
+	compiled, err := views.CompileContext(ctx, memory.Apply(defs, cfg.Source.Follows()), slices.Concat(tables, folds.Definitions(declared)))
 	if err != nil {
 		return nil, badInput(err)
 	}
 	return compiled, nil
 }
 
-func sourceTables(ctx context.Context, cfg *config.Config) ([]*row.Schema, error) {
+func sourceTables(ctx context.Context, cfg *config.Config, former follow.Tables) ([]*row.Schema, error) {
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	source := capture.SourceConfig(cfg)
@@ -118,6 +124,11 @@ func sourceTables(ctx context.Context, cfg *config.Config) ([]*row.Schema, error
 		return nil, err
 	}
 	defer capture.CloseQuietly(conn)
+	if len(former) > 0 {
+		if source.Tables, _, err = former.Read(ctx, source, source.Tables); err != nil {
+			return nil, err
+		}
+	}
 	return cdc.LoadCatalog(ctx, conn, source.Tables)
 }
 

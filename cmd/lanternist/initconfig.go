@@ -28,7 +28,8 @@ source:
   url: ${DATABASE_URL}
 `)
 	name := identifierOf(found.database)
-	fmt.Fprintf(&b, "  slot: lanternist_%s      # each database of a server needs its own\n  tables:\n", name)
+	fmt.Fprintf(&b, "  slot: lanternist_%s      # each database of a server needs its own\n", name)
+	b.WriteString("  schema_change: follow      # views follow renamed columns, changed types and new tenants\n  tables:\n")
 	for _, t := range found.captured {
 		fmt.Fprintf(&b, "    - %s\n", yamlName(tableName(t)))
 	}

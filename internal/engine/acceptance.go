@@ -11,10 +11,12 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -54,7 +56,7 @@ type compiler struct {
 
 // acceptDefinitions stores that a view, as it was compiled, is correct for the tables.
 func (c *compiler) acceptDefinitions(ctx context.Context, v *views.View, tables tableSet) error {
-	a := acceptance{Source: v.Source(), Tables: definitionIDs(v)}
+	a := acceptance{Source: v.Source(), Tables: definitionIDs(v), Aliases: v.Aliases()}
 	for _, s := range v.Schemas() {
 		if now := tables.latest[s.OID]; now != nil && now.ID != s.ID {
 			if a.Seen == nil {
@@ -129,27 +131,51 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 	var list []deployedView
 	var errs []error
 	for _, def := range defs {
-		v, err := c.compileOne(def, accepted[def.Name], catalog)
+		v, err := c.compileAtStart(def, accepted[def.Name], catalog)
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
-		for _, s := range v.Schemas() {
+		for _, s := range v.wanted.Schemas() {
 			if _, ok := tables.latest[s.OID]; !ok {
 				tables = tables.withGone(s.OID)
 			}
 		}
-		list = append(list, deployedView{name: v.Name(), wanted: v, sinks: sinks.Configured(c.cfg).Of(v), accepted: accepted[v.Name()]})
+		v.sinks = sinks.Configured(c.cfg).Of(v.wanted)
+		list = append(list, v)
 	}
 	if len(errs) > 0 {
-		// All definitions are compiled together, so that two views of one name are found.
-		if _, err := c.compileViews(defs, catalog); err != nil {
-			return err
-		}
-		return errors.Join(errs...)
+		return errors.Join(append(errs, views.CheckNames(defs))...)
 	}
 	c.state.update(func(next *state) { next.tables, next.views = tables, list })
 	return nil
+}
+
+// compileAtStart compiles a configured view. If its file has changed and does not fit the tables, the view keeps its
+// accepted definition. The rules of the file are in force nevertheless.
+func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema) (v deployedView, err error) {
+	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
+	p := follow.PrecedentOf(earlier, c.cfg.Source.Follows(), c.stores.Registry)
+	v = deployedView{name: def.Name, accepted: was, startNames: p.Names}
+	if earlier != nil && was.Source == def.Source() && (c.cfg.Source.Follows() || len(was.Aliases) > 0) {
+		v.wanted = earlier // reconcile continues from here
+		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, earlier)
+	}
+	if v.wanted, err = c.compileOne(def.After(p), was, catalog); err == nil {
+		v.unfit = v.wanted.Unfit()
+		return v, nil
+	}
+	if earlier == nil || was.Source == def.Source() {
+		return v, err
+	}
+	if _, misfit := views.Compile([]*views.Definition{def.After(p)}, catalog); misfit == nil {
+		return v, err // no migration ends this problem
+	}
+	if unsafe := errors.Join(earlier.CheckRulesOf(def), checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, earlier)); unsafe != nil {
+		return v, errors.Join(err, unsafe)
+	}
+	v.wanted, v.ahead = earlier, &follow.Ahead{File: def, Problem: err.Error()}
+	return v, nil
 }
 
 // compileOne compiles a view with the present tables, or with those that were accepted for it.
@@ -162,12 +188,7 @@ func (c *compiler) compileOne(def *views.Definition, was acceptance, catalog []*
 		}
 		return now[0], nil
 	}
-	var earlier []*row.Schema
-	for _, id := range was.Tables {
-		if s, ok := c.stores.Registry.Schema(id); ok {
-			earlier = append(earlier, s)
-		}
-	}
+	earlier := follow.Definitions(was.Tables, c.stores.Registry)
 	for _, s := range catalog {
 		_, known := was.Tables[s.OID]
 		if !known && !slices.ContainsFunc(earlier, func(old *row.Schema) bool { return old.QualifiedName() == s.QualifiedName() }) {
@@ -204,11 +225,19 @@ func (c *compiler) compileNow(v *views.View, defs []*views.Definition, tables ta
 		}
 		defs, i = stored, 0
 	}
-	compiled, err := c.compileViews(defs[i:i+1], tables.of(tables.names))
+	compiled, err := c.compileViews(withPrecedents(c.state.get(), c.stores.Registry, defs[i]), tables.of(tables.names))
 	if err != nil {
 		return nil, err
 	}
-	return c.state.get().keepServed(compiled)[0], nil
+	return c.state.update(func(next *state) { next.setUnfit(compiled) }).keepServed(compiled)[0], nil
+}
+
+// withPrecedents returns definitions that inherit from the wanted views of their names.
+func withPrecedents(now *state, registry *schemas.Registry, defs ...*views.Definition) (list []*views.Definition) {
+	for _, def := range defs {
+		list = append(list, def.After(follow.PrecedentOf(now.view(def.Name).wanted, now.tables.follows, registry)))
+	}
+	return list
 }
 
 // accept stores that a view, which was compiled with the tables, continues with them.

@@ -47,7 +47,7 @@ func (p *runner) Tenants() (_ views.Tenancy, gone []string, known bool) {
 		}
 		p.tenants.Store(c)
 	}
-	return c.tenancy, c.gone, true
+	return c.tenancy, append(slices.Clip(c.gone), p.Stale().Foreign...), true
 }
 
 // possibleRoots returns each table that has ever been the root of one of the schemas. A generation stores only names.

@@ -62,11 +62,11 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 	}
 	now := r.state.get()
 	tables := now.tables
-	compiled, err := views.Compile(t.defs, t.existing(tables.of(t.names)))
+	fresh, err := views.Compile(withPrecedents(now, r.stores.Registry, t.defs...), t.existing(tables.of(t.names)))
 	if err != nil {
 		return err
 	}
-	compiled = now.keepServed(compiled)
+	compiled := now.keepServed(fresh)
 	for _, v := range compiled {
 		if !now.view(v.Name()).shows(v) {
 			if err := r.compiler.acceptNext(ctx, v); err != nil {
@@ -77,8 +77,10 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 	sinks := r.stores.Sinks.Names()
 	r.steps.forgetResults()
 	r.state.update(func(next *state) {
-		next.tables.names, next.keepData = t.names, o.KeepData
+		next.tables.names, next.tables.configured, next.keepData = t.names, t.sinks.Source.Tables, o.KeepData
+		next.setUnfit(fresh)
 		for _, v := range next.views {
+			next.changeView(v.name, func(v *deployedView) { v.ahead = nil })
 			if !slices.ContainsFunc(compiled, func(c *views.View) bool { return c.Name() == v.name }) {
 				next.changeView(v.name, func(gone *deployedView) { gone.wanted, gone.sinks, gone.switching = nil, nil, nil })
 			}

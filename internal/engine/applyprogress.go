@@ -205,6 +205,10 @@ func (a *applyProgress) filling() (bool, error) {
 	var errs []error
 	failures := a.steps.failures()
 	for _, p := range a.state.get().projectors() {
+		compared := func(tenant string) bool { return p.PausedBranches()[tenant] == "" }
+		if p.duty.held() && slices.ContainsFunc(p.Stale().Branches, compared) && p.ownStatus().State == projectors.StateRunning {
+			return true, nil
+		}
 		if !p.filling() || failures[buildName(p.Name())] != nil {
 			continue
 		}

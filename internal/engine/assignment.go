@@ -46,7 +46,7 @@ type viewVersion struct {
 func versionOf(v deployedView, tables tableSet) viewVersion {
 	def := v.wanted
 	version := viewVersion{
-		Name: v.name, Source: def.Source(), Sinks: v.sinks, Hash: def.Hash(), Binding: def.Binding(),
+		Name: v.name, Source: def.Stored(), Sinks: v.sinks, Hash: def.Hash(), Binding: def.Binding(),
 		Tables: definitionIDs(def), Latest: definitionIDs(def),
 	}
 	for oid := range version.Tables {

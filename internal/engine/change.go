@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
@@ -60,6 +61,7 @@ func (n *Daemon) Deployed() *plan.Deployment {
 	}
 	deployed.Settings, _ = kind.Settings(inForce) // it has succeeded before
 	deployed.Access, deployed.Searches = n.options.access.Describe(), n.options.access.DescribeSearches()
+	deployed.Names = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).Text()
 	return deployed
 }
 
@@ -169,6 +171,11 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	add(n.source.CheckSameExclusions(cfg))
 	source := capture.SourceConfig(&merged)
 	source.Columns = n.source.Config().Columns
+	memory := follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry)
+	if now.tables.follows {
+		source.Tables, _, err = memory.Tables.Read(ctx, source, source.Tables)
+		add(err)
+	}
 	tables, some := capturable(ctx, source)
 	problems = append(problems, some...)
 	if len(tables) == 0 {
@@ -178,7 +185,8 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	sinks.AddSections(&merged, cfg)
 	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now})
 	add(err)
-	compiled, err := CompileViews(&merged, defs, slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects))))
+	usable := slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects)))
+	compiled, err := CompileViews(&merged, withPrecedents(now, n.stores.Registry, defs...), usable)
 	add(err)
 	add(CheckOverrides(cfg, compiled))
 	problems = append(problems, callers.RefusedRules(compiled)...)
@@ -190,6 +198,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	wanted, err := Describe(ctx, &merged, tables, n.state.get().keepServed(compiled))
 	add(err)
 	if wanted != nil {
+		wanted.Respelled = memory.Respelled(compiled, usable)
 		wanted.Objects, wanted.Access, wanted.Searches = describeDefinitions(objects), callers.Describe(cfg, defs), callers.DescribeSearches(defs)
 		wanted.Settings, err = kind.Settings(cfg)
 		add(err)
@@ -201,9 +210,10 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		restart = append(restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}
 	return &target{
-		names: merged.Source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged, renewed: running.RenewedLogins(cfg),
+		names: source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged, renewed: running.RenewedLogins(cfg),
 		restart: append(restart, n.host.rules.ChangedFiles(running)...), config: adopted, objects: objects, files: files,
-		warnings: slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry)),
+		warnings: slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry),
+			follow.Warnings(compiled)),
 	}, problems
 }
 

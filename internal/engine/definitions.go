@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/mirror"
@@ -20,7 +21,7 @@ import (
 )
 
 // storedFile is used instead of a file name in messages about the stored definition of a generation.
-const storedFile = "stored definition"
+const storedFile = follow.StoredFile
 
 // definitions finds the stores of views in the sinks and the definitions of their generations, and gives the mirror the
 // indexes for them.
@@ -57,6 +58,16 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 	defs, err := views.ParseStored(storedFile, built.Definition)
 	if err != nil {
 		return nil, err
+	}
+	if now := d.state.get(); now.tables.follows && len(defs) == 1 {
+		v, registry := now.view(defs[0].Name), d.stores.Registry
+		all := []*views.Definition{defs[0], defs[0].After(views.Precedent{Names: v.startNames})}
+		if v.wanted != nil {
+			all = append(all, defs[0].After(views.Precedent{Names: v.wanted.Names(registry)}))
+		}
+		if found := follow.Reproduce(built.Hash, built.Binding, all, now.tables.usable(), follow.Definitions(v.accepted.Next, registry)); found != nil {
+			return found, nil
+		}
 	}
 	list, err := views.Compile(defs, d.state.get().tables.usable())
 	if err != nil {
@@ -236,11 +247,15 @@ func (x *indexes) add(list ...*views.View) {
 
 // keep removes the indexes of all other tables. The mirror deletes them when ensure next passes a changed list to it.
 func (x *indexes) keep(tables []*row.Schema) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.wanted = slices.DeleteFunc(x.wanted, func(ix mirror.Index) bool {
+	x.remove(func(ix mirror.Index) bool {
 		return !slices.ContainsFunc(tables, func(s *row.Schema) bool { return s.OID == ix.OID })
 	})
+}
+
+func (x *indexes) remove(unwanted func(mirror.Index) bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.wanted = slices.DeleteFunc(x.wanted, unwanted)
 }
 
 // ensure makes the mirror build the missing indexes.

@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -29,6 +30,10 @@ type deployedView struct {
 	accepted acceptance
 	refusal  string // why the view cannot be compiled with its tables as they are; "" if it can
 	checked  string // the result of tableSet.definitions when its tables were last checked
+
+	unfit      map[string]string // see views.View.Unfit
+	startNames views.Names       // of the definition that was accepted before the start
+	ahead      *follow.Ahead     // nil unless the file of the start waits for a migration
 }
 
 // want sets the wanted view.

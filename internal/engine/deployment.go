@@ -114,7 +114,9 @@ func (d *Deployment) becomeWriter(ctx context.Context, defs []*views.Definition)
 
 // setUpSource compares the source with the stores, and creates the publication and the slot.
 func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) (err error) {
-	d.state.update(func(next *state) { next.tables.names = d.cfg.Source.Tables })
+	d.state.update(func(next *state) {
+		next.tables.names, next.tables.configured, next.tables.follows = d.cfg.Source.Tables, d.cfg.Source.Tables, d.cfg.Source.Follows()
+	})
 	if d.source, err = capture.OpenSource(ctx, d.cfg, d.Stores, d.state, d.log); err != nil {
 		return err
 	}

@@ -197,6 +197,9 @@ func (k keptViews) Find(ctx context.Context, _ privacy.Subject) (f erasure.Found
 		if !yes {
 			continue
 		}
+		if len(r.Stale().Branches) > 0 {
+			f.Left = append(f.Left, r.Name()+" has documents that wait after a migration, and may show the subject until then; see: lanternist status")
+		}
 		kept, err := d.Store.Generations(ctx)
 		if err != nil {
 			f.Left = append(f.Left, fmt.Sprintf("%s did not say which generations it keeps: %v", r.Name(), err))

@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/row"
@@ -23,7 +24,7 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 		return err
 	}
 	usable := slices.Concat(tables, folds.Definitions(declared))
-	compiled, err := CompileViews(cfg, defs, usable)
+	compiled, err := CompileViews(cfg, follow.Memory{}.Apply(defs, cfg.Source.Follows()), usable)
 	if err != nil {
 		return err
 	}

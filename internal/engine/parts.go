@@ -74,6 +74,14 @@ func compileFor(c *config.Config, names sinks.Names, versions privacy.Versions, 
 	if err != nil {
 		return nil, err
 	}
+	if err := checkCompiled(c, names, versions, compiled...); err != nil {
+		return nil, err
+	}
+	return compiled, nil
+}
+
+// checkCompiled refuses views whose sinks are missing, and groups whose keys are personal.
+func checkCompiled(c *config.Config, names sinks.Names, versions privacy.Versions, compiled ...*views.View) error {
 	var problems []error
 	for _, v := range compiled {
 		problems = append(problems, names.MissingSinks(v, c.File))
@@ -82,10 +90,7 @@ func compileFor(c *config.Config, names sinks.Names, versions privacy.Versions, 
 			problems = append(problems, v.CheckPersonal(func(s *row.Schema) []string { return rules.Columns(s, versions) }))
 		}
 	}
-	if err := errors.Join(problems...); err != nil {
-		return nil, err
-	}
-	return compiled, nil
+	return errors.Join(problems...)
 }
 
 // CheckOverrides refuses settings for projectors and views that do not exist.

@@ -3,13 +3,13 @@ package engine
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
@@ -29,17 +29,12 @@ type pauser struct {
 // paused.
 func (ps *pauser) conflicts(v *views.View) (reasons []string, open bool) {
 	now := ps.state.get()
-	known := maps.Clone(now.tables.successors)
-	if known == nil {
-		known = map[uint32]*row.Schema{}
-	}
-	maps.Copy(known, now.tables.latest)
-	return ps.conflictsWith(v, now, known)
+	return ps.conflictsWith(v, now, now.tables.catalog(true))
 }
 
-// conflictsWith is conflicts with the given tables, by OID.
-func (ps *pauser) conflictsWith(v *views.View, now *state, known map[uint32]*row.Schema) (reasons []string, open bool) {
-	found := v.Conflicts(known)
+// conflictsWith is conflicts with the given tables.
+func (ps *pauser) conflictsWith(v *views.View, now *state, known follow.Catalog) (reasons []string, open bool) {
+	found, problems := known.Conflicts(v)
 	for _, problem := range found.Open {
 		reasons = append(reasons, ps.shorten(problem.Error()))
 	}
@@ -50,12 +45,8 @@ func (ps *pauser) conflictsWith(v *views.View, now *state, known map[uint32]*row
 	if asked {
 		reasons = []string{"tables have changed; the view is being built from what is there now, as a person has asked for"}
 	}
-	open = len(reasons) > 0 && !asked
-	for _, s := range v.Schemas() {
-		if problem := now.tables.problems[s.QualifiedName()]; problem != "" {
-			reasons, open = append(reasons, problem), true
-		}
-	}
+	open = len(reasons) > 0 && !asked || len(problems) > 0
+	reasons = append(reasons, problems...)
 	for _, problem := range found.Replaced {
 		text := ps.shorten(problem.Error())
 		if !open {
@@ -97,7 +88,7 @@ func (ps *pauser) halted(v *views.View, now *state, used *row.Schema) (reasons [
 
 // refusalOf returns why a view cannot be compiled with its tables as they are, or "".
 func (s *state) refusalOf(v *views.View) string {
-	if s.tables.areUnchanged(v) {
+	if s.tables.areUnchanged(v) && (!s.tables.follows || len(v.Stale(s.tables.latest)) == 0) {
 		return "" // a change was taken back
 	}
 	return s.view(v.Name()).refusal
@@ -126,23 +117,40 @@ func (ps *pauser) update(only ...*runner) {
 
 // updateOne pauses a projector if its view cannot continue. Otherwise it resumes it.
 func (ps *pauser) updateOne(r *runner) {
-	v := r.view()
+	v, now := r.view(), ps.state.get()
+	deployed := now.view(v.Name())
+	r.PauseBranches(now.tables.catalog(true).Held(v, now.tables.names, deployed.unfit))
+	var warnings []string
+	if now.tables.follows {
+		for _, d := range v.Differences(now.tables.latest) {
+			warnings = append(warnings, ps.shorten(d.Error()))
+		}
+	}
+	if deployed.ahead != nil {
+		warnings = append(warnings, ps.shorten(deployed.ahead.Warning()))
+	}
+	r.differences.Store(&warnings)
 	reasons, open := ps.conflicts(v)
-	if why := ps.state.get().refusalOf(v); why != "" && !open {
+	if why := now.refusalOf(v); why != "" && !open {
 		reasons, open = strings.Split(why, "\n"), true
+	} else if why != "" && deployed.checked == now.tables.definitions(v) {
+		reasons = stillBlocking(reasons, why)
 	}
 	if len(reasons) > 0 {
-		r.Pause(reasons, pauseHint(reasons, open))
+		r.Pause(reasons, pauseHint(reasons, open, now.refusalOf(v) != ""))
 	} else {
 		r.Resume()
 	}
 }
 
 // pauseHint returns what a person can do about a pause. It returns "" if nothing is needed, or if the reasons name a
-// command.
-func pauseHint(reasons []string, open bool) string {
+// command. refused means that the view cannot be compiled as it is.
+func pauseHint(reasons []string, open, refused bool) string {
 	if !open || !slices.ContainsFunc(reasons, func(reason string) bool { return !strings.Contains(reason, "`lanternist ") }) {
 		return ""
+	}
+	if refused {
+		return "correct the view's file and run `lanternist apply`"
 	}
 	return "correct the view's file and run `lanternist apply`, or, when the view can go on as it is, `lanternist schemas ack TABLE`"
 }
@@ -190,7 +198,13 @@ func (ps *pauser) needsCompiling(v deployedView, now *state) bool {
 // tablesChanged reports whether a table of a view has changed since the view was compiled or checked. It is false for a
 // view that waits for `lanternist schemas ack` or `lanternist apply`.
 func (ps *pauser) tablesChanged(v *views.View, now *state) bool {
-	reasons, open := ps.conflictsWith(v, now, now.tables.latest) // a table that is not captured yet cannot be built from
+	reasons, open := ps.conflictsWith(v, now, now.tables.catalog(false)) // a table that is not captured yet cannot be built from
+	if now.tables.follows {
+		_, hasTenants := v.Declared().Tenancy()
+		deployed := now.view(v.Name())
+		changed := hasTenants || len(reasons) > 0 || !now.tables.areUnchanged(v) || deployed.switching != nil || deployed.refusal != ""
+		return !open && changed && (deployed.checked != now.tables.definitions(v) || deployed.switching != nil)
+	}
 	unchecked := !now.tables.areUnchanged(v) && now.view(v.Name()).checked != now.tables.definitions(v)
 	return !open && (len(reasons) > 0 || unchecked)
 }
@@ -198,7 +212,16 @@ func (ps *pauser) tablesChanged(v *views.View, now *state) bool {
 // explainConflicts returns why a view cannot be compiled, with the fix if it is known.
 func (ps *pauser) explainConflicts(v *views.View, err error) error {
 	if reasons, open := ps.conflicts(v); open {
-		return errors.New(strings.Join(reasons, "\n"))
+		return errors.New(strings.Join(stillBlocking(reasons, ps.shorten(err.Error())), "\n"))
 	}
 	return err
+}
+
+// stillBlocking returns the reasons of a pause that `lanternist schemas ack` does not end, or else why it has failed.
+func stillBlocking(reasons []string, refusal string) []string {
+	reasons = slices.DeleteFunc(reasons, func(reason string) bool { return strings.Contains(reason, "`lanternist schemas ack ") })
+	if len(reasons) == 0 {
+		return strings.Split(refusal+"; complete the migration or correct the view's file, and run `lanternist apply`", "\n")
+	}
+	return reasons
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
@@ -100,7 +101,7 @@ func (s *state) checkUnused() error {
 	return nil
 }
 
-// forgetReplaced deletes what is stored of dropped tables whose names other tables have now.
+// forgetReplaced deletes what is stored of dropped tables that were replaced, or whose schema is gone.
 func (r *reconciler) forgetReplaced(now *state) (due []step) {
 	for _, oid := range slices.Sorted(maps.Keys(now.tables.replaced)) {
 		if now.userOf(oid) != "" {
@@ -111,6 +112,7 @@ func (r *reconciler) forgetReplaced(now *state) (due []step) {
 				return err
 			}
 			r.state.update(func(next *state) { next.tables = next.tables.without(oid) })
+			r.definitions.indexes.remove(func(ix mirror.Index) bool { return ix.OID == oid })
 			return nil
 		}})
 	}

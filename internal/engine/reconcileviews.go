@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -29,6 +30,36 @@ func (r *reconciler) compileChanged(now *state) []step {
 		run:    func(ctx context.Context) error { return r.compileAgain(ctx, changed, false) },
 		report: func(err error) { r.log.Warn("views of changed tables wait", "error", err) },
 	}}
+}
+
+// compileAhead makes the files that were ahead of their migrations the wanted views as soon as they can be compiled.
+// Without views.auto_rebuild, that needs an apply.
+func compileAhead(r *reconciler, now *state) (due []step) {
+	for _, v := range now.views {
+		if v.ahead == nil || !*r.cfg.Views.AutoRebuild || v.ahead.Tried == now.tables.version() {
+			continue
+		}
+		due = append(due, step{name: "compile file of " + v.name, locks: []string{lockViews}, run: func(context.Context) error {
+			defer r.pauses.update()
+			list, err := r.compiler.compileViews(withPrecedents(now, r.stores.Registry, v.ahead.File), now.tables.of(now.tables.names))
+			err = cmp.Or(err, checkEmbeddings(r.cfg, r.stores.Registry, list))
+			r.state.update(func(next *state) {
+				next.changeView(v.name, func(v *deployedView) {
+					switch {
+					case v.ahead == nil: // an apply has replaced it
+					case err != nil:
+						v.ahead = &follow.Ahead{File: v.ahead.File, Problem: err.Error(), Tried: now.tables.version()}
+						r.log.Warn("file of view does not fit its tables; the earlier definition is served", "view", v.name, "error", err)
+					default:
+						v.want(list[0])
+						v.ahead, v.unfit, v.sinks, v.switching = nil, list[0].Unfit(), r.stores.Sinks.Names().Of(list[0]), new(now.tables)
+					}
+				})
+			})
+			return nil
+		}})
+	}
+	return due
 }
 
 // compileAgain compiles views with the present tables and makes the results the wanted views. asked means that a person
@@ -66,7 +97,7 @@ func (r *reconciler) continueWith(ctx context.Context, v *views.View, tables tab
 	var err error
 	if was.shows(v) {
 		err = r.compiler.accept(ctx, v, tables)
-	} else if asked {
+	} else if asked || tables.follows {
 		err = r.compiler.acceptNext(ctx, v)
 	}
 	if err != nil {
@@ -108,7 +139,7 @@ func (r *reconciler) buildGenerations(now *state) (due []step) {
 			case v.switching != nil && v.indexed && p.needsBuild(v.wanted):
 				due = append(due, r.buildStep(v, p, v.wanted))
 			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)) &&
-				!r.placer.awaitsUpgrade(p):
+				!r.placer.awaitsUpgrade(p) && !(now.tables.follows && r.pauses.needsCompiling(v, now)):
 				s := r.buildStep(v, p, p.Configured().View)
 				s.name, s.background = "automatic "+s.name, true // its result must not hide that of a switch
 				due = append(due, s)
@@ -137,7 +168,11 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) step {
 			def, err := r.definitions.redefined(p.sink, p.Definition().Store, to)
 			if err == nil {
 				p.built.Store(nil)
-				err = p.Redefine(ctx, def, func(done, total int64) { p.built.Store(&buildCount{done, total}) })
+				redefine := p.Redefine
+				if r.cfg.Source.Follows() {
+					redefine = p.Continue
+				}
+				err = redefine(ctx, def, func(done, total int64) { p.built.Store(&buildCount{done, total}) })
 			}
 			if err == nil || errors.Is(err, projectors.ErrNotRunning) {
 				return nil // if the live generation was lost meanwhile, the step is due again

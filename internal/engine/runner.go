@@ -26,6 +26,8 @@ type runner struct {
 	registry *schemas.Registry
 	tenants  atomic.Pointer[tenantCheck] // the last one; may be nil
 
+	differences atomic.Pointer[[]string] // between the view's file and its tables; may be nil
+
 	// replaces are the projectors in other sinks whose documents readers saw when this one was added.
 	replaces []*runner
 	// resumed means that the view is leaving this sink, and that the start has added the projector; see resumeMoves.
@@ -77,6 +79,9 @@ func (p *runner) Status() projectors.Status {
 		if s.Refused == nil && other.filling() && slices.Contains(other.replaces, p) {
 			s.Refused = other.Runner.Status().Refused
 		}
+	}
+	if list := p.differences.Load(); list != nil {
+		s.Warnings = append(slices.Clip(s.Warnings), *list...)
 	}
 	if p.access != nil && s.Generation != 0 {
 		if why := p.access.PolicyOf(s.View).Affected(p.view().Declared()); why != "" {

@@ -96,6 +96,13 @@ func (s *state) changeView(name string, change func(v *deployedView)) {
 	change(&s.views[i])
 }
 
+// setUnfit records which tenants the newest compilations could not use.
+func (s *state) setUnfit(compiled []*views.View) {
+	for _, v := range compiled {
+		s.changeView(v.Name(), func(now *deployedView) { now.unfit = v.Unfit() })
+	}
+}
+
 // removeProjector moves a projector from its view to the removed ones.
 func (s *state) removeProjector(p *runner) {
 	s.changeView(p.view().Name(), func(v *deployedView) {

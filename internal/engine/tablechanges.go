@@ -6,6 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -16,6 +17,11 @@ func (r *reconciler) onTables(tables []ingest.TableState) {
 	stale := false
 	r.state.update(func(next *state) {
 		next.tables, stale = next.tables.observed(tables)
+		if next.tables.follows {
+			for _, oid := range follow.OfDroppedSchemas(tables, r.stores.Registry) {
+				next.tables.replaced[oid] = true // observed has copied the map
+			}
+		}
 		for _, v := range next.views {
 			if !stale && r.pauses.needsCompiling(v, next) {
 				next.changeView(v.name, func(v *deployedView) { v.recompile = true })

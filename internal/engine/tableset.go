@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -17,14 +18,19 @@ import (
 type tableSet struct {
 	// names are the tables that the configuration captures, in the form of cdc.Config.Tables. A renamed table has its
 	// new name here.
-	names []string
+	names      []string
+	configured []string // source.tables
+	follows    bool     // source.schema_change is follow
+	// uncaptured and refused are the arguments of the last ingest.Adopter.Left.
+	uncaptured []*row.Schema
+	refused    map[uint32]string
 	// latest has the newest definition of each captured table and of each table of a fold, by OID. It is nil for a
 	// table that no longer exists and that a view was compiled with.
 	latest map[uint32]*row.Schema
 	// successors are tables that are not captured, by OID. They have the name of a captured table that was renamed or
 	// dropped.
 	successors map[uint32]*row.Schema
-	replaced   map[uint32]bool // by OID, dropped tables that are still stored, and whose names captured tables have
+	replaced   map[uint32]bool // by OID, dropped tables that are still stored, and were replaced or lost their schema
 	// unconfirmed has the OIDs of the tables that have got a new definition since ingest last reported all tables.
 	unconfirmed map[uint32]bool
 	problems    map[string]string // by name of table, why its changes cannot be followed
@@ -162,8 +168,12 @@ func (t tableSet) areUnchanged(v *views.View) bool {
 	})
 }
 
-// definitions returns a text that identifies the definitions of a view's tables.
+// definitions returns a text that identifies the definitions of a view's tables. If views follow migrations, any table
+// may become one of them.
 func (t tableSet) definitions(v *views.View) string {
+	if t.follows {
+		return v.Binding() + t.version()
+	}
 	var ids []uint32
 	for _, s := range v.Schemas() {
 		if now := t.latest[s.OID]; now != nil {
@@ -171,6 +181,25 @@ func (t tableSet) definitions(v *views.View) string {
 		}
 	}
 	return fmt.Sprint(v.Binding(), ids)
+}
+
+// version returns a text that identifies the definitions of all tables.
+func (t tableSet) version() string {
+	var ids []uint32
+	for _, s := range t.usable() {
+		ids = append(ids, s.ID)
+	}
+	return fmt.Sprint(ids, t.names)
+}
+
+// catalog returns the tables for a comparison with views, with or without the successors.
+func (t tableSet) catalog(successors bool) follow.Catalog {
+	c := follow.Catalog{Follows: t.follows, Known: t.latest, Problems: t.problems, Uncaptured: t.uncaptured, Refused: t.refused}
+	if successors && len(t.successors) > 0 {
+		c.Known = maps.Clone(t.successors)
+		maps.Copy(c.Known, t.latest)
+	}
+	return c
 }
 
 // isUsedBy reports whether a view is composed of the table that has a name, or had it when the view was compiled.

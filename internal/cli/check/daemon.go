@@ -6,6 +6,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/plan"
 )
@@ -16,6 +17,8 @@ type daemonQuery struct {
 	asked    bool
 	deployed plan.Deployment
 	err      error
+
+	remembered *follow.Memory // nil until it was read
 }
 
 // deployment returns what the daemon has deployed. The error wraps remote.ErrNoDaemon if none is running.

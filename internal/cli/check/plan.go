@@ -88,7 +88,8 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 	if err != nil {
 		return nil, "", err
 	}
-	compiled, err := engine.CompileViews(cfg, defs, slices.Concat(tables, folds.Definitions(declared)))
+	memory, usable := daemon.memory(ctx, cfg), slices.Concat(tables, folds.Definitions(declared))
+	compiled, err := engine.CompileViews(cfg, memory.Apply(defs, cfg.Source.Follows()), usable)
 	if err != nil {
 		return nil, "", err
 	}
@@ -96,6 +97,7 @@ func compare(ctx context.Context, file string, daemon *daemonQuery, tables []*ro
 	if err != nil {
 		return nil, "", err
 	}
+	wanted.Respelled = memory.Respelled(compiled, usable)
 	wanted.Access, wanted.Searches = callers.Describe(cfg, defs), callers.DescribeSearches(defs)
 	deployed, against, err := whatIsDeployed(ctx, cfg, daemon)
 	if err != nil {

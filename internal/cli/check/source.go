@@ -15,6 +15,8 @@ import (
 // checkSource is lookAtSource with the withheld columns that a daemon remembers. It also checks source.exclude_columns.
 func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, used []string) (problems, notes []kind.Problem, report *cdc.Report) {
 	source := capture.SourceConfig(cfg)
+	var differences []kind.Problem
+	source.Tables, differences = currentTables(ctx, cfg, daemon, source)
 	limited, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
 	var err error
@@ -32,7 +34,7 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 			problems[i].Fix += "\n-- if a table had a column list, take the statement from `lanternist status`, which has the list"
 		}
 	}
-	return append(problems, excluded...), append(notes, excludedNotes...), report
+	return slices.Concat(problems, excluded, differences), append(notes, excludedNotes...), report
 }
 
 // checkExclusions checks the entries of source.exclude_columns. The memory of a running daemon cannot be read. Its

@@ -76,6 +76,7 @@ type Hooks struct {
 	OnDefinition func(*row.Schema)
 	// OnTables and OnGone are Changed and Gone of ingest.WatchConfig.
 	OnTables, OnGone func([]ingest.TableState)
+	Adopter          ingest.Adopter // may be nil
 	// Jobs start and stop with the pump. Each blocks until its context ends. The error of one stops all.
 	Jobs []func(context.Context) error
 	Load Progress // shows how far tables are loaded; may be nil
@@ -104,7 +105,7 @@ func (c *Capture) Run(ctx context.Context, hooks Hooks) error {
 		if err := c.Tables.Start(ctx); err != nil {
 			return err
 		}
-		return c.Tables.Watch(ctx, ingest.WatchConfig{Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone})
+		return c.Tables.Watch(ctx, ingest.WatchConfig{Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone, Adopter: hooks.Adopter})
 	})
 	g.Go(func() error { return s.maintain(ctx) })
 	g.Go(func() error {

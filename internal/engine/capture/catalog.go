@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -42,11 +43,18 @@ func (s *Source) Existing(ctx context.Context, tables []*row.Schema) (found []*r
 }
 
 // CurrentNames returns the configured tables with the names that they have now, and without captured ones that no
-// longer exist. The daemon starts nevertheless, and the views of these tables are paused.
+// longer exist. The daemon starts nevertheless, and the views of these tables are paused, or follow them.
 func (s *Source) CurrentNames(ctx context.Context) ([]string, error) {
 	since, err := ingest.CapturedSince(ctx, s.stores.Control)
 	if err != nil || len(since) == 0 {
 		return s.cfg.Source.Tables, err
+	}
+	if s.cfg.Source.Follows() {
+		names, differences, err := follow.TablesOf(s.stores.Registry).Read(ctx, s.Config(), s.cfg.Source.Tables)
+		for _, d := range differences {
+			s.log.Warn(d.What, "fix", d.Fix)
+		}
+		return names, err
 	}
 	conn, err := cdc.Connect(ctx, s.Config())
 	if err != nil {

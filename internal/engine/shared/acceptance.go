@@ -1,5 +1,7 @@
 package shared
 
+import "github.com/lanternist/lanternist/views"
+
 // KeyAccepted is the prefix of the control store's keys of acceptances. The name of the view follows.
 const KeyAccepted = "schema-accepted/"
 
@@ -8,10 +10,12 @@ const KeyAccepted = "schema-accepted/"
 type Acceptance struct {
 	Source string            `json:"source"` // the view's text
 	Tables map[uint32]uint32 `json:"tables"` // by OID, the ID of the definition that the view was compiled with
+	// Aliases has the names in Source that these definitions do not have.
+	Aliases views.Names `json:"aliases,omitempty"`
 	// Seen has the newest definitions at the time of the acceptance, where they differ from Tables. They made no
 	// difference to the view.
 	Seen map[uint32]uint32 `json:"seen,omitempty"`
-	// Next has the definitions that the view is being built with because a person asked for it. They are stored before
-	// the build begins, so that a failure or a restart does not forget them.
+	// Next has the definitions that the view is being built with because a person asked for it, or because it follows
+	// migrations. They are stored before the build begins, so that a failure or a restart does not forget them.
 	Next map[uint32]uint32 `json:"next,omitempty"`
 }

@@ -35,7 +35,7 @@ func (g *generation) StillLive(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if live, _ := sinks.LiveGeneration(infos); live.Hash != g.info.Hash {
+	if live, _ := sinks.LiveGeneration(infos); live.Hash != g.info.Hash && !g.is(live) {
 		return fmt.Errorf("generation %d is no longer live: %w", g.info.Number, query.ErrUnavailable)
 	}
 	return nil
@@ -44,6 +44,6 @@ func (g *generation) StillLive(ctx context.Context) error {
 // Tenants reports false for a view with schemas, unless its holder has reported that all of them exist.
 func (g *generation) Tenants() (_ views.Tenancy, gone []string, known bool) {
 	tenancy, ok := g.View.Declared().Tenancy()
-	holder := g.Reported()
-	return tenancy, nil, !ok || holder.Generation != 0 && !holder.Withholds
+	holder, stale := g.Reported(), g.checkpoint.Load().Stale
+	return tenancy, nil, !ok || holder.Generation != 0 && !holder.Withholds && (stale == nil || len(stale.Foreign) == 0)
 }

@@ -23,6 +23,11 @@ type generation struct {
 	checkpoint atomic.Pointer[projectors.Checkpoint] // set before the generation is served
 }
 
+// is reports whether info describes this generation. A migration can change its hash, but not its mapping.
+func (g *generation) is(info projectors.Info) bool {
+	return g.info.Number == info.Number && g.info.Created.Equal(info.Created)
+}
+
 // peeker is a store that reads a checkpoint without opening its generation for writing.
 type peeker interface {
 	PeekCheckpoint(ctx context.Context, number int) (projectors.Checkpoint, bool, error)
@@ -95,7 +100,7 @@ func (g *generation) Status() projectors.Status {
 // this one's definition.
 func (g *generation) Owned(live projectors.Info) error {
 	p := g.placement
-	if live.Number != 0 && live.Hash != g.info.Hash {
+	if live.Number != 0 && live.Hash != g.info.Hash && !g.is(live) {
 		return fmt.Errorf("generation %d has another definition: %w", live.Number, query.ErrUnavailable)
 	}
 	return projectors.Owned(live, p.view.name, p.sink.Name, p.view.reader.catalog.Load().identity.Deployments)

@@ -90,14 +90,14 @@ func (p *placement) readLive(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", errForeign, err)
 	}
 	g := p.live.Load()
-	if g != nil && g.info.Number == info.Number && g.info.Created.Equal(info.Created) {
+	if g != nil && g.is(info) && g.info.Hash == info.Hash && g.info.Binding == info.Binding {
 		return g.readCheckpoint(ctx, record)
 	}
 	return p.switchTo(ctx, info, record)
 }
 
-// switchTo makes readers use a generation that was promoted. It gets a new store, because a store remembers what the
-// former generation has shown.
+// switchTo makes readers use a generation that was promoted, or continues with another definition. It gets a new store,
+// because a store remembers what the former generation has shown.
 func (p *placement) switchTo(ctx context.Context, info projectors.Info, record *identity.Record) error {
 	compiled, err := p.compile(ctx, info)
 	if err != nil {

@@ -1,0 +1,40 @@
+package engine
+
+import (
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
+)
+
+// adopter implements ingest.Adopter. It captures tables only if views follow migrations.
+type adopter struct {
+	cfg      *config.Config
+	registry *schemas.Registry
+	state    *stateStore
+}
+
+// Select also adds the present names of renamed tables to the state.
+func (a adopter) Select(all []*row.Schema) (wanted []*row.Schema, names []string) {
+	if !a.cfg.Source.Follows() {
+		return nil, nil
+	}
+	former := follow.TablesOf(a.registry)
+	now := a.state.update(func(next *state) {
+		names, _ = former.Current(next.tables.configured, all)
+		next.tables.names = follow.Union(next.tables.names, names)
+	})
+	var needed []string
+	for _, v := range now.filter(func(v deployedView) bool { return v.ahead != nil }) {
+		needed = append(needed, v.ahead.File.Uses()...)
+	}
+	return former.Wanted(names, needed, all), names
+}
+
+func (a adopter) Admit(tables []*row.Schema) error {
+	return checkNewTenants(a.cfg, tableSet{}, tables)
+}
+
+func (a adopter) Left(tables []*row.Schema, refused map[uint32]string) {
+	a.state.update(func(next *state) { next.tables.uncaptured, next.tables.refused = tables, refused })
+}

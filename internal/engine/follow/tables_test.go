@@ -1,0 +1,36 @@
+package follow
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/row"
+)
+
+func TestTables(t *testing.T) {
+	former := Tables{
+		"public.a": {"public", "a", 1, "public.b"}, "public.b": {"public", "b", 2, "public.b"},
+		"public.gone": {"public", "gone", 3, "public.gone"}, "public.kept": {"public", "kept", 4, "public.kept"},
+		"t_1.o": {"t_1", "o", 5, "t_1.o"},
+	}
+	existing := []*row.Schema{
+		{OID: 2, Namespace: "other", Name: "c"}, {OID: 6, Namespace: "public", Name: "kept"}, {OID: 5, Namespace: "archive", Name: "o"},
+		{OID: 7, Namespace: "public", Name: "secrets"}, {OID: 8, Namespace: "u_1", Name: "o"}, {OID: 9, Namespace: "public", Name: "needed"},
+	}
+	for entry, want := range map[string]string{
+		"public.a":    `["other"."c" public.kept] 1`,
+		"public.gone": `[public.kept] 1`,
+		"public.typo": `[public.typo public.kept] 0`,
+		"t_*.*":       `[public.kept] 1`,
+	} {
+		names, differences := former.Current([]string{entry, "public.kept"}, existing)
+		if got := fmt.Sprint(names, len(differences)); got != want {
+			t.Errorf("%s: got %s, want %s", entry, got, want)
+		}
+	}
+	got := fmt.Sprint(cdc.TableNames(former.Wanted([]string{"public.*", "u_*.*"}, []string{"needed"}, existing)))
+	if want := `["public"."kept" "u_1"."o" "public"."needed"]`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -1,0 +1,81 @@
+package follow
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
+	"github.com/lanternist/lanternist/views"
+)
+
+// StoredFile is used instead of a file name in messages about a stored definition.
+const StoredFile = "stored definition"
+
+// PrecedentOf returns what the next compilation of a view inherits from an earlier one, which may be nil. Unless views
+// follow migrations, it only leaves out new tenants that do not fit.
+func PrecedentOf(earlier *views.View, follows bool, registry *schemas.Registry) views.Precedent {
+	if earlier == nil {
+		return views.Precedent{Lenient: follows}
+	}
+	if follows {
+		return views.Precedent{Names: earlier.Names(registry), Lenient: true, Earlier: earlier}
+	}
+	_, hasTenants := earlier.Declared().Tenancy()
+	return views.Precedent{Lenient: hasTenants, Required: earlier.Branches()}
+}
+
+// Accepted compiles a view as it was accepted. It uses file, which may be nil, if that has the same text. It returns
+// nil if nothing was accepted, or if this version cannot compile it; the view then has no precedent.
+func Accepted(a shared.Acceptance, file *views.Definition, registry *schemas.Registry) *views.View {
+	if file == nil || file.Source() != a.Source {
+		defs, err := views.ParseStored(StoredFile, a.Source)
+		if err != nil || len(defs) != 1 {
+			return nil
+		}
+		file = defs[0]
+	}
+	list, err := views.Compile([]*views.Definition{file.After(views.Precedent{Names: a.Aliases})}, Definitions(a.Tables, registry))
+	if err != nil {
+		return nil
+	}
+	return list[0]
+}
+
+// Definitions returns the definitions of tables that have some IDs, the newest first.
+func Definitions(ids map[uint32]uint32, registry *schemas.Registry) (tables []*row.Schema) {
+	for _, id := range slices.Backward(slices.Sorted(maps.Values(ids))) {
+		if s, ok := registry.Schema(id); ok {
+			tables = append(tables, s)
+		}
+	}
+	return tables
+}
+
+// Reproduce returns the first compilation of one of the definitions with one of the catalogs that has a hash and a
+// binding, or nil.
+func Reproduce(hash, binding string, defs []*views.Definition, catalogs ...[]*row.Schema) *views.View {
+	for _, catalog := range catalogs {
+		for i := range defs {
+			if list, err := views.Compile(defs[i:i+1], catalog); err == nil && list[0].Hash() == hash && list[0].Binding() == binding {
+				return list[0]
+			}
+		}
+	}
+	return nil
+}
+
+// Ahead is the file of a view that cannot be compiled yet, probably because its migration has not run.
+type Ahead struct {
+	File    *views.Definition
+	Problem string
+	Tried   string // identifies the tables with which it last failed after the start
+}
+
+// Warning returns the text for the status.
+func (a *Ahead) Warning() string {
+	return fmt.Sprintf("the view keeps its earlier definition until its file fits the captured tables: %s; "+
+		"run the migration, or correct the file and run `lanternist apply`", a.Problem)
+}
