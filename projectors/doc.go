@@ -23,12 +23,11 @@
 // updates the live generation by its own definition. It fills the new one from a snapshot, lets it catch up, and
 // promotes it in one step.
 //
-// A table in doubt (mirror.Doubt) needs no build. Its differences arrive as events, and the watermark waits for the last.
-// With Config.InPlace, neither does a load or another compilation of the same definition (Continue). The affected tenants
-// are Stale until their documents were compared with the sink. The checkpoint names them, and covers only the others.
+// A table in doubt (mirror.Doubt) needs no build. Its differences arrive as events, and the watermark waits for the
+// last. With Config.InPlace, neither does a load or another compilation of the same definition (Continue). The affected
+// tenants are Stale until their documents were compared with the sink. The checkpoint names them, and covers only the
+// others.
 //
 // Sinks implement Store and Generation. Package views determines which documents an event affects, and composes them.
 // Package deadletter stores parked documents.
 package projectors
-
-import ()

@@ -34,7 +34,7 @@ func isAnnouncement(ev *event.Event) bool {
 	return (ev.Op == event.Gap || ev.Op == event.Truncate) && ev.Transaction.Recovered
 }
 
-// showWaits adds to a status why reads with a token wait.
+// showWaits adds to a status why reads with a token wait. A doubt leaves the runner running, and the daemon ready.
 func (r *Runner) showWaits(s *Status) {
 	v, at := r.Definition().View, r.mirror.Position()
 	s.Warnings = append(slices.Clip(s.Warnings), r.staleWarnings()...)
@@ -42,7 +42,7 @@ func (r *Runner) showWaits(s *Status) {
 		s.Warnings = append(s.Warnings, fmt.Sprintf("reads with a token wait until %s is compared with the source: %s",
 			table.QualifiedName(), r.mirror.Doubt(table.OID).Why))
 	}
-	if s.State == StateRunning && (r.holdsWatermark(v, at) || r.stale.Load().has("")) {
+	if s.State == StateRunning && r.stale.Load().has("") {
 		s.State = StateWaiting
 	}
 }

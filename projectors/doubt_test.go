@@ -49,11 +49,11 @@ func TestDoubtHoldsTheWatermark(t *testing.T) {
 	gap, err := event.NewGap(event.GapInfo{Table: notesA.QualifiedName(), OID: notesA.OID})
 	check(t, err)
 	s.recover(mirror.DoubtNote{}, gap,
-		event.Event{Op: event.Update, Schema: notesA, After: textRow("1", "A", "x")},
-		event.Event{Op: event.Update, Schema: notesA, After: textRow("2", "b", "y")})
+		event.Event{Op: event.Update, Schema: notesA, Before: textRow("1", "a", "x"), BeforeComplete: true, After: textRow("1", "A", "x")},
+		event.Event{Op: event.Update, Schema: notesA, Before: textRow("2", "b", "x"), BeforeComplete: true, After: textRow("2", "b", "y")})
 	eventually(t, "the checkpoint follows", func() bool { return r.Status().Generations[0].Offset == s.mirror.Position() })
 	got := r.Status()
-	if got.LSN != before.LSN || got.State != StateWaiting || !strings.Contains(fmt.Sprint(got.Warnings), "t_a.notes is compared") {
+	if got.LSN != before.LSN || got.State != StateRunning || !strings.Contains(fmt.Sprint(got.Warnings), "t_a.notes is compared") {
 		t.Errorf("in doubt since %s: %+v", before.LSN, got)
 	}
 	if _, err := r.Compose(t.Context(), []string{"1"}); !errors.Is(err, ErrMirrorNotReady) {

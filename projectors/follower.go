@@ -150,7 +150,8 @@ func (f *follower) behind(progress mirror.Progress) bool {
 }
 
 // advanceWatermark records the end of a round and, if readers see this generation, moves the watermark there. The LSN never
-// decreases: after a start, the mirror does not know the idle positions of the source that it had passed.
+// decreases: after a start, the mirror does not know the idle positions of the source that it had passed. It stays
+// while documents may lack changes that had no events.
 func (f *follower) advanceWatermark(progress mirror.Progress) {
 	f.reached()
 	if f.stale.saved.has("") || f.set.holdsWatermark(f.def.View, progress.Offset) {

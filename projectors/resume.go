@@ -46,8 +46,8 @@ func (r *Runner) resumeReady(ctx context.Context, f *follower) <-chan time.Time 
 	return nil
 }
 
-// isReady reports whether a stale tenant can be compared. branch is nil if it was removed. Events from before its tables
-// were ready may not fit the branch. After a crash, the sink may also have later versions than the mirror.
+// isReady reports whether a stale tenant can be compared. branch is nil if it was removed. Events from before its
+// tables were ready may not fit the branch. After a crash, the sink may also have later versions than the mirror.
 func (f *follower) isReady(t *staleTenant, branch *views.View) bool {
 	if branch != nil && (!f.set.hasRows(branch) || f.set.doubted(branch, f.position) != nil) {
 		t.readyAt = nil

@@ -19,7 +19,7 @@ type State string
 const (
 	StateStopped  State = "stopped"  // not running; Status.Error says why when it stopped by itself
 	StateStarting State = "starting" // asking the sink what it holds
-	StateWaiting  State = "waiting"  // for a load of the view's tables, or for a comparison
+	StateWaiting  State = "waiting"  // for a load of the view's tables, or for the comparison with the sink
 	StateBuilding State = "building" // a generation, because none can be continued
 	StateRunning  State = "running"  // following the journal
 	StatePaused   State = "paused"   // serving, but not following, until Resume or another live generation; see Status.Paused

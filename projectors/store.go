@@ -62,7 +62,7 @@ type Checkpoint struct {
 	// without it are half built. Those with it are kept, because readers were sent back from them.
 	Served bool      `json:"served,omitempty"`
 	Time   time.Time `json:"time"` // when it was saved
-	// Stale has the tenants that the checkpoint does not cover; nil if it covers all.
+	// Stale has the tenants that the checkpoint does not cover; nil if it covers all. Only Config.InPlace sets it.
 	Stale *Stale `json:"stale,omitempty"`
 }
 

@@ -19,7 +19,8 @@ func (s *Store) Fits(earlier projectors.Store) bool {
 	return ok && reflect.DeepEqual(s.indexFor(s.hash), other.indexFor(s.hash))
 }
 
-// Relabel implements projectors.Continuer. It changes the index through the writers' alias, which a higher term removes.
+// Relabel implements projectors.Continuer. It changes the index through the writers' alias, which a higher term
+// removes.
 func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info projectors.Info) error {
 	state, err := s.state(ctx, info.Number)
 	if errors.Is(err, projectors.ErrNoGeneration) {

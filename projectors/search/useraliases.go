@@ -41,8 +41,9 @@ func (s *Store) aliasMoves(states map[string]indexState, to string) (map[string]
 	return moves, nil
 }
 
-// moveAliases moves the view's alias and those of users to an index, in one step. Elasticsearch refuses that if a filter
-// does not fit the new mapping, or if the role may not manage an alias. Then each moves alone, and Warnings names the rest.
+// moveAliases moves the view's alias and those of users to an index, in one step. Elasticsearch refuses that if a
+// filter does not fit the new mapping, or if the role may not manage an alias. Then each moves alone, and Warnings
+// names the rest.
 func (s *Store) moveAliases(ctx context.Context, states map[string]indexState, to string) error {
 	moves, err := s.aliasMoves(states, to)
 	if err != nil {
