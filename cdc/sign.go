@@ -12,16 +12,15 @@ import (
 // Sign summarizes the rows of the catalog on which the Shape of a table depends. A SignReader finds out whether they
 // have changed, at a small part of the cost of reading the Shape. A Sign is immutable.
 type Sign struct {
-	tables []uint32 // the table, and those of its partitions that are partitioned
-	enums  []uint32
-	sum    int64
+	objects []uint32 // OIDs of the table, its schema, its enums, and those of its partitions that are partitioned
+	sum     int64
 }
 
 // Signs is the result of one query of signs.
 type Signs struct {
 	Moment
-	publication   int64
-	tables, enums map[uint32]int64
+	publication int64
+	objects     map[uint32]int64 // sums of the hashes of their rows
 }
 
 // Unchanged reports whether the catalog still had one of the signs that were queried.
@@ -29,36 +28,31 @@ func (s *Signs) Unchanged(sign *Sign) bool { return s.sumOf(sign) == sign.sum }
 
 func (s *Signs) sumOf(sign *Sign) int64 {
 	sum := s.publication
-	for _, oid := range sign.tables {
-		sum += s.tables[oid]
-	}
-	for _, oid := range sign.enums {
-		sum += s.enums[oid]
+	for _, oid := range sign.objects {
+		sum += s.objects[oid]
 	}
 	return sum
 }
 
-// signQuery returns the query of a Moment, and of hashes of the publication $1, the tables $2 and the enums $3. It reads
-// only catalogs, by their indexes, and so locks no other table. Each row that it reads must be among shapeRows.
+// signQuery returns the query of a Moment, of a hash of the publication $1, and of hashes of the rows of the objects $2.
+// It reads only catalogs, and so locks no other table. Each row that it reads must be among shapeRows.
 func signQuery(version int) string {
 	bySchema := ""
 	if version >= 150000 {
-		bySchema = `(SELECT sum(p.oid::int4) FROM pg_publication_namespace p WHERE p.pnnspid = c.relnamespace),`
+		bySchema = `UNION ALL SELECT pnnspid, xmin::text FROM pg_publication_namespace WHERE pnnspid = ANY($2)`
 	}
 	return `SELECT ` + momentColumns + `,
-	coalesce((SELECT hashtextextended(concat(oid, pubinsert, pubupdate, pubdelete, pubtruncate, pubviaroot), 0)
-	            FROM pg_publication WHERE pubname = $1), 0),
-	ARRAY(SELECT coalesce((SELECT hashtextextended(ROW(c.xmin, c.relfilenode,
-	        (SELECT n.nspname FROM pg_namespace n WHERE n.oid = c.relnamespace),
-	        (SELECT sum(hashtext(a.xmin::text)) FROM pg_attribute a WHERE a.attrelid = o AND a.attnum > 0),
-	        (SELECT sum(hashtext(i.xmin::text)) FROM pg_index i WHERE i.indrelid = o AND (i.indisprimary OR i.indisreplident)),
-	        (SELECT sum(p.oid::int4) FROM pg_publication_rel p WHERE p.prrelid = o), ` + bySchema + `
-	        CASE c.relkind WHEN 'p' THEN
-	          (SELECT sum(hashtext(concat_ws(' ', i.inhrelid, i.xmin, (SELECT p.xmin FROM pg_class p WHERE p.oid = i.inhrelid))))
-	             FROM pg_inherits i WHERE i.inhparent = o)
-	        END)::text, 0) FROM pg_class c WHERE c.oid = o), 0) FROM unnest($2::oid[]) o),
-	ARRAY(SELECT (SELECT coalesce(sum(hashtext(e.xmin::text)), 0) FROM pg_enum e WHERE e.enumtypid = o) FROM unnest($3::oid[]) o)
-	FROM pg_current_snapshot() AS s`
+	       coalesce((SELECT hashtextextended(xmin::text, 0) FROM pg_publication WHERE pubname = $1), 0), objects, hashes
+	  FROM pg_current_snapshot() s, (SELECT array_agg(o) AS objects, array_agg(hashtextextended(written, 0)) AS hashes FROM (
+	       SELECT oid, xmin::text FROM pg_class WHERE oid = ANY($2::oid[])
+	       UNION ALL SELECT oid, xmin::text FROM pg_namespace WHERE oid = ANY($2)
+	       UNION ALL SELECT attrelid, xmin::text FROM pg_attribute WHERE attrelid = ANY($2) AND attnum > 0
+	       UNION ALL SELECT indrelid, xmin::text FROM pg_index WHERE indrelid = ANY($2) AND (indisprimary OR indisreplident)
+	       UNION ALL SELECT enumtypid, xmin::text FROM pg_enum WHERE enumtypid = ANY($2)
+	       UNION ALL SELECT prrelid, xmin::text FROM pg_publication_rel WHERE prrelid = ANY($2)
+	       UNION ALL SELECT inhparent, concat(xmin, ' ', (SELECT c.xmin FROM pg_class c WHERE c.oid = inhrelid))
+	                   FROM pg_inherits WHERE inhparent = ANY($2)
+	       ` + bySchema + `) r(o, written)) found`
 }
 
 // querySigns reads the present state of the rows that signs summarize.
@@ -67,50 +61,48 @@ func querySigns(ctx context.Context, conn *pgx.Conn, publication string, signs [
 	if err != nil {
 		return nil, err
 	}
-	s := &Signs{tables: map[uint32]int64{}, enums: map[uint32]int64{}}
+	s := &Signs{objects: map[uint32]int64{}}
 	for _, sign := range signs {
-		for _, oid := range sign.tables {
-			s.tables[oid] = 0
-		}
-		for _, oid := range sign.enums {
-			s.enums[oid] = 0
+		for _, oid := range sign.objects {
+			s.objects[oid] = 0
 		}
 	}
-	tables, enums := slices.Collect(maps.Keys(s.tables)), slices.Collect(maps.Keys(s.enums))
-	var ofTables, ofEnums []int64
-	targets := append(s.targets(), &s.publication, &ofTables, &ofEnums)
-	if err := conn.QueryRow(ctx, signQuery(version), publication, tables, enums).Scan(targets...); err != nil {
+	var objects []uint32
+	var hashes []int64
+	result := conn.QueryRow(ctx, signQuery(version), publication, slices.Collect(maps.Keys(s.objects)))
+	if err := result.Scan(append(s.targets(), &s.publication, &objects, &hashes)...); err != nil {
 		return nil, fmt.Errorf("read the signs of tables: %w", err)
 	}
-	for i, oid := range tables {
-		s.tables[oid] = ofTables[i]
-	}
-	for i, oid := range enums {
-		s.enums[oid] = ofEnums[i]
+	for i, oid := range objects {
+		s.objects[oid] += hashes[i]
 	}
 	return s, nil
 }
 
 // loadSigns returns the signs of tables, by OID. It runs in the transaction that has read their shapes.
 func loadSigns(ctx context.Context, conn *pgx.Conn, publication string, shapes map[uint32]*Shape) (map[uint32]*Sign, error) {
-	enumOf, err := enumsOfLabels(ctx, conn)
+	enumOf, err := oidPairs(ctx, conn, `SELECT oid, enumtypid FROM pg_enum`)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("read enums: %w", err)
+	}
+	schemaOf, err := oidPairs(ctx, conn, `SELECT oid, relnamespace FROM pg_class WHERE oid = ANY($1::oid[])`, slices.Collect(maps.Keys(shapes)))
+	if err != nil {
+		return nil, fmt.Errorf("read the schemas of tables: %w", err)
 	}
 	signs := make(map[uint32]*Sign, len(shapes))
 	for oid, shape := range shapes {
-		sign := &Sign{tables: []uint32{oid}}
+		objects := []uint32{oid, schemaOf[oid]}
 		for partition := range shape.Attachments {
 			if _, leaf := shape.Partitions[partition]; !leaf {
-				sign.tables = append(sign.tables, partition)
+				objects = append(objects, partition)
 			}
 		}
 		for label := range shape.Labels {
-			if !slices.Contains(sign.enums, enumOf[label]) {
-				sign.enums = append(sign.enums, enumOf[label])
+			if !slices.Contains(objects, enumOf[label]) {
+				objects = append(objects, enumOf[label])
 			}
 		}
-		signs[oid] = sign
+		signs[oid] = &Sign{objects: objects}
 	}
 	now, err := querySigns(ctx, conn, publication, slices.Collect(maps.Values(signs)))
 	if err != nil {
@@ -122,16 +114,14 @@ func loadSigns(ctx context.Context, conn *pgx.Conn, publication string, shapes m
 	return signs, nil
 }
 
-// enumsOfLabels returns the OID of each label's enum.
-func enumsOfLabels(ctx context.Context, conn *pgx.Conn) (map[uint32]uint32, error) {
-	enumOf := map[uint32]uint32{}
-	rows, err := conn.Query(ctx, `SELECT oid, enumtypid FROM pg_enum`)
-	if err == nil {
-		var label, enum uint32
-		_, err = pgx.ForEachRow(rows, []any{&label, &enum}, func() error { enumOf[label] = enum; return nil })
-	}
+// oidPairs returns the second column of a query's rows by the first.
+func oidPairs(ctx context.Context, conn *pgx.Conn, sql string, args ...any) (map[uint32]uint32, error) {
+	rows, err := conn.Query(ctx, sql, args...)
 	if err != nil {
-		return nil, fmt.Errorf("read enums: %w", err)
+		return nil, err
 	}
-	return enumOf, nil
+	pairs := map[uint32]uint32{}
+	var key, value uint32
+	_, err = pgx.ForEachRow(rows, []any{&key, &value}, func() error { pairs[key] = value; return nil })
+	return pairs, err
 }

@@ -68,6 +68,7 @@ func TestSigns(t *testing.T) {
 		{"t", "ALTER TYPE mood RENAME VALUE 'a' TO 'b'", true},
 		{"t", "ALTER PUBLICATION lanternist DROP TABLE s.t; ALTER PUBLICATION lanternist ADD TABLE s.t", true},
 		{"t", "ALTER PUBLICATION lanternist SET (publish = 'insert')", true},
+		{"t", "ALTER PUBLICATION lanternist SET (publish = ''); ALTER PUBLICATION lanternist SET (publish = 'insert')", true},
 		{"t", "ALTER SCHEMA s RENAME TO z", true},
 		{"t", "ALTER TABLE z.t RENAME TO u", true},
 		{"u", "DROP TABLE z.u", true},
