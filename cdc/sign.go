@@ -12,6 +12,9 @@ import (
 // Sign summarizes the rows of the catalog on which the Shape of a table depends. A SignReader finds out whether they
 // have changed, at a small part of the cost of reading the Shape. A Sign is immutable.
 type Sign struct {
+	// Partitioned reports that the table can have partitions. One that came and went leaves the sign as it was.
+	Partitioned bool
+
 	objects []uint32 // OIDs of the table, its schema, its enums, and those of its partitions that are partitioned
 	sum     int64
 }
@@ -102,7 +105,7 @@ func loadSigns(ctx context.Context, conn *pgx.Conn, publication string, shapes m
 				objects = append(objects, enumOf[label])
 			}
 		}
-		signs[oid] = &Sign{objects: objects}
+		signs[oid] = &Sign{Partitioned: shape.Kind == "p", objects: objects}
 	}
 	now, err := querySigns(ctx, conn, publication, slices.Collect(maps.Values(signs)))
 	if err != nil {

@@ -75,6 +75,7 @@ func TestTokensAfterMigrations(t *testing.T) {
 		{"ALTER TABLE t DROP price, ADD price int DEFAULT 22", "t/1", 200, `"price":22`},
 		{"ALTER TABLE p DETACH PARTITION p1", "p/1", 404, ""},
 		{"ALTER TABLE p ATTACH PARTITION p1 FOR VALUES IN (1)", "p/1", 200, ""},
+		{"CREATE TABLE p3 PARTITION OF p FOR VALUES IN (3); INSERT INTO p VALUES (3); DROP TABLE p3", "p/3", 404, ""},
 		{"TRUNCATE p1", "p/1", 404, ""},
 	} {
 		t.Log(c.sql)
@@ -84,6 +85,10 @@ func TestTokensAfterMigrations(t *testing.T) {
 		}
 		in.firstAnswers(token, c.status, c.want, c.path)
 	}
+
+	publish := "ALTER PUBLICATION " + in.slot + " SET (publish = 'insert"
+	in.database.Exec(publish+"')", "UPDATE t SET price = 23", publish+", update, delete, truncate')")
+	in.firstAnswers(in.position(), 200, `"price":23`, "t/1")
 
 	paths := withToken(in.commitWithToken("ALTER TABLE t RENAME price TO cost"), "300ms", "t/1", "t/1?wait_for=mirror", "t/search")
 	check(t, in.viewAnswers(in.credential, 504, "", paths...))

@@ -35,7 +35,7 @@ type Confirmation struct {
 	// Hold is why the token cannot be confirmed yet, or "". It may name tables and columns.
 	Hold   string `json:"hold,omitempty"`
 	Paused bool   `json:"paused,omitempty"` // Hold is the reason of a pause
-	Early  bool   `json:"early,omitempty"`  // the source's log has not reached the token
+	Early  bool   `json:"early,omitempty"`  // the next attempt is due when the mirror has reached the token
 }
 
 // Confirm answers a follower. Without Parts.Confirmer it confirms every token.

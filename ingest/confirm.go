@@ -68,3 +68,12 @@ func (w *watcher) publishCheck(number uint64, states []TableState) {
 		c.changed = nil
 	}
 }
+
+// HasUnseenPartition reports whether the stream has named a partition of a table that no check has dealt with. If it was
+// dropped since, the catalog shows no trace of it.
+func (t *Tables) HasUnseenPartition(oid uint32) bool {
+	s := &t.pump.partitions
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.unseen[oid]) > 0
+}

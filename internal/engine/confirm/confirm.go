@@ -10,12 +10,16 @@ package confirm
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -74,9 +78,8 @@ func (c *Confirmer) coverChecks(ctx context.Context) {
 		current := map[string]*views.View{}
 		for _, name := range c.cfg.Deployment.ProjectorNames() {
 			if s, ok := c.scopeOf(httpapi.ConfirmRequest{Projector: name}); ok {
-				if current[name] = s.View; s.isChecked(check) {
-					c.covered.add(s, check.Moment, s.verdict(c.cfg.Mirror))
-				}
+				current[name] = s.View
+				c.conclude(httpapi.ConfirmRequest{Projector: name}, s, check, check.Moment)
 			}
 		}
 		c.covered.keep(current)
@@ -87,6 +90,9 @@ func (c *Confirmer) coverChecks(ctx context.Context) {
 		}
 	}
 }
+
+// streamWait is how long an attempt waits for the stream. That usually saves a second look.
+const streamWait = 10 * time.Millisecond
 
 func hold(reason string) httpapi.Confirmation { return httpapi.Confirmation{Hold: reason} }
 
@@ -128,14 +134,29 @@ func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpa
 		}
 		check, _ = c.cfg.Tables.LastCheck()
 	}
+	if s.hasPartitions(check) {
+		ctx, cancel := context.WithTimeout(ctx, streamWait)
+		defer cancel()
+		_ = delay.Until(ctx, c.cfg.Mirror.Progress, func(at mirror.Progress) bool { return at.LSN >= q.LSN }) // conclude checks it
+	}
 	return c.conclude(q, s, check, seen.Moment)
 }
 
-// conclude returns the verdict on a scope whose migrations up to a moment are known to a check.
+// conclude returns the verdict on a scope whose migrations up to a moment are known to a check, and remembers it.
 func (c *Confirmer) conclude(q httpapi.ConfirmRequest, looked scope, check ingest.Check, at cdc.Moment) httpapi.Confirmation {
 	s, ok := c.scopeOf(q)
 	if !ok || !s.same(looked) {
 		return hold(holdMoving)
+	}
+	if s.hasPartitions(check) { // only the stream shows one that came and went
+		streamed, _ := c.cfg.Mirror.Progress()
+		if streamed.LSN < q.LSN {
+			return httpapi.Confirmation{Hold: "the stream has not reached it", Early: true}
+		}
+		if slices.ContainsFunc(s.tables, func(t *row.Schema) bool { return c.cfg.Tables.HasUnseenPartition(t.OID) }) {
+			return hold(holdUnchecked)
+		}
+		at.Settled, at.Flushed = min(at.Settled, streamed.LSN), min(at.Flushed, streamed.LSN)
 	}
 	verdict := s.verdict(c.cfg.Mirror)
 	if verdict.Hold == "" && !s.isChecked(check) {

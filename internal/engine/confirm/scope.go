@@ -63,6 +63,10 @@ func (s scope) signs(check ingest.Check) (signs []*cdc.Sign) {
 	return signs
 }
 
+func (s scope) hasPartitions(check ingest.Check) bool {
+	return slices.ContainsFunc(s.signs(check), func(sign *cdc.Sign) bool { return sign.Partitioned })
+}
+
 // names returns the names under which a new table would change the documents: those that renamed tables have in the
 // view, and that of the tenants' root table.
 func (s scope) names(check ingest.Check) (names []string) {
