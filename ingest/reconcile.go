@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/mirror"
@@ -30,6 +31,9 @@ func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cd
 		}
 	}
 	if was == nil || !sameShape(was, now) {
+		if was != nil && losesName(was.Definition, table) {
+			w.moveOffset(ctx, table)
+		}
 		if err := w.putShape(ctx, table.OID, now); err != nil {
 			return err
 		}
@@ -40,6 +44,23 @@ func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cd
 	}
 	w.loader.Add(table) // has an effect only if it was dropped, or its load was ended
 	return w.pump.partitions.settle(ctx, w.pump.control, now, w.streamed[table.OID])
+}
+
+// losesName reports whether a column was dropped or renamed.
+func losesName(was, now *row.Schema) bool {
+	return slices.ContainsFunc(was.Columns, func(c row.Column) bool { return now.Column(c.Name) < 0 })
+}
+
+// moveWithin limits the wait of moveOffset. A large transaction that delays it moves the offset, too.
+const moveWithin = 3 * time.Second
+
+// moveOffset appends an empty note, so that documents which change with a definition get a new version.
+func (w *watcher) moveOffset(ctx context.Context, table *row.Schema) {
+	limited, cancel := context.WithTimeoutCause(ctx, moveWithin, errNoRoom)
+	defer cancel()
+	if err := w.appendNote(limited, mirror.DoubtNote{}); err != nil && ctx.Err() == nil {
+		w.log.Warn("changed documents may keep their versions", "table", table.QualifiedName(), "error", err)
+	}
 }
 
 // missed returns which rows may have changed without events between two shapes. If none have, the task has no reason.

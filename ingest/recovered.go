@@ -56,7 +56,7 @@ func (p *Pump) recoveredPart(in *insertion, end pglogrepl.LSN) (part *journal.Pa
 	part = &journal.Part{Complete: true, Transaction: event.Transaction{
 		CommitLSN: end - 1, EndLSN: end, CommitTime: time.Now().UTC().Truncate(time.Microsecond), Recovered: true,
 	}}
-	if in.note.Open && !p.lastCommit.IsZero() {
+	if in.events == nil && (in.note.Open || len(in.note.Tables) == 0) && !p.lastCommit.IsZero() {
 		part.CommitTime = p.lastCommit // the stream may be far behind, and searches by time need ascending times
 	}
 	if in.events == nil {

@@ -41,6 +41,7 @@ const (
 
 var missedChanges = []missedChange{
 	{name: "widened", sql: []string{"ALTER TABLE @ ALTER n TYPE bigint"}, columns: []int16{2}},
+	{name: "retyped", sql: []string{"ALTER TABLE @ ALTER n TYPE text"}, want: "G1 U20", columns: []int16{2}},
 	{name: "recomputed", sql: []string{recomputed}, want: "G1 U3", columns: []int16{2}},
 	{name: "full_identity", create: plainTable + "; ALTER TABLE @ REPLICA IDENTITY FULL",
 		sql: []string{recomputed, "UPDATE @ SET n = n WHERE id = 1"}, want: "G1 U2", columns: []int16{2}},
@@ -284,6 +285,18 @@ func TestKeyChangesDuringALoad(t *testing.T) {
 	db.Exec("UPDATE t SET n = 3", "ALTER TABLE t DROP id, ADD PRIMARY KEY (n)")
 	_, end := d.watch(db)
 	end()
+}
+
+func TestDroppedColumnMovesTheOffset(t *testing.T) {
+	t.Parallel()
+	db := devstack.Postgres(t)
+	db.Exec("CREATE TABLE t (id int PRIMARY KEY, n int)")
+	d := newDeployment(t, db, "public.t")
+	await, end := d.watch(db)
+	defer end()
+	before := d.mirror.Position()
+	db.Exec("ALTER TABLE t DROP n")
+	await("public.t", func(s TableState) bool { return len(s.Now.Columns) == 1 && d.mirror.Position() > before })
 }
 
 func TestStartAfterRecoveredTransactions(t *testing.T) {

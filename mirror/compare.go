@@ -13,8 +13,8 @@ import (
 )
 
 // Comparison finds the changes that turn the rows of one table into those of another. Both are complete, and have the
-// same key. Columns are matched by name if the OIDs differ. Equal texts are no difference, whatever their types. A
-// Comparison is not safe for concurrent use.
+// same key. Columns are matched by name if the OIDs differ. Equal texts are no difference, unless the class of their
+// type has changed: views cannot read such a stored row. A Comparison is not safe for concurrent use.
 type Comparison struct {
 	Old, New *Mirror
 	// OldTable is nil if there are no old rows.
@@ -25,7 +25,8 @@ type Comparison struct {
 	// Within reports whether a key is compared. If it is nil, all are.
 	Within func(key []byte) bool
 
-	mappings map[[2]uint32]mapping
+	mappings map[[2]uint32]mapping // by the IDs of two definitions
+	retyped  map[[2]uint32]bool    // likewise: a column has another class
 }
 
 // Pass reads both tables of a Comparison as they were when it was begun.
@@ -142,7 +143,7 @@ func (c *Comparison) difference(key, was, is []byte) (ev event.Event, differs bo
 	}
 	ev.BeforeComplete = true
 	ev.Before, err = c.convert(rec, ev.Schema)
-	return ev, !bytes.Equal(ev.Before, ev.After), err
+	return ev, !bytes.Equal(ev.Before, ev.After) || c.retyped[[2]uint32{rec.schema, ev.Schema.ID}], err
 }
 
 // newRow returns a row of the new table, and the definition that its difference has.
@@ -174,14 +175,26 @@ func (c *Comparison) convert(rec stored, to *row.Schema) (row.Row, error) {
 			mp = mappingByName(from, c.OldTable, to)
 		}
 		if c.mappings == nil {
-			c.mappings = map[[2]uint32]mapping{}
+			c.mappings, c.retyped = map[[2]uint32]mapping{}, map[[2]uint32]bool{}
 		}
-		c.mappings[ids] = mp
+		c.mappings[ids], c.retyped[ids] = mp, from.OID == to.OID && hasOtherClass(from, to)
 	}
 	if mp == nil {
 		return rec.row, nil
 	}
 	return mp.convert(make([]byte, 0, mp.convertRoom(rec.row)), rec.row), nil
+}
+
+// hasOtherClass reports whether a column's type, or that of its elements, has another class in two versions of a table.
+func hasOtherClass(from, to *row.Schema) bool {
+	return slices.ContainsFunc(to.Columns, func(c row.Column) bool {
+		at, presence := from.Place(&c)
+		if presence != row.Present {
+			return false
+		}
+		was := &from.Columns[at].Type
+		return was.Class != c.Type.Class || was.Element().Class != c.Type.Element().Class
+	})
 }
 
 // mappingByName returns where the columns of another table are in rows of from. named is the version of from's table
