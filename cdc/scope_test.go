@@ -25,6 +25,8 @@ func TestScopeOfAPartition(t *testing.T) {
 	conn, err := cdc.Connect(t.Context(), cfg)
 	must(err)
 	defer conn.Close(t.Context())
+	_, err = conn.Exec(t.Context(), "SET search_path = public")
+	must(err)
 	for _, c := range []struct {
 		typ, by, bound, values string
 		whole                  bool

@@ -100,13 +100,15 @@ func outdatedProcess(t *testing.T, off []sabotage.Safeguard) []string {
 	return nil
 }
 
-// rewrittenUnderFollower changes all rows of a table without an event, so the leader loads it again. The follower then
-// takes over, and composes documents from its own mirror.
+// rewrittenUnderFollower changes all ids of a table without an event. The table has no key meanwhile, so the leader
+// loads it again. The follower then takes over, and composes documents from its own mirror.
 func rewrittenUnderFollower(t *testing.T, off []sabotage.Safeguard) (problems []string) {
 	c := installBooks(t, clusterOptions{off: off})
 	c.start()
 	first := c.reach()
-	c.database.Exec("ALTER TABLE books ALTER title TYPE text USING upper(title)", "UPDATE books SET rank = '0' WHERE id = 1")
+	c.database.Exec("ALTER TABLE books REPLICA IDENTITY FULL, DROP CONSTRAINT books_pkey, ALTER id TYPE int USING id + 1000")
+	awaitLog(t, c.leader().last, "table is loaded again")
+	c.database.Exec("ALTER TABLE books ADD PRIMARY KEY (id), REPLICA IDENTITY DEFAULT")
 	var rebuilt map[string]int
 	devstack.Eventually(t, readyWithin, func() error {
 		rebuilt = c.reach()

@@ -50,7 +50,7 @@ func schemaFaults() []schemaFault {
 		return faults.Fault{ID: "schema-" + id, Area: "Schema", Fault: fault, Promise: promise, Answer: answer, Heavy: true}
 	}
 	const nothing = "nothing: the views go on"
-	const loaded = "nothing: the table is loaded again and its views are built from that; `lanternist status` shows it"
+	const loaded = "nothing: the daemon reads the table again, and corrects its views"
 	const correct = "Correct the view's file as `lanternist status` and `lanternist check` say, then `lanternist apply`"
 	return []schemaFault{
 		{table: "added", Fault: f("column-added", "A column is added", "Events go on with a new version, no view stops; a view that takes the column in is right for old rows, too", nothing),
@@ -89,9 +89,9 @@ func schemaFaults() []schemaFault {
 		{table: "keyless", Fault: f("key-dropped", "A table's primary key is dropped, rows are written, and it is added again", "The stream goes on; the table is not followed meanwhile and says so; then it is loaded again by itself", "`ALTER TABLE … ADD PRIMARY KEY …`, as `lanternist status` says"),
 			sql: []string{"ALTER TABLE %[1]s DROP CONSTRAINT %[1]s_pkey", "INSERT INTO %[1]s VALUES (901, 1, 'without')"}, write: "INSERT INTO %[1]s SELECT 1000 + max(id), $1::int, 'without' FROM %[1]s",
 			paused: "no longer has a primary key", both: true, mend: []string{"ALTER TABLE %[1]s ADD PRIMARY KEY (id)"}},
-		{table: "unpublished", Fault: f("publication-lost", "Somebody takes a table out of the publication while the daemon runs", "It is noticed, put back, and the table loaded again: no silent hole", loaded),
+		{table: "unpublished", Fault: f("publication-lost", "Somebody takes a table out of the publication while the daemon runs", "It is noticed, put back, and the table compared with the source: no silent hole", loaded),
 			sql: []string{"ALTER PUBLICATION %[2]s DROP TABLE %[1]s", "UPDATE %[1]s SET n = -n", "DELETE FROM %[1]s WHERE id BETWEEN 20 AND 25"}},
-		{table: "silenced", Fault: f("publication-lost-down", "Somebody takes a table out of the publication and puts it back while the daemon is down", "It is noticed at the start, and the table loaded again: no silent hole", loaded),
+		{table: "silenced", Fault: f("publication-lost-down", "Somebody takes a table out of the publication and puts it back while the daemon is down", "It is noticed at the start, and the table compared with the source: no silent hole", loaded),
 			down: true, sql: []string{"ALTER PUBLICATION %[2]s DROP TABLE %[1]s", "UPDATE %[1]s SET n = -n", "DELETE FROM %[1]s WHERE id BETWEEN 20 AND 25", "ALTER PUBLICATION %[2]s ADD TABLE %[1]s"}},
 		{table: "joined", Fault: f("join-key-renamed", "The column that a view joins by is renamed", "Only that view is paused, and the new name is suggested; its documents join the same rows afterwards", correct),
 			used: "id: , n: , parent: {one: public.joined, on: {id: note}, fields: {body: }}", create: "CREATE TABLE %[1]s (id int PRIMARY KEY, n int, body text, note int DEFAULT 5)",

@@ -236,7 +236,7 @@ func readWhilePaused(t *testing.T, off []sabotage.Safeguard) []string {
 	return nil
 }
 
-// readWhileLoading reads a view while one of its tables is loaded again, and the projector waits for its sink.
+// readWhileLoading reads a view while one of its tables is read again, and the projector waits for its sink.
 func readWhileLoading(t *testing.T, off []sabotage.Safeguard) []string {
 	var g *gate
 	var again atomic.Bool

@@ -381,22 +381,16 @@ func TestFaultEnumLabelRenamed(t *testing.T) {
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
 		Heavy: true, ID: "values-enum-label-renamed", Fault: "a label of an enum is renamed: every row has another text, and Postgres sends none of them",
-		Promise: "the table is loaded again and its views are rebuilt, so that all documents have the new label",
+		Promise: "the table is compared with the source, and all documents get the new label without a rebuild",
 		Answer:  "nothing: the daemon notices the new label",
 	}, `CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE TABLE t (id int PRIMARY KEY, mood mood); INSERT INTO t VALUES (1, 'sad'), (2, 'ok')`,
 		"  id:\n  mood:\nsearch:", `to_jsonb(t)`)
 	before, since := v.in.status().generations(), time.Now()
 	v.in.database.Exec(`ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'`, `INSERT INTO t VALUES (3, 'blue')`)
-	devstack.Eventually(t, reachWithin, func() error {
-		now := v.in.status().generations()
-		for projector, old := range before {
-			if now[projector] <= old {
-				return fmt.Errorf("generations were %v, are %v", before, now)
-			}
-		}
-		return nil
-	})
 	v.d.reach()
+	if now := v.in.status().generations(); !maps.Equal(now, before) {
+		t.Errorf("generations were %v, are %v", before, now)
+	}
 	v.Recovered(time.Since(since))
 	v.judge(nil)
 	v.finds("mood:blue", "1", "3")

@@ -264,6 +264,7 @@ func (w *summarized) randomChanges(r *rand.Rand) (events []*event.Event) {
 			ev = w.delete(pick("a", "b"), r.IntN(ids))
 		case n < 500:
 			ev.Before = w.delete(pick("a", "b"), r.IntN(ids)).Before
+			events = append(events, change(event.Delete, w.schema, 0, ev.After, nil)) // a row moves only to a free key
 		case n < 1000:
 			ev.Op = event.Insert
 		}

@@ -74,13 +74,15 @@ func TestFollowerLoadsWhatTheLeaderLoads(t *testing.T) {
 	w.db.Exec("ALTER TABLE rewritten ALTER n TYPE bigint USING n + 1000", "DROP TABLE replaced",
 		"ALTER TABLE rekeyed DROP CONSTRAINT rekeyed_pkey, ADD PRIMARY KEY (n); UPDATE rekeyed SET note = 'x' WHERE id < 9")
 	w.create(20, "replaced")
-	b.loaded("rewritten", rewritten)
 	b.loaded("replaced", replaced)
 	b.loaded("rekeyed", rekeyed)
 	stop()
 	w.tables = []string{"rewritten", "added", "replaced", "rekeyed"}
 	a.equalsSource(w.tables...)
 	b.equals(a, w.tables...)
+	if b.load("rewritten") != rewritten {
+		t.Error("the follower has loaded a table whose differences are in the journal")
+	}
 	if _, begun, _ := b.open.Mirror.LoadState(removed.OID); begun {
 		t.Error("the follower still has the removed table")
 	}
@@ -94,7 +96,7 @@ func TestLeaderWithAnOutdatedLoad(t *testing.T) {
 	b.await(b.ready)
 	b.stop()
 	one, two := a.load("one"), a.load("two")
-	w.db.Exec("ALTER TABLE one ALTER n TYPE bigint USING n + 1000")
+	w.db.Exec("ALTER TABLE one ALTER n TYPE bigint USING n + 1000, DROP CONSTRAINT one_pkey, ADD PRIMARY KEY (id, n)")
 	one = a.loaded("one", one)
 	a.follow()
 	b.lead()
@@ -104,6 +106,22 @@ func TestLeaderWithAnOutdatedLoad(t *testing.T) {
 	if got := b.load("two"); got != two {
 		t.Errorf("the unchanged table has the load at %s, and had the one at %s", got, two)
 	}
+}
+
+// A copy that was loaded after a migration has the source's rows, so a comparison with it would find nothing.
+func TestLeaderWithACopyFromAfterTheMigration(t *testing.T) {
+	w := newWorld(t, "one")
+	w.create(50, "one")
+	a, b := w.node("a"), w.node("b")
+	a.lead()
+	first := a.loaded("one", 0)
+	a.stop()
+	w.db.Exec("ALTER TABLE one ALTER n TYPE int USING n + 1000")
+	b.follow()
+	b.await(b.ready)
+	b.lead()
+	b.loaded("one", first)
+	b.equalsSource("one")
 }
 
 func TestFollowerCopiesFolds(t *testing.T) {

@@ -130,7 +130,7 @@ func TestFaultFromAndToASingleDaemon(t *testing.T) {
 	a.stop()
 	a.cfg.Cluster = nil
 	a.lead()
-	w.db.Exec("ALTER TABLE one ALTER n TYPE bigint USING n + 1000")
+	w.db.Exec("ALTER TABLE one ALTER n TYPE bigint USING n + 1000, DROP CONSTRAINT one_pkey, ADD PRIMARY KEY (id, n)")
 	second := a.loaded("one", first)
 	a.stop()
 	b.lead()
