@@ -109,6 +109,8 @@ func testFollowMigrations(t *testing.T, stopped bool) {
 		f.d.stop()
 		f.want(t, 0, `is now "maker_id"`, "check")
 		f.d = f.start()
+		f.d.ready()
+		f.want(t, 0, "", "apply", "--wait")
 	} else {
 		f.want(t, 0, "the documents stay as they are", "apply", "--wait")
 	}

@@ -206,7 +206,8 @@ func (a *applyProgress) filling() (bool, error) {
 	failures := a.steps.failures()
 	for _, p := range a.state.get().projectors() {
 		compared := func(tenant string) bool { return p.PausedBranches()[tenant] == "" }
-		if p.duty.held() && slices.ContainsFunc(p.Stale().Branches, compared) && p.ownStatus().State == projectors.StateRunning {
+		state := p.ownStatus().State
+		if p.duty.held() && slices.ContainsFunc(p.Stale().Branches, compared) && (state == projectors.StateRunning || state == projectors.StateWaiting) {
 			return true, nil
 		}
 		if !p.filling() || failures[buildName(p.Name())] != nil {

@@ -199,13 +199,12 @@ func (ps *pauser) needsCompiling(v deployedView, now *state) bool {
 // view that waits for `lanternist schemas ack` or `lanternist apply`.
 func (ps *pauser) tablesChanged(v *views.View, now *state) bool {
 	reasons, open := ps.conflictsWith(v, now, now.tables.catalog(false)) // a table that is not captured yet cannot be built from
+	deployed := now.view(v.Name())
+	unchecked := !now.tables.areUnchanged(v) && !strings.HasPrefix(deployed.checked, now.tables.usedDefinitions(v))
 	if now.tables.follows {
-		_, hasTenants := v.Declared().Tenancy()
-		deployed := now.view(v.Name())
-		changed := hasTenants || len(reasons) > 0 || !now.tables.areUnchanged(v) || deployed.switching != nil || deployed.refusal != ""
-		return !open && changed && (deployed.checked != now.tables.definitions(v) || deployed.switching != nil)
+		waits := len(reasons) > 0 || deployed.refusal != "" || now.tables.catalog(false).TenantsMayChange(v, now.tables.names, deployed.unfit)
+		return !open && (unchecked || deployed.switching != nil || waits && deployed.checked != now.tables.definitions(v))
 	}
-	unchecked := !now.tables.areUnchanged(v) && now.view(v.Name()).checked != now.tables.definitions(v)
 	return !open && (len(reasons) > 0 || unchecked)
 }
 

@@ -172,8 +172,12 @@ func (t tableSet) areUnchanged(v *views.View) bool {
 // may become one of them.
 func (t tableSet) definitions(v *views.View) string {
 	if t.follows {
-		return v.Binding() + t.version()
+		return t.usedDefinitions(v) + t.version()
 	}
+	return t.usedDefinitions(v)
+}
+
+func (t tableSet) usedDefinitions(v *views.View) string {
 	var ids []uint32
 	for _, s := range v.Schemas() {
 		if now := t.latest[s.OID]; now != nil {
