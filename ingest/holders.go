@@ -31,8 +31,14 @@ func (t *Tables) readHolders(ctx context.Context, shapes map[uint32]*cdc.Shape) 
 	if err != nil {
 		return fmt.Errorf("read the names of captured tables: %w", err)
 	}
+	var tables []*row.Schema
 	for _, oid := range slices.Backward(slices.Sorted(maps.Keys(shapes))) { // the newer of two tables first
-		if s := shapes[oid].Definition; !isOutdated(shapes[oid]) && t.admitted(s) && t.holders[holderKey(s)] == 0 {
+		if !isOutdated(shapes[oid]) {
+			tables = append(tables, shapes[oid].Definition)
+		}
+	}
+	for _, s := range append(tables, t.initial...) { // these may be replaced before their first check
+		if t.admitted(s) && t.holders[holderKey(s)] == 0 {
 			if err := t.putHolder(ctx, s); err != nil {
 				return err
 			}

@@ -84,7 +84,25 @@ func (w *watcher) missed(ctx context.Context, was, now *cdc.Shape) (recoveryTask
 		was = last
 	}
 	found, err := cdc.FindRewrite(ctx, w.conn, was, now)
+	if numbers := leftOwnType(was.Definition, now.Definition); found.Why == "" && len(numbers) > 0 {
+		found = cdc.Rewrite{Why: "a column has another type, and earlier changes may name one that was dropped", Columns: numbers}
+	}
 	return recoveryTask{Why: found.Why, Columns: found.Columns, Scope: found.Scope}, err
+}
+
+// firstUserOID is the lowest OID of an object that is not built into Postgres.
+const firstUserOID = 16384
+
+// leftOwnType returns the numbers of the columns that had a user-defined type, and have another one. If the first was
+// dropped before the stream described it, rows are stored with an unknown type.
+func leftOwnType(was, now *row.Schema) (numbers []int16) {
+	for i := range was.Columns {
+		c := &was.Columns[i]
+		if at, presence := now.Place(c); presence == row.Present && c.Type.OID >= firstUserOID && c.Type.OID != now.Columns[at].Type.OID {
+			numbers = append(numbers, now.Columns[at].Number)
+		}
+	}
+	return numbers
 }
 
 // requestComparison stores a task that compares the rows that the mirror has now.

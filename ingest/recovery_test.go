@@ -45,6 +45,8 @@ var missedChanges = []missedChange{
 	{name: "recomputed", sql: []string{recomputed}, want: "G1 U3", columns: []int16{2}},
 	{name: "full_identity", create: plainTable + "; ALTER TABLE @ REPLICA IDENTITY FULL",
 		sql: []string{recomputed, "UPDATE @ SET n = n WHERE id = 1"}, want: "G1 U2", columns: []int16{2}},
+	{name: "domain_dropped", create: "CREATE DOMAIN @_d AS int; CREATE TABLE @ (id int PRIMARY KEY, n @_d)", want: "G1 U2",
+		sql: []string{threeRows, "ALTER TABLE @ ALTER n TYPE int; DROP DOMAIN @_d"}, columns: []int16{2}},
 	{name: "shifted", sql: []string{"ALTER TABLE @ ALTER id TYPE int USING id + 1"}, want: "D1 G1 I1 U19"},
 	{name: "labelled", create: "CREATE TYPE @_e AS ENUM ('a'); CREATE TABLE @ (id int PRIMARY KEY, n int, e @_e DEFAULT 'a')",
 		sql: []string{"ALTER TYPE @_e RENAME VALUE 'a' TO 'b'"}, want: "G1 U20", columns: []int16{3}},
@@ -285,6 +287,24 @@ func TestKeyChangesDuringALoad(t *testing.T) {
 	db.Exec("UPDATE t SET n = 3", "ALTER TABLE t DROP id, ADD PRIMARY KEY (n)")
 	_, end := d.watch(db)
 	end()
+}
+
+func TestTableIsReplacedBeforeItsFirstCheck(t *testing.T) {
+	t.Parallel()
+	db := devstack.Postgres(t)
+	const create = "CREATE TABLE t (id int PRIMARY KEY, n int)"
+	db.Exec(create)
+	d := newDeployment(t, db, "public.t")
+	d.open()
+	d.openTables()
+	d.close()
+	db.Exec("ALTER TABLE t RENAME TO former", create, "INSERT INTO t VALUES (1, 1)", "ALTER PUBLICATION "+db.Name()+" ADD TABLE t")
+	_, end := d.watch(db)
+	defer end()
+	d.awaitRecovered(d.catalog[0].OID)
+	if _, recovered := d.consume("t"); recovered != "G1 I1 T1" {
+		t.Errorf("recovered are %q", recovered)
+	}
 }
 
 func TestDroppedColumnMovesTheOffset(t *testing.T) {

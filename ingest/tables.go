@@ -217,6 +217,12 @@ func (t *Tables) startCapture(ctx context.Context, names []string, tables []*row
 	if err != nil {
 		return err
 	}
+	for _, s := range tables { // the shape of an earlier capture would look like a migration
+		delete(t.shapes, s.OID)
+		if err := t.pump.control.Delete(ctx, shapeKey(s.OID)); err != nil {
+			return fmt.Errorf("delete the shape of %s: %w", s.QualifiedName(), err)
+		}
+	}
 	since, err := cdc.FlushLSN(ctx, t.source)
 	if err != nil {
 		return err
