@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"testing"
@@ -113,12 +114,19 @@ func TestLeaderWithACopyFromAfterTheMigration(t *testing.T) {
 	w := newWorld(t, "one")
 	w.create(50, "one")
 	a, b := w.node("a"), w.node("b")
+	a.cfg.Source.SchemaCheck = 1 << 42 // it checks the catalog only once
 	a.lead()
 	first := a.loaded("one", 0)
-	a.stop()
+	a.await(func() error {
+		if last, _ := a.capture.Tables.LastCheck(); len(last.Tables) == 0 {
+			return errors.New("the catalog was not checked")
+		}
+		return nil
+	})
 	w.db.Exec("ALTER TABLE one ALTER n TYPE int USING n + 1000")
 	b.follow()
 	b.await(b.ready)
+	a.stop()
 	b.lead()
 	b.loaded("one", first)
 	b.equalsSource("one")
