@@ -127,11 +127,17 @@ func (p *runner) Retire(ctx context.Context, progress projectors.Progress) error
 func (p *runner) change(caller context.Context, verb string, progress projectors.Progress, run func(context.Context, projectors.Progress) error) error {
 	name := verb + " " + p.Name()
 	defer context.AfterFunc(caller, p.steps.wake)()
+	used := p.Configured().View
+	lostTable := func() bool { // the step could wait for it for ever, and the switch needs the step's lock
+		now := p.state.get()
+		isGone := func(oid uint32) bool { return now.tables.latest[oid] == nil }
+		return now.view(used.Name()).switching != nil && slices.ContainsFunc(used.Tables(), isGone)
+	}
 	err := <-p.steps.submit(request{
 		refusal: fmt.Errorf("%s: %w", name, projectors.ErrRebuilding),
 		step: step{
 			name: name, locks: []string{generationsLock(p.Name())},
-			obsolete: func() bool { return p.removed.Load() || caller.Err() != nil },
+			obsolete: func() bool { return p.removed.Load() || caller.Err() != nil || lostTable() },
 			run: func(ctx context.Context) error {
 				ctx, cancel := withValuesOf(caller, ctx)
 				defer cancel()
@@ -141,6 +147,9 @@ func (p *runner) change(caller context.Context, verb string, progress projectors
 	})
 	if errors.Is(err, errObsolete) && caller.Err() != nil {
 		return fmt.Errorf("%s: %w", name, context.Cause(caller))
+	}
+	if errors.Is(err, errObsolete) && !p.removed.Load() {
+		return fmt.Errorf("%s: a table of the view was dropped or replaced; try again when the view has followed: %w", name, err)
 	}
 	return err
 }
