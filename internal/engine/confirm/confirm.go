@@ -111,10 +111,11 @@ func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpa
 	if floor, ok := c.covered.floor(s, q.LSN, c.looks.isAway()); ok {
 		return httpapi.Confirmation{Floor: floor}
 	}
-	if known := s.verdict(c.cfg.Mirror); known.Hold != "" {
+	check, _ := c.cfg.Tables.LastCheck()
+	// A further migration can end a pause. Other holds end without a look.
+	if known := s.verdict(c.cfg.Mirror); known.Hold != "" && !(known.Paused && s.isChecked(check)) {
 		return known
 	}
-	check, _ := c.cfg.Tables.LastCheck()
 	_, wasSeen := c.covered.floor(s, q.LSN, true)
 	seen, ok := c.looks.look(ctx, s.signs(check), s.names(check), wasSeen || q.LSN <= check.Flushed)
 	switch {
