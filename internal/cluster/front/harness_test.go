@@ -182,6 +182,7 @@ func (n *node) open(role Role, withView bool, change ...func(*httpapi.Parts)) *h
 	if withView {
 		parts.Views = []*httpapi.View{{Definition: n.view, Cache: &httpapi.CacheSink{Documents: n, Projector: n}}}
 	}
+	parts.Confirmer = noMigrations{}
 	for _, c := range change {
 		c(&parts)
 	}
@@ -382,4 +383,11 @@ func (s sinks) View(name string) *httpapi.View {
 		return nil
 	}
 	return &httpapi.View{}
+}
+
+// noMigrations confirms every token. The nodes of these tests have no source to look at.
+type noMigrations struct{}
+
+func (noMigrations) Confirm(context.Context, httpapi.ConfirmRequest) httpapi.Confirmation {
+	return httpapi.Confirmation{}
 }
