@@ -8,6 +8,7 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/row"
 )
@@ -152,7 +153,7 @@ func appendValue(dst []byte, t *row.Type, v row.Value) []byte {
 	if !v.IsText() {
 		return append(dst, "null"...)
 	}
-	return row.AppendJSON(dst, t, v.Text)
+	return event.AppendValue(dst, t, v.Text)
 }
 
 // ConvertToNative always returns an error: a row has no native value in Go.

@@ -219,7 +219,17 @@ func appendMember(dst []byte, c *row.Column, v row.Value) []byte {
 	if !v.IsText() {
 		return append(dst, "null"...)
 	}
-	return row.AppendJSON(dst, &c.Type, v.Text)
+	return AppendValue(dst, &c.Type, v.Text)
+}
+
+// AppendValue is like row.AppendJSON, for a value in an event. That may be from before its column got a JSON type, and is
+// then a string unless it is valid.
+func AppendValue(dst []byte, t *row.Type, text []byte) []byte {
+	with := row.AppendJSON(dst, t, text)
+	if t.Element().Class == row.JSON && !json.Valid(with[len(dst):]) {
+		return row.AppendJSONString(dst, text)
+	}
+	return with
 }
 
 // appendChanged appends the names of the columns that an update changed.
