@@ -27,6 +27,24 @@ func TestShapeOfFormat1CausesNoLoad(t *testing.T) {
 	}
 }
 
+func TestShapeOfFormat2(t *testing.T) {
+	was, err := decodeShape([]byte(`{"format":2,"definition":{"oid":16385,"namespace":"public","name":"t"},"kind":"p","attributes":"9a",` +
+		`"published":16400,"options":"insert update delete truncate root","partitions":{"16390":16390},"attachments":{"16390":740}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	now, w := *was, &watcher{}
+	now.Written, now.OptionsWritten, now.PartitionColumn = map[int16]uint32{1: 739}, 741, 1
+	now.Bounds = map[uint32]string{16390: "FOR VALUES FROM (1) TO (9)"}
+	if task, err := w.missed(t.Context(), was, &now); task.Why != "" || err != nil {
+		t.Errorf("the table counts as changed: %q, %v", task.Why, err)
+	}
+	now.Partitions, now.Attachments, now.Bounds = nil, nil, nil
+	if task, err := w.missed(t.Context(), was, &now); task.Why == "" || task.Scope != nil || err != nil {
+		t.Errorf("a dropped partition without stored bounds: %+v, %v", task, err)
+	}
+}
+
 func TestPartitionsThatAreNotSent(t *testing.T) {
 	db := devstack.Postgres(t)
 	db.Exec(`CREATE TABLE t (id int PRIMARY KEY) PARTITION BY RANGE (id)`)
