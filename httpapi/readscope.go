@@ -137,10 +137,8 @@ func (s readScope) currentAt(p Projector, m *mirror.Mirror, at time.Time) time.T
 	if pausing, ok := p.(interface{ PausedSince() time.Time }); ok {
 		lower(pausing.PausedSince())
 	}
-	if partial, ok := p.(interface {
-		StaleSince(includes func(tenant string) bool) time.Time
-	}); ok {
-		lower(partial.StaleSince(s.includes))
+	if partial, ok := p.(staleProjector); ok {
+		lower(partial.Stale().Earliest(s.includes))
 	}
 	if defined, ok := p.(interface{ Definition() projectors.Definition }); ok {
 		for _, oid := range m.Doubted() {

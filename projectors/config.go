@@ -61,7 +61,7 @@ type Config struct {
 	// older state stays.
 	Restricted func() bool
 	// InPlace keeps the live generation when a table is loaded again. The documents of the tenants that use the table,
-	// or else all, are then compared with the sink; see Stale. Continue and PauseBranches need it. Default: another
+	// or else all, are then compared with the sink; see Stale. PauseBranches needs it. Default: another
 	// generation is built.
 	InPlace bool
 	// Tracer receives a span for each traced transaction that affects the live generation. Default none.

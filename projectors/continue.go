@@ -14,16 +14,6 @@ type Continuer interface {
 	Relabel(ctx context.Context, earlier Store, info Info) error
 }
 
-// Continue is like Redefine, but keeps the live generation if Config.InPlace, views.View.Continuation and the store
-// allow that. It then returns as soon as the generation has the new definition. The tenants whose documents may differ
-// are Stale until the runner has compared them with the sink.
-func (r *Runner) Continue(ctx context.Context, d Definition, progress Progress) error {
-	if err := r.change(ctx, switchRequest{def: define(d), progress: progress, inPlace: r.cfg.InPlace}); err != nil {
-		return fmt.Errorf("continue %s: %w", r.cfg.Name, err)
-	}
-	return nil
-}
-
 // continues reports whether a generation of an earlier definition can get this one in place.
 func (d *definition) continues(earlier *definition) bool {
 	store, ok := d.Store.(Continuer)

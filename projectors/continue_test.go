@@ -82,7 +82,7 @@ func (w *inPlace) start(v *views.View) {
 
 func (w *inPlace) continueWith(v *views.View) error {
 	w.known = append(w.known, v)
-	return w.r.Continue(w.t.Context(), Definition{View: v, Store: w.sink}, nil)
+	return w.r.Redefine(w.t.Context(), Definition{View: v, Store: w.sink}, nil)
 }
 
 // settle waits until the first generation is right, and returns the number of writes since the last call.
@@ -151,7 +151,7 @@ func TestContinueAfterAPausedTenant(t *testing.T) {
 	w.reach(w.r, w.commit(update(notesB, "1", "later", ""), truncate(notesA), remove(notesB, "2")))
 	wantDocuments(t, w.sink.memory, map[string]string{"t_b:1": `{"text":"a"}`, "t_b:2": `{"text":"b"}`})
 	w.wantStale("{[t_b] []}")
-	if w.r.StaleSince(func(name string) bool { return name == "t_b" }).IsZero() {
+	if w.r.Stale().Earliest(func(name string) bool { return name == "t_b" }).IsZero() {
 		t.Error("the paused tenant counts as current")
 	}
 	_, paused := w.r.Compose(t.Context(), []string{"t_b:1"})
@@ -191,7 +191,7 @@ func TestContinueAfterACrash(t *testing.T) {
 			}
 			return nil
 		}, nil)
-		go func(r *Runner) { _ = r.Continue(t.Context(), Definition{View: next, Store: w.sink}, nil) }(w.r)
+		go func(r *Runner) { _ = r.Redefine(t.Context(), Definition{View: next, Store: w.sink}, nil) }(w.r)
 		eventually(t, "the end", func() bool {
 			crashed = made.Load() > calls
 			return crashed || w.r.Definition().View == next && len(w.r.Stale().Branches) == 0

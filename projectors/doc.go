@@ -24,7 +24,7 @@
 // promotes it in one step.
 //
 // A table in doubt (mirror.Doubt) needs no build. Its differences arrive as events, and the watermark waits for the
-// last. With Config.InPlace, neither does a load or another compilation of the same definition (Continue). The affected
+// last. With Config.InPlace, neither does a load or another compilation of the same definition (Redefine). The affected
 // tenants are Stale until their documents were compared with the sink. The checkpoint names them, and covers only the
 // others.
 //

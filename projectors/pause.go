@@ -65,9 +65,6 @@ func (r *Runner) PauseBranches(reasons map[string]string) {
 	r.watermark.wake()
 }
 
-// PausedBranches returns the reasons of the last PauseBranches. The result must not be changed.
-func (r *Runner) PausedBranches() map[string]string { return r.pauses.ofBranches() }
-
 // ofBranches returns the reasons of the paused tenants.
 func (p *pauses) ofBranches() map[string]string {
 	p.mu.Lock()

@@ -18,8 +18,11 @@ var errUnknownDefinition = errors.New("it does not hold the text of its definiti
 // If the live generation was built by the same definition, from the same tables and columns, nothing is built. While
 // the runner does not run or starts, Redefine waits. If the runner builds a generation by itself, Redefine waits for one
 // of the same definition, and replaces any other.
+//
+// It keeps the live generation if Config.InPlace, views.View.Continuation and the store allow that, and then returns as
+// soon as that has the new definition. The tenants whose documents may differ are Stale until they are compared.
 func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress) error {
-	if err := r.change(ctx, switchRequest{def: define(d), progress: progress}); err != nil {
+	if err := r.change(ctx, switchRequest{def: define(d), progress: progress, inPlace: r.cfg.InPlace}); err != nil {
 		return fmt.Errorf("redefine %s: %w", r.cfg.Name, err)
 	}
 	return nil

@@ -39,7 +39,7 @@ type Runner struct {
 	interruptions      chan switchRequest          // from Redefine, while the runner builds another definition by itself
 	recheck            chan struct{}               // from Recheck
 	refreshes          chan refreshRequest         // from Refresh
-	continuations      chan switchRequest          // from Continue
+	continuations      chan switchRequest          // from Redefine, in place
 }
 
 // NewRunner returns a runner of a view in a sink. The mirror must have the view's indexes before Run is called, and the

@@ -24,6 +24,9 @@ type Stale struct {
 	Foreign []string `json:"foreign,omitempty"`
 	// Since has, by tenant, when the watermark last covered it.
 	Since map[string]time.Time `json:"since"`
+	// Paused has the reasons of the last PauseBranches. A checkpoint does not store them.
+	Paused      map[string]string `json:"-"`
+	pausedSince time.Time
 }
 
 // has reports whether a tenant is stale. s may be nil.
@@ -32,9 +35,11 @@ func (s *Stale) has(tenant string) bool { return s != nil && slices.Contains(s.B
 // Stale returns the stale tenants of the live generation, with those of PauseBranches. Call it after Watermark, whose
 // channel is also closed when the result changes. It does no I/O.
 func (r *Runner) Stale() Stale {
-	paused := r.pauses.ofBranches()
+	r.pauses.mu.Lock()
+	paused, since := r.pauses.branches, r.pauses.branchesSince
+	r.pauses.mu.Unlock()
 	stale := *cmp.Or(r.stale.Load(), &Stale{})
-	if len(paused) > 0 {
+	if stale.Paused, stale.pausedSince = paused, since; len(paused) > 0 {
 		stale.Branches = slices.AppendSeq(slices.Clone(stale.Branches), maps.Keys(paused))
 		slices.Sort(stale.Branches)
 		stale.Branches = slices.Compact(stale.Branches)
@@ -42,14 +47,10 @@ func (r *Runner) Stale() Stale {
 	return stale
 }
 
-// StaleSince returns the earliest time since which one of some tenants is Stale, or the zero time if none is.
-func (r *Runner) StaleSince(includes func(tenant string) bool) (since time.Time) {
-	stale := r.Stale()
-	r.pauses.mu.Lock()
-	paused := r.pauses.branchesSince
-	r.pauses.mu.Unlock()
-	for _, name := range stale.Branches {
-		if own := cmp.Or(stale.Since[name], paused); includes(name) && (since.IsZero() || own.Before(since)) {
+// Earliest returns the earliest time since which one of some tenants is stale, or the zero time if none is.
+func (s Stale) Earliest(includes func(tenant string) bool) (since time.Time) {
+	for _, name := range s.Branches {
+		if own := cmp.Or(s.Since[name], s.pausedSince); includes(name) && (since.IsZero() || own.Before(since)) {
 			since = own
 		}
 	}

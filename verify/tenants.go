@@ -11,7 +11,6 @@ import (
 // tenanted is a Projector whose watermark may leave out some tenants.
 type tenanted interface {
 	Stale() projectors.Stale
-	PausedBranches() map[string]string
 	Watermark() (mirror.Progress, <-chan struct{})
 }
 
@@ -27,7 +26,7 @@ func awaitTenants(ctx context.Context, p Projector) error {
 	defer cancel()
 	for {
 		_, changed := t.Watermark()
-		stale, paused := t.Stale().Branches, t.PausedBranches()
+		stale, paused := t.Stale().Branches, t.Stale().Paused
 		if len(stale) == 0 {
 			return nil
 		}

@@ -11,9 +11,9 @@ import (
 
 type pausedTenant struct{ *shelf }
 
-func (pausedTenant) Stale() projectors.Stale { return projectors.Stale{Branches: []string{"acme"}} }
-
-func (pausedTenant) PausedBranches() map[string]string { return map[string]string{"acme": "no key"} }
+func (pausedTenant) Stale() projectors.Stale {
+	return projectors.Stale{Branches: []string{"acme"}, Paused: map[string]string{"acme": "no key"}}
+}
 
 func (pausedTenant) Watermark() (mirror.Progress, <-chan struct{}) { return mirror.Progress{}, nil }
 

@@ -161,8 +161,8 @@ func (a *applyProgress) updateProjector(s *httpapi.Step, now *state, failures ma
 		}
 		setStep(s, build != nil, p.announced.Load(), cmp.Or(failures[buildName(s.Subject)], a.failedFirstBuild(p)))
 	default:
-		building, wanted := p.Status().Build != nil || a.steps.isRunning(buildName(s.Subject)), now.view(p.view().Name()).wanted
-		done := !building && wanted != nil && !p.needsBuild(wanted)
+		building, v := p.Status().Build != nil || a.steps.isRunning(buildName(s.Subject)), now.view(p.view().Name())
+		done := !building && v.wanted != nil && !v.needsBuild(p)
 		if count := p.built.Load(); count != nil && (building || done) {
 			s.Done, s.Total = count.done, count.total
 		}
@@ -205,7 +205,7 @@ func (a *applyProgress) filling() (bool, error) {
 	var errs []error
 	failures := a.steps.failures()
 	for _, p := range a.state.get().projectors() {
-		compared := func(tenant string) bool { return p.PausedBranches()[tenant] == "" }
+		compared := func(tenant string) bool { return p.Stale().Paused[tenant] == "" }
 		state := p.ownStatus().State
 		if p.duty.held() && slices.ContainsFunc(p.Stale().Branches, compared) && (state == projectors.StateRunning || state == projectors.StateWaiting) {
 			return true, nil

@@ -70,7 +70,7 @@ func (v deployedView) unwanted() []*runner {
 // unfinished reports whether a projector must be added or built before the view is as wanted.
 func (v deployedView) unfinished() bool {
 	return len(v.missingSinks()) > 0 || slices.ContainsFunc(v.projectors, func(p *runner) bool {
-		return v.wants(p) && (p.needsBuild(v.wanted) || p.filling())
+		return v.wants(p) && (v.needsBuild(p) || p.filling())
 	})
 }
 
@@ -92,3 +92,6 @@ func (v deployedView) shows(def *views.View) bool {
 func (v deployedView) follows(def *views.View) bool {
 	return !slices.ContainsFunc(v.projectors, func(p *runner) bool { return v.wants(p) && !p.follows(def) })
 }
+
+// needsBuild reports whether a generation must be built before a projector follows the wanted view.
+func (v deployedView) needsBuild(p *runner) bool { return !p.follows(v.wanted) || p.again.Load() }

@@ -99,7 +99,7 @@ func (p *placer) candidate(v deployedView, now *state) string {
 	to := p.placement()[v.name]
 	if to == "" || to == p.name || v.wanted == nil || !v.indexed || v.recompile || v.unfinished() ||
 		slices.ContainsFunc(v.projectors, func(r *runner) bool { return !v.wants(r) || len(r.Paused()) > 0 || p.r.joinRepair.due(r) != "" }) ||
-		now.tables.follows && slices.ContainsFunc(v.projectors, func(r *runner) bool { return len(r.PausedBranches()) > 0 }) ||
+		now.tables.follows && slices.ContainsFunc(v.projectors, func(r *runner) bool { return len(r.Stale().Paused) > 0 }) ||
 		slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.View == v.name }) ||
 		slices.ContainsFunc(v.wanted.Schemas(), func(s *row.Schema) bool { return !p.r.stores.Mirror.Loaded(s.OID) }) {
 		return ""

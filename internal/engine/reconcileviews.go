@@ -136,7 +136,7 @@ func (r *reconciler) buildGenerations(now *state) (due []step) {
 		for _, p := range v.projectors {
 			switch {
 			case !v.wants(p) || !p.duty.held():
-			case v.switching != nil && v.indexed && p.needsBuild(v.wanted):
+			case v.switching != nil && v.indexed && v.needsBuild(p):
 				due = append(due, r.buildStep(v, p, v.wanted))
 			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)) &&
 				!r.placer.awaitsUpgrade(p) && !(now.tables.follows && r.pauses.needsCompiling(v, now)):
@@ -168,11 +168,7 @@ func (r *reconciler) buildStep(v deployedView, p *runner, to *views.View) step {
 			def, err := r.definitions.redefined(p.sink, p.Definition().Store, to)
 			if err == nil {
 				p.built.Store(nil)
-				redefine := p.Redefine
-				if r.cfg.Source.Follows() {
-					redefine = p.Continue
-				}
-				err = redefine(ctx, def, func(done, total int64) { p.built.Store(&buildCount{done, total}) })
+				err = p.Redefine(ctx, def, func(done, total int64) { p.built.Store(&buildCount{done, total}) })
 			}
 			if err == nil || errors.Is(err, projectors.ErrNotRunning) {
 				return nil // if the live generation was lost meanwhile, the step is due again

@@ -68,9 +68,6 @@ func (p *runner) ownStatus() projectors.Status {
 // filling reports whether the projector was added and has no documents yet.
 func (p *runner) filling() bool { return p.added && !p.announced.Load() }
 
-// needsBuild reports whether a generation must be built before the projector follows a definition.
-func (p *runner) needsBuild(v *views.View) bool { return !p.follows(v) || p.again.Load() }
-
 // Status is projectors.Runner.Status. It also has the refusal of a projector that is to replace this one, because the
 // API does not list that one before it has documents. It warns if the live generation does not fit the rules.
 func (p *runner) Status() projectors.Status {
@@ -96,12 +93,12 @@ func (p *runner) follows(v *views.View) bool { return p.view().Same(v) && p.Conf
 
 // Rebuild is projectors.Runner.Rebuild as a step of reconcile.
 func (p *runner) Rebuild(ctx context.Context, progress projectors.Progress) error {
-	return p.change(ctx, "rebuild", progress, p.Runner.Rebuild)
+	return p.steps.changeGenerations(ctx, p, "rebuild", progress, p.Runner.Rebuild)
 }
 
 // Rollback is projectors.Runner.Rollback as a step of reconcile.
 func (p *runner) Rollback(ctx context.Context, progress projectors.Progress) error {
-	return p.change(ctx, "roll back", progress, p.Runner.Rollback)
+	return p.steps.changeGenerations(ctx, p, "roll back", progress, p.Runner.Rollback)
 }
 
 // CheckRollback returns an error if a rollback would change what the view's rules compare or show.
@@ -119,21 +116,21 @@ func (p *runner) CheckRollback() error {
 
 // Retire is projectors.Runner.Retire as a step of reconcile.
 func (p *runner) Retire(ctx context.Context, progress projectors.Progress) error {
-	return p.change(ctx, "retire generations of", progress, p.Runner.Retire)
+	return p.steps.changeGenerations(ctx, p, "retire generations of", progress, p.Runner.Retire)
 }
 
-// change requests a step that changes the generations, and waits for its end. The step is refused while another one
-// changes them, and is canceled when the context ends.
-func (p *runner) change(caller context.Context, verb string, progress projectors.Progress, run func(context.Context, projectors.Progress) error) error {
+// changeGenerations requests a step that changes a projector's generations, and waits for its end. The step is refused
+// while another one changes them, and is canceled when the context ends.
+func (s *scheduler) changeGenerations(caller context.Context, p *runner, verb string, progress projectors.Progress, run func(context.Context, projectors.Progress) error) error {
 	name := verb + " " + p.Name()
-	defer context.AfterFunc(caller, p.steps.wake)()
+	defer context.AfterFunc(caller, s.wake)()
 	used := p.Configured().View
 	lostTable := func() bool { // the step could wait for it for ever, and the switch needs the step's lock
 		now := p.state.get()
 		isGone := func(oid uint32) bool { return now.tables.latest[oid] == nil }
 		return now.view(used.Name()).switching != nil && slices.ContainsFunc(used.Tables(), isGone)
 	}
-	err := <-p.steps.submit(request{
+	err := <-s.submit(request{
 		refusal: fmt.Errorf("%s: %w", name, projectors.ErrRebuilding),
 		step: step{
 			name: name, locks: []string{generationsLock(p.Name())},
