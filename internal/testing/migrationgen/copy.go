@@ -9,8 +9,8 @@ import (
 
 // Table is a table whose copy a consumer keeps.
 //
-// No event reports a new name, a new type with equal values, or a new column with a constant default. A consumer applies
-// such a migration to its copy, and Compare does the same. Every other change of a value needs an event.
+// No event reports a new name, a new type with equal values, or a new column with a constant default. A consumer
+// applies such a migration to its copy, and Compare does the same. Every other change of a value needs an event.
 type Table struct {
 	// SQL returns two JSON objects for each row: its values, and the constant defaults of the added columns.
 	SQL string
