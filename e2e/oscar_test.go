@@ -104,14 +104,14 @@ func newOscarShop(t *testing.T) *oscarShop {
 }
 
 // output runs a program that must succeed, and returns its output.
-func (s *oscarShop) output(program string, args ...string) []byte {
-	s.t.Helper()
+func (in *installation) output(program string, args ...string) []byte {
+	in.t.Helper()
 	var stderr bytes.Buffer
-	cmd := exec.CommandContext(s.t.Context(), program, args...)
-	cmd.Env, cmd.Stderr, cmd.SysProcAttr = s.environment, &stderr, child()
+	cmd := exec.CommandContext(in.t.Context(), program, args...)
+	cmd.Env, cmd.Stderr, cmd.SysProcAttr = in.environment, &stderr, child()
 	out, err := cmd.Output()
 	if err != nil {
-		s.t.Fatalf("%s %v: %v\n%s%s", filepath.Base(program), args, err, out, stderr.String())
+		in.t.Fatalf("%s %v: %v\n%s%s", filepath.Base(program), args, err, out, stderr.String())
 	}
 	return out
 }
@@ -125,25 +125,33 @@ func (s *oscarShop) orm(args ...string) (w oscarWrite) {
 	return w
 }
 
-// initialize runs init without flags. Of its files, it changes only the slot and the port.
+// runInit runs init, and returns its output. Of its files, it changes only the slot and the port.
+func (in *installation) runInit(flags ...string) []byte {
+	in.t.Helper()
+	path, err := binaryPath()
+	check(in.t, err)
+	report := in.output(path, append([]string{"init", "--dir", in.dir}, flags...)...)
+	files, err := filepath.Glob(filepath.Join(in.dir, "views", "*.yaml"))
+	check(in.t, err)
+	for _, file := range files {
+		in.views = append(in.views, strings.TrimSuffix(filepath.Base(file), ".yaml"))
+	}
+	text := in.configuration()
+	text = regexp.MustCompile(`slot: \w+`).ReplaceAllString(text, "slot: "+in.slot)
+	text = regexp.MustCompile(`listen: ".*"`).ReplaceAllString(text, fmt.Sprintf("listen: %q", strings.TrimPrefix(in.base, "http://")))
+	in.write("lanternist.yaml", []byte(text))
+	return report
+}
+
+// initialize runs init, and checks its choice of tables and views.
 func (s *oscarShop) initialize() {
 	s.t.Helper()
-	path, err := binaryPath()
-	check(s.t, err)
-	report := s.output(path, "init", "--dir", s.dir)
-	files, err := filepath.Glob(filepath.Join(s.dir, "views", "*.yaml"))
-	check(s.t, err)
-	for _, file := range files {
-		s.views = append(s.views, strings.TrimSuffix(filepath.Base(file), ".yaml"))
-	}
+	report := s.runInit()
 	text := s.configuration()
 	tables := len(regexp.MustCompile(`(?m)^    - public\.\w+$`).FindAllString(text, -1))
 	if len(s.views) > 5 || tables > 25 || !mentions(strings.Join(s.views, " "), "catalogue_product", "order_order") || !mentions(text, "- public.auth_user\n") {
 		s.t.Fatalf("want a few views, with products and orders, and the table of users:\n%s\n%s", report, text)
 	}
-	text = regexp.MustCompile(`slot: \w+`).ReplaceAllString(text, "slot: "+s.slot)
-	text = regexp.MustCompile(`listen: ".*"`).ReplaceAllString(text, fmt.Sprintf("listen: %q", strings.TrimPrefix(s.base, "http://")))
-	s.write("lanternist.yaml", []byte(text))
 }
 
 // wantDocument reads what the application has written, with its token.
