@@ -112,18 +112,19 @@ func (s readScope) isReplaced() bool {
 // staleProjector is a Projector whose watermark does not cover all tenants. A *projectors.Runner is one.
 type staleProjector interface{ Stale() projectors.Stale }
 
-// staleTenant returns a tenant of the scope that the watermark does not cover, or "". Call it after Watermark.
-func (s readScope) staleTenant(p Projector) string {
+// staleTenant returns a tenant of the scope that the watermark does not cover, and reports whether one exists. A view
+// without tenants has the name "". Call it after Watermark.
+func (s readScope) staleTenant(p Projector) (string, bool) {
 	if vectors, ok := p.(byVectors); ok {
 		p = vectors.vectorProjector
 	}
 	if partial, ok := p.(staleProjector); ok {
 		stale := partial.Stale().Branches
 		if i := slices.IndexFunc(stale, s.includes); i >= 0 {
-			return stale[i]
+			return stale[i], true
 		}
 	}
-	return ""
+	return "", false
 }
 
 // currentAt returns at, or the earlier time since which the scope's documents are known to miss changes. Their position

@@ -59,7 +59,8 @@ type goal struct {
 // reached reports whether a position that was just read satisfies the goal.
 func (g goal) reached(p mirror.Progress) bool {
 	floor := g.confirmed.Floor
-	return p.LSN >= max(g.lsn, floor.LSN) && p.Offset >= max(g.offset, floor.Offset) && g.scope.staleTenant(g.projector) == ""
+	_, stale := g.scope.staleTenant(g.projector)
+	return p.LSN >= max(g.lsn, floor.LSN) && p.Offset >= max(g.offset, floor.Offset) && !stale
 }
 
 // reach waits until the view shows what the request asks for, and returns the position that it shows then. Its error is
@@ -242,7 +243,8 @@ func (w *waiter) problem(ctx context.Context, p Projector, want goal, pos positi
 	status := p.Status()
 	refused := w.refusal(ctx, status, err)
 	const late = "view %s has not reached the position in time"
-	switch held, tenant := want.confirmed, want.scope.staleTenant(p); {
+	tenant, _ := want.scope.staleTenant(p)
+	switch held := want.confirmed; {
 	case refused != nil:
 	case held.Paused:
 		refused = pausedProblem(status.View, held.Hold)
