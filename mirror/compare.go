@@ -13,8 +13,8 @@ import (
 )
 
 // Comparison finds the changes that turn the rows of one table into those of another. Both are complete, and have the
-// same key. Columns are matched by name if the OIDs differ. Equal texts are no difference, unless the class of their
-// type has changed: views cannot read such a stored row. A Comparison is not safe for concurrent use.
+// same key. Columns are matched by name if the OIDs differ. Equal texts are no difference, unless views cannot
+// read the stored row by the new definition. A Comparison is not safe for concurrent use.
 type Comparison struct {
 	Old, New *Mirror
 	// OldTable is nil if there are no old rows.
@@ -25,8 +25,8 @@ type Comparison struct {
 	// Within reports whether a key is compared. If it is nil, all are.
 	Within func(key []byte) bool
 
-	mappings map[[2]uint32]mapping // by the IDs of two definitions
-	retyped  map[[2]uint32]bool    // likewise: a column has another class
+	mappings   map[[2]uint32]mapping // by the IDs of two definitions
+	unreadable map[[2]uint32]bool    // likewise; see isUnreadable
 }
 
 // Pass reads both tables of a Comparison as they were when it was begun.
@@ -143,7 +143,7 @@ func (c *Comparison) difference(key, was, is []byte) (ev event.Event, differs bo
 	}
 	ev.BeforeComplete = true
 	ev.Before, err = c.convert(rec, ev.Schema)
-	return ev, !bytes.Equal(ev.Before, ev.After) || c.retyped[[2]uint32{rec.schema, ev.Schema.ID}], err
+	return ev, !bytes.Equal(ev.Before, ev.After) || c.unreadable[[2]uint32{rec.schema, ev.Schema.ID}], err
 }
 
 // newRow returns a row of the new table, and the definition that its difference has.
@@ -175,9 +175,9 @@ func (c *Comparison) convert(rec stored, to *row.Schema) (row.Row, error) {
 			mp = mappingByName(from, c.OldTable, to)
 		}
 		if c.mappings == nil {
-			c.mappings, c.retyped = map[[2]uint32]mapping{}, map[[2]uint32]bool{}
+			c.mappings, c.unreadable = map[[2]uint32]mapping{}, map[[2]uint32]bool{}
 		}
-		c.mappings[ids], c.retyped[ids] = mp, from.OID == to.OID && hasOtherClass(from, to)
+		c.mappings[ids], c.unreadable[ids] = mp, from.OID == to.OID && isUnreadable(from, to)
 	}
 	if mp == nil {
 		return rec.row, nil
@@ -185,12 +185,13 @@ func (c *Comparison) convert(rec stored, to *row.Schema) (row.Row, error) {
 	return mp.convert(make([]byte, 0, mp.convertRoom(rec.row)), rec.row), nil
 }
 
-// hasOtherClass reports whether a column's type, or that of its elements, has another class in two versions of a table.
-func hasOtherClass(from, to *row.Schema) bool {
+// isUnreadable reports whether rows of one version of a table do not fit another. A column then has another class,
+// was not captured, or has no known number.
+func isUnreadable(from, to *row.Schema) bool {
 	return slices.ContainsFunc(to.Columns, func(c row.Column) bool {
 		at, presence := from.Place(&c)
-		if presence != row.Present {
-			return false
+		if presence != row.Present || from.Width == 0 && to.Width != 0 {
+			return presence != row.NotYet
 		}
 		was := &from.Columns[at].Type
 		return was.Class != c.Type.Class || was.Element().Class != c.Type.Element().Class
