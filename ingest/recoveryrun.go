@@ -143,6 +143,10 @@ func (r *recoveryRun) replaced() *row.Schema {
 	if !ok || r.mirror.LastName(old.OID) != r.table.QualifiedName() {
 		return nil
 	}
+	state, _, err := r.mirror.LoadState(old.OID)
+	if err != nil || old.QualifiedName() != r.table.QualifiedName() && state.LoadedAt > r.task.Right {
+		return nil // its load may have come after such changes
+	}
 	sameName := func(a, b int) bool { return old.Columns[a].Name == r.table.Columns[b].Name }
 	if !r.mirror.Loaded(old.OID) || r.mirror.HasOtherKey(old) || !slices.EqualFunc(old.Key, r.table.Key, sameName) {
 		return nil
