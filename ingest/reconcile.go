@@ -21,6 +21,7 @@ func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cd
 		return err
 	}
 	if task.Why != "" {
+		task.NameMoved = movesName(was.Definition, now.Definition)
 		if err := w.requestComparison(ctx, table, task); err != nil {
 			return err
 		}
@@ -49,6 +50,14 @@ func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cd
 // losesName reports whether a column was dropped or renamed.
 func losesName(was, now *row.Schema) bool {
 	return slices.ContainsFunc(was.Columns, func(c row.Column) bool { return now.Column(c.Name) < 0 })
+}
+
+// movesName reports whether a column has the name that another one had.
+func movesName(was, now *row.Schema) bool {
+	return slices.ContainsFunc(now.Columns, func(c row.Column) bool {
+		at := was.Column(c.Name)
+		return at >= 0 && was.Columns[at].Number != c.Number
+	})
 }
 
 // moveWithin limits the wait of moveOffset. A large transaction that delays it moves the offset, too.

@@ -99,12 +99,16 @@ func (t *Tables) openDoubt(ctx context.Context, table *row.Schema) error {
 	if r == nil || r.stop != nil {
 		return nil
 	}
-	if d := t.mirror.Doubt(table.OID); d.Open && d.Skip == r.task.Skip && slices.Equal(d.Columns, r.task.Columns) {
+	right := r.task.Right
+	if r.task.NameMoved {
+		right = 0
+	}
+	if d := t.mirror.Doubt(table.OID); d.Open && d.Right <= right && d.Skip == r.task.Skip && slices.Equal(d.Columns, r.task.Columns) {
 		return nil
 	}
 	note := mirror.DoubtNote{
 		Tables: t.withDerived(table), Open: true, Why: r.task.Why, Columns: r.task.Columns,
-		Right: r.task.Right, Skip: r.task.Skip, Noticed: time.Now().UTC(),
+		Right: right, Skip: r.task.Skip, Noticed: time.Now().UTC(),
 	}
 	return wrapped("record the doubt about "+table.QualifiedName(), t.appendNote(ctx, note))
 }

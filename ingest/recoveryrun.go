@@ -63,7 +63,8 @@ func (r *recoveryRun) appendAll(ctx context.Context) error {
 
 func (r *recoveryRun) endDoubt(ctx context.Context) error {
 	faultpoint.Hit("recovery", "compared")
-	return r.inserter.insert(ctx, &insertion{note: mirror.DoubtNote{Tables: r.withDerived(r.table), Differed: r.gapped || r.repeated}})
+	note := mirror.DoubtNote{Tables: r.withDerived(r.table), Differed: r.gapped || r.repeated || r.task.NameMoved}
+	return r.inserter.insert(ctx, &insertion{note: note})
 }
 
 func (r *recoveryRun) deleteTask(ctx context.Context) error {

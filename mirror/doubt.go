@@ -134,7 +134,7 @@ func (d Doubt) after(note DoubtNote, at Progress) Doubt {
 			d.Past = append(slices.Clip(d.Past), Doubt{Why: d.Why, Columns: d.Columns, Right: d.Right, Ended: at})
 		}
 		if len(d.Past) > pastDoubts {
-			d.Past[1].Right, d.Past[1].Columns = d.Past[0].Right, nil
+			d.Past[1].Right, d.Past[1].Columns = min(d.Past[0].Right, d.Past[1].Right), nil
 			d.Past = d.Past[1:]
 		}
 		d.Open, d.Ended = false, at
@@ -143,7 +143,7 @@ func (d Doubt) after(note DoubtNote, at Progress) Doubt {
 	if !d.Open {
 		d.Since, d.Noticed, d.Right = at, note.Noticed, note.Right
 	}
-	d.Open, d.Why, d.Columns, d.Skip = true, note.Why, note.Columns, note.Skip
+	d.Open, d.Why, d.Columns, d.Skip, d.Right = true, note.Why, note.Columns, note.Skip, min(d.Right, note.Right)
 	return d
 }
 
