@@ -5,7 +5,7 @@ import "encoding/json"
 // BuiltIn returns the types that come neither from a table nor from a declaration. Every consumer may get them.
 func BuiltIn() []Entry {
 	return []Entry{
-		{Type: "gap", Description: "Changes are missing before this event.", Versions: []Version{{Version: 1, Schema: json.RawMessage(`{
+		{Type: "gap", Description: "Changes are missing before this event, and somebody has accepted that.", Versions: []Version{{Version: 1, Schema: json.RawMessage(`{
 			"type": "object",
 			"properties": {
 				"reasons": {"type": "array", "items": {"type": "string"}, "description": "codes"},
@@ -15,7 +15,7 @@ func BuiltIn() []Entry {
 				"epoch": {"type": "string", "description": "server and timeline of to"},
 				"epoch_before": {"type": "string", "description": "of from; empty when not known"},
 				"journal": {"type": "string", "description": "the journal that came before, when this one was begun anew"},
-				"table": {"type": "string", "description": "the only table that has missed changes; absent if all may have"},
+				"table": {"type": "string", "description": "the only table that has missed changes, in a migration; the daemon accepts such a gap itself"},
 				"oid": {"type": "integer", "description": "of table"},
 				"accepted": {"type": "string", "format": "date-time"}
 			},
