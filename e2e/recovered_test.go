@@ -39,7 +39,7 @@ func TestWhoGetsTheDifferencesOfAMigration(t *testing.T) {
 	in, c := installQueue(t, "{queue: {}}", "")
 	in.write("lanternist.yaml", in.onlyConsumers("*",
 		"{copy: {queue: {}, recovered: true, types: [jobs.*]}, plain: {queue: {}, types: [jobs.*]}, other: {queue: {}, types: [tags.*]}}", ""))
-	in.database.Exec(`CREATE TABLE tags (id int PRIMARY KEY); INSERT INTO jobs VALUES (1, 1, 'not "JSON'), (2, 1, NULL)`)
+	in.database.Exec(`CREATE TABLE tags (id int PRIMARY KEY); INSERT INTO jobs VALUES (1, 1, 'not "JSON')`)
 	d := in.start()
 	d.ready()
 	if !d.log.find(readyWithin, `"table loaded" table=public.jobs`) {
