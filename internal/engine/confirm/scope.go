@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/tablename"
+	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -129,11 +130,14 @@ func (s scope) newTenant(named []*row.Schema, tables *ingest.Tables) string {
 
 // verdict returns what the known migrations demand of a read.
 func (s scope) verdict(m *mirror.Mirror) (c httpapi.Confirmation) {
-	if reason := s.pause(); reason != "" {
+	if reason := s.pause(); reason != "" && !sabotage.Off(sabotage.ReadUnpaused) {
 		return httpapi.Confirmation{Hold: reason, Paused: true}
 	}
 	if s.isSwitching() {
 		return hold("it is being rebuilt after a migration")
+	}
+	if sabotage.Off(sabotage.ReadLoaded) {
+		return c
 	}
 	for _, part := range s.parts {
 		for _, t := range part.Schemas() {
