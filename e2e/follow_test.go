@@ -39,7 +39,7 @@ func (f *following) restart(statements ...string) {
 	f.d.stop()
 	f.database.Exec(statements...)
 	f.d = f.start()
-	devstack.Eventually(f.t, readyWithin, func() error { return f.shows("/v1/status", "projectors") }) // else a command could lock its folder
+	devstack.Eventually(f.t, readyWithin, func() error { return f.installation.shows("/v1/status", "projectors") }) // else a command could lock its folder
 }
 
 // shows waits until a read with a token has a text in its answer.
