@@ -84,7 +84,7 @@ func (s *staleTenants) valid() (names []string) {
 func (s *staleTenants) stopComparing() {
 	if s.running != nil {
 		s.running.cancel()
-		<-s.compared
+		<-s.compared //nolint:errcheck // its tenants stay stale, and are compared again
 		s.running, s.compared = nil, nil
 	}
 }
