@@ -36,7 +36,7 @@ type migrationRun struct {
 	logs    string  // of the earlier ones
 	commits int
 	token   string              // of the last commit
-	ids     map[string][]string // of all documents that each view has had
+	ids     map[string][]string // of past and present documents, by view
 }
 
 // migrationRegion is the claim of the end user.

@@ -30,7 +30,7 @@ type ConfirmRequest struct {
 
 // Confirmation is the answer of a Confirmer. Nodes exchange its JSON.
 type Confirmation struct {
-	// Floor is the position from which the documents reflect the migrations before the token. It is valid without a Hold.
+	// Floor is the first position that reflects the migrations before the token. It is valid without a Hold.
 	Floor mirror.Progress `json:"floor"`
 	// Hold is why the token cannot be confirmed yet, or "". It may name tables and columns.
 	Hold   string `json:"hold,omitempty"`
@@ -128,7 +128,7 @@ func (w *waiter) repeatAttempts(ctx context.Context, q ConfirmRequest, want *goa
 	return nil
 }
 
-// floorOf returns the position from which a view reflects the migrations before a token. Its error is a Problem.
+// floorOf returns the first position of a view that reflects the migrations before a token. Its error is a Problem.
 func (w *waiter) floorOf(ctx context.Context, p Projector, scope readScope, f Freshness) (mirror.Progress, error) {
 	wait, err := w.cfg.waitTime(f.Wait)
 	if _, frozen := p.(*Frozen); frozen || err != nil {

@@ -120,7 +120,7 @@ func recoverAfterStop(t *testing.T, db *devstack.Database, cases []missedChange)
 	d.checkJournal()
 }
 
-// awaitRecovered waits until a table has had a doubt, and has none.
+// awaitRecovered waits until the comparison of a table has ended.
 func (d *deployment) awaitRecovered(oid uint32) {
 	d.t.Helper()
 	devstack.Eventually(d.t, time.Minute, func() error {

@@ -103,7 +103,7 @@ func storedTasks(ctx context.Context, store control.Store) (map[uint32]recoveryT
 	return tasks, wrapped("read unfinished comparisons", err)
 }
 
-// Recovering returns the tables of which the journal lacks differences, in ascending order of OID.
+// Recovering returns the tables with unfinished comparisons, in ascending order of OID.
 func Recovering(ctx context.Context, store control.Store) ([]uint32, error) {
 	tasks, err := storedTasks(ctx, store)
 	return slices.Sorted(maps.Keys(tasks)), err

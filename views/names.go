@@ -74,7 +74,7 @@ func (v *View) Names(h History) Names {
 // Aliases returns the entries of Names that were needed to compile the view. They must not be changed.
 func (v *View) Aliases() Names { return v.aliases }
 
-// add returns the entry of a name, and creates it if there is none.
+// add returns the entry of a name. It creates a missing one.
 func (n Names) add(name string, oid uint32, last string) NamedTable {
 	if _, ok := n[name]; !ok {
 		n[name] = NamedTable{OID: oid, Last: last, Columns: map[string]NamedColumn{}}

@@ -13,7 +13,7 @@ import (
 	"github.com/lanternist/lanternist/schemas"
 )
 
-// Former is a name that a captured table has had.
+// Former is a past or present name of a captured table.
 type Former struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
@@ -21,7 +21,7 @@ type Former struct {
 	Last      string `json:"last"` // the last known qualified name of that table
 }
 
-// Tables has all names that captured tables have had, by qualified name.
+// Tables has the past and present names of captured tables, by qualified name.
 type Tables map[string]Former
 
 // TablesOf returns the names in a registry.

@@ -52,7 +52,7 @@ type table struct {
 
 type column struct {
 	name    string
-	names   []string // all that it has had
+	names   []string // past and present
 	sqlType *sqlType
 	initial string // SQL of the value that rows got without a write when it was added, or ""
 }
