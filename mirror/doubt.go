@@ -11,7 +11,6 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
-	"github.com/lanternist/lanternist/row"
 )
 
 // Doubt describes whether the rows of a table may differ from the source's, because they changed without events. Only
@@ -48,11 +47,6 @@ const (
 	// GapTableReplaced is followed by the differences to the table that had the name, or by a TRUNCATE and all rows.
 	GapTableReplaced = "table-replaced"
 )
-
-// Covers reports whether the doubt is open, and the values of a column may be wrong.
-func (d Doubt) Covers(c *row.Column) bool {
-	return d.Open && (len(d.Columns) == 0 || c.Number == 0 || slices.Contains(d.Columns, c.Number))
-}
 
 // Doubt returns the doubt about a table. It does not block. It changes just before the Progress that has the change,
 // so call it after Progress or Snapshot, and compare their position with Ended.
