@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -29,6 +30,9 @@ func CheckDoubts(ctx context.Context, m *mirror.Mirror, j *journal.Journal, v *v
 			if !v.InDoubt(table.OID, mirror.Doubt{Open: true, Columns: d.Columns}) {
 				continue
 			}
+			if !hasFormerColumns(table, d) {
+				d.Right = 0 // the new columns do not have the values of earlier documents
+			}
 			if inside, err := isInside(ctx, j, d, at, offset); err != nil {
 				return err
 			} else if inside {
@@ -38,6 +42,16 @@ func CheckDoubts(ctx context.Context, m *mirror.Mirror, j *journal.Journal, v *v
 		}
 	}
 	return nil
+}
+
+// hasFormerColumns reports whether the names that moved in a doubt still mean their former columns in a definition.
+func hasFormerColumns(table *row.Schema, d mirror.Doubt) bool {
+	for name, number := range d.Moved {
+		if at := table.Column(name); at < 0 || table.Columns[at].Number != number {
+			return false
+		}
+	}
+	return true
 }
 
 // isInside reports whether a moment may be after the migration of a doubt, and is before its last difference.

@@ -21,7 +21,7 @@ func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cd
 		return err
 	}
 	if task.Why != "" {
-		task.NameMoved = movesName(was.Definition, now.Definition)
+		task.Moved = movedNames(was.Definition, now.Definition)
 		if err := w.requestComparison(ctx, table, task); err != nil {
 			return err
 		}
@@ -52,12 +52,15 @@ func losesName(was, now *row.Schema) bool {
 	return slices.ContainsFunc(was.Columns, func(c row.Column) bool { return now.Column(c.Name) < 0 })
 }
 
-// movesName reports whether a column has the name that another one had.
-func movesName(was, now *row.Schema) bool {
-	return slices.ContainsFunc(now.Columns, func(c row.Column) bool {
-		at := was.Column(c.Name)
-		return at >= 0 && was.Columns[at].Number != c.Number
-	})
+// movedNames returns the names that another column has taken, each with the number of its former column.
+func movedNames(was, now *row.Schema) map[string]int16 {
+	moved := map[string]int16{}
+	for _, c := range was.Columns {
+		if at := now.Column(c.Name); at >= 0 && now.Columns[at].Number != c.Number {
+			moved[c.Name] = c.Number
+		}
+	}
+	return moved
 }
 
 // moveWithin limits the wait of moveOffset. A large transaction that delays it moves the offset, too.
@@ -161,7 +164,7 @@ func (w *watcher) reloadTable(ctx context.Context, table *row.Schema, why string
 		return err
 	}
 	// Until the rows are dropped, the task asks for a comparison that is impossible. A crash then leads here again.
-	task = recoveryTask{Why: why, Right: task.Right, Hole: task.Hole, Resend: true, Skip: skip, Compare: true, Load: never}
+	task = recoveryTask{Why: why, Right: task.Right, Moved: task.Moved, Hole: task.Hole, Resend: true, Skip: skip, Compare: true, Load: never}
 	if err := w.storeTask(ctx, table.OID, task); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -99,16 +100,13 @@ func (t *Tables) openDoubt(ctx context.Context, table *row.Schema) error {
 	if r == nil || r.stop != nil {
 		return nil
 	}
-	right := r.task.Right
-	if r.task.NameMoved {
-		right = 0
-	}
-	if d := t.mirror.Doubt(table.OID); d.Open && d.Right <= right && d.Skip == r.task.Skip && slices.Equal(d.Columns, r.task.Columns) {
+	if d := t.mirror.Doubt(table.OID); d.Open && d.Right <= r.task.Right && d.Skip == r.task.Skip &&
+		slices.Equal(d.Columns, r.task.Columns) && maps.Equal(d.Moved, r.task.Moved) {
 		return nil
 	}
 	note := mirror.DoubtNote{
 		Tables: t.withDerived(table), Open: true, Why: r.task.Why, Columns: r.task.Columns,
-		Right: right, Skip: r.task.Skip, Noticed: time.Now().UTC(),
+		Right: r.task.Right, Moved: r.task.Moved, Skip: r.task.Skip, Noticed: time.Now().UTC(),
 	}
 	return wrapped("record the doubt about "+table.QualifiedName(), t.appendNote(ctx, note))
 }

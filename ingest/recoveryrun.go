@@ -63,7 +63,7 @@ func (r *recoveryRun) appendAll(ctx context.Context) error {
 
 func (r *recoveryRun) endDoubt(ctx context.Context) error {
 	faultpoint.Hit("recovery", "compared")
-	note := mirror.DoubtNote{Tables: r.withDerived(r.table), Differed: r.gapped || r.repeated || r.task.NameMoved}
+	note := mirror.DoubtNote{Tables: r.withDerived(r.table), Differed: r.gapped || r.repeated || len(r.task.Moved) > 0}
 	return r.inserter.insert(ctx, &insertion{note: note})
 }
 

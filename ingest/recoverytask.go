@@ -31,8 +31,8 @@ type recoveryTask struct {
 	// Hole reports that the stream has left out changes, so that there is a gap even without a difference.
 	Hole bool `json:"hole,omitempty"`
 
-	// NameMoved reports that a name means another column now. Views then cannot show what earlier documents had.
-	NameMoved bool `json:"name_moved,omitempty"`
+	// Moved is as in mirror.Doubt.
+	Moved map[string]int16 `json:"moved,omitempty"`
 	// Compare requests the differences between the mirror's table, whose LoadedAt is Load, and the source's. Columns and
 	// Scope are as in cdc.Rewrite.
 	Compare bool          `json:"compare,omitempty"`
@@ -51,7 +51,8 @@ type recoveryTask struct {
 // after returns a task that also does the work of an unfinished one.
 func (r recoveryTask) after(old recoveryTask) recoveryTask {
 	r.Right, r.Skip, r.Hole = min(r.Right, old.Right), old.Skip, r.Hole || old.Hole
-	r.NameMoved = r.NameMoved || old.NameMoved
+	r.Moved = maps.Collect(maps.All(r.Moved))
+	maps.Copy(r.Moved, old.Moved)
 	switch {
 	case !old.Compare:
 	case !r.Compare:

@@ -33,7 +33,9 @@ type Doubt struct {
 	// Skip is a position after the migration, if the table is loaded again for it. The load ignores earlier changes. They
 	// may have another key, or bring rows that were removed without an event.
 	Skip pglogrepl.LSN `json:"skip,omitempty"`
-	// Past has Why, Columns, Right and Ended of the doubts that have ended after a gap, the oldest first.
+	// Moved has the names that another column has taken, each with the number of its former column.
+	Moved map[string]int16 `json:"moved,omitempty"`
+	// Past has Why, Columns, Right, Moved and Ended of the doubts that have ended after a gap, the oldest first.
 	Past []Doubt `json:"past,omitempty"`
 }
 
@@ -77,6 +79,8 @@ type DoubtNote struct {
 	Noticed time.Time     `json:"noticed,omitzero"`
 	Right   pglogrepl.LSN `json:"right,omitempty"`
 	Skip    pglogrepl.LSN `json:"skip,omitempty"`
+	// Moved is as in Doubt.
+	Moved map[string]int16 `json:"moved,omitempty"`
 	// Differed reports that the doubt which ends may have had a gap.
 	Differed bool `json:"differed,omitempty"`
 }
@@ -125,10 +129,13 @@ func (b *Batch) sealDoubts(at Progress) (map[uint32]Doubt, error) {
 func (d Doubt) after(note DoubtNote, at Progress) Doubt {
 	if !note.Open {
 		if d.Open && note.Differed {
-			d.Past = append(slices.Clip(d.Past), Doubt{Why: d.Why, Columns: d.Columns, Right: d.Right, Ended: at})
+			d.Past = append(slices.Clip(d.Past), Doubt{Why: d.Why, Columns: d.Columns, Right: d.Right, Moved: d.Moved, Ended: at})
 		}
 		if len(d.Past) > pastDoubts {
 			d.Past[1].Right, d.Past[1].Columns = min(d.Past[0].Right, d.Past[1].Right), nil
+			if len(d.Past[0].Moved) > 0 {
+				d.Past[1].Right = 0
+			}
 			d.Past = d.Past[1:]
 		}
 		d.Open, d.Ended = false, at
@@ -137,7 +144,8 @@ func (d Doubt) after(note DoubtNote, at Progress) Doubt {
 	if !d.Open {
 		d.Since, d.Noticed, d.Right = at, note.Noticed, note.Right
 	}
-	d.Open, d.Why, d.Columns, d.Skip, d.Right = true, note.Why, note.Columns, note.Skip, min(d.Right, note.Right)
+	d.Open, d.Why, d.Columns, d.Moved = true, note.Why, note.Columns, note.Moved
+	d.Skip, d.Right = note.Skip, min(d.Right, note.Right)
 	return d
 }
 
