@@ -147,8 +147,8 @@ func TestFileAheadOfItsMigration(t *testing.T) {
 		sha256.Sum256([]byte(admin)), sha256.Sum256([]byte(user))))
 	f.put("v", strings.NewReplacer("a: ,", "color: , a: ,", "rows: all", "rows: {color: user.color}").Replace(followedView+rule))
 	for n := range 2 {
-		f.restart(fmt.Sprint("UPDATE items SET a = ", n))
 		f.credential = admin
+		f.restart(fmt.Sprint("UPDATE items SET a = ", n))
 		f.shows("1", fmt.Sprintf(`{"a":%d,`, n))
 		if a, err := f.ask(http.MethodGet, "/v1/status", nil); err != nil || !strings.Contains(string(a.body), "keeps its earlier definition") {
 			t.Errorf("status: %s, %v", a.body, err)

@@ -30,16 +30,18 @@ type migrationProbe struct {
 	want    decodedDocuments
 	mayFail bool // for good, because it includes a tenant whose branch cannot be compiled
 	fetch   func(wait string) (decodedDocuments, error)
+	gone    bool // it reads a dropped tenant, which has no documents even if the view cannot be compiled
 }
 
 // probes returns the ways to read a view.
 func (r *migrationRun) probes(v migrationgen.View) (all []migrationProbe) {
 	truth, path := r.truth(v), "/v1/views/"+v.Name
 	unready := func(id string) bool { return slices.Contains(v.Unready, tenantOfID(id)) }
+	gone := false
 	add := func(name string, mayFail bool, selects func(id string) bool, fetch func(string) (decodedDocuments, error)) {
 		want := maps.Clone(truth)
 		maps.DeleteFunc(want, func(id string, _ map[string]any) bool { return !selects(id) })
-		all = append(all, migrationProbe{v, name, want, mayFail, fetch})
+		all = append(all, migrationProbe{v, name, want, mayFail, fetch, gone})
 	}
 	add("search", len(v.Unready) > 0, func(string) bool { return true }, r.list(r.in, path+"/search?size=1000"))
 	if v.Restricted {
@@ -51,7 +53,10 @@ func (r *migrationRun) probes(v migrationgen.View) (all []migrationProbe) {
 	for _, id := range r.ids[v.Name] {
 		byTenant[tenantOfID(id)] = append(byTenant[tenantOfID(id)], id)
 	}
-	for _, ofTenant := range byTenant {
+	for tenant, ofTenant := range byTenant {
+		if v.SQL == "" && tenant != "" {
+			check(r.t, r.source.QueryRow(r.t.Context(), "SELECT to_regnamespace($1) IS NULL", tenant).Scan(&gone))
+		}
 		for ids := range slices.Chunk(ofTenant, 100) {
 			asked, one := func(id string) bool { return slices.Contains(ids, id) }, ids[r.commits%len(ids)]
 			add("sync for the sink", unready(one), asked, r.sync(path, ids, "sink"))
@@ -167,7 +172,7 @@ func (p migrationProbe) judge(wait string, counts *migrationCounts) error {
 			return nil
 		}
 		return fmt.Errorf("%s, %s: %w", p.view.Name, p.name, err)
-	case p.view.SQL == "":
+	case p.view.SQL == "" && !p.gone:
 		return fmt.Errorf("%w: %s, %s: it succeeds without %s", faultWrongRead, p.view.Name, p.name, p.view.Causes[0])
 	}
 	for _, id := range slices.Concat(slices.Sorted(maps.Keys(p.want)), slices.Sorted(maps.Keys(got))) {

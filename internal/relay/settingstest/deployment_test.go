@@ -55,7 +55,8 @@ func newDeployment(t *testing.T) *deployment {
 	d := &deployment{t: t, database: devstack.Postgres(t), dir: t.TempDir()}
 	_, err := migrations.Apply(t.Context(), d.database.Conn(t.Context()))
 	must(t, err)
-	d.database.Exec("CREATE TABLE notes (id int PRIMARY KEY)")
+	d.database.Exec("CREATE TABLE notes (id int PRIMARY KEY)",
+		"CREATE TABLE labels (id int PRIMARY KEY, name text)", "INSERT INTO labels VALUES (1, 'written')")
 	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
 	must(t, err)
 	d.address = listener.Addr().String()
@@ -94,7 +95,8 @@ func (d *deployment) parse(trials ...*trial) (*config.Config, error) {
 	}
 	text, err := json.MarshalIndent(object{
 		"source": object{
-			"url": secret(d.database.URL()), "slot": d.database.Name(), "publication": d.database.Name(), "tables": []string{"public.notes", "lanternist.outbox"},
+			"url": secret(d.database.URL()), "slot": d.database.Name(), "publication": d.database.Name(),
+			"tables": []string{"public.notes", "public.labels", "lanternist.outbox"}, "schema_check": "500ms",
 		},
 		"http": object{"listen": d.address}, "projectors": object{"backoff_max": "1s"}, "events": object{"consumers": consumers},
 	}, "", " ")
@@ -138,7 +140,7 @@ func (d *deployment) run(trials []*trial) {
 
 	d.start(trials...)
 	d.database.Exec(insert(first, "order.placed", 1)+insert(second, "order.changed", 2)+insert(last, "order.placed", 3),
-		"INSERT INTO notes VALUES (1)", "DELETE FROM notes")
+		"INSERT INTO notes VALUES (1)", "DELETE FROM notes", "ALTER TABLE labels ALTER name TYPE text USING 're' || name")
 	d.deadline = time.Now().Add(2 * time.Minute)
 }
 

@@ -65,6 +65,9 @@ var commonProbes = []probe{
 	{"pattern", func(tr *trial) { tr.consumer["pattern"] = object{"detail": object{"n": []int{1, 3}}}; tr.omits(second) }},
 	{"from", func(tr *trial) { tr.consumer["from"] = "beginning"; tr.wants(early) }},
 	{"mode", func(tr *trial) { tr.consumer["mode"] = "notification"; tr.omits("north") }},
+	{"recovered", func(tr *trial) {
+		tr.consumer["types"], tr.consumer["recovered"], tr.want = object{"labels.*": nil}, true, []string{"labels.updated", "rewritten"}
+	}},
 	{"to.topic", func(tr *trial) { tr.to["topic"], tr.read = tr.name+"-{data.region}", []string{tr.name + "-north"} }},
 	{"to.headers", func(tr *trial) {
 		tr.to["headers"] = object{"x-region": "in-{data.region}"}
