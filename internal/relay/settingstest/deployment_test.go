@@ -81,6 +81,16 @@ func (d *deployment) hasWarned(relay, setting string) bool {
 	})
 }
 
+// checkLoaded returns an error until all tables are loaded. Only then does a migration have differences.
+func (d *deployment) checkLoaded() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if !strings.Contains(d.log.String(), `msg="load finished"`) {
+		return errors.New("the tables are not loaded")
+	}
+	return nil
+}
+
 // parse returns the configuration with the consumers of trials.
 func (d *deployment) parse(trials ...*trial) (*config.Config, error) {
 	consumers := object{}
@@ -136,6 +146,7 @@ func (d *deployment) run(trials []*trial) {
 	d.database.Exec(insert(early, "order.placed", 0))
 	queues := d.queueService()
 	devstack.Eventually(d.t, time.Minute, func() error { return d.compare(witness, queues) })
+	devstack.Eventually(d.t, time.Minute, d.checkLoaded)
 	stop()
 
 	d.start(trials...)
