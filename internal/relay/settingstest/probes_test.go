@@ -66,7 +66,7 @@ var commonProbes = []probe{
 	{"from", func(tr *trial) { tr.consumer["from"] = "beginning"; tr.wants(early) }},
 	{"mode", func(tr *trial) { tr.consumer["mode"] = "notification"; tr.omits("north") }},
 	{"recovered", func(tr *trial) {
-		tr.consumer["types"], tr.consumer["recovered"], tr.want = object{"labels.*": nil}, true, []string{"labels.updated", "rewritten"}
+		tr.consumer["types"], tr.consumer["recovered"], tr.want = object{"labels.*": nil}, true, []string{`"name":"written"`, `"name":"rewritten"`}
 	}},
 	{"to.topic", func(tr *trial) { tr.to["topic"], tr.read = tr.name+"-{data.region}", []string{tr.name + "-north"} }},
 	{"to.headers", func(tr *trial) {
