@@ -34,6 +34,8 @@ type columnState struct {
 	Format int `json:"format"`
 	// Excluded has, for each entry of Config.ExcludeColumns, the columns that it has matched.
 	Excluded map[string][]excludedColumn `json:"excluded,omitempty"`
+	// Originals has the tables of those columns as they were last seen; nil before that.
+	Originals *originalTables `json:"originals,omitempty"`
 	// Lists has the column lists of the publication, by the OIDs of their tables.
 	Lists map[uint32]columnList `json:"lists,omitempty"`
 }
@@ -66,6 +68,7 @@ func (m *ColumnMemory) LogTo(log *slog.Logger) {
 func (m *ColumnMemory) cloneExcluded() *ColumnMemory {
 	clone := &ColumnMemory{state: columnState{Excluded: map[string][]excludedColumn{}}}
 	m.read(func(state *columnState) {
+		clone.state.Originals = state.Originals
 		for id, columns := range state.Excluded {
 			for _, c := range columns {
 				c.Names, c.TableNames = slices.Clone(c.Names), slices.Clone(c.TableNames)

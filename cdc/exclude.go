@@ -20,7 +20,7 @@ type excludedColumn struct {
 	Names  []string `json:"names"`  // all that it was seen with
 	// TableNames has all names that its table was seen with, except as a partition or a copy.
 	TableNames []storedName `json:"table_names,omitempty"`
-	// Copy reports whether the entry matches only because the table is a copy; see copyQuery.
+	// Copy reports whether the entry matches only because the table is a copy; see copyQuery and changedOriginal.
 	Copy bool `json:"copy,omitempty"`
 }
 
@@ -112,8 +112,8 @@ func (a *columnArrays) add(entry string, table uint32, number int16) {
 	a.entries, a.tables, a.numbers = append(a.entries, entry), append(a.tables, table), append(a.numbers, number)
 }
 
-// loadExclusions finds the columns that Config.ExcludeColumns matches now, and adds them to the memory. It looks for
-// copies only among the given tables.
+// loadExclusions finds the columns that Config.ExcludeColumns matches now, and adds them to the memory. The result has
+// the copies among the given tables.
 //
 // An entry that was removed from the configuration releases its columns that still exist. Dropped ones stay excluded,
 // because the stream may not have passed their last changes yet.
@@ -130,6 +130,7 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 	configured := map[string]bool{}
 	var ids, namespaces, tables, names []string
 	var earlier, earlierCopies columnArrays
+	var last *originalTables
 	memory := cfg.memory()
 	memory.read(func(state *columnState) {
 		for _, e := range entries {
@@ -143,6 +144,7 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 			}
 		}
 		earlier, earlierCopies = state.matched()
+		last = state.Originals
 	})
 	if len(ids)+len(earlier.entries)+len(earlierCopies.entries) == 0 {
 		return x, nil
@@ -156,17 +158,26 @@ func loadExclusions(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint
 	if err != nil {
 		return nil, err
 	}
+	// This comes second, so that it sees every change that has hidden a copy from findCopies.
+	older, seen, err := copiesOfChanged(ctx, conn, last, earlier, originals)
+	if err != nil {
+		return nil, err
+	}
+	copies = appendNew(copies, older...)
 	named, err := cfg.namedTables()
 	if err != nil {
 		return nil, err
 	}
 	return x, memory.update(ctx, func(state *columnState) {
+		if state.Originals = seen; len(entries) == 0 {
+			state.Originals = nil // no further check keeps it current
+		}
 		for _, m := range matches {
 			state.record(m, configured[m.Entry])
 		}
 		for _, m := range copies {
 			applies := configured[m.Entry] && !slices.Contains(named, tableName{m.Namespace, m.Relation})
-			if applies {
+			if applies && slices.Contains(oids, m.Table) {
 				x.copies = append(x.copies, m)
 			}
 			if state.record(m, applies) && memory.log != nil {

@@ -74,7 +74,7 @@ func (c Config) namedTables() ([]tableName, error) {
 
 // describeCopy returns a message that explains why the column of a copy is excluded.
 func describeCopy(m match) string {
-	return fmt.Sprintf("%s is excluded like %s, because its table has all columns of that one", m.column(), m.Entry)
+	return fmt.Sprintf("%s is excluded like %s, because its table looks like a copy of that one", m.column(), m.Entry)
 }
 
 // keylessCopies returns, by table, why copies cannot be captured whose key has an excluded column.

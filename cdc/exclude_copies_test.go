@@ -112,3 +112,43 @@ func TestCopyWhoseKeyIsExcludedIsLeftOut(t *testing.T) {
 		t.Error("the copy blocks the start")
 	}
 }
+
+func TestCopyOfAChangedTable(t *testing.T) {
+	const (
+		alter     = "ALTER TABLE users "
+		backup    = "; CREATE TABLE backup (LIKE users INCLUDING ALL); "
+		unchanged = "id,nick,bio"
+	)
+	s := excludingPassword(t, users)
+	// The daemon checks the catalog at each |, and does not capture the copy until the end.
+	for _, test := range []struct{ migrations, want string }{
+		{backup + alter + "ADD age int", unchanged},
+		{backup + "|" + alter + "RENAME nick TO name |" + alter + "ADD age int |", unchanged},
+		{backup + alter + "RENAME password TO hash", unchanged},
+		{backup + alter + "DROP password |", unchanged},
+		{backup + alter + "ADD age int;" + alter + "RENAME TO people", unchanged},
+		{backup + "| DROP TABLE users |", unchanged},
+		{alter + "RENAME nick TO name" + backup + "DROP TABLE users", "id,name,bio"},
+		{alter + "DROP nick" + backup + alter + "ADD age int |", "id,bio"},
+		{alter + "ALTER id TYPE bigint" + backup + alter + "ALTER id TYPE int", unchanged},
+		{alter + "RENAME password TO third" + backup + alter + "RENAME third TO hash", unchanged},
+		{alter + "RENAME password TO third" + backup + alter + "DROP third", unchanged},
+		{alter + "RENAME password TO third" + backup + "DROP TABLE users", unchanged},
+		{alter + "DROP password |" + alter + "ADD password text" + backup + alter + "ADD age int", unchanged},
+	} {
+		t.Log(test.migrations)
+		s.Exec(`DROP TABLE IF EXISTS users, people, backup, older, wifi;`+users,
+			`CREATE TABLE older (id int PRIMARY KEY, password text, bio text)`)
+		s.cfg.Tables, s.cfg.Columns = []string{"older"}, &cdc.ColumnMemory{}
+		s.cfg.NamedTables = []string{"public.*"}
+		for _, step := range strings.Split(`CREATE TABLE wifi (id int PRIMARY KEY, ssid text, password text);`+test.migrations, "|") {
+			s.expectColumns("older(id,password,bio)")
+			s.Exec(step)
+		}
+		s.cfg.Tables = []string{"backup", "older", "wifi"}
+		if notes := s.checkExclusions().Notes; len(notes) != 1 || !strings.Contains(notes[0].What, "public.backup.") {
+			t.Errorf("notes: %v", notes)
+		}
+		s.expectColumns("backup(" + test.want + ") older(id,password,bio) wifi(id,ssid,password)")
+	}
+}
