@@ -69,7 +69,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		return nil, badinput.Mark(err)
 	}
 	// The journal is opened later, because an accepted gap may replace its log.
-	open := stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: on, Log: log}
+	open := stores.Options{Parts: stores.Keys | stores.Log | stores.Mirror, Create: true, Disks: on, Log: log, LockWait: o.lockWait}
 	if l := o.leader; l != nil {
 		open.Backend, open.Fence = l.backend, l.lease.Duty
 	}

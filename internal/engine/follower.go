@@ -187,7 +187,7 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 	}
 	s.Stores, err = stores.Open(ctx, cfg, stores.Options{
 		Parts: stores.Keys | stores.Log | stores.Mirror | stores.Letters | stores.Sinks, Create: true, Disks: disks, Log: f.log,
-		Backend: f.backend, Fence: cluster.ReadOnly,
+		Backend: f.backend, Fence: cluster.ReadOnly, LockWait: stores.DaemonLockWait,
 	})
 	if errors.Is(err, control.ErrLocked) {
 		err = badinput.Mark(err)

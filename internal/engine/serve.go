@@ -30,11 +30,13 @@ type Options struct {
 	leader    *leadership      // set for the leader of a cluster
 	access    *callers.Control // of the process; if it is nil, a deployment makes its own
 	embedders *embedder.Set    // of a node; if it is nil, a deployment makes its own
+	lockWait  time.Duration    // see stores.Options
 }
 
 // Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion or an upgrade of the
 // source it opens everything again, with the changes that were applied meanwhile.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
+	o.lockWait = stores.DaemonLockWait
 	resources.BoundMemory(cfg)
 	resources.LogLoweredLive(cfg, log)
 	if o.access, err = callers.NewControl(cfg, log); err != nil {

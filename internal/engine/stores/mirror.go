@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-func openMirror(_ context.Context, s *Stores) error {
+func openMirror(ctx context.Context, s *Stores) error {
 	s.OnClose(func() error {
 		if s.Mirror == nil {
 			return nil
@@ -19,7 +19,7 @@ func openMirror(_ context.Context, s *Stores) error {
 	})
 	s.Vectors = vectorstore.New(filepath.Clean(s.cfg.Path(s.cfg.Mirror.Dir))+"-vectors", s.disks.mirror, s.log)
 	s.OnClose(s.Vectors.Close)
-	return openMirrorFolder(s)
+	return whenUnlocked(ctx, s, mirror.ErrLocked, func() error { return openMirrorFolder(s) })
 }
 
 func openMirrorFolder(s *Stores) (err error) {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"time"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
@@ -57,6 +58,8 @@ type Options struct {
 	Control control.Store
 	Disks   Disks        // the zero value watches none
 	Log     *slog.Logger // nil discards the log
+	// LockWait is how long Open waits for a folder that another process has open. Default: not at all.
+	LockWait time.Duration
 }
 
 // ErrNothingStored means that no daemon has run with a configuration yet.
@@ -72,7 +75,7 @@ func Open(ctx context.Context, cfg *config.Config, o Options) (*Stores, error) {
 	if !o.Create && cfg.Journal.URL.IsZero() && !Exist(cfg) {
 		return nil, nothingStored(cfg, cfg.Path(cfg.Control.Dir)+" does not exist")
 	}
-	s := &Stores{Control: o.Control, cfg: cfg, log: cmp.Or(o.Log, quiet), disks: o.Disks}
+	s := &Stores{Control: o.Control, cfg: cfg, log: cmp.Or(o.Log, quiet), disks: o.Disks, lockWait: o.LockWait}
 	if err := attachBackend(ctx, s, o); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
@@ -147,7 +150,11 @@ func openControl(ctx context.Context, s *Stores) (err error) {
 	case s.Backend != nil:
 		s.Control, err = s.Backend.Control(ctx, s.Fence)
 	case c.URL.IsZero():
-		s.Control, err = control.OpenPebbleOn(s.disks.control, s.cfg.Path(s.cfg.Control.Dir), s.log)
+		// This covers the journal's folder, too: every process opens it later, and closes it earlier.
+		err = whenUnlocked(ctx, s, control.ErrLocked, func() (err error) {
+			s.Control, err = control.OpenPebbleOn(s.disks.control, s.cfg.Path(s.cfg.Control.Dir), s.log)
+			return err
+		})
 	default:
 		s.Control, err = control.OpenJetStreamWith(ctx, c.URL.Reveal(), control.JetStreamConfig{
 			Bucket: c.Stream, Replicas: c.Replicas, MaxBytes: int64(c.StreamSize), RenewableURL: c.URL.Renewable(),

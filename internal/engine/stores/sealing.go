@@ -71,7 +71,11 @@ func openFolderKeys(ctx context.Context, s *Stores, record []byte) (Sealing, err
 	if err != nil {
 		return Sealing{}, err
 	}
-	folder, err := keys.Open(c)
+	var folder *keys.Store
+	err = whenUnlocked(ctx, s, keys.ErrLocked, func() (err error) {
+		folder, err = keys.Open(c)
+		return err
+	})
 	if err != nil {
 		return Sealing{}, err
 	}

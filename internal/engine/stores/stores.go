@@ -11,6 +11,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
@@ -38,11 +39,12 @@ type Stores struct {
 	Vectors   *vectorstore.Store // opened with the mirror
 	Sinks     sinks.Set
 
-	cfg     *config.Config
-	log     *slog.Logger
-	disks   Disks
-	alone   *soleWriter    // nil unless Lock can take the duty
-	closers []func() error // in order of opening
+	cfg      *config.Config
+	log      *slog.Logger
+	disks    Disks
+	lockWait time.Duration
+	alone    *soleWriter    // nil unless Lock can take the duty
+	closers  []func() error // in order of opening
 }
 
 // OnClose makes Close call f, before it closes what was opened earlier.
