@@ -9,7 +9,7 @@ import (
 // Columns returns the names of the personal columns in one version of a table, sorted. It follows renames.
 func (r Rules) Columns(s *row.Schema, versions Versions) (names []string) {
 	for kind := range r {
-		t, _, _ := r.of(kind, s, versions)
+		t, _ := r.of(kind, s, versions)
 		for _, name := range t.Columns {
 			if i := place(s, name, versions); i >= 0 {
 				names = append(names, s.Columns[i].Name)
@@ -25,15 +25,20 @@ func (r Rules) Columns(s *row.Schema, versions Versions) (names []string) {
 
 // replacedColumns returns the places of further columns that may have had a personal name of t in an earlier definition.
 // They stay personal, unless they are in the key or the rules now name them in another way.
-func (r Rules) replacedColumns(t Table, s *row.Schema, versions Versions) (places []int) {
+func (r Rules) replacedColumns(t entry, s *row.Schema, versions Versions) (places []int) {
 	if versions == nil || len(t.Columns) == 0 {
 		return nil
 	}
 	taken := slices.Clone(s.Key)
 	for kind := range r {
-		other, _, _ := r.of(kind, s, versions)
+		other, _ := r.of(kind, s, versions)
 		for _, name := range append([]string{other.ID}, other.Columns...) {
 			taken = append(taken, place(s, name, versions))
+		}
+	}
+	for i, c := range s.Columns {
+		if slices.Contains(t.personal, c.Name) && !slices.Contains(taken, i) {
+			places, taken = append(places, i), append(taken, i)
 		}
 	}
 	for _, earlier := range versions.Versions(s.OID) {
@@ -41,7 +46,7 @@ func (r Rules) replacedColumns(t Table, s *row.Schema, versions Versions) (place
 			break
 		}
 		for at, c := range earlier.Columns {
-			if !slices.Contains(t.Columns, c.Name) {
+			if !slices.Contains(t.listed, c.Name) && (s.Width > 0 || !slices.Contains(t.personal, c.Name)) {
 				continue
 			}
 			for _, i := range possiblePlaces(s, earlier, at) {

@@ -1,6 +1,7 @@
 package privacy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/suggest"
 )
 
@@ -18,7 +20,8 @@ var (
 	ErrRules = errors.New("personal data does not match the table")
 )
 
-// Versions knows all versions of a table's definition. It is *schemas.Registry.
+// Versions knows all versions of a table's definition. It is *schemas.Registry. If it has the registry's method Renames,
+// too, the rules also apply to tables and columns that take the name of a renamed one.
 type Versions interface {
 	Versions(oid uint32) []*row.Schema
 }
@@ -36,11 +39,11 @@ type personalColumns struct {
 func (r Rules) plan(s *row.Schema, versions Versions) ([]personalColumns, error) {
 	var plan []personalColumns
 	for _, kind := range slices.Sorted(maps.Keys(r)) {
-		t, schema, ok := r.of(kind, s, versions)
+		t, ok := r.of(kind, s, versions)
 		if !ok {
 			continue
 		}
-		h := personalColumns{kind: kind, subjects: r.kindIn(kind, schema), prefix: t.Prefix, id: place(s, t.ID, versions)}
+		h := personalColumns{kind: kind, subjects: r.kindIn(kind, t.schema), prefix: t.Prefix, id: place(s, t.ID, versions)}
 		for _, name := range t.Columns {
 			i := place(s, name, versions)
 			switch {
@@ -63,33 +66,6 @@ func (r Rules) plan(s *row.Schema, versions Versions) ([]personalColumns, error)
 		plan = append(plan, h)
 	}
 	return plan, nil
-}
-
-// of returns the rules for a table, and the schema in which they name it. They may have a name that the table has or
-// had in another version: personal data stays personal.
-func (r Rules) of(kind string, s *row.Schema, versions Versions) (_ Table, schema string, _ bool) {
-	if t, ok := r.named(kind, s); ok || versions == nil {
-		return t, s.Namespace, ok
-	}
-	for _, other := range slices.Backward(versions.Versions(s.OID)) {
-		if t, ok := r.named(kind, other); ok {
-			return t, other.Namespace, true
-		}
-	}
-	return Table{}, "", false
-}
-
-// named returns the rules that have the name of a definition, or a pattern for it.
-func (r Rules) named(kind string, s *row.Schema) (Table, bool) {
-	if t, ok := r[kind][s.QualifiedName()]; ok {
-		return t, true
-	}
-	for name, t := range r[kind] {
-		if tablename.Match(name, s.Namespace, s.Name) {
-			return t, true
-		}
-	}
-	return Table{}, false
 }
 
 // superseded reports whether there is a newer version of the definition.
@@ -136,18 +112,43 @@ func (r Rules) Misfits(tables []*row.Schema, versions Versions) (found []Misfit)
 	}
 	for _, kind := range slices.Sorted(maps.Keys(r)) {
 		for _, name := range slices.Sorted(maps.Keys(r[kind])) {
-			switch s := byName[name]; {
+			switch applied := r.appliedTo(kind, name, tables, versions); {
 			case tablename.HasSchemaPattern(name):
-				found = append(found, r.patternMisfits(kind, name, tables, versions)...)
-			case s == nil:
+				found = append(found, r.patternMisfits(kind, name, applied, versions)...)
+			case len(applied) == 0:
 				hint := suggest.Hint(name, slices.Sorted(maps.Keys(byName)))
 				found = append(found, Misfit{kind, name, "", fmt.Sprintf("no table %s is captured%s", name, hint)})
 			default:
-				found = append(found, r[kind][name].misfits(kind, name, s, versions)...)
+				// Beside the table of that name, or else the newest one, there may be those that it has replaced.
+				t := slices.MaxFunc(applied, func(a, b appliedEntry) int { return cmp.Compare(a.table.OID, b.table.OID) })
+				if i := slices.IndexFunc(applied, func(a appliedEntry) bool { return a.table == byName[name] }); i >= 0 {
+					t = applied[i]
+				}
+				found = append(found, t.misfits(kind, name, t.table, versions)...)
 			}
 		}
 	}
 	return found
+}
+
+// appliedEntry is an entry of the rules with one of its tables.
+type appliedEntry struct {
+	entry
+	table *row.Schema
+}
+
+// appliedTo returns the tables to which an entry of the rules applies.
+func (r Rules) appliedTo(kind, name string, tables []*row.Schema, versions Versions) (applied []appliedEntry) {
+	only := Rules{kind: {name: r[kind][name]}}
+	for _, s := range tables {
+		if other, listed := r.named(kind, schemas.NameOf(s)); listed && other != name && !tablename.Match(name, s.Namespace, s.Name) {
+			continue // it was renamed, and has an entry of its own
+		}
+		if e, ok := only.of(kind, s, versions); ok {
+			applied = append(applied, appliedEntry{e, s})
+		}
+	}
+	return applied
 }
 
 // misfits compares an entry of the rules with one of its tables.

@@ -19,7 +19,13 @@ type Sealer struct {
 	keys     *keys.Store
 	versions Versions
 
-	plans sync.Map // []holding, by ID of the definition
+	plans sync.Map // *cachedPlan, by ID of the definition
+}
+
+// cachedPlan is valid until the next rename, which can make columns of other tables personal.
+type cachedPlan struct {
+	columns []personalColumns
+	renames int
 }
 
 // NewSealer makes a sealer. It does no I/O. versions may be nil; then a renamed column is not recognized.
@@ -29,12 +35,13 @@ func NewSealer(rules Rules, k *keys.Store, versions Versions) *Sealer {
 
 // plan returns the personal data that rows of a definition have.
 func (s *Sealer) plan(schema *row.Schema) ([]personalColumns, error) {
-	if plan, ok := s.plans.Load(schema.ID); ok {
-		return plan.([]personalColumns), nil
+	renames := len(renamesOf(s.versions))
+	if plan, ok := s.plans.Load(schema.ID); ok && plan.(*cachedPlan).renames == renames {
+		return plan.(*cachedPlan).columns, nil
 	}
 	plan, err := s.rules.plan(schema, s.versions)
 	if err == nil {
-		s.plans.Store(schema.ID, plan)
+		s.plans.Store(schema.ID, &cachedPlan{plan, renames})
 	}
 	return plan, err
 }

@@ -89,8 +89,8 @@ func (r Rules) OtherNames(who Subject, tables []*row.Schema, versions Versions) 
 			continue
 		}
 		for _, s := range versions.Versions(t.OID) {
-			if _, ok := r.named(kind, s); ok {
-				kinds[s.Namespace+"."+kind] = true
+			if e, ok := r.of(kind, s, versions); ok {
+				kinds[e.schema+"."+kind] = true
 			}
 		}
 	}
@@ -103,18 +103,17 @@ func (r Rules) OtherNames(who Subject, tables []*row.Schema, versions Versions) 
 }
 
 // patternMisfits is Misfits for one pattern. Single tenants may lack a column, because they are migrated one by one.
-func (r Rules) patternMisfits(kind, pattern string, tables []*row.Schema, versions Versions) []Misfit {
-	tables = matching(pattern, tables)
+func (r Rules) patternMisfits(kind, pattern string, tables []appliedEntry, versions Versions) []Misfit {
 	if len(tables) == 0 {
 		return []Misfit{{kind, pattern, "", fmt.Sprintf("no captured table matches %s; a * stands for any text only in the schema", pattern)}}
 	}
 	var names []string
-	for _, c := range tables[0].Columns {
+	for _, c := range tables[0].table.Columns {
 		names = append(names, c.Name)
 	}
-	found := r.unsealable(kind, pattern, tables, versions)
-	for _, column := range r[kind][pattern].Columns {
-		if !slices.ContainsFunc(tables, func(s *row.Schema) bool { return place(s, column, versions) >= 0 }) {
+	found := unsealable(kind, pattern, tables, versions)
+	for i, column := range r[kind][pattern].Columns {
+		if !slices.ContainsFunc(tables, func(t appliedEntry) bool { return place(t.table, t.Columns[i], versions) >= 0 }) {
 			found = append(found, Misfit{kind, pattern, "columns", fmt.Sprintf("%s has no column %s%s", pattern, column, suggest.Hint(column, names))})
 		}
 	}
@@ -123,31 +122,27 @@ func (r Rules) patternMisfits(kind, pattern string, tables []*row.Schema, versio
 
 // Unsealable returns why the rows of new tables could not be encrypted.
 func (r Rules) Unsealable(tables []*row.Schema) (found []Misfit) {
+	return r.UnsealableAfter(tables, nil)
+}
+
+// UnsealableAfter is like Unsealable, and follows the renames that versions knows.
+func (r Rules) UnsealableAfter(tables []*row.Schema, versions Versions) (found []Misfit) {
 	for _, kind := range slices.Sorted(maps.Keys(r)) {
 		for _, name := range slices.Sorted(maps.Keys(r[kind])) {
-			found = append(found, r.unsealable(kind, name, matching(name, tables), nil)...)
+			found = append(found, unsealable(kind, name, r.appliedTo(kind, name, tables, versions), versions)...)
 		}
 	}
 	return found
 }
 
 // unsealable returns the misfits of the first table that has personal columns in its key, or without an id.
-func (r Rules) unsealable(kind, name string, tables []*row.Schema, versions Versions) []Misfit {
-	for _, s := range tables {
-		t := r[kind][name]
+func unsealable(kind, name string, tables []appliedEntry, versions Versions) []Misfit {
+	for _, t := range tables {
+		s := t.table
 		t.Columns = slices.DeleteFunc(slices.Clone(t.Columns), func(column string) bool { return place(s, column, versions) < 0 })
 		if found := t.misfits(kind, name, s, versions); len(t.Columns) > 0 && len(found) > 0 {
 			return found
 		}
 	}
 	return nil
-}
-
-func matching(name string, tables []*row.Schema) (found []*row.Schema) {
-	for _, s := range tables {
-		if tablename.Match(name, s.Namespace, s.Name) {
-			found = append(found, s)
-		}
-	}
-	return found
 }

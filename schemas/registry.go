@@ -50,6 +50,8 @@ type definitions struct {
 	byID   []*row.Schema            // index is the ID; 0 is nil
 	tables map[uint32][]*row.Schema // by relation OID, in order of their IDs
 	latest map[uint32]*row.Schema   // by relation OID, the one registered last
+
+	renames []Rename
 }
 
 // Open reads what the store holds.
@@ -108,6 +110,9 @@ func latestKey(oid uint32) string { return fmt.Sprintf("%s%010d", latestPrefix, 
 
 // add puts s, whose ID is the next, into d.
 func (d *definitions) add(s *row.Schema) {
+	if r, renamed := renameOf(s, d.tables[s.OID]); renamed {
+		d.renames = append(d.renames, r)
+	}
 	d.byID = append(d.byID, s)
 	d.tables[s.OID] = append(d.tables[s.OID], s)
 	d.latest[s.OID] = s
@@ -116,6 +121,7 @@ func (d *definitions) add(s *row.Schema) {
 // clone copies d so that adding to the copy does not change d.
 func (d *definitions) clone() *definitions {
 	c := &definitions{byID: slices.Clone(d.byID), tables: make(map[uint32][]*row.Schema, len(d.tables)+1), latest: maps.Clone(d.latest)}
+	c.renames = slices.Clip(d.renames)
 	for oid, list := range d.tables {
 		c.tables[oid] = slices.Clip(list)
 	}

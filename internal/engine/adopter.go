@@ -32,7 +32,7 @@ func (a adopter) Select(all []*row.Schema) (wanted []*row.Schema, names []string
 }
 
 func (a adopter) Admit(tables []*row.Schema) error {
-	return checkNewTenants(a.cfg, tableSet{}, tables)
+	return checkNewTenants(a.cfg, tableSet{}, tables, a.registry)
 }
 
 func (a adopter) Left(tables []*row.Schema, refused map[uint32]string) {

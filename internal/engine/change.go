@@ -61,7 +61,7 @@ func (n *Daemon) Deployed() *plan.Deployment {
 	}
 	deployed.Settings, _ = kind.Settings(inForce) // it has succeeded before
 	deployed.Access, deployed.Searches = n.options.access.Describe(), n.options.access.DescribeSearches()
-	deployed.Names = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).Text()
+	deployed.Names = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).WithPersonal(n.cfg.Privacy, n.stores.Registry).Text()
 	return deployed
 }
 
@@ -181,7 +181,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if len(tables) == 0 {
 		return nil, problems
 	}
-	add(checkNewTenants(running, now.tables, tables))
+	add(checkNewTenants(running, now.tables, tables, n.stores.Registry))
 	sinks.AddSections(&merged, cfg)
 	objects, err := n.host.objects.wanted(ctx, kind.Target{Config: adopted, File: cfg, Tables: tables, Now: now})
 	add(err)

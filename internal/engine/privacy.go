@@ -18,12 +18,12 @@ func CheckPrivacy(cfg *config.Config, catalog []*row.Schema, versions privacy.Ve
 }
 
 // checkNewTenants refuses to capture further tables whose rows could not be encrypted, because they would stop the stream.
-func checkNewTenants(cfg *config.Config, captured tableSet, wanted []*row.Schema) error {
+func checkNewTenants(cfg *config.Config, captured tableSet, wanted []*row.Schema, versions privacy.Versions) error {
 	if cfg.Privacy == nil {
 		return nil
 	}
 	added := slices.DeleteFunc(slices.Clone(wanted), func(s *row.Schema) bool { return captured.latest[s.OID] != nil })
-	return misfitProblems(cfg, stores.PrivacyRules(cfg.Privacy).Unsealable(added))
+	return misfitProblems(cfg, stores.PrivacyRules(cfg.Privacy).UnsealableAfter(added, versions))
 }
 
 func misfitProblems(cfg *config.Config, misfits []privacy.Misfit) error {

@@ -9,8 +9,8 @@ import (
 )
 
 // SensitiveColumns warns of captured columns that probably should be excluded or encrypted.
-func SensitiveColumns(cfg *config.Config, tables []*row.Schema) (warnings []kind.Problem) {
-	for _, w := range sensitive.Warnings(cfg, tables, nil) {
+func SensitiveColumns(cfg *config.Config, tables []*row.Schema, versions privacy.Versions) (warnings []kind.Problem) {
+	for _, w := range sensitive.Warnings(cfg, tables, versions) {
 		warnings = append(warnings, kind.Problem{Where: w.Where, What: w.What, Fix: w.Fix, Warning: true})
 	}
 	return warnings

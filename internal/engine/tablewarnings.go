@@ -39,6 +39,9 @@ func (h *host) logTableWarnings(ctx context.Context) {
 			for _, w := range sensitive.Warnings(&cfg, tables, h.Registry) {
 				lines = append(lines, line{w.What, "fix", w.Fix})
 			}
+			if err := CheckPrivacy(&cfg, now.tables.usable(), h.Registry); err != nil {
+				lines = append(lines, line{"privacy.subjects no longer fits the tables; correct it before the next start", "detail", err.Error()})
+			}
 			for _, p := range events.CheckNames(&cfg, h.Contracts, tables) {
 				lines = append(lines, line{"event type or column not known", "detail", p.What})
 			}

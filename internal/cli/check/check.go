@@ -70,8 +70,9 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	problems = append(problems, events.Warnings(cfg, catalog)...)
 	if len(catalog) > 0 {
 		usable := slices.Concat(catalog, folds.Definitions(declared))
-		add("privacy", engine.CheckPrivacy(cfg, usable, nil))
-		problems = append(problems, engine.SensitiveColumns(cfg, catalog)...)
+		personal := daemon.memory(ctx, cfg).Personal
+		add("privacy", engine.CheckPrivacy(cfg, usable, personal))
+		problems = append(problems, engine.SensitiveColumns(cfg, catalog, personal)...)
 		problems = append(problems, events.CheckNames(cfg, types, catalog)...)
 		problems = append(problems, events.ClearFolds(cfg, declared)...)
 		problems = append(problems, processes.CheckTables(cfg, usable)...)

@@ -45,7 +45,7 @@ func (q *daemonQuery) readMemory(ctx context.Context, cfg *config.Config) (m fol
 	if err != nil {
 		return m, err
 	}
-	m, err = follow.ReadMemory(ctx, open.Control, cfg.Source.Follows())
+	m, err = follow.ReadMemory(ctx, open.Control, cfg)
 	return m, errors.Join(err, open.Close())
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/row"
@@ -16,8 +17,9 @@ import (
 // Memory is what commands need of a deployment to read its files as the daemon does. It is sent as JSON, and not
 // stored. The zero value knows nothing.
 type Memory struct {
-	Tables Tables                `json:"tables,omitempty"`
-	Views  map[string]Remembered `json:"views,omitempty"`
+	Tables   Tables                `json:"tables,omitempty"`
+	Views    map[string]Remembered `json:"views,omitempty"`
+	Personal Personal              `json:"personal,omitzero"`
 }
 
 // Remembered is a deployed view.
@@ -41,7 +43,7 @@ func Remember(deployed []*views.View, follows bool, registry *schemas.Registry) 
 }
 
 // ReadMemory returns the memory of a deployment whose daemon does not run.
-func ReadMemory(ctx context.Context, store control.Store, follows bool) (Memory, error) {
+func ReadMemory(ctx context.Context, store control.Store, cfg *config.Config) (Memory, error) {
 	registry, err := schemas.Open(ctx, store)
 	if err != nil {
 		return Memory{}, err
@@ -57,12 +59,12 @@ func ReadMemory(ctx context.Context, store control.Store, follows bool) (Memory,
 		}
 		return nil
 	})
-	return Remember(deployed, follows, registry), err
+	return Remember(deployed, cfg.Source.Follows(), registry).WithPersonal(cfg.Privacy, registry), err
 }
 
 // Text returns the memory as JSON, or "" if it knows nothing.
 func (m Memory) Text() string {
-	if len(m.Tables) == 0 && len(m.Views) == 0 {
+	if len(m.Tables) == 0 && len(m.Views) == 0 && len(m.Personal.Tables) == 0 {
 		return ""
 	}
 	text, _ := json.Marshal(m) // texts and numbers do not fail
