@@ -77,6 +77,11 @@ func (s *Shape) renamedLabel(was *Shape) string {
 			return fmt.Sprintf("label %q of an enum is now %q", text, now)
 		}
 	}
+	for label, xid := range was.LabelsWritten {
+		if now, ok := s.LabelsWritten[label]; ok && now != xid {
+			return fmt.Sprintf("label %q of an enum may have had another name for a while", s.Labels[label])
+		}
+	}
 	return ""
 }
 

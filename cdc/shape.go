@@ -44,6 +44,8 @@ type Shape struct {
 	Unlogged string `json:"unlogged,omitempty"`
 	// Labels has the labels of the enums among the columns' types, by OID.
 	Labels map[uint32]string `json:"labels,omitempty"`
+	// LabelsWritten has the transaction that last wrote each label. It shows a rename that was taken back.
+	LabelsWritten map[uint32]uint32 `json:"labels_written,omitempty"`
 	// Uncovered reports that the replica identity is an index without all columns of the primary key. What the stream
 	// sends of a deleted row then does not identify the row.
 	Uncovered bool `json:"uncovered,omitempty"`
@@ -202,21 +204,22 @@ func loadPartitions(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shap
 // loadLabels reads the labels of the enums that columns use, also as elements of arrays and under domains.
 func loadLabels(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shape) error {
 	rows, err := conn.Query(ctx, `
-		SELECT DISTINCT a.attrelid, e.oid, e.enumlabel::text
-		  FROM pg_attribute a JOIN pg_type t ON t.oid = a.atttypid LEFT JOIN pg_type b ON b.oid = t.typbasetype
-		  JOIN pg_enum e ON e.enumtypid = coalesce(nullif(b.typelem, 0), b.oid, nullif(t.typelem, 0), t.oid)
-		 WHERE a.attrelid = ANY($1::oid[]) AND a.attnum > 0 AND NOT a.attisdropped`, slices.Collect(maps.Keys(shapes)))
+		WITH RECURSIVE used(relid, typid) AS (
+		        SELECT attrelid, atttypid FROM pg_attribute
+		         WHERE attrelid = ANY($1::oid[]) AND attnum > 0 AND atttypid >= 16384 -- not built in
+		         UNION SELECT relid, coalesce(nullif(typbasetype, 0), typelem) FROM used JOIN pg_type t ON t.oid = typid)
+		SELECT relid, e.oid, e.enumlabel::text, e.xmin FROM used JOIN pg_enum e ON e.enumtypid = typid`, slices.Collect(maps.Keys(shapes)))
 	if err != nil {
 		return fmt.Errorf("read enums: %w", err)
 	}
-	var oid, label uint32
+	var oid, label, written uint32
 	var text string
-	_, err = pgx.ForEachRow(rows, []any{&oid, &label, &text}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&oid, &label, &text, &written}, func() error {
 		s := shapes[oid]
 		if s.Labels == nil {
-			s.Labels = map[uint32]string{}
+			s.Labels, s.LabelsWritten = map[uint32]string{}, map[uint32]uint32{}
 		}
-		s.Labels[label] = text
+		s.Labels[label], s.LabelsWritten[label] = text, written
 		return nil
 	})
 	if err != nil {
