@@ -138,17 +138,26 @@ func deduce(table *row.Schema, candidates []*row.Schema) {
 		}
 		return
 	}
-	width := last
-	for _, s := range candidates[min(1, len(candidates)):] { // earlier definitions are not newer than the stream
-		if s.Width > 0 {
-			width = max(width, s.Width)
-			break
-		}
-	}
-	table.Width = width
+	table.Width = deducedWidth(last, candidates)
 	for i := range table.Columns {
 		table.Columns[i].Number = numbers[i]
 	}
+}
+
+// deducedWidth returns the width of a definition whose last column has a number. Later columns count as dropped, up to
+// the first one that the table still has. That one was added afterwards.
+func deducedWidth(last int16, candidates []*row.Schema) int16 {
+	for _, s := range candidates[min(1, len(candidates)):] {
+		if s.Width == 0 {
+			continue
+		}
+		width, now := max(last, s.Width), candidates[0].Columns
+		if at := slices.IndexFunc(now, func(c row.Column) bool { return c.Number > last }); at >= 0 {
+			return min(width, now[at].Number-1)
+		}
+		return width
+	}
+	return last
 }
 
 // streamKey returns the first candidate's key that the stream does not contradict, or else the columns that the stream
