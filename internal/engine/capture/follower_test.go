@@ -7,7 +7,9 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/migrations"
+	"github.com/lanternist/lanternist/mirror"
 )
 
 // pair returns a leader and a follower that has started before it.
@@ -107,6 +109,22 @@ func TestLeaderWithAnOutdatedLoad(t *testing.T) {
 	if got := b.load("two"); got != two {
 		t.Errorf("the unchanged table has the load at %s, and had the one at %s", got, two)
 	}
+}
+
+func TestFollowerWithALoadUnderAnotherKey(t *testing.T) {
+	w := newWorld(t, "one")
+	w.create(50, "one")
+	a, b := w.pair()
+	b.await(b.ready)
+	b.stop()
+	check(t, b.set(nil, nil))
+	open, err := b.openStores(t.Context(), cluster.ReadOnly)
+	check(t, err)
+	other := *a.definition("one")
+	other.Key = []int{0, 1}
+	check(t, open.Mirror.DropTable(other.OID), open.Mirror.StartLoad(&other, []mirror.LoadRange{{}}), open.Close())
+	b.follow()
+	b.equals(a, "one")
 }
 
 // A copy that was loaded after a migration has the source's rows, so a comparison with it would find nothing.

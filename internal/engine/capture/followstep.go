@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -215,7 +217,13 @@ func (f *Follower) settle(ctx context.Context, all bool) error {
 // dropForsaken drops the tables that the mirror has stopped following, if they can be loaded again or have loaded rows.
 func (f *Follower) dropForsaken(l *leaderState) error {
 	m := f.stores.Mirror
-	for oid := range m.Forsaken() {
+	oids := slices.Collect(maps.Keys(m.Forsaken()))
+	for oid := range l.complete() { // a load that began just before a change of the key can never end
+		if s, ok := f.stores.Registry.Latest(oid); ok && !m.Loaded(oid) && m.HasOtherKey(s) {
+			oids = append(oids, oid)
+		}
+	}
+	for _, oid := range oids {
 		_, begun, err := m.LoadState(oid)
 		if err != nil {
 			return err
