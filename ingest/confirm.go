@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/jackc/pglogrepl"
+
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
@@ -23,6 +25,8 @@ type CheckedTable struct {
 	TableState
 	Sign   *cdc.Sign // nil if the table is gone
 	Failed bool      // it may have a change that was not handled
+	// Altered is a position after the last change of its columns. Before it, the stream may have unseen columns.
+	Altered pglogrepl.LSN
 }
 
 // checks has the last Check. It is safe for concurrent use.
@@ -58,7 +62,7 @@ func (w *watcher) publishCheck(number uint64, states []TableState) {
 	signs, moment := w.catalog.Signs()
 	check := Check{Moment: moment, Tables: make(map[uint32]CheckedTable, len(states)), number: number}
 	for _, s := range states {
-		check.Tables[s.OID] = CheckedTable{TableState: s, Sign: signs[s.OID], Failed: w.failed[s.OID] != ""}
+		check.Tables[s.OID] = CheckedTable{TableState: s, Sign: signs[s.OID], Failed: w.failed[s.OID] != "", Altered: w.altered[s.OID]}
 	}
 	c := &w.checks
 	c.mu.Lock()
@@ -69,10 +73,10 @@ func (w *watcher) publishCheck(number uint64, states []TableState) {
 	}
 }
 
-// HasUnseenPartition reports whether the stream has named a partition of a table that no check has dealt with. If it was
-// dropped since, the catalog shows no trace of it.
-func (t *Tables) HasUnseenPartition(oid uint32) bool {
-	s := &t.pump.partitions
+// HasUnseen reports whether the stream has named a partition or columns of a table that no check has dealt with. The
+// catalog may show no trace of them.
+func (t *Tables) HasUnseen(oid uint32) bool {
+	s := &t.pump.unseen
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.unseen[oid]) > 0

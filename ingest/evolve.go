@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -51,7 +52,7 @@ type WatchConfig struct {
 func (t *Tables) Watch(ctx context.Context, cfg WatchConfig) error {
 	every := cmp.Or(cfg.Every, 5*time.Second)
 	w := &watcher{Tables: t, changed: cfg.Changed, gone: cfg.Gone, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}, refused: map[uint32]string{}}
-	w.adoption.Adopter = cfg.Adopter
+	w.adoption.Adopter, w.altered = cfg.Adopter, map[uint32]pglogrepl.LSN{}
 	defer w.disconnect()
 	defer t.stopRecoveries()
 	for {
@@ -95,7 +96,9 @@ type watcher struct {
 	// last has the shapes of the last check. If one equals the stored shape, it is used in its place, because its
 	// Horizon is newer.
 	last map[uint32]*cdc.Shape
-	// streamed has the partitions that only the stream had named when the current check began.
+	// altered has CheckedTable.Altered.
+	altered map[uint32]pglogrepl.LSN
+	// streamed has what only the stream had named when the current check began.
 	streamed map[uint32][]uint32
 	// unpublished has the tables that have left the publication, so that each is logged once.
 	unpublished map[uint32]bool
@@ -139,7 +142,7 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 			return nil, err
 		}
 	}
-	w.stalled, w.streamed = false, w.pump.partitions.list()
+	w.stalled, w.streamed = false, w.pump.unseen.list()
 	if err := w.tidyRecoveries(ctx); err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -37,7 +38,8 @@ func (t *Tables) readHolders(ctx context.Context, shapes map[uint32]*cdc.Shape) 
 			tables = append(tables, shapes[oid].Definition)
 		}
 	}
-	for _, s := range append(tables, t.initial...) { // these may be replaced before their first check
+	unchecked := slices.DeleteFunc(slices.Clone(t.initial), func(s *row.Schema) bool { return !isOutdated(shapes[s.OID]) })
+	for _, s := range append(tables, unchecked...) { // these may be replaced before their first check
 		if t.admitted(s) && t.holders[holderKey(s)] == 0 {
 			if err := t.putHolder(ctx, s); err != nil {
 				return err
@@ -55,14 +57,17 @@ func (t *Tables) putHolder(ctx context.Context, table *row.Schema) error {
 	return nil
 }
 
-// claimName makes a captured table the holder of its name. If another table had the name, it stores a task.
+// claimName makes a captured table the holder of its name. If consumers lack its rows, it stores a task.
 func (t *Tables) claimName(ctx context.Context, table *row.Schema) error {
 	former := t.holders[holderKey(table)]
 	if former == table.OID {
 		return nil
 	}
-	if former != 0 {
+	if former != 0 || t.isOfNewTenant(table) {
 		task := recoveryTask{Why: "another table has taken its name", Hole: true, Resend: true, Replaces: former}
+		if former == 0 {
+			task.Why, task.New = "it is a new table of a tenant", t.shapes[table.OID] == nil
+		}
 		if r := t.unfinished(former); r != nil && r.task.Resend {
 			task.Replaces = 0 // consumers never got all of its rows
 		}
@@ -72,6 +77,18 @@ func (t *Tables) claimName(ctx context.Context, table *row.Schema) error {
 		t.Look()
 	}
 	return t.putHolder(ctx, table)
+}
+
+// isOfNewTenant reports whether a table matches a pattern of schemas that was in use before. The first tables of a
+// pattern are only loaded, like all that a person adds.
+func (t *Tables) isOfNewTenant(table *row.Schema) bool {
+	return t.pump.cfg.SendTenants && slices.ContainsFunc(t.names, func(name string) bool {
+		matches, err := cdc.Captures([]string{name})
+		if err != nil || !tablename.HasSchemaPattern(name) || !matches(table) { // Open has checked the names
+			return false
+		}
+		return slices.ContainsFunc(slices.Collect(maps.Values(t.shapes)), func(s *cdc.Shape) bool { return matches(s.Definition) })
+	})
 }
 
 // isReplaced reports whether a task still needs the rows of a table whose name another one has taken.

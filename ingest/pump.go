@@ -46,6 +46,8 @@ type PumpConfig struct {
 	Role func(*row.Schema) Role
 	// Epoch is that of the source, for the gaps of tables.
 	Epoch string
+	// SendTenants appends the rows of each new tenant to the journal, as differences.
+	SendTenants bool
 }
 
 // Pump is the only writer of journal and mirror while the daemon runs.
@@ -66,7 +68,7 @@ type Pump struct {
 	scratch    *scratch             // guarded by turn; may be nil
 	withheld   map[uint32]*withheld // guarded by turn
 	lastCommit time.Time            // of the journal's last transaction; guarded by turn
-	partitions streamedPartitions
+	unseen     unseenChanges
 
 	onJournaled func(*event.Transaction, uint64) // may be nil
 
@@ -157,7 +159,7 @@ func (p *Pump) take(ctx context.Context, d *cdc.Delivery) error {
 			return err
 		}
 	}
-	if err := p.notePartitions(ctx, txs); err != nil {
+	if err := p.noteUnseen(ctx, txs); err != nil {
 		return err
 	}
 	// A part of a large transaction is written alone, so that the complete transactions before it are visible at once.

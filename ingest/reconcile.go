@@ -39,12 +39,16 @@ func (w *watcher) reconcile(ctx context.Context, table *row.Schema, was, now *cd
 			return err
 		}
 	}
+	_, moment := w.catalog.Signs()
+	if last := w.last[table.OID]; last == nil || last.Attributes != now.Attributes {
+		w.altered[table.OID] = moment.Inserted
+	}
 	w.last[table.OID] = now
 	if err := w.resume(ctx, table); err != nil {
 		return err
 	}
 	w.loader.Add(table) // has an effect only if it was dropped, or its load was ended
-	return w.pump.partitions.settle(ctx, w.pump.control, now, w.streamed[table.OID])
+	return w.pump.unseen.settle(ctx, w.pump.control, now, w.streamed[table.OID], moment.Flushed)
 }
 
 // losesName reports whether a column was dropped or renamed.
@@ -87,8 +91,12 @@ func (w *watcher) missed(ctx context.Context, was, now *cdc.Shape) (recoveryTask
 		return recoveryTask{Why: whyUnpublished, Hole: true}, nil
 	case was.OptionsWritten != 0 && was.OptionsWritten != now.OptionsWritten:
 		return recoveryTask{Why: "the publication was altered, and may have left out changes"}, nil
+	case slices.Contains(w.streamed[oid], unknownColumns):
+		return recoveryTask{Why: "rows were written between two changes of its columns"}, nil
 	case slices.ContainsFunc(w.streamed[oid], isUnknown):
 		return recoveryTask{Why: "a partition was added, written and removed between two checks"}, nil
+	case w.last[oid] == nil && len(now.Labels) > len(was.Labels) && len(was.LabelsWritten) > 0:
+		return recoveryTask{Why: "an enum got a label while the daemon was stopped, and may have renamed it since"}, nil
 	case was.Attributes != now.Attributes && w.confusable(now.Definition):
 		return recoveryTask{Why: "a column was dropped and a similar one was added, and earlier changes do not show which of the two they contain"}, nil
 	}

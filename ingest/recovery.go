@@ -37,7 +37,8 @@ func (t *Tables) openRecoveries(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(t.checked.read(ctx, t.pump.control), t.readHolders(ctx, shapes), t.pump.partitions.open(ctx, t.pump.control, shapes))
+	maps.Copy(t.shapes, shapes)
+	return errors.Join(t.checked.read(ctx, t.pump.control), t.readHolders(ctx, shapes), t.pump.unseen.open(ctx, t.pump.control, shapes))
 }
 
 // unfinished returns the recovery of a table, or nil.
@@ -174,7 +175,7 @@ func (t *Tables) tidyRecoveries(ctx context.Context) error {
 			}
 		}
 		t.setWithheld(oid, recoveryTask{})
-		t.pump.partitions.forget(oid)
+		t.pump.unseen.forget(oid)
 		delete(t.recoveries, oid)
 	}
 	if len(t.recoveries) == 0 {

@@ -101,6 +101,11 @@ func (r *recoveryRun) resend(ctx context.Context, since pglogrepl.LSN) error {
 	if err := r.awaitTable(ctx, since); err != nil {
 		return err
 	}
+	load, _, err := r.mirror.LoadState(r.table.OID)
+	hasRows := func(part mirror.LoadRange) bool { return part.Rows > 0 }
+	if err != nil || r.task.New && !r.repeated && !slices.ContainsFunc(load.Ranges, hasRows) {
+		return err
+	}
 	c := &mirror.Comparison{Old: r.mirror, New: r.mirror, OldTable: r.replaced(), NewTable: r.table, Since: since}
 	var first []event.Event
 	if c.OldTable == nil {

@@ -44,6 +44,8 @@ type recoveryTask struct {
 	// Replaces, or unknown ones if that is 0.
 	Resend   bool   `json:"resend,omitempty"`
 	Replaces uint32 `json:"replaces,omitempty"`
+	// New reports that consumers only lack the rows of the table's first load.
+	New bool `json:"new,omitempty"`
 	// Skip is as in mirror.Doubt.
 	Skip pglogrepl.LSN `json:"skip,omitempty"`
 }
@@ -51,7 +53,7 @@ type recoveryTask struct {
 // after returns a task that also does the work of an unfinished one.
 func (r recoveryTask) after(old recoveryTask) recoveryTask {
 	r.Right, r.Skip, r.Hole = min(r.Right, old.Right), old.Skip, r.Hole || old.Hole
-	r.Moved = maps.Collect(maps.All(r.Moved))
+	r.New, r.Moved = false, maps.Collect(maps.All(r.Moved))
 	maps.Copy(r.Moved, old.Moved)
 	switch {
 	case !old.Compare:

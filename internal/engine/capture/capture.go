@@ -39,8 +39,10 @@ func New(s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, err
 	c, pinned := &Capture{Reader: reader, source: s}, s.PinnedConfig()
 	// A batch is one received piece with the rows before the changes, and never more than the log can store as one entry.
 	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
-	c.Pump = ingest.NewPump(ingest.PumpConfig{Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver, Role: s.roleOf, Epoch: s.epoch()},
-		reader, open.Journal, open.Mirror, open.Control, s.log)
+	c.Pump = ingest.NewPump(ingest.PumpConfig{
+		Slot: s.source.ConfirmedFlush, MaxBatch: maxBatch, Deriver: deriver, Role: s.roleOf, Epoch: s.epoch(),
+		SendTenants: s.cfg.Source.Follows(),
+	}, reader, open.Journal, open.Mirror, open.Control, s.log)
 	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
 	return c, nil

@@ -135,7 +135,7 @@ func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpa
 		}
 		check, _ = c.cfg.Tables.LastCheck()
 	}
-	if s.hasPartitions(check) {
+	if streamed, _ := c.cfg.Mirror.Progress(); s.needsStream(check, streamed) {
 		ctx, cancel := context.WithTimeout(ctx, streamWait)
 		defer cancel()
 		_ = delay.Until(ctx, c.cfg.Mirror.Progress, func(at mirror.Progress) bool { return at.LSN >= q.LSN }) // conclude checks it
@@ -149,18 +149,16 @@ func (c *Confirmer) conclude(q httpapi.ConfirmRequest, looked scope, check inges
 	if !ok || !s.same(looked) {
 		return hold(holdMoving)
 	}
-	if s.hasPartitions(check) { // only the stream shows one that came and went
-		streamed, _ := c.cfg.Mirror.Progress()
+	if streamed, _ := c.cfg.Mirror.Progress(); s.needsStream(check, streamed) {
 		if streamed.LSN < q.LSN {
 			return httpapi.Confirmation{Hold: "the stream has not reached it", Early: true}
 		}
-		if slices.ContainsFunc(s.tables, func(t *row.Schema) bool { return c.cfg.Tables.HasUnseenPartition(t.OID) }) {
-			return hold(holdUnchecked)
-		}
 		at.Settled, at.Flushed = min(at.Settled, streamed.LSN), min(at.Flushed, streamed.LSN)
 	}
+	// A check opens the doubt before it forgets what was unseen, so this order misses neither.
+	unseen := slices.ContainsFunc(s.tables, func(t *row.Schema) bool { return c.cfg.Tables.HasUnseen(t.OID) })
 	verdict := s.verdict(c.cfg.Mirror)
-	if verdict.Hold == "" && !s.isChecked(check) {
+	if verdict.Hold == "" && (unseen || !s.isChecked(check)) {
 		return hold(holdUnchecked)
 	}
 	c.covered.add(s, at, verdict)

@@ -64,8 +64,12 @@ func (s scope) signs(check ingest.Check) (signs []*cdc.Sign) {
 	return signs
 }
 
-func (s scope) hasPartitions(check ingest.Check) bool {
-	return slices.ContainsFunc(s.signs(check), func(sign *cdc.Sign) bool { return sign.Partitioned })
+// needsStream reports whether the rest of the stream may show partitions or columns that came and went before a check.
+func (s scope) needsStream(check ingest.Check, streamed mirror.Progress) bool {
+	return slices.ContainsFunc(s.tables, func(t *row.Schema) bool {
+		found := check.Tables[t.OID]
+		return found.Sign != nil && found.Sign.Partitioned || streamed.LSN < found.Altered
+	})
 }
 
 // names returns the names under which a new table would change the documents: those that renamed tables have in the

@@ -8,6 +8,7 @@ var columnRecipes = []recipe{
 	{name: "add-volatile", onTable: addVolatile},
 	{name: "drop-column", onColumn: dropColumn},
 	{name: "rename-column", onColumn: renameColumn},
+	{name: "rename-back", onColumn: renameBack},
 	{name: "widen-column", onColumn: widenColumn},
 	{name: "rewrite-column", onColumn: rewriteColumn},
 	{name: "retype-column", onColumn: retypeColumn},
@@ -106,6 +107,16 @@ func renameColumn(m *model, t *table, b *binding) bool {
 	}
 	t.renamed = true
 	m.rename(t, b.column, name)
+	return true
+}
+
+// renameBack is a rename and its down migration.
+func renameBack(m *model, t *table, b *binding) bool {
+	c, name := b.column, b.column.name
+	if !renameColumn(m, t, b) {
+		return false
+	}
+	m.rename(t, c, name)
 	return true
 }
 

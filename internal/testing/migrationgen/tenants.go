@@ -53,7 +53,7 @@ func addTenant(m *model, schema string) {
 // addTenantTable creates and fills a table of a new tenant. without is a column that it lacks, or "".
 func addTenantTable(m *model, schema, name, without string) {
 	t := m.newTable(schema, name)
-	t.replaced = true
+	t.names, t.replaced = []string{t.String()}, true
 	t.columns = filter(t.columns, func(c *column) bool { return c.name != without })
 	if name == tenantTables[0] {
 		t.binding("total").column.sqlType = m.totalType
@@ -83,7 +83,7 @@ func renameTenant(m *model) bool {
 	}
 	old, name := pick(m.random, fitting...), m.name("tenant")
 	for _, t := range m.tablesIn(old) {
-		t.schema, t.names, t.replaced = name, nil, true
+		t.schema, t.names, t.replaced = name, []string{name + "." + t.name}, true
 	}
 	m.exec(m.tablesIn(name)[0], "ALTER SCHEMA %s RENAME TO %s", old, name)
 	return true

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/jackc/pglogrepl"
+
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/control"
 )
@@ -18,18 +20,24 @@ func partitionKey(table, partition uint32) string {
 	return fmt.Sprintf("%s%d/%d", keyPartition, table, partition)
 }
 
-// streamedPartitions finds partitions that come and go between two checks of the catalog. Only the stream shows them.
-// Both maps have partitions by the OID of their table.
-type streamedPartitions struct {
+// unknownColumns is listed like a partition. It stands for rows whose columns could not be numbered, because no check
+// has seen their names. Only a comparison shows which value belongs to which column.
+const unknownColumns = 0
+
+// unseenChanges finds partitions and names of columns that come and go between two checks of the catalog. Only the
+// stream shows them. All maps are by the OID of a table.
+type unseenChanges struct {
 	mu     sync.Mutex
 	known  map[uint32]map[uint32]uint32 // a check has seen them; nil before open
 	unseen map[uint32][]uint32          // only the stream has named them; they are stored
+	// compared is a position before which unknownColumns needs no further comparison.
+	compared map[uint32]pglogrepl.LSN
 }
 
-func (s *streamedPartitions) open(ctx context.Context, store control.Store, shapes map[uint32]*cdc.Shape) error {
+func (s *unseenChanges) open(ctx context.Context, store control.Store, shapes map[uint32]*cdc.Shape) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.known, s.unseen = map[uint32]map[uint32]uint32{}, map[uint32][]uint32{}
+	s.known, s.unseen, s.compared = map[uint32]map[uint32]uint32{}, map[uint32][]uint32{}, map[uint32]pglogrepl.LSN{}
 	for oid, shape := range shapes {
 		s.known[oid] = maps.Clone(shape.Partitions)
 	}
@@ -41,15 +49,15 @@ func (s *streamedPartitions) open(ctx context.Context, store control.Store, shap
 	})
 }
 
-// notePartitions stores the unseen partitions of changes, before these are journaled.
-func (p *Pump) notePartitions(ctx context.Context, txs []cdc.Transaction) error {
+// noteUnseen stores the unseen partitions and columns of changes, before these are journaled.
+func (p *Pump) noteUnseen(ctx context.Context, txs []cdc.Transaction) error {
 	for i := range txs {
 		for k := range txs[i].Changes {
 			c := &txs[i].Changes[k]
-			if c.Partition == 0 || !p.captures.Load().has(c.Schema, txs[i].CommitLSN) {
+			if c.Schema == nil || c.Partition == 0 && c.Schema.Width > 0 || !p.captures.Load().has(c.Schema, txs[i].CommitLSN) {
 				continue
 			}
-			added, err := p.partitions.add(ctx, p.control, c.Schema.OID, c.Partition)
+			added, err := p.unseen.add(ctx, p.control, c, txs[i].CommitLSN)
 			if err != nil {
 				return err
 			}
@@ -61,9 +69,15 @@ func (p *Pump) notePartitions(ctx context.Context, txs []cdc.Transaction) error 
 	return nil
 }
 
-func (s *streamedPartitions) add(ctx context.Context, store control.Store, table, partition uint32) (bool, error) {
+func (s *unseenChanges) add(ctx context.Context, store control.Store, c *cdc.Change, at pglogrepl.LSN) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	table, partition := c.Schema.OID, c.Partition
+	if c.Schema.Width == 0 && at >= s.compared[table] {
+		partition = unknownColumns // the comparison includes all partitions
+	} else if partition == 0 {
+		return false, nil
+	}
 	if _, known := s.known[table][partition]; known || s.known == nil || slices.Contains(s.unseen[table], partition) {
 		return false, nil
 	}
@@ -72,14 +86,14 @@ func (s *streamedPartitions) add(ctx context.Context, store control.Store, table
 }
 
 // list returns the unseen partitions. If a later read of the catalog lacks one, it has left its table.
-func (s *streamedPartitions) list() map[uint32][]uint32 {
+func (s *unseenChanges) list() map[uint32][]uint32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return maps.Clone(s.unseen)
 }
 
-// settle records that a check has dealt with a shape, and with the partitions that list has returned for its table.
-func (s *streamedPartitions) settle(ctx context.Context, store control.Store, shape *cdc.Shape, listed []uint32) error {
+// settle records that a check at a position has dealt with a shape, and with what list has returned for its table.
+func (s *unseenChanges) settle(ctx context.Context, store control.Store, shape *cdc.Shape, listed []uint32, at pglogrepl.LSN) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	table := shape.Definition.OID
@@ -92,12 +106,15 @@ func (s *streamedPartitions) settle(ctx context.Context, store control.Store, sh
 			return fmt.Errorf("delete a new partition: %w", err)
 		}
 		s.unseen[table] = s.unseen[table][1:]
+		if partition == unknownColumns {
+			s.compared[table] = at
+		}
 	}
 	return nil
 }
 
 // forget removes the known partitions of a table, when the stream has passed the removal of some.
-func (s *streamedPartitions) forget(table uint32) {
+func (s *unseenChanges) forget(table uint32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.known, table)
