@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/engine/viewfile"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -138,14 +139,23 @@ func (d *designer) SaveContext(ctx context.Context, view, text string, replace b
 	d.saving.Lock()
 	defer d.saving.Unlock()
 	if err := d.host.past.CheckName(view); err != nil {
-		return "", refuseSave("%v", err)
+		return "", viewfile.Refuse("%v", err)
 	}
 	if l := d.host.leader; l != nil && front.Origin(ctx) != "" {
 		return l.peers.saveView(ctx, front.Origin(ctx), viewDraft{view, text, replace})
 	}
 	cfg, err := config.Load(d.host.Config.File) // views.files may have changed since the start
 	if err != nil {
-		return "", refuseSave("%v", err)
+		return "", viewfile.Refuse("%v", err)
 	}
 	return saveView(cfg, view, text, replace)
+}
+
+// saveView writes the file of a view, whose name is valid. See httpapi.Designer.
+func saveView(cfg *config.Config, view, text string, replace bool) (string, error) {
+	defs, err := ParseViews(cfg)
+	if err != nil {
+		return "", viewfile.Refuse("correct the existing views first: %v", err)
+	}
+	return viewfile.Save(cfg, defs, view, text, replace)
 }

@@ -6,17 +6,14 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
-	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -29,7 +26,7 @@ type definitions struct {
 	log     *slog.Logger
 	stores  *stores.Stores
 	state   *stateStore
-	indexes indexes
+	indexes stores.Indexes
 	stored  []*views.View // of the generations in the sinks at the start, other than the configured ones
 }
 
@@ -93,8 +90,8 @@ func (d *definitions) compileFor(of placement) func(context.Context, projectors.
 		if err != nil {
 			return def, err
 		}
-		d.indexes.add(v)
-		return def, d.indexes.ensure(ctx, d.stores.Mirror)
+		d.indexes.Add(v)
+		return def, d.indexes.Ensure(ctx, d.stores.Mirror)
 	}
 }
 
@@ -180,16 +177,16 @@ func (d *definitions) highestOffset(ctx context.Context) event.Offset {
 // openIndexes gives the mirror the indexes of the configured views, and those of the generations in the sinks.
 func (d *definitions) openIndexes(ctx context.Context) error {
 	d.stored = d.storedViews(ctx)
-	d.indexes.add(d.stored...)
+	d.indexes.Add(d.stored...)
 	return d.ensureIndexes(ctx, d.state.get().views)
 }
 
 // ensureIndexes builds the indexes of the wanted views in a list, and records that in the state.
 func (d *definitions) ensureIndexes(ctx context.Context, list []deployedView) error {
 	for _, v := range list {
-		d.indexes.add(v.wanted)
+		d.indexes.Add(v.wanted)
 	}
-	if err := d.indexes.ensure(ctx, d.stores.Mirror); err != nil {
+	if err := d.indexes.Ensure(ctx, d.stores.Mirror); err != nil {
 		return err
 	}
 	d.state.update(func(next *state) {
@@ -224,50 +221,3 @@ type anyCacheView struct{ cache.View }
 
 // Cache implements cache.View.
 func (anyCacheView) Cache() *views.CacheOptions { return &views.CacheOptions{} }
-
-// indexes has the indexes that the mirror needs to compose documents of every definition in use.
-type indexes struct {
-	mu      sync.Mutex
-	wanted  []mirror.Index
-	missing bool // the mirror may lack some of them
-}
-
-// add adds the indexes that views need.
-func (x *indexes) add(list ...*views.View) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for _, v := range list {
-		for _, ix := range v.Indexes() {
-			if !slices.ContainsFunc(x.wanted, ix.Equal) {
-				x.wanted, x.missing = append(x.wanted, ix), true
-			}
-		}
-	}
-}
-
-// keep removes the indexes of all other tables. The mirror deletes them when ensure next passes a changed list to it.
-func (x *indexes) keep(tables []*row.Schema) {
-	x.remove(func(ix mirror.Index) bool {
-		return !slices.ContainsFunc(tables, func(s *row.Schema) bool { return s.OID == ix.OID })
-	})
-}
-
-func (x *indexes) remove(unwanted func(mirror.Index) bool) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.wanted = slices.DeleteFunc(x.wanted, unwanted)
-}
-
-// ensure makes the mirror build the missing indexes.
-func (x *indexes) ensure(ctx context.Context, m *mirror.Mirror) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if !x.missing && len(x.wanted) > 0 {
-		return nil
-	}
-	if err := m.EnsureIndexes(ctx, x.wanted); err != nil {
-		return err
-	}
-	x.missing = false
-	return nil
-}

@@ -98,8 +98,8 @@ func (v *hostedView) prepare(ctx context.Context) (*views.View, error) {
 		return nil, errors.New("this node has other sinks than the leader")
 	}
 	indexes := &v.host.runners.definitions.indexes
-	indexes.add(compiled[0])
-	return compiled[0], indexes.ensure(ctx, s.Mirror)
+	indexes.Add(compiled[0])
+	return compiled[0], indexes.Ensure(ctx, s.Mirror)
 }
 
 // mayTake reports whether the leader has released the duty for this node, and the mirror has reached the checkpoints.

@@ -25,8 +25,8 @@ func (rs *runners) resumeMoves(ctx context.Context) error {
 			rs.log.Warn("view is not served from its old sink: its tables have changed", "projector", left.Name, "error", err)
 			continue
 		}
-		rs.definitions.indexes.add(old)
-		if err := rs.definitions.indexes.ensure(ctx, rs.stores.Mirror); err != nil {
+		rs.definitions.indexes.Add(old)
+		if err := rs.definitions.indexes.Ensure(ctx, rs.stores.Mirror); err != nil {
 			return err
 		}
 		p, err := rs.makeRunner(rs.definitions.place(old, left.Sink), false)

@@ -86,7 +86,7 @@ func (r *reconciler) release(ctx context.Context) (note string, err error) {
 		return "", err
 	}
 	now = r.state.update(func(next *state) { next.tables = next.tables.only(next.tables.names) })
-	r.definitions.indexes.keep(now.tables.usable())
+	r.definitions.indexes.Keep(now.tables.usable())
 	r.log.Info("tables removed", "names", names)
 	return note, r.recorder.record(ctx)
 }
@@ -112,7 +112,7 @@ func (r *reconciler) forgetReplaced(now *state) (due []step) {
 				return err
 			}
 			r.state.update(func(next *state) { next.tables = next.tables.without(oid) })
-			r.definitions.indexes.remove(func(ix mirror.Index) bool { return ix.OID == oid })
+			r.definitions.indexes.Remove(func(ix mirror.Index) bool { return ix.OID == oid })
 			return nil
 		}})
 	}

@@ -79,13 +79,13 @@ func (x *standbyIndexes) build(ctx context.Context, target *shared.Target, table
 		return err
 	}
 	older := (&definitions{log: x.log, stores: s.Stores, state: compiled}).storedViews(ctx)
-	x.definitions.indexes.add(append(older, compiled.get().wantedViews()...)...)
-	x.definitions.indexes.keep(tables)
+	x.definitions.indexes.Add(append(older, compiled.get().wantedViews()...)...)
+	x.definitions.indexes.Keep(tables)
 	summaries := x.definitions.state.get().summaries()
 	if err := s.Mirror.KeepSummaries(summaries); err != nil {
 		return err
 	}
-	return x.definitions.indexes.ensure(ctx, s.Mirror)
+	return x.definitions.indexes.Ensure(ctx, s.Mirror)
 }
 
 // compileTarget returns a state with the views of a target, compiled as a start would compile them with some tables.

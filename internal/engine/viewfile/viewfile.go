@@ -1,4 +1,5 @@
-package engine
+// Package viewfile saves the text of a view in its file. It refuses to replace what the text would lose.
+package viewfile
 
 import (
 	"errors"
@@ -15,13 +16,8 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// saveView writes the file of a view, whose name is valid. See httpapi.Designer.
-func saveView(cfg *config.Config, view, text string, replace bool) (string, error) {
-	defs, err := ParseViews(cfg)
-	if err != nil {
-		return "", refuseSave("correct the existing views first: %v", err)
-	}
-	var file string
+// Save writes the file of a view, and returns its name. defs are the views that the files have now.
+func Save(cfg *config.Config, defs []*views.Definition, view, text string, replace bool) (file string, err error) {
 	switch i := slices.IndexFunc(defs, func(d *views.Definition) bool { return d.Name == view }); {
 	case i < 0:
 		if file, err = newViewFile(cfg, view); err != nil {
@@ -30,15 +26,15 @@ func saveView(cfg *config.Config, view, text string, replace bool) (string, erro
 	case !replace:
 		return "", fs.ErrExist
 	case hasRules(defs[i]) && !declares(text, hasRules): // the API shows definitions without their rules
-		return "", refuseSave("view %s has access rules, which would be lost; add its access section to the text, or edit the file yourself", view)
+		return "", Refuse("view %s has access rules, which would be lost; add its access section to the text, or edit the file yourself", view)
 	case callers.IsTuned(defs[i]) && !declares(text, callers.IsTuned): // and without these
-		return "", refuseSave("view %s has synonyms, shared_statistics or min_similarity, which would be lost; add them to the text, or edit the file yourself", view)
+		return "", Refuse("view %s has synonyms, shared_statistics or min_similarity, which would be lost; add them to the text, or edit the file yourself", view)
 	default:
 		file = defs[i].File
 	}
 	shown := strings.TrimPrefix(file, cfg.Dir+string(filepath.Separator))
 	if i := slices.IndexFunc(defs, func(d *views.Definition) bool { return d.File == file && d.Name != view }); i >= 0 {
-		return "", refuseSave("%s declares view %s, which would be lost; edit that file yourself", shown, defs[i].Name)
+		return "", Refuse("%s declares view %s, which would be lost; edit that file yourself", shown, defs[i].Name)
 	}
 	return shown, replaceFile(file, text)
 }
@@ -47,7 +43,7 @@ func hasRules(def *views.Definition) bool { return len(def.Rules()) > 0 }
 
 // declares reports whether a text has one view, which has a property.
 func declares(text string, has func(*views.Definition) bool) bool {
-	defs, err := views.Parse(draftFile, []byte(text))
+	defs, err := views.Parse("definition", []byte(text))
 	return err == nil && len(defs) == 1 && has(defs[0])
 }
 
@@ -61,7 +57,7 @@ func newViewFile(cfg *config.Config, view string) (string, error) {
 			return cfg.Path(file), nil
 		}
 	}
-	return "", refuseSave("views.files has no pattern that a new file would match; add one such as views/*.yaml")
+	return "", Refuse("views.files has no pattern that a new file would match; add one such as views/*.yaml")
 }
 
 // replaceFile writes a file so that readers see either its old or its new text. It keeps the file's permissions.
@@ -82,6 +78,7 @@ func replaceFile(file, text string) error {
 	return os.Rename(f.Name(), file)
 }
 
-func refuseSave(format string, args ...any) error {
+// Refuse returns the error for a view that is not saved.
+func Refuse(format string, args ...any) error {
 	return &httpapi.RefusedError{Problems: []string{fmt.Sprintf(format, args...)}}
 }
