@@ -35,7 +35,8 @@ func (a acceptance) seen(oid uint32) uint32 {
 }
 
 func (a acceptance) equal(b acceptance) bool {
-	return a.Source == b.Source && maps.Equal(a.Tables, b.Tables) && maps.Equal(a.Seen, b.Seen) && maps.Equal(a.Next, b.Next)
+	return a.Source == b.Source && a.Rejected.Source == b.Rejected.Source &&
+		maps.Equal(a.Tables, b.Tables) && maps.Equal(a.Seen, b.Seen) && maps.Equal(a.Next, b.Next)
 }
 
 // definitionIDs returns the IDs of a view's tables as they were when it was compiled, by OID.
@@ -56,7 +57,7 @@ type compiler struct {
 
 // acceptDefinitions stores that a view, as it was compiled, is correct for the tables.
 func (c *compiler) acceptDefinitions(ctx context.Context, v *views.View, tables tableSet) error {
-	a := acceptance{Source: v.Source(), Tables: definitionIDs(v), Aliases: v.Aliases()}
+	a := acceptance{Source: v.Source(), Tables: definitionIDs(v), Aliases: v.Aliases(), Rejected: c.state.get().view(v.Name()).rejected}
 	for _, s := range v.Schemas() {
 		if now := tables.latest[s.OID]; now != nil && now.ID != s.ID {
 			if a.Seen == nil {
@@ -141,7 +142,9 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 				tables = tables.withGone(s.OID)
 			}
 		}
-		v.sinks = sinks.Configured(c.cfg).Of(v.wanted)
+		v.sinks = slices.DeleteFunc(slices.Clone(sinks.Configured(c.cfg).Of(v.wanted)), func(sink string) bool {
+			return v.rejected.Source != "" && !slices.Contains(v.rejected.Sinks, sink)
+		})
 		list = append(list, v)
 	}
 	if len(errs) > 0 {
@@ -151,12 +154,16 @@ func (c *compiler) compileAccepted(ctx context.Context, defs []*views.Definition
 	return nil
 }
 
-// compileAtStart compiles a configured view. If its file has changed and does not fit the tables, the view keeps its
-// accepted definition. The rules of the file are in force nevertheless.
+// compileAtStart compiles a configured view. If its file has changed and does not fit the tables, or was rolled back,
+// the view keeps its accepted definition. The rules of the file are in force nevertheless.
 func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog []*row.Schema) (v deployedView, err error) {
 	earlier := follow.Accepted(shared.Acceptance(was), def, c.stores.Registry)
 	p := follow.PrecedentOf(earlier, c.cfg.Source.Follows(), c.stores.Registry)
 	v = deployedView{name: def.Name, accepted: was, startNames: p.Names}
+	if earlier != nil && was.Rejected.Source == def.Source() && c.checkStandIn(earlier, def) == nil {
+		v.wanted, v.rejected = earlier, was.Rejected
+		return v, nil
+	}
 	if earlier != nil && was.Source == def.Source() && (c.cfg.Source.Follows() || len(was.Aliases) > 0) {
 		v.wanted = earlier // reconcile continues from here
 		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, earlier)
@@ -171,11 +178,17 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 	if _, misfit := views.Compile([]*views.Definition{def.After(p)}, catalog); misfit == nil {
 		return v, err // no migration ends this problem
 	}
-	if unsafe := errors.Join(earlier.CheckRulesOf(def), checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, earlier)); unsafe != nil {
+	if unsafe := c.checkStandIn(earlier, def); unsafe != nil {
 		return v, errors.Join(err, unsafe)
 	}
 	v.wanted, v.ahead = earlier, &follow.Ahead{File: def, Problem: err.Error()}
 	return v, nil
+}
+
+// checkStandIn returns an error if an earlier definition cannot be served in place of a file.
+func (c *compiler) checkStandIn(earlier *views.View, file *views.Definition) error {
+	return errors.Join(earlier.CheckRulesOf(file), checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, earlier),
+		checkEmbeddings(c.cfg, c.stores.Registry, []*views.View{earlier}))
 }
 
 // compileOne compiles a view with the present tables, or with those that were accepted for it.
@@ -235,7 +248,12 @@ func (c *compiler) compileNow(v *views.View, defs []*views.Definition, tables ta
 // withPrecedents returns definitions that inherit from the wanted views of their names.
 func withPrecedents(now *state, registry *schemas.Registry, defs ...*views.Definition) (list []*views.Definition) {
 	for _, def := range defs {
-		list = append(list, def.After(follow.PrecedentOf(now.view(def.Name).wanted, now.tables.follows, registry)))
+		v := now.view(def.Name)
+		p := follow.PrecedentOf(v.wanted, now.tables.follows, registry)
+		if now.tables.follows && v.rejected.Source == def.Source() {
+			p.Names, p.Earlier = follow.Merge(v.rejected.Names, p.Names), nil
+		}
+		list = append(list, def.After(p))
 	}
 	return list
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -80,7 +81,7 @@ func (r *reconciler) setTarget(ctx context.Context, t *target, o plan.Options) e
 		next.tables.names, next.tables.configured, next.keepData = t.names, t.sinks.Source.Tables, o.KeepData
 		next.setUnfit(fresh)
 		for _, v := range next.views {
-			next.changeView(v.name, func(v *deployedView) { v.ahead = nil })
+			next.changeView(v.name, func(v *deployedView) { v.ahead, v.rejected = nil, shared.Rejected{} })
 			if !slices.ContainsFunc(compiled, func(c *views.View) bool { return c.Name() == v.name }) {
 				next.changeView(v.name, func(gone *deployedView) { gone.wanted, gone.sinks, gone.switching = nil, nil, nil })
 			}

@@ -81,7 +81,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 	}
 	p.Restart = slices.DeleteFunc(append(p.Restart, t.restart...), func(s plan.SettingChange) bool { return slices.Contains(t.renewed, s.Name) })
 	p.Searches = append(p.Searches, embedderChanges(n.state.get().config, t.config)...)
-	p.Warnings = append(p.Warnings, n.undoneRollbacks(t.wanted)...)
+	p.Warnings = append(p.Warnings, undoneRollbacks(n.state.get(), t)...)
 	p.Warnings = append(p.Warnings, t.warnings...)
 	if n.options.access.Authority() != nil && t.sinks.Access == nil {
 		p.Warnings = append(p.Warnings, callers.RemovalWarning(t.sinks))
@@ -270,18 +270,6 @@ func Describe(ctx context.Context, cfg *config.Config, tables []*row.Schema, com
 	}
 	d.Settings, err = kind.Settings(cfg)
 	return d, err
-}
-
-// undoneRollbacks returns a warning for each view that was rolled back from the definition that its file still has.
-func (n *Daemon) undoneRollbacks(wanted *plan.Deployment) (warnings []string) {
-	for _, p := range n.state.get().projectors() {
-		left := p.Configured().View
-		if p.RolledBack() && slices.ContainsFunc(wanted.Projectors, func(w plan.Projector) bool { return w.Name == p.Name() && w.Hash == left.Hash() }) {
-			warnings = append(warnings, fmt.Sprintf("this undoes the rollback of %s, because its file has the newer definition; "+
-				"to keep the rollback, put the older one into the file", left.Name()))
-		}
-	}
-	return slices.Compact(warnings)
 }
 
 // StillConfigured returns the relays, queues and processes that a plan removes although a configuration has them. The

@@ -60,7 +60,7 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 		v, registry := now.view(defs[0].Name), d.stores.Registry
 		all := []*views.Definition{defs[0], defs[0].After(views.Precedent{Names: v.startNames})}
 		if v.wanted != nil {
-			all = append(all, defs[0].After(views.Precedent{Names: v.wanted.Names(registry)}))
+			all = append(all, defs[0].After(views.Precedent{Names: follow.Merge(v.rejected.Names, v.wanted.Names(registry))}))
 		}
 		if found := follow.Reproduce(built.Hash, built.Binding, all, now.tables.usable(), follow.Definitions(v.accepted.Next, registry)); found != nil {
 			return found, nil
@@ -93,6 +93,22 @@ func (d *definitions) compileFor(of placement) func(context.Context, projectors.
 		d.indexes.Add(v)
 		return def, d.indexes.Ensure(ctx, d.stores.Mirror)
 	}
+}
+
+// ofText compiles a text with the present tables, for the sink of a projector. It also builds the indexes.
+func (d *definitions) ofText(ctx context.Context, c *compiler, p *runner, source string) (def projectors.Definition, err error) {
+	defs, err := views.ParseStored(storedFile, source)
+	if err != nil {
+		return def, err
+	}
+	now := d.state.get()
+	list, err := c.compileViews(withPrecedents(now, d.stores.Registry, defs...), now.tables.of(now.tables.names))
+	if err != nil {
+		return def, err
+	}
+	d.indexes.Add(list...)
+	def, err = d.redefined(p.sink, p.Definition().Store, list[0])
+	return def, errors.Join(err, d.indexes.Ensure(ctx, d.stores.Mirror))
 }
 
 // redefined returns the store of the same documents for another definition of the view.

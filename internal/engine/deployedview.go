@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -34,6 +35,7 @@ type deployedView struct {
 	unfit      map[string]string // see views.View.Unfit
 	startNames views.Names       // of the definition that was accepted before the start
 	ahead      *follow.Ahead     // nil unless the file of the start waits for a migration
+	rejected   shared.Rejected   // the definition of the file, while wanted is an older one
 }
 
 // want sets the wanted view.

@@ -97,7 +97,7 @@ func (p *placer) due(now *state) (due []step) {
 // candidate returns the preferred node of a view if nothing about the view is to change, or "".
 func (p *placer) candidate(v deployedView, now *state) string {
 	to := p.placement()[v.name]
-	if to == "" || to == p.name || v.wanted == nil || !v.indexed || v.recompile || v.unfinished() ||
+	if to == "" || to == p.name || v.wanted == nil || !v.indexed || v.recompile || v.unfinished() || v.rejected.Source != "" ||
 		slices.ContainsFunc(v.projectors, func(r *runner) bool { return !v.wants(r) || len(r.Paused()) > 0 || p.r.joinRepair.due(r) != "" }) ||
 		now.tables.follows && slices.ContainsFunc(v.projectors, func(r *runner) bool { return len(r.Stale().Paused) > 0 }) ||
 		slices.ContainsFunc(now.removed, func(left plan.Projector) bool { return left.View == v.name }) ||

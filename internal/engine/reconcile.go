@@ -13,6 +13,7 @@ const (
 // rule starts. The conditions of the rules put the steps of one view in order.
 var rules = []func(*reconciler, *state) []step{
 	(*reconciler).placeViews,       // in a cluster, when a view is to run on another node than its holder
+	findRollbacks,                  // when all sinks were rolled back, and that is not stored
 	(*reconciler).compileChanged,   // when a table of the view has changed
 	compileAhead,                   // when the file of the start does not fit the tables, and these have changed
 	(*reconciler).buildIndexes,     // when the view is compiled, and its tables are captured

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -52,6 +53,7 @@ func compileAhead(r *reconciler, now *state) (due []step) {
 						r.log.Warn("file of view does not fit its tables; the earlier definition is served", "view", v.name, "error", err)
 					default:
 						v.want(list[0])
+						v.rejected = shared.Rejected{}
 						v.ahead, v.unfit, v.sinks, v.switching = nil, list[0].Unfit(), r.stores.Sinks.Names().Of(list[0]), new(now.tables)
 					}
 				})
@@ -138,6 +140,7 @@ func (r *reconciler) buildGenerations(now *state) (due []step) {
 			case !v.wants(p) || !p.duty.held():
 			case v.switching != nil && v.indexed && v.needsBuild(p):
 				due = append(due, r.buildStep(v, p, v.wanted))
+			case v.isRejected(p.view()) || v.isRejected(p.Configured().View): // a person has chosen the live generation
 			case *r.cfg.Views.AutoRebuild && p.Outdated() && (v.switching == nil || p.Configured().View.Same(v.wanted)) &&
 				!r.placer.awaitsUpgrade(p) && !(now.tables.follows && r.pauses.needsCompiling(v, now)):
 				s := r.buildStep(v, p, p.Configured().View)

@@ -18,7 +18,7 @@ import (
 type runner struct {
 	*projectors.Runner
 	sink  string
-	steps *scheduler
+	owner *runners
 	state *stateStore
 	duty  *viewDuty // nil without a cluster
 
@@ -77,6 +77,9 @@ func (p *runner) Status() projectors.Status {
 			s.Refused = other.Runner.Status().Refused
 		}
 	}
+	if v := p.state.get().view(s.View); s.Pending == "" && v.rejected.Source != "" && !v.isRejected(p.view()) {
+		s.Pending = "readers were sent back from the definition in the view's file: rebuild " + s.View + " builds it again"
+	}
 	if list := p.differences.Load(); list != nil {
 		s.Warnings = append(slices.Clip(s.Warnings), *list...)
 	}
@@ -93,12 +96,16 @@ func (p *runner) follows(v *views.View) bool { return p.view().Same(v) && p.Conf
 
 // Rebuild is projectors.Runner.Rebuild as a step of reconcile.
 func (p *runner) Rebuild(ctx context.Context, progress projectors.Progress) error {
-	return p.steps.changeGenerations(ctx, p, "rebuild", progress, p.Runner.Rebuild)
+	return p.owner.steps.changeGenerations(ctx, p, "rebuild", progress, func(ctx context.Context, progress projectors.Progress) error {
+		return p.owner.rebuild(ctx, p, progress)
+	})
 }
 
 // Rollback is projectors.Runner.Rollback as a step of reconcile.
 func (p *runner) Rollback(ctx context.Context, progress projectors.Progress) error {
-	return p.steps.changeGenerations(ctx, p, "roll back", progress, p.Runner.Rollback)
+	return p.owner.steps.changeGenerations(ctx, p, "roll back", progress, func(ctx context.Context, progress projectors.Progress) error {
+		return p.owner.switchTo(ctx, p, func() error { return p.Runner.Rollback(ctx, progress) })
+	})
 }
 
 // CheckRollback returns an error if a rollback would change what the view's rules compare or show.
@@ -116,7 +123,7 @@ func (p *runner) CheckRollback() error {
 
 // Retire is projectors.Runner.Retire as a step of reconcile.
 func (p *runner) Retire(ctx context.Context, progress projectors.Progress) error {
-	return p.steps.changeGenerations(ctx, p, "retire generations of", progress, p.Runner.Retire)
+	return p.owner.steps.changeGenerations(ctx, p, "retire generations of", progress, p.Runner.Retire)
 }
 
 // changeGenerations requests a step that changes a projector's generations, and waits for its end. The step is refused

@@ -97,7 +97,7 @@ func (rs *runners) create(ctx context.Context, running bool) (_ []*runner, err e
 // makeRunner returns a projector that does not run yet.
 func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) {
 	sink, name := def.sink, def.View.Name()
-	p = &runner{sink: sink, steps: rs.steps, state: rs.state, duty: rs.duties.of(name), added: added, access: rs.access, registry: rs.stores.Registry}
+	p = &runner{sink: sink, owner: rs, state: rs.state, duty: rs.duties.of(name), added: added, access: rs.access, registry: rs.stores.Registry}
 	cfg := projectors.Config{
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments,

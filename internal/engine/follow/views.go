@@ -27,6 +27,22 @@ func PrecedentOf(earlier *views.View, follows bool, registry *schemas.Registry) 
 	return views.Precedent{Lenient: hasTenants, Required: earlier.Branches()}
 }
 
+// Merge returns newer, with the tables and columns that only older has.
+func Merge(older, newer views.Names) views.Names {
+	all := views.Names{}
+	maps.Copy(all, older)
+	for name, table := range newer {
+		columns := map[string]views.NamedColumn{}
+		if older[name].OID == table.OID { // the numbers of columns belong to one table
+			maps.Copy(columns, older[name].Columns)
+		}
+		maps.Copy(columns, table.Columns)
+		table.Columns = columns
+		all[name] = table
+	}
+	return all
+}
+
 // Accepted compiles a view as it was accepted. It uses file, which may be nil, if that has the same text. It returns
 // nil if nothing was accepted, or if this version cannot compile it; the view then has no precedent.
 func Accepted(a shared.Acceptance, file *views.Definition, registry *schemas.Registry) *views.View {

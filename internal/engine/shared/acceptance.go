@@ -18,4 +18,13 @@ type Acceptance struct {
 	// Next has the definitions that the view is being built with because a person asked for it, or because it follows
 	// migrations. They are stored before the build begins, so that a failure or a restart does not forget them.
 	Next map[uint32]uint32 `json:"next,omitempty"`
+	// Rejected is set while Source is an older definition, to which the view was rolled back.
+	Rejected Rejected `json:"rejected,omitzero"`
+}
+
+// Rejected is the definition in the file of a view that was rolled back. The zero value stands for no rollback.
+type Rejected struct {
+	Source string      `json:"source"`
+	Names  views.Names `json:"names,omitempty"` // what its names meant at the rollback
+	Sinks  []string    `json:"sinks"`
 }
