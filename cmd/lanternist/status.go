@@ -136,6 +136,9 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	notes := ""
 	for _, t := range s.Load.Failing {
 		notes += escape.Sprintf("\n%s cannot be loaded, and is tried again (%s so far): %s\n", t.Table, output.Count(t.Attempts, "attempt", "attempts"), t.Error)
+		if strings.Contains(t.Error, "SQLSTATE 42501") { // insufficient_privilege
+			notes += "  the daemon's role lacks a right; `lanternist check` prints the SQL that grants it\n"
+		}
 	}
 	for _, p := range s.Projectors {
 		rows = append(rows, []string{p.Projector, fmt.Sprintf("g%d", p.Generation), string(p.State), p.Offset.String(), p.LSN,

@@ -50,7 +50,7 @@ func (ps *pauser) conflictsWith(v *views.View, now *state, known follow.Catalog)
 	for _, problem := range found.Replaced {
 		text := ps.shorten(problem.Error())
 		if !open {
-			text += "; the view is being built from what is there now"
+			text += "; the view continues by itself if its definition still fits"
 		}
 		reasons = append(reasons, text)
 	}
@@ -134,25 +134,13 @@ func (ps *pauser) updateOne(r *runner) {
 	if why := now.refusalOf(v); why != "" && !open {
 		reasons, open = strings.Split(why, "\n"), true
 	} else if why != "" && deployed.checked == now.tables.definitions(v) {
-		reasons = stillBlocking(reasons, why)
+		reasons = follow.StillBlocking(reasons, why)
 	}
 	if len(reasons) > 0 {
-		r.Pause(reasons, pauseHint(reasons, open, now.refusalOf(v) != ""))
+		r.Pause(reasons, follow.PauseHint(reasons, open && !now.tables.catalog(true).OnlyTablesBlock(v), now.refusalOf(v) != ""))
 	} else {
 		r.Resume()
 	}
-}
-
-// pauseHint returns what a person can do about a pause. It returns "" if nothing is needed, or if the reasons name a
-// command. refused means that the view cannot be compiled as it is.
-func pauseHint(reasons []string, open, refused bool) string {
-	if !open || !slices.ContainsFunc(reasons, func(reason string) bool { return !strings.Contains(reason, "`lanternist ") }) {
-		return ""
-	}
-	if refused {
-		return "correct the view's file and run `lanternist apply`"
-	}
-	return "correct the view's file and run `lanternist apply`, or, when the view can go on as it is, `lanternist schemas ack TABLE`"
 }
 
 // onDefinition is called with each new definition before a row of it is stored. Views that do not fit it are then
@@ -211,16 +199,7 @@ func (ps *pauser) tablesChanged(v *views.View, now *state) bool {
 // explainConflicts returns why a view cannot be compiled, with the fix if it is known.
 func (ps *pauser) explainConflicts(v *views.View, err error) error {
 	if reasons, open := ps.conflicts(v); open {
-		return errors.New(strings.Join(stillBlocking(reasons, ps.shorten(err.Error())), "\n"))
+		return errors.New(strings.Join(follow.StillBlocking(reasons, ps.shorten(err.Error())), "\n"))
 	}
 	return err
-}
-
-// stillBlocking returns the reasons of a pause that `lanternist schemas ack` does not end, or else why it has failed.
-func stillBlocking(reasons []string, refusal string) []string {
-	reasons = slices.DeleteFunc(reasons, func(reason string) bool { return strings.Contains(reason, "`lanternist schemas ack ") })
-	if len(reasons) == 0 {
-		return strings.Split(refusal+"; complete the migration or correct the view's file, and run `lanternist apply`", "\n")
-	}
-	return reasons
 }
