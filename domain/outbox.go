@@ -49,11 +49,7 @@ func (o *Outbox) Validate() error {
 func (o *Outbox) in(s *row.Schema) (*written, error) {
 	names := map[string]string{} // by column of the table
 	for _, part := range OutboxColumns {
-		column := part
-		if given := o.Columns[part]; given != "" {
-			column = given
-		}
-		names[column] = part
+		names[o.Column(part)] = part
 	}
 	w := &written{id: -1, typ: -1, version: -1, category: -1, subject: -1, data: -1, trace: -1}
 	for i := range s.Columns {

@@ -28,7 +28,7 @@ func (t *Translator) Gives(e *event.Envelope, wants func(eventType string) bool)
 
 // misses reports whether a reader may miss events in the gap of a table. "" stands for all tables.
 func (t *Translator) misses(table string, wants func(string) bool) bool {
-	if table == "" || table == EventStoreTable || t.outboxes[table] != nil { // rows can have any type
+	if table == "" || table == EventStoreTable || t.isOutbox(table) { // rows can have any type
 		return true
 	}
 	namespace, name, _ := strings.Cut(table, ".")

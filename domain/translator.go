@@ -28,6 +28,9 @@ type Config struct {
 	// Tables returns the captured tables as they are now. The first definition of each counts. Rows that are older than
 	// a column get its default from there. Default none: such rows do not have the column.
 	Tables func() []*row.Schema
+	// Versions returns all definitions of a table, the oldest first. With it, outboxes follow renames of their tables
+	// and columns. Default none: only names count.
+	Versions func(oid uint32) []*row.Schema
 	// See returns the form of an event that the translator uses, also for events that it only reads because of another
 	// one. Default: the event as it is.
 	See func(event.Event) (event.Event, error)
@@ -42,6 +45,7 @@ type Translator struct {
 	contracts *contracts.Registry // nil: nothing is promised
 	strict    bool                // see Config.Strict
 	current   func() []*row.Schema
+	versions  func(oid uint32) []*row.Schema         // may be nil
 	see       func(event.Event) (event.Event, error) // nil: as they are
 	tables    sync.Map                               // *row.Schema → *meaning
 	withData  sync.Map                               // withVersion → *boundData
@@ -54,7 +58,7 @@ type Translator struct {
 func New(cfg Config, source event.Source, j *journal.Journal) (*Translator, error) {
 	t := &Translator{
 		source: source, journal: j, outboxes: map[string]*Outbox{ownOutbox: {Table: ownOutbox}}, rules: map[string][]*Rule{}, current: cfg.Tables, see: cfg.See,
-		contracts: cfg.Contracts, strict: cfg.Strict, writes: writes{tables: map[string]bool{}},
+		contracts: cfg.Contracts, strict: cfg.Strict, versions: cfg.Versions, writes: writes{tables: map[string]bool{}},
 	}
 	var errs []error
 	for i := range cfg.Outboxes {
@@ -197,7 +201,7 @@ func (t *Translator) meaning(s *row.Schema) *meaning {
 	m.rules = t.bind(s, m.now)
 	m.partial = slices.ContainsFunc(m.rules, func(r boundRule) bool { return r.broken != nil })
 	name := s.QualifiedName()
-	if o := t.outboxes[name]; o != nil {
+	if o := t.outboxOf(s); o != nil {
 		m.outbox = true
 		m.written, m.broken = o.in(s)
 	} else if name == EventStoreTable {

@@ -45,6 +45,8 @@ type Parts struct {
 	Letters *deadletter.Store
 	// Load returns the progress of the first load. It may be nil.
 	Load func() LoadStatus
+	// Warnings returns Status.Warnings. It may be nil.
+	Warnings func() []string
 	// Translator makes envelopes of the journal's events.
 	Translator *domain.Translator
 	// Consumers are the configured consumers of events. Optional.
@@ -108,15 +110,16 @@ type Parts struct {
 
 // Server is the API.
 type Server struct {
-	cfg     *Config
-	views   *servedViews
-	source  Source
-	journal *journal.Journal
-	mirror  *mirror.Mirror
-	letters *deadletter.Store
-	load    func() LoadStatus
-	sinks   func() []projectors.SinkStatus
-	log     *slog.Logger
+	cfg      *Config
+	views    *servedViews
+	source   Source
+	journal  *journal.Journal
+	mirror   *mirror.Mirror
+	letters  *deadletter.Store
+	load     func() LoadStatus
+	warnings func() []string
+	sinks    func() []projectors.SinkStatus
+	log      *slog.Logger
 
 	consumers    *consumers.Set
 	objects      func() Objects
@@ -158,7 +161,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	objects := parts.allObjects()
 	s := &Server{
 		cfg: &cfg, views: &servedViews{objects: objects, cfg: &cfg, mirror: parts.Mirror, log: log}, source: parts.Source, journal: parts.Journal, mirror: parts.Mirror,
-		letters: parts.Letters, load: parts.Load, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
+		letters: parts.Letters, load: parts.Load, warnings: parts.Warnings, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
 		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),
 		waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),

@@ -49,6 +49,8 @@ type Status struct {
 	Waiting     int                `json:"waiting" doc:"Requests that wait for a token."`
 	// Disks is usually empty.
 	Disks []disk.Waiting `json:"disks" doc:"Stores that wait for room on their disk, or for a file descriptor. Until there is some, no new changes arrive, but documents can be read."`
+	// Warnings is usually absent.
+	Warnings []string `json:"warnings,omitempty" doc:"Outboxes that differ from their tables, each with its fix."`
 	// Cluster is absent without a cluster.
 	Cluster *ClusterStatus `json:"cluster,omitempty" doc:"The nodes of the cluster and their duties."`
 }
@@ -198,6 +200,9 @@ func (s *Server) Status() Status {
 	}
 	if s.load != nil {
 		status.Load = s.load()
+	}
+	if s.warnings != nil {
+		status.Warnings = s.warnings()
 	}
 	status.Sinks = []projectors.SinkStatus{}
 	if s.sinks != nil {

@@ -120,6 +120,9 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	printReady(a.stdout, s)
 	printSource(a.stdout, &s.Source)
 	printSlot(a.stdout, s.Source.Slot)
+	for _, w := range s.Warnings {
+		fmt.Fprintf(a.stdout, "WARNING  %s\n", escape.Line(w))
+	}
 	for _, w := range s.Disks {
 		fmt.Fprintf(a.stdout, "DISK     %s waits since %s for %s: %s\n", w.Store, w.Since.Local().Format(time.DateTime), w.Path, w.Error)
 	}

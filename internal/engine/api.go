@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -35,7 +36,7 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	translator, err := events.NewTranslator(n.cfg, n.contracts, n.host.Source, n.stores.Journal, n.host.TablesNow)
+	translator, err := events.NewTranslator(n.cfg, n.contracts, n.host.Source, n.stores.Journal, n.stores.Registry, n.host.TablesNow)
 	if err != nil {
 		return nil, err
 	}
@@ -47,7 +48,8 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	}
 	// A table may have changed since a rule was written. This does not stop the daemon. If the rule cannot make an event,
 	// the metadata of the change's event lists the problem.
-	if err := events.Check(n.cfg, n.contracts, n.state.get().tables.captured()); err != nil {
+	current, _ := follow.OutboxesOf(n.cfg, n.stores.Registry).Current(n.cfg, n.state.get().tables.captured())
+	if err := events.Check(current, n.contracts, n.state.get().tables.captured()); err != nil {
 		n.log.Error("declared events do not fit the tables; see: lanternist check", "error", err)
 	}
 	cfg := apiConfig(n.cfg, n.options.Version, n.options.access)
@@ -66,6 +68,9 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 		Load: n.LoadStatus, Metrics: registry, EventStore: store,
 		Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
 		Translator: translator, Consumers: n.host.consumers,
+		Warnings: func() []string {
+			return events.OutboxWarnings(n.cfg, n.stores.Registry, n.state.get().tables.captured())
+		},
 	}
 	confirmer := newConfirmer(n)
 	parts.Confirmer, parts.RunConfirmer = confirmer, confirmer.Run

@@ -45,6 +45,9 @@ func (h *host) logTableWarnings(ctx context.Context) {
 			for _, p := range events.CheckNames(&cfg, h.Contracts, tables) {
 				lines = append(lines, line{"event type or column not known", "detail", p.What})
 			}
+			for _, w := range events.OutboxWarnings(&cfg, h.Registry, tables) {
+				lines = append(lines, line{"outbox differs from its table", "detail", w})
+			}
 			for _, l := range lines {
 				if !slices.Contains(logged, l) {
 					h.Logger.Warn(l.message, l.key, l.value)

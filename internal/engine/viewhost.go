@@ -184,7 +184,7 @@ func (h *viewHost) newAPI(ctx context.Context) (*httpapi.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	translator, err := events.NewTranslator(s.cfg, s.contracts, lineage.Source, s.Journal, s.capture.Tables)
+	translator, err := events.NewTranslator(s.cfg, s.contracts, lineage.Source, s.Journal, s.Registry, s.capture.Tables)
 	err = errors.Join(err, projectors.Register(registry, h.state.heldProjectors, func() []projectors.Status { return nil }),
 		deadletter.Register(registry, s.Letters), projectors.RegisterSinks(registry, s.Sinks.Statuses), RegisterSummaries(registry, s.Mirror))
 	if err != nil {

@@ -51,7 +51,9 @@ func New(s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, err
 // roleOf returns what the rows of a table mean to consumers.
 func (s *Source) roleOf(table *row.Schema) ingest.Role {
 	name := table.QualifiedName()
-	isNamed := func(o config.Outbox) bool { return o.Table == name }
+	isNamed := func(o config.Outbox) bool {
+		return o.Table == name || s.cfg.Source.Follows() && (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Versions(table.OID))
+	}
 	switch {
 	case domain.IsEventStore(table):
 		return ingest.EventStore

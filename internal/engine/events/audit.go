@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/projectors/stream"
 )
@@ -65,7 +66,7 @@ func newAuditing(h *kind.Host) (*auditing, error) {
 	if err != nil {
 		return nil, err
 	}
-	declared.Contracts, declared.Tables = h.Contracts, h.TablesNow
+	declared.Contracts, declared.Tables, declared.Versions = h.Contracts, h.TablesNow, follow.Versions(h.Config, h.Registry)
 	parts := audit.Parts{Client: h.Sinks.Elasticsearch(), Journal: h.Journal, Source: h.Source, Sealer: h.Sealing.Sealer}
 	if parts.Translator, err = domain.New(declared, parts.Source, h.Journal); err != nil {
 		return nil, err

@@ -8,19 +8,24 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
 // NewTranslator returns a translator of the journal's events into those that consumers see. It uses the outboxes and
 // rules of the configuration. tables returns the captured tables.
-func NewTranslator(cfg *config.Config, types *contracts.Registry, source event.Source, j *journal.Journal, tables func() []*row.Schema) (*domain.Translator, error) {
+func NewTranslator(cfg *config.Config, types *contracts.Registry, source event.Source, j *journal.Journal, registry *schemas.Registry,
+	tables func() []*row.Schema,
+) (*domain.Translator, error) {
 	d, err := DeclaredRules(cfg)
 	if err != nil {
 		return nil, err
 	}
-	d.Contracts, d.Tables = types, tables
+	d.Contracts, d.Tables, d.Versions = types, tables, follow.Versions(cfg, registry)
 	return domain.New(d, source, j)
 }
 
@@ -60,4 +65,18 @@ func Check(cfg *config.Config, types *contracts.Registry, tables []*row.Schema) 
 		errs = append(errs, domain.CheckRules(d.Rules, tables), domain.CheckOutboxes(d.Outboxes, tables), checkFromExisting(cfg, tables))
 	}
 	return errors.Join(errs...)
+}
+
+// OutboxWarnings returns where events.outbox differs from the captured tables, each with its fix. It does no I/O.
+func OutboxWarnings(cfg *config.Config, registry *schemas.Registry, tables []*row.Schema) (warnings []string) {
+	current, differences := follow.OutboxesOf(cfg, registry).Current(cfg, tables)
+	for _, d := range differences {
+		warnings = append(warnings, d.What+": "+d.Fix)
+	}
+	for _, o := range current.Events.Outbox {
+		for _, err := range kind.Flatten(domain.CheckOutboxes([]domain.Outbox{{Table: o.Table, Columns: o.Columns}}, tables)) {
+			warnings = append(warnings, err.Error())
+		}
+	}
+	return warnings
 }

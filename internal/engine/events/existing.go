@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/consumers"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/existing"
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/projectors/stream"
@@ -33,7 +34,8 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 	} else {
 		tables := func() []existing.Table {
 			now := c.State()
-			return existingTables(c.Config, now.CapturedTables(), now.TableProblems())
+			current, _ := follow.OutboxesOf(c.Config, c.Registry).Current(c.Config, now.CapturedTables())
+			return existingTables(current, now.CapturedTables(), now.TableProblems())
 		}
 		sender, err = existing.Open(ctx, existing.Config{Consumer: spec.name, Projector: spec.projector, Selection: selection},
 			existing.Parts{Mirror: c.Mirror, Journal: c.Journal, Control: c.Control, Tables: tables}, c.Logger)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/domain"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -110,6 +111,6 @@ func hasVersion(types *contracts.Registry, name string, version int) bool {
 // NewTranslator returns a translator with the rules of the start.
 func (r *Rules) NewTranslator(h *kind.Host) (*domain.Translator, error) {
 	cfg := r.Config
-	cfg.Tables = h.TablesNow
+	cfg.Tables, cfg.Versions = h.TablesNow, follow.Versions(h.Config, h.Registry)
 	return domain.New(cfg, h.Source, h.Journal)
 }
