@@ -61,7 +61,8 @@ func (n *Daemon) Deployed() *plan.Deployment {
 	}
 	deployed.Settings, _ = kind.Settings(inForce) // it has succeeded before
 	deployed.Access, deployed.Searches = n.options.access.Describe(), n.options.access.DescribeSearches()
-	deployed.Names = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).WithPersonal(n.cfg.Privacy, n.stores.Registry).Text()
+	deployed.Names = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).WithPersonal(n.cfg.Privacy, n.stores.Registry).
+		WithOutboxes(n.cfg, n.stores.Registry).Text()
 	return deployed
 }
 

@@ -64,7 +64,9 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	if err != nil {
 		types = nil // CheckContracts has reported it
 	}
-	add("events", events.Check(cfg, types, catalog))
+	current, renames := currentOutboxes(ctx, cfg, daemon, catalog)
+	problems = append(problems, renames...)
+	add("events", events.Check(current, types, catalog))
 	declared, err := events.DeclaredFolds(cfg, types, catalog)
 	problems = append(problems, foldProblems(cfg, err)...)
 	problems = append(problems, events.Warnings(cfg, catalog)...)

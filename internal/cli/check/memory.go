@@ -63,6 +63,18 @@ func currentTables(ctx context.Context, cfg *config.Config, daemon *daemonQuery,
 	return names, warnings
 }
 
+// currentOutboxes returns the configuration with the outboxes that the daemon reads, and what migrations have changed.
+func currentOutboxes(ctx context.Context, cfg *config.Config, daemon *daemonQuery, catalog []*row.Schema) (_ *config.Config, warnings []kind.Problem) {
+	if len(catalog) == 0 {
+		return cfg, nil
+	}
+	current, differences := daemon.memory(ctx, cfg).Outboxes.Current(cfg, catalog)
+	for _, d := range differences {
+		warnings = append(warnings, kind.Problem{Where: "events", What: d.What, Fix: d.Fix, Warning: true})
+	}
+	return current, warnings
+}
+
 // viewDifferences warns of each name in a view that the database no longer has.
 func viewDifferences(compiled []*views.View, catalog []*row.Schema) (warnings []kind.Problem) {
 	latest := map[uint32]*row.Schema{}

@@ -19,6 +19,7 @@ import (
 type Memory struct {
 	Tables   Tables                `json:"tables,omitempty"`
 	Views    map[string]Remembered `json:"views,omitempty"`
+	Outboxes Outboxes              `json:"outboxes,omitempty"`
 	Personal Personal              `json:"personal,omitzero"`
 }
 
@@ -59,12 +60,18 @@ func ReadMemory(ctx context.Context, store control.Store, cfg *config.Config) (M
 		}
 		return nil
 	})
-	return Remember(deployed, cfg.Source.Follows(), registry).WithPersonal(cfg.Privacy, registry), err
+	return Remember(deployed, cfg.Source.Follows(), registry).WithOutboxes(cfg, registry).WithPersonal(cfg.Privacy, registry), err
+}
+
+// WithOutboxes adds what commands need to read events.outbox.
+func (m Memory) WithOutboxes(cfg *config.Config, registry *schemas.Registry) Memory {
+	m.Outboxes = OutboxesOf(cfg, registry)
+	return m
 }
 
 // Text returns the memory as JSON, or "" if it knows nothing.
 func (m Memory) Text() string {
-	if len(m.Tables) == 0 && len(m.Views) == 0 && len(m.Personal.Tables) == 0 {
+	if len(m.Tables) == 0 && len(m.Views) == 0 && len(m.Outboxes) == 0 && len(m.Personal.Tables) == 0 {
 		return ""
 	}
 	text, _ := json.Marshal(m) // texts and numbers do not fail
