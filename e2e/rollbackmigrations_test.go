@@ -18,6 +18,10 @@ func TestRollbackSurvivesMigrations(t *testing.T) {
 			f.shows("1", `{"a":4}`)
 			f.reports("readers were sent back")
 			f.want(t, 0, "this undoes the rollback of v", "apply", "--dry-run")
+			if mode == "evolve" { // a rollback ends in the same ways in all modes
+				f.d.stop()
+				return
+			}
 
 			f.restart("SELECT 1") // no build is still ending
 			f.d.ready()

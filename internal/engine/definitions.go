@@ -220,7 +220,7 @@ func (d *definitions) liveGeneration(ctx context.Context, v *views.View, sink st
 	defer cancel()
 	var store projectors.Store
 	if redis := d.stores.Sinks.Redis(); sink == sinks.Cache && redis != nil {
-		store = redis.Store(anyCacheView{v})
+		store = redis.Store(sinks.AnyCacheView{View: v})
 	} else {
 		store = d.place(v, sink).Store
 	}
@@ -231,9 +231,3 @@ func (d *definitions) liveGeneration(ctx context.Context, v *views.View, sink st
 	live, _ := sinks.LiveGeneration(generations)
 	return live
 }
-
-// anyCacheView is a view that may have no cache section. Its store in Redis can only list generations.
-type anyCacheView struct{ cache.View }
-
-// Cache implements cache.View.
-func (anyCacheView) Cache() *views.CacheOptions { return &views.CacheOptions{} }
