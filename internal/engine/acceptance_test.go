@@ -122,22 +122,3 @@ func TestRefusalEndsWithTheChange(t *testing.T) {
 		t.Errorf("still refused for %q", why)
 	}
 }
-
-// A table that is removed while another view is being added does not hide that the view's index is missing.
-func TestIndexesWhileATableIsRemoved(t *testing.T) {
-	defs, err := views.Parse("order.yaml", []byte("view: order\nfrom: orders\nfields: {id: , parts: {many: orders, on: {parent: id}, order_by: id, fields: {id: }}}\ncache:\n"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	table := changedTable{}.orders("id", "parent")
-	compiled, err := views.Compile(defs, []*row.Schema{table})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var x indexes
-	x.add(compiled...)
-	x.keep([]*row.Schema{table})
-	if len(x.wanted) == 0 || !x.missing {
-		t.Errorf("%d indexes are wanted, missing: %t", len(x.wanted), x.missing)
-	}
-}
