@@ -2,6 +2,7 @@ package cdc
 
 import (
 	"context"
+	"math"
 	"slices"
 	"time"
 
@@ -101,12 +102,12 @@ func adopt(table, from *row.Schema) {
 	table.Width = from.Width
 	for i := range table.Columns {
 		c, f := &table.Columns[i], &from.Columns[i]
-		c.NotNull, c.Number, c.Missing = f.NotNull, f.Number, f.Missing
+		c.NotNull, c.Number, c.Likely, c.Missing = f.NotNull, f.Number, f.Likely, f.Missing
 	}
 }
 
 // deduce numbers the columns of a definition that was valid for a time between the known ones. A column must have the
-// same number in all definitions that have it, and the numbers must ascend. Otherwise no column is numbered.
+// same number in all definitions that have it, and the numbers must ascend. Otherwise they are only guessed.
 func deduce(table *row.Schema, candidates []*row.Schema) {
 	numbers := make([]int16, len(table.Columns))
 	last := int16(0)
@@ -133,14 +134,30 @@ func deduce(table *row.Schema, candidates []*row.Schema) {
 		last = numbers[i]
 	}
 	if last < 0 {
-		for i := range table.Columns {
-			table.Columns[i].Missing = nil
-		}
+		guessNumbers(table, candidates)
 		return
 	}
 	table.Width = deducedWidth(last, candidates)
 	for i := range table.Columns {
 		table.Columns[i].Number = numbers[i]
+	}
+}
+
+// guessNumbers gives each column the number of the first candidate's that has its name and type, and fits its position.
+func guessNumbers(table *row.Schema, candidates []*row.Schema) {
+	highest := math.MaxInt16
+	for i := len(table.Columns) - 1; i >= 0; i, highest = i-1, highest-1 {
+		c := &table.Columns[i]
+		c.Missing = nil
+		fits := func(have row.Column) bool {
+			return sameColumn(&have, c) && i < int(have.Number) && int(have.Number) <= highest
+		}
+		for _, s := range candidates {
+			if at := slices.IndexFunc(s.Columns, fits); at >= 0 {
+				c.Likely, c.Missing, highest = s.Columns[at].Number, s.Columns[at].Missing, int(s.Columns[at].Number)
+				break
+			}
+		}
 	}
 }
 

@@ -15,3 +15,21 @@ func TestDeduceWithANewerKnownDefinition(t *testing.T) {
 		t.Errorf("the later column has the presence %v, want %v", presence, row.NotYet)
 	}
 }
+
+func TestDeduceWithAnUnseenColumn(t *testing.T) {
+	first := &row.Schema{Width: 3, Columns: []row.Column{{Name: "replaced", Number: 1}, {Name: "old", Number: 2}, {Name: "again", Number: 3}}}
+	now := &row.Schema{Width: 5, Columns: []row.Column{{Name: "renamed", Number: 2}, {Name: "again", Number: 4}, {Name: "replaced", Number: 5}}}
+	sent := &row.Schema{Columns: []row.Column{{Name: "replaced"}, {Name: "renamed"}, {Name: "again"}, {Name: "unseen"}}}
+	deduce(sent, []*row.Schema{now, first})
+	for i, want := range []int16{1, 2, 4, 0} {
+		if c := sent.Columns[i]; c.Likely != want || c.Number != 0 {
+			t.Errorf("%s has the number %d and the likely number %d, want 0 and %d", c.Name, c.Number, c.Likely, want)
+		}
+	}
+	if at, _ := sent.Locate(&first.Columns[1]); at != 1 {
+		t.Errorf("the column is found at %d under its old name, want 1", at)
+	}
+	if _, presence := first.Locate(&sent.Columns[2]); presence != row.NotYet {
+		t.Errorf("the column that was added again has the presence %v in old rows, want %v", presence, row.NotYet)
+	}
+}

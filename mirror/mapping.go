@@ -14,7 +14,7 @@ type origin struct {
 
 // originOf returns where column c is in rows of s.
 func originOf(c *row.Column, s *row.Schema) origin {
-	at, presence := s.Place(c)
+	at, presence := s.Locate(c)
 	if presence == row.NotYet || presence == row.Nameless {
 		return origin{at: -1, missing: c.Default()}
 	}

@@ -1,5 +1,7 @@
 package row
 
+import "cmp"
+
 // Presence describes what one version of a table has of a column of another version.
 type Presence uint8
 
@@ -29,6 +31,18 @@ func (s *Schema) Place(c *Column) (int, Presence) {
 		return -1, NotYet
 	}
 	return -1, Dropped
+}
+
+// Locate is like Place, but prefers likely numbers to names. So all readers of a row find the same value, whichever name
+// they know the column by. A guess may be wrong, and must not decide whether a value is protected.
+func (s *Schema) Locate(c *Column) (int, Presence) {
+	number := cmp.Or(c.Number, c.Likely)
+	for i := 0; s.Width == 0 && number != 0 && i < len(s.Columns); i++ {
+		if s.Columns[i].Likely == number {
+			return i, Present
+		}
+	}
+	return s.Place(&Column{Name: c.Name, Number: number})
 }
 
 // Default returns the value of the column in a row that was written before the column was added.

@@ -60,6 +60,8 @@ type Column struct {
 	NotNull bool   `json:"not_null,omitempty"`
 	// Number is pg_attribute.attnum: the column's identity, stable over renames and never given again. 0: not known.
 	Number int16 `json:"number,omitempty"`
+	// Likely is a guess of Number if that is not known, or 0. Only Locate uses it.
+	Likely int16 `json:"likely,omitempty"`
 	// Missing is the value that rows have which were written before the column was added, in text form
 	// (pg_attribute.attmissingval); nil: null.
 	Missing *string `json:"missing,omitempty"`

@@ -145,7 +145,7 @@ func (o *object) layout(s *row.Schema) *layout {
 
 // place finds a slot's column.
 func (l *layout) place(i int, s *slot) {
-	at, presence := l.schema.Place(&s.column)
+	at, presence := l.schema.Locate(&s.column)
 	l.missing[i] = row.Value{Kind: row.Null}
 	for len(l.slots) <= at {
 		l.slots = append(l.slots, -1)
@@ -156,7 +156,7 @@ func (l *layout) place(i int, s *slot) {
 		l.slots[at] = int32(i)
 	}
 	switch {
-	case presence == row.NotYet:
+	case presence == row.NotYet || presence == row.Nameless:
 		l.missing[i] = s.column.Default()
 	case presence == row.Dropped:
 		l.gone = fmt.Errorf("%w: column %s of %s no longer exists", ErrMisfit, s.name, l.schema.QualifiedName())
