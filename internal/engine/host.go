@@ -70,8 +70,13 @@ func (s *state) HasTables(tables []*row.Schema) bool {
 	return !slices.ContainsFunc(tables, func(t *row.Schema) bool { return s.tables.latest[t.OID] == nil })
 }
 
-// TableProblems implements kind.State.
-func (s *state) TableProblems() map[string]string { return s.tables.problems }
+// TableProblem implements kind.State.
+func (s *state) TableProblem(t *row.Schema) string {
+	if _, ok := s.tables.unconfirmed[t.OID]; ok { // the stream's definition may be older than the loaded rows
+		return "the table's definition is being checked"
+	}
+	return s.tables.problems[t.QualifiedName()]
+}
 
 // ObjectStatus implements kind.State.
 func (s *state) ObjectStatus(name string) kind.ObjectStatus {

@@ -31,7 +31,7 @@ type tableSet struct {
 	// dropped.
 	successors map[uint32]*row.Schema
 	replaced   map[uint32]bool // by OID, dropped tables that are still stored, and were replaced or lost their schema
-	// unconfirmed has the OIDs of the tables that have got a new definition since ingest last reported all tables.
+	// unconfirmed has the OIDs of the tables whose definition ingest has not reported. It is true until the next report.
 	unconfirmed map[uint32]bool
 	problems    map[string]string // by name of table, why its changes cannot be followed
 	// newest is the highest ID among the definitions that were added to the set or registered at the start.
@@ -70,9 +70,9 @@ func (t tableSet) without(oid uint32) tableSet {
 
 // withNew returns the set with a definition that was just registered.
 func (t tableSet) withNew(s *row.Schema) tableSet {
-	unconfirmed := map[uint32]bool{s.OID: true}
+	unconfirmed := map[uint32]bool{}
 	maps.Copy(unconfirmed, t.unconfirmed)
-	t.unconfirmed = unconfirmed
+	t.unconfirmed, unconfirmed[s.OID] = unconfirmed, true
 	return t.with(s)
 }
 
@@ -83,12 +83,12 @@ func (t tableSet) withNew(s *row.Schema) tableSet {
 func (t tableSet) observed(states []ingest.TableState) (_ tableSet, stale bool) {
 	t = t.with()
 	t.successors, t.problems = map[uint32]*row.Schema{}, map[string]string{}
-	replaced := map[uint32]bool{}
+	replaced, unconfirmed := map[uint32]bool{}, map[uint32]bool{}
 	maps.Copy(replaced, t.replaced)
 	t.replaced = replaced
 	for _, state := range states {
 		if known := t.latest[state.OID]; t.unconfirmed[state.OID] && known != nil && state.Now != nil && known.ID != state.Now.ID {
-			stale = true
+			stale, unconfirmed[state.OID] = true, false
 		} else {
 			t.latest[state.OID] = state.Now
 		}
@@ -103,7 +103,7 @@ func (t tableSet) observed(states []ingest.TableState) (_ tableSet, stale bool) 
 			t.problems[state.Now.QualifiedName()] = state.Problem
 		}
 	}
-	t.unconfirmed = nil
+	t.unconfirmed = unconfirmed
 	return t, stale
 }
 

@@ -35,7 +35,11 @@ func (c *consumerObjects) openSender(ctx context.Context, spec *consumerSpec) (*
 		tables := func() []existing.Table {
 			now := c.State()
 			current, _ := follow.OutboxesOf(c.Config, c.Registry).Current(c.Config, now.CapturedTables())
-			return existingTables(current, now.CapturedTables(), now.TableProblems())
+			all := existingTables(current, now.CapturedTables())
+			for i := range all {
+				all[i].Problem = now.TableProblem(all[i].Schema)
+			}
+			return all
 		}
 		sender, err = existing.Open(ctx, existing.Config{Consumer: spec.name, Projector: spec.projector, Selection: selection},
 			existing.Parts{Mirror: c.Mirror, Journal: c.Journal, Control: c.Control, Tables: tables}, c.Logger)
@@ -73,12 +77,12 @@ func existingSelection(c *config.Consumer) (existing.Selection, error) {
 }
 
 // existingTables describes captured tables. problems has those that are not followed, by name.
-func existingTables(cfg *config.Config, captured []*row.Schema, problems map[string]string) []existing.Table {
+func existingTables(cfg *config.Config, captured []*row.Schema) []existing.Table {
 	tables := make([]existing.Table, len(captured))
 	for i, s := range captured {
 		name := s.QualifiedName()
 		outbox := name == "lanternist.outbox" || slices.ContainsFunc(cfg.Events.Outbox, func(o config.Outbox) bool { return o.Table == name })
-		tables[i] = existing.Table{Schema: s, Problem: problems[name], HasEvents: outbox || name == domain.EventStoreTable}
+		tables[i] = existing.Table{Schema: s, HasEvents: outbox || name == domain.EventStoreTable}
 	}
 	return tables
 }
@@ -93,7 +97,7 @@ func checkFromExisting(cfg *config.Config, captured []*row.Schema) error {
 		}
 		selection, err := existingSelection(&c)
 		if err == nil {
-			_, err = selection.Choose(existingTables(cfg, captured, nil), nil)
+			_, err = selection.Choose(existingTables(cfg, captured), nil)
 		}
 		if err != nil {
 			errs = append(errs, fromExistingError(name, err))

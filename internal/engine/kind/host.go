@@ -54,8 +54,8 @@ type State interface {
 	UsableTables() []*row.Schema
 	// HasTables reports whether all of some tables are captured.
 	HasTables([]*row.Schema) bool
-	// TableProblems returns why the changes of tables cannot be followed, by their names.
-	TableProblems() map[string]string
+	// TableProblem returns why the rows of a captured table cannot be relied on now, or "".
+	TableProblem(*row.Schema) string
 
 	// ObjectStatus returns the zero value for an unknown name.
 	ObjectStatus(name string) ObjectStatus
