@@ -38,7 +38,10 @@ func (t *Tables) readHolders(ctx context.Context, shapes map[uint32]*cdc.Shape) 
 			tables = append(tables, shapes[oid].Definition)
 		}
 	}
-	unchecked := slices.DeleteFunc(slices.Clone(t.initial), func(s *row.Schema) bool { return !isOutdated(shapes[s.OID]) })
+	first := slices.Min(append(slices.Collect(maps.Values(t.captured.since)), never)) // later tables claim their names
+	unchecked := slices.DeleteFunc(slices.Clone(t.initial), func(s *row.Schema) bool {
+		return !isOutdated(shapes[s.OID]) || t.captured.since[s.OID] > first
+	})
 	for _, s := range append(tables, unchecked...) { // these may be replaced before their first check
 		if t.admitted(s) && t.holders[holderKey(s)] == 0 {
 			if err := t.putHolder(ctx, s); err != nil {
@@ -66,7 +69,7 @@ func (t *Tables) claimName(ctx context.Context, table *row.Schema) error {
 	if former != 0 || t.isOfNewTenant(table) {
 		task := recoveryTask{Why: "another table has taken its name", Hole: true, Resend: true, Replaces: former}
 		if former == 0 {
-			task.Why, task.New = "it is a new table of a tenant", t.shapes[table.OID] == nil
+			task.Why, task.New = "it is a new table of a tenant", !slices.ContainsFunc(t.registry.Versions(table.OID), t.holdsName)
 		}
 		if r := t.unfinished(former); r != nil && r.task.Resend {
 			task.Replaces = 0 // consumers never got all of its rows
@@ -87,9 +90,17 @@ func (t *Tables) isOfNewTenant(table *row.Schema) bool {
 		if err != nil || !tablename.HasSchemaPattern(name) || !matches(table) { // Open has checked the names
 			return false
 		}
-		return slices.ContainsFunc(slices.Collect(maps.Values(t.shapes)), func(s *cdc.Shape) bool { return matches(s.Definition) })
+		wasInUse := func(s *row.Schema) bool { return matches(s) && t.holdsName(s) }
+		for oid, since := range t.captured.since {
+			if (oid == table.OID || since < t.captured.since[table.OID]) && slices.ContainsFunc(t.registry.Versions(oid), wasInUse) {
+				return true
+			}
+		}
+		return false
 	})
 }
+
+func (t *Tables) holdsName(s *row.Schema) bool { return t.holders[holderKey(s)] == s.OID }
 
 // isReplaced reports whether a task still needs the rows of a table whose name another one has taken.
 func (t *Tables) isReplaced(oid uint32) bool {

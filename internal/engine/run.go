@@ -61,7 +61,7 @@ type Daemon struct {
 // newDaemon creates the parts that run, and starts none of them. The API closes the listener; if it is nil, the API
 // opens its own.
 func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
-	c, err := capture.New(d.source, d.state.get().tables.captured(), d.folds)
+	c, err := capture.New(context.Background(), d.source, d.state.get().tables.captured(), d.folds)
 	if err != nil {
 		return nil, err
 	}

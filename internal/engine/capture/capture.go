@@ -28,8 +28,9 @@ type Capture struct {
 	slots  slotWatch
 }
 
-// New creates the parts and starts none of them. tables are the captured ones. deriver may be nil.
-func New(s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, error) {
+// New creates the parts and starts none of them. tables are the captured ones. deriver may be nil. It stores which
+// tables have which names before a consumer begins, so that every later replacement is noticed.
+func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, error) {
 	open := s.stores
 	reader, err := cdc.NewReader(s.Config(), open.Registry, s.log)
 	if err != nil {
@@ -45,7 +46,7 @@ func New(s *Source, tables []*row.Schema, deriver ingest.Deriver) (*Capture, err
 	}, reader, open.Journal, open.Mirror, open.Control, s.log)
 	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
-	return c, nil
+	return c, c.Tables.Open(ctx)
 }
 
 // roleOf returns what the rows of a table mean to consumers.
@@ -90,9 +91,6 @@ type Hooks struct {
 
 // Run reads the source, loads missing tables and maintains journal and mirror, until the context ends or a part fails.
 func (c *Capture) Run(ctx context.Context, hooks Hooks) error {
-	if err := c.Tables.Open(ctx); err != nil {
-		return err
-	}
 	s := c.source
 	s.stores.Registry.OnNew(func(def *row.Schema) {
 		hooks.OnDefinition(def)
