@@ -57,21 +57,26 @@ func (s *Shape) rewritten(was *Shape, ask probe) (Rewrite, error) {
 	if err != nil {
 		return Rewrite{}, err
 	}
-	ofLabels := s.renamedLabel(was)
+	ofTypes := s.changedType(was)
 	ofPartitions, bounds, err := s.rewrittenPartitions(was, ask)
-	found := Rewrite{Why: cmp.Or(ofColumns, ofLabels, ofPartitions)}
+	found := Rewrite{Why: cmp.Or(ofColumns, ofTypes, ofPartitions)}
 	switch {
 	case found.Why == "":
 	case ofPartitions == "":
-		found.Columns = s.writtenColumns(was, ofLabels != "")
+		found.Columns = s.writtenColumns(was, ofTypes != "")
 	case found.Why == ofPartitions && s.Attributes == was.Attributes && len(bounds) <= scopeBounds:
 		found.Scope = newScope(s.Definition, s.PartitionColumn, bounds)
 	}
 	return found, err
 }
 
-// renamedLabel is the part of rewritten that compares enums.
-func (s *Shape) renamedLabel(was *Shape) string {
+// changedType is the part of rewritten that compares enums and composite types.
+func (s *Shape) changedType(was *Shape) string {
+	for composite, numbers := range was.Composites {
+		if now, ok := s.Composites[composite]; ok && now != numbers {
+			return "an attribute of a composite type was added or dropped"
+		}
+	}
 	for label, text := range was.Labels {
 		if now, ok := s.Labels[label]; ok && now != text {
 			return fmt.Sprintf("label %q of an enum is now %q", text, now)
@@ -85,9 +90,9 @@ func (s *Shape) renamedLabel(was *Shape) string {
 	return ""
 }
 
-// writtenColumns returns the numbers of the columns that were altered or are newly captured, and those of all enums if
-// labels is true. It returns nil if one is part of the key.
-func (s *Shape) writtenColumns(was *Shape, labels bool) (numbers []int16) {
+// writtenColumns returns the numbers of the columns that were altered or are newly captured. If types is true, it adds
+// those whose text may depend on an enum or a composite type. It returns nil if one is part of the key.
+func (s *Shape) writtenColumns(was *Shape, types bool) (numbers []int16) {
 	for number, xid := range s.Written {
 		if was.Written[number] != xid {
 			numbers = append(numbers, number)
@@ -95,7 +100,7 @@ func (s *Shape) writtenColumns(was *Shape, labels bool) (numbers []int16) {
 	}
 	for i := range s.Definition.Columns {
 		c := &s.Definition.Columns[i]
-		if _, presence := was.Definition.Place(c); presence != row.Present || labels && c.Type.Element().Class == row.Enum {
+		if _, presence := was.Definition.Place(c); presence != row.Present || types && mayChangeText(&c.Type) {
 			numbers = append(numbers, c.Number)
 		}
 		if slices.Contains(s.Definition.Key, i) && slices.Contains(numbers, c.Number) {
@@ -104,6 +109,11 @@ func (s *Shape) writtenColumns(was *Shape, labels bool) (numbers []int16) {
 	}
 	slices.Sort(numbers)
 	return slices.Compact(numbers)
+}
+
+// mayChangeText reports whether ALTER TYPE can change the text of stored values.
+func mayChangeText(t *row.Type) bool {
+	return slices.Contains([]row.Class{row.Enum, row.Composite, row.Range}, t.Element().Class)
 }
 
 // rewrittenPartitions is the part of rewritten that compares partitions. It also returns the bounds of those that have

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -46,6 +45,9 @@ type Shape struct {
 	Labels map[uint32]string `json:"labels,omitempty"`
 	// LabelsWritten has the transaction that last wrote each label. It shows a rename that was taken back.
 	LabelsWritten map[uint32]uint32 `json:"labels_written,omitempty"`
+	// Composites has the numbers of the attributes of the composite types that columns use, by pg_type.typrelid. A
+	// dropped attribute has a negative one.
+	Composites map[uint32]string `json:"composites,omitempty"`
 	// Uncovered reports that the replica identity is an index without all columns of the primary key. What the stream
 	// sends of a deleted row then does not identify the row.
 	Uncovered bool `json:"uncovered,omitempty"`
@@ -126,6 +128,9 @@ func loadShapes(ctx context.Context, conn *pgx.Conn, cfg Config, oids []uint32) 
 	if err := loadPartitions(ctx, conn, shapes); err != nil {
 		return nil, err
 	}
+	if err := loadComposites(ctx, conn, shapes); err != nil {
+		return nil, err
+	}
 	return shapes, loadLabels(ctx, conn, shapes)
 }
 
@@ -197,33 +202,6 @@ func loadPartitions(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shap
 			}
 			bounds[partition] = bounds[top]
 		}
-	}
-	return nil
-}
-
-// loadLabels reads the labels of the enums that columns use, also as elements of arrays and under domains.
-func loadLabels(ctx context.Context, conn *pgx.Conn, shapes map[uint32]*Shape) error {
-	rows, err := conn.Query(ctx, `
-		WITH RECURSIVE used(relid, typid) AS (
-		        SELECT attrelid, atttypid FROM pg_attribute
-		         WHERE attrelid = ANY($1::oid[]) AND attnum > 0 AND atttypid >= 16384 -- not built in
-		         UNION SELECT relid, coalesce(nullif(typbasetype, 0), typelem) FROM used JOIN pg_type t ON t.oid = typid)
-		SELECT relid, e.oid, e.enumlabel::text, e.xmin FROM used JOIN pg_enum e ON e.enumtypid = typid`, slices.Collect(maps.Keys(shapes)))
-	if err != nil {
-		return fmt.Errorf("read enums: %w", err)
-	}
-	var oid, label, written uint32
-	var text string
-	_, err = pgx.ForEachRow(rows, []any{&oid, &label, &text, &written}, func() error {
-		s := shapes[oid]
-		if s.Labels == nil {
-			s.Labels, s.LabelsWritten = map[uint32]string{}, map[uint32]uint32{}
-		}
-		s.Labels[label], s.LabelsWritten[label] = text, written
-		return nil
-	})
-	if err != nil {
-		return fmt.Errorf("read enums: %w", err)
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ type Sign struct {
 	// Partitioned reports that the table can have partitions. One that came and went leaves the sign as it was.
 	Partitioned bool
 
-	objects []uint32 // OIDs of the table, its schema, its enums, and those of its partitions that are partitioned
+	objects []uint32 // OIDs of the table, its schema, its enums and composites, and its partitioned partitions
 	sum     int64
 }
 
@@ -94,7 +94,7 @@ func loadSigns(ctx context.Context, conn *pgx.Conn, publication string, shapes m
 	}
 	signs := make(map[uint32]*Sign, len(shapes))
 	for oid, shape := range shapes {
-		objects := []uint32{oid, schemaOf[oid]}
+		objects := slices.AppendSeq([]uint32{oid, schemaOf[oid]}, maps.Keys(shape.Composites))
 		for partition := range shape.Attachments {
 			if _, leaf := shape.Partitions[partition]; !leaf {
 				objects = append(objects, partition)

@@ -69,6 +69,8 @@ func TestSigns(t *testing.T) {
 		{"t", "ALTER PUBLICATION lanternist DROP TABLE s.t; ALTER PUBLICATION lanternist ADD TABLE s.t", true},
 		{"t", "ALTER PUBLICATION lanternist SET (publish = 'insert')", true},
 		{"t", "ALTER PUBLICATION lanternist SET (publish = ''); ALTER PUBLICATION lanternist SET (publish = 'insert')", true},
+		{"t", "CREATE TYPE pair AS (a int); ALTER TABLE s.t ADD p pair[]", true},
+		{"t", "ALTER TYPE pair ADD ATTRIBUTE b int", true},
 		{"t", "ALTER SCHEMA s RENAME TO z", true},
 		{"t", "ALTER TABLE z.t RENAME TO u", true},
 		{"u", "DROP TABLE z.u", true},

@@ -17,7 +17,7 @@ import (
 const keyShape = "ingest/shape/"
 
 // shapeFormat is the format of stored shapes. Format 1 has no number, and lacks Filtered, Attachments and Unlogged.
-// Format 2 lacks Written, OptionsWritten, LabelsWritten, PartitionColumn and Bounds.
+// Format 2 lacks Written, OptionsWritten, LabelsWritten, Composites, PartitionColumn and Bounds.
 const shapeFormat = 3
 
 type storedShape struct {
