@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -69,5 +70,68 @@ func TestDoubtHoldsTheWatermark(t *testing.T) {
 	wantDocuments(t, sink, s.documents(view))
 	if got := r.Status(); got.Generation != 1 || got.Documents != written+1 || got.State != StateRunning {
 		t.Errorf("want one more document than %d: %+v", written, got)
+	}
+}
+
+// withPreparation is a sink in memory that calls a function before it promotes the second generation.
+type withPreparation struct {
+	*memory
+	prepare func()
+}
+
+func (w *withPreparation) Prepare(_ context.Context, number int) error {
+	if number == 2 {
+		w.prepare()
+	}
+	return nil
+}
+
+// The doubt never ends, like that of a dropped table.
+func TestDoubtAfterABuild(t *testing.T) {
+	for _, inHandover := range []bool{false, true} {
+		view := compile(t, "view: notes\nfrom: t_a.notes\nfields: {text: }\nsearch: {}")
+		built, proceed := make(chan struct{}), make(chan struct{})
+		s, sink := newSource(t, view), &withPreparation{newMemory(), func() { close(built); <-proceed }}
+		r := s.runner(view, sink)
+		s.run(r)
+		s.reach(r, s.commit(insert(notesA, "1", "a", "")))
+		following(t, r)
+		ctx, cancel := context.WithCancel(t.Context())
+		result := make(chan error, 1)
+		go func() { result <- r.Rebuild(ctx, nil) }()
+		<-built
+		release := proceed
+		if inHandover { // a write keeps the live follower from taking the generation
+			writing := make(chan struct{})
+			release = make(chan struct{})
+			block := sync.OnceFunc(func() { close(writing); <-release })
+			sink.script(func(operation string) error {
+				if operation == "write" {
+					block()
+				}
+				return nil
+			}, nil)
+			s.commit(insert(notesA, "2", "b", ""))
+			<-writing
+			close(proceed)
+			eventually(t, "the handover", func() bool { _, step := r.status.change.at(); return step == StepHandingOver })
+		}
+		s.recover(mirror.DoubtNote{Tables: []uint32{notesA.OID}, Open: true, Why: "rewritten"})
+		close(release)
+		follows := func(number int) {
+			s.commit(insert(notesA, fmt.Sprint(10+number), "c", ""))
+			eventually(t, fmt.Sprint("a checkpoint of generation ", number), func() bool {
+				g, _ := r.generations.inventory.get(number)
+				return g.cp.Offset == s.mirror.Position()
+			})
+		}
+		if follows(2); !inHandover {
+			follows(1)
+		}
+		cancel()
+		eventually(t, "the end of the rebuild", func() bool { return len(result) > 0 })
+		if err := <-result; !errors.Is(err, context.Canceled) {
+			t.Errorf("the rebuild returns %v", err)
+		}
 	}
 }

@@ -57,6 +57,7 @@ func (r *Runner) followed(ctx context.Context) (context.Context, error) {
 // handover is a finished generation that Run continues with.
 type handover struct {
 	next    *follower
+	sender  context.Context // ends the catching up, but no promotion
 	request switchRequest
 	done    chan error // has room for one
 }
@@ -303,13 +304,14 @@ func (r *Runner) replace(ctx context.Context, request switchRequest) error {
 	}
 	taken, blocked := false, false // taken: the runner's goroutine has promoted the generation or given it up
 	err = r.whileBlocked(ctx, func() error {
-		if blocked {
+		// The live generation is not followed during a handover, so a known doubt is awaited here.
+		if blocked || r.holdsWatermark(next.def.View, r.mirror.Position()) {
 			if err := r.generations.keepReady(ctx, next, request); err != nil {
 				return err
 			}
 		}
 		r.status.change.enter(StepHandingOver)
-		h := handover{next: next, request: request, done: make(chan error, 1)}
+		h := handover{next: next, sender: ctx, request: request, done: make(chan error, 1)}
 		select {
 		case r.handover <- h:
 		case <-ctx.Done():
@@ -330,7 +332,7 @@ func (r *Runner) replace(ctx context.Context, request switchRequest) error {
 	return nil
 }
 
-// keepReady lets a generation whose promotion was blocked catch up, and checks its documents again.
+// keepReady lets a generation whose promotion has to wait catch up, and checks its documents again.
 func (gs *generationSet) keepReady(ctx context.Context, f *follower, request switchRequest) error {
 	at := f.start(ctx)
 	defer f.stopSaving()
@@ -349,7 +351,9 @@ func (gs *generationSet) keepReady(ctx context.Context, f *follower, request swi
 func (r *Runner) takeOver(ctx context.Context, live *follower, at context.Context, h handover) (*follower, context.Context, error) {
 	next := h.next
 	nextAt := next.start(ctx)
-	if err := next.catchUp(nextAt); err != nil {
+	catching, cancel := bind(nextAt, h.sender) // the doubt about a table never ends if the table is dropped
+	defer cancel()
+	if err := next.catchUp(catching); err != nil {
 		h.request.giveUp(ctx, r.generations, next)
 		h.done <- err
 		return live, at, nil //nolint:nilerr // Rebuild or Rollback returns it

@@ -319,7 +319,8 @@ func (r *Runner) promoteOwn(ctx, making context.Context, f *follower, request sw
 	gs, blocked := r.generations, false
 	return r.whileBlocked(making, func() error {
 		if blocked {
-			if err := gs.keepReady(making, f, request); err != nil {
+			keepReady := func(making context.Context) error { return gs.keepReady(making, f, request) }
+			if err := r.interruptibly(making, request, keepReady); err != nil {
 				return err
 			}
 		}
