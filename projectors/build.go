@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/lanternist/lanternist/views"
@@ -19,13 +20,14 @@ type errAsked struct{ request switchRequest }
 
 func (errAsked) Error() string { return "another definition was asked for" }
 
-// waitForLoad waits until the mirror has all rows of every table that the view depends on, and none is in doubt. A
+// waitForLoad waits until the mirror has all rows of every table that a build needs, and none is in doubt. A
 // request that arrives on asked ends it with an errAsked; asked may be nil.
 func (gs *generationSet) waitForLoad(ctx context.Context, def *definition, asked <-chan switchRequest) error {
 	if !gs.hasRows(def.View) {
 		gs.log.Info("waiting for the initial load")
 	}
-	for !gs.hasRows(def.View) || gs.doubted(def.View, gs.mirror.Position()) != nil {
+	unready := func(v *views.View) bool { return !gs.hasRows(v) || gs.doubted(v, gs.mirror.Position()) != nil }
+	for slices.ContainsFunc(branchesWithout(def.View, gs.omittable(def.View)), unready) {
 		// A table can become complete without a change of the mirror's progress, so this looks again.
 		timer := time.NewTimer(50 * time.Millisecond)
 		_, changed := gs.mirror.Progress()
@@ -63,6 +65,16 @@ func (p *projector) stillLoaded(def *definition) error {
 	return errLoading
 }
 
+// checkRows is projector.stillLoaded without the tenants that the build leaves out.
+func (f *follower) checkRows() error {
+	for _, oid := range f.neededTables() {
+		if !f.set.mirror.Loaded(oid) {
+			return errLoading
+		}
+	}
+	return nil
+}
+
 // build fills a new generation and lets it catch up with the mirror. Readers do not see it. After a failure nothing of
 // it is left, as far as the sink allows; the next start removes the rest. The caller holds r.building.
 func (gs *generationSet) build(ctx context.Context, def *definition, progress Progress) (*follower, error) {
@@ -73,6 +85,7 @@ func (gs *generationSet) build(ctx context.Context, def *definition, progress Pr
 	if err != nil {
 		return nil, err
 	}
+	f.omit(gs.omittable(def.View))
 	if err := f.fill(ctx, progress); err != nil {
 		gs.abandon(ctx, f)
 		return nil, fmt.Errorf("build generation %d: %w", f.info.Number, err)
@@ -144,7 +157,7 @@ func (f *follower) fill(ctx context.Context, progress Progress) error {
 			r.log.Error("snapshot not closed", "error", err)
 		}
 	}()
-	if err := r.stillLoaded(f.def); err != nil {
+	if err := f.checkRows(); err != nil {
 		return err
 	}
 	total, err := f.def.View.Estimate(snapshot)
@@ -228,7 +241,7 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 		return err
 	}
 	gs.setReachable(f.info, f.def, true)
-	gs.stale.Store(nil)
+	gs.stale.Store(f.stale.saved)
 	gs.watermark.wake()
 	gs.observers.open(f)
 	shown := f.generation

@@ -44,7 +44,7 @@ func (r *Runner) Resume() { r.pauses.set(r.log, nil, "") }
 
 // PauseBranches is Pause for single tenants, with the reason of each. It replaces those of the last call, and needs
 // Config.InPlace. Their documents stay, and the watermark moves on without them. They are Stale until they have resumed
-// and were compared with the sink. A build still needs the tables of all tenants.
+// and were compared with the sink. A build leaves them out only if readers have no documents of the view.
 func (r *Runner) PauseBranches(reasons map[string]string) {
 	p := &r.pauses
 	p.mu.Lock()

@@ -29,10 +29,10 @@ func (f *follower) stillLoaded() error {
 		f.suspendUnready()
 		return nil
 	}
-	if err := f.set.stillLoaded(f.def); err != nil {
+	if err := f.checkRows(); err != nil {
 		return err
 	}
-	for oid := range f.def.tables {
+	for _, oid := range f.neededTables() {
 		state, _, err := f.set.mirror.LoadState(oid)
 		if err != nil {
 			return err
@@ -48,7 +48,7 @@ func (f *follower) stillLoaded() error {
 // stream has reached the snapshot that it was loaded from. After a start, the mirror's progress may be behind that
 // until a new event arrives.
 func (f *follower) loadedAt() (lsn pglogrepl.LSN, err error) {
-	for oid := range f.def.tables {
+	for _, oid := range f.neededTables() {
 		state, _, err := f.set.mirror.LoadState(oid)
 		if err != nil {
 			return 0, err

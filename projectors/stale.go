@@ -72,7 +72,7 @@ type staleTenant struct {
 	empty   bool // it is new, so the sink has none of its documents
 }
 
-// staleTenants is the part of a live follower that Config.InPlace needs. Workers only read suspended.
+// staleTenants is the part of a follower that Config.InPlace needs. Workers only read suspended.
 type staleTenants struct {
 	tenants   map[string]*staleTenant
 	suspended atomic.Pointer[map[string]bool]
@@ -174,8 +174,10 @@ func (f *follower) publishStale() {
 	}
 	s.suspended.Store(&suspended)
 	f.view = f.def.View.Ignoring(suspended)
-	f.set.stale.Store(s.saved)
-	f.set.watermark.wake()
+	if f.live {
+		f.set.stale.Store(s.saved)
+		f.set.watermark.wake()
+	}
 	f.saver.offer(f.checkpoint(f.mark.LSN), f.events, true)
 }
 

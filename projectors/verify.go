@@ -127,6 +127,9 @@ func (v *verification) sample(ctx context.Context) error {
 	next := rand.Int64N(stride)
 	var keys [][]byte
 	err = view.Keys(v.snapshot, func(key []byte, _ mirror.Record) error {
+		if v.f.skips(key) {
+			return nil
+		}
 		if v.rows++; v.rows-1 != next {
 			return nil
 		}
