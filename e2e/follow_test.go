@@ -272,6 +272,18 @@ func TestFollowTenants(t *testing.T) {
 	f.d.stop()
 }
 
+func TestTenantReturnsWithItsRenames(t *testing.T) {
+	t.Parallel()
+	f := startTenants(t, "follow", 2)
+	f.database.Exec("ALTER TABLE tenant_2.orders RENAME total TO sum; ALTER TABLE tenant_2.orders RENAME TO sales; UPDATE tenant_2.sales SET sum = 5")
+	f.shows("tenant_2:1", `"total":5`)
+	f.database.Exec("DROP TABLE tenant_2.sales")
+	f.awaitDocuments(2)
+	f.database.Exec("CREATE TABLE tenant_2.sales (id int PRIMARY KEY, sum int, country_id int); INSERT INTO tenant_2.sales VALUES (1, 6, 1)")
+	f.shows("tenant_2:1", `"total":6`)
+	f.d.stop()
+}
+
 func (f *following) awaitDocuments(want int) {
 	f.t.Helper()
 	devstack.Eventually(f.t, readyWithin, func() error {

@@ -23,6 +23,14 @@ func newMigrations(t *testing.T) *migrations {
 
 func (m *migrations) Versions(oid uint32) []*row.Schema { return slices.Clone(m.versions[oid]) }
 
+func (m *migrations) tables() (tables []*row.Schema) {
+	for _, oid := range slices.Sorted(maps.Keys(m.versions)) {
+		latest, _ := m.Latest(oid)
+		tables = append(tables, latest)
+	}
+	return tables
+}
+
 func (m *migrations) Latest(oid uint32) (*row.Schema, bool) {
 	return m.versions[oid][len(m.versions[oid])-1], true
 }
@@ -49,7 +57,7 @@ func (m *migrations) compile(text string, earlier *View) (*View, error) {
 		m.t.Fatal(err)
 	}
 	if earlier != nil {
-		defs[0] = defs[0].After(Precedent{Names: earlier.Names(m), Lenient: true, Earlier: earlier})
+		defs[0] = defs[0].After(Precedent{Names: earlier.NamesOfAllTenants(m, m.tables()), Lenient: true, Earlier: earlier})
 	}
 	catalog := slices.DeleteFunc(slices.Collect(maps.Values(m.latest)), func(s *row.Schema) bool { return s == nil })
 	list, err := Compile(defs, catalog)
@@ -186,5 +194,31 @@ func TestNamesOfTenants(t *testing.T) {
 		if got := fmt.Sprint(v.Branches(), slices.Sorted(maps.Keys(v.Unfit()))); got != step.want {
 			t.Fatalf("%v: the tenants and the unfit ones are %s", step, got)
 		}
+	}
+}
+
+// A tenant leaves the view with its root table. Its renames from before and after that count when it returns.
+func TestNamesOfAReturningTenant(t *testing.T) {
+	const text = "schemas: {like: t_*}\nfrom: o\nfields: {a: , b: , j: {many: l, on: {o_id: id}, order_by: id, value: n}}"
+	m := newMigrations(t)
+	for i := range uint32(3) {
+		m.set(10+i, fmt.Sprintf("t_%d.o", i), "id a b")
+		m.set(20+i, fmt.Sprintf("t_%d.l", i), "id o_id n")
+	}
+	m.set(10, "t_0.archived", "id a b") // before the view exists, so it is no tenant
+	v := m.must(text, nil)
+	m.set(12, "t_2.p", "id x -")
+	v = m.must(text, v)
+	m.latest[12] = nil
+	if v = m.must(text, v); fmt.Sprint(v.Branches()) != "[t_1]" {
+		t.Fatalf("without the root, the tenants are %v", v.Branches())
+	}
+	m.set(22, "t_2.m", "id p_id n")
+	m.set(30, "t_2.p", "id other x")
+	if v = m.must(text, v); fmt.Sprint(v.Branches()) != "[t_1 t_2]" {
+		t.Fatalf("the tenants are %v; unfit: %v", v.Branches(), v.Unfit())
+	}
+	if c := v.Aliases()["t_2.o"].Columns; c["a"].Number != 3 || c["b"].Number != droppedNumber {
+		t.Errorf("columns: %v", c)
 	}
 }

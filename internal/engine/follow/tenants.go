@@ -99,12 +99,15 @@ func (c Catalog) Held(v *views.View, configured []string, unfit map[string]strin
 	return held
 }
 
-// TenantsMayChange reports whether tables that a view does not use can change its tenants. After a rename, a new tenant
-// may have a root table that Held does not recognize.
+// TenantsMayChange reports whether tables that a view does not use can change its tenants. After a rename, a new or
+// returning tenant may have a root table that Held does not recognize.
 func (c Catalog) TenantsMayChange(v *views.View, configured []string, unfit map[string]string) bool {
-	tenancy, ok := v.Declared().Tenancy()
-	renamed := func(root *row.Schema) bool { return cmp.Or(c.Known[root.OID], root).Name != tenancy.Table }
-	return ok && (len(c.Held(v, configured, unfit)) > 0 || slices.ContainsFunc(v.Roots(), renamed))
+	for _, s := range c.Known {
+		if s != nil && v.LacksTenant(s.Namespace) {
+			return true
+		}
+	}
+	return len(c.Held(v, configured, unfit)) > 0
 }
 
 // Warnings returns a line for each tenant that views could not be compiled with, for a plan.
