@@ -16,6 +16,8 @@ import (
 type Check struct {
 	cdc.Moment
 	Tables map[uint32]CheckedTable // the captured ones, by OID
+	// Partial reports that it has captured further tables, of which WatchConfig.Changed does not know yet.
+	Partial bool
 
 	number uint64
 }
@@ -58,9 +60,9 @@ func (t *Tables) CheckNow(ctx context.Context) error {
 }
 
 // publishCheck makes a check the result of LastCheck.
-func (w *watcher) publishCheck(number uint64, states []TableState) {
+func (w *watcher) publishCheck(number uint64, states []TableState, partial bool) {
 	signs, moment := w.catalog.Signs()
-	check := Check{Moment: moment, Tables: make(map[uint32]CheckedTable, len(states)), number: number}
+	check := Check{Moment: moment, Tables: make(map[uint32]CheckedTable, len(states)), Partial: partial, number: number}
 	for _, s := range states {
 		check.Tables[s.OID] = CheckedTable{TableState: s, Sign: signs[s.OID], Failed: w.failed[s.OID] != "", Altered: w.altered[s.OID]}
 	}

@@ -124,6 +124,7 @@ func (w *watcher) checkTables(ctx context.Context) error {
 	}
 	number := w.checks.begun.Add(1)
 	states, err := w.tables(ctx)
+	partial := len(states) < len(w.captured.since)
 	w.end()
 	if err != nil {
 		return err
@@ -131,7 +132,7 @@ func (w *watcher) checkTables(ctx context.Context) error {
 	if w.changed != nil {
 		w.changed(states)
 	}
-	w.publishCheck(number, states)
+	w.publishCheck(number, states, partial)
 	return nil
 }
 

@@ -96,6 +96,9 @@ func sameName(a, b *row.Schema) bool { return a.Name == b.Name && a.Namespace ==
 
 // isChecked reports whether a check has found and handled all tables.
 func (s scope) isChecked(check ingest.Check) bool {
+	if s.awaitNew && check.Partial {
+		return false
+	}
 	return !slices.ContainsFunc(s.tables, func(t *row.Schema) bool {
 		found := check.Tables[t.OID]
 		return found.Sign == nil || found.Failed
