@@ -21,7 +21,6 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
-	"github.com/lanternist/lanternist/internal/engine"
 )
 
 // ErrNoDaemon means that nothing listens at the configured address.
@@ -58,7 +57,7 @@ func NewClient(cfg *config.Config) (*Client, error) {
 			return nil, fmt.Errorf("http.tls_cert: %w", err)
 		}
 		// Only the daemon's own certificate is accepted, whatever name it was issued for.
-		options.TLS, scheme = outgoing.TrustOnly(pem, engine.CertificateName(pem)), "https://"
+		options.TLS, scheme = outgoing.TrustOnly(pem, certificateName(pem)), "https://"
 		options.NoProxy, options.NoHTTP2, options.ConnectTimeout = true, true, ClientTimeout
 	}
 	return &Client{cfg: cfg, HTTP: options.Client(), credential: credentialFor(cfg), Base: scheme + net.JoinHostPort(host, port)}, nil

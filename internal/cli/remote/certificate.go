@@ -1,13 +1,13 @@
-package engine
+package remote
 
 import (
 	"crypto/x509"
 	"encoding/pem"
 )
 
-// CertificateName returns a name that the first certificate of a PEM file is valid for. It returns "" if the
+// certificateName returns a name that the first certificate of a PEM file is valid for. It returns "" if the
 // file has no certificate.
-func CertificateName(data []byte) string {
+func certificateName(data []byte) string {
 	block, _ := pem.Decode(data)
 	if block == nil {
 		return ""
