@@ -68,6 +68,9 @@ var missedChanges = []missedChange{
 		want: "D1 G1 I1 U1", loaded: true},
 	{name: "renamed_away", want: "G1 I20 T1", loaded: true, sql: []string{copyTable,
 		"ALTER TABLE @ RENAME TO @_old; ALTER TABLE @_new RENAME TO @; ALTER PUBLICATION $P ADD TABLE @", "DELETE FROM @_old", threeRows}},
+	{name: "renamed_back", want: "G1 I19 T1", loaded: true, sql: []string{
+		"ALTER TABLE @ RENAME TO @_old; DELETE FROM @_old WHERE id = 9; ALTER TABLE @_old RENAME TO @", threeRows, copyTable,
+		"DROP TABLE @; ALTER TABLE @_new RENAME TO @; ALTER PUBLICATION $P ADD TABLE @"}},
 	{name: "rekeyed", create: rangeTable, want: "G1 I15 T1", loaded: true,
 		sql: []string{"ALTER TABLE @ DROP CONSTRAINT @_pkey, ADD PRIMARY KEY (id, n)", "INSERT INTO @ VALUES (-1, 1)", "DROP TABLE @_a"}},
 }

@@ -146,7 +146,7 @@ func (r *recoveryRun) awaitTable(ctx context.Context, lsn pglogrepl.LSN) error {
 // changed under another name has other rows by now.
 func (r *recoveryRun) replaced() *row.Schema {
 	old, ok := r.registry.Latest(r.task.Replaces)
-	if !ok || r.mirror.LastName(old.OID) != r.table.QualifiedName() {
+	if !ok || r.mirror.OnlyName(old.OID) != r.table.QualifiedName() {
 		return nil
 	}
 	state, _, err := r.mirror.LoadState(old.OID)

@@ -134,7 +134,7 @@ func (s *stage) plan(schema *row.Schema) (*plan, error) {
 		state = s.edit()
 		state.Name, state.Key, state.KeyNumbers = schema.QualifiedName(), keyNames(schema), keyNumbers(schema)
 	}
-	if name := schema.QualifiedName(); name != state.lastName() {
+	if name := schema.QualifiedName(); name != state.Name && state.Renamed == "" {
 		s.edit().Renamed = name
 	}
 	t.current = t.planOf(schema)

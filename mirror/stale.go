@@ -73,11 +73,11 @@ func (m *Mirror) HasOtherKey(schema *row.Schema) bool {
 	return state != nil && !state.sameKey(schema)
 }
 
-// LastName returns the qualified name that a table had at its last change or load. It does not block. It returns ""
-// before the table's load has begun.
-func (m *Mirror) LastName(oid uint32) string {
-	if state := m.shownState(oid); state != nil {
-		return state.lastName()
+// OnlyName returns the qualified name that a table had at its load and at all changes since. It does not block. It
+// returns "" if there were several, or before the load has begun.
+func (m *Mirror) OnlyName(oid uint32) string {
+	if state := m.shownState(oid); state != nil && state.Renamed == "" {
+		return state.Name
 	}
 	return ""
 }

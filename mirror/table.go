@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
@@ -48,10 +47,8 @@ type tableState struct {
 	LoadedBy    time.Time     `json:"loaded_by,omitzero"`     // when that load had ended, by this machine's clock
 	Forsaken    string        `json:"forsaken,omitempty"`     // why it is not followed any more, until it is dropped
 	CopiedAt    pglogrepl.LSN `json:"copied_at,omitempty"`    // see LoadState
-	Renamed     string        `json:"renamed,omitempty"`      // the name at the last change, if that was ever another one
+	Renamed     string        `json:"renamed,omitempty"`      // the first other name under which it was changed
 }
-
-func (s *tableState) lastName() string { return cmp.Or(s.Renamed, s.Name) }
 
 // shownState returns the state of a table whose load has begun, or nil. It does not block.
 func (m *Mirror) shownState(oid uint32) *tableState {
