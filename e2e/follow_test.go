@@ -281,6 +281,12 @@ func TestTenantReturnsWithItsRenames(t *testing.T) {
 	f.awaitDocuments(2)
 	f.database.Exec("CREATE TABLE tenant_2.sales (id int PRIMARY KEY, sum int, country_id int); INSERT INTO tenant_2.sales VALUES (1, 6, 1)")
 	f.shows("tenant_2:1", `"total":6`)
+
+	// A token waits for a new tenant that has the new names from the start.
+	f.database.Exec("CREATE SCHEMA tenant_3; CREATE TABLE tenant_3.sales (LIKE tenant_2.sales INCLUDING ALL); INSERT INTO tenant_3.sales VALUES (1, 7, 1)")
+	path := "/v1/views/v/tenant_3:1"
+	f.d.reachIn(path, f.position())
+	check(t, f.get(path, &struct{}{}))
 	f.d.stop()
 }
 

@@ -121,11 +121,6 @@ func (v *View) Owners() map[uint32]string {
 	return owners
 }
 
-// Awaits reports whether a table is the root of a tenant that the view does not have.
-func (v *View) Awaits(s *row.Schema) bool {
-	return v.LacksTenant(s.Namespace) && s.Name == v.def.from.text
-}
-
 // LacksTenant reports whether a schema matches the view's pattern, and has no branch.
 func (v *View) LacksTenant(schema string) bool {
 	return v.tenants && v.union.byName[schema] == nil && v.def.isTenant(schema)

@@ -126,7 +126,7 @@ func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpa
 	case q.XID != 0 && seen.Running(q.XID):
 		return hold("its transaction is not visible yet")
 	}
-	if tenant := s.newTenant(seen.named, c.cfg.Tables); tenant != "" {
+	if tenant := s.newTenant(check, seen.named, c.cfg.Tables); tenant != "" {
 		return c.awaitTenant(tenant)
 	}
 	if !s.isUnchanged(check, seen) {

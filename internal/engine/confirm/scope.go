@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/tablename"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -80,11 +81,15 @@ func (s scope) names(check ingest.Check) (names []string) {
 			names = append(names, t.Name)
 		}
 	}
-	if s.awaitNew || len(s.unknown) > 0 {
-		tenancy, _ := s.View.Declared().Tenancy()
-		names = append(names, tenancy.Table)
+	return append(names, s.rootNames(check)...)
+}
+
+// rootNames returns the names of a new tenant's root table, or none if the scope has no new tenants.
+func (s scope) rootNames(check ingest.Check) []string {
+	if !s.awaitNew && len(s.unknown) == 0 {
+		return nil
 	}
-	return names
+	return follow.RootNames(s.View, func(oid uint32) *row.Schema { return check.Tables[oid].Now })
 }
 
 func isRenamed(t *row.Schema, check ingest.Check) bool {
@@ -117,11 +122,11 @@ func (s scope) isUnchanged(check ingest.Check, seen *look) bool {
 }
 
 // newTenant returns a tenant of the scope that is no branch, and whose root table is among the named ones, or "".
-func (s scope) newTenant(named []*row.Schema, tables *ingest.Tables) string {
+func (s scope) newTenant(check ingest.Check, named []*row.Schema, tables *ingest.Tables) string {
 	tenancy, _ := s.View.Declared().Tenancy()
 	for _, t := range named {
 		wanted := s.awaitNew && s.View.Tenant(t.Namespace) == nil || slices.Contains(s.unknown, t.Namespace)
-		if !wanted || t.Name != tenancy.Table {
+		if !wanted || !slices.Contains(s.rootNames(check), t.Name) {
 			continue
 		}
 		pattern := strings.TrimSuffix(s.View.Declared().Uses()[0], "."+tenancy.Table) // the root comes first

@@ -67,6 +67,18 @@ func notCaptured(s *row.Schema, why string) string {
 	return fmt.Sprintf("table %s cannot be captured: %s", s.QualifiedName(), why)
 }
 
+// RootNames returns the names that the root table of a new tenant can have: that in the view's file, and that of the
+// first renamed root. now returns the present definition of a table, or nil.
+func RootNames(v *views.View, now func(oid uint32) *row.Schema) []string {
+	tenancy, _ := v.Declared().Tenancy()
+	for _, root := range v.Roots() {
+		if s := now(root.OID); s != nil && s.Name != tenancy.Table {
+			return []string{tenancy.Table, s.Name}
+		}
+	}
+	return []string{tenancy.Table}
+}
+
 // Held returns why tenants of a view are paused or not yet part of it, by schema. configured has source.tables, and
 // unfit the tenants that the last compilation could not use.
 func (c Catalog) Held(v *views.View, configured []string, unfit map[string]string) map[string]string {
@@ -74,9 +86,10 @@ func (c Catalog) Held(v *views.View, configured []string, unfit map[string]strin
 		return nil
 	}
 	held, covered := map[string]string{}, matcher(configured...)
+	roots := RootNames(v, func(oid uint32) *row.Schema { return c.Known[oid] })
 	for _, s := range slices.AppendSeq(slices.Clone(c.Uncaptured), maps.Values(c.Known)) {
 		switch {
-		case s == nil || !v.Awaits(s) || !covered(s):
+		case s == nil || !slices.Contains(roots, s.Name) || !v.LacksTenant(s.Namespace) || !covered(s):
 		case !c.Follows:
 			held[s.Namespace] = strings.TrimPrefix(unfit[s.Namespace]+"; it is new, and waits for `lanternist apply`", "; ")
 		case c.Refused[s.OID] != "":
@@ -99,7 +112,7 @@ func (c Catalog) Held(v *views.View, configured []string, unfit map[string]strin
 	return held
 }
 
-// TenantsMayChange reports whether tables that a view does not use can change its tenants. After a rename, a new or
+// TenantsMayChange reports whether tables that a view does not use can change its tenants. After a rename, a
 // returning tenant may have a root table that Held does not recognize.
 func (c Catalog) TenantsMayChange(v *views.View, configured []string, unfit map[string]string) bool {
 	for _, s := range c.Known {
