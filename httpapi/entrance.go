@@ -31,6 +31,7 @@ type Entrance struct {
 	listener *net.TCPListener
 	reason   atomic.Pointer[string]
 	served   chan error
+	lobby    *Lobby // may be nil
 }
 
 // startingReason is why the daemon is not ready, until Report sets another reason.
@@ -69,7 +70,10 @@ func Enter(ctx context.Context, cfg Config, log *slog.Logger) (*Entrance, error)
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())
 	}
-	go func() { e.served <- e.http.Serve(lent) }()
+	go func() {
+		defer close(e.served)
+		e.served <- e.http.Serve(lent)
+	}()
 	return e, nil
 }
 
@@ -103,6 +107,9 @@ func (e *Entrance) Leave() (net.Listener, error) {
 
 // Close frees the port.
 func (e *Entrance) Close() error {
+	if e.lobby != nil {
+		return e.lobby.close()
+	}
 	listener, err := e.Leave()
 	if err != nil {
 		return err

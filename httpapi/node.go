@@ -94,6 +94,12 @@ func (s *Server) runOnNode(ctx context.Context) error {
 	stopBackground := s.startBackground(ctx)
 	defer stopBackground()
 	<-ctx.Done()
+	s.finishRequests()
+	return context.Cause(ctx)
+}
+
+// finishRequests waits for the requests that a Port or a Lobby has passed on, at most for Config.StopTimeout.
+func (s *Server) finishRequests() {
 	s.Drain()
 	cutOff := time.AfterFunc(s.cfg.StopTimeout, func() {
 		s.log.Warn("requests cut off", "after", s.cfg.StopTimeout)
@@ -102,7 +108,6 @@ func (s *Server) runOnNode(ctx context.Context) error {
 	defer cutOff.Stop()
 	s.handlers.wait()
 	s.handlers.cancel()
-	return context.Cause(ctx)
 }
 
 // startBackground starts the goroutines of the server. stop ends them and the jobs. No request may be running then.

@@ -54,7 +54,7 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 		s.registerConsumers, (&existingRoutes{log: s.log, objects: s.objects}).register,
 		letters.registerLetters, letters.registerLetterGroups, letters.registerLetterWork, letters.registerLetterChanges,
 		schemas.registerSchemas, schemas.registerEventTypes,
-		s.registerArchive,
+		s.registerArchive, outageRoutes{s.outages}.register,
 		(&erasureRoutes{erasures: parts.Erasures, jobs: s.jobs}).registerErasures,
 		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth, clusterRoutes{s.node}.register, registerWhoami,
 	} {

@@ -94,7 +94,7 @@ var routeNeeds = map[string][]string{
 	"operate and read:{view} or inspect": {"GET /v1/views/{view}/verify"},
 
 	"erase": {"POST /v1/erasures", "GET /v1/erasures"}, // the progress names the person
-	"admin": {"POST /v1/apply", "PUT /v1/definitions/{view}"},
+	"admin": {"POST /v1/apply", "POST /v1/source/accept-gap", "PUT /v1/definitions/{view}"},
 }
 
 // declaringMux is a ServeMux that records its patterns.

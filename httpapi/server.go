@@ -45,6 +45,10 @@ type Parts struct {
 	Letters *deadletter.Store
 	// Load returns the progress of the first load. It may be nil.
 	Load func() LoadStatus
+	// Lobby has the port, in place of Config.Listener. It may be nil.
+	Lobby *Lobby
+	// Outages may be nil.
+	Outages Outages
 	// Warnings returns Status.Warnings. It may be nil.
 	Warnings func() []string
 	// Translator makes envelopes of the journal's events.
@@ -118,6 +122,8 @@ type Server struct {
 	letters  *deadletter.Store
 	load     func() LoadStatus
 	warnings func() []string
+	outages  Outages
+	lobby    *Lobby
 	sinks    func() []projectors.SinkStatus
 	log      *slog.Logger
 
@@ -164,7 +170,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		letters: parts.Letters, load: parts.Load, warnings: parts.Warnings, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
 		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),
-		waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
+		lobby: parts.Lobby, outages: parts.Outages, waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
 		follower: newTransactions(parts.Journal, cfg.RenewableSourceURL.Or(cfg.SourceURL), log), strangers: strangers{idle: strangerIdleTimeout},
 	}
 	if s.node, s.registry = parts.Node, parts.Metrics; s.node != nil {
@@ -231,6 +237,9 @@ func (s *Server) Address() net.Addr {
 func (s *Server) Run(ctx context.Context) error {
 	if s.node != nil {
 		return s.runOnNode(ctx)
+	}
+	if s.lobby != nil {
+		return s.lobby.run(ctx, s)
 	}
 	listener, err := s.cfg.listen(ctx, s.log)
 	if err != nil {

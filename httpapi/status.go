@@ -68,6 +68,8 @@ type SourceStatus struct {
 	Reconnects   uint64    `json:"reconnects"`
 	Heard        time.Time `json:"heard,omitzero" doc:"When the source last answered."`
 	HeldBy       string    `json:"held_by,omitempty" doc:"The slots of synchronized_standby_slots for which the source holds changes back."`
+	// Outage is usually absent.
+	Outage *Outage `json:"outage,omitempty" doc:"Why the daemon does not read the source: see source.on_gap."`
 	// Slot is absent until the source has been asked.
 	Slot *SlotStatus `json:"slot,omitempty" doc:"What the source keeps for the slot, and which open transaction is the reason."`
 }
@@ -200,6 +202,9 @@ func (s *Server) Status() Status {
 	}
 	if s.load != nil {
 		status.Load = s.load()
+	}
+	if s.outages != nil {
+		status.Source.Outage = s.outages.Outage()
 	}
 	if s.warnings != nil {
 		status.Warnings = s.warnings()

@@ -32,7 +32,9 @@ function refusalProblem({ projector, refused: { generation, missing, reason, hin
 /** @returns {Generator<Problem>} causes before their consequences */
 export function* problemsOf({ source, disks, load, sinks, projectors, journal, jobs, dead_letters: letters }) {
   const check = cli("check");
-  if (!source.connected) yield { what: "Postgres is not connected", since: source.heard, command: check };
+  const { outage } = source;
+  if (outage) yield { what: "Postgres is not read", since: outage.since, why: outage.what.join("; "), hint: outage.next };
+  else if (!source.connected) yield { what: "Postgres is not connected", since: source.heard, command: check };
   if (source.held_by) yield { what: `Postgres waits for the standby at slot ${source.held_by}`, command: check };
   for (const why of source.slot?.refused_writes ?? []) yield { what: "Postgres refuses writes", why, command: check };
   for (const disk of disks ?? [])

@@ -1,0 +1,143 @@
+package httpapi
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"sync"
+	"time"
+)
+
+// lobbyWait is how long a request waits for the next Server before it is answered with 503.
+const lobbyWait = 30 * time.Second
+
+// Lobby keeps the port and its connections open while a daemon replaces its Server. Requests wait for the next one.
+type Lobby struct {
+	cfg       Config
+	log       *slog.Logger
+	starting  http.Handler // of the Entrance
+	address   net.Addr
+	handlers  *handlerGroup
+	strangers strangers
+	http      *http.Server
+	ended     context.Context // its cause is the result of serving
+
+	mu     sync.Mutex
+	server *Server       // may be nil
+	next   chan struct{} // closed when a Server begins
+}
+
+// Lobby is like Leave, and gives the listener to a Lobby. Later calls return the same one. Entrance.Close closes it,
+// after its last Server has stopped.
+func (e *Entrance) Lobby(ctx context.Context, log *slog.Logger) (_ *Lobby, err error) {
+	if e.lobby != nil {
+		return e.lobby, nil
+	}
+	ctx = context.WithoutCancel(ctx)
+	l := &Lobby{
+		cfg: *e.gate.cfg, log: log, starting: e.http.Handler, address: e.listener.Addr(), next: make(chan struct{}),
+		handlers: newHandlerGroup(ctx), strangers: strangers{idle: strangerIdleTimeout},
+	}
+	l.cfg.Listener = e.listener
+	listener, err := l.cfg.listen(ctx, log)
+	if err == nil {
+		_, err = e.Leave()
+	}
+	if err != nil {
+		return nil, err
+	}
+	e.lobby = l
+	ended, end := context.WithCancelCause(ctx)
+	l.http, l.ended = newHTTPServer(&l.cfg, l.handlers, &l.strangers, log), ended
+	l.http.Handler = http.HandlerFunc(l.serve)
+	go func() { end(fmt.Errorf("serve http on %s: %w", l.cfg.Listen, l.http.Serve(listener))) }()
+	return l, nil
+}
+
+func (l *Lobby) close() error {
+	defer l.handlers.cancel()
+	if err := shutdown(l.http, l.cfg.StopTimeout, l.log); err != nil {
+		return fmt.Errorf("stop http server: %w", err)
+	}
+	<-l.ended.Done()
+	return nil
+}
+
+func (l *Lobby) serve(w http.ResponseWriter, r *http.Request) {
+	s, next := l.enter()
+	if s == nil && r.URL.Path != healthPath && r.URL.Path != l.cfg.Prefix+healthPath {
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(lobbyWait + l.http.WriteTimeout)) // else the write fails, too
+		select {
+		case <-next:
+			s, _ = l.enter()
+		case <-time.After(lobbyWait):
+		case <-r.Context().Done():
+		case <-l.ended.Done():
+		}
+	}
+	if s == nil {
+		l.starting.ServeHTTP(w, r)
+		return
+	}
+	defer s.handlers.running.RUnlock()
+	serveUntil(s.handlers.ctx, s.handler, w, r)
+}
+
+// serveUntil cuts a request off when a context ends, even if its client neither sends nor reads.
+func serveUntil(end context.Context, h http.Handler, w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	cut := make(chan struct{})
+	stop := context.AfterFunc(end, func() {
+		defer close(cut)
+		cancel()
+		control := http.NewResponseController(w)
+		_, _ = control.SetReadDeadline(time.Now()), control.SetWriteDeadline(time.Now()) // they fail if the connection is closed
+	})
+	defer func() {
+		if !stop() {
+			<-cut // w must not be used after the handler
+		}
+	}()
+	h.ServeHTTP(w, r.WithContext(ctx))
+}
+
+// enter returns the present Server, which then waits for the caller. Without one, it returns a channel that is closed
+// when the next begins.
+func (l *Lobby) enter() (*Server, <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.server != nil {
+		l.server.handlers.running.RLock()
+	}
+	return l.server, l.next
+}
+
+// set replaces the Server. s may be nil.
+func (l *Lobby) set(s *Server) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.server = s; s != nil {
+		close(l.next)
+		l.next = make(chan struct{})
+	}
+}
+
+// run is Server.Run for a Server in the lobby.
+func (l *Lobby) run(ctx context.Context, s *Server) error {
+	s.handlers = newHandlerGroup(context.WithoutCancel(ctx))
+	s.address.Store(&l.address)
+	defer s.startBackground(ctx)()
+	defer s.finishRequests()
+	l.set(s)
+	defer l.set(nil)
+	l.log.Info("listening", "url", s.URL())
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-l.ended.Done():
+		return context.Cause(l.ended)
+	}
+}

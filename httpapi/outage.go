@@ -1,0 +1,54 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"github.com/danielgtaylor/huma/v2"
+)
+
+// Outages is the part of a daemon that waits while it cannot continue with its source.
+type Outages interface {
+	// Outage returns the present outage, or nil. It does not block.
+	Outage() *Outage
+	// AcceptGap durably accepts the gap of the present outage, if there is one. The daemon then continues by itself.
+	AcceptGap(context.Context) (AcceptedGap, error)
+}
+
+// Outage describes why a running daemon does not read its source.
+type Outage struct {
+	Since   time.Time `json:"since"`
+	Reasons []string  `json:"reasons" doc:"Codes, such as slot-missing or source-unavailable."`
+	What    []string  `json:"what" doc:"The same as sentences."`
+	Next    string    `json:"next" doc:"What ends it. It begins with the word nothing if the daemon needs no person."`
+}
+
+// AcceptedGap is the result of accepting a gap.
+type AcceptedGap struct {
+	Accepted   bool   `json:"accepted" doc:"False if there was no gap."`
+	From       string `json:"from,omitempty" doc:"The position after which changes are missing."`
+	NewJournal bool   `json:"new_journal" doc:"The journal cannot be continued, and a new one begins."`
+}
+
+type acceptedGapOutput struct {
+	Body AcceptedGap
+}
+
+// outageRoutes has the route that ends an outage. outages may be nil.
+type outageRoutes struct{ outages Outages }
+
+func (r outageRoutes) register(api huma.API) {
+	accept := get("accept-gap", "/v1/source/accept-gap", "operation", "Accept that changes are missing in the journal", 409, 501)
+	accept.Method = http.MethodPost
+	huma.Register(api, accept, func(ctx context.Context, _ *struct{}) (*acceptedGapOutput, error) {
+		if r.outages == nil {
+			return nil, problem(http.StatusNotImplemented, "this server does not read a source")
+		}
+		gap, err := r.outages.AcceptGap(ctx)
+		if err != nil {
+			return nil, problem(http.StatusConflict, "the gap is not accepted: %v", err)
+		}
+		return &acceptedGapOutput{Body: gap}, nil
+	})
+}
