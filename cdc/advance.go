@@ -27,3 +27,28 @@ func AdvanceLog(ctx context.Context, conn *pgx.Conn) (pglogrepl.LSN, error) {
 	}
 	return pglogrepl.ParseLSN(string(results[1].Rows[0][0]))
 }
+
+// paddingBytes is the most that PadLog writes in one transaction.
+const paddingBytes = 4 << 20
+
+// PadLog writes to the source's log until it ends after a position. It changes no table, and no reader of the log gets
+// what it writes.
+func PadLog(ctx context.Context, cfg Config, beyond pglogrepl.LSN) error {
+	conn, err := Connect(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	defer closeConn(conn.PgConn())
+	for {
+		at, err := AdvanceLog(ctx, conn)
+		if err != nil || at > beyond {
+			return err
+		}
+		limited, cancel := context.WithTimeout(ctx, catalogTimeout)
+		_, err = conn.Exec(limited, fmt.Sprintf(`BEGIN; SELECT pg_logical_emit_message(true, 'lanternist', repeat(' ', %d)); ROLLBACK`,
+			min(uint64(beyond-at), paddingBytes)))
+		if cancel(); err != nil {
+			return fmt.Errorf("advance the log from %s to %s: %w", at, beyond, err)
+		}
+	}
+}

@@ -20,6 +20,8 @@ type GapInfo struct {
 	Before   string    `json:"epoch_before"`      // of From; "" when not known
 	Journal  string    `json:"journal,omitempty"` // the journal before this one, if this one was begun at the gap
 	Accepted time.Time `json:"accepted"`
+	// Compared reports that the differences of all tables follow, in transactions that are Recovered.
+	Compared bool `json:"compared,omitempty"`
 	// Table is the qualified name of the only table that has missed changes, or "" if all may have. Nobody has to accept
 	// the gap of a table. Its differences follow in transactions that are Recovered.
 	Table string `json:"table,omitempty"`

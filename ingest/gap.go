@@ -30,16 +30,28 @@ func AppendGap(ctx context.Context, j *journal.Journal, to pglogrepl.LSN, info e
 	if err != nil {
 		return 0, err
 	}
-	parts := []journal.Part{{
+	return appendParts(ctx, j, append(cutPart(head), gapPart(to, gap)))
+}
+
+// gapPart returns a transaction that ends at a position.
+func gapPart(to pglogrepl.LSN, events ...event.Event) journal.Part {
+	return journal.Part{
 		Transaction: event.Transaction{CommitLSN: gapLSN(to), EndLSN: to, CommitTime: time.Now().UTC().Truncate(time.Microsecond)},
-		Complete:    true, Events: []event.Event{gap},
-	}}
-	if !head.Complete && head.CommitLSN != 0 {
-		cut := journal.Part{First: head.Ordinal, Complete: true, Transaction: event.Transaction{
-			XID: head.XID, CommitLSN: head.CommitLSN, EndLSN: head.CommitLSN + 1, CommitTime: head.Time,
-		}}
-		parts = append([]journal.Part{cut}, parts...)
+		Complete:    true, Events: events,
 	}
+}
+
+// cutPart returns the part that closes the journal's last transaction, or none if that is complete.
+func cutPart(head journal.Head) []journal.Part {
+	if head.Complete || head.CommitLSN == 0 {
+		return nil
+	}
+	return []journal.Part{{First: head.Ordinal, Complete: true, Transaction: event.Transaction{
+		XID: head.XID, CommitLSN: head.CommitLSN, EndLSN: head.CommitLSN + 1, CommitTime: head.Time,
+	}}}
+}
+
+func appendParts(ctx context.Context, j *journal.Journal, parts []journal.Part) (event.Offset, error) {
 	for i := range parts {
 		for k := range parts[i].Events {
 			parts[i].Events[k].Transaction = &parts[i].Transaction
@@ -130,7 +142,8 @@ func crossGap(m *mirror.Mirror, b *journal.Batch) error {
 	return nil
 }
 
-// HasGap reports whether a batch has a gap of all tables. The gap of one table does not count.
+// HasGap reports whether a batch has a gap after which all tables are loaded again. One that is followed by
+// differences does not count.
 func HasGap(b *journal.Batch) bool {
 	for ev := range eventsOf(b.Parts) {
 		if ev.Op == event.Gap && !ev.Transaction.Recovered {

@@ -138,7 +138,7 @@ func (t *Tables) resume(ctx context.Context, table *row.Schema) error {
 	if err := t.openDoubt(ctx, table); err != nil {
 		return err
 	}
-	run := &recoveryRun{Tables: t, task: r.task, table: table, repeated: r.repeated}
+	run := &recoveryRun{Tables: t, task: r.task, table: table, repeated: r.repeated, gapped: r.task.Announced && !r.task.Resend}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	r.stop = func() { cancel(); <-done }

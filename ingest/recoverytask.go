@@ -30,6 +30,8 @@ type recoveryTask struct {
 	Right pglogrepl.LSN `json:"right,omitempty"`
 	// Hole reports that the stream has left out changes, so that there is a gap even without a difference.
 	Hole bool `json:"hole,omitempty"`
+	// Announced reports that the journal has a gap of all tables, which stands for that of this one.
+	Announced bool `json:"announced,omitempty"`
 
 	// Moved is as in mirror.Doubt.
 	Moved map[string]int16 `json:"moved,omitempty"`

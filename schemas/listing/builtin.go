@@ -15,6 +15,7 @@ func BuiltIn() []Entry {
 				"epoch": {"type": "string", "description": "server and timeline of to"},
 				"epoch_before": {"type": "string", "description": "of from; empty when not known"},
 				"journal": {"type": "string", "description": "the journal that came before, when this one was begun anew"},
+				"compared": {"type": "boolean", "description": "the differences of all tables follow as recovered events"},
 				"table": {"type": "string", "description": "the only table that has missed changes, in a migration; the daemon accepts such a gap itself"},
 				"oid": {"type": "integer", "description": "of table"},
 				"accepted": {"type": "string", "format": "date-time"}
