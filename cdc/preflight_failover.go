@@ -18,8 +18,8 @@ func (p *preflight) failover(ctx context.Context) error {
 		return err
 	}
 	if p.version < versionFailover {
-		p.note("failover", fmt.Sprintf("Postgres %d does not keep logical slots on standbys: after a failover the slot is missing, the daemon refuses to start, and the changes around the failover can only be recovered by loading all tables again", p.version/10000),
-			"lanternist source accept-gap, after a failover; or Postgres 17, or an extension that copies slots to standbys (pg_failover_slots)")
+		p.note("failover", fmt.Sprintf("Postgres %d does not keep logical slots on standbys: after a failover the slot is missing, and all tables must be read again", p.version/10000),
+			"with source.on_gap: recover, the daemon does that by itself; otherwise run lanternist source accept-gap. Postgres 17 and pg_failover_slots keep the slot")
 		return nil
 	}
 	slot, err := ReadSlot(ctx, p.conn, p.cfg.Slot)

@@ -93,6 +93,9 @@ type Source struct {
 	SchemaChangeExcept []string `yaml:"schema_change_except"`
 	// SchemaCheck is how often the catalog is checked for changes that the stream does not send. Default 5s.
 	SchemaCheck Duration `yaml:"schema_check"`
+	// OnGap is what the daemon does if changes can no longer be read: "exit", "wait" for a person, or "recover".
+	// Default exit.
+	OnGap string `yaml:"on_gap"`
 }
 
 // Journal says where the journal is and how much it keeps.
@@ -324,6 +327,7 @@ func (c *Config) SetDefaults() {
 	}
 	or(&c.Source.BatchBytes, 1<<20)
 	orString(&c.Source.SchemaChange, "evolve")
+	orString(&c.Source.OnGap, "exit")
 	or(&c.Source.SchemaCheck, Duration(5*time.Second))
 	c.Journal.setDefaults()
 	if c.Archive != nil {

@@ -361,6 +361,7 @@ func (p *parser) validate(c *Config) {
 		p.add(p.line("source.batch_bytes"), "source.batch_bytes is %v; it must be between 4KiB and 64MiB", c.Source.BatchBytes)
 	}
 	p.oneOf("source.schema_change", c.Source.SchemaChange, "evolve", "halt", "follow")
+	p.oneOf("source.on_gap", c.Source.OnGap, "exit", "wait", "recover")
 	if c.Mirror.Cache < mirrorCacheLeast {
 		p.add(p.line("mirror.cache"), "mirror.cache is %v; it must be at least %v", c.Mirror.Cache, Size(mirrorCacheLeast))
 	}

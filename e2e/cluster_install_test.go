@@ -39,6 +39,7 @@ type clusterOptions struct {
 	tables      []string
 	views       map[string][]byte // name → YAML
 	files       map[string][]byte // further files of each node
+	onGap       string            // source.on_gap; default exit
 	section     string            // further keys of the section cluster, such as "views: {ledger: b}"
 	more        string            // YAML of further sections
 	environment []string
@@ -167,12 +168,13 @@ func (c *testCluster) configurationFile() []byte {
   publication: %[1]s
   tables: [%[2]s]
   batch_bytes: 64KiB
+  on_gap: %[4]s
 postgres: {url: "${VIEWS_URL}"}
 redis: {url: "${REDIS_URL}", prefix: %[3]q}
 http: {listen: "${LISTEN}", read_timeout: 60s} # a machine that is overloaded is no wrong answer
 projectors: {backoff_max: 1s}
 views: [views/*.yaml]
-`, c.slot, strings.Join(o.tables, ", "), c.cachePrefix)
+`, c.slot, strings.Join(o.tables, ", "), c.cachePrefix, cmp.Or(o.onGap, "exit"))
 	if o.backend == onJetStream {
 		text = fmt.Appendf(text, "journal: {url: \"${STATE_URL}\", stream: %s, replicas: %d}\n", natsStream, len(c.natsServers.Servers))
 	} else {

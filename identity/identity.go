@@ -7,7 +7,7 @@
 //
 // Invariants: a record is written only after everything in it is durable, so a part that is behind its record has lost
 // something. A finding that the daemon does not resolve by itself stops the start. While there is a record, a new slot
-// is created only for a gap that an operator has accepted.
+// is created only for a gap that an operator or source.on_gap has accepted.
 package identity
 
 import (

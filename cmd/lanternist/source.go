@@ -1,18 +1,21 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/output"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 )
 
 type sourceCmd struct {
 	Show      sourceShowCmd      `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), what has changed, and the command to run next. The daemon must not run."`
-	AcceptGap sourceAcceptGapCmd `cmd:"" name:"accept-gap" help:"Accept that changes are missing in the journal. This creates a new slot, records the gap, and loads all tables again. The daemon must not run."`
+	AcceptGap sourceAcceptGapCmd `cmd:"" name:"accept-gap" help:"Accept that changes are missing in the journal. This creates a new slot, records the gap, and reads all tables again. With source.on_gap: exit, the daemon must not run."`
 }
 
 type sourceShowCmd struct {
@@ -71,11 +74,16 @@ type sourceAcceptGapCmd struct {
 	configFlag
 }
 
-// Run accepts a gap. It opens everything as the daemon does, and closes it again.
+// Run accepts a gap. If no daemon waits for that, it opens everything as the daemon does, and closes it again.
 func (c *sourceAcceptGapCmd) Run(a *app) error {
 	cfg, err := c.load()
 	if err != nil {
 		return err
+	}
+	if cfg.Source.Waits() {
+		if err := acceptInDaemon(a, cfg); !errors.Is(err, remote.ErrNoDaemon) {
+			return err
+		}
 	}
 	gap, err := engine.AcceptMissing(a.ctx, cfg, a.logger(config.Log{Level: "warn"}))
 	if err != nil {
@@ -89,6 +97,31 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 	if gap.Anew {
 		fmt.Fprint(a.stdout, ", which begins anew")
 	}
+	if gap.Bridged {
+		fmt.Fprintln(a.stdout, ".\nAll tables are compared with the source at the next start.\nNext: lanternist run")
+		return nil
+	}
 	fmt.Fprintln(a.stdout, ".\nAll tables are loaded at the next start, and the views are built from them; until then readers see the old documents.\nNext: lanternist run")
+	return nil
+}
+
+func acceptInDaemon(a *app, cfg *config.Config) error {
+	client, err := remote.NewClient(cfg)
+	if err != nil {
+		return err
+	}
+	var gap httpapi.AcceptedGap
+	if err := client.Post(a.ctx, "/v1/source/accept-gap", &gap); err != nil {
+		return err
+	}
+	if !gap.Accepted {
+		fmt.Fprintln(a.stdout, "The running daemon has found no gap.")
+		return nil
+	}
+	fmt.Fprintf(a.stdout, "Accepted: changes after %s are missing in the journal", gap.From)
+	if gap.NewJournal {
+		fmt.Fprint(a.stdout, ", which begins anew")
+	}
+	fmt.Fprintln(a.stdout, ".\nThe daemon creates a new slot, and reads all tables again. See: lanternist status")
 	return nil
 }

@@ -103,6 +103,9 @@ func printSource(w io.Writer, s *httpapi.SourceStatus) {
 		}
 	}
 	fmt.Fprintf(w, "source   %s, at %s, acknowledged %s, behind %s\n", source, s.WALEnd, s.Acknowledged, output.Bytes(int64(s.LagBytes)))
+	if o := s.Outage; o != nil {
+		fmt.Fprintf(w, "OUTAGE   %s\n         next: %s\n", escape.Line(strings.Join(o.What, "; ")), escape.Line(o.Next))
+	}
 	if s.HeldBy != "" {
 		fmt.Fprintf(w, "HELD     Postgres sends no changes until the standby at slot %s has them; see: lanternist check\n", escape.Line(s.HeldBy))
 	}

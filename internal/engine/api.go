@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"net"
-
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
@@ -18,9 +16,8 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// newAPI creates the query API with the parts of the daemon that it reads. The API closes the listener; if it is
-// nil, the API opens its own.
-func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
+// newAPI creates the query API with the parts of the daemon that it reads. Without a lobby or a node, it listens.
+func newAPI(n *Daemon) (*httpapi.Server, error) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	if err := projectors.Register(registry, n.Projectors, n.services.statuses); err != nil {
@@ -54,7 +51,7 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	}
 	cfg := apiConfig(n.cfg, n.options.Version, n.options.access)
 	lineage := n.source.Lineage()
-	cfg.Listener, cfg.Epoch, cfg.Deployment = listener, lineage.Epoch, lineage.Deployment
+	cfg.Epoch, cfg.Deployment = lineage.Epoch, lineage.Deployment
 	cfg.Embed = n.options.embedders.Query
 	served := &servedViews{log: n.log, stores: n.stores, state: n.state}
 	check := verifier{
@@ -64,9 +61,9 @@ func newAPI(n *Daemon, listener net.Listener) (*httpapi.Server, error) {
 	parts := httpapi.Parts{
 		Views: served.all(), Verify: check.verify, Changes: n, Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
 		Sinks:  n.stores.Sinks.Statuses,
-		Source: n.capture.Reader, Journal: n.stores.Journal, Mirror: n.stores.Mirror, Letters: n.stores.Letters,
+		Source: n.capture, Outages: n.capture, Journal: n.stores.Journal, Mirror: n.stores.Mirror, Letters: n.stores.Letters,
 		Load: n.LoadStatus, Metrics: registry, EventStore: store,
-		Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
+		Lobby: n.options.lobby, Disks: n.disks.Waiting, Slot: n.capture.SlotStatus,
 		Translator: translator, Consumers: n.host.consumers,
 		Warnings: func() []string {
 			return events.OutboxWarnings(n.cfg, n.stores.Registry, n.state.get().tables.captured())

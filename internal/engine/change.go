@@ -169,7 +169,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		defs, err = files.Target.Definitions()
 	}
 	add(err)
-	add(n.source.CheckSameExclusions(cfg))
+	add(n.source.CheckChange(cfg))
 	source := capture.SourceConfig(&merged)
 	source.Columns = n.source.Config().Columns
 	memory := follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry)

@@ -6,7 +6,7 @@ import "github.com/lanternist/lanternist/internal/engine/confirm"
 func newConfirmer(n *Daemon) *confirm.Confirmer {
 	return confirm.New(confirm.Config{
 		Source: n.source.PinnedConfig(), Tables: n.capture.Tables, Mirror: n.stores.Mirror, Deployment: n.state,
-		AddsTenants: n.cfg.Source.Follows(),
+		AddsTenants: n.cfg.Source.Follows(), Outage: n.capture.Outage,
 	}, n.log)
 }
 

@@ -120,6 +120,11 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 	if d.source, err = capture.OpenSource(ctx, d.cfg, d.Stores, d.state, d.log); err != nil {
 		return err
 	}
+	if d.options.serving {
+		if err := d.source.AllowOutage(ctx); err != nil {
+			return err
+		}
+	}
 	names, err := d.source.CurrentNames(ctx)
 	if err != nil {
 		return err

@@ -105,7 +105,7 @@ func (n *node) runLeader(ctx context.Context, l *leadership) error {
 	}
 	n.options.Adopt = false
 	l.useShared(d.cfg, d.shared)
-	daemon, err := newDaemon(d, nil)
+	daemon, err := newDaemon(d)
 	if err != nil {
 		return errors.Join(err, d.Close())
 	}

@@ -125,7 +125,7 @@ func (w *leaderWatch) checkProgress(roster cluster.Roster, trusted bool) *handOv
 	stats := reader.Stats()
 	now := ingestProgress{w.daemon.stores.Mirror.Position(), stats.Received, stats.Keepalive.Time}
 	_, sourceDown := w.reach.failingSince(cluster.Source)
-	if now != w.last || !trusted || sourceDown || len(w.daemon.disks.Waiting()) > 0 {
+	if now != w.last || !trusted || sourceDown || w.daemon.capture.Outage() != nil || len(w.daemon.disks.Waiting()) > 0 {
 		w.last, w.progressed = now, time.Now()
 	}
 	idle := time.Since(w.progressed)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,9 +57,8 @@ type Daemon struct {
 	applied atomic.Pointer[config.Config] // what the last apply has put in force; nil before the first
 }
 
-// newDaemon creates the parts that run, and starts none of them. The API closes the listener; if it is nil, the API
-// opens its own.
-func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
+// newDaemon creates the parts that run, and starts none of them.
+func newDaemon(d *Deployment) (*Daemon, error) {
 	c, err := capture.New(context.Background(), d.source, d.state.get().tables.captured(), d.folds)
 	if err != nil {
 		return nil, err
@@ -79,7 +77,7 @@ func newDaemon(d *Deployment, listener net.Listener) (*Daemon, error) {
 	if n.services, err = openServices(context.Background(), n.host); err != nil {
 		return nil, err
 	}
-	if n.api, err = newAPI(n, listener); err != nil {
+	if n.api, err = newAPI(n); err != nil {
 		return nil, err
 	}
 	return n, nil
@@ -111,7 +109,9 @@ func (n *Daemon) run(ctx context.Context) error {
 		if lost := n.disks.Lost(); lost != nil {
 			cause = lost
 		}
-		n.log.Error("stopping", "error", cause)
+		if !errors.Is(cause, capture.ErrResumable) {
+			n.log.Error("stopping", "error", cause)
+		}
 	case <-journalLost:
 	case <-mirrorLost:
 	case <-controlLost:

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/capture"
@@ -31,12 +32,14 @@ type Options struct {
 	access    *callers.Control // of the process; if it is nil, a deployment makes its own
 	embedders *embedder.Set    // of a node; if it is nil, a deployment makes its own
 	lockWait  time.Duration    // see stores.Options
+	serving   bool             // it is a daemon, and no command
+	lobby     *httpapi.Lobby   // of a daemon without a cluster
 }
 
-// Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion or an upgrade of the
-// source it opens everything again, with the changes that were applied meanwhile.
+// Serve runs the daemon of a configuration until ctx ends or a person must act. After a promotion, an upgrade or an
+// outage of the source it opens everything again, with the changes that were applied meanwhile.
 func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (err error) {
-	o.lockWait = stores.DaemonLockWait
+	o.lockWait, o.serving = stores.DaemonLockWait, true
 	resources.BoundMemory(cfg)
 	resources.LogLoweredLive(cfg, log)
 	if o.access, err = callers.NewControl(cfg, log); err != nil {
@@ -48,40 +51,44 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 	case o.Adopt:
 		return badinput.Mark(errors.New("--adopt is for a node of a cluster, and " + cfg.File + " has no cluster section; remove the flag"))
 	}
+	entrance, err := listenForStartup(ctx, cfg, log, o) // if that fails, nothing is created in the source
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, entrance.Close()) }()
 	for {
-		applied, err := serveOnce(ctx, cfg, log, o)
-		if !errors.Is(err, cdc.ErrPromoted) && !errors.Is(err, capture.ErrUpgraded) || ctx.Err() != nil {
+		applied, err := serveOnce(ctx, cfg, entrance, o)
+		switch {
+		case ctx.Err() != nil || errors.Is(err, errStuck):
+			return err
+		case errors.Is(err, capture.ErrResumable):
+			log.Info("source can be read, starting again")
+		case errors.Is(err, cdc.ErrPromoted) || errors.Is(err, capture.ErrUpgraded):
+			log.Warn("source promoted or upgraded, starting again", "why", err)
+		default:
 			return err
 		}
-		// Everything that depends on the epoch is created again. This takes a moment in which readers are refused.
-		log.Warn("source promoted or upgraded, starting again", "why", err)
 		cfg = cmp.Or(applied, cfg)
 	}
 }
 
-// serveOnce is Serve for one epoch of the source. It listens on the API's port first. If that fails, nothing is created
-// in the source. applied is the configuration that the last apply has put in force, or nil.
-func serveOnce(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (applied *config.Config, err error) {
-	entrance, err := listenForStartup(ctx, cfg, log, o)
-	if err != nil {
-		return nil, err
-	}
+// serveOnce is Serve until everything is opened again. applied is the configuration of the last apply, or nil.
+func serveOnce(ctx context.Context, cfg *config.Config, entrance *startupAPI, o Options) (applied *config.Config, err error) {
+	log := entrance.log
 	d, err := openUnlessStuck(entrance.watch(ctx), cfg, log, o)
 	if err != nil {
-		err = errors.Join(err, entrance.Close())
 		if ctx.Err() != nil && !errors.Is(err, stores.ErrWaits) && !errors.Is(err, stores.ErrDisk) {
 			log.Info("stopped while starting", "slot", cfg.Source.Slot, "note", "Postgres retains WAL for this slot if it was created already; "+removeHint(cfg))
 			return nil, nil
 		}
 		return nil, stores.ExplainDamage(cfg, err)
 	}
-	listener, err := entrance.Leave()
-	if err != nil {
+	if d.options.lobby, err = entrance.Lobby(ctx, log); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
-	n, err := newDaemon(d, listener)
+	n, err := newDaemon(d)
 	if err != nil {
-		return nil, errors.Join(err, listener.Close(), d.Close())
+		return nil, errors.Join(err, d.Close())
 	}
 	err = d.runAndClose(ctx, n)
 	return n.applied.Load(), err
@@ -98,7 +105,7 @@ func (d *Deployment) runAndClose(ctx context.Context, n *Daemon) error {
 
 // While runs the daemon of an open deployment until do returns. The context of do ends if the daemon fails.
 func (d *Deployment) While(ctx context.Context, do func(ctx context.Context, n *Daemon) error) error {
-	n, err := newDaemon(d, nil)
+	n, err := newDaemon(d)
 	if err != nil {
 		return err
 	}

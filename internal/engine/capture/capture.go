@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -26,6 +27,9 @@ type Capture struct {
 	source *Source
 	loader *ingest.Loader
 	slots  slotWatch
+
+	current   time.Time  // see Stats
+	accepting sync.Mutex // held from the examination of a gap until it is stored
 }
 
 // New creates the parts and starts none of them. tables are the captured ones. deriver may be nil. It stores which
@@ -46,6 +50,10 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 	}, reader, open.Journal, open.Mirror, open.Control, s.log)
 	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
+	if s.isDetached() { // Tables stays closed, so its changes wait
+		c.current, err = s.lastCurrent(ctx)
+		return c, err
+	}
 	return c, c.Tables.Open(ctx)
 }
 
@@ -82,7 +90,7 @@ type Hooks struct {
 	// OnTables and OnGone are Changed and Gone of ingest.WatchConfig.
 	OnTables, OnGone func([]ingest.TableState)
 	Adopter          ingest.Adopter // may be nil
-	// Jobs start and stop with the pump. Each blocks until its context ends. The error of one stops all.
+	// Jobs last as long as Run. Each blocks until its context ends. The error of one stops all.
 	Jobs []func(context.Context) error
 	Load Progress // shows how far tables are loaded; may be nil
 	// Roster returns the nodes of a cluster, without a request. The journal keeps what they need. It may be nil.
@@ -98,6 +106,24 @@ func (c *Capture) Run(ctx context.Context, hooks Hooks) error {
 	})
 	g, ctx := errgroup.WithContext(ctx)
 	hooks = s.lead(hooks)
+	g.Go(func() error {
+		if s.isDetached() {
+			return c.awaitSource(ctx)
+		}
+		return c.outlast(ctx, s.explain(c.read(ctx, hooks)))
+	})
+	g.Go(func() error { return s.maintain(ctx) })
+	g.Go(func() error { return s.stores.Mirror.Watch(ctx) })
+	for _, job := range hooks.Jobs {
+		g.Go(func() error { return s.explain(job(ctx)) }) // it may be the first to see the stream's error
+	}
+	return g.Wait()
+}
+
+// read runs the parts that need the source.
+func (c *Capture) read(ctx context.Context, hooks Hooks) error {
+	s := c.source
+	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return c.Pump.Run(ctx) })
 	g.Go(func() error {
 		defer c.showLoad(hooks.Load)()
@@ -109,15 +135,10 @@ func (c *Capture) Run(ctx context.Context, hooks Hooks) error {
 		}
 		return c.Tables.Watch(ctx, ingest.WatchConfig{Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone, Adopter: hooks.Adopter})
 	})
-	g.Go(func() error { return s.maintain(ctx) })
 	g.Go(func() error {
 		return c.slots.run(ctx, s.PinnedConfig(), c.warnOfHolder, (&writeGuard{source: s, tables: c.Tables}).look)
 	})
-	g.Go(func() error { return s.stores.Mirror.Watch(ctx) })
-	for _, job := range hooks.Jobs {
-		g.Go(func() error { return job(ctx) })
-	}
-	return s.explain(g.Wait())
+	return g.Wait()
 }
 
 // SlotStatus returns how much log the slot retains on the server, or nil if that is not known.

@@ -13,13 +13,20 @@ import (
 
 // Load reads and registers the definitions of the named tables.
 func (s *Source) Load(ctx context.Context, names []string) ([]*row.Schema, error) {
+	if s.isDetached() {
+		named, err := cdc.Captures(names)
+		if err != nil {
+			return nil, err
+		}
+		return newestByName(s.stored, named), nil
+	}
 	return ingest.LoadCatalog(ctx, s.Config(), s.stores.Registry, names)
 }
 
 // Existing returns those of the tables that the source still has.
 func (s *Source) Existing(ctx context.Context, tables []*row.Schema) (found []*row.Schema, err error) {
-	if len(tables) == 0 {
-		return nil, nil
+	if len(tables) == 0 || s.isDetached() {
+		return tables, nil
 	}
 	conn, err := cdc.Connect(ctx, s.Config())
 	if err != nil {
@@ -45,12 +52,20 @@ func (s *Source) Existing(ctx context.Context, tables []*row.Schema) (found []*r
 // CurrentNames returns the configured tables with the names that they have now, and without captured ones that no
 // longer exist. The daemon starts nevertheless, and the views of these tables are paused, or follow them.
 func (s *Source) CurrentNames(ctx context.Context) ([]string, error) {
+	if s.isDetached() {
+		names, _ := follow.TablesOf(s.stores.Registry).Current(s.cfg.Source.Tables, s.stored)
+		return names, nil
+	}
+	return s.namesInSource(ctx, s.cfg.Source.Tables)
+}
+
+func (s *Source) namesInSource(ctx context.Context, configured []string) ([]string, error) {
 	since, err := ingest.CapturedSince(ctx, s.stores.Control)
 	if err != nil || len(since) == 0 {
-		return s.cfg.Source.Tables, err
+		return configured, err
 	}
 	if s.cfg.Source.Follows() {
-		names, differences, err := follow.TablesOf(s.stores.Registry).Read(ctx, s.Config(), s.cfg.Source.Tables)
+		names, differences, err := follow.TablesOf(s.stores.Registry).Read(ctx, s.Config(), configured)
 		for _, d := range differences {
 			s.log.Warn(d.What, "fix", d.Fix)
 		}
@@ -63,7 +78,7 @@ func (s *Source) CurrentNames(ctx context.Context) ([]string, error) {
 	defer conn.Close(context.WithoutCancel(ctx))
 	var names []string
 	hadName := s.tablesByName()
-	for _, name := range s.cfg.Source.Tables {
+	for _, name := range configured {
 		now, err := cdc.CurrentName(ctx, conn, name, hadName[name])
 		if err != nil {
 			return nil, fmt.Errorf("look at the source: %w", err)
@@ -76,7 +91,7 @@ func (s *Source) CurrentNames(ctx context.Context) ([]string, error) {
 		}
 	}
 	if len(names) == 0 {
-		return s.cfg.Source.Tables, nil
+		return configured, nil
 	}
 	return names, nil
 }

@@ -56,8 +56,11 @@ func StoredColumns(ctx context.Context, cfg *config.Config) (memory *cdc.ColumnM
 // excluded.
 var errExclusionsChanged = errors.New("source.exclude_columns has changed, and takes effect only at a start: restart the daemon, which also applies the other changes")
 
-// CheckSameExclusions returns an error if a configuration excludes other columns than the running one.
-func (s *Source) CheckSameExclusions(next *config.Config) error {
+// CheckChange returns an error during an outage, or if a configuration excludes other columns than the running one.
+func (s *Source) CheckChange(next *config.Config) error {
+	if s.outage.Load() != nil {
+		return errors.New("the daemon does not read the source now; see: lanternist status")
+	}
 	set := func(c *config.Config) []string {
 		return slices.Compact(slices.Sorted(slices.Values(c.Source.ExcludeColumns)))
 	}

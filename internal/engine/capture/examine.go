@@ -50,7 +50,7 @@ func Examine(ctx context.Context, cfg *config.Config) (report StoredIdentity, er
 		return report, err
 	}
 	pending, err := readPending(ctx, s.Control)
-	report = StoredIdentity{Record: facts.Record, Findings: identity.Compare(facts), Pending: pending != nil, Begun: facts.Begun()}
+	report = StoredIdentity{Record: facts.Record, Findings: compareFor(cfg, facts), Pending: pending != nil, Begun: facts.Begun()}
 	if report.Findings == nil {
 		report.Findings = identity.Findings{}
 	}

@@ -76,8 +76,7 @@ func (f *Follower) readPostponed(ctx context.Context, tables []*row.Schema) ([]u
 	return slices.DeleteFunc(oids, func(oid uint32) bool { return m.Loaded(oid) || m.Doubt(oid).Open }), err
 }
 
-// readTables returns the definitions of the captured tables, and of the folds that are complete or declared. A table
-// that was dropped and created again is stored twice for a while; only the newer one is returned.
+// readTables returns the definitions of the captured tables, and of the folds that are complete or declared.
 func (f *Follower) readTables(ctx context.Context, r *loads.Record) (tables []*row.Schema, err error) {
 	captured, err := ingest.CapturedSince(ctx, f.stores.Control)
 	if err != nil {
@@ -87,20 +86,13 @@ func (f *Follower) readTables(ctx context.Context, r *loads.Record) (tables []*r
 	if _, err := f.stores.Registry.Follow(ctx); err != nil {
 		return nil, err
 	}
-	for _, s := range f.stores.Registry.Tables() { // sorted by name
-		_, wanted := captured[s.OID]
+	return newestByName(f.stores.Registry.Tables(), func(s *row.Schema) bool {
 		if folds.Owns(s.OID) {
-			wanted = r.Tables[s.OID].Complete() || folds.Of(declared, s) != nil
+			return r.Tables[s.OID].Complete() || folds.Of(declared, s) != nil
 		}
-		switch last := len(tables) - 1; {
-		case !wanted:
-		case last < 0 || tables[last].QualifiedName() != s.QualifiedName():
-			tables = append(tables, s)
-		case tables[last].ID < s.ID:
-			tables[last] = s
-		}
-	}
-	return tables, nil
+		_, wanted := captured[s.OID]
+		return wanted
+	}), nil
 }
 
 // Folds returns the declared folds that the leader has registered; see folds.Registered.

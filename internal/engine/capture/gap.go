@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -14,12 +15,13 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 )
 
 // keyPending is the key of an accepted gap that is not in the journal yet.
 const keyPending = "identity/gap"
 
-// PendingGap is a gap that a person has accepted. Each step of its handling looks at the present state, so the next
+// PendingGap is a gap that was accepted. Each step of its handling looks at the present state, so the next
 // process finishes what a crash interrupted.
 type PendingGap struct {
 	Info event.GapInfo `json:"info"`
@@ -32,6 +34,47 @@ type PendingGap struct {
 	SameDatabase bool `json:"same_database"`
 	// Point is where the new slot begins; 0 until it exists.
 	Point pglogrepl.LSN `json:"point"`
+	// Bridged means that the mirror keeps its tables: see ingest.Bridge. Current may be zero.
+	Bridged bool      `json:"bridged,omitempty"`
+	Current time.Time `json:"current,omitzero"`
+}
+
+// hasSlot reports whether the slot that was created for the gap can still be used.
+func (p *PendingGap) hasSlot(facts *identity.Facts) bool {
+	slot := facts.Source.Slot
+	return p.Point != 0 && slot != nil && !slot.Lost() && slot.ConfirmedFlush == p.Point
+}
+
+// isReady reports whether the rest of the gap's handling is left to a start. p may be nil.
+func (p *PendingGap) isReady(facts *identity.Facts) bool {
+	return p != nil && (p.Anew || p.hasSlot(facts))
+}
+
+// pendingFor returns the accepted gap, or nil. Consent to a gap in the journal is no consent to a new journal.
+func (s *Source) pendingFor(ctx context.Context, findings identity.Findings) (*PendingGap, error) {
+	p, err := readPending(ctx, s.stores.Control)
+	if _, anew := findings.Gap(); err != nil || p != nil && anew && !p.Anew {
+		return nil, err
+	}
+	return p, nil
+}
+
+// describeFindings returns the codes and the sentences of the findings that stop the daemon.
+func describeFindings(findings identity.Findings) (reasons, what []string) {
+	for _, f := range findings {
+		if !f.Heals {
+			reasons, what = append(reasons, string(f.Code)), append(what, f.What)
+		}
+	}
+	return reasons, what
+}
+
+// checkAcceptable returns the findings unless accepting a gap resolves all of them.
+func checkAcceptable(findings identity.Findings) error {
+	if slices.ContainsFunc(findings, func(f identity.Finding) bool { return !f.Heals && !f.Gap }) {
+		return findings
+	}
+	return nil
 }
 
 func readPending(ctx context.Context, store control.Store) (*PendingGap, error) {
@@ -52,20 +95,15 @@ func (p *PendingGap) write(ctx context.Context, store control.Store) error {
 }
 
 // newPending returns the gap that resolves findings.
-func newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
-	p := &PendingGap{Journal: facts.Journal.ID, SameDatabase: true}
+func (s *Source) newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
+	p := &PendingGap{Journal: facts.Journal.ID, SameDatabase: true, Bridged: s.canBridge(facts, findings)}
 	_, p.Anew = findings.Gap()
 	p.Info = event.GapInfo{Accepted: time.Now().UTC().Truncate(time.Second), From: pglogrepl.LSN(0).String()}
-	for _, f := range findings {
-		if f.Heals {
-			continue
-		}
-		p.Info.Reasons, p.Info.What = append(p.Info.Reasons, string(f.Code)), append(p.Info.What, f.What)
-	}
+	p.Info.Reasons, p.Info.What = describeFindings(findings)
 	if len(p.Info.Reasons) == 0 {
 		p.Info.Reasons, p.Info.What = []string{string(identity.SlotLost)}, []string{"the slot was lost before anything was read from it"}
 	}
-	if known := max(facts.Journal.CommitLSN, facts.Journal.EndLSN, facts.Acknowledged); known != 0 {
+	if known := lastKnown(facts); known != 0 {
 		p.Info.From = known.String()
 	}
 	if r := facts.Record; r != nil {
@@ -86,16 +124,14 @@ func newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
 // acceptGap creates a new slot after a gap was accepted and, if the journal cannot continue, a new journal and mirror.
 // finishGap does the rest.
 func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings identity.Findings, p *PendingGap) (err error) {
-	for _, f := range findings {
-		if !f.Heals && !f.Gap {
-			return badinput.Mark(findings) // accepting a gap does not resolve all of them
-		}
+	if err := checkAcceptable(findings); err != nil {
+		return badinput.Mark(err)
 	}
 	if reader := facts.Reader(); reader != nil {
 		return badinput.Mark(identity.Findings{*reader})
 	}
 	if p == nil {
-		p = newPending(facts, findings)
+		p = s.newPending(facts, findings)
 	}
 	if err := s.settleColumns(ctx, p.SameDatabase); err != nil {
 		return err
@@ -103,29 +139,8 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 	if err := p.write(ctx, s.stores.Control); err != nil {
 		return err
 	}
-	source := s.Config()
-	if slot := facts.Source.Slot; slot == nil || slot.Lost() || slot.ConfirmedFlush > p.Point {
-		p.Point = 0 // the slot that was created for the gap cannot be used any more
-	}
-	if p.Point == 0 {
-		if err := cdc.DropSlot(ctx, source); err != nil {
-			return fmt.Errorf("accept gap: %w", err)
-		}
-		source.CreateSlot = true
-	}
-	if s.source, err = cdc.Setup(ctx, source); err != nil {
-		return fmt.Errorf("accept gap: set up the source: %w", err)
-	}
-	if p.Point == 0 {
-		p.Point = s.source.ConfirmedFlush
-		p.Info.To, p.Info.Epoch = p.Point.String(), s.epoch()
-		if err := p.write(ctx, s.stores.Control); err != nil {
-			return err
-		}
-		for _, what := range p.Info.What {
-			s.log.Warn("gap accepted", "what", what)
-		}
-		s.log.Warn("slot created anew", "slot", source.Slot, "from", p.Point.String())
+	if s.source, err = s.renewSlot(ctx, s.Config(), facts, p); err != nil {
+		return fmt.Errorf("accept gap: %w", err)
 	}
 	if p.Anew && p.Journal != "" && facts.Journal.ID == p.Journal {
 		if err := s.stores.ReplaceLog(ctx, p.Journal); err != nil {
@@ -136,16 +151,77 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 	if s.identity == nil {
 		s.identity = &identity.Record{}
 	}
-	if p.Anew {
+	if s.identity.Slot.Created = p.Point; p.Anew {
 		s.identity.Epochs = nil
 	}
 	return s.updateSourceRecord(ctx)
 }
 
+// renewSlot sets up the source with a new slot for a stored gap, unless that has one.
+func (s *Source) renewSlot(ctx context.Context, cfg cdc.Config, facts *identity.Facts, p *PendingGap) (*cdc.Source, error) {
+	if p.hasSlot(facts) {
+		return cdc.Setup(ctx, cfg)
+	}
+	if err := cdc.DropSlot(ctx, cfg); err != nil {
+		return nil, err
+	}
+	if !p.Anew && s.cfg.Source.Waits() {
+		// Watermarks may be beyond what was acknowledged.
+		progress, _ := s.stores.Mirror.Progress()
+		if err := cdc.PadLog(ctx, cfg, max(lastKnown(facts), progress.LSN)); err != nil {
+			return nil, err
+		}
+	}
+	cfg.CreateSlot = true
+	source, err := cdc.Setup(ctx, cfg)
+	if err != nil {
+		return nil, fmt.Errorf("set up the source: %w", err)
+	}
+	faultpoint.Hit("gap", "slot")
+	p.Point = source.ConfirmedFlush
+	p.Info.To, p.Info.Epoch = p.Point.String(), epochOf(source)
+	if err := p.write(ctx, s.stores.Control); err != nil {
+		return nil, err
+	}
+	for _, what := range p.Info.What {
+		s.log.Warn("gap accepted", "what", what)
+	}
+	s.log.Warn("slot created anew", "slot", cfg.Slot, "from", p.Point.String())
+	return source, nil
+}
+
+// checkBridge gives up the bridge of a gap if a sink has seen more than the journal, which was then restored.
+func (s *Source) checkBridge(ctx context.Context, seen func() event.Offset) error {
+	if p := s.Gap; p == nil || !p.Bridged || seen() <= s.stores.Journal.Head().Offset {
+		return nil
+	}
+	s.Gap.Bridged = false
+	return s.Gap.write(ctx, s.stores.Control)
+}
+
+// bridgeGap is finishGap for a gap that is Bridged. The mirror has caught up with the journal.
+func (s *Source) bridgeGap(ctx context.Context) (err error) {
+	p, open := s.Gap, s.stores
+	if p == nil || !p.Bridged {
+		return nil
+	}
+	bridge := ingest.Bridge{Info: p.Info, To: p.Point, Current: p.Current}
+	if bridge.Current.IsZero() {
+		if bridge.Current, err = s.lastCurrent(ctx); err != nil {
+			return err
+		}
+	}
+	if err := bridge.Append(ctx, open.Journal, open.Mirror, open.Control); err != nil {
+		return err
+	}
+	s.log.Warn("gap written into the journal", "offset", open.Journal.Head().Offset.String(), "from", p.Info.From, "to", p.Info.To)
+	return ingest.CatchUp(ctx, open.Journal, open.Mirror)
+}
+
 // finishGap writes an accepted gap into the open journal and restarts the capture, the mirror and the sinks from there.
 func (s *Source) finishGap(ctx context.Context) error {
 	p := s.Gap
-	if p == nil {
+	if p == nil || p.Bridged {
 		return nil
 	}
 	offset, err := ingest.AppendGap(ctx, s.stores.Journal, p.Point, p.Info)

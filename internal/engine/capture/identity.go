@@ -170,6 +170,9 @@ const countTimeout = 2 * time.Second
 func (s *Source) RecordStop() {
 	ctx, cancel := context.WithTimeout(context.Background(), countTimeout)
 	defer cancel()
+	if s.outage.Load() != nil {
+		return // the slot is not the recorded one
+	}
 	if err := s.countDecoded(ctx); err != nil {
 		s.log.Debug("slot not counted", "error", err)
 	}
@@ -200,10 +203,12 @@ func (s *Source) countDecoded(ctx context.Context) error {
 	return nil
 }
 
-// findingsNow compares the identities again while the daemon runs. undone means that the stream has ended with
+// factsNow reads the identities again while the daemon runs. undone means that the stream has ended with
 // cdc.ErrUndone.
-func (s *Source) findingsNow(ctx context.Context, undone bool) (identity.Findings, error) {
-	facts := &identity.Facts{Slot: s.cfg.Source.Slot, Publication: s.cfg.Source.Publication, Record: s.identity}
+func (s *Source) factsNow(ctx context.Context, undone bool) (*identity.Facts, error) {
+	s.identityMu.Lock()
+	facts := &identity.Facts{Slot: s.cfg.Source.Slot, Publication: s.cfg.Source.Publication, Record: new(*s.identity)}
+	s.identityMu.Unlock()
 	head := s.stores.Journal.Head()
 	facts.Journal = identity.JournalFacts{ID: s.stores.Journal.Identity(), Where: stores.JournalPlace(s.cfg), Head: head.Offset, CommitLSN: head.CommitLSN, EndLSN: head.EndLSN}
 	var err error
@@ -220,15 +225,18 @@ func (s *Source) findingsNow(ctx context.Context, undone bool) (identity.Finding
 		s.identityMu.Lock()
 		defer s.identityMu.Unlock()
 		s.identity.Undone = identity.Undone{Slot: slot.ConfirmedFlush, CommitLSN: head.CommitLSN}
+		facts.Record.Undone = s.identity.Undone
 		if err := s.identity.Write(ctx, s.stores.Control); err != nil {
 			return nil, err
 		}
 	}
-	return identity.Compare(facts), nil
+	return facts, nil
 }
 
 // ErrUpgraded ends a daemon whose source was upgraded while it ran. A new start continues.
 var ErrUpgraded = errors.New("source was upgraded")
+
+var errUnexamined = errors.New("the source cannot be examined")
 
 // explainTimeout limits the look at the source that explains an error.
 const explainTimeout = 20 * time.Second
@@ -250,10 +258,12 @@ func (s *Source) explain(err error) error {
 	if other := s.stores.Journal.Alone(ctx); errors.Is(other, journal.ErrFenced) {
 		return fmt.Errorf("another process has taken this one's place: stop this one: %w; %w", other, err)
 	}
-	findings, looking := s.findingsNow(ctx, errors.Is(err, cdc.ErrUndone))
+	facts, looking := s.factsNow(ctx, errors.Is(err, cdc.ErrUndone))
+	if looking != nil {
+		return errors.Join(err, fmt.Errorf("%w: %w; see: lanternist source show", errUnexamined, looking))
+	}
+	findings := s.compare(facts)
 	switch {
-	case looking != nil:
-		return errors.Join(err, fmt.Errorf("what else is not as it was cannot be seen: %w; see: lanternist source show", looking))
 	case findings.Has(identity.SourceUpgraded) && !findings.Stops():
 		return fmt.Errorf("%w: %w", ErrUpgraded, err)
 	case findings.Has(identity.SlotInUse):

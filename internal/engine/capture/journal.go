@@ -34,6 +34,9 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 	if err := s.stores.OpenArchiver(ctx, version); err != nil {
 		return err
 	}
+	if err := s.checkBridge(ctx, seen); err != nil {
+		return err
+	}
 	if err := s.finishGap(ctx); err != nil {
 		return err
 	}
@@ -51,7 +54,10 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 	if err := ingest.CatchUp(ctx, s.stores.Journal, s.stores.Mirror); err != nil {
 		return err
 	}
-	if err := s.openLoads(ctx); err != nil {
+	if err := s.openLoads(ctx); err != nil || s.isDetached() {
+		return err
+	}
+	if err := s.bridgeGap(ctx); err != nil {
 		return err
 	}
 	return ingest.DropChangedTables(ctx, s.stores.Control, s.stores.Mirror, tables, s.log)

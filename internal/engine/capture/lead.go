@@ -147,7 +147,7 @@ func every(ctx context.Context, interval time.Duration, do func() error) error {
 
 // Position implements feed.Leader. It may be called only in a cluster.
 func (c *Capture) Position() (feed.Position, <-chan struct{}) {
-	s, stats := c.source, c.Reader.Stats()
+	s, stats := c.source, c.Stats()
 	progress, changed := s.stores.Mirror.Progress()
 	p := feed.Position{Journal: s.stores.Journal.Identity(), Epoch: s.epoch(), LSN: progress.LSN, Connected: stats.Connected, HeldBy: stats.HeldBy}
 	p.Sequence = s.stores.Journal.Head().Offset.Sequence()

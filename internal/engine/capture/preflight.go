@@ -28,7 +28,9 @@ type SetUpOptions struct {
 // SetUp checks that the database can be read, and that journal and mirror belong to it. It reports all problems at
 // once. Only then it creates the publication and the slot, begins an accepted gap, and records the source.
 func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
-	s.confirm = o.Confirm
+	if s.confirm = o.Confirm; s.isDetached() {
+		return nil
+	}
 	if err := s.renewForeignMirror(ctx); err != nil {
 		return err
 	}
@@ -50,9 +52,9 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 			return fmt.Errorf("look at the source: %w", err)
 		}
 	}
-	findings := identity.Compare(facts)
+	findings := s.compare(facts)
 	s.logHealing(findings)
-	pending, err := readPending(ctx, s.stores.Control)
+	pending, err := s.pendingFor(ctx, findings)
 	if err != nil {
 		return err
 	}

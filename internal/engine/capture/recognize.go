@@ -15,6 +15,9 @@ import (
 // ofCopies has the findings of a copy of the source. A restored dump is another database, and a base backup has no slot.
 var ofCopies = []identity.Code{identity.SourceOtherSystem, identity.SourceOtherDatabase, identity.SlotMissing}
 
+// errSlotPending means that the source cannot be told from a copy until the leader has a new slot.
+var errSlotPending = errors.New("the source has no slot yet")
+
 // Recognize returns findings if the source is not the database that a shared state belongs to. It changes nothing, and a
 // leader may run meanwhile. A promoted or upgraded source is the same one.
 func Recognize(ctx context.Context, cfg *config.Config, store control.Store, log journal.Log) (identity.Findings, error) {
@@ -44,8 +47,12 @@ func Recognize(ctx context.Context, cfg *config.Config, store control.Store, log
 		return nil, errors.New("the leader has recorded another source during the comparison")
 	}
 	// A follower cannot read all positions at one moment. Findings about them count only if there is no slot to lead with.
-	return slices.DeleteFunc(identity.Compare(facts), func(f identity.Finding) bool {
+	findings := slices.DeleteFunc(identity.Compare(facts), func(f identity.Finding) bool {
 		older := f.Code == identity.SourceWentBack || f.Code == identity.SourceDiverged
 		return !slices.Contains(ofCopies, f.Code) && !(older && facts.Source.Slot == nil)
-	}), nil
+	})
+	if cfg.Source.Waits() && len(findings) > 0 && !slices.ContainsFunc(refusedAtStart, findings.Has) {
+		return nil, errSlotPending
+	}
+	return findings, nil
 }

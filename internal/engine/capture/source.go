@@ -12,17 +12,20 @@ import (
 	"log/slog"
 	"strconv"
 	"sync"
+	"sync/atomic"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/cluster/loads"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/row"
 )
 
 // Deployed gives a Source the captured tables and the live generations. It must be safe for concurrent use.
@@ -51,6 +54,10 @@ type Source struct {
 	identity   *identity.Record
 	identityMu sync.Mutex // held while the record is changed or written
 	findings   identity.Findings
+
+	waits  bool                           // see AllowOutage
+	stored []*row.Schema                  // the captured tables of a detached start, or none
+	outage atomic.Pointer[httpapi.Outage] // nil while there is none
 
 	confirm func(context.Context) error // see SetUpOptions.Confirm; may be nil
 	loads   *loads.Keeper               // set by OpenJournal; nil without a cluster
@@ -117,6 +124,6 @@ func (s *Source) Lineage() Lineage {
 }
 
 // epoch returns the name of the source's history.
-func (s *Source) epoch() string {
-	return s.source.SystemID + "-" + strconv.Itoa(int(s.source.Timeline))
-}
+func (s *Source) epoch() string { return epochOf(s.source) }
+
+func epochOf(s *cdc.Source) string { return s.SystemID + "-" + strconv.Itoa(int(s.Timeline)) }

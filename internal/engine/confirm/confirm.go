@@ -11,6 +11,7 @@ import (
 	"context"
 	"log/slog"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -48,6 +49,8 @@ type Config struct {
 	Deployment Deployment
 	// AddsTenants reports that views get new tenants without an apply. A read of all tenants then waits for them.
 	AddsTenants bool
+	// Outage returns why the source is not read, or nil. It may then have gone back, and give out old positions again.
+	Outage func() *httpapi.Outage
 }
 
 // Confirmer implements httpapi.Confirmer. It is safe for concurrent use.
@@ -104,6 +107,9 @@ const (
 
 // Confirm implements httpapi.Confirmer.
 func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpapi.Confirmation {
+	if outage := c.cfg.Outage(); outage != nil {
+		return hold("the daemon does not read the source: " + strings.Join(outage.Reasons, ", "))
+	}
 	s, ok := c.scopeOf(q)
 	if !ok {
 		return hold(holdMoving)

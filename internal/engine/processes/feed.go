@@ -186,7 +186,7 @@ func (f *processFeed) Handle(ctx context.Context, events []event.Event) (err err
 		case ev.GapTable() != "" && ev.GapTable() != domain.EventStoreTable:
 			// The event store has nothing that was missed, and the rows of an outbox follow as recovered events.
 		case ev.Op == event.Gap:
-			f.host.Logger.Warn("the journal has a gap; inputs are read from the event store, and those of rules and outboxes are lost", "projector", f.name())
+			f.host.Logger.Warn("the journal has a gap; inputs are read from the event store, and those of rules and outboxes may be lost", "projector", f.name())
 			if err = f.decide(ctx, envelopes); err == nil {
 				envelopes, err = nil, f.decider.Recover(ctx, f.record.Since)
 			}

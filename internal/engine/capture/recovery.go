@@ -1,0 +1,131 @@
+package capture
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/identity"
+)
+
+// maxPadding is how far the source's log may have gone back if the journal is to continue. The daemon writes that much
+// to the log, so that no position is used twice.
+const maxPadding = 1 << 30
+
+// lastKnown returns the highest position that was read from the source.
+func lastKnown(facts *identity.Facts) pglogrepl.LSN {
+	return max(facts.Journal.CommitLSN, facts.Journal.EndLSN, facts.Acknowledged)
+}
+
+// ofLostChanges has the findings of a source that is the known one, and that only cannot send what was missed.
+var ofLostChanges = []identity.Code{
+	identity.SlotMissing, identity.SlotLost, identity.SlotRecreated, identity.SourceWentBack, identity.SourceDiverged,
+}
+
+// onlyLostChanges reports whether all findings that stop the daemon are among ofLostChanges, and keep the journal.
+func onlyLostChanges(findings identity.Findings) bool {
+	return !slices.ContainsFunc(findings, func(f identity.Finding) bool {
+		return !f.Heals && (f.Anew || !slices.Contains(ofLostChanges, f.Code))
+	})
+}
+
+// compare is identity.Compare with the remedies of source.on_gap.
+func (s *Source) compare(facts *identity.Facts) identity.Findings { return compareFor(s.cfg, facts) }
+
+func compareFor(cfg *config.Config, facts *identity.Facts) identity.Findings {
+	findings := identity.Compare(facts)
+	for i := range findings {
+		f := &findings[i]
+		if cfg.Source.Waits() && slices.Contains(ofLostChanges, f.Code) && lastKnown(facts) <= facts.Source.Flush+maxPadding {
+			f.Anew, f.Next = false, identity.AcceptCommand+"   (creates a new slot, records the gap in the journal and reads all tables)"
+		}
+	}
+	return findings
+}
+
+// canBridge reports whether the mirror keeps its tables across a gap. A journal in Postgres may have gone back in a
+// failover, and other nodes would then have more than it.
+func (s *Source) canBridge(facts *identity.Facts, findings identity.Findings) bool {
+	if !s.cfg.Source.Waits() || facts.Record == nil || facts.Mirror.Offset == 0 || !onlyLostChanges(findings) {
+		return false
+	}
+	return !s.cfg.Journal.InPostgres() || facts.Record.Source.Timeline == facts.Source.Timeline
+}
+
+// A person may have dropped the slot to save the source's disk, so recoveries on one timeline are limited.
+const (
+	maxRecoveries  = 5
+	recoveryWindow = 24 * time.Hour
+	recoveryPause  = 10 * time.Second // after the first; it doubles with each
+)
+
+// keyRecoveries is the key of recoveries.
+const keyRecoveries = "identity/recoveries"
+
+// recoveries has the times at which a running daemon has accepted gaps.
+type recoveries struct {
+	Format   int         `json:"format"`
+	Timeline int32       `json:"timeline"`
+	Times    []time.Time `json:"times"`
+}
+
+// recent returns those that count on a timeline.
+func (r recoveries) recent(timeline int32, now time.Time) recoveries {
+	times := slices.DeleteFunc(slices.Clone(r.Times), func(at time.Time) bool { return r.Timeline != timeline || now.Sub(at) >= recoveryWindow })
+	return recoveries{Format: 1, Timeline: timeline, Times: times}
+}
+
+// obstacle returns what must happen before the next recovery, or "".
+func (r recoveries) obstacle(now time.Time) string {
+	n := len(r.Times)
+	if n >= maxRecoveries {
+		return fmt.Sprintf("find out why the slot was lost %d times in a day, and then run: %s", n+1, identity.AcceptCommand)
+	}
+	if n == 0 {
+		return ""
+	}
+	if due := r.Times[n-1].Add(recoveryPause << (n - 1)); now.Before(due) {
+		return "nothing: the daemon creates a new slot at " + due.UTC().Format(time.RFC3339)
+	}
+	return ""
+}
+
+func (s *Source) readRecoveries(ctx context.Context, facts *identity.Facts) (r recoveries, err error) {
+	text, ok, err := s.stores.Control.Get(ctx, keyRecoveries)
+	if err == nil && ok {
+		err = json.Unmarshal(text, &r)
+	}
+	return r.recent(facts.Source.Timeline, time.Now()), wrapError("read earlier recoveries", err)
+}
+
+func (s *Source) countRecovery(ctx context.Context, facts *identity.Facts) error {
+	r, err := s.readRecoveries(ctx, facts)
+	if err != nil {
+		return err
+	}
+	r.Times = append(r.Times, time.Now().UTC())
+	text, err := json.Marshal(r)
+	if err == nil {
+		err = s.stores.Control.Put(ctx, keyRecoveries, text)
+	}
+	return wrapError("count the recovery", err)
+}
+
+// mayRecover returns "" if the daemon may accept a gap by itself now. Otherwise it returns what must happen first.
+func (s *Source) mayRecover(ctx context.Context, e examination) (next string, err error) {
+	for _, f := range e.findings {
+		if !f.Heals && (!s.cfg.Source.Recovers() || !onlyLostChanges(identity.Findings{f})) {
+			return f.Next, nil
+		}
+	}
+	if e.facts.Record.Slot.Name != e.facts.Slot {
+		return fmt.Sprintf("set source.slot to %s again, or run: %s", e.facts.Record.Slot.Name, identity.AcceptCommand), nil
+	}
+	r, err := s.readRecoveries(ctx, e.facts)
+	return r.obstacle(time.Now()), err
+}
