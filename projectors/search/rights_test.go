@@ -1,7 +1,9 @@
 package search
 
 import (
+	"encoding/json"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -51,5 +53,46 @@ func TestCheckRights(t *testing.T) {
 	c := client(t) // security is off
 	if mayCheck, err := c.CheckRights(t.Context(), nil, "events-2*"); !mayCheck || err != nil {
 		t.Errorf("without security: %t, %v", mayCheck, err)
+	}
+}
+
+func TestRightsOfANode(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var asked struct{ Index []struct{ Names []string } }
+		if err := json.NewDecoder(r.Body).Decode(&asked); err != nil && r.Method == http.MethodPost {
+			t.Error(err)
+		}
+		rights := map[string]granted{}
+		for _, index := range asked.Index {
+			for _, name := range index.Names {
+				rights[name] = granted{"manage": strings.HasPrefix(name, "p-orders")}
+			}
+		}
+		answer(w, http.StatusOK, map[string]any{"index": rights})
+	}))
+	t.Cleanup(server.Close)
+	c := clientOf(t, Config{URLs: []string{server.URL}, Prefix: "p-"})
+	stores := []*Store{newStore(c, "orders", orderFields(), nil)}
+	if _, err := c.CheckRights(t.Context(), stores, ""); err != nil {
+		t.Error(err)
+	}
+	const want = "the user lacks rights: manage on p-cluster.terms; manage on p-cluster.terms.orders.*"
+	if _, err := c.CheckNodeRights(t.Context(), stores, ""); err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+func TestRightsAreNotAskedOfOpenSearch(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		_, _ = w.Write([]byte(`{"version": {"distribution": "opensearch", "number": "2.19.0"}}`))
+	}))
+	t.Cleanup(server.Close)
+	if mayCheck, err := clientOf(t, Config{URLs: []string{server.URL}}).CheckRights(t.Context(), nil, ""); !mayCheck || err != nil {
+		t.Errorf("got %t, %v", mayCheck, err)
 	}
 }

@@ -44,7 +44,11 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 	if cfg.Events.Audit != nil {
 		audit = client.Index(cfg.Events.Audit.Index) + "-2*"
 	}
-	mayCheck, err := client.CheckRights(ctx, stores, audit)
+	checkRights := client.CheckRights
+	if cfg.Cluster != nil {
+		checkRights = client.CheckNodeRights
+	}
+	mayCheck, err := checkRights(ctx, stores, audit)
 	if err != nil {
 		return []kind.Problem{searchProblem("elasticsearch", err)}
 	}
