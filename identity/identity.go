@@ -11,6 +11,7 @@
 package identity
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -43,6 +44,8 @@ type Record struct {
 	// Epochs are earlier timelines of the source's history, each with the position where it was left:
 	// "<system>-<timeline>".
 	Epochs map[string]pglogrepl.LSN `json:"epochs,omitempty"`
+	// Origin is the system that the journal's events name, if the source has another one since pg_upgrade.
+	Origin string `json:"origin,omitempty"`
 	// Gap is the offset of the last gap that was accepted; what is older in a sink is built again.
 	Gap event.Offset `json:"gap,omitempty"`
 	// Undone is where the stream has shown that the source was restored, although its log is long enough.
@@ -142,6 +145,12 @@ func (r *Record) Continue(from pglogrepl.LSN) {
 		r.Epochs = map[string]pglogrepl.LSN{}
 	}
 	r.Epochs[r.Source.Epoch()] = from
+	r.Origin = r.EventSource().SystemID
+}
+
+// EventSource returns the source that events name. It is part of their ids, so it lasts as long as the journal.
+func (r *Record) EventSource() event.Source {
+	return event.Source{SystemID: cmp.Or(r.Origin, r.Source.SystemID), Database: r.Source.Database}
 }
 
 // Take stores the source as it is now. If the source has left a timeline, the position where it left is stored, too.

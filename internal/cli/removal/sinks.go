@@ -81,7 +81,11 @@ func (r *Remover) lookAudit(ctx context.Context, client *search.Client) error {
 	if err != nil || len(held) == 0 {
 		return err
 	}
-	others, err := index.Others(ctx, event.Source{SystemID: r.source.SystemID, Database: r.source.Database})
+	own := event.Source{SystemID: r.source.SystemID, Database: r.source.Database}
+	if r.record != nil {
+		own = r.record.EventSource()
+	}
+	others, err := index.Others(ctx, own)
 	if err != nil {
 		return err
 	}

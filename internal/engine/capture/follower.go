@@ -180,7 +180,7 @@ func (f *Follower) Needs() event.Offset {
 func (f *Follower) Lineage() Lineage {
 	r := f.identity
 	return Lineage{
-		Source: event.Source{SystemID: r.Source.SystemID, Database: r.Source.Database}, Epoch: r.Source.Epoch(), Epochs: r.Epochs, Gap: r.Gap,
+		Source: r.EventSource(), Epoch: r.Source.Epoch(), Epochs: r.Epochs, Gap: r.Gap,
 		Deployment: identity.Deployment(&r.Source, r.Slot.Name), Deployments: r.Deployments,
 	}
 }

@@ -152,7 +152,7 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 		s.identity = &identity.Record{}
 	}
 	if s.identity.Slot.Created = p.Point; p.Anew {
-		s.identity.Epochs = nil
+		s.identity.Epochs, s.identity.Origin = nil, ""
 	}
 	return s.updateSourceRecord(ctx)
 }

@@ -20,18 +20,17 @@ import (
 	"github.com/lanternist/lanternist/mirror"
 )
 
-// keyIdentity is the key of the source's system identifier and database. They can be read without the rest of the
-// record.
-const keyIdentity = "identity/source"
-
-// StoredSource returns the database that the stored state came from.
+// StoredSource returns the source that the stored events name.
 func StoredSource(ctx context.Context, kv control.Store) (event.Source, error) {
-	value, found, err := kv.Get(ctx, keyIdentity)
+	record, early, err := identity.Read(ctx, kv)
 	if err != nil {
-		return event.Source{}, fmt.Errorf("read identity: %w", err)
+		return event.Source{}, err
 	}
-	system, database, ok := strings.Cut(string(value), "/")
-	if !found || !ok {
+	if record != nil {
+		return record.EventSource(), nil
+	}
+	system, database, ok := strings.Cut(early, "/")
+	if !ok {
 		return event.Source{}, badinput.Mark(errors.New("nothing is stored yet"))
 	}
 	return event.Source{SystemID: system, Database: database}, nil

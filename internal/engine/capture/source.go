@@ -118,7 +118,7 @@ func (s *Source) Lineage() Lineage {
 	defer s.identityMu.Unlock()
 	r := s.identity
 	return Lineage{
-		Source: event.Source{SystemID: s.source.SystemID, Database: s.source.Database}, Epoch: s.epoch(), Epochs: r.Epochs, Gap: r.Gap,
+		Source: r.EventSource(), Epoch: s.epoch(), Epochs: r.Epochs, Gap: r.Gap,
 		Deployment: identity.Deployment(&r.Source, r.Slot.Name), Deployments: r.Deployments,
 	}
 }
