@@ -162,6 +162,7 @@ func TestLostSlotIsRecovered(t *testing.T) {
 func TestClusterWaitsAtAGap(t *testing.T) {
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{onGap: "wait"})
+	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
 	c.want(t, 0, "no gap", "source", "accept-gap")
 	c.withoutSource(c.loseSlot)
 	c.awaitOutage("slot-missing", "accept-gap")

@@ -137,8 +137,8 @@ func (e *Entrance) routes() http.Handler {
 	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET "+readyPath, func(w http.ResponseWriter, r *http.Request) {
-		if purpose := r.URL.Query().Get("for"); purpose != "" && purpose != readyForReads {
-			writeProblem(w, problem(http.StatusUnprocessableEntity, "the parameter for must be %s, or absent", readyForReads))
+		if purpose := r.URL.Query().Get("for"); purpose != "" && purpose != readyForReads && purpose != readyForTakeover {
+			writeProblem(w, problem(http.StatusUnprocessableEntity, "the parameter for must be %s, %s, or absent", readyForReads, readyForTakeover))
 			return
 		}
 		reason := ""

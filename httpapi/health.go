@@ -3,6 +3,7 @@ package httpapi
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -16,11 +17,14 @@ const (
 	readyPath  = "/readyz"
 )
 
-// readyForReads is the value of the parameter "for" that load balancers use.
-const readyForReads = "reads"
+// The values of the parameter "for".
+const (
+	readyForReads    = "reads"    // for load balancers
+	readyForTakeover = "takeover" // for rolling restarts
+)
 
 type readyInput struct {
-	For string `query:"for" enum:"reads" doc:"reads: ask only whether the API can serve reads. One view that can be read is enough, even if it is not kept up to date. For load balancers."`
+	For string `query:"for" enum:"reads,takeover" doc:"reads: ask only whether the API can serve reads. One view that can be read is enough, even if it is not kept up to date. For load balancers. takeover: ask whether this node of a cluster can lead without loading tables. For rolling restarts."`
 }
 
 type healthOutput struct {
@@ -55,7 +59,11 @@ func (s *Server) registerHealth(api huma.API) {
 		if s.node != nil {
 			notReady = s.node.NotReady
 		}
-		if reasons := notReady(in.For == readyForReads); len(reasons) > 0 {
+		reasons := notReady(in.For != "")
+		if in.For == readyForTakeover && s.node != nil {
+			reasons = append(reasons, cannotTakeOver(s.node.Cluster())...)
+		}
+		if len(reasons) > 0 {
 			if !s.cfg.allows(ctx, access.Monitor) { // they name views
 				return nil, problem(http.StatusServiceUnavailable, "not ready; a key with the scope monitor gets the reasons")
 			}
@@ -63,6 +71,18 @@ func (s *Server) registerHealth(api huma.API) {
 		}
 		return s.healthOf(ctx, "ready"), nil
 	})
+}
+
+// cannotTakeOver returns why the node that has reported a status could not replace the leader at once.
+func cannotTakeOver(c ClusterStatus) []string {
+	i := slices.IndexFunc(c.Nodes, func(n NodeStatus) bool { return n.Name == c.Node })
+	switch {
+	case i < 0 || !c.Reachable:
+		return []string{"the node cannot store its heartbeats"}
+	case !c.Nodes[i].Ready:
+		return []string{"the node cannot take over: " + c.Nodes[i].Waiting}
+	}
+	return nil
 }
 
 // notReady returns the projectors that keep the daemon from being ready, each with the reason. The daemon is ready when

@@ -194,3 +194,17 @@ func TestAnErrorOfTheSinkIsNotThatOfAView(t *testing.T) {
 		}
 	}
 }
+
+func TestReadyForTakeover(t *testing.T) {
+	newWorld(t, nil).get("/readyz?for=takeover").want(t, 200)
+	nodes := []NodeStatus{{Name: "a", Ready: true}, {Name: "b", Waiting: "it is loading"}}
+	for want, c := range map[string]ClusterStatus{
+		"": {Node: "a", Reachable: true, Nodes: nodes},
+		"the node cannot take over: it is loading": {Node: "b", Reachable: true, Nodes: nodes},
+		"the node cannot store its heartbeats":     {Node: "a", Nodes: nodes},
+	} {
+		if got := strings.Join(cannotTakeOver(c), ""); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
