@@ -79,7 +79,7 @@ func TestMigrations(t *testing.T) {
 	}
 }
 
-const defaultMigrationCount = "0"
+const defaultMigrationCount = "12"
 
 func migrationSetting(name, otherwise string) string {
 	return cmp.Or(os.Getenv("LANTERNIST_MIGRATIONS_"+name), otherwise)
