@@ -49,13 +49,18 @@ func (c gapCluster) withoutSource(do func()) {
 	}
 }
 
-// loseSlot drops the slot, and then changes two books and sends a letter.
-func (c gapCluster) loseSlot() {
+// onIdleSlot calls a function of Postgres with the slot's name, as soon as no session has the slot.
+func (c gapCluster) onIdleSlot(call string) {
 	conn := c.database.Conn(c.t.Context())
 	devstack.Eventually(c.t, reachWithin, func() error {
-		_, err := conn.Exec(c.t.Context(), "SELECT pg_drop_replication_slot($1)", c.slot)
+		_, err := conn.Exec(c.t.Context(), "SELECT "+call, c.slot)
 		return err
 	})
+}
+
+// loseSlot drops the slot, and then changes two books and sends a letter.
+func (c gapCluster) loseSlot() {
+	c.onIdleSlot("pg_drop_replication_slot($1)")
 	c.database.Exec("UPDATE books SET title = title || '!' WHERE id = 2; DELETE FROM books WHERE id = (SELECT max(id) FROM books)")
 	c.send("missed")
 }
@@ -220,6 +225,12 @@ func TestKilledRecoveryLosesNothing(t *testing.T) {
 	n.start()
 	c.wantHealed()
 	c.wantEvents("waiting", "gap", "missed")
+
+	// A slot that another reader has moved needs a person.
+	n.stop()
+	c.send("taken")
+	c.onIdleSlot("pg_replication_slot_advance($1, pg_current_wal_lsn())")
+	n.want(t, 2, "slot-ahead", "run")
 }
 
 // startOnServer starts a gapCluster whose source has a standby.

@@ -51,8 +51,12 @@ func (s *Source) AllowOutage(ctx context.Context) error {
 	return nil
 }
 
-// refusedAtStart has the findings of a wrong configuration. The sinks may then be wrong, too.
-var refusedAtStart = []identity.Code{identity.SourceOtherSystem, identity.SourceOtherDatabase, identity.SlotInUse}
+var (
+	// ofOtherReaders has the findings that another daemon can cause. Its documents must not be replaced by older ones.
+	ofOtherReaders = []identity.Code{identity.SlotInUse, identity.SlotAhead}
+	// refusedAtStart also has those of a wrong configuration, whose sinks may be wrong, too.
+	refusedAtStart = append([]identity.Code{identity.SourceOtherSystem, identity.SourceOtherDatabase}, ofOtherReaders...)
+)
 
 func (s *Source) isDetached() bool { return len(s.stored) > 0 }
 

@@ -48,7 +48,7 @@ func (s *Source) setOutage(findings identity.Findings, failure error, next strin
 func (c *Capture) outlast(ctx context.Context, ended error) error {
 	findings, differs := errors.AsType[identity.Findings](ended)
 	switch {
-	case !c.source.waits || ctx.Err() != nil:
+	case !c.source.waits || ctx.Err() != nil || slices.ContainsFunc(ofOtherReaders, findings.Has):
 		return ended
 	case differs:
 		c.source.setOutage(findings, nil, nextRetry)
