@@ -165,10 +165,10 @@ func (v switchRequest) answer(err error) {
 	}
 }
 
-// endsWith reports whether the runner gives up a Redefine after an error that it would otherwise retry. It does so if
+// endsWith reports whether the runner gives up a request after an error that it would otherwise retry. It does so if
 // the caller's context has ended, or if the definition no longer fits its tables.
 func (v switchRequest) endsWith(err error) bool {
-	return v.caller != nil && err != nil && (v.caller.Err() != nil || errors.Is(err, views.ErrMisfit))
+	return v.asked() && err != nil && (v.caller != nil && v.caller.Err() != nil || errors.Is(err, views.ErrMisfit))
 }
 
 // await returns the answer to a request that the runner has taken.

@@ -334,6 +334,26 @@ func TestRedefineWithoutAFollowerEnds(t *testing.T) {
 	}
 }
 
+// A rebuild that was repeated for ever would keep the next definition from being built.
+func TestRebuildOfAPausedViewEnds(t *testing.T) {
+	old, changed := compile(t, orderView), compile(t, changedOrderView)
+	s, sink := newSource(t, old, changed), newMemory()
+	s.commit(insert(orders, "1", "1", "new"))
+	sink.script(func(operation string) error {
+		if operation == "create" {
+			return Fatalf("", "%w", views.ErrMisfit)
+		}
+		return nil
+	}, nil)
+	r := s.runner(old, sink)
+	r.Pause([]string{"a column is gone"}, "")
+	s.run(r)
+	eventually(t, "a failed rebuild", func() bool { return errors.Is(r.Rebuild(t.Context(), nil), views.ErrMisfit) })
+	sink.script(nil, nil)
+	check(t, r.Redefine(t.Context(), Definition{View: changed, Store: sink}, nil))
+	wantDocuments(t, sink, s.documents(changed))
+}
+
 // The live generation's definition can no longer be compiled: it is served, but not updated.
 func TestDefinitionThatIsGone(t *testing.T) {
 	gone := func(cfg *Config) {

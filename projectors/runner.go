@@ -151,7 +151,7 @@ func (r *Runner) run(ctx context.Context, again switchRequest) (err error) {
 	why, request := again.why(), again
 	held := false // the live generation is not followed until a Rebuild succeeds or a Redefine begins
 	for {
-		if (why != "" || errors.Is(err, errPaused)) && request.def == nil && !again.asked() && len(r.Paused()) > 0 {
+		if (why != "" || errors.Is(err, errPaused)) && !request.asked() && len(r.Paused()) > 0 {
 			if again, err = r.awaitResume(ctx); err != nil {
 				return err
 			}
