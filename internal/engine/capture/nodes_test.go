@@ -177,7 +177,7 @@ func (n *node) leadWith(o SetUpOptions) {
 	check(t, err)
 	check(t, s.OpenJournal(ctx, "test", tables, func() event.Offset { return 0 }))
 	check(t, set.Attach(open.Mirror, func() *row.Schema { return tables[max(0, slices.IndexFunc(tables, domain.IsEventStore))] }), s.Settle(ctx))
-	c, err := New(s, tables, set)
+	c, err := New(ctx, s, tables, set)
 	check(t, err)
 	if n.capture = c; n.cfg.Cluster != nil {
 		n.leader.Store(c)
