@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -20,6 +19,7 @@ import (
 
 // Capture has the parts that read a source whose journal is open.
 type Capture struct {
+	*outageWatch
 	Reader *cdc.Reader
 	Pump   *ingest.Pump
 	Tables *ingest.Tables
@@ -28,8 +28,7 @@ type Capture struct {
 	loader *ingest.Loader
 	slots  slotWatch
 
-	current   time.Time  // see Stats
-	accepting sync.Mutex // held from the examination of a gap until it is stored
+	current time.Time // see Stats
 }
 
 // New creates the parts and starts none of them. tables are the captured ones. deriver may be nil. It stores which
@@ -42,6 +41,7 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 	}
 	reader.Expect(*s.source)
 	c, pinned := &Capture{Reader: reader, source: s}, s.PinnedConfig()
+	c.outageWatch = &outageWatch{source: s, stats: c.Stats}
 	// A batch is one received piece with the rows before the changes, and never more than the log can store as one entry.
 	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
 	c.Pump = ingest.NewPump(ingest.PumpConfig{
@@ -51,7 +51,7 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 	c.loader = ingest.NewLoader(loadConfig(s.cfg), pinned, open.Registry, open.Mirror, reader.RequestPosition, s.log)
 	c.Tables = ingest.NewTables(pinned, open.Registry, c.Pump, c.loader, open.Mirror, tables, s.log)
 	if s.isDetached() { // Tables stays closed, so its changes wait
-		c.current, err = s.lastCurrent(ctx)
+		c.current, err = lastCurrent(ctx, s.stores.Journal)
 		return c, err
 	}
 	return c, c.Tables.Open(ctx)

@@ -8,6 +8,8 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -35,13 +37,13 @@ func (s *Source) AllowOutage(ctx context.Context) error {
 	}
 	var findings identity.Findings
 	if away == nil {
-		findings = s.compare(facts)
-		pending, err := s.pendingFor(ctx, findings)
+		findings = compareFor(s.cfg, facts)
+		pending, err := pendingFor(ctx, s.stores.Control, findings)
 		if err != nil || pending.isReady(facts) || !findings.Stops() || slices.ContainsFunc(refusedAtStart, findings.Has) {
 			return err
 		}
 	}
-	if s.stored, err = s.storedTables(ctx); err != nil || !s.isDetached() {
+	if s.stored, err = storedTables(ctx, s.stores); err != nil || !s.isDetached() {
 		return err
 	}
 	was := facts.Record.Source
@@ -61,9 +63,9 @@ var (
 func (s *Source) isDetached() bool { return len(s.stored) > 0 }
 
 // storedTables returns the last definitions of the captured tables.
-func (s *Source) storedTables(ctx context.Context) ([]*row.Schema, error) {
-	captured, err := ingest.CapturedSince(ctx, s.stores.Control)
-	return newestByName(s.stores.Registry.Tables(), func(t *row.Schema) bool {
+func storedTables(ctx context.Context, open *stores.Stores) ([]*row.Schema, error) {
+	captured, err := ingest.CapturedSince(ctx, open.Control)
+	return newestByName(open.Registry.Tables(), func(t *row.Schema) bool {
 		_, ok := captured[t.OID]
 		return ok
 	}), err
@@ -85,9 +87,9 @@ func newestByName(sorted []*row.Schema, wanted func(*row.Schema) bool) (tables [
 }
 
 // lastCurrent returns a time at which the open journal had all changes.
-func (s *Source) lastCurrent(ctx context.Context) (time.Time, error) {
-	head := s.stores.Journal.Head()
-	last, err := s.stores.Journal.Read(ctx, head.Offset.Sequence())
+func lastCurrent(ctx context.Context, j *journal.Journal) (time.Time, error) {
+	head := j.Head()
+	last, err := j.Read(ctx, head.Offset.Sequence())
 	if err != nil || len(last.Parts) == 0 {
 		return head.Time, wrapError("read the journal's last transaction", err)
 	}

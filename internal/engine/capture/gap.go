@@ -4,17 +4,20 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 )
 
@@ -51,8 +54,8 @@ func (p *PendingGap) isReady(facts *identity.Facts) bool {
 }
 
 // pendingFor returns the accepted gap, or nil. Consent to a gap in the journal is no consent to a new journal.
-func (s *Source) pendingFor(ctx context.Context, findings identity.Findings) (*PendingGap, error) {
-	p, err := readPending(ctx, s.stores.Control)
+func pendingFor(ctx context.Context, store control.Store, findings identity.Findings) (*PendingGap, error) {
+	p, err := readPending(ctx, store)
 	if _, anew := findings.Gap(); err != nil || p != nil && anew && !p.Anew {
 		return nil, err
 	}
@@ -95,8 +98,8 @@ func (p *PendingGap) write(ctx context.Context, store control.Store) error {
 }
 
 // newPending returns the gap that resolves findings.
-func (s *Source) newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
-	p := &PendingGap{Journal: facts.Journal.ID, SameDatabase: true, Bridged: s.canBridge(facts, findings)}
+func newPending(cfg *config.Config, facts *identity.Facts, findings identity.Findings) *PendingGap {
+	p := &PendingGap{Journal: facts.Journal.ID, SameDatabase: true, Bridged: canBridge(cfg, facts, findings)}
 	_, p.Anew = findings.Gap()
 	p.Info = event.GapInfo{Accepted: time.Now().UTC().Truncate(time.Second), From: pglogrepl.LSN(0).String()}
 	p.Info.Reasons, p.Info.What = describeFindings(findings)
@@ -131,7 +134,7 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 		return badinput.Mark(identity.Findings{*reader})
 	}
 	if p == nil {
-		p = s.newPending(facts, findings)
+		p = newPending(s.cfg, facts, findings)
 	}
 	if err := s.settleColumns(ctx, p.SameDatabase); err != nil {
 		return err
@@ -190,31 +193,31 @@ func (s *Source) renewSlot(ctx context.Context, cfg cdc.Config, facts *identity.
 	return source, nil
 }
 
-// checkBridge gives up the bridge of a gap if a sink has seen more than the journal, which was then restored.
-func (s *Source) checkBridge(ctx context.Context, seen func() event.Offset) error {
-	if p := s.Gap; p == nil || !p.Bridged || seen() <= s.stores.Journal.Head().Offset {
+// checkBridge gives up the bridge of a gap if a sink has seen more than the journal, which was then restored. p may
+// be nil.
+func (p *PendingGap) checkBridge(ctx context.Context, open *stores.Stores, seen func() event.Offset) error {
+	if p == nil || !p.Bridged || seen() <= open.Journal.Head().Offset {
 		return nil
 	}
-	s.Gap.Bridged = false
-	return s.Gap.write(ctx, s.stores.Control)
+	p.Bridged = false
+	return p.write(ctx, open.Control)
 }
 
-// bridgeGap is finishGap for a gap that is Bridged. The mirror has caught up with the journal.
-func (s *Source) bridgeGap(ctx context.Context) (err error) {
-	p, open := s.Gap, s.stores
+// bridge is finishGap for a gap that is Bridged. The mirror has caught up with the journal. p may be nil.
+func (p *PendingGap) bridge(ctx context.Context, open *stores.Stores, log *slog.Logger) (err error) {
 	if p == nil || !p.Bridged {
 		return nil
 	}
 	bridge := ingest.Bridge{Info: p.Info, To: p.Point, Current: p.Current}
 	if bridge.Current.IsZero() {
-		if bridge.Current, err = s.lastCurrent(ctx); err != nil {
+		if bridge.Current, err = lastCurrent(ctx, open.Journal); err != nil {
 			return err
 		}
 	}
 	if err := bridge.Append(ctx, open.Journal, open.Mirror, open.Control); err != nil {
 		return err
 	}
-	s.log.Warn("gap written into the journal", "offset", open.Journal.Head().Offset.String(), "from", p.Info.From, "to", p.Info.To)
+	log.Warn("gap written into the journal", "offset", open.Journal.Head().Offset.String(), "from", p.Info.From, "to", p.Info.To)
 	return ingest.CatchUp(ctx, open.Journal, open.Mirror)
 }
 

@@ -261,7 +261,7 @@ func (s *Source) explain(err error) error {
 	if looking != nil {
 		return errors.Join(err, fmt.Errorf("%w: %w; see: lanternist source show", errUnexamined, looking))
 	}
-	findings := s.compare(facts)
+	findings := compareFor(s.cfg, facts)
 	switch {
 	case findings.Has(identity.SourceUpgraded) && !findings.Stops():
 		return fmt.Errorf("%w: %w", ErrUpgraded, err)

@@ -34,7 +34,7 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 	if err := s.stores.OpenArchiver(ctx, version); err != nil {
 		return err
 	}
-	if err := s.checkBridge(ctx, seen); err != nil {
+	if err := s.Gap.checkBridge(ctx, s.stores, seen); err != nil {
 		return err
 	}
 	if err := s.finishGap(ctx); err != nil {
@@ -57,7 +57,7 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 	if err := s.openLoads(ctx); err != nil || s.isDetached() {
 		return err
 	}
-	if err := s.bridgeGap(ctx); err != nil {
+	if err := s.Gap.bridge(ctx, s.stores, s.log); err != nil {
 		return err
 	}
 	return ingest.DropChangedTables(ctx, s.stores.Control, s.stores.Mirror, tables, s.log)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -16,7 +17,12 @@ import (
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
-// In an outage the stream has ended or has not begun, and the rest of the daemon runs. It ends with ErrResumable.
+// outageWatch waits while the stream has ended or has not begun, and the rest of the daemon runs.
+type outageWatch struct {
+	source    *Source
+	stats     func() cdc.Stats
+	accepting sync.Mutex // held from the examination of a gap until it is stored
+}
 
 // ErrResumable ends a daemon whose source can be read again. A new start continues.
 var ErrResumable = errors.New("the source can be read again")
@@ -27,7 +33,7 @@ const outageEvery = time.Second
 const nextRetry = "nothing: the daemon keeps trying; if this lasts, run: lanternist check"
 
 // Outage implements httpapi.Outages.
-func (c *Capture) Outage() *httpapi.Outage { return c.source.outage.Load() }
+func (w *outageWatch) Outage() *httpapi.Outage { return w.source.outage.Load() }
 
 // setOutage publishes why the source is not read. Either findings or failure may be nil. It logs only what is new.
 func (s *Source) setOutage(findings identity.Findings, failure error, next string) {
@@ -45,31 +51,31 @@ func (s *Source) setOutage(findings identity.Findings, failure error, next strin
 }
 
 // outlast waits for the end of an outage if the error of the stream begins one. Otherwise it returns that error.
-func (c *Capture) outlast(ctx context.Context, ended error) error {
+func (w *outageWatch) outlast(ctx context.Context, ended error) error {
 	findings, differs := errors.AsType[identity.Findings](ended)
 	switch {
-	case !c.source.waits || ctx.Err() != nil || slices.ContainsFunc(ofOtherReaders, findings.Has):
+	case !w.source.waits || ctx.Err() != nil || slices.ContainsFunc(ofOtherReaders, findings.Has):
 		return ended
 	case differs:
-		c.source.setOutage(findings, nil, nextRetry)
+		w.source.setOutage(findings, nil, nextRetry)
 	case errors.Is(ended, errUnexamined) || errors.As(ended, new(*pgconn.ConnectError)):
-		c.source.setOutage(nil, ended, nextRetry)
+		w.source.setOutage(nil, ended, nextRetry)
 	default:
 		return ended
 	}
-	return c.awaitSource(ctx)
+	return w.awaitSource(ctx)
 }
 
 // awaitSource returns ErrResumable when a new start can read the source, or the cause of the end of ctx.
-func (c *Capture) awaitSource(ctx context.Context) error {
+func (w *outageWatch) awaitSource(ctx context.Context) error {
 	for {
-		findings, next, err := c.tryToResume(ctx)
+		findings, next, err := w.tryToResume(ctx)
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			c.source.setOutage(findings, err, nextRetry)
+			w.source.setOutage(findings, err, nextRetry)
 		case next != "":
-			c.source.setOutage(findings, nil, next)
+			w.source.setOutage(findings, nil, next)
 		default:
 			return ErrResumable
 		}
@@ -81,16 +87,16 @@ func (c *Capture) awaitSource(ctx context.Context) error {
 
 // tryToResume accepts a gap if it may, and creates the slot of an accepted one. That can take long, so it is not left
 // to the next start. next is what must happen first, or "" if that start is due.
-func (c *Capture) tryToResume(ctx context.Context) (_ identity.Findings, next string, err error) {
-	s := c.source
-	c.accepting.Lock()
-	e, err := s.examineOutage(ctx)
+func (w *outageWatch) tryToResume(ctx context.Context) (_ identity.Findings, next string, err error) {
+	s := w.source
+	w.accepting.Lock()
+	e, err := w.examineOutage(ctx)
 	if err == nil && e.pending == nil && e.findings.Stops() {
-		if next, err = s.mayRecover(ctx, e); err == nil && next == "" {
-			err = c.accept(ctx, &e)
+		if next, err = w.mayRecover(ctx, e); err == nil && next == "" {
+			err = w.accept(ctx, &e)
 		}
 	}
-	c.accepting.Unlock()
+	w.accepting.Unlock()
 	if err != nil || next != "" || e.pending == nil || e.pending.isReady(e.facts) {
 		return e.findings, next, err
 	}
@@ -115,25 +121,27 @@ type examination struct {
 }
 
 // examineOutage compares the source with the stores. It fails for the problems that an accepted gap would not end.
-func (s *Source) examineOutage(ctx context.Context) (e examination, err error) {
+func (w *outageWatch) examineOutage(ctx context.Context) (e examination, err error) {
+	s := w.source
 	ctx, cancel := context.WithTimeout(ctx, explainTimeout)
 	defer cancel()
 	if e.facts, err = s.factsNow(ctx, false); err != nil {
 		return e, err
 	}
-	e.findings = s.compare(e.facts)
+	e.findings = compareFor(s.cfg, e.facts)
 	if reader := e.facts.Reader(); reader != nil && e.findings.Stops() {
 		return e, reader
 	}
-	e.pending, err = s.pendingFor(ctx, e.findings)
+	e.pending, err = pendingFor(ctx, s.stores.Control, e.findings)
 	if err != nil || e.pending == nil && e.findings.Stops() {
 		return e, err
 	}
-	return e, s.checkUsable(ctx, &e)
+	return e, w.checkUsable(ctx, &e)
 }
 
 // checkUsable returns the problems with which the next start would end. It sets e.config.
-func (s *Source) checkUsable(ctx context.Context, e *examination) (err error) {
+func (w *outageWatch) checkUsable(ctx context.Context, e *examination) (err error) {
+	s := w.source
 	e.config = s.Config()
 	e.config.SystemID = e.facts.Source.ControlID
 	if e.config.Tables, err = s.namesInSource(ctx, e.config.Tables); err != nil {
@@ -154,30 +162,30 @@ func (s *Source) checkUsable(ctx context.Context, e *examination) (err error) {
 }
 
 // accept stores the gap of an examination.
-func (c *Capture) accept(ctx context.Context, e *examination) error {
-	s := c.source
-	if err := s.checkUsable(ctx, e); err != nil {
+func (w *outageWatch) accept(ctx context.Context, e *examination) error {
+	s := w.source
+	if err := w.checkUsable(ctx, e); err != nil {
 		return err
 	}
-	if err := s.countRecovery(ctx, e.facts); err != nil {
+	if err := w.countRecovery(ctx, e.facts); err != nil {
 		return err
 	}
-	e.pending = s.newPending(e.facts, e.findings)
-	e.pending.Current = c.Stats().CurrentAt()
+	e.pending = newPending(s.cfg, e.facts, e.findings)
+	e.pending.Current = w.stats().CurrentAt()
 	return e.pending.write(ctx, s.stores.Control)
 }
 
 // AcceptGap implements httpapi.Outages.
-func (c *Capture) AcceptGap(ctx context.Context) (httpapi.AcceptedGap, error) {
-	if c.Outage() == nil {
+func (w *outageWatch) AcceptGap(ctx context.Context) (httpapi.AcceptedGap, error) {
+	if w.Outage() == nil {
 		return httpapi.AcceptedGap{}, nil
 	}
-	c.accepting.Lock()
-	defer c.accepting.Unlock()
-	e, err := c.source.examineOutage(ctx)
+	w.accepting.Lock()
+	defer w.accepting.Unlock()
+	e, err := w.examineOutage(ctx)
 	if err == nil && e.pending == nil && e.findings.Stops() {
 		if err = checkAcceptable(e.findings); err == nil {
-			err = c.accept(ctx, &e)
+			err = w.accept(ctx, &e)
 		}
 	}
 	if err != nil || e.pending == nil {

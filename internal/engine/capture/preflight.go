@@ -52,9 +52,9 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 			return fmt.Errorf("look at the source: %w", err)
 		}
 	}
-	findings := s.compare(facts)
+	findings := compareFor(s.cfg, facts)
 	s.logHealing(findings)
-	pending, err := s.pendingFor(ctx, findings)
+	pending, err := pendingFor(ctx, s.stores.Control, findings)
 	if err != nil {
 		return err
 	}

@@ -34,9 +34,7 @@ func onlyLostChanges(findings identity.Findings) bool {
 	})
 }
 
-// compare is identity.Compare with the remedies of source.on_gap.
-func (s *Source) compare(facts *identity.Facts) identity.Findings { return compareFor(s.cfg, facts) }
-
+// compareFor is identity.Compare with the remedies of source.on_gap.
 func compareFor(cfg *config.Config, facts *identity.Facts) identity.Findings {
 	findings := identity.Compare(facts)
 	for i := range findings {
@@ -50,11 +48,11 @@ func compareFor(cfg *config.Config, facts *identity.Facts) identity.Findings {
 
 // canBridge reports whether the mirror keeps its tables across a gap. A journal in Postgres may have gone back in a
 // failover, and other nodes would then have more than it.
-func (s *Source) canBridge(facts *identity.Facts, findings identity.Findings) bool {
-	if !s.cfg.Source.Waits() || facts.Record == nil || facts.Mirror.Offset == 0 || !onlyLostChanges(findings) {
+func canBridge(cfg *config.Config, facts *identity.Facts, findings identity.Findings) bool {
+	if !cfg.Source.Waits() || facts.Record == nil || facts.Mirror.Offset == 0 || !onlyLostChanges(findings) {
 		return false
 	}
-	return !s.cfg.Journal.InPostgres() || facts.Record.Source.Timeline == facts.Source.Timeline
+	return !cfg.Journal.InPostgres() || facts.Record.Source.Timeline == facts.Source.Timeline
 }
 
 // A person may have dropped the slot to save the source's disk, so recoveries on one timeline are limited.
@@ -95,37 +93,37 @@ func (r recoveries) obstacle(now time.Time) string {
 	return ""
 }
 
-func (s *Source) readRecoveries(ctx context.Context, facts *identity.Facts) (r recoveries, err error) {
-	text, ok, err := s.stores.Control.Get(ctx, keyRecoveries)
+func (w *outageWatch) readRecoveries(ctx context.Context, facts *identity.Facts) (r recoveries, err error) {
+	text, ok, err := w.source.stores.Control.Get(ctx, keyRecoveries)
 	if err == nil && ok {
 		err = json.Unmarshal(text, &r)
 	}
 	return r.recent(facts.Source.Timeline, time.Now()), wrapError("read earlier recoveries", err)
 }
 
-func (s *Source) countRecovery(ctx context.Context, facts *identity.Facts) error {
-	r, err := s.readRecoveries(ctx, facts)
+func (w *outageWatch) countRecovery(ctx context.Context, facts *identity.Facts) error {
+	r, err := w.readRecoveries(ctx, facts)
 	if err != nil {
 		return err
 	}
 	r.Times = append(r.Times, time.Now().UTC())
 	text, err := json.Marshal(r)
 	if err == nil {
-		err = s.stores.Control.Put(ctx, keyRecoveries, text)
+		err = w.source.stores.Control.Put(ctx, keyRecoveries, text)
 	}
 	return wrapError("count the recovery", err)
 }
 
 // mayRecover returns "" if the daemon may accept a gap by itself now. Otherwise it returns what must happen first.
-func (s *Source) mayRecover(ctx context.Context, e examination) (next string, err error) {
+func (w *outageWatch) mayRecover(ctx context.Context, e examination) (next string, err error) {
 	for _, f := range e.findings {
-		if !f.Heals && (!s.cfg.Source.Recovers() || !onlyLostChanges(identity.Findings{f})) {
+		if !f.Heals && (!w.source.cfg.Source.Recovers() || !onlyLostChanges(identity.Findings{f})) {
 			return f.Next, nil
 		}
 	}
 	if e.facts.Record.Slot.Name != e.facts.Slot {
 		return fmt.Sprintf("set source.slot to %s again, or run: %s", e.facts.Record.Slot.Name, identity.AcceptCommand), nil
 	}
-	r, err := s.readRecoveries(ctx, e.facts)
+	r, err := w.readRecoveries(ctx, e.facts)
 	return r.obstacle(time.Now()), err
 }
