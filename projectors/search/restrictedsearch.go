@@ -19,7 +19,8 @@ func (s *Store) restrictedPage(ctx context.Context, p *plan) (*Result, error) {
 		if from, err = s.continueFrom(ctx, p); err != nil {
 			return nil, err
 		}
-		body["search_after"], body["track_total_hits"] = from.After, false
+		// The cursor has the total. But if nothing is counted, OpenSearch skips earlier segments, also for facets.
+		body["search_after"], body["track_total_hits"] = from.After, 1
 	}
 	answer, err := s.searchWithExactFacets(ctx, p, body)
 	if err != nil {

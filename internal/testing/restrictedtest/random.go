@@ -48,8 +48,7 @@ func randomQuery(t *testing.T, random *rand.Rand) query.Query {
 
 // randomSearches sends the same searches to two stores that differ only in hidden data. A third store has only the
 // visible data, and answers them without a restriction.
-func randomSearches(t *testing.T, open Open) {
-	random := seeded(t)
+func randomSearches(t *testing.T, open Open, random *rand.Rand) {
 	var visible []order
 	for _, id := range random.Perm(orderIDs)[:orderIDs/4] {
 		visible = append(visible, randomOrder(random, id))

@@ -26,7 +26,9 @@ type Open func(t *testing.T, view *views.View) storetest.Engine
 
 // Run runs the suite.
 func Run(t *testing.T, open Open) {
-	t.Run("random", func(t *testing.T) { randomSearches(t, open) })
+	t.Run("random", func(t *testing.T) { randomSearches(t, open, seeded(t)) })
+	// With this seed, the last page of a search with facets begins after all documents of a segment.
+	t.Run("facets of later pages", func(t *testing.T) { randomSearches(t, open, rand.New(rand.NewPCG(5291830872803922819, 0))) })
 	t.Run("leaks", func(t *testing.T) { leaks(t, open) })
 	t.Run("generations", func(t *testing.T) { generations(t, open) })
 }
@@ -223,6 +225,11 @@ func must(t *testing.T, err error) {
 func wantSame(t *testing.T, what string, got, want any) {
 	t.Helper()
 	if a, b := fmt.Sprint(got), fmt.Sprint(want); a != b {
-		t.Errorf("%s:\n got %.2000s\nwant %.2000s", what, a, b)
+		equal := 0
+		for equal < min(len(a), len(b)) && a[equal] == b[equal] {
+			equal++
+		}
+		from := max(0, equal-500)
+		t.Errorf("%s, from byte %d:\n got %.2000s\nwant %.2000s", what, from, a[from:], b[from:])
 	}
 }
