@@ -356,7 +356,7 @@ func (r *Runner) takeOver(ctx context.Context, live *follower, at context.Contex
 	if err := next.catchUp(catching); err != nil {
 		h.request.giveUp(ctx, r.generations, next)
 		h.done <- err
-		return live, at, nil //nolint:nilerr // Rebuild or Rollback returns it
+		return live, at, nil // Rebuild or Rollback returns it
 	}
 	r.status.change.stepDone()
 	// The sink must have a checkpoint which says that readers have seen the live generation. After the promotion,
