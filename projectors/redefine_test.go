@@ -294,7 +294,8 @@ func TestChangedDefinitionThatCannotBeBuilt(t *testing.T) {
 	if err := <-redefined; Class(err) != Fatal {
 		t.Fatalf("Redefine: %v", err)
 	}
-	if got := r.Status(); r.Outdated() || got.State != StateRunning || !strings.Contains(got.Pending, "no such type") {
+	eventually(t, "running", func() bool { return r.Status().State == StateRunning })
+	if got := r.Status(); r.Outdated() || !strings.Contains(got.Pending, "no such type") {
 		t.Errorf("outdated: %t, status: %+v", r.Outdated(), got)
 	}
 }
