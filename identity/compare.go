@@ -150,13 +150,13 @@ func Compare(f *Facts) Findings {
 	return all
 }
 
-// durable returns the position up to which everything is known here.
-func (f *Facts) durable() pglogrepl.LSN {
+// Durable returns the position up to which the journal has all changes.
+func (f *Facts) Durable() pglogrepl.LSN {
 	return max(f.Journal.CommitLSN, f.Journal.EndLSN, f.Acknowledged)
 }
 
 // Begun reports whether the deployment has read from the source, or has a slot there.
-func (f *Facts) Begun() bool { return f.durable() != 0 || f.Record != nil && f.Record.Slot.Name != "" }
+func (f *Facts) Begun() bool { return f.Durable() != 0 || f.Record != nil && f.Record.Slot.Name != "" }
 
 func (f *Facts) control() *Finding {
 	if f.Record != nil || f.Early != "" || f.Journal.ID == "" && f.Mirror.ID == "" {
@@ -269,15 +269,15 @@ func (f *Facts) history() Findings {
 	case now.DatabaseOID != was.DatabaseOID || now.Database != was.Database:
 		return Findings{f.otherSource(SourceOtherDatabase, name)}
 	case now.Timeline == was.Timeline:
-		if now.Flush < f.durable() {
+		if now.Flush < f.Durable() {
 			return Findings{{Code: SourceWentBack, Gap: true, Anew: true, Next: restored,
 				What: fmt.Sprintf("the source's log ends at %s, but everything up to %s was read from it: it was restored from an older copy, and no longer has the transactions from %s to %s",
-					now.Flush, f.durable(), now.Flush, f.durable())}}
+					now.Flush, f.Durable(), now.Flush, f.Durable())}}
 		}
 		if r.Undone != (Undone{}) && now.Slot != nil && r.Undone == (Undone{now.Slot.ConfirmedFlush, f.Journal.CommitLSN}) {
 			return Findings{{Code: SourceWentBack, Gap: true, Anew: true, Next: restored,
 				What: fmt.Sprintf("the source's log up to %s no longer has the transactions that were read from it: it was restored from an older copy and written to since, and some transactions from %s to %s are missing there",
-					f.durable(), now.Slot.ConfirmedFlush, f.durable())}}
+					f.Durable(), now.Slot.ConfirmedFlush, f.Durable())}}
 		}
 		return nil
 	}
@@ -311,11 +311,11 @@ func (f *Facts) upgraded() bool {
 	if r == nil || r.Source.SystemID == "" || r.Source.SystemID == now.SystemID || now.ServerVersion < versionKeepsSlots || !f.SameTables {
 		return false
 	}
-	if now.Database != r.Source.Database || now.DatabaseOID != r.Source.DatabaseOID || now.Flush < f.durable() || now.Slot == nil || now.Slot.Lost() {
+	if now.Database != r.Source.Database || now.DatabaseOID != r.Source.DatabaseOID || now.Flush < f.Durable() || now.Slot == nil || now.Slot.Lost() {
 		return false
 	}
 	at := now.Slot.ConfirmedFlush
-	return at <= f.durable() || now.SegmentSize != 0 && uint64(at)%now.SegmentSize < upgradedSlots
+	return at <= f.Durable() || now.SegmentSize != 0 && uint64(at)%now.SegmentSize < upgradedSlots
 }
 
 // reading compares slot and publication.
@@ -347,7 +347,7 @@ func (f *Facts) reading() Findings {
 
 // slot compares the slot with what is durable here.
 func (f *Facts) slot() *Finding {
-	now, known := f.Source.Slot, f.durable()
+	now, known := f.Source.Slot, f.Durable()
 	if f.Source.Timeline != 0 && f.Record != nil && f.Record.Source.Timeline != f.Source.Timeline {
 		if left, ok := f.Source.Left(f.Record.Source.Timeline); ok {
 			known = min(known, left) // positions beyond are of the timeline that was left

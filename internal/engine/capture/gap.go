@@ -106,7 +106,7 @@ func newPending(cfg *config.Config, facts *identity.Facts, findings identity.Fin
 	if len(p.Info.Reasons) == 0 {
 		p.Info.Reasons, p.Info.What = []string{string(identity.SlotLost)}, []string{"the slot was lost before anything was read from it"}
 	}
-	if known := lastKnown(facts); known != 0 {
+	if known := facts.Durable(); known != 0 {
 		p.Info.From = known.String()
 	}
 	if r := facts.Record; r != nil {
@@ -171,7 +171,7 @@ func (s *Source) renewSlot(ctx context.Context, cfg cdc.Config, facts *identity.
 	if !p.Anew && s.cfg.Source.Waits() {
 		// Watermarks may be beyond what was acknowledged.
 		progress, _ := s.stores.Mirror.Progress()
-		if err := cdc.PadLog(ctx, cfg, max(lastKnown(facts), progress.LSN)); err != nil {
+		if err := cdc.PadLog(ctx, cfg, max(facts.Durable(), progress.LSN)); err != nil {
 			return nil, err
 		}
 	}

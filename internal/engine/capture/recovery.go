@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jackc/pglogrepl"
-
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/identity"
 )
@@ -16,11 +14,6 @@ import (
 // maxPadding is how far the source's log may have gone back if the journal is to continue. The daemon writes that much
 // to the log, so that no position is used twice.
 const maxPadding = 1 << 30
-
-// lastKnown returns the highest position that was read from the source.
-func lastKnown(facts *identity.Facts) pglogrepl.LSN {
-	return max(facts.Journal.CommitLSN, facts.Journal.EndLSN, facts.Acknowledged)
-}
 
 // ofLostChanges has the findings of a source that is the known one, and that only cannot send what was missed.
 var ofLostChanges = []identity.Code{
@@ -39,7 +32,7 @@ func compareFor(cfg *config.Config, facts *identity.Facts) identity.Findings {
 	findings := identity.Compare(facts)
 	for i := range findings {
 		f := &findings[i]
-		if cfg.Source.Waits() && slices.Contains(ofLostChanges, f.Code) && lastKnown(facts) <= facts.Source.Flush+maxPadding {
+		if cfg.Source.Waits() && slices.Contains(ofLostChanges, f.Code) && facts.Durable() <= facts.Source.Flush+maxPadding {
 			f.Anew, f.Next = false, identity.AcceptCommand+"   (creates a new slot, records the gap in the journal and reads all tables)"
 		}
 	}
