@@ -22,7 +22,7 @@ type Lobby struct {
 	handlers  *handlerGroup
 	strangers strangers
 	http      *http.Server
-	ended     context.Context // its cause is the result of serving
+	ended     context.Context // canceled with the error of http.Server.Serve
 
 	mu     sync.Mutex
 	server *Server       // may be nil
@@ -68,7 +68,7 @@ func (l *Lobby) close() error {
 func (l *Lobby) serve(w http.ResponseWriter, r *http.Request) {
 	s, next := l.enter()
 	if s == nil && r.URL.Path != healthPath && r.URL.Path != l.cfg.Prefix+healthPath {
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(lobbyWait + l.http.WriteTimeout)) // else the write fails, too
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(lobbyWait + l.http.WriteTimeout)) // fails only on a closed connection
 		select {
 		case <-next:
 			s, _ = l.enter()

@@ -16,7 +16,7 @@ import (
 type Check struct {
 	cdc.Moment
 	Tables map[uint32]CheckedTable // the captured ones, by OID
-	// Partial reports that it has captured further tables, of which WatchConfig.Changed does not know yet.
+	// Partial is true if the check captured new tables that it did not pass to WatchConfig.Changed.
 	Partial bool
 
 	number uint64

@@ -30,7 +30,7 @@ type recoveryTask struct {
 	Right pglogrepl.LSN `json:"right,omitempty"`
 	// Hole reports that the stream has left out changes, so that there is a gap even without a difference.
 	Hole bool `json:"hole,omitempty"`
-	// Announced reports that the journal has a gap of all tables, which stands for that of this one.
+	// Announced is true if the journal already has a gap of all tables. The comparison then appends no gap.
 	Announced bool `json:"announced,omitempty"`
 
 	// Moved is as in mirror.Doubt.

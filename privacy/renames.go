@@ -118,7 +118,8 @@ func laterNames(column string, renames []schemas.Rename) []string {
 	return names
 }
 
-// firstIn returns the first of the names that a column of s has, or else has had. Without one, it returns the first.
+// firstIn returns the first name that matches a column of s. It tries current names, then former names, and falls back
+// to names[0].
 func firstIn(s *row.Schema, names []string, versions Versions) string {
 	if i := slices.IndexFunc(names, func(name string) bool { return s.Column(name) >= 0 }); i >= 0 {
 		return names[i]

@@ -32,7 +32,7 @@ type Options struct {
 	access    *callers.Control // of the process; if it is nil, a deployment makes its own
 	embedders *embedder.Set    // of a node; if it is nil, a deployment makes its own
 	lockWait  time.Duration    // see stores.Options
-	serving   bool             // it is a daemon, and no command
+	serving   bool             // set by Serve; commands do not wait for the source
 	lobby     *httpapi.Lobby   // of a daemon without a cluster
 }
 

@@ -28,7 +28,7 @@ type Capture struct {
 	loader *ingest.Loader
 	slots  slotWatch
 
-	current time.Time // see Stats
+	current time.Time // when the journal last had all changes; set only by a detached start
 }
 
 // New creates the parts and starts none of them. tables are the captured ones. deriver may be nil. It stores which
@@ -115,7 +115,7 @@ func (c *Capture) Run(ctx context.Context, hooks Hooks) error {
 	g.Go(func() error { return s.maintain(ctx) })
 	g.Go(func() error { return s.stores.Mirror.Watch(ctx) })
 	for _, job := range hooks.Jobs {
-		g.Go(func() error { return s.explain(job(ctx)) }) // it may be the first to see the stream's error
+		g.Go(func() error { return s.explain(job(ctx)) }) // a job can return the stream's error before read does
 	}
 	return g.Wait()
 }

@@ -160,7 +160,7 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 	return s.updateSourceRecord(ctx)
 }
 
-// renewSlot sets up the source with a new slot for a stored gap, unless that has one.
+// renewSlot sets up the source for a stored gap. It creates a new slot unless the gap's slot is still usable.
 func (s *Source) renewSlot(ctx context.Context, cfg cdc.Config, facts *identity.Facts, p *PendingGap) (*cdc.Source, error) {
 	if p.hasSlot(facts) {
 		return cdc.Setup(ctx, cfg)

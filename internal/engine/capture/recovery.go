@@ -15,7 +15,7 @@ import (
 // to the log, so that no position is used twice.
 const maxPadding = 1 << 30
 
-// ofLostChanges has the findings of a source that is the known one, and that only cannot send what was missed.
+// ofLostChanges lists the findings in which the source is the same database, but cannot send the missed changes.
 var ofLostChanges = []identity.Code{
 	identity.SlotMissing, identity.SlotLost, identity.SlotRecreated, identity.SourceWentBack, identity.SourceDiverged,
 }
@@ -65,7 +65,7 @@ type recoveries struct {
 	Times    []time.Time `json:"times"`
 }
 
-// recent returns those that count on a timeline.
+// recent returns the recoveries on a timeline within the last recoveryWindow.
 func (r recoveries) recent(timeline int32, now time.Time) recoveries {
 	times := slices.DeleteFunc(slices.Clone(r.Times), func(at time.Time) bool { return r.Timeline != timeline || now.Sub(at) >= recoveryWindow })
 	return recoveries{Format: 1, Timeline: timeline, Times: times}

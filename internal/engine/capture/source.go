@@ -55,9 +55,9 @@ type Source struct {
 	identityMu sync.Mutex // held while the record is changed or written
 	findings   identity.Findings
 
-	waits  bool                           // see AllowOutage
+	waits  bool                           // the daemon keeps running during an outage
 	stored []*row.Schema                  // the captured tables of a detached start, or none
-	outage atomic.Pointer[httpapi.Outage] // nil while there is none
+	outage atomic.Pointer[httpapi.Outage] // why the daemon cannot read the source; nil while it can
 
 	confirm func(context.Context) error // see SetUpOptions.Confirm; may be nil
 	loads   *loads.Keeper               // set by OpenJournal; nil without a cluster
