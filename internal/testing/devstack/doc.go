@@ -5,6 +5,7 @@
 // among all packages of a `go test ./...`. A small supervisor process starts each kind of server when the first test
 // needs it, and every test gets its own database, index prefix or key prefix. Tests that stop a server or need their
 // own settings use [PrivateStack] and [PostgresServer]. [Kafka], [RabbitMQ] and [Model] start a server for one test.
+// [Patroni], [RedisSentinel] and [RedisCluster] start servers with replicas, which the test can fail over.
 //
 // Invariants:
 //   - No server outlives its owner, however the owner ends. A private stack's servers are children of the

@@ -49,6 +49,15 @@ func (h *host) subdir(name string) (string, error) {
 	return path, h.account.own(path)
 }
 
+// write writes a file that belongs to the account that the servers run as, and returns its path.
+func (h *host) write(dir, name, text string) (string, error) {
+	path := filepath.Join(dir, name)
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		return "", err
+	}
+	return path, h.account.own(path)
+}
+
 // atClose registers the function that ends a server. If the host is closed already, it calls the function at once.
 func (h *host) atClose(end func() error) error {
 	h.mu.Lock()

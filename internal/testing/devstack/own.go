@@ -25,6 +25,12 @@ func (s *OwnServer) Start(ctx context.Context) error { return s.daemon.start(ctx
 // ownServer starts a server for one test, and ends it when the test ends.
 func ownServer(t testing.TB, program string, start func(context.Context, *host, *cache) (*daemon, error)) *OwnServer {
 	t.Helper()
+	return &OwnServer{forTest(t, program, start)}
+}
+
+// forTest calls start with a new host, which is closed when the test ends.
+func forTest[T any](t testing.TB, program string, start func(context.Context, *host, *cache) (T, error)) T {
+	t.Helper()
 	needServices(t)
 	ctx, cancel := context.WithTimeout(context.Background(), serviceWithin)
 	defer cancel()
@@ -39,9 +45,11 @@ func ownServer(t testing.TB, program string, start func(context.Context, *host, 
 			t.Errorf("close %s: %v", program, err)
 		}
 	})
-	d, err := startOwn(ctx, h, start)
+	c, err := openCache(h.progress)
 	requireService(t, program, err)
-	return &OwnServer{d}
+	started, err := start(ctx, h, c)
+	requireService(t, program, err)
+	return started
 }
 
 // startOwn starts a server with the programs in the cache.

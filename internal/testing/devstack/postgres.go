@@ -128,7 +128,7 @@ type cluster struct {
 
 // init creates the data folder. The password keeps other users of this machine out. It also lets a client verify that
 // it is connected to this server.
-func (c cluster) init(ctx context.Context, h *host) error {
+func (c cluster) init(ctx context.Context, h *host, options ...string) error {
 	passwordFile := filepath.Join(c.dir, "password")
 	if err := os.WriteFile(passwordFile, []byte(c.password), 0o600); err != nil {
 		return fmt.Errorf("write password file: %w", err)
@@ -138,6 +138,7 @@ func (c cluster) init(ctx context.Context, h *host) error {
 	}
 	cmd := exec.Command(filepath.Join(c.bin, "initdb"), "--pgdata", c.data, "--username", "postgres",
 		"--pwfile", passwordFile, "--auth", "scram-sha-256", "--encoding", "UTF8", "--locale", "C", "--no-sync")
+	cmd.Args = append(cmd.Args, options...)
 	cmd.Dir, cmd.Env = c.dir, serviceEnv(c.dir)
 	return errors.Join(h.runAsService(ctx, cmd), os.Remove(passwordFile))
 }

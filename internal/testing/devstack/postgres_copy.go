@@ -20,7 +20,7 @@ import (
 // copyTimeout is the longest time for copying a data folder.
 const copyTimeout = 2 * time.Minute
 
-// DataCopy is a copy of a server's data folder that was made while the server was shut down.
+// DataCopy is a copy of a server's data folder.
 type DataCopy struct {
 	dir string
 }
@@ -178,11 +178,8 @@ func (c cluster) copyData(ctx context.Context, h *host, from, to string) error {
 
 // write writes a file of the data folder.
 func (c cluster) write(h *host, name, text string) error {
-	file := filepath.Join(c.data, name)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		return err
-	}
-	return h.account.own(file)
+	_, err := h.write(c.data, name, text)
+	return err
 }
 
 // configure adds a line to the server's configuration.

@@ -1,6 +1,7 @@
 package devstack
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -109,17 +110,22 @@ func newRedis(ctx context.Context, h *host, opts RedisOptions) (server, error) {
 	if opts.Persist {
 		persist = "yes"
 	}
+	return startRedis(ctx, h, binary, dir, opts.Cluster, func() []string { return []string{"--save", "", "--appendonly", persist} })
+}
+
+// startRedis starts a server in dir. At each start, args returns its first arguments.
+func startRedis(ctx context.Context, h *host, binary, dir string, clustered bool, args func() []string) (redisServer, error) {
 	portCount := 1
-	if opts.Cluster {
+	if clustered {
 		portCount = 2
 	}
 	d, err := startDaemon(ctx, h, daemonSpec{
-		name:  "redis",
+		name:  filepath.Base(dir),
 		ports: portCount,
 		command: func(ports []int) *exec.Cmd {
-			cmd := exec.Command(binary, "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1",
-				"--save", "", "--appendonly", persist, "--daemonize", "no", "--dir", dir)
-			if opts.Cluster {
+			cmd := exec.Command(binary, append(args(), "--port", strconv.Itoa(ports[0]), "--bind", "127.0.0.1",
+				"--daemonize", "no", "--dir", dir)...)
+			if clustered {
 				cmd.Args = append(cmd.Args, "--cluster-enabled", "yes", "--cluster-port", strconv.Itoa(ports[1]),
 					"--cluster-announce-ip", "127.0.0.1")
 			}
@@ -162,17 +168,19 @@ func redisReady(ctx context.Context, ports []int, pid int) (err error) {
 			return err
 		}
 	}
-	if _, err := io.WriteString(conn, "INFO server\r\nQUIT\r\n"); err != nil {
+	if _, err := io.WriteString(conn, "INFO server\r\n"); err != nil {
 		return err
 	}
-	info, err := io.ReadAll(io.LimitReader(conn, 64<<10))
-	if err != nil {
-		return err
+	lines := bufio.NewScanner(io.LimitReader(conn, 64<<10))
+	for lines.Scan() && !strings.HasPrefix(lines.Text(), "-") {
+		if id, found := strings.CutPrefix(lines.Text(), "process_id:"); found {
+			if id == strconv.Itoa(pid) {
+				return nil
+			}
+			break
+		}
 	}
-	if !strings.Contains(string(info), fmt.Sprintf("\r\nprocess_id:%d\r\n", pid)) {
-		return errors.New("another server answers on the port")
-	}
-	return nil
+	return cmp.Or(lines.Err(), errors.New("another server answers on the port"))
 }
 
 // sharedRedis returns the URL of the server that all tests share. An imitation is not shared, because it lives in the

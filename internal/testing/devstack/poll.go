@@ -1,0 +1,27 @@
+package devstack
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
+)
+
+// settleWithin is the longest time that a group of servers may take for one step of a failover.
+const settleWithin = 3 * time.Minute
+
+// poll calls check until it returns nil. After settleWithin, it returns the last error.
+func poll(ctx context.Context, what string, check func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, settleWithin)
+	defer cancel()
+	for {
+		err := check(ctx)
+		if err == nil {
+			return nil
+		}
+		if ended := delay.For(ctx, 200*time.Millisecond); ended != nil {
+			return fmt.Errorf("wait for %s: %w: %w", what, ended, err)
+		}
+	}
+}
