@@ -7,7 +7,7 @@ FAULTS_ENV  = LANTERNIST_FAULTS=all LANTERNIST_FAULTS_FOR=$(FOR) LANTERNIST_FAUL
 FAULTS_PLAN = $(FAULTS_ENV) $(TESTRUN) -strict -record $(FAULTS)/tests.jsonl .ci/faults.plan
 FAULTS_TEST = $(FAULTS_ENV) LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 0 -v
 
-.PHONY: faults faults-lane faults-one faults-random faults-race faults-report migrations wagtail
+.PHONY: faults faults-lane faults-one faults-random faults-race faults-report migrations wagtail year year-table
 
 faults: programs e2e-binary ## cause every fault, heavy ones too, and write the results to build/faults/report.md
 	rm -rf $(FAULTS)
@@ -46,3 +46,15 @@ migrations: e2e-binary ## run COUNT (default 1000) generated sequences of migrat
 
 wagtail: e2e-binary ## upgrade Wagtail from 2.16 beside a daemon, under reads and writes; needs python3 and PyPI
 	LANTERNIST_WAGTAIL=1 LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 1h -v -run '^TestWagtail$$' ./e2e
+
+# docs/reliability.md describes the variables. Runs with different folders can go side by side.
+YEAR_DIR := build/year/nodes$(or $(NODES),1)$(STATE:%=-%)-seed$(or $(SEED),1)
+
+year: e2e-binary ## EVENTS (default 100) failovers, restores, upgrades and more from SEED, on NODES daemons, under traffic
+	rm -rf $(YEAR_DIR)
+	$(foreach name,SEED KINDS STATE,LANTERNIST_YEAR_$(name)='$($(name))') LANTERNIST_YEAR_NODES=$(or $(NODES),1) \
+		LANTERNIST_YEAR_EVENTS=$(or $(EVENTS),$(if $(KINDS),,100)) LANTERNIST_YEAR_DIR=$(abspath $(YEAR_DIR)) \
+		LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 0 -v -run '^TestYear$$' ./e2e/year
+
+year-table: ## write the results of all runs in build/year to docs/reliability.md
+	$(GO) run ./internal/tools/doctables year build/year docs/reliability.md

@@ -2,6 +2,7 @@
 //
 //	doctables engines FINDINGS docs/engines.md
 //	doctables relays REPORTS docs/targets.md
+//	doctables year REPORTS docs/reliability.md
 //
 // FINDINGS and REPORTS are the folders that the suites write to. A subcommand has the name of its target in the Makefile.
 package main
@@ -14,11 +15,11 @@ import (
 )
 
 // writers has the subcommands. Each returns the new table for a folder of results and the current table.
-var writers = map[string]func(dir, table string) (string, error){"engines": engineTable, "relays": targetTable}
+var writers = map[string]func(dir, table string) (string, error){"engines": engineTable, "relays": targetTable, "year": yearTables}
 
 func main() {
 	if len(os.Args) != 4 || writers[os.Args[1]] == nil {
-		fmt.Fprintln(os.Stderr, "usage: doctables engines|relays FOLDER PAGE")
+		fmt.Fprintln(os.Stderr, "usage: doctables engines|relays|year FOLDER PAGE")
 		os.Exit(2) //nolint:forbidigo // this is a main
 	}
 	if err := update(os.Args[1], os.Args[2], os.Args[3]); err != nil {

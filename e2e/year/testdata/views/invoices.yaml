@@ -1,0 +1,5 @@
+view: invoices
+schemas: {like: "tenant_*", field: tenant}
+from: invoices
+fields: {rev: }
+postgres: {}

@@ -1,0 +1,4 @@
+view: visits
+from: public.visits
+fields: {id: , shop: }
+cache: {lookups: [shop]}
