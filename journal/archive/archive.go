@@ -54,10 +54,15 @@ var errNotLoaded = errors.New("the list of its files has not been read yet")
 
 // New returns the archive of a journal. It cannot be read before Load has listed its files.
 func New(bucket Bucket, id journal.ID, log *slog.Logger) *Archive {
-	return &Archive{
-		id: id, bucket: bucket, log: log, why: errNotLoaded, loading: map[blockKey]chan struct{}{},
-		indexes: lru.New[string, *index](maxIndexes), blocks: lru.New[blockKey, cached](defaultCacheBytes),
-	}
+	a := &Archive{id: id, bucket: bucket, log: log, why: errNotLoaded, loading: map[blockKey]chan struct{}{}}
+	a.clearCaches()
+	return a
+}
+
+func (a *Archive) clearCaches() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.indexes, a.blocks = lru.New[string, *index](maxIndexes), lru.New[blockKey, cached](defaultCacheBytes)
 }
 
 // Load lists the files. It can be called again, to find those that another process has written. ErrOverlap lasts; other

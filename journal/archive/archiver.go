@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/lanternist/lanternist/backoff"
@@ -65,6 +66,7 @@ type Archiver struct {
 	log     *slog.Logger
 
 	request chan struct{} // Request was called; holds one
+	skipped atomic.Uint64 // see Skipped
 
 	mu     sync.Mutex
 	state  Status
@@ -146,7 +148,7 @@ func (r *Archiver) begin(ctx context.Context) (uint64, error) {
 	if err := r.sweep(ctx, leftovers); err != nil {
 		return 0, err
 	}
-	next, end, err := r.follow(ctx)
+	next, end, err := r.followAfterLoss(ctx)
 	if err != nil {
 		return 0, err
 	}

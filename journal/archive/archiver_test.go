@@ -186,6 +186,13 @@ func TestAnOlderCopyOfTheJournalIsNotArchived(t *testing.T) {
 	if len(w.names()) != 1 {
 		t.Errorf("files: %v", w.names())
 	}
+	// Only a skip allows the archiver to replace the file.
+	lost := w.names()[0] + lostSuffix
+	r.Skipped(r.Request())
+	until(t, r, "continued", func(s Status) bool { return s.WrittenFiles == 1 })
+	if kept, err := w.store.Exists(t.Context(), lost); !kept {
+		t.Errorf("%s is missing: %v", lost, err)
+	}
 }
 
 // TestEveryFailure lets the i-th operation on the store fail, for every i, until a run does not fail.

@@ -33,7 +33,7 @@ func (m *mover) copyJournal(ctx context.Context) (err error) {
 		if err != nil {
 			return err
 		}
-		if err := appendEntries(ctx, m.to.Log, next, entries); err != nil {
+		if err := journal.AppendEntries(ctx, m.to.Log, next, entries); err != nil {
 			return fmt.Errorf("append from batch %d: %w", next, err)
 		}
 		next += uint64(len(entries))
@@ -70,18 +70,6 @@ func readEntries(ctx context.Context, log journal.Log, from, last uint64) (entri
 		entries, size = append(entries, entry), size+len(entry)
 	}
 	return entries, nil
-}
-
-func appendEntries(ctx context.Context, log journal.Log, first uint64, entries [][]byte) error {
-	if tables, ok := log.(*pgstate.Log); ok {
-		return tables.AppendMany(ctx, first, entries)
-	}
-	for i, entry := range entries {
-		if err := log.Append(ctx, first+uint64(i), entry); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 var errChanged = errors.New("the original has changed meanwhile: stop its daemon")
