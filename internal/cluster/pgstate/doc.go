@@ -19,5 +19,5 @@
 //     later one, and the outcome of a write without an answer can be read.
 //   - A journal table is created in the transaction that stores its first entry, so none is empty.
 //
-// The server must not lose commits: a standby that can be promoted must be synchronous.
+// Without Config.Outlast, the server must not lose commits: a standby that can be promoted must be synchronous.
 package pgstate

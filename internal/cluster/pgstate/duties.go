@@ -66,6 +66,7 @@ func (s *State) rosterAfter(ctx context.Context, batch *pgx.Batch) (r cluster.Ro
 		return err
 	})
 	err = s.once(ctx, s.beats, dutyTimeout, func(ctx context.Context, conn *connection) error { return conn.SendBatch(ctx, batch).Close() })
+	s.restarts.observe(r.Duties)
 	return r, err
 }
 

@@ -83,7 +83,7 @@ func (p *pool) open(ctx context.Context) (*connection, error) {
 	s := p.state
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout+time.Duration(1+len(s.settings.Fallbacks))*s.settings.HostTimeout())
 	defer cancel()
-	c, err := s.connect(ctx)
+	c, err := s.connectWatching(ctx)
 	if err != nil || !p.ordered {
 		return c, err
 	}

@@ -27,6 +27,9 @@ type Config struct {
 	Deployment, Node string
 	// Existing makes Open return ErrNoState instead of creating the tables. Default false.
 	Existing bool
+	// Outlast makes an open state wait while the URL leads to a database that refuses it or lacks the tables. It also
+	// ends all terms when the server was restarted or replaced, because commits may be lost. Default false.
+	Outlast bool
 }
 
 // The most connections for each purpose. They are opened when they are needed. Heartbeats have their own, so that they
@@ -54,6 +57,7 @@ type State struct {
 	writers             [1 + viewConnections]*pool
 	breaks              atomic.Uint64 // how often a connection broke
 	away                atomic.Bool   // the last request of a store failed
+	restarts            restarts
 }
 
 var _ cluster.Backend = (*State)(nil)
@@ -66,7 +70,11 @@ func Open(ctx context.Context, cfg Config, log *slog.Logger) (*State, error) {
 		return nil, err
 	}
 	err = s.once(ctx, s.reads, setUpTimeout, func(ctx context.Context, conn *connection) error {
-		return s.setUp(ctx, conn, !cfg.Existing)
+		if err := s.setUp(ctx, conn, !cfg.Existing); err != nil || !cfg.Outlast {
+			return err
+		}
+		s.restarts.watching.Store(true)
+		return s.checkServer(ctx, conn)
 	})
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open %s: %w", s.Place(), err), s.Close())
@@ -80,7 +88,7 @@ func newState(cfg Config, log *slog.Logger) (*State, error) {
 		return nil, err
 	}
 	s := &State{schema: cmp.Or(cfg.Schema, "lanternist_state"), settings: settings, log: log}
-	s.sql = newStatements(s.schema)
+	s.sql, s.restarts.seen = newStatements(s.schema), map[string]cluster.Duty{}
 	s.life, s.end = context.WithCancelCause(context.Background())
 	s.reads, s.beats, s.swaps = newPool(s, readConnections), newPool(s, beatConnections), newPool(s, swapConnections)
 	for i := range s.writers {
