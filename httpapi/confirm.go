@@ -24,8 +24,9 @@ type ConfirmRequest struct {
 	Projector string        `json:"projector"`
 	Tenants   []string      `json:"tenants"` // whose documents are read; nil for all documents
 	LSN       pglogrepl.LSN `json:"lsn"`
-	XID       uint64        `json:"xid,omitempty"` // if the token is a transaction
-	Remote    bool          `json:"-"`             // a follower asks
+	XID       uint64        `json:"xid,omitempty"`       // if the token is a transaction
+	HasEpoch  bool          `json:"has_epoch,omitempty"` // LSN is known to be of the daemon's epoch
+	Remote    bool          `json:"-"`                   // a follower asks
 }
 
 // Confirmation is the answer of a Confirmer. Nodes exchange its JSON.
@@ -66,7 +67,7 @@ func (w *waiter) confirm(ctx context.Context, p Projector, want *goal) error {
 	if w.confirmer == nil {
 		return nil
 	}
-	q := ConfirmRequest{Projector: p.Status().Projector, Tenants: want.scope.tenants, LSN: want.lsn, XID: want.xid}
+	q := ConfirmRequest{Projector: p.Status().Projector, Tenants: want.scope.tenants, LSN: want.lsn, XID: want.xid, HasEpoch: !want.bare}
 	if want.offset != 0 {
 		at, err := w.await(ctx, mirrored{w.mirror}, goal{offset: want.offset})
 		if err != nil {

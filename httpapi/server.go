@@ -193,6 +193,9 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		s.wait.confirmer, _ = parts.Node.(Confirmer)
 	}
 	s.views.clock = &sourceClock{wait: s.wait, logEnd: cfg.logEnd}
+	if cfg.Ages != nil && parts.Journal != nil {
+		s.views.clock.inherit(cfg.Ages, parts.Journal.Identity())
+	}
 	s.mirrorReads = &mirrorReader{
 		cfg: &cfg, log: log, mirror: parts.Mirror, wait: s.wait, sinkReads: newSinkReads(log),
 		slots: make(chan struct{}, cfg.MaxComposing), attempts: s.metrics.composed,

@@ -25,7 +25,7 @@ const (
 )
 
 // sourceClock remembers where the source's log has ended at earlier times. So it knows the age of any position, whatever
-// keeps a view there. A position from before the start has no known age. It is safe for concurrent use.
+// keeps a view there. A position from before the start of the process has no known age. It is safe for concurrent use.
 type sourceClock struct {
 	wait *waiter
 	// logEnd asks the source for the end of its log. Keepalives name only what the source has sent so far.
@@ -33,6 +33,25 @@ type sourceClock struct {
 
 	marks atomic.Pointer[[]logMark] // the oldest first
 	began atomic.Pointer[time.Time] // nil while the clock does not run
+	keep  func([]logMark)           // set by inherit; may be nil
+}
+
+// Ages passes the ages of positions from one Server of a process to the next. Restricted callers can then read while the
+// daemon recovers, up to the bound on staleness. The zero value is ready, and safe for concurrent use.
+type Ages struct{ last atomic.Pointer[journalMarks] }
+
+// journalMarks has marks, and the journal within which their positions never go back.
+type journalMarks struct {
+	journal string
+	marks   []logMark
+}
+
+// inherit begins with the marks of earlier servers of a journal, and keeps new ones for later servers.
+func (c *sourceClock) inherit(ages *Ages, journal string) {
+	if last := ages.last.Load(); last != nil && last.journal == journal {
+		c.marks.Store(&last.marks)
+	}
+	c.keep = func(marks []logMark) { ages.last.Store(&journalMarks{journal, marks}) }
 }
 
 // logMark records that the source had committed nothing after a position at a time.
@@ -82,7 +101,9 @@ func (c *sourceClock) add(newest logMark) {
 			kept = append(kept, m)
 		}
 	}
-	c.marks.Store(new(append(kept, newest)))
+	if c.marks.Store(new(append(kept, newest))); c.keep != nil {
+		c.keep(c.list())
+	}
 }
 
 func (c *sourceClock) list() []logMark {

@@ -24,3 +24,16 @@ func TestSourceClockNeverUnderstatesAge(t *testing.T) {
 		}
 	}
 }
+
+func TestAgesOutlastAServer(t *testing.T) {
+	var ages Ages
+	var first, next, other sourceClock
+	at := time.Unix(100, 0)
+	first.inherit(&ages, "journal")
+	first.add(logMark{10, at})
+	next.inherit(&ages, "journal")
+	other.inherit(&ages, "new journal")
+	if !next.currentAt(10).Equal(at) || !other.currentAt(10).IsZero() {
+		t.Errorf("the position is of %v in its journal, and of %v in another", next.currentAt(10), other.currentAt(10))
+	}
+}

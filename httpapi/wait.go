@@ -50,6 +50,7 @@ type goal struct {
 	lsn    pglogrepl.LSN
 	offset event.Offset
 	xid    uint64 // that lsn stands for, or 0
+	bare   bool   // the token names no epoch
 
 	scope     readScope
 	projector Projector // may be nil
@@ -112,7 +113,7 @@ func (w *waiter) goalOf(ctx context.Context, p Projector, scope readScope, after
 		if want.lsn, err = w.resolve(ctx, p, token); err != nil {
 			return want, err
 		}
-		want.xid = token.XID
+		want.xid, want.bare = token.XID, token.Epoch == ""
 	}
 	if err := w.confirm(ctx, p, &want); err != nil {
 		progress, _ := p.Watermark()

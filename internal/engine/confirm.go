@@ -6,7 +6,7 @@ import "github.com/lanternist/lanternist/internal/engine/confirm"
 func newConfirmer(n *Daemon) *confirm.Confirmer {
 	return confirm.New(confirm.Config{
 		Source: n.source.PinnedConfig(), Tables: n.capture.Tables, Mirror: n.stores.Mirror, Deployment: n.state,
-		AddsTenants: n.cfg.Source.Follows(), Outage: n.capture.Outage,
+		AddsTenants: n.cfg.Source.Follows(), Outage: n.capture.Outage, Stream: n.capture, MayGoBack: n.cfg.Source.Waits(),
 	}, n.log)
 }
 

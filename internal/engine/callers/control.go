@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/issuer"
 	accessrules "github.com/lanternist/lanternist/internal/access/rules"
@@ -19,6 +20,8 @@ import (
 // Control has the keys, issuers and rules in force. It lasts as long as the process, so that a deployment that is
 // opened again neither restores a revoked key nor opens the API. It is safe for concurrent use.
 type Control struct {
+	Ages httpapi.Ages // for access.max_staleness
+
 	log         *slog.Logger
 	authority   *access.Authority // nil if the process has started without an access section
 	rules       atomic.Pointer[ruleSets]

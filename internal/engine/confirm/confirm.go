@@ -51,6 +51,9 @@ type Config struct {
 	AddsTenants bool
 	// Outage returns why the source is not read, or nil. It may then have gone back, and give out old positions again.
 	Outage func() *httpapi.Outage
+	// MayGoBack reports that the daemon outlasts a failover that loses commits. Stream is needed only then.
+	MayGoBack bool
+	Stream    httpapi.Source
 }
 
 // Confirmer implements httpapi.Confirmer. It is safe for concurrent use.
@@ -109,6 +112,9 @@ const (
 func (c *Confirmer) Confirm(ctx context.Context, q httpapi.ConfirmRequest) httpapi.Confirmation {
 	if outage := c.cfg.Outage(); outage != nil {
 		return hold("the daemon does not read the source: " + strings.Join(outage.Reasons, ", "))
+	}
+	if !c.isOfStream(ctx, q) {
+		return hold("the source does not answer, and the token has no epoch")
 	}
 	s, ok := c.scopeOf(q)
 	if !ok {
