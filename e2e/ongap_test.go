@@ -180,6 +180,8 @@ func TestClusterWaitsAtAGap(t *testing.T) {
 	if a, err := c.ask(http.MethodGet, "/v1/views/book/1", url.Values{"after": {"0/1"}, "wait": {"0s"}}); a.status < http.StatusInternalServerError {
 		t.Errorf("a token gets the status %d: %v", a.status, err)
 	}
+	c.stepDownTo(former) // a mirror that was copied since the last stored check would be loaded again
+	c.awaitOutage("slot-missing", "accept-gap")
 	c.follower().want(t, 0, "Accepted", "source", "accept-gap")
 	c.wantHealed()
 	stop()

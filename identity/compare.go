@@ -23,6 +23,7 @@ type Facts struct {
 	Journal      JournalFacts
 	Mirror       MirrorFacts
 	Acknowledged pglogrepl.LSN // beyond the journal's last transaction
+	Rewind       Rewind
 }
 
 // JournalFacts is the state of a journal.
@@ -70,6 +71,7 @@ const (
 	JournalLost         Code = "journal-lost"
 	JournalOlder        Code = "journal-older"
 	MirrorAhead         Code = "mirror-ahead"
+	StateWentBack       Code = "state-went-back"
 	JournalOther        Code = "journal-other"
 	MirrorLost          Code = "mirror-lost"
 	MirrorOlder         Code = "mirror-older"
@@ -189,6 +191,9 @@ func (f *Facts) journal() Findings {
 		return Findings{{Code: JournalOther, Gap: true, Anew: true,
 			What: fmt.Sprintf("%s has journal %s, but this deployment's journal is %s (up to %s)", f.Journal.Where, f.Journal.ID, r.Journal.ID, r.Journal.Head),
 			Next: "set journal.dir (or journal.url and journal.stream) to this deployment's journal, or: " + AcceptCommand + "   (begins a new journal and loads all tables)"}}
+	case f.Rewind.Open:
+		return Findings{{Code: StateWentBack, Gap: true, Next: AcceptCommand + "   (keeps the remaining events, and loads all tables)",
+			What: fmt.Sprintf("the journal in %s may have lost the batches after %d, as in a failover or a restore", f.Journal.Where, f.Rewind.From)}}
 	case f.Journal.WithControl && r.Journal.Head <= f.Journal.Head && f.Journal.Head < f.ownMirror():
 		// A new journal would delete the events that were just restored.
 		return Findings{{Code: MirrorAhead,
@@ -376,6 +381,9 @@ func (f *Facts) slot() *Finding {
 	case now.ConfirmedFlush > known && known != 0:
 		if reader := f.Reader(); reader != nil {
 			return reader
+		}
+		if f.Rewind.Open {
+			return nil // the lost batches explain it
 		}
 		return f.slotAhead(known, accept)
 	case f.Record != nil && now.ConfirmedFlush < known && f.Journal.CommitLSN > now.ConfirmedFlush:

@@ -16,6 +16,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -44,7 +45,7 @@ type Record struct {
 	// Epochs are earlier timelines of the source's history, each with the position where it was left:
 	// "<system>-<timeline>".
 	Epochs map[string]pglogrepl.LSN `json:"epochs,omitempty"`
-	// Origin is the system that the journal's events name, if the source has another one since pg_upgrade.
+	// Origin is the source that the journal's events name, if it was replaced since: "<system>[/<database>]".
 	Origin string `json:"origin,omitempty"`
 	// Gap is the offset of the last gap that was accepted; what is older in a sink is built again.
 	Gap event.Offset `json:"gap,omitempty"`
@@ -138,19 +139,21 @@ func (r *Record) Write(ctx context.Context, store control.Store) error {
 // deployments cannot read one slot.
 func Deployment(s *Source, slot string) string { return s.SystemID + "/" + s.Database + "/" + slot }
 
-// Continue records that the source continues under another system identifier, from a position on, as after pg_upgrade.
+// Continue records that the source continues in another epoch or database, from a position on, as after pg_upgrade.
 // Take must be called next.
 func (r *Record) Continue(from pglogrepl.LSN) {
 	if r.Epochs == nil {
 		r.Epochs = map[string]pglogrepl.LSN{}
 	}
 	r.Epochs[r.Source.Epoch()] = from
-	r.Origin = r.EventSource().SystemID
+	origin := r.EventSource()
+	r.Origin = origin.SystemID + "/" + origin.Database
 }
 
 // EventSource returns the source that events name. It is part of their ids, so it lasts as long as the journal.
 func (r *Record) EventSource() event.Source {
-	return event.Source{SystemID: cmp.Or(r.Origin, r.Source.SystemID), Database: r.Source.Database}
+	system, database, _ := strings.Cut(r.Origin, "/")
+	return event.Source{SystemID: cmp.Or(system, r.Source.SystemID), Database: cmp.Or(database, r.Source.Database)}
 }
 
 // Take stores the source as it is now. If the source has left a timeline, the position where it left is stored, too.

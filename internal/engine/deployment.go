@@ -82,7 +82,7 @@ func openDeploymentOn(ctx context.Context, cfg *config.Config, log *slog.Logger,
 		err = d.becomeClusterWriter(ctx)
 	}
 	if err != nil {
-		return nil, errors.Join(err, d.Close())
+		return nil, errors.Join(d.resumable(ctx, capture.Interrupted(ctx, d.source, err)), d.Close())
 	}
 	return d, nil
 }
@@ -121,7 +121,7 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 		return err
 	}
 	if d.options.serving {
-		if err := d.source.AllowOutage(ctx); err != nil {
+		if err := d.source.AllowOutage(ctx, d.options.again); err != nil {
 			return err
 		}
 	}

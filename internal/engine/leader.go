@@ -83,7 +83,7 @@ func (n *node) lead(ctx context.Context, lease *cluster.Lease) error {
 func (n *node) runLeader(ctx context.Context, l *leadership) error {
 	began := time.Now()
 	cfg, o := n.settings.get().cfg, n.options
-	o.leader = l
+	o.leader, o.again = l, n.evictor.enabled.Load()
 	n.log.Info("taking over as the leader", "term", l.lease.Duty().Term)
 	n.front.Report("it is taking over as the leader")
 	starting := cdc.WithWaitReport(ctx, func(reason string) {
@@ -206,6 +206,9 @@ func (l *leadership) isStopping(cause error) bool {
 func (l *leadership) nextLeader(cause error) string {
 	if h, ok := errors.AsType[*handOver](cause); ok {
 		return h.to
+	}
+	if errors.Is(cause, capture.ErrResumable) {
+		return l.name
 	}
 	return l.successor(l.member.Roster(), nil)
 }

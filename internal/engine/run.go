@@ -109,7 +109,7 @@ func (n *Daemon) run(ctx context.Context) error {
 		if lost := n.disks.Lost(); lost != nil {
 			cause = lost
 		}
-		if !errors.Is(cause, capture.ErrResumable) {
+		if !errors.Is(cause, capture.ErrResumable) && !n.stores.StateRestarted() {
 			n.log.Error("stopping", "error", cause)
 		}
 	case <-journalLost:
@@ -131,7 +131,9 @@ func (n *Daemon) run(ctx context.Context) error {
 	if len(n.disks.Waiting()) == 0 { // a write would wait with them
 		n.source.RecordStop()
 	}
-	n.drain(stopDrain)
+	if !errors.Is(cause, capture.ErrResumable) && !n.stores.StateRestarted() {
+		n.drain(stopDrain)
+	}
 	n.api.Drain()
 	err = errors.Join(err, n.stopped("projectors", projecting, stopProjectors), n.stopped("api", api, stopHTTP))
 	if len(n.disks.Waiting()) == 0 {

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/resources"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
+	"github.com/lanternist/lanternist/journal"
 )
 
 // Options has the settings that are not in the configuration.
@@ -33,6 +34,7 @@ type Options struct {
 	embedders *embedder.Set    // of a node; if it is nil, a deployment makes its own
 	lockWait  time.Duration    // see stores.Options
 	serving   bool             // set by Serve; commands do not wait for the source
+	again     bool             // see capture.Source.AllowOutage
 	lobby     *httpapi.Lobby   // of a daemon without a cluster
 }
 
@@ -44,6 +46,9 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 	resources.LogLoweredLive(cfg, log)
 	if o.access, err = callers.NewControl(cfg, log); err != nil {
 		return badinput.Mark(err)
+	}
+	if err := stores.CheckStateExists(cfg); err != nil {
+		return err
 	}
 	switch {
 	case cfg.Cluster != nil:
@@ -62,13 +67,15 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 		case ctx.Err() != nil || errors.Is(err, errStuck):
 			return err
 		case errors.Is(err, capture.ErrResumable):
-			log.Info("source can be read, starting again")
+			log.Info("starting again", "why", err)
 		case errors.Is(err, cdc.ErrPromoted) || errors.Is(err, capture.ErrUpgraded):
 			log.Warn("source promoted or upgraded, starting again", "why", err)
 		default:
 			return err
 		}
-		cfg = cmp.Or(applied, cfg)
+		if cfg, o.again = cmp.Or(applied, cfg), true; !stores.AwaitState(ctx, cfg) {
+			return nil
+		}
 	}
 }
 
@@ -81,6 +88,9 @@ func serveOnce(ctx context.Context, cfg *config.Config, entrance *startupAPI, o 
 			log.Info("stopped while starting", "slot", cfg.Source.Slot, "note", "Postgres retains WAL for this slot if it was created already; "+removeHint(cfg))
 			return nil, nil
 		}
+		if o.again && cfg.Source.Waits() && errors.Is(err, journal.ErrUnreachable) {
+			return nil, capture.Resume(ctx, err)
+		}
 		return nil, stores.ExplainDamage(cfg, err)
 	}
 	if d.options.lobby, err = entrance.Lobby(ctx, log); err != nil {
@@ -88,7 +98,7 @@ func serveOnce(ctx context.Context, cfg *config.Config, entrance *startupAPI, o 
 	}
 	n, err := newDaemon(d)
 	if err != nil {
-		return nil, errors.Join(err, d.Close())
+		return nil, errors.Join(d.resumable(ctx, capture.Interrupted(ctx, d.source, err)), d.Close())
 	}
 	err = d.runAndClose(ctx, n)
 	return n.applied.Load(), err
@@ -100,7 +110,15 @@ func (d *Deployment) runAndClose(ctx context.Context, n *Daemon) error {
 	if errors.Is(err, errStuck) {
 		return errors.Join(err, n.disks.Stuck())
 	}
-	return errors.Join(stores.ExplainDamage(d.cfg, err), d.closeUnlessStuck())
+	return errors.Join(d.resumable(ctx, stores.ExplainDamage(d.cfg, err)), d.closeUnlessStuck())
+}
+
+// resumable returns capture.ErrResumable for an error that follows from a restart of the state's server.
+func (d *Deployment) resumable(ctx context.Context, err error) error {
+	if err == nil || ctx.Err() != nil || !d.options.serving || !d.StateRestarted() {
+		return err
+	}
+	return capture.Resume(ctx, err)
 }
 
 // While runs the daemon of an open deployment until do returns. The context of do ends if the daemon fails.

@@ -17,8 +17,9 @@ import (
 const detachAfter = 10 * time.Second
 
 // AllowOutage puts source.on_gap in force, and is called before SetUp. If the source is away or has a gap, the start is
-// detached: it uses what is stored, and reads nothing from the source.
-func (s *Source) AllowOutage(ctx context.Context) error {
+// detached: it uses what is stored, and reads nothing from the source. again reports that this process has used the
+// right source before, so that another database or a refused login is an outage, too.
+func (s *Source) AllowOutage(ctx context.Context, again bool) error {
 	if s.waits = s.cfg.Source.Waits(); !s.waits {
 		return nil
 	}
@@ -26,22 +27,31 @@ func (s *Source) AllowOutage(ctx context.Context) error {
 		return err
 	}
 	facts, err := s.readIdentity(ctx)
-	if err != nil || facts.Record == nil || facts.Record.Journal.ID == "" || identity.Compare(facts).Stops() {
+	if err != nil || facts.Record == nil || facts.Record.Journal.ID == "" {
 		return err
 	}
 	limited, cancel := context.WithTimeout(ctx, detachAfter)
 	defer cancel()
 	away := s.lookAtIdleSource(limited, facts)
-	if away != nil && !cdc.Retryable(away) {
-		return nil // SetUp explains it
+	if away != nil {
+		facts.Source = nil
 	}
-	var findings identity.Findings
+	if !again && (away != nil && !cdc.Retryable(away) || slices.ContainsFunc(ofOtherSources, identity.Compare(facts).Has)) {
+		return nil // the configuration may be wrong, also that of the sinks; SetUp explains it
+	}
+	if err := (rewinder{s}).notice(ctx, facts); err != nil {
+		return err
+	}
+	findings := compareFor(s.cfg, facts)
 	if away == nil {
-		findings = compareFor(s.cfg, facts)
-		pending, err := pendingFor(ctx, s.stores.Control, findings)
-		if err != nil || pending.isReady(facts) || !findings.Stops() || slices.ContainsFunc(refusedAtStart, findings.Has) {
+		pending, err := pendingFor(ctx, s.stores.Control, facts, findings)
+		if err != nil || pending.isReady(facts) || !findings.Stops() {
+			s.facts = facts
 			return err
 		}
+	}
+	if slices.ContainsFunc(ofOtherReaders, findings.Has) || !areUsable(*facts) {
+		return nil
 	}
 	if s.stored, err = storedTables(ctx, s.stores); err != nil || !s.isDetached() {
 		return err
@@ -53,12 +63,14 @@ func (s *Source) AllowOutage(ctx context.Context) error {
 	return nil
 }
 
-var (
-	// ofOtherReaders has the findings that another daemon can cause. Its documents must not be replaced by older ones.
-	ofOtherReaders = []identity.Code{identity.SlotInUse, identity.SlotAhead}
-	// refusedAtStart also has those of a wrong configuration, whose sinks may be wrong, too.
-	refusedAtStart = append([]identity.Code{identity.SourceOtherSystem, identity.SourceOtherDatabase}, ofOtherReaders...)
-)
+// ofOtherReaders has the findings that another daemon can cause. Its documents must not be replaced by older ones.
+var ofOtherReaders = []identity.Code{identity.SlotInUse, identity.SlotAhead}
+
+// areUsable reports whether the stores belong together.
+func areUsable(facts identity.Facts) bool {
+	facts.Source = nil
+	return onlyLostChanges(identity.Compare(&facts))
+}
 
 func (s *Source) isDetached() bool { return len(s.stored) > 0 }
 

@@ -94,5 +94,8 @@ func storedIdentity(ctx context.Context, cfg *config.Config, store control.Store
 	if facts.Acknowledged, err = ingest.Acknowledged(ctx, store); err != nil {
 		return nil, err
 	}
+	if facts.Rewind, err = identity.ReadRewind(ctx, store, facts.Journal.ID); err != nil {
+		return nil, err
+	}
 	return facts, lookAtSource(ctx, cfg, store, facts)
 }

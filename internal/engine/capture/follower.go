@@ -53,6 +53,7 @@ type Follower struct {
 	stores   *stores.Stores
 	options  FollowOptions
 	identity *identity.Record // as it was at the opening
+	rewind   identity.Rewind  // as it was at the opening
 	mirrorID string
 	opened   uint64 // sequence of the journal's last batch at the opening
 	feed     *feed.Client
@@ -89,6 +90,7 @@ func OpenFollower(ctx context.Context, cfg *config.Config, open *stores.Stores, 
 
 // awaitLeader waits until a leader has finished a start with the journal that is in the log, and stores its record.
 func (f *Follower) awaitLeader(ctx context.Context) error {
+	wasAhead := false
 	for first := true; ; first = false {
 		pending, err := readPending(ctx, f.stores.Control)
 		if err != nil {
@@ -98,8 +100,15 @@ func (f *Follower) awaitLeader(ctx context.Context) error {
 			return err
 		}
 		if r := f.identity; pending == nil && r != nil && r.Journal.ID != "" {
-			if facts, err := journalFacts(ctx, f.cfg, f.stores.Log); err != nil || facts.ID == r.Journal.ID {
+			switch settled, ahead, err := f.examineJournal(ctx); {
+			case err != nil:
 				return err
+			case ahead:
+				wasAhead = true
+			case settled && wasAhead:
+				return renewMirror(f.stores, f.log, whyRewound)
+			case settled:
+				return nil
 			}
 		}
 		if first {
@@ -109,6 +118,20 @@ func (f *Follower) awaitLeader(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// examineJournal reports whether the log has the recorded journal, without an open rewind. It also reports whether the
+// mirror is ahead of a journal that a leader will continue. That mirror is kept, because this node may become the leader.
+func (f *Follower) examineJournal(ctx context.Context) (settled, ahead bool, err error) {
+	j, err := journalFacts(ctx, f.cfg, f.stores.Log)
+	if err != nil || j.ID != f.identity.Journal.ID {
+		return false, false, err
+	}
+	if f.rewind, err = identity.ReadRewind(ctx, f.stores.Control, j.ID); err != nil {
+		return false, false, err
+	}
+	m, err := mirrorFacts(f.cfg, f.stores.Mirror)
+	return !f.rewind.Open, f.cfg.Source.Waits() && f.cfg.Journal.InPostgres() && m.Journal == j.ID && m.Offset > j.Head, err
 }
 
 // openJournal opens the journal, and makes sure that the mirror can continue with it.
@@ -121,6 +144,9 @@ func (f *Follower) openJournal(ctx context.Context) (err error) {
 	open.OnClose(open.Journal.Close)
 	if open.Journal.Identity() != f.identity.Journal.ID {
 		return fmt.Errorf("%w: %w", ErrReopen, journal.ErrReplaced)
+	}
+	if err := renewSkippedMirror(ctx, open, f.log); err != nil {
+		return err
 	}
 	if err := renewUnusableMirror(open, f.log); err != nil {
 		return err

@@ -51,6 +51,12 @@ func (f *Follower) readLeader(ctx context.Context, all bool) error {
 	if !all && l.loads.Revision == before.loads.Revision && l.numbered == before.numbered {
 		return nil
 	}
+	switch rewind, err := identity.ReadRewind(ctx, f.stores.Control, r.Journal.ID); {
+	case err != nil:
+		return err
+	case rewind.To != f.rewind.To:
+		return fmt.Errorf("%w: %s", ErrReopen, whyRewound)
+	}
 	if l.tables, err = f.readTables(ctx, l.loads); err != nil {
 		return err
 	}

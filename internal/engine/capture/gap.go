@@ -24,10 +24,16 @@ import (
 // keyPending is the key of an accepted gap that is not in the journal yet.
 const keyPending = "identity/gap"
 
+// pendingFormat is the format of a PendingGap. Format 1 has no number, and lacks Database, Bridged and Current.
+const pendingFormat = 2
+
 // PendingGap is a gap that was accepted. Each step of its handling looks at the present state, so the next
 // process finishes what a crash interrupted.
 type PendingGap struct {
-	Info event.GapInfo `json:"info"`
+	Format int           `json:"format"`
+	Info   event.GapInfo `json:"info"`
+	// Database is the one for which the gap was accepted: "<system>/<OID>".
+	Database string `json:"database,omitempty"`
 	// Anew means that a new journal is created. Journal is then the ID of the old one; "" if there was none.
 	Anew    bool   `json:"anew"`
 	Journal string `json:"journal"`
@@ -53,14 +59,24 @@ func (p *PendingGap) isReady(facts *identity.Facts) bool {
 	return p != nil && (p.Anew || p.hasSlot(facts))
 }
 
-// pendingFor returns the accepted gap, or nil. Consent to a gap in the journal is no consent to a new journal.
-func pendingFor(ctx context.Context, store control.Store, findings identity.Findings) (*PendingGap, error) {
+// pendingFor returns the accepted gap, or nil. Consent to a gap in the journal is no consent to a new journal, or to
+// another database.
+func pendingFor(ctx context.Context, store control.Store, facts *identity.Facts, findings identity.Findings) (*PendingGap, error) {
 	p, err := readPending(ctx, store)
-	if _, anew := findings.Gap(); err != nil || p != nil && anew && !p.Anew {
+	if err != nil || p == nil {
 		return nil, err
+	}
+	_, anew := findings.Gap()
+	switch {
+	case anew && !p.Anew,
+		p.Database == "" && !p.Anew && slices.ContainsFunc(ofOtherSources, findings.Has),
+		p.Database != "" && facts.Source != nil && p.Database != databaseOf(facts.Source):
+		return nil, nil
 	}
 	return p, nil
 }
+
+func databaseOf(s *cdc.State) string { return fmt.Sprintf("%s/%d", s.SystemID, s.DatabaseOID) }
 
 // describeFindings returns the codes and the sentences of the findings that stop the daemon.
 func describeFindings(findings identity.Findings) (reasons, what []string) {
@@ -86,10 +102,14 @@ func readPending(ctx context.Context, store control.Store) (*PendingGap, error) 
 		return nil, wrapError("read accepted gap", err)
 	}
 	p := &PendingGap{}
-	return p, wrapError("read accepted gap", json.Unmarshal(text, p))
+	if err = json.Unmarshal(text, p); p.Format > pendingFormat {
+		err = fmt.Errorf("format %d, this version reads %d: run the version that wrote it", p.Format, pendingFormat)
+	}
+	return p, wrapError("read accepted gap", err)
 }
 
 func (p *PendingGap) write(ctx context.Context, store control.Store) error {
+	p.Format = pendingFormat
 	text, err := json.Marshal(p)
 	if err == nil {
 		err = store.Put(ctx, keyPending, text)
@@ -99,7 +119,7 @@ func (p *PendingGap) write(ctx context.Context, store control.Store) error {
 
 // newPending returns the gap that resolves findings.
 func newPending(cfg *config.Config, facts *identity.Facts, findings identity.Findings) *PendingGap {
-	p := &PendingGap{Journal: facts.Journal.ID, SameDatabase: true, Bridged: canBridge(cfg, facts, findings)}
+	p := &PendingGap{Journal: facts.Journal.ID, SameDatabase: true, Database: databaseOf(facts.Source)}
 	_, p.Anew = findings.Gap()
 	p.Info = event.GapInfo{Accepted: time.Now().UTC().Truncate(time.Second), From: pglogrepl.LSN(0).String()}
 	p.Info.Reasons, p.Info.What = describeFindings(findings)
@@ -111,9 +131,13 @@ func newPending(cfg *config.Config, facts *identity.Facts, findings identity.Fin
 	}
 	if r := facts.Record; r != nil {
 		p.Info.Before = r.Source.Epoch()
-		p.SameDatabase = r.Source.SystemID == facts.Source.SystemID && r.Source.DatabaseOID == facts.Source.DatabaseOID
+		continues := cfg.Source.Waits() && !p.Anew
+		upgraded := continues && facts.SameTables
+		p.SameDatabase = (r.Source.SystemID == facts.Source.SystemID || upgraded) && r.Source.DatabaseOID == facts.Source.DatabaseOID
+		// Another reader may also have written to the sinks, which a comparison with the mirror would not show.
+		p.Bridged = continues && p.SameDatabase && r.Journal.ID != "" && !findings.Has(identity.SlotAhead)
 	}
-	p.Before = max(facts.Journal.Head.Sequence(), facts.Mirror.Offset.Sequence())
+	p.Before = max(facts.Journal.Head.Sequence(), facts.Mirror.Offset.Sequence(), facts.Rewind.To)
 	if r := facts.Record; r != nil {
 		p.Before = max(p.Before, r.Journal.Head.Sequence())
 	}
@@ -154,8 +178,17 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 	if s.identity == nil {
 		s.identity = &identity.Record{}
 	}
-	if s.identity.Slot.Created = p.Point; p.Anew {
+	s.identity.Slot.Created = p.Point
+	switch was := s.identity.Source; {
+	case p.Anew:
 		s.identity.Epochs, s.identity.Origin = nil, ""
+	case was.SystemID != "" && (was.Epoch() != s.epoch() || was.Database != s.source.Database):
+		s.identity.Continue(facts.Durable())
+	}
+	if p.Bridged { // the comparison covers a publication that was created again
+		if err := ingest.KeepPublished(ctx, s.Config(), s.stores.Control); err != nil {
+			return err
+		}
 	}
 	return s.updateSourceRecord(ctx)
 }
@@ -168,10 +201,10 @@ func (s *Source) renewSlot(ctx context.Context, cfg cdc.Config, facts *identity.
 	if err := cdc.DropSlot(ctx, cfg); err != nil {
 		return nil, err
 	}
-	if !p.Anew && s.cfg.Source.Waits() {
+	if !p.Anew && (s.cfg.Source.Waits() || facts.Rewind.Open) {
 		// Watermarks may be beyond what was acknowledged.
 		progress, _ := s.stores.Mirror.Progress()
-		if err := cdc.PadLog(ctx, cfg, max(facts.Durable(), progress.LSN)); err != nil {
+		if err := cdc.PadLog(ctx, cfg, max(reached(facts), progress.LSN)); err != nil {
 			return nil, err
 		}
 	}
@@ -191,16 +224,6 @@ func (s *Source) renewSlot(ctx context.Context, cfg cdc.Config, facts *identity.
 	}
 	s.log.Warn("slot created anew", "slot", cfg.Slot, "from", p.Point.String())
 	return source, nil
-}
-
-// checkBridge gives up the bridge of a gap if a sink has seen more than the journal, which was then restored. p may
-// be nil.
-func (p *PendingGap) checkBridge(ctx context.Context, open *stores.Stores, seen func() event.Offset) error {
-	if p == nil || !p.Bridged || seen() <= open.Journal.Head().Offset {
-		return nil
-	}
-	p.Bridged = false
-	return p.write(ctx, open.Control)
 }
 
 // bridge is finishGap for a gap that is Bridged. The mirror has caught up with the journal. p may be nil.
@@ -279,8 +302,8 @@ func (s *Source) Settle(ctx context.Context) error {
 	if err := s.saveIdentity(ctx); err != nil {
 		return err
 	}
-	if s.Gap == nil {
-		return nil
+	if err := (rewinder{s}).settle(ctx); err != nil || s.Gap == nil {
+		return err
 	}
 	if err := s.stores.Control.Delete(ctx, keyPending); err != nil {
 		return fmt.Errorf("end accepted gap: %w", err)

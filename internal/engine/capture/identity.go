@@ -78,6 +78,9 @@ func (s *Source) readIdentity(ctx context.Context) (facts *identity.Facts, err e
 	if facts.Mirror, err = mirrorFacts(s.cfg, s.stores.Mirror); err != nil {
 		return nil, err
 	}
+	if facts.Rewind, err = identity.ReadRewind(ctx, s.stores.Control, facts.Journal.ID); err != nil {
+		return nil, err
+	}
 	facts.Acknowledged, err = ingest.Acknowledged(ctx, s.stores.Control)
 	return facts, err
 }
@@ -215,6 +218,9 @@ func (s *Source) factsNow(ctx context.Context, undone bool) (*identity.Facts, er
 		return nil, err
 	}
 	if facts.Acknowledged, err = ingest.Acknowledged(ctx, s.stores.Control); err != nil {
+		return nil, err
+	}
+	if facts.Rewind, err = identity.ReadRewind(ctx, s.stores.Control, facts.Journal.ID); err != nil {
 		return nil, err
 	}
 	if err = lookAtSource(ctx, s.cfg, s.stores.Control, facts); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
@@ -34,7 +35,7 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 	if err := s.stores.OpenArchiver(ctx, version); err != nil {
 		return err
 	}
-	if err := s.Gap.checkBridge(ctx, s.stores, seen); err != nil {
+	if err := (rewinder{s}).skip(ctx, seen); err != nil {
 		return err
 	}
 	if err := s.finishGap(ctx); err != nil {
@@ -43,10 +44,16 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 	if err := s.recordStartOver(ctx); err != nil {
 		return err
 	}
+	if err := renewSkippedMirror(ctx, s.stores, s.log); err != nil {
+		return err
+	}
 	if s.cfg.Cluster != nil {
-		if err := renewUnusableMirror(s.stores, s.log); err != nil {
-			return err
-		}
+		err = renewUnusableMirror(s.stores, s.log)
+	} else {
+		err = recordNewMirror(ctx, s.stores, s.identity)
+	}
+	if err != nil {
+		return err
 	}
 	if err := attachMirror(s.cfg, s.stores); err != nil {
 		return err
@@ -95,6 +102,27 @@ func renewUnusableMirror(open *stores.Stores, log *slog.Logger) error {
 		return renewMirror(open, log, "the journal no longer has the changes after it")
 	}
 	return nil
+}
+
+// renewSkippedMirror replaces a mirror that may have batches which the open journal has lost.
+func renewSkippedMirror(ctx context.Context, open *stores.Stores, log *slog.Logger) error {
+	rewind, err := identity.ReadRewind(ctx, open.Control, open.Journal.Identity())
+	if at := open.Mirror.Position(); err != nil || at == 0 || at.Sequence() >= rewind.To {
+		return err
+	}
+	return renewMirror(open, log, whyRewound)
+}
+
+const whyRewound = "the journal may have lost batches"
+
+// recordNewMirror records a mirror that replaces a lost one. After an interrupted start it would seem foreign otherwise.
+func recordNewMirror(ctx context.Context, open *stores.Stores, r *identity.Record) error {
+	id, err := open.Mirror.Identity()
+	if err != nil || r.Mirror == "" || r.Mirror == id {
+		return err
+	}
+	r.Mirror = id
+	return r.Write(ctx, open.Control)
 }
 
 func renewMirror(open *stores.Stores, log *slog.Logger, why string) error {

@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,8 +25,8 @@ type outageWatch struct {
 	accepting sync.Mutex // held from the examination of a gap until it is stored
 }
 
-// ErrResumable ends a daemon whose source can be read again. A new start continues.
-var ErrResumable = errors.New("the source can be read again")
+// ErrResumable ends a daemon whose source or state can be read again. A new start continues.
+var ErrResumable = errors.New("the daemon opens its stores again")
 
 // outageEvery is how often the source is examined during an outage.
 const outageEvery = time.Second
@@ -132,7 +133,7 @@ func (w *outageWatch) examineOutage(ctx context.Context) (e examination, err err
 	if reader := e.facts.Reader(); reader != nil && e.findings.Stops() {
 		return e, reader
 	}
-	e.pending, err = pendingFor(ctx, s.stores.Control, e.findings)
+	e.pending, err = pendingFor(ctx, s.stores.Control, e.facts, e.findings)
 	if err != nil || e.pending == nil && e.findings.Stops() {
 		return e, err
 	}
@@ -144,14 +145,16 @@ func (w *outageWatch) checkUsable(ctx context.Context, e *examination) (err erro
 	s := w.source
 	e.config = s.Config()
 	e.config.SystemID = e.facts.Source.ControlID
-	if e.config.Tables, err = s.namesInSource(ctx, e.config.Tables); err != nil {
-		return err
+	e.config.Columns = &cdc.ColumnMemory{}
+	if cmp.Or(e.pending, newPending(s.cfg, e.facts, e.findings)).SameDatabase { // otherwise the stored OIDs mean nothing
+		if e.config.Tables, err = s.namesInSource(ctx, e.config.Tables); err != nil {
+			return err
+		}
+		if e.config.Columns, err = ingest.ReadColumnMemory(ctx, s.stores.Control); err != nil { // a copy, which stores nothing
+			return err
+		}
 	}
-	probe := e.config
-	if probe.Columns, err = ingest.ReadColumnMemory(ctx, s.stores.Control); err != nil { // a copy, which stores nothing
-		return err
-	}
-	report, err := cdc.Preflight(ctx, probe)
+	report, err := cdc.Preflight(ctx, e.config)
 	if err == nil {
 		err = s.dropKnownProblems(ctx, report)
 	}

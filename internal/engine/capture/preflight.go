@@ -52,9 +52,14 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 			return fmt.Errorf("look at the source: %w", err)
 		}
 	}
+	if o.AcceptGap && facts.Source != nil && facts.Reader() == nil && problemsBesideIdentity(report) == nil {
+		if err := (rewinder{s}).notice(ctx, facts); err != nil {
+			return err
+		}
+	}
 	findings := compareFor(s.cfg, facts)
 	s.logHealing(findings)
-	pending, err := pendingFor(ctx, s.stores.Control, findings)
+	pending, err := pendingFor(ctx, s.stores.Control, facts, findings)
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func Recognize(ctx context.Context, cfg *config.Config, store control.Store, log
 		older := f.Code == identity.SourceWentBack || f.Code == identity.SourceDiverged
 		return !slices.Contains(ofCopies, f.Code) && !(older && facts.Source.Slot == nil)
 	})
-	if cfg.Source.Waits() && len(findings) > 0 && !slices.ContainsFunc(refusedAtStart, findings.Has) {
+	if cfg.Source.Waits() && len(findings) > 0 && !slices.ContainsFunc(ofOtherSources, findings.Has) {
 		return nil, errSlotPending
 	}
 	return findings, nil

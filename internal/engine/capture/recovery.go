@@ -5,7 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/identity"
@@ -18,6 +21,7 @@ const maxPadding = 1 << 30
 // ofLostChanges lists the findings in which the source is the same database, but cannot send the missed changes.
 var ofLostChanges = []identity.Code{
 	identity.SlotMissing, identity.SlotLost, identity.SlotRecreated, identity.SourceWentBack, identity.SourceDiverged,
+	identity.StateWentBack,
 }
 
 // onlyLostChanges reports whether all findings that stop the daemon are among ofLostChanges, and keep the journal.
@@ -27,25 +31,35 @@ func onlyLostChanges(findings identity.Findings) bool {
 	})
 }
 
+// ofOtherSources lists the findings in which source.url leads to another database.
+var ofOtherSources = []identity.Code{identity.SourceOtherSystem, identity.SourceOtherDatabase}
+
+// reached returns the highest position in the source that the journal has, or had before a rewind.
+func reached(facts *identity.Facts) pglogrepl.LSN { return max(facts.Durable(), facts.Rewind.Reached) }
+
 // compareFor is identity.Compare with the remedies of source.on_gap.
 func compareFor(cfg *config.Config, facts *identity.Facts) identity.Findings {
 	findings := identity.Compare(facts)
+	if !cfg.Source.Waits() || facts.Source == nil || facts.Record == nil {
+		return findings
+	}
+	const continues = identity.AcceptCommand + "   (creates a new slot, records the gap in the journal and reads all tables)"
+	canPad := reached(facts) <= facts.Source.Flush+maxPadding
 	for i := range findings {
-		f := &findings[i]
-		if cfg.Source.Waits() && slices.Contains(ofLostChanges, f.Code) && facts.Durable() <= facts.Source.Flush+maxPadding {
-			f.Anew, f.Next = false, identity.AcceptCommand+"   (creates a new slot, records the gap in the journal and reads all tables)"
+		switch f := &findings[i]; {
+		case f.Code == identity.MirrorAhead && cfg.Journal.InPostgres():
+			f.Next = "restore the newer copy, or: " + continues
+		case f.Code == identity.StateWentBack && !canPad:
+			f.Anew, f.Next = true, identity.AcceptCommand+"   (begins a new journal and loads all tables)"
+		case !canPad:
+		case slices.Contains(ofLostChanges, f.Code):
+			f.Anew, f.Next = false, continues
+		case slices.Contains(ofOtherSources, f.Code):
+			otherwise, _, _ := strings.Cut(f.Next, identity.AcceptCommand)
+			f.Anew, f.Next = false, otherwise+continues
 		}
 	}
 	return findings
-}
-
-// canBridge reports whether the mirror keeps its tables across a gap. A journal in Postgres may have gone back in a
-// failover, and other nodes would then have more than it.
-func canBridge(cfg *config.Config, facts *identity.Facts, findings identity.Findings) bool {
-	if !cfg.Source.Waits() || facts.Record == nil || facts.Mirror.Offset == 0 || !onlyLostChanges(findings) {
-		return false
-	}
-	return !cfg.Journal.InPostgres() || facts.Record.Source.Timeline == facts.Source.Timeline
 }
 
 // A person may have dropped the slot to save the source's disk, so recoveries on one timeline are limited.

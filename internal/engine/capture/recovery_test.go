@@ -1,6 +1,7 @@
 package capture
 
 import (
+	"log/slog"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/identity"
 )
 
@@ -56,6 +58,33 @@ func TestWhichGapsKeepTheJournal(t *testing.T) {
 		})
 		if !findings.Stops() || onlyLostChanges(findings) != c.want {
 			t.Errorf("%s: %v", name, findings)
+		}
+	}
+}
+
+func TestConsentIsForOneDatabase(t *testing.T) {
+	store, err := control.OpenPebble(t.TempDir(), slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	const format1 = `{"info":{"reasons":["slot-missing"]},"anew":false,"journal":"j","before":8,"same_database":true,"point":0}`
+	for _, c := range []struct {
+		stored, system string
+		code           identity.Code
+		want           bool
+	}{
+		{format1, "1", identity.SlotMissing, true},
+		{format1, "2", identity.SourceOtherSystem, false},
+		{`{"format":2,"database":"2/5"}`, "2", identity.SourceOtherSystem, true},
+		{`{"format":2,"database":"2/5"}`, "3", identity.SourceOtherSystem, false},
+	} {
+		if err := store.Put(t.Context(), keyPending, []byte(c.stored)); err != nil {
+			t.Fatal(err)
+		}
+		facts := &identity.Facts{Source: &cdc.State{SystemID: c.system, DatabaseOID: 5}}
+		if p, err := pendingFor(t.Context(), store, facts, identity.Findings{{Code: c.code, Gap: true}}); err != nil || (p != nil) != c.want {
+			t.Errorf("%s with system %s: %+v, %v", c.stored, c.system, p, err)
 		}
 	}
 }

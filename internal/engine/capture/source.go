@@ -56,6 +56,7 @@ type Source struct {
 	findings   identity.Findings
 
 	waits  bool                           // the daemon keeps running during an outage
+	facts  *identity.Facts                // with which AllowOutage has found no outage, or nil
 	stored []*row.Schema                  // the captured tables of a detached start, or none
 	outage atomic.Pointer[httpapi.Outage] // why the daemon cannot read the source; nil while it can
 

@@ -43,7 +43,7 @@ func openBackend(ctx context.Context, cfg *config.Config, create bool, log *slog
 	switch j := cfg.Journal; {
 	case j.InPostgres():
 		c := StateConfig(cfg)
-		c.Existing = !create
+		c.Existing, c.Outlast = !create, create && cfg.Source.Waits()
 		state, err := pgstate.Open(ctx, c, log)
 		if errors.Is(err, pgstate.ErrNoState) {
 			return nil, nothingStored(cfg, "schema "+j.Schema+" has no tables")

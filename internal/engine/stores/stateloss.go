@@ -1,0 +1,42 @@
+package stores
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/cluster/pgstate"
+)
+
+// CheckStateExists keeps a daemon that has a mirror from creating a second state in the wrong database.
+func CheckStateExists(cfg *config.Config) error {
+	if !cfg.Source.Waits() || !cfg.Journal.InPostgres() || folderExists(cfg, cfg.Control.Dir) {
+		return nil
+	}
+	dir := cfg.Path(cfg.Mirror.Dir)
+	if files, _ := os.ReadDir(dir); len(files) == 0 || stateExists(cfg) { // Open reports a folder that cannot be read
+		return nil
+	}
+	return badinput.Mark(fmt.Errorf("%s: journal.url leads to a database without a state, but %s has a mirror; "+
+		"correct journal.url, or begin a new journal there: %s",
+		identity.ControlLost, dir, identity.AcceptCommand))
+}
+
+// AwaitState blocks until CheckStateExists passes. It reports false if ctx has ended.
+func AwaitState(ctx context.Context, cfg *config.Config) bool {
+	for CheckStateExists(cfg) != nil && delay.For(ctx, time.Second) == nil {
+	}
+	return ctx.Err() == nil
+}
+
+// StateRestarted reports whether a daemon without a cluster has lost its duty because the state's server was restarted
+// or replaced.
+func (s *Stores) StateRestarted() bool {
+	state, ok := s.Backend.(*pgstate.State)
+	return ok && s.alone != nil && state.Restarted()
+}
