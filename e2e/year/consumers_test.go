@@ -184,11 +184,14 @@ func (c *consumers) checkLetters() error {
 	return err
 }
 
-// checkSagas checks that each surviving request has an instance, that all have ended, and that each SQL step ran once.
+// checkSagas checks that exactly the surviving requests have instances, that all have ended, and that SQL steps ran once.
 func (c *consumers) checkSagas() error {
-	sagas, err := c.db.pairs(`SELECT key, format('declined=%s status=%s stock=%s', coalesce(c.declined, f.declined), status, stock)
-		FROM ledger.checkouts c FULL JOIN (SELECT id AS key, status, declined FROM folds.checkout) f USING (key)
-		FULL JOIN (SELECT key, array_agg(change ORDER BY change) AS stock FROM ledger.stock GROUP BY key) s USING (key)`)
+	sagas, err := c.db.pairs(`WITH
+		instances AS (SELECT split_part(stream, '-', 2) AS key, string_agg(data->>'status', ',') FILTER (WHERE type = 'process.ended') AS status
+			FROM lanternist.events WHERE stream LIKE 'checkout-%' GROUP BY stream),
+		steps AS (SELECT key, array_agg(change ORDER BY change) AS stock FROM ledger.stock GROUP BY key)
+		SELECT key, format('declined=%s status=%s stock=%s', declined, status, stock)
+		FROM ledger.checkouts FULL JOIN instances USING (key) FULL JOIN steps USING (key)`)
 	c.report.Sagas = len(sagas)
 	c.mu.Lock()
 	defer c.mu.Unlock()
