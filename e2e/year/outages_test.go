@@ -33,11 +33,14 @@ func (o *outages) observe(began time.Time, good bool) {
 	}
 }
 
-func (o *outages) overlaps(s span) bool {
+func (o *outages) overlaps(s span) bool { return o.overlapsAfter(0, s) }
+
+// overlapsAfter leaves out the first part of each outage.
+func (o *outages) overlapsAfter(first time.Duration, s span) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return slices.ContainsFunc(o.spans, func(out span) bool {
-		return !s.to.Before(out.from) && (out.to.IsZero() || !s.from.After(out.to))
+		return !s.to.Before(out.from.Add(first)) && (out.to.IsZero() || !s.from.After(out.to))
 	})
 }
 

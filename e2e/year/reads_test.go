@@ -144,7 +144,7 @@ func (r *reads) judge(e *Event) {
 			e.NodeDown++
 		case unavailable && r.sinkDown[f.view].overlaps(f.span):
 			e.SinkDown++
-		case unavailable && f.caller == customer && strings.Contains(answer.text, "access.max_staleness") && r.behind.overlaps(f.span):
+		case unavailable && f.caller == customer && r.isBeyondBound(f):
 			e.TooStale++
 		default:
 			e.Failed++
@@ -157,4 +157,16 @@ func (r *reads) judge(e *Event) {
 		r.violated("%d reads without a token failed from %s to %s (restricted: %t): %v",
 			len(all), clock(all[0].from), clock(all[len(all)-1].to), all[0].caller == customer, all[0].err)
 	}
+}
+
+// maxStaleness is access.max_staleness.
+const maxStaleness = 5 * time.Second
+
+// isBeyondBound reports whether tokens had been late for longer than the bound. A shorter time is enough if the answer
+// names the bound, because a daemon that has just started does not know the age of its documents.
+func (r *reads) isBeyondBound(f failedRead) bool {
+	if strings.Contains(f.err.Error(), "access.max_staleness") {
+		return r.behind.overlaps(f.span)
+	}
+	return r.behind.overlapsAfter(maxStaleness, f.span)
 }
