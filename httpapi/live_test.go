@@ -216,6 +216,18 @@ func TestLiveResumption(t *testing.T) {
 	wantSame(t, "another generation", resume("member", path, last), all)
 }
 
+func TestLiveResumesOnlyWithinAnEpoch(t *testing.T) {
+	t.Parallel()
+	hashAt := func(epoch string) string {
+		w := newLiveWorld(t, followedInMemory, func(c *Config) { c.Epoch = epoch })
+		_, hash, _ := strings.Cut(w.follow("member", "/1").want("start []").LastEventID, ".")
+		return hash
+	}
+	if first, again, next := hashAt("7-1"), hashAt("7-1"), hashAt("7-2"); first != again || first == next {
+		t.Errorf("event ids end with %s and %s in one epoch, and with %s in the next", first, again, next)
+	}
+}
+
 func TestLiveWaitsForItsToken(t *testing.T) {
 	t.Parallel()
 	w := newLiveWorld(t, followedInMemory)

@@ -82,7 +82,8 @@ func (st *liveStream) begin(ctx context.Context, lastEvent string) error {
 	if st.subscription, err = s.hubs.Subscribe(q.projector, q.subscription()); err != nil {
 		return s.notBegun(ctx, q, err)
 	}
-	sum := sha256.Sum256([]byte(st.subscription.Generation() + "\x00" + q.key()))
+	// A failover can take journal and sink back together. A document then returns to a version before the client's id.
+	sum := sha256.Sum256([]byte(s.cfg.Epoch + "\x00" + st.subscription.Generation() + "\x00" + q.key()))
 	st.hash = hex.EncodeToString(sum[:8])
 	since := resumedAt(lastEvent, st.hash)
 	if present, _ := s.mirror.Progress(); s.views.node == nil && since > max(present.Offset, s.journal.Head().Offset) {
