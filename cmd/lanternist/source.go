@@ -110,6 +110,7 @@ func acceptInDaemon(a *app, cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
+	client.AwaitSource(a.ctx)
 	var gap httpapi.AcceptedGap
 	if err := client.Post(a.ctx, "/v1/source/accept-gap", &gap); err != nil {
 		return err

@@ -31,6 +31,11 @@ type DaemonIdentity struct {
 	Journal    struct {
 		Identity string `json:"identity"`
 	} `json:"journal"`
+	Source struct {
+		Outage struct {
+			System string `json:"system"`
+		} `json:"outage"`
+	} `json:"source"`
 }
 
 // OtherDaemonError is returned if the daemon at http.listen belongs to another deployment. Commands treat it like a
@@ -60,6 +65,9 @@ func (c *Client) Compare(ctx context.Context, it DaemonIdentity) error {
 		return nil
 	}
 	theirs, ours := it.Place(), placeOf(ctx, c.cfg, it)
+	if ours.system != "" && ours.system == it.Source.Outage.System { // the daemon waits for consent to that system
+		theirs.system = ours.system
+	}
 	if ours.same(theirs) {
 		return nil
 	}

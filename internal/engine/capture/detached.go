@@ -44,6 +44,7 @@ func (s *Source) AllowOutage(ctx context.Context, again bool) error {
 	}
 	findings := compareFor(s.cfg, facts)
 	if away == nil {
+		s.system.Store(&facts.Source.SystemID)
 		pending, err := pendingFor(ctx, s.stores.Control, facts, findings)
 		if err != nil || pending.isReady(facts) || !findings.Stops() {
 			s.facts = facts

@@ -226,6 +226,7 @@ func (s *Source) factsNow(ctx context.Context, undone bool) (*identity.Facts, er
 	if err = lookAtSource(ctx, s.cfg, s.stores.Control, facts); err != nil {
 		return nil, err
 	}
+	s.system.Store(&facts.Source.SystemID)
 	if slot := facts.Source.Slot; undone && slot != nil {
 		s.identityMu.Lock()
 		defer s.identityMu.Unlock()

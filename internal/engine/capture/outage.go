@@ -42,6 +42,9 @@ func (s *Source) setOutage(findings identity.Findings, failure error, next strin
 	if now.Reasons, now.What = describeFindings(findings); failure != nil {
 		now.Reasons, now.What = append(now.Reasons, "source-unavailable"), append(now.What, failure.Error())
 	}
+	if system := s.system.Load(); system != nil {
+		now.System = *system
+	}
 	was := s.outage.Load()
 	if was != nil {
 		now.Since = was.Since
@@ -181,6 +184,9 @@ func (w *outageWatch) accept(ctx context.Context, e *examination) error {
 // AcceptGap implements httpapi.Outages.
 func (w *outageWatch) AcceptGap(ctx context.Context) (httpapi.AcceptedGap, error) {
 	if w.Outage() == nil {
+		if !w.stats().Connected {
+			return httpapi.AcceptedGap{}, errors.New("the daemon cannot reach the source now; see: lanternist status")
+		}
 		return httpapi.AcceptedGap{}, nil
 	}
 	w.accepting.Lock()

@@ -59,6 +59,7 @@ type Source struct {
 	facts  *identity.Facts                // with which AllowOutage has found no outage, or nil
 	stored []*row.Schema                  // the captured tables of a detached start, or none
 	outage atomic.Pointer[httpapi.Outage] // why the daemon cannot read the source; nil while it can
+	system atomic.Pointer[string]         // see httpapi.Outage.System; may be nil
 
 	confirm func(context.Context) error // see SetUpOptions.Confirm; may be nil
 	loads   *loads.Keeper               // set by OpenJournal; nil without a cluster
