@@ -171,7 +171,7 @@ func (y *world) loseDisk() error {
 
 func (y *world) restartNodes() error {
 	for _, n := range y.nodes {
-		if err := errors.Join(n.end(syscall.SIGTERM), n.start()); err != nil {
+		if err := errors.Join(n.end(syscall.SIGTERM), n.await(n.revive)); err != nil {
 			return err
 		}
 	}

@@ -121,7 +121,7 @@ func (n *node) hasExited() bool {
 	}
 }
 
-// revive starts a node that has ended by itself, so that the run can continue after this violation.
+// revive starts a node unless it runs. So the run can continue after a node has ended by itself.
 func (n *node) revive() error {
 	if !n.hasExited() {
 		return nil
