@@ -11,7 +11,7 @@ import (
 // kind is a kind of event. A plus in its name joins events that overlap.
 type kind struct {
 	cause  func(*world) error
-	weight int // how often it is among 98 events; upgrades have fixed places
+	weight int // how often it is among 100 events; 0 if it has fixed places
 	// restarts: it ends daemons. promotes: it begins a timeline. dropsSlot: it can lose the slot within a timeline.
 	restarts, promotes, dropsSlot bool
 }
@@ -31,7 +31,7 @@ var kinds = map[string]kind{
 	"lost-disk":         {cause: (*world).loseDisk, weight: 4, restarts: true},
 	"rolling-restart":   {cause: (*world).restartNodes, weight: 4, restarts: true},
 	"other-database":    {cause: mislead(true), weight: 2},
-	"empty-database":    {cause: mislead(false), weight: 2},
+	"empty-database":    {cause: mislead(false)},
 
 	"invalidated-slot+migration": {cause: invalidateSlot((*world).migrate), weight: 2, dropsSlot: true},
 	"invalidated-slot+tenant":    {cause: invalidateSlot((*world).addTenant), weight: 1, dropsSlot: true},
@@ -48,6 +48,10 @@ var kinds = map[string]kind{
 // the sixth of a day to a person.
 const slotLosses = 2
 
+// beforeMeasuring precedes both measurements of resources, because the size of a pool depends on the last event. It
+// restarts no server, so leaked connections stay visible.
+const beforeMeasuring = "empty-database"
+
 // randomPlan returns n events. A restart would hide a leak, so there is none in the first tenth and the second half.
 func randomPlan(random *rand.Rand, n int) []string {
 	var deck, plan []string
@@ -55,6 +59,10 @@ func randomPlan(random *rand.Rand, n int) []string {
 	for i := 0; i < n; i = len(plan) {
 		if i == n*4/10 || i == n*7/10 {
 			plan = append(plan, "upgrade")
+			continue
+		}
+		if i == (n-1)/10 || i == n-1 {
+			plan = append(plan, beforeMeasuring)
 			continue
 		}
 		restarts := len(slices.DeleteFunc(slices.Clone(deck), func(name string) bool { return !kinds[name].restarts }))
