@@ -52,7 +52,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 		var some []kind.Problem
 		some, notes, source.report = checkSource(ctx, cfg, daemon, events.UsedTables(cfg, defs))
 		catalog = source.report.Tables
-		problems = append(problems, some...)
+		problems, notes = slices.Concat(problems, some, checkStandbys(ctx, cfg)), append(notes, gapNotes(cfg)...)
 		problems = checkIdentity(ctx, cfg, problems)
 		if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Where == "identity" }) {
 			problems = append(problems, checkStartOver(ctx, cfg)...)

@@ -22,19 +22,23 @@ type examinedSource struct {
 // sql returns the script that prepares the source's database for the roles of the configuration.
 func (s *examinedSource) sql(ctx context.Context) string {
 	script := s.report.PrivilegeSQL(capture.SourceConfig(s.cfg))
-	if role, ok := viewsRole(ctx, s.cfg); ok {
-		script += "-- The schema of the views, for the role in postgres.url.\n" + postgres.SchemaSQL(s.cfg.Postgres.Schema, role) + "\n"
+	if views := s.cfg.Postgres; views != nil && !views.URL.IsZero() {
+		if role, ok := roleOf(ctx, s.cfg, views.URL); ok {
+			script += "-- The schema of the views, for the role in postgres.url.\n" + postgres.SchemaSQL(views.Schema, role) + "\n"
+		}
+	}
+	if state := s.cfg.Journal; state.InPostgres() {
+		if role, ok := roleOf(ctx, s.cfg, state.URL); ok {
+			script += "-- The schema of the state, for the role in journal.url.\n" + postgres.SchemaSQL(state.Schema, role) + "\n"
+		}
 	}
 	return script
 }
 
-// viewsRole returns the role of postgres.url, and whether that URL leads to the source's database. URLs with different
+// roleOf returns the role of a URL, and whether that URL leads to the source's database. URLs with different
 // addresses may do so, for example through a pooler. Other checks report a URL that is invalid or does not connect.
-func viewsRole(ctx context.Context, cfg *config.Config) (role string, inSource bool) {
-	if cfg.Postgres == nil || cfg.Postgres.URL.IsZero() {
-		return "", false
-	}
-	views, err := pgconnect.Parse(cfg.Postgres.URL.Renewable())
+func roleOf(ctx context.Context, cfg *config.Config, url config.Secret) (role string, inSource bool) {
+	other, err := pgconnect.Parse(url.Renewable())
 	if err != nil {
 		return "", false
 	}
@@ -42,12 +46,12 @@ func viewsRole(ctx context.Context, cfg *config.Config) (role string, inSource b
 	if err != nil {
 		return "", false
 	}
-	if views.Host == source.Host && views.Port == source.Port && views.Database != "" && views.Database == source.Database {
-		return views.User, true // the role may not exist yet
+	if other.Host == source.Host && other.Port == source.Port && other.Database != "" && other.Database == source.Database {
+		return other.User, true // the role may not exist yet
 	}
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	role, there, err := identify(ctx, views)
+	role, there, err := identify(ctx, other)
 	if err != nil {
 		return "", false
 	}

@@ -24,7 +24,7 @@ func runWith(t *testing.T, text string, files map[string]string) *Report {
 	return Run(t.Context(), filepath.Join(dir, "lanternist.yaml"), true)
 }
 
-func TestSQLPreparesTheSchemaOfViews(t *testing.T) {
+func TestSQLPreparesTheSchemasOfViewsAndState(t *testing.T) {
 	db := devstack.Postgres(t)
 	role := db.Name() + "_reader"
 	db.Exec(`CREATE TABLE t (id int PRIMARY KEY)`, `CREATE ROLE `+role+` LOGIN PASSWORD 'p'`)
@@ -37,11 +37,11 @@ func TestSQLPreparesTheSchemaOfViews(t *testing.T) {
 	t.Setenv("SOURCE_URL", source.String())
 	run := func(views string) *Report {
 		t.Setenv("VIEWS_URL", views)
-		return runWith(t, fmt.Sprintf("source: {url: '${SOURCE_URL}', slot: %s, tables: [public.t]}\npostgres: {url: '${VIEWS_URL}'}\nviews: [t.yaml]", db.Name()),
+		return runWith(t, fmt.Sprintf("source: {url: '${SOURCE_URL}', slot: %s, tables: [public.t]}\npostgres: {url: '${VIEWS_URL}'}\njournal: {url: '${VIEWS_URL}'}\nviews: [t.yaml]", db.Name()),
 			map[string]string{"t.yaml": "view: t\nfrom: public.t\nfields: {id: }\npostgres: {}\n"})
 	}
-	if r := run(devstack.Postgres(t).URL()); strings.Contains(r.SQL, "lanternist_views") {
-		t.Errorf("with views in another database:\n%s", r.SQL)
+	if r := run(devstack.Postgres(t).URL()); strings.Contains(r.SQL, "lanternist_views") || strings.Contains(r.SQL, "lanternist_state") {
+		t.Errorf("with views and state in another database:\n%s", r.SQL)
 	}
 	r := run(source.String())
 	alias := *source
@@ -50,7 +50,11 @@ func TestSQLPreparesTheSchemaOfViews(t *testing.T) {
 		t.Errorf("with another address of the database:\n%s\nwant:\n%s", other.SQL, r.SQL)
 	}
 	db.Exec(r.SQL, r.SQL)
-	if after := run(source.String()); len(r.Problems) == 0 || len(after.Problems) > 0 {
+	after := run(source.String())
+	if len(after.Problems) == 1 && strings.Contains(after.Problems[0].What, "fsync off") { // as on the tests' own server
+		after.Problems = nil
+	}
+	if len(r.Problems) == 0 || len(after.Problems) > 0 {
 		t.Errorf("problems %v, and %v after:\n%s", r.Problems, after.Problems, r.SQL)
 	}
 }

@@ -30,6 +30,7 @@ type Config struct {
 
 	pool *pgxpool.Config // has ConnConfig
 	url  *secret.Value
+	only string // see Only
 }
 
 // Parse reads a URL or a connection string of keywords. Only user and password follow later texts of the secret.
@@ -62,6 +63,22 @@ func Addresses(pc *pgconn.Config) []string {
 		}
 	}
 	return all
+}
+
+// Only returns a configuration for one of the Addresses. It also connects to a standby.
+func (c *Config) Only(address string) *Config {
+	one := *c
+	one.only = address
+	return &one
+}
+
+// keepOnly removes the other addresses from an attempt.
+func keepOnly(c *pgconn.Config, address string) {
+	all := append([]*pgconn.FallbackConfig{{Host: c.Host, Port: c.Port, TLSConfig: c.TLSConfig}}, c.Fallbacks...)
+	all = slices.DeleteFunc(all, func(f *pgconn.FallbackConfig) bool {
+		return net.JoinHostPort(f.Host, strconv.Itoa(int(f.Port))) != address
+	})
+	c.Host, c.Port, c.TLSConfig, c.Fallbacks, c.ValidateConnect = all[0].Host, all[0].Port, all[0].TLSConfig, all[1:], nil
 }
 
 // parse also accepts the parameters of a pool, because one URL may be used for all settings.

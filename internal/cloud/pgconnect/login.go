@@ -25,6 +25,9 @@ func (c *Config) setLogin(attempt *pgx.ConnConfig, text string) error {
 	}
 	first := parsed.ConnConfig
 	attempt.TLSConfig, attempt.Fallbacks, attempt.Password = first.TLSConfig, first.Fallbacks, first.Password
+	if c.only != "" {
+		keepOnly(&attempt.Config, c.only)
+	}
 	if text == c.url.First() {
 		return nil
 	}
