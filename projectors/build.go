@@ -240,6 +240,7 @@ func (gs *generationSet) promote(ctx context.Context, f *follower, request switc
 		}
 		return err
 	}
+	gs.interrupted = nil
 	gs.setReachable(f.info, f.def, true)
 	gs.stale.Store(f.stale.saved)
 	gs.watermark.wake()

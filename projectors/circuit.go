@@ -64,6 +64,8 @@ type CircuitConfig struct {
 	Failures int
 	// Pauses sets the pauses between probes. Default 200ms to 15s.
 	Pauses backoff.Config
+	// ReadPauses sets the pauses between the probes of readers. Default: Pauses.
+	ReadPauses backoff.Config
 }
 
 // Circuit is a circuit breaker: it stops calls to a sink that does not work. It opens after CircuitConfig.Failures
@@ -102,7 +104,7 @@ func NewCircuit(cfg CircuitConfig) *Circuit {
 	cfg.Pauses.Min = cmp.Or(cfg.Pauses.Min, 200*time.Millisecond)
 	return &Circuit{
 		failuresMax: cfg.Failures, changed: make(chan struct{}), failing: map[string]bool{},
-		writes: breaker{pauses: backoff.New(cfg.Pauses)}, reads: breaker{pauses: backoff.New(cfg.Pauses)},
+		writes: breaker{pauses: backoff.New(cfg.Pauses)}, reads: breaker{pauses: backoff.New(cmp.Or(cfg.ReadPauses, cfg.Pauses))},
 	}
 }
 

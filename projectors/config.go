@@ -64,6 +64,9 @@ type Config struct {
 	// or else all, are then compared with the sink; see Stale. PauseBranches needs it. Default: another
 	// generation is built.
 	InPlace bool
+	// Repair keeps the live generation after a load, as InPlace does, and also after a gap, in another epoch, and when
+	// the journal has dropped its events. See also JournalDistance. Default: another generation is built.
+	Repair bool
 	// Tracer receives a span for each traced transaction that affects the live generation. Default none.
 	Tracer Tracer
 	// Vectors gives documents their vectors, if the view has an embedding section and the generation is a VectorHolder.

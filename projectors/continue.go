@@ -9,8 +9,8 @@ import (
 type Continuer interface {
 	// Fits reports whether this store and that of an earlier definition create generations with the same mapping.
 	Fits(earlier Store) bool
-	// Relabel replaces Hash, Binding and Definition of the live generation in one step. It is called on the store of the
-	// new definition, and may be repeated. A Generation that is open stays valid.
+	// Relabel replaces Hash, Binding, Definition and Epoch of the live generation in one step. It is called on the store
+	// of the new definition, and may be repeated. A Generation that is open stays valid.
 	Relabel(ctx context.Context, earlier Store, info Info) error
 }
 
@@ -41,13 +41,7 @@ func (f *follower) continueWith(ctx context.Context, request switchRequest) (err
 	info := f.info
 	info.Hash, info.Binding, info.Definition = def.hash, def.binding, def.View.Stored()
 	gs.unsettled = request
-	err = gs.ask(ctx, fmt.Sprintf("store the definition of generation %d", info.Number), func() error {
-		if err := gs.confirm(ctx); err != nil {
-			return err
-		}
-		return def.Store.(Continuer).Relabel(ctx, was.Store, info)
-	})
-	if err != nil {
+	if err := gs.relabel(ctx, was, def, info); err != nil {
 		return err
 	}
 	f.stopPasses()
@@ -62,4 +56,14 @@ func (f *follower) continueWith(ctx context.Context, request switchRequest) (err
 	gs.compiled.keepOnly(gs.inventory.list())
 	gs.log.Info("generation continued with another definition", "generation", info.Number, "changed", len(changed))
 	return nil
+}
+
+// relabel calls Continuer.Relabel on the store of def.
+func (gs *generationSet) relabel(ctx context.Context, was, def *definition, info Info) error {
+	return gs.ask(ctx, fmt.Sprintf("store the definition of generation %d", info.Number), func() error {
+		if err := gs.confirm(ctx); err != nil {
+			return err
+		}
+		return def.Store.(Continuer).Relabel(ctx, was.Store, info)
+	})
 }

@@ -26,7 +26,7 @@
 // A table in doubt (mirror.Doubt) needs no build. Its differences arrive as events, and the watermark waits for the
 // last. With Config.InPlace, neither does a load or another compilation of the same definition (Redefine). The affected
 // tenants are Stale until their documents were compared with the sink. The checkpoint names them, and covers only the
-// others.
+// others. Config.Repair uses the same comparison for a generation that cannot follow the journal.
 //
 // Sinks implement Store and Generation. Package views determines which documents an event affects, and composes them.
 // Package deadletter stores parked documents.

@@ -45,6 +45,9 @@ func (p *projector) isFenced(err error) bool {
 // to another deployment, because the two would raise their terms in turn.
 func (gs *generationSet) fencedInfos(ctx context.Context) ([]Info, error) {
 	infos, err := gs.infos(ctx)
+	if err == nil {
+		gs.preview(ctx, liveOf(infos))
+	}
 	if err != nil || gs.cfg.Lease == nil || gs.owned(liveOf(infos)) != nil {
 		return infos, err
 	}

@@ -41,6 +41,7 @@ type follower struct {
 
 	position event.Offset    // every event up to it is applied or parked; documents may already show events up to round
 	round    event.Offset    // the watermark stays until position reaches it; above position only if a round is unfinished
+	repaired event.Offset    // see Checkpoint.Repaired
 	next     uint64          // sequence of the batch to read next
 	mark     mirror.Progress // where the last whole round ended
 	events   uint64          // read by this follower
@@ -55,6 +56,7 @@ func (gs *generationSet) newFollower(def *definition, g Generation, info Info, c
 	f := &follower{
 		set: gs, def: def, view: def.View, generation: g, info: info, live: info.Live, served: info.Live || cp.Served, letters: gs.letterbox(info.Number, !info.Live),
 		position: cp.Offset, round: cp.Round, mark: cp.promise(), next: cp.Offset.Sequence(), vectors: gs.vectorsOf(def.View, g),
+		repaired: cp.Repaired,
 	}
 	if f.next == 0 { // at the journal's beginning
 		f.next = gs.journal.First()
@@ -175,7 +177,10 @@ func (f *follower) reached() {
 
 // checkpoint returns a checkpoint at the follower's position. lsn is its watermark.
 func (f *follower) checkpoint(lsn pglogrepl.LSN) Checkpoint {
-	return Checkpoint{Offset: f.position, Round: max(f.round, f.position), LSN: lsn, JournalID: f.set.journalID, Served: f.served, Stale: f.stale.saved}
+	return Checkpoint{
+		Offset: f.position, Round: max(f.round, f.position), LSN: lsn, JournalID: f.set.journalID, Served: f.served,
+		Stale: f.stale.saved, Repaired: f.repaired,
+	}
 }
 
 // catchUp runs rounds until the follower has reached the progress that the mirror had at the call.

@@ -10,9 +10,12 @@ type generationSet struct {
 	// unsettled is the request whose promotion was begun last, until it is known which generation is live. Only the
 	// running goroutine uses it.
 	unsettled switchRequest
-	fenced    atomic.Bool           // the sink was fenced since open began
-	requested atomic.Bool           // a Rebuild or Redefine is running
-	failure   atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
+	// interrupted is why the live follower has ended, until Config.Repair or a promotion has dealt with it.
+	interrupted error
+	surveyed    atomic.Bool           // see Runner.Surveyed
+	fenced      atomic.Bool           // the sink was fenced since open began
+	requested   atomic.Bool           // a Rebuild or Redefine is running
+	failure     atomic.Pointer[error] // the fatal error of the last build of the configured definition; may be nil
 
 	shown     atomic.Pointer[Generation]   // the live generation; nil, or a pointer to nil, if none could be opened
 	reachable atomic.Pointer[[]Reachable]  // nil until the sink has told which generation is live

@@ -55,6 +55,11 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 		gs.watermark.reset(mirror.Progress{})
 		return nil, errBuild{"there is no live generation"}
 	}
+	return gs.openLive(ctx, live)
+}
+
+// openLive is the part of open that follows once the live generation is known.
+func (gs *generationSet) openLive(ctx context.Context, live Info) (*follower, error) {
 	def, changed := gs.unsettled.def, error(nil)
 	if def == nil || !def.built(live) {
 		def, changed = gs.definitionOf(ctx, live)
@@ -63,6 +68,9 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 		def = gs.wanted.Load() // its store opens every generation
 	}
 	generation, cp, err := gs.resume(ctx, def, live)
+	if err == nil && gs.rebinds(live, cp) {
+		def, changed = gs.wanted.Load(), nil
+	}
 	if err == nil {
 		gs.stale.Store(cp.Stale)
 	}
@@ -79,28 +87,28 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 	}
 	gs.shown.Store(&generation)
 	gs.inventory.saved(live.Number, cp)
-	if cp.JournalID == gs.journalID && gs.sameHistory(live.Epoch) {
-		promise := gs.promised(live, cp)
-		if err != nil {
-			promise.Offset = 0 // a restored journal gives the same offsets to other events
-		}
-		gs.watermark.reset(promise)
-	} else {
-		gs.watermark.reset(mirror.Progress{})
+	if err != nil {
+		promise := gs.inherited(live, cp)
+		gs.watermark.reset(mirror.Progress{LSN: promise.LSN}) // a restored journal gives the same offsets to other events
+		return nil, err
 	}
+	broken, r := gs.discontinuity(ctx, live, cp), repair{gs, def, generation, live, cp}
+	repairs := changed == nil && r.resolves(broken)
+	if repairs {
+		gs.stale.Store(r.stale())
+	}
+	gs.watermark.reset(gs.inherited(live, cp))
 	switch {
-	case err != nil:
-		return nil, err
-	case cp.Stale != nil && !gs.cfg.InPlace:
+	case cp.Stale != nil && !gs.cfg.compares():
 		return nil, errStale
-	case !gs.sameHistory(live.Epoch):
-		return nil, errBuild{fmt.Sprintf("the generation is of epoch %q, the source is of %q", live.Epoch, gs.cfg.Epoch)}
-	}
-	if err := gs.beforeGap(cp); err != nil {
-		return nil, err
-	}
-	if err := gs.follows(ctx, cp); err != nil {
-		return nil, err
+	case repairs:
+		gs.log.Warn("repairing the live generation", "generation", live.Number, "reason", broken)
+		if err := r.begin(ctx); err != nil {
+			return nil, err
+		}
+		live, cp = r.info, r.cp
+	case broken != nil:
+		return nil, broken
 	}
 	if reasons := gs.paused(); changed != nil && len(reasons) > 0 {
 		return nil, fmt.Errorf("%w: %w", errPaused, changed)
@@ -116,6 +124,14 @@ func (gs *generationSet) open(ctx context.Context) (*follower, error) {
 		gs.log.Warn("other generations not retired", "generation", live.Number, "error", err)
 	}
 	return gs.newFollower(def, generation, live, cp), nil
+}
+
+// inherited returns the watermark of a checkpoint. It promises nothing if that is of another journal or history.
+func (p *projector) inherited(live Info, cp Checkpoint) mirror.Progress {
+	if cp.JournalID != p.journalID || !p.sameHistory(live.Epoch) {
+		return mirror.Progress{}
+	}
+	return p.promised(live, cp)
 }
 
 func (gs *generationSet) infos(ctx context.Context) (infos []Info, err error) {

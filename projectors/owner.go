@@ -83,7 +83,7 @@ func (p *projector) beforeRestore(ctx context.Context, cp Checkpoint) error {
 		return nil
 	}
 	gap := p.cfg.Gap
-	if err := p.beyondEnd(cp); err != nil || gap == 0 || cp.Offset < gap {
+	if err := p.beyondEnd(cp); err != nil || cp.Repaired >= gap || cp.Offset < gap {
 		return err
 	}
 	var resumed pglogrepl.LSN

@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"context"
 	"slices"
 
 	"github.com/lanternist/lanternist/mirror"
@@ -39,6 +40,33 @@ func (gs *generationSet) setReachable(live Info, def *definition, built bool) {
 		one.Declared = defs[0]
 	}
 	gs.reachable.Store(&[]Reachable{one})
+	gs.surveyed.Store(gs.cfg.Repair)
+}
+
+// Surveyed reports whether the result of Reachable is from the present Run. Without Config.Repair, it reports false.
+func (r *Runner) Surveyed() bool { return r.generations.surveyed.Load() }
+
+// peeker is a Store that reads a checkpoint without writing.
+type peeker interface {
+	PeekCheckpoint(ctx context.Context, number int) (Checkpoint, bool, error)
+}
+
+// preview lets readers use a live generation of the wanted definition before it is opened. In Postgres, opening needs
+// writes, which the database may refuse for long.
+func (gs *generationSet) preview(ctx context.Context, live Info) {
+	def := gs.wanted.Load()
+	store, ok := def.Store.(peeker)
+	// Redis takes a peek for a sign that another process writes the view.
+	if !ok || gs.cfg.Sink != "postgres" || !gs.cfg.Repair || gs.surveyed.Load() || !def.built(live) || gs.owned(live) != nil {
+		return
+	}
+	cp, found, err := store.PeekCheckpoint(ctx, live.Number)
+	if err != nil || !found {
+		return // opening the generation reports it
+	}
+	gs.stale.Store(cp.Stale)
+	gs.status.live.Store(int64(live.Number))
+	gs.setReachable(live, def, gs.sameTables(live, def, cp))
 }
 
 // addReachable records a generation before it is promoted. undo removes it again.

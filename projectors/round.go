@@ -332,7 +332,7 @@ func (r *round) saveCheckpointEarly(ctx context.Context) error {
 
 // endsWithinTransaction reports whether a batch ends within a transaction that must not be written before its end.
 func (r *round) endsWithinTransaction(batch *journal.Batch) bool {
-	return r.rows.begun && r.snapshot == nil && !batch.Parts[len(batch.Parts)-1].Complete
+	return r.rows.begun && r.snapshot == nil && len(batch.Parts) > 0 && !batch.Parts[len(batch.Parts)-1].Complete
 }
 
 // finishBatch moves to the next batch. In a long round, after every Config.CheckpointEvents events, it waits until

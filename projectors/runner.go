@@ -123,6 +123,7 @@ func (r *Runner) start(ctx context.Context, again switchRequest) error {
 		return fmt.Errorf("projector %s: %w", r.cfg.Name, ErrRunning)
 	}
 	defer r.status.running.Store(false)
+	defer r.generations.surveyed.Store(false)
 	r.cfg.Congestion.join(r)
 	defer r.cfg.Congestion.leave(r)
 	defer r.cfg.Circuit.join(r.cfg.Name)()
@@ -205,6 +206,8 @@ func (r *Runner) run(ctx context.Context, again switchRequest) (err error) {
 			r.log.Warn("tables are of another version than the view", "error", err)
 		case errors.Is(err, errUnsettled), errors.Is(err, errNotLive):
 			r.log.Warn("asking the sink which generation is live", "error", err)
+		case errors.Is(err, errCannotFollow) && r.cfg.Repair && f != nil:
+			r.generations.interrupted = err
 		case errors.Is(err, errCannotFollow):
 			why = err.Error()
 		default:
@@ -350,6 +353,9 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 	at := f.start(ctx)
 	defer func() {
 		r.observers.close(err)
+		if r.cfg.Repair && (errors.Is(err, ErrLost) || errors.Is(err, errNotLive)) {
+			r.watermark.reset(mirror.Progress{}) // until the sink's checkpoint is read
+		}
 		f.stop(ctx, ctx.Err() != nil)
 	}()
 	watch := time.NewTicker(watchEvery)
@@ -400,7 +406,9 @@ func (r *Runner) follow(ctx context.Context, f *follower) (_ *follower, err erro
 		case w := <-r.rewrites:
 			err = f.rewrite(at, w)
 		case <-r.recheck:
-			err = f.recheck(at)
+			if err = f.recheck(at); err == nil && r.cfg.Repair {
+				err = f.stillLive(at) // the sink may have lost only the promotion
+			}
 		case request := <-r.continuations:
 			err = f.continueWith(at, request)
 		case result := <-f.stale.compared:

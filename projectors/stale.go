@@ -124,7 +124,7 @@ func (f *follower) skips(key []byte) bool {
 }
 
 // inPlace reports whether a load suspends tenants, instead of ending the follower.
-func (f *follower) inPlace() bool { return f.live && f.set.cfg.InPlace }
+func (f *follower) inPlace() bool { return f.live && f.set.cfg.compares() }
 
 // suspendUnready suspends the tenants that are paused, or have a table that is or was loaded again.
 func (f *follower) suspendUnready() {

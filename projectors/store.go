@@ -62,8 +62,10 @@ type Checkpoint struct {
 	// without it are half built. Those with it are kept, because readers were sent back from them.
 	Served bool      `json:"served,omitempty"`
 	Time   time.Time `json:"time"` // when it was saved
-	// Stale has the tenants that the checkpoint does not cover; nil if it covers all. Only Config.InPlace sets it.
+	// Stale has the tenants that the checkpoint does not cover; nil if it covers all. See Config.InPlace.
 	Stale *Stale `json:"stale,omitempty"`
+	// Repaired is the offset at which Config.Repair has last continued the generation, or 0. Older versions ignore it.
+	Repaired event.Offset `json:"repaired,omitempty"`
 }
 
 // Store stores the generations of one view in one sink. Its methods may be called concurrently.

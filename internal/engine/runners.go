@@ -102,7 +102,7 @@ func (rs *runners) makeRunner(def placement, added bool) (p *runner, err error) 
 		Name: name + "." + sink, Sink: sink, Epoch: rs.lineage.Epoch,
 		Epochs: rs.lineage.Epochs, Gap: rs.lineage.Gap, Deployments: rs.lineage.Deployments,
 		KeepGenerations: zeroAsNone(rs.cfg.Projectors.KeepGenerations), VerifySample: zeroAsNone(rs.cfg.Projectors.VerifySample),
-		InPlace:      rs.cfg.Source.Follows(),
+		InPlace: rs.cfg.Source.Follows(), Repair: rs.cfg.Source.Waits(),
 		Vectors:      rs.vectors,
 		Lease:        p.duty.asLease(),
 		Compile:      rs.definitions.compileFor(def),

@@ -153,6 +153,7 @@ func (c *Config) dialCluster(rawURL string) (redis.UniversalClient, error) {
 	l := c.newLogin(credentials{o.Username, o.Password}, inAuthority)
 	o.CredentialsProvider = l.get
 	client := redis.NewClusterClient(o)
+	client.AddHook(slotWatch{client})
 	client.OnNewNode(func(node *redis.Client) { node.AddHook(l) })
 	return client, nil
 }

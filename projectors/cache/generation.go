@@ -29,7 +29,7 @@ type generation struct {
 	acknowledged atomic.Int64
 	// lost is set when a loss was noticed, or when the generation was opened again. It stays set.
 	lost atomic.Bool
-	// highest is the newest version handed to Write.
+	// highest is the newest version handed to Write, or else the first checkpoint that was read.
 	highest atomic.Uint64
 	// awaited is the checkpoint to wait for before reads are answered again; 0 when there is nothing to wait for.
 	awaited atomic.Uint64
@@ -73,8 +73,21 @@ func (g *generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, boo
 	if g.term != 0 {
 		g.fillsFrom.Store(uint64(cp.Offset))
 	}
+	if !g.store.peeked.Load() && g.highest.Load() == 0 {
+		g.expect(cp.Offset) // the writes of an earlier process can be lost, too
+	}
 	g.caughtUp(cp.Offset)
 	return cp, true, nil
+}
+
+// expect raises highest to a version.
+func (g *generation) expect(version event.Offset) {
+	for {
+		highest := g.highest.Load()
+		if highest >= uint64(version) || g.highest.CompareAndSwap(highest, uint64(version)) {
+			break
+		}
+	}
 }
 
 // caughtUp is called with a checkpoint that Redis has. Once it covers every event whose documents were lost, reads are
@@ -148,8 +161,8 @@ func (g *generation) IDs(ctx context.Context, visit func(id string) error) error
 	if err != nil {
 		return err
 	}
-	// Documents that were lost during the scan were not visited.
-	_, err = g.readUnlessLost(ctx)
+	// Documents that were lost during the scan, or are on another node, were not visited.
+	_, err = g.readUnlessLost(ctx, g.store.absentKey())
 	return g.store.classify("list documents", err)
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -197,4 +198,27 @@ func TestEvictionIsRefused(t *testing.T) {
 	}
 	must(t, c.redis.ConfigSet(t.Context(), "maxmemory", "0").Err())
 	must(t, c.Check(t.Context()))
+}
+
+// The process has written nothing itself, but its watermark rests on the checkpoint that it has read.
+func TestWritesOfAnEarlierProcessAreLost(t *testing.T) {
+	c := testClient(t, nil)
+	_, g := liveStore(t, c, orders)
+	mustWrite(t, g, 1, order("1", "7", "", "1"))
+	older := dump(t, c)
+	mustWrite(t, g, 2, order("1", "7", "", "2"))
+	must(t, g.SaveCheckpoint(t.Context(), projectors.Checkpoint{Offset: 2}))
+	s := c.Store(orders)
+	for range 2 {
+		opened, err := s.Open(t.Context(), 1)
+		must(t, err)
+		_, _, err = opened.Checkpoint(t.Context())
+		must(t, err)
+		restore(t, c, older)
+	}
+	for demand, want := range map[query.Demand]error{{}: ErrUnavailable, {Lenient: true}: nil, {Lenient: true, Generation: 2}: ErrUnavailable} {
+		if _, _, err := s.Get(query.WithDemand(t.Context(), demand), "1"); !errors.Is(err, want) {
+			t.Errorf("%+v: %v, want %v", demand, err, want)
+		}
+	}
 }

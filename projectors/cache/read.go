@@ -10,6 +10,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -48,8 +49,8 @@ func (s *Store) get(ctx context.Context, id string, moved bool) (Document, State
 	if err != nil {
 		return Document{}, Missing, err
 	}
-	trust := s.lossCheck(p)
-	values, err := s.client.redis.MGet(ctx, p.keys.documents+id, s.liveKey(), p.keys.writes).Result()
+	trust := s.lossCheck(ctx, p)
+	values, err := s.readKeys(ctx, p.keys.documents+id, s.liveKey(), p.keys.writes)
 	if err != nil {
 		return Document{}, Missing, err
 	}
@@ -121,16 +122,22 @@ func (s *Store) noPointer() error { return fmt.Errorf("%w: no generation is live
 
 // lossCheck checks whether the result of a read can be used, or Redis has lost data. It is created before the read.
 type lossCheck struct {
-	g    *generation // nil when this process has not opened the generation: then there is nothing to compare with
-	seen int64
+	g       *generation // nil when this process has not opened the generation: then there is nothing to compare with
+	seen    int64
+	refusal error // why the generation could not meet the demand when the read began
 }
 
-func (s *Store) lossCheck(p *pointer) lossCheck {
-	g := s.generation(p.number, p.record.Identity)
-	if g == nil {
-		return lossCheck{}
+func (s *Store) lossCheck(ctx context.Context, p *pointer) lossCheck {
+	demand := query.DemandOf(ctx)
+	t := lossCheck{g: s.generation(p.number, p.record.Identity), refusal: demand.Admit(p.number)}
+	if t.g == nil {
+		return t
 	}
-	return lossCheck{g: g, seen: g.seen.Load()}
+	t.seen = t.g.seen.Load()
+	if awaited := t.g.awaited.Load(); awaited != 0 && !demand.Lenient {
+		t.refusal = fmt.Errorf("%w: it has lost data and is catching up to offset %v", ErrUnavailable, event.Offset(awaited))
+	}
+	return t
 }
 
 func (t lossCheck) check(writes any) error {
@@ -138,7 +145,7 @@ func (t lossCheck) check(writes any) error {
 		return fmt.Errorf("%w: %w", ErrUnavailable, projectors.ErrLost)
 	}
 	if t.g == nil {
-		return nil
+		return t.refusal
 	}
 	if n, ok := parseWrites(writes); !ok || n < t.seen {
 		return fmt.Errorf("%w: %w", ErrUnavailable, t.g.lose())
@@ -146,10 +153,7 @@ func (t lossCheck) check(writes any) error {
 	if t.g.lost.Load() {
 		return fmt.Errorf("%w: %w", ErrUnavailable, t.g.lose())
 	}
-	if awaited := t.g.awaited.Load(); awaited != 0 {
-		return fmt.Errorf("%w: it has lost data and is catching up to offset %v", ErrUnavailable, event.Offset(awaited))
-	}
-	return nil
+	return t.refusal
 }
 
 // Lookup reads documents by the value of a declared lookup, in one round trip: at most limit of them, after the one
@@ -182,8 +186,8 @@ func (s *Store) lookup(ctx context.Context, lookup, value, after string, limit i
 		return found, err
 	}
 	found.of = p
-	trust := s.lossCheck(p)
-	answer, err := s.client.run(ctx, lookupScript, []string{s.liveKey()}, s.key, lookup, value, after, limit, PageBytes).Slice()
+	trust := s.lossCheck(ctx, p)
+	answer, err := s.readLookup(ctx, p, lookup, value, after, limit)
 	if err != nil {
 		return found, err
 	}

@@ -2,11 +2,13 @@ package cache
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -61,6 +63,9 @@ func (r *Reader) get(ctx context.Context, id string) (Document, error) {
 		return doc, ErrNotFound
 	}
 	docs, err := r.fill(ctx, []string{id})
+	if errors.Is(err, ErrUnavailable) && query.DemandOf(ctx).Lenient && r.store.keepsAll() {
+		return doc, ErrNotFound // the mirror is being loaded, or is on another node
+	}
 	if err != nil {
 		return Document{}, err
 	}
@@ -68,6 +73,12 @@ func (r *Reader) get(ctx context.Context, id string) (Document, error) {
 		return docs[0], ErrNotFound
 	}
 	return docs[0], nil
+}
+
+// keepsAll reports whether the live generation is known to have no documents that expire.
+func (s *Store) keepsAll() bool {
+	p := s.live.Load()
+	return p != nil && p.record.Hash == s.hash && s.ttl == 0
 }
 
 // Lookup returns a page of the documents that have the value in a declared lookup, ordered by id as text. See

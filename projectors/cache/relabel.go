@@ -42,7 +42,7 @@ func (s *Store) relabel(ctx context.Context, info projectors.Info) error {
 	if !ok {
 		return cmp.Or(err, errGone(info.Number))
 	}
-	r.Hash, r.Binding, r.Definition = info.Hash, info.Binding, info.Definition
+	r.Hash, r.Binding, r.Definition, r.Epoch = info.Hash, info.Binding, info.Definition, info.Epoch
 	text, err := json.Marshal(r)
 	if err != nil {
 		return err

@@ -16,12 +16,7 @@ import (
 // Write puts and deletes documents. If a transient error occurs after some of them were written, only the others fail.
 // Without this, a Redis so slow that it never completes a whole Write would get the same documents for ever.
 func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
-	for {
-		highest := g.highest.Load()
-		if highest >= uint64(version) || g.highest.CompareAndSwap(highest, uint64(version)) {
-			break
-		}
-	}
+	g.expect(version)
 	done, err := g.write(ctx, version, docs)
 	err = g.store.classify("write documents", err)
 	if err == nil || done == 0 || ctx.Err() != nil || projectors.Class(err) != projectors.Transient || errors.Is(err, projectors.ErrLost) {
@@ -113,8 +108,8 @@ func (g *generation) call(version event.Offset, seen int64, docs []views.Documen
 		ends = append(ends, len(buf))
 	}
 	text, from := unsafe.String(unsafe.SliceData(buf), len(buf)), 0 // buf is not written again
-	c := call{keys: make([]string, 2, 3+len(docs)), args: make([]any, 0, 9+len(g.record.Lookups)+len(docs))}
-	c.keys[0], c.keys[1] = g.keys.identity, g.keys.writes
+	c := call{keys: make([]string, 3, 4+len(docs)), args: make([]any, 0, 9+len(g.record.Lookups)+len(docs))}
+	c.keys[0], c.keys[1], c.keys[2] = g.keys.identity, g.keys.writes, g.store.absentKey()
 	c.args = append(c.args, g.record.Identity, seen, string(appendVersion(nil, version)),
 		g.store.ttl.Milliseconds(), g.store.client.cfg.TombstoneTTL.Milliseconds(),
 		g.keys.documents, g.keys.lookups, len(g.record.Lookups))

@@ -19,6 +19,7 @@ type Client struct {
 	pool *pool
 	log  *slog.Logger
 
+	refusal   atomic.Pointer[string] // the last one of Config.Pin; may be nil
 	pushbacks atomic.Uint64
 	writers   chan int // slots of _writers that no write uses
 
@@ -35,7 +36,7 @@ func NewClient(cfg Config, log *slog.Logger) (*Client, error) {
 		c.writers <- slot
 	}
 	var err error
-	if c.pool, err = newPool(cfg, c.inspect); err != nil {
+	if c.pool, err = newPool(cfg, c.admit); err != nil {
 		return nil, err
 	}
 	return c, nil

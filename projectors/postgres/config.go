@@ -29,6 +29,8 @@ type Config struct {
 	// Circuit is shared with the projectors that write to this database. While it is open, reads are refused at once.
 	// Default: none.
 	Circuit *projectors.Circuit
+	// Pin keeps the client from changing another database that the URL leads to. Default: none.
+	Pin Pin
 }
 
 // DefaultSchema is the schema of a configuration that names none.

@@ -61,9 +61,11 @@ func (c *Client) opened(s *Store, r *record) *generation {
 	g.encoders.New = func() any { return newEncoder(r) }
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if before := c.open[r.identity]; before != nil && before.lost.Load() {
-		g.awaited.Store(max(before.highest.Load(), before.awaited.Load()))
-		g.highest.Store(g.awaited.Load())
+	if before := c.open[r.identity]; before != nil {
+		g.highest.Store(before.highest.Load())
+		if g.awaited.Store(before.awaited.Load()); before.lost.Load() {
+			g.awaited.Store(before.highest.Load())
+		}
 	}
 	for identity, other := range c.open { // one that was retired, or replaced by another of its number
 		if other.store.view == s.view && other.number == r.Number && identity != r.identity {
@@ -143,15 +145,26 @@ func (g *generation) lose() error {
 	return fmt.Errorf("generation %d of %s: %w", g.number, g.store.view, projectors.ErrLost)
 }
 
-// trusted returns an error while reads could show an older state than an earlier read did.
-func (g *generation) trusted() error {
+// trusted returns an error while reads could show an older state than an earlier read did. A lenient read only waits
+// until the generation is opened again.
+func (g *generation) trusted(lenient bool) error {
 	if g.lost.Load() {
 		return errors.New("the server has lost documents")
 	}
-	if awaited := g.awaited.Load(); awaited != 0 {
+	if awaited := g.awaited.Load(); awaited != 0 && !lenient {
 		return fmt.Errorf("the server has lost documents, which are written again up to offset %v", event.Offset(awaited))
 	}
 	return nil
+}
+
+// expect raises highest to a version.
+func (g *generation) expect(version event.Offset) {
+	for {
+		highest := g.highest.Load()
+		if highest >= uint64(version) || g.highest.CompareAndSwap(highest, uint64(version)) {
+			break
+		}
+	}
 }
 
 // caughtUp ends the wait after a loss when a checkpoint covers everything that was lost.
@@ -174,11 +187,17 @@ func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, 
 	if err != nil {
 		return cp, false, fmt.Errorf("read checkpoint of %s: %w", g.store.view, classify(err))
 	}
+	if g.lost.Load() {
+		return cp, false, g.lose()
+	}
 	if text == nil {
 		return cp, false, nil
 	}
 	if err := json.Unmarshal(text, &cp); err != nil {
 		return cp, false, projectors.Fatalf(hintRebuild, "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
+	}
+	if g.highest.Load() == 0 {
+		g.expect(cp.Offset) // the writes of an earlier process can be lost, too
 	}
 	g.caughtUp(cp.Offset)
 	return cp, true, nil

@@ -55,6 +55,9 @@ func TestLostWrites(t *testing.T) {
 		}
 		return nil
 	})
+	if _, _, err := g.Checkpoint(t.Context()); !errors.Is(err, projectors.ErrLost) {
+		t.Errorf("checkpoint of a server that has lost documents: %v", err)
+	}
 	if err := write(3, second); !errors.Is(err, projectors.ErrLost) {
 		t.Errorf("write to a server that has lost documents: %v", err)
 	}
@@ -66,6 +69,9 @@ func TestLostWrites(t *testing.T) {
 	}
 	if err := read(); !errors.Is(err, query.ErrUnavailable) {
 		t.Errorf("read before the lost writes are repeated: %v", err)
+	}
+	if doc, err := s.Documents().Get(query.WithDemand(t.Context(), query.Demand{Lenient: true}), "1"); err != nil || doc.Version != 1 {
+		t.Errorf("lenient read: version %d, %v", doc.Version, err)
 	}
 	if err := errors.Join(write(3, second), read()); err != nil {
 		t.Errorf("after the lost writes are repeated: %v", err)

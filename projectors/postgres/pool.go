@@ -21,8 +21,8 @@ import (
 type pool struct {
 	conns *pgxpool.Pool
 	url   *pgconnect.Config
-	// inspect is called before a session of the server is first used.
-	inspect func(context.Context, *pgx.Conn) error
+	// inspect is called before a session of the server is first used. It reports whether the session may write.
+	inspect func(context.Context, *pgx.Conn) (bool, error)
 	// configureSession and beginPooled are the results of the functions with these names.
 	configureSession, beginPooled string
 
@@ -40,7 +40,7 @@ const (
 )
 
 // newPool returns a pool that connects when it is first used.
-func newPool(cfg Config, inspect func(context.Context, *pgx.Conn) error) (*pool, error) {
+func newPool(cfg Config, inspect func(context.Context, *pgx.Conn) (bool, error)) (*pool, error) {
 	conn, err := pgconnect.Parse(cfg.RenewableURL.Or(cfg.URL))
 	if err != nil {
 		return nil, fmt.Errorf("postgres url: %w", err)
@@ -75,7 +75,11 @@ func (p *pool) connected(ctx context.Context, conn *pgx.Conn) error {
 	if _, err := conn.Exec(ctx, p.configureSession); err != nil {
 		return fmt.Errorf("configure session: %w", err)
 	}
-	return p.inspect(ctx, conn)
+	writable, err := p.inspect(ctx, conn)
+	if err == nil && !writable {
+		_, err = conn.Exec(ctx, `SET default_transaction_read_only = on`) // a refused write closes the connection
+	}
+	return err
 }
 
 // lastValue runs statements in one round trip, and returns the single value that the last one selects.
@@ -162,10 +166,15 @@ func (p *pool) begin(ctx context.Context, conn *pgx.Conn) error {
 	if _, err := conn.Exec(ctx, `SAVEPOINT inspect`); err != nil {
 		return err
 	}
-	if err := p.inspect(ctx, conn); err != nil {
+	writable, err := p.inspect(ctx, conn)
+	if err != nil {
 		return err
 	}
 	if _, err := conn.Exec(ctx, `ROLLBACK TO inspect; RELEASE inspect`); err != nil { // it may have met a missing table
+		return err
+	}
+	if !writable {
+		_, err := conn.Exec(ctx, `SET TRANSACTION READ ONLY`)
 		return err
 	}
 	p.mu.Lock()

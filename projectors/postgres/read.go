@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,8 +49,10 @@ func (s *Store) read(ctx context.Context, what string, ask func(ctx context.Cont
 		defer cancel()
 		for range movesMax {
 			r, err := s.liveRecord(ctx)
+			var g *generation
 			if err == nil {
-				err = s.trusted(r)
+				g = s.client.writing(r.identity)
+				err = s.trusted(ctx, r, g)
 			}
 			if err == nil {
 				err = ask(ctx, r)
@@ -58,8 +61,8 @@ func (s *Store) read(ctx context.Context, what string, ask func(ctx context.Cont
 				s.live.CompareAndSwap(r, nil)
 				continue
 			}
-			if err == nil {
-				err = s.trusted(r) // a loss that a new connection has found meanwhile
+			if err == nil || errors.Is(err, query.ErrNotFound) {
+				err = cmp.Or(s.trusted(ctx, r, g), err) // a loss that a new connection has found meanwhile
 			}
 			if err != nil {
 				return fmt.Errorf("%s of %s: %w", what, s.view, classify(err))
@@ -74,18 +77,23 @@ func (s *Store) read(ctx context.Context, what string, ask func(ctx context.Cont
 func (s *Store) Guard(admit func(live projectors.Info) error) { s.admit.Store(&admit) }
 
 // trusted returns the error of the guard, or query.ErrUnavailable while documents that the server has lost are missing.
-func (s *Store) trusted(r *record) error {
+// g is nil unless this process writes the generation.
+func (s *Store) trusted(ctx context.Context, r *record, g *generation) error {
+	demand := query.DemandOf(ctx)
+	if err := demand.Admit(r.Number); err != nil {
+		s.live.CompareAndSwap(r, nil)
+		return err
+	}
 	if admit := s.admit.Load(); admit != nil {
 		if err := (*admit)(r.Info); err != nil {
 			s.live.CompareAndSwap(r, nil) // no statement would notice that another one has become live
 			return err
 		}
 	}
-	g := s.client.writing(r.identity)
 	if g == nil {
 		return nil
 	}
-	if err := g.trusted(); err != nil {
+	if err := g.trusted(demand.Lenient); err != nil {
 		return fmt.Errorf("%w: %w", query.ErrUnavailable, err)
 	}
 	return nil

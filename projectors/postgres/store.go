@@ -77,6 +77,9 @@ type record struct {
 // Generations implements projectors.Store.
 func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 	records, err := s.records(ctx, s.client.pool)
+	if err == nil && !slices.ContainsFunc(records, func(r *record) bool { return r.Live }) {
+		err = s.client.checkPinned() // a build would replace the generation in the right database
+	}
 	if err != nil {
 		return nil, fmt.Errorf("list generations of %s: %w", s.view, classify(err))
 	}

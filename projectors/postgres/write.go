@@ -48,12 +48,7 @@ ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = exclude
 
 // Write implements projectors.Generation.
 func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
-	for {
-		highest := g.highest.Load()
-		if highest >= uint64(version) || g.highest.CompareAndSwap(highest, uint64(version)) {
-			break
-		}
-	}
+	g.expect(version)
 	order, err := g.order(docs)
 	if err != nil || len(order) == 0 {
 		return nil, err

@@ -30,7 +30,7 @@ func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info proj
 	}
 	about := *state.Mappings.Meta.Lanternist
 	about.Origin = about.origin()
-	about.Hash, about.Binding, about.Definition = info.Hash, info.Binding, info.Definition
+	about.Hash, about.Binding, about.Definition, about.Epoch = info.Hash, info.Binding, info.Definition, info.Epoch
 	s.client.origins.Store(s.hash, about.Origin)
 	var answer struct {
 		Acknowledged bool `json:"acknowledged"`

@@ -18,7 +18,7 @@ func relabel(t *testing.T, s Sink) {
 	put(t, g, 1, first)
 	want, err := s.Store.Generations(t.Context())
 	must(t, err)
-	want[0].Hash, want[0].Binding, want[0].Definition = "other", "binding", "text"
+	want[0].Hash, want[0].Binding, want[0].Definition, want[0].Epoch = "other", "binding", "text", "8-3"
 	for range 2 {
 		must(t, store.Relabel(t.Context(), s.Store, want[0]))
 	}

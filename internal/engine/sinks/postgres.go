@@ -22,8 +22,8 @@ const PostgresWorkers = 4
 // postgresSink is a schema of a Postgres database.
 type postgresSink struct{ client *postgres.Client }
 
-func openPostgresSink(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (Sink, error) {
-	client, err := PostgresClient(c, circuit, log)
+func openPostgresSink(c *config.Config, pin postgres.Pin, circuit *projectors.Circuit, log *slog.Logger) (Sink, error) {
+	client, err := pinnedClient(c, pin, circuit, log)
 	if err != nil {
 		return nil, err
 	}
@@ -32,8 +32,12 @@ func openPostgresSink(c *config.Config, circuit *projectors.Circuit, log *slog.L
 
 // PostgresClient returns the client of the schema with the views. circuit may be nil.
 func PostgresClient(c *config.Config, circuit *projectors.Circuit, log *slog.Logger) (*postgres.Client, error) {
+	return pinnedClient(c, nil, circuit, log)
+}
+
+func pinnedClient(c *config.Config, pin postgres.Pin, circuit *projectors.Circuit, log *slog.Logger) (*postgres.Client, error) {
 	cfg := postgres.Config{
-		URL: c.Postgres.URL.Reveal(), RenewableURL: c.Postgres.URL.Renewable(),
+		URL: c.Postgres.URL.Reveal(), RenewableURL: c.Postgres.URL.Renewable(), Pin: pin,
 		Schema: c.Postgres.Schema, Connections: c.Postgres.Connections, Timeout: c.Postgres.Timeout.D(), Circuit: circuit,
 	}
 	if c.Cluster != nil {

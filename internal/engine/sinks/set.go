@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -25,6 +27,9 @@ type OpenSink struct {
 
 // Set has the open sinks. It is safe for concurrent use; the zero value is empty.
 type Set struct {
+	// Control has the record of the source, which views in the source are tied to. Set it before Open; it may be nil.
+	Control control.Store
+
 	mu   sync.RWMutex
 	open map[string]*OpenSink
 }
@@ -39,7 +44,7 @@ func (s *Set) Open(c *config.Config, log *slog.Logger) error {
 		case Cache:
 			return openCacheSink(c, circuit, log)
 		default:
-			return openPostgresSink(c, circuit, log)
+			return openPostgresSink(c, pinFor(c, s.Control), circuit, log)
 		}
 	})
 }
@@ -54,7 +59,7 @@ func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *project
 			continue
 		}
 		one := &OpenSink{
-			Name: name, Circuit: projectors.NewCircuit(projectors.CircuitConfig{Pauses: backoff.Config{Max: c.Projectors.BackoffMax.D()}}),
+			Name: name, Circuit: newCircuit(c),
 			congestion: &projectors.Congestion{}, memory: projectors.NewMemory(int64(c.Projectors.Memory) / int64(len(wanted))), config: c,
 		}
 		var err error
@@ -70,6 +75,17 @@ func (s *Set) OpenWith(c *config.Config, open func(name string, circuit *project
 		s.mu.Unlock()
 	}
 	return errors.Join(errs...)
+}
+
+// readProbePause is the longest pause between the probes of readers that outlast a failover.
+const readProbePause = 200 * time.Millisecond
+
+func newCircuit(c *config.Config) *projectors.Circuit {
+	cfg := projectors.CircuitConfig{Pauses: backoff.Config{Max: c.Projectors.BackoffMax.D()}}
+	if c.Source.Waits() {
+		cfg.ReadPauses = backoff.Config{Min: readProbePause / 2, Max: readProbePause}
+	}
+	return projectors.NewCircuit(cfg)
 }
 
 // Find returns a sink, or nil when it is not open.

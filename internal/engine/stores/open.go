@@ -186,6 +186,7 @@ func openSinks(_ context.Context, s *Stores) error { return s.OpenSinks() }
 // OpenSinks opens the configured sinks, without connecting. Sinks that are added later are also closed with the stores.
 func (s *Stores) OpenSinks() error {
 	s.OnClose(s.Sinks.Close)
+	s.Sinks.Control = s.Control
 	if err := s.Sinks.Open(s.cfg, s.log); err != nil {
 		return badinput.Mark(err)
 	}

@@ -1,5 +1,5 @@
 -- Reads documents of one lookup from the live generation, in the order of their ids.
--- KEYS  live
+-- KEYS  live, absent (see slots.go)
 -- ARGV  1 prefix of the view's keys   2 lookup   3 value   4 id after which to begin, or ''
 --       5 maximum number of documents   6 maximum number of bytes; the first document may be larger
 -- Returns live, writes, 1 if there are more documents, else 0, and then the id and the value of each document. The

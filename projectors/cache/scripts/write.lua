@@ -1,5 +1,5 @@
 -- Writes documents and tombstones of one generation, and updates their lookups. Keeps documents of a newer version.
--- KEYS  identity, writes, then the key of each document
+-- KEYS  identity, writes, absent (see slots.go), then the key of each document
 -- ARGV  1 expected identity   2 lowest expected count of writes   3 version
 --       4 time to live of documents in ms, 0 = no expiry   5 time to live of tombstones in ms
 --       6 prefix of document keys   7 prefix of lookup keys
@@ -29,8 +29,8 @@ local function each(block, f) -- calls f with each lookup that is not null
   end
 end
 
-for i = 3, #KEYS do
-  local key, value = KEYS[i], ARGV[first + i - 3]
+for i = 4, #KEYS do
+  local key, value = KEYS[i], ARGV[first + i - 4]
   local old = call('GETRANGE', key, 0, block_at - 2)
   -- A value that another program wrote does not have this shape. It is replaced, whatever it begins with.
   if sub(old, 1, version_size) <= version or not string.find(old, shape) then
