@@ -58,11 +58,18 @@ func (r *events) envelope(ctx context.Context, m *message) (event.Envelope, rela
 		return event.Envelope{}, relay.Change{}, err
 	}
 	for _, e := range envelopes {
-		if e.ID == m.EventID {
+		if e.ID == m.EventID || m.Pieces > 0 && differInSystem(e.ID, m.EventID) { // a copy outlasts its source
+			e.ID = m.EventID
 			return e, relay.ChangeOf(&ev, envelopes), nil
 		}
 	}
 	return event.Envelope{}, relay.Change{}, errNoEvent
+}
+
+// differInSystem reports whether two IDs are equal after their system identifiers.
+func differInSystem(a, b string) bool {
+	const digits = 16
+	return len(a) > digits && len(b) > digits && a[digits:] == b[digits:]
 }
 
 func (r *events) read(ctx context.Context, m *message) (event.Event, error) {

@@ -85,7 +85,7 @@ func (q *Queue) load(ctx context.Context) error {
 		return nil
 	}
 	q.state = newState(keysOf(q.Name()))
-	for _, step := range []func(context.Context) error{q.loadCursor, q.loadMessages, q.upgrade, q.removeStaleLetters} {
+	for _, step := range []func(context.Context) error{q.loadCursor, q.loadMessages, q.adoptJournal, q.upgrade, q.removeStaleLetters} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("load: %w", err)
 		}
@@ -94,7 +94,7 @@ func (q *Queue) load(ctx context.Context) error {
 }
 
 func (q *Queue) loadCursor(ctx context.Context) error {
-	s, j := q.state, q.parts.Journal
+	s := q.state
 	value, found, err := q.parts.Control.Get(ctx, s.keys.cursor())
 	if err == nil && found {
 		err = json.Unmarshal(value, &s.cursor)
@@ -104,10 +104,6 @@ func (q *Queue) loadCursor(ctx context.Context) error {
 	}
 	if s.cursor.Format > format {
 		return fmt.Errorf("the queue has format %d, and this version reads up to %d; run the version that wrote it", s.cursor.Format, format)
-	}
-	if s.cursor.JournalID != j.Identity() || s.cursor.Offset > j.Head().Offset { // another journal, or an older copy
-		s.cursor.JournalID, s.cursor.Offset = j.Identity(), 0
-		s.changes = append(s.changes, change{s.keys.cursor(), s.cursor})
 	}
 	return nil
 }
