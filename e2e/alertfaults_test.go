@@ -32,6 +32,7 @@ var alertFaults = map[string]func(*testing.T) alertFault{
 	"LanternistConsumerStopped": goneWebhookFault,
 	"LanternistArchiveFailing":  blockedArchiveFault,
 	"LanternistSourceAway":      stoppedSourceFault,
+	"LanternistRecovery":        droppedSlotFault,
 	"LanternistSourceHeld":      absentStandbyFault,
 	"LanternistBehind":          lockedSinkFault,
 	"LanternistDeadLetters":     brokenRowFault,
@@ -56,6 +57,20 @@ func killedDaemonFault(t *testing.T) alertFault {
 	d := in.start()
 	d.ready()
 	return alertFault{in: in, metric: "up", shows: valueIsZero, cause: d.kill, repair: func() { in.start() }}
+}
+
+// droppedSlotFault causes a recovery. Its alert ends only with time, so the repair starts over.
+func droppedSlotFault(t *testing.T) alertFault {
+	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover"})
+	return alertFault{
+		in: c.installation, metric: "lanternist_recoveries_total", shows: valueAbove(0),
+		cause: func() { c.withoutSource(c.loseSlot) },
+		repair: func() {
+			c.nodes[0].stop()
+			check(t, os.RemoveAll(filepath.Join(c.dir, "data")))
+			c.nodes[0].start()
+		},
+	}
 }
 
 func renamedColumnFault(t *testing.T) alertFault {

@@ -46,7 +46,7 @@ func (s *Set) Derive(dst []event.Event, batch *mirror.Batch, events, rest []even
 			return dst, err
 		}
 		return s.each(dst, e, func(t *table, dst []event.Event) ([]event.Event, error) {
-			return t.follow(dst, stream{batch, s.mirror, ev.Schema.OID, e.Stream}, e)
+			return t.follow(dst, stream{batch, s.mirror, ev.Schema.OID, e.Stream}, e, rest)
 		})
 	}
 	return s.changed(dst, batch, events, rest)
@@ -151,6 +151,15 @@ func (s stream) event(version int64) (*domain.StoredEvent, error) {
 	return domain.ReadStored(rec.Schema, rec.Row)
 }
 
+// isInsertUpTo reports whether a change inserts an event of the stream that has at most a version.
+func (s stream) isInsertUpTo(ev *event.Event, version int64) bool {
+	if ev.Op != event.Insert || ev.Schema.OID != s.oid {
+		return false
+	}
+	e, err := domain.ReadStored(ev.Schema, ev.After) // Derive returns the error when it gets to this change
+	return err == nil && e.Stream == s.name && e.Version <= version
+}
+
 // versions returns the versions of the events that exist, in order.
 func (s stream) versions() (all []int64, err error) {
 	err = s.batch.Keys(s.oid, row.KeyOf(s.name), func(key []byte) error {
@@ -167,13 +176,16 @@ func eventKey(stream string, version int64) []byte {
 	return row.KeyOf(stream, strconv.FormatInt(version, 10))
 }
 
-// follow appends the change that a new event makes.
-func (t *table) follow(dst []event.Event, s stream, e *domain.StoredEvent) ([]event.Event, error) {
+// follow appends the change that a new event makes. rest has the later events of its part.
+func (t *table) follow(dst []event.Event, s stream, e *domain.StoredEvent, rest []event.Event) ([]event.Event, error) {
 	was, at, err := t.row(s)
 	if err != nil {
 		return dst, err
 	}
 	if e.Version <= at {
+		if len(rest) > 0 && s.isInsertUpTo(&rest[0], at) { // a repeated stream is not folded for each of its events
+			return dst, nil
+		}
 		return t.again(dst, s)
 	}
 	is := was

@@ -165,7 +165,9 @@ func (s *documentRoutes) findDocument(ctx context.Context, r *viewReader, in *ge
 // findDocuments returns documents that reflect a token and an offset, if the request has them. Its error is a Problem.
 func (s *documentRoutes) findDocuments(ctx context.Context, r *viewReader, ids []string, f Freshness, least event.Offset, waitFor string) (readResult, error) {
 	exact := f.After != "" || least != 0
+	demand := r.demand(r.projector(), exact)
 	readSink := func(ctx context.Context, pos position) (docs []document, err error) {
+		ctx = query.WithDemand(ctx, demand)
 		docs = make([]document, len(ids))
 		for i, id := range ids {
 			if docs[i], err = s.readDocument(ctx, r, id, pos, exact); err != nil {
@@ -306,6 +308,7 @@ func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupIn
 	if err != nil {
 		return nil, err
 	}
+	ctx = query.WithDemand(ctx, r.demand(r.projector(), in.After != ""))
 	pos, err := s.wait.reach(ctx, r.projector(), r.scope().byLookup(lookup, values), in.Freshness, 0)
 	if err != nil {
 		return nil, err

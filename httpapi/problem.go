@@ -26,8 +26,9 @@ type Problem struct {
 	CurrentVersion *int64 `json:"current_version,omitempty" doc:"The version that the stream has, after a conflict."`
 
 	headers  http.Header
-	public   string // the Detail for a restricted caller; "" for the fixed text of the status
-	replaced bool   // the view was replaced, and the request may succeed with the new one
+	public   string        // the Detail for a restricted caller; "" for the fixed text of the status
+	replaced bool          // the view was replaced, and the request may succeed with the new one
+	patience time.Duration // see passesWithin
 }
 
 // GetHeaders implements huma.HeadersError.
@@ -76,7 +77,7 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 	case refused:
 		log.Debug("sink not read: its circuit is open", "view", v.name(), "error", err)
 		return problem(http.StatusServiceUnavailable, "the sink of view %s has not answered since %s", v.name(), open.Since.UTC().Format(time.RFC3339)).
-			retryAfter(open.RetryAfter)
+			retryAfter(open.RetryAfter).passesWithin(reconnectPatience)
 	case errors.Is(err, projectors.ErrForeign):
 		return problem(http.StatusServiceUnavailable, "view %s cannot be read: %v; %s", v.name(), projectors.ErrForeign, projectors.Hint(err))
 	case errors.Is(err, cache.ErrEvicts):
@@ -102,7 +103,8 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 		return problem(http.StatusGatewayTimeout, "the sink of view %s did not answer in time", v.name()).retryAfter(time.Second)
 	case projectors.Class(err) == projectors.Transient:
 		log.Debug("read failed", "view", v.name(), "error", err)
-		return problem(http.StatusServiceUnavailable, "the sink of view %s cannot be read now", v.name()).retryAfter(time.Second)
+		return problem(http.StatusServiceUnavailable, "the sink of view %s cannot be read now", v.name()).retryAfter(time.Second).
+			passesWithin(reconnectPatience)
 	}
 	log.Error("read failed", "view", v.name(), "error", err, "hint", projectors.Hint(err))
 	return problem(http.StatusInternalServerError, "the sink of view %s cannot be read; see the log", v.name())
@@ -112,7 +114,11 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 func notBuilt(v *View, p Projector) *Problem {
 	status := p.Status()
 	if status.Error == "" || status.Generation != 0 && status.State != projectors.StateStopped {
-		return problem(http.StatusServiceUnavailable, "view %s is being built", v.name()).retryAfter(time.Second)
+		building := problem(http.StatusServiceUnavailable, "view %s is being built", v.name()).retryAfter(time.Second)
+		if status.Generation != 0 && status.State != projectors.StateBuilding {
+			return building.passesWithin(reopenPatience)
+		}
+		return building
 	}
 	reason := status.Error
 	if status.Hint != "" {

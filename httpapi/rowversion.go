@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
@@ -20,15 +21,16 @@ func (s *documentRoutes) findRowVersion(ctx context.Context, r *viewReader, in *
 	if field == "" {
 		return readResult{}, badQuery("min_row_version", in.MinRow, "view %s does not declare which field has the version of a row; add version: FIELD to the view", r.name())
 	}
+	demand := r.demand(r.projector(), true)
 	read := s.mirror.begin(r, in.WaitFor, []string{in.ID}, func(ctx context.Context, pos position) ([]document, error) {
-		doc, err := s.readVersioned(ctx, r, in, pos)
+		doc, err := s.readVersioned(query.WithDemand(ctx, demand), r, in, pos)
 		return []document{doc}, err
 	})
 	if read == nil {
 		if _, err := s.wait.reach(ctx, r.projector(), r.scope().byIDs(in.ID), in.Freshness, least); err != nil {
 			return readResult{}, err
 		}
-		doc, pos, err := s.readRowVersion(ctx, r, in)
+		doc, pos, err := s.readRowVersion(query.WithDemand(ctx, demand), r, in)
 		return readResult{docs: []document{doc}, pos: pos, from: fromSink}, err
 	}
 	var shown int64

@@ -49,6 +49,8 @@ type Parts struct {
 	Lobby *Lobby
 	// Outages may be nil.
 	Outages Outages
+	// Recoveries returns the last recoveries, the newest first. It does not block, and may be nil.
+	Recoveries func() []Recovery
 	// Warnings returns Status.Warnings. It may be nil.
 	Warnings func() []string
 	// Translator makes envelopes of the journal's events.
@@ -123,9 +125,12 @@ type Server struct {
 	load     func() LoadStatus
 	warnings func() []string
 	outages  Outages
-	lobby    *Lobby
-	sinks    func() []projectors.SinkStatus
-	log      *slog.Logger
+
+	recoveries func() []Recovery
+
+	lobby *Lobby
+	sinks func() []projectors.SinkStatus
+	log   *slog.Logger
 
 	consumers    *consumers.Set
 	objects      func() Objects
@@ -170,7 +175,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		letters: parts.Letters, load: parts.Load, warnings: parts.Warnings, sinks: parts.Sinks, consumers: parts.Consumers, log: log, archiver: parts.Archive,
 		eventStreams: make(chan struct{}, cfg.MaxStreams), jobs: newJobs(log), watch: watch{seen: map[jobName]*watched{}},
 		keeper: parts.Checkpoints, alert: parts.Alert, objects: objects, started: time.Now(),
-		lobby: parts.Lobby, outages: parts.Outages, waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
+		lobby: parts.Lobby, outages: parts.Outages, recoveries: parts.Recoveries, waitingDisks: parts.Disks, slotStatus: parts.Slot, metrics: newRequestMetrics(),
 		follower: newTransactions(parts.Journal, cfg.RenewableSourceURL.Or(cfg.SourceURL), log), strangers: strangers{idle: strangerIdleTimeout},
 	}
 	if s.node, s.registry = parts.Node, parts.Metrics; s.node != nil {

@@ -40,6 +40,8 @@ type Status struct {
 	DeadLetters []deadletter.Depth `json:"dead_letters" doc:"How many there are, and since when, by projector and class."`
 	// InactiveDeadLetters is usually absent.
 	InactiveDeadLetters []deadletter.Depth `json:"inactive_dead_letters,omitempty" doc:"Dead letters of generations that are being built, or are kept for a rollback. They raise no alert."`
+	// Recoveries is absent before the first gap.
+	Recoveries []Recovery `json:"recoveries,omitempty" doc:"The last 20 recoveries from gaps of the source, the newest first."`
 	// Kept is usually absent.
 	Kept []KeptBacklog `json:"kept,omitempty" doc:"Relays and queues that are no longer configured, and whose backlogs are kept."`
 	// Alert is absent if no webhook is configured.
@@ -205,6 +207,9 @@ func (s *Server) Status() Status {
 	}
 	if s.outages != nil {
 		status.Source.Outage = s.outages.Outage()
+	}
+	if s.recoveries != nil {
+		status.Recoveries = s.recoveries()
 	}
 	if s.warnings != nil {
 		status.Warnings = s.warnings()

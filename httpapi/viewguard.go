@@ -36,7 +36,11 @@ const (
 
 // unavailable returns a 503 whose reason every caller may see.
 func (r *viewReader) unavailable(reason string) *Problem {
-	return problem(http.StatusServiceUnavailable, "view %s cannot be read now: %s", r.name(), reason).retryAfter(time.Second)
+	p := problem(http.StatusServiceUnavailable, "view %s cannot be read now: %s", r.name(), reason).retryAfter(time.Second)
+	if reason == reasonUnknown {
+		return p.passesWithin(reopenPatience)
+	}
+	return p
 }
 
 // isPublic reports whether a problem is one of unavailable.

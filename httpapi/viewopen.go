@@ -14,7 +14,7 @@ import (
 )
 
 // readView calls read with the caller's reader of a view, and conceals the error from a restricted caller. It calls
-// read again if the view was replaced while a token was confirmed.
+// read again if the view was replaced while a token was confirmed, and for View.Patient.
 func readView[T any](ctx context.Context, views *servedViews, name string, read func(*viewReader) (*T, error)) (*T, error) {
 	for began := time.Now(); ; {
 		r, err := views.open(ctx, name)
@@ -23,7 +23,7 @@ func readView[T any](ctx context.Context, views *servedViews, name string, read 
 		}
 		r.began = began
 		out, err := read(r)
-		if p, ok := errors.AsType[*Problem](err); !ok || !p.replaced || views.own(name) == nil {
+		if p, ok := errors.AsType[*Problem](err); !ok || views.own(name) == nil || !p.replaced && !r.awaitRepeat(ctx, p) {
 			return out, r.conceal(err)
 		}
 	}

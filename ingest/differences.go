@@ -24,6 +24,7 @@ type chunker struct {
 	comparison  *mirror.Comparison
 	valid       func() bool // reports whether both tables can still be compared
 	rows, bytes int         // limits of a chunk
+	context     []byte      // of its transaction; may be nil
 
 	after []byte // the last key that is done
 	done  bool
@@ -33,6 +34,9 @@ func (r *recoveryRun) appendDifferences(ctx context.Context, comparison *mirror.
 	c := &chunker{recoveryRun: r, comparison: comparison, valid: valid, rows: chunkRows, bytes: max(1, r.pump.cfg.MaxBatch/2)}
 	if r.pump.roleOf(r.table) == EventStore {
 		c.rows = chunkEvents
+	}
+	if comparison.OldTable == nil && r.task.followsGap() && r.pump.roleOf(r.table) == Outbox {
+		c.context = []byte(repeatedContext)
 	}
 	for !c.done {
 		if err := c.next(ctx); err != nil {
@@ -67,7 +71,7 @@ func (c *chunker) next(ctx context.Context) error {
 		c.after, c.done = last, last == nil
 		return nil
 	}
-	return c.inserter.insert(ctx, &insertion{events: func(end pglogrepl.LSN) ([]event.Event, error) {
+	return c.inserter.insert(ctx, &insertion{context: c.context, events: func(end pglogrepl.LSN) ([]event.Event, error) {
 		if held != nil {
 			return c.release(held, keys, last, end)
 		}
@@ -103,7 +107,7 @@ func (c *chunker) chunk(keys [][]byte, last []byte, end pglogrepl.LSN) (events [
 			return nil, err
 		}
 		if differs {
-			events, size = append(events, ev), size+journal.EncodedEventSize(&ev)
+			events, size = append(events, c.changesOf(ev)...), size+journal.EncodedEventSize(&ev)
 		}
 	}
 	c.after, c.done = last, last == nil

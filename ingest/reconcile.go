@@ -172,7 +172,9 @@ func (w *watcher) reloadTable(ctx context.Context, table *row.Schema, why string
 		return err
 	}
 	// Until the rows are dropped, the task asks for a comparison that is impossible. A crash then leads here again.
-	task = recoveryTask{Why: why, Right: task.Right, Moved: task.Moved, Hole: task.Hole, Resend: true, Skip: skip, Compare: true, Load: never}
+	task = recoveryTask{
+		Why: why, Right: task.Right, Moved: task.Moved, Hole: task.Hole, AfterGap: task.followsGap(), Resend: true, Skip: skip, Compare: true, Load: never,
+	}
 	if err := w.storeTask(ctx, table.OID, task); err != nil {
 		return err
 	}

@@ -22,8 +22,9 @@ import (
 type insertion struct {
 	note mirror.DoubtNote
 	// events is called with the pump's turn and the transaction's end. If it returns none, nothing is appended.
-	events func(end pglogrepl.LSN) ([]event.Event, error)
-	done   chan error
+	events  func(end pglogrepl.LSN) ([]event.Event, error)
+	context []byte // of a transaction with events; may be nil
+	done    chan error
 }
 
 // insertBefore appends the waiting insertion, if there is room for it. Everything that commits before next is in the
@@ -63,7 +64,9 @@ func (p *Pump) recoveredPart(in *insertion, end pglogrepl.LSN) (part *journal.Pa
 		part.Context, err = json.Marshal(in.note)
 		return part, err
 	}
-	part.Events, err = in.events(end)
+	if part.Events, err = in.events(end); len(part.Events) > 0 {
+		part.Context = in.context
+	}
 	for i := range part.Events {
 		part.Events[i].Transaction, part.Events[i].Ordinal = &part.Transaction, uint32(i)
 	}

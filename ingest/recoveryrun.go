@@ -109,11 +109,14 @@ func (r *recoveryRun) resend(ctx context.Context, since pglogrepl.LSN) error {
 	c := &mirror.Comparison{Old: r.mirror, New: r.mirror, OldTable: r.replaced(), NewTable: r.table, Since: since}
 	var first []event.Event
 	if c.OldTable == nil {
-		// These rows are events. Those of an outbox are only repeated if some may never have been sent.
-		if role := r.pump.roleOf(r.table); role == EventStore || role == Outbox && !r.task.Hole {
+		// These rows are events. They are only repeated if some may never have been sent.
+		role := r.pump.roleOf(r.table)
+		if role == EventStore && !r.task.followsGap() || role == Outbox && !r.task.Hole {
 			return r.appendGap(ctx)
 		}
-		first = append(first, event.Event{Op: event.Truncate, Schema: r.table})
+		if role != EventStore { // its TRUNCATE would empty the folds
+			first = append(first, event.Event{Op: event.Truncate, Schema: r.table})
+		}
 	}
 	if err := r.appendGap(ctx, first...); err != nil {
 		return err

@@ -32,6 +32,8 @@ type recoveryTask struct {
 	Hole bool `json:"hole,omitempty"`
 	// Announced is true if the journal already has a gap of all tables. The comparison then appends no gap.
 	Announced bool `json:"announced,omitempty"`
+	// AfterGap is true if the task includes the work for a gap of all tables. Announced implies it.
+	AfterGap bool `json:"after_gap,omitempty"`
 
 	// Moved is as in mirror.Doubt.
 	Moved map[string]int16 `json:"moved,omitempty"`
@@ -52,9 +54,12 @@ type recoveryTask struct {
 	Skip pglogrepl.LSN `json:"skip,omitempty"`
 }
 
+func (r recoveryTask) followsGap() bool { return r.AfterGap || r.Announced }
+
 // after returns a task that also does the work of an unfinished one.
 func (r recoveryTask) after(old recoveryTask) recoveryTask {
 	r.Right, r.Skip, r.Hole = min(r.Right, old.Right), old.Skip, r.Hole || old.Hole
+	r.AfterGap = r.AfterGap || old.followsGap()
 	r.New, r.Moved = false, maps.Collect(maps.All(r.Moved))
 	maps.Copy(r.Moved, old.Moved)
 	switch {

@@ -3,6 +3,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
@@ -16,6 +17,8 @@ import (
 type sourceCmd struct {
 	Show      sourceShowCmd      `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), what has changed, and the command to run next. The daemon must not run."`
 	AcceptGap sourceAcceptGapCmd `cmd:"" name:"accept-gap" help:"Accept that changes are missing in the journal. This creates a new slot, records the gap, and reads all tables again. With source.on_gap: exit, the daemon must not run."`
+
+	PrepareUpgrade sourcePrepareUpgradeCmd `cmd:"" name:"prepare-upgrade" help:"Move the slot to the end of the WAL, so that pg_upgrade from Postgres 17 or later keeps it. It refuses if the journal lacks a change. The daemon must not run."`
 }
 
 type sourceShowCmd struct {
@@ -67,7 +70,15 @@ func printIdentity(a *app, report capture.StoredIdentity) error {
 	for i, f := range report.Findings {
 		fmt.Fprintf(a.stdout, "\n%d. %s: %s\n   next: %s\n", i+1, f.Code, f.What, f.Next)
 	}
+	printUndelivered(a, "\nAccepting the gap begins a new journal. These undelivered events are then lost:", report.Undelivered)
 	return nil
+}
+
+// printUndelivered prints a heading and some lines, unless there are none.
+func printUndelivered(a *app, heading string, lines []string) {
+	if len(lines) > 0 {
+		fmt.Fprintf(a.stdout, "%s\n  %s\n", heading, strings.Join(lines, "\n  "))
+	}
 }
 
 type sourceAcceptGapCmd struct {
@@ -93,6 +104,7 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 		fmt.Fprintln(a.stdout, "There is no gap: everything is as it was. Next: lanternist run")
 		return nil
 	}
+	printUndelivered(a, "These undelivered events are lost with the old journal:", gap.Undelivered)
 	fmt.Fprintf(a.stdout, "Accepted: changes from %s to %s are missing in the journal", gap.Info.From, gap.Info.To)
 	if gap.Anew {
 		fmt.Fprint(a.stdout, ", which begins anew")
@@ -121,7 +133,7 @@ func acceptInDaemon(a *app, cfg *config.Config) error {
 	}
 	fmt.Fprintf(a.stdout, "Accepted: changes after %s are missing in the journal", gap.From)
 	if gap.NewJournal {
-		fmt.Fprint(a.stdout, ", which begins anew")
+		fmt.Fprint(a.stdout, ", which begins anew. Its undelivered events are lost, and the daemon's log lists them")
 	}
 	fmt.Fprintln(a.stdout, ".\nThe daemon creates a new slot, and reads all tables again. See: lanternist status")
 	return nil

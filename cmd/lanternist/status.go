@@ -123,6 +123,7 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	printReady(a.stdout, s)
 	printSource(a.stdout, &s.Source)
 	printSlot(a.stdout, s.Source.Slot)
+	printRecoveries(a.stdout, s.Recoveries)
 	for _, w := range s.Warnings {
 		fmt.Fprintf(a.stdout, "WARNING  %s\n", escape.Line(w))
 	}

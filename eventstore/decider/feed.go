@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
+	"math"
 	"slices"
 	"time"
 
@@ -106,7 +107,7 @@ func (f *feed) follow(ctx context.Context) error {
 			select {
 			case events <- event.Envelope{
 				ID: e.ID, Type: e.Type, Time: e.Time, Subject: e.Subject, Key: e.Key, Data: e.Data, Metadata: e.Metadata,
-				CorrelationID: e.CorrelationID, TraceParent: e.TraceParent, Place: place,
+				CorrelationID: e.CorrelationID, TraceParent: e.TraceParent, Place: place, Recovered: e.Recovered,
 			}:
 				return nil
 			case <-ctx.Done():
@@ -132,17 +133,27 @@ func (f *feed) follow(ctx context.Context) error {
 // handle stores the decisions, and then the checkpoint.
 func (f *feed) handle(ctx context.Context, batch []event.Envelope) error {
 	if gap := slices.IndexFunc(batch, isGapOfStore); gap >= 0 {
-		if err := f.decider.Handle(ctx, batch[:gap]); err != nil {
+		if err := f.decide(ctx, batch[:gap]); err != nil {
 			return err
 		}
 		if err := f.decider.Recover(ctx, f.at.Since); err != nil {
 			return err
 		}
 	}
-	if err := f.decider.Handle(ctx, batch); err != nil {
+	if err := f.decide(ctx, batch); err != nil {
 		return err
 	}
 	return f.save(ctx, batch[len(batch)-1].Place.String())
+}
+
+// decide hands events to the decider. It omits those that the event store has lost in a failover, and repeated start
+// events of an outbox, which may be older than the process.
+func (f *feed) decide(ctx context.Context, events []event.Envelope) error {
+	events, err := f.decider.Recheck(ctx, events, math.MaxInt64, f.at.Since)
+	if err != nil {
+		return err
+	}
+	return f.decider.Handle(ctx, slices.DeleteFunc(events, func(e event.Envelope) bool { return e.Type == f.process.Start && e.IsRepeated() }))
 }
 
 // isGapOfStore reports whether events of the event store may be missing before an event.

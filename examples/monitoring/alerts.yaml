@@ -53,6 +53,17 @@ groups:
             2. Bring Postgres or the network back. The daemon reconnects within 15 seconds.
           manual: docs/troubleshooting.md#unavailable-services
 
+      - alert: LanternistRecovery
+        expr: lanternist_recovery_age_seconds < 900
+        labels: {severity: warning}
+        annotations:
+          summary: "Lanternist on {{ $labels.instance }} is recovering from a gap, or has just done so"
+          description: |
+            The slot was lost, or Postgres went back. Views heal by themselves. Consumers get a gap, and may have missed events.
+            1. Run `lanternist status`. It shows the reason, the progress and what was found.
+            2. Unless there was a failover, a restore or an upgrade, find out why the slot was lost.
+          manual: docs/monitoring.md#recoveries
+
       - alert: LanternistSourceHeld
         expr: lanternist_source_held == 1
         for: 1m

@@ -59,7 +59,7 @@ func (s *servedViews) view(v deployedView) (served *httpapi.View) {
 		}
 		now := p.Definition()
 		if served == nil {
-			served = &httpapi.View{Definition: now.View, Added: p.added}
+			served = &httpapi.View{Definition: now.View, Added: p.added, Patient: p.owner.cfg.Source.Waits()}
 		}
 		s.stores.Sinks.Find(p.sink).Serve(served, now, p, composeFor(s.stores.Mirror, now.View))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/past"
 	"github.com/lanternist/lanternist/internal/engine/processes"
+	"github.com/lanternist/lanternist/internal/engine/recoverylog"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -42,6 +43,7 @@ func kinds() []kindEntry {
 		{processes.Kind(), func(_ context.Context, h *host) (kind.Service, error) {
 			return processes.Open(h.Host, h.rules)
 		}},
+		{open: func(ctx context.Context, h *host) (kind.Service, error) { return recoverylog.Open(ctx, h.Host) }},
 		consoleKind(),
 		telemetryKind(),
 		vectorKind(),

@@ -77,6 +77,7 @@ func (f *Front) NotReady(forReads bool) []string {
 			readable = true
 		} else if why := s.reader.Unreadable(view); why != "" {
 			reasons = append(reasons, why)
+			readable = readable || hasReadableSink(s.reader.View(view))
 		} else {
 			readable = readable || s.reader.View(view) != nil
 		}
@@ -95,6 +96,18 @@ func (f *Front) NotReady(forReads bool) []string {
 		return nil
 	}
 	return append(reasons, local...)
+}
+
+// hasReadableSink reports whether a view of the Reader answers either searches or reads by id. v may be nil.
+func hasReadableSink(v *httpapi.View) bool {
+	answers := func(p httpapi.Projector) bool {
+		remote, ok := p.(httpapi.Checkpointed)
+		if ok {
+			_, _, ok = remote.Checkpoint()
+		}
+		return ok
+	}
+	return v != nil && (v.Cache != nil && answers(v.Cache.Projector) || v.Search != nil && answers(v.Search.Projector))
 }
 
 // withoutLeader returns a reason unless another node is the leader.

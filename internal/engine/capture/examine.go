@@ -24,6 +24,8 @@ type StoredIdentity struct {
 	Findings identity.Findings `json:"findings"`
 	Pending  bool              `json:"pending_gap"`
 	Begun    bool              `json:"-"` // a daemon has read from the source
+	// Undelivered describes what the readers of events lose if the gap is accepted.
+	Undelivered []string `json:"undelivered,omitempty"`
 }
 
 // Examine compares what is stored with the source while no daemon runs.
@@ -51,6 +53,9 @@ func Examine(ctx context.Context, cfg *config.Config) (report StoredIdentity, er
 	}
 	pending, err := readPending(ctx, s.Control)
 	report = StoredIdentity{Record: facts.Record, Findings: compareFor(cfg, facts), Pending: pending != nil, Begun: facts.Begun()}
+	if _, anew := report.Findings.Gap(); anew && err == nil {
+		report.Undelivered, err = undelivered(ctx, s.Control, newPending(cfg, facts, report.Findings).Before-1)
+	}
 	if report.Findings == nil {
 		report.Findings = identity.Findings{}
 	}

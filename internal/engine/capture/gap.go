@@ -39,6 +39,8 @@ type PendingGap struct {
 	Journal string `json:"journal"`
 	// Before is the lowest sequence that a new journal may begin with.
 	Before uint64 `json:"before"`
+	// Undelivered describes what the readers of events have lost with the old journal. OpenJournal sets it.
+	Undelivered []string `json:"-"`
 	// SameDatabase means that the OIDs of tables are still valid.
 	SameDatabase bool `json:"same_database"`
 	// Point is where the new slot begins; 0 until it exists.

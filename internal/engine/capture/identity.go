@@ -108,7 +108,7 @@ func (s *Source) recordSource(ctx context.Context, facts *identity.Facts) error 
 	case acknowledged == 0 && facts.Journal.EndLSN == 0:
 		acknowledged = s.source.ConfirmedFlush // a slot that is created later begins after this position
 	}
-	if acknowledged != facts.Acknowledged {
+	if acknowledged != facts.Acknowledged || isLastByte(acknowledged) { // see adoptPrepared
 		if err := ingest.SetAcknowledged(ctx, s.stores.Control, acknowledged); err != nil {
 			return err
 		}
@@ -288,8 +288,9 @@ func lookAtSource(ctx context.Context, cfg *config.Config, store control.Store, 
 	}
 	if r := facts.Record; r != nil && r.Source.SystemID != "" && r.Source.SystemID != facts.Source.SystemID {
 		facts.SameTables, err = ingest.HasFiles(ctx, SourceConfig(cfg), store)
+		return err
 	}
-	return err
+	return adoptPrepared(ctx, store, facts)
 }
 
 func wrapError(what string, err error) error {

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -24,6 +25,9 @@ const mirrorReader = "mirror"
 func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.Schema, seen func() event.Offset) error {
 	err := s.stores.OpenJournal(ctx, func() uint64 {
 		first := seen().Sequence() + 1
+		if first > 1 && s.cfg.Source.Waits() {
+			first += projectors.JournalDistance
+		}
 		if s.Gap != nil {
 			first = max(first, s.Gap.Before)
 		}
@@ -65,6 +69,9 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 		return err
 	}
 	if err := s.Gap.bridge(ctx, s.stores, s.log); err != nil {
+		return err
+	}
+	if err := s.Gap.beginRecovery(ctx, s, tables); err != nil {
 		return err
 	}
 	return ingest.DropChangedTables(ctx, s.stores.Control, s.stores.Mirror, tables, s.log)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -26,7 +27,7 @@ func NewStore(h *kind.Host) (*eventstore.Store, error) {
 	if h.Config.Events.Store.URL.IsZero() {
 		return nil, nil
 	}
-	pool, err := StorePool(h.Config)
+	pool, err := StorePool(h.Config, h.Guard)
 	if err != nil {
 		return nil, badinput.Mark(err)
 	}
@@ -37,8 +38,8 @@ func NewStore(h *kind.Host) (*eventstore.Store, error) {
 	return eventstore.New(pool), nil
 }
 
-// StorePool returns a pool for events.store.url, without connecting. The caller must close it.
-func StorePool(c *config.Config) (*pgxpool.Pool, error) {
+// StorePool returns a pool for events.store.url, without connecting. The caller must close it. guard may be nil.
+func StorePool(c *config.Config, guard kind.SourceGuard) (*pgxpool.Pool, error) {
 	conf, err := pgconnect.Parse(c.Events.Store.URL.Renewable())
 	if err != nil {
 		return nil, fmt.Errorf("events.store.url: %w", err)
@@ -49,11 +50,31 @@ func StorePool(c *config.Config) (*pgxpool.Pool, error) {
 	}
 	pool, err := conf.Pool(func(pool *pgxpool.Config) {
 		pool.MaxConns, pool.BeforeConnect = int32(min(c.Events.Store.Connections, 1<<15)), (&poolerProbe{url: conf}).configure
+		if guard != nil {
+			pool.PrepareConn = admitting(guard)
+		}
 	})
 	if err != nil {
 		return nil, fmt.Errorf("events.store.url: %w", err)
 	}
 	return pool, nil
+}
+
+// admitFor is how long a connection is used after the guard has admitted it. A pooler may lead it to another server.
+const admitFor = time.Second
+
+// admitting returns a pgxpool.Config.PrepareConn that closes the connections which a guard refuses.
+func admitting(guard kind.SourceGuard) func(context.Context, *pgx.Conn) (bool, error) {
+	const key = "admitted"
+	return func(ctx context.Context, conn *pgx.Conn) (bool, error) {
+		data := conn.PgConn().CustomData()
+		if at, ok := data[key].(time.Time); ok && time.Since(at) < admitFor {
+			return true, nil
+		}
+		data[key] = time.Now()
+		err := guard.Admit(ctx, conn)
+		return err == nil, err
+	}
 }
 
 // poolerProbe finds out whether the connections of a pool lead to a connection pooler.
@@ -96,7 +117,7 @@ func CheckStore(ctx context.Context, cfg *config.Config) []kind.Problem {
 	wrong := func(err error, fix string) []kind.Problem {
 		return []kind.Problem{{Where: "event store", What: err.Error(), Fix: fix}}
 	}
-	pool, err := StorePool(cfg)
+	pool, err := StorePool(cfg, nil)
 	if err != nil {
 		return wrong(err, "see that events.store.url is right")
 	}

@@ -21,7 +21,7 @@ func TestEventStoreLeavesNoStatementsInAPooler(t *testing.T) {
 		t.Fatal(err)
 	}
 	CheckStore(t.Context(), cfg) // it uses both URLs, and finds no event store
-	pool, err := StorePool(cfg)
+	pool, err := StorePool(cfg, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -26,10 +28,21 @@ type Host struct {
 	Epoch       string       // of the source's history
 	Deployments []string     // the present and the earlier names of this deployment
 	StartedOver bool         // this start has begun the journal with a gap, because all earlier state was removed
+	Guard       SourceGuard  // nil if the daemon exits at a gap
 
 	// These are nil without a cluster.
 	Lease   projectors.Lease            // of the leader
 	Confirm func(context.Context) error // of that lease
+}
+
+// SourceGuard keeps a daemon that outlasts gaps from writing into another database than its source.
+type SourceGuard interface {
+	// Admit returns an error unless a connection leads to the database that the journal follows.
+	Admit(context.Context, *pgx.Conn) error
+	// IsAway reports whether the daemon waits for the source, or for a gap to be accepted.
+	IsAway() bool
+	// Timeline returns the timeline that the journal follows.
+	Timeline() int32
 }
 
 // TablesNow returns the captured tables as the source's catalog has them, and then the last registered definitions of

@@ -43,7 +43,7 @@ func Among(objects []plan.Object) (d Deployed) {
 func admitProcesses(ctx context.Context, cfg *config.Config, wanted []*process.Process, deployed Deployed) error {
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	x, err := newExecutor(cfg, executor.Config{Processes: wanted, Services: executorServices(cfg)}, slog.New(slog.DiscardHandler))
+	x, err := newExecutor(cfg, nil, executor.Config{Processes: wanted, Services: executorServices(cfg)}, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return badinput.Mark(err)
 	}
@@ -57,6 +57,22 @@ func admitProcesses(ctx context.Context, cfg *config.Config, wanted []*process.P
 		return badinput.Mark(errors.Join(problems...))
 	}
 	return err
+}
+
+// admit is admitProcesses for a target. A start that outlasts outages does not need the source for processes that are
+// deployed already: AdmitAtStart has checked the changed and the removed ones.
+func (p *processObjects) admit(ctx context.Context, t kind.Target, wanted []*process.Process, deployed Deployed) error {
+	isNew := func(one *process.Process) bool { return !slices.Contains(deployed.Names, one.Name) }
+	optional := t.File == nil && p.Guard != nil && !slices.ContainsFunc(wanted, isNew)
+	if optional && p.Guard.IsAway() {
+		return nil
+	}
+	err := admitProcesses(ctx, t.Config, wanted, deployed)
+	if err == nil || !optional || errors.As(err, new(*badinput.Error)) {
+		return err
+	}
+	p.Logger.Warn("processes not checked against the event store", "error", err)
+	return nil
 }
 
 // compareProcesses returns the problems of removed processes, of removed services, and of the names of new processes.

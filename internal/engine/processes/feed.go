@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
@@ -51,6 +53,7 @@ func (r *processRecord) load(ctx context.Context, store control.Store, name stri
 // processFeed hands the events of the journal to the decider of a process.
 type processFeed struct {
 	host            *kind.Host
+	pool            *pgxpool.Pool
 	rules           *events.Rules
 	isStoreCaptured func() bool
 	process         *process.Process
@@ -62,9 +65,13 @@ type processFeed struct {
 	// These are set by open.
 	translator    *domain.Translator
 	projector     *stream.Projector
+	redoer        *redoer // nil if the daemon exits at a gap
 	record        processRecord
 	storeHasRules bool // rules derive events from rows of the event store
 }
+
+// batchEvents is how many events are handled at once. About one in five is an input.
+const batchEvents = 4000
 
 // open stores the record and creates the projector. A new process begins after an offset.
 func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) {
@@ -75,11 +82,18 @@ func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) 
 	f.storeHasRules = slices.ContainsFunc(f.rules.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
 	cfg := stream.Config{Name: f.name(), Source: h.Source, Backoff: backoff.Config{Min: f.policy.BackoffFirst.D(), Max: f.policy.BackoffMax.D()}}
 	cfg.Confirm = h.Confirm
-	cfg.BatchEvents = 4000 // about one in five is an input
+	cfg.BatchEvents = batchEvents
 	if err := f.position(ctx, after); err != nil {
 		return err
 	}
-	f.projector, err = stream.New(cfg, f, stream.Parts{Journal: h.Journal, Control: h.Control, Mirror: h.Mirror}, h.Logger)
+	var handler stream.Handler = f
+	if h.Guard != nil {
+		if f.redoer, err = newRedoer(ctx, f); err != nil {
+			return err
+		}
+		handler = f.redoer
+	}
+	f.projector, err = stream.New(cfg, handler, stream.Parts{Journal: h.Journal, Control: h.Control, Mirror: h.Mirror}, h.Logger)
 	return err
 }
 
@@ -147,6 +161,11 @@ func (f *processFeed) recoverInputs(ctx context.Context) error {
 	if f.record.Recover && !f.isStoreCaptured() {
 		return errors.New("lanternist.events is not captured yet")
 	}
+	if f.redoer != nil {
+		if err := f.redoer.advance(ctx); err != nil {
+			return err
+		}
+	}
 	timeline, err := f.decider.Timeline(ctx)
 	if err != nil || timeline == f.record.Timeline && !f.record.Recover {
 		return err
@@ -165,6 +184,13 @@ func (f *processFeed) upgrade(ctx context.Context) {
 	f.retry(ctx, "upgrade instances", f.decider.Upgrade)
 }
 
+// listEarlierStarts stores which start events are older than the process.
+func (f *processFeed) listEarlierStarts(ctx context.Context) {
+	if f.redoer != nil {
+		f.retry(ctx, "list earlier start events", f.redoer.earlier.store)
+	}
+}
+
 // retry calls work until it succeeds or the context ends.
 func (f *processFeed) retry(ctx context.Context, task string, work func(context.Context) error) {
 	waits := backoff.New(backoff.Config{Min: time.Second, Max: 15 * time.Second})
@@ -174,7 +200,15 @@ func (f *processFeed) retry(ctx context.Context, task string, work func(context.
 }
 
 // Handle implements stream.Handler.
-func (f *processFeed) Handle(ctx context.Context, events []event.Event) (err error) {
+func (f *processFeed) Handle(ctx context.Context, events []event.Event) error {
+	return f.handle(ctx, events, func(*event.Event) bool { return false }, f.decide)
+}
+
+// decideFunc stores the decisions about some events. It may change the slice.
+type decideFunc func(context.Context, []event.Envelope) error
+
+// handle translates the events that are not omitted, and passes them to decide.
+func (f *processFeed) handle(ctx context.Context, events []event.Event, omits func(*event.Event) bool, decide decideFunc) (err error) {
 	if sabotage.Off(sabotage.DecideFirst) {
 		if err := f.host.PutStreamCheckpoint(ctx, f.name(), events[len(events)-1].Offset); err != nil {
 			return err
@@ -183,11 +217,12 @@ func (f *processFeed) Handle(ctx context.Context, events []event.Event) (err err
 	var envelopes []event.Envelope
 	for i := range events {
 		switch ev := &events[i]; {
+		case omits(ev):
 		case ev.GapTable() != "" && ev.GapTable() != domain.EventStoreTable:
 			// The event store has nothing that was missed, and the rows of an outbox follow as recovered events.
 		case ev.Op == event.Gap:
 			f.host.Logger.Warn("the journal has a gap; inputs are read from the event store, and those of rules and outboxes may be lost", "projector", f.name())
-			if err = f.decide(ctx, envelopes); err == nil {
+			if err = decide(ctx, envelopes); err == nil {
 				envelopes, err = nil, f.decider.Recover(ctx, f.record.Since)
 			}
 		case !f.skips(ev):
@@ -197,13 +232,13 @@ func (f *processFeed) Handle(ctx context.Context, events []event.Event) (err err
 			return err
 		}
 	}
-	return f.decide(ctx, envelopes)
+	return decide(ctx, envelopes)
 }
 
 // decide hands events to the decider. Reading the journal again starts no instances for events from before the process.
 func (f *processFeed) decide(ctx context.Context, events []event.Envelope) error {
-	if (f.rewound || stream.Replaying(ctx)) && !f.process.FromBeginning {
-		events = slices.DeleteFunc(events, func(e event.Envelope) bool { return e.Type == f.process.Start && e.Time.Before(f.record.Since) })
+	if f.rewound || stream.Replaying(ctx) {
+		events = f.withoutEarlierStarts(events)
 	}
 	err := f.decider.Handle(ctx, events)
 	if errors.Is(err, executor.ErrRetired) { // the feed is about to stop, and its successor gets these events
@@ -211,6 +246,12 @@ func (f *processFeed) decide(ctx context.Context, events []event.Envelope) error
 		return context.Cause(ctx)
 	}
 	return err
+}
+
+func (f *processFeed) withoutEarlierStarts(events []event.Envelope) []event.Envelope {
+	return slices.DeleteFunc(events, func(e event.Envelope) bool {
+		return !f.process.FromBeginning && e.Type == f.process.Start && e.Time.Before(f.record.Since)
+	})
 }
 
 // skips reports whether an event is a row of the event store that the process does not read. Most rows are, and

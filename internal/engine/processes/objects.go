@@ -116,12 +116,12 @@ func (p *processObjects) wanted(ctx context.Context, t kind.Target) (all []*kind
 	if t.File != nil { // a start does not refuse the removal of a service, because it cannot tell one
 		deployed.Services = Among(t.Now.DescribeObjects()).Services
 	}
-	errs, since := []error{admitProcesses(ctx, t.Config, declared, deployed)}, time.Now().UTC()
+	errs, since := []error{p.admit(ctx, t, declared, deployed)}, time.Now().UTC()
 	for _, one := range declared {
 		def := &kind.Definition{Value: one, Ready: func(now kind.State) bool { return hasServices(now, one) }}
 		def.Open = func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
 			return p.open(ctx, &processFeed{
-				host: p.Host, rules: p.rules, isStoreCaptured: p.isStoreCaptured,
+				host: p.Host, pool: p.executor.Pool(), rules: p.rules, isStoreCaptured: p.isStoreCaptured,
 				process: one, policy: t.Config.Projectors.Policy(def.Name), wantedSince: since,
 			}, o)
 		}
@@ -173,7 +173,7 @@ func (p *processObjects) open(ctx context.Context, feed *processFeed, o kind.Ope
 	}
 	p.executor.PutProcess(one)
 	return &kind.Instance{
-		Projector: feed.projector, Tasks: []func(context.Context){feed.run, feed.upgrade}, Value: feed,
+		Projector: feed.projector, Tasks: []func(context.Context){feed.run, feed.upgrade, feed.listEarlierStarts}, Value: feed,
 		// An instance may have started, or entered a state, since the configuration was checked.
 		Retire: func(ctx context.Context, next *kind.Definition) error {
 			var successor *process.Process
@@ -221,5 +221,6 @@ func (p *processObjects) stored(ctx context.Context) ([]string, error) {
 func (p *processObjects) forget(ctx context.Context, object string) error {
 	return control.Apply(ctx, p.Control,
 		control.Op{Key: processRecords + strings.TrimPrefix(object, Prefix), Delete: true},
+		control.Op{Key: earlierRecords + strings.TrimPrefix(object, Prefix), Delete: true},
 		control.Op{Key: kind.StreamCheckpoints + object, Delete: true})
 }

@@ -53,11 +53,11 @@ func executorServices(cfg *config.Config) map[string]executor.Service {
 }
 
 // newExecutor returns an executor on the event store of a configuration, without connecting. The caller must close its
-// pool.
-func newExecutor(cfg *config.Config, with executor.Config, log *slog.Logger) (*executor.Executor, error) {
+// pool. guard may be nil.
+func newExecutor(cfg *config.Config, guard kind.SourceGuard, with executor.Config, log *slog.Logger) (*executor.Executor, error) {
 	wider := *cfg
 	wider.Events.Store.Connections += 4 // so that slow SQL steps delay neither decisions nor timers
-	pool, err := events.StorePool(&wider)
+	pool, err := events.StorePool(&wider, guard)
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func newExecutor(cfg *config.Config, with executor.Config, log *slog.Logger) (*e
 // pool.
 func newChecker(cfg *config.Config) (*executor.Executor, error) {
 	all, _ := events.DeclaredProcesses(cfg) // events.DeclaredFolds reports the error
-	return newExecutor(cfg, executor.Config{Processes: all, Services: executorServices(cfg)}, slog.New(slog.DiscardHandler))
+	return newExecutor(cfg, nil, executor.Config{Processes: all, Services: executorServices(cfg)}, slog.New(slog.DiscardHandler))
 }
 
 // Open opens the executor, to which the objects add processes and services. Without them, it serves locks.
@@ -78,7 +78,7 @@ func Open(h *kind.Host, rules *events.Rules) (s kind.Service, err error) {
 	if h.Config.Events.Store.URL.IsZero() {
 		return kind.Service{Objects: ObjectKinds(h, rules, nil, isStoreCaptured)}, nil
 	}
-	x, err := newExecutor(h.Config, executor.Config{Rows: newProcessRows(h).read, Marks: h.Control}, h.Logger)
+	x, err := newExecutor(h.Config, h.Guard, executor.Config{Rows: newProcessRows(h).read, Marks: h.Control}, h.Logger)
 	if err != nil {
 		return s, badinput.Mark(err)
 	}

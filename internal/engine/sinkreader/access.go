@@ -3,6 +3,8 @@ package sinkreader
 import (
 	"context"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -19,10 +21,15 @@ func (g *generation) Reachable() ([]projectors.Reachable, bool) {
 // Reported returns the last report of the view's holder about this generation, or the zero value.
 func (g *generation) Reported() httpapi.Position {
 	p := g.placement
-	if holder := (*p.view.reader.positions.Load())[p.name]; holder.Generation == g.info.Number {
-		return holder
+	holder := (*p.view.reader.positions.Load())[p.name]
+	if holder.Generation != g.info.Number {
+		return httpapi.Position{}
 	}
-	return httpapi.Position{}
+	if cp := g.checkpoint.Load(); uint64(cp.Offset) < g.highest.Load() { // the report may count lost documents
+		holder.Time = slices.MinFunc([]time.Time{holder.Time, cp.Time}, time.Time.Compare)
+		holder.Current = slices.MinFunc([]time.Time{holder.Current, cp.Time}, time.Time.Compare)
+	}
+	return holder
 }
 
 // StillLive returns an error unless the live generation has the definition of this one. Redis and Elasticsearch answer

@@ -21,6 +21,7 @@ type generation struct {
 	placement  *placement
 	info       projectors.Info
 	checkpoint atomic.Pointer[projectors.Checkpoint] // set before the generation is served
+	highest    atomic.Uint64                         // offset of all checkpoints so far
 }
 
 // is reports whether info describes this generation. A migration can change its hash, but not its mapping.
@@ -33,7 +34,8 @@ type peeker interface {
 	PeekCheckpoint(ctx context.Context, number int) (projectors.Checkpoint, bool, error)
 }
 
-// readCheckpoint reads the checkpoint. It refuses one that is older than the last, because the sink has then lost data.
+// readCheckpoint reads the checkpoint. Only a lenient reader accepts one from before a gap, or one that is older than
+// the last.
 func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record) error {
 	store, ok := g.Store.(peeker)
 	if !ok {
@@ -42,6 +44,7 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 	cp, ok, err := store.PeekCheckpoint(ctx, g.info.Number)
 	left, earlier := record.Epochs[g.info.Epoch]
 	current := g.info.Epoch == record.Source.Epoch()
+	outdated := record.Journal.ID != "" && cp.JournalID != record.Journal.ID || cp.Offset < record.Gap || !current && !earlier
 	switch before := g.checkpoint.Load(); {
 	case errors.Is(err, cache.ErrEvicts):
 		return fmt.Errorf("%w: %w", errEvicts, err)
@@ -51,7 +54,8 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 		return err
 	case !ok:
 		return errNotBuilt
-	case record.Journal.ID != "" && cp.JournalID != record.Journal.ID, cp.Offset < record.Gap, !current && !earlier:
+	case g.placement.view.reader.lenient:
+	case outdated:
 		return errOutdated
 	case before != nil && cp.Offset < before.Offset:
 		return errLost
@@ -59,6 +63,10 @@ func (g *generation) readCheckpoint(ctx context.Context, record *identity.Record
 	if !current {
 		cp.LSN = min(cp.LSN, left) // later positions of that epoch are not part of the source's history
 	}
+	if outdated {
+		cp.LSN = 0
+	}
+	g.highest.Store(max(g.highest.Load(), uint64(cp.Offset)))
 	g.readLetters(ctx, cp.Offset)
 	g.checkpoint.Store(&cp)
 	return nil
@@ -71,7 +79,7 @@ func (g *generation) Checkpoint() (_ httpapi.Position, written event.Offset, ok 
 	progress, _ := g.Watermark()
 	pos := httpapi.Position{Generation: g.info.Number, Offset: progress.Offset, LSN: progress.LSN, Time: g.info.Created}
 	written = g.checkpoint.Load().Offset
-	if holder := (*p.view.reader.positions.Load())[p.name]; holder.Generation == g.info.Number && holder.Time.After(pos.Time) {
+	if holder := g.Reported(); holder.Time.After(pos.Time) {
 		pos.Time, written = holder.Time, max(written, holder.Offset)
 	}
 	return pos, written, p.problem.Load() == nil && p.live.Load() == g

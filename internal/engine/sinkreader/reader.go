@@ -2,7 +2,8 @@
 //
 // Invariants:
 //   - It writes neither to a sink nor to the control store, and needs no mirror.
-//   - The position of an answer is a checkpoint that the sink had before the read. It never decreases in a generation.
+//   - The position of an answer is a checkpoint that the sink had before the read. With source.on_gap: exit, it never
+//     decreases in a generation.
 //   - A generation is read by the definition that it was built with, and only if it belongs to this deployment.
 //   - What it has learned from the control store stays valid while that is unreachable.
 //
@@ -47,6 +48,7 @@ type Reader struct {
 	log     *slog.Logger
 	sinks   sinks.Set
 	tables  tableCache
+	lenient bool // generations are also read while they are repaired, or after their sink has gone back
 
 	catalog   atomic.Pointer[catalog] // nil until a leader has stored its views
 	positions atomic.Pointer[map[string]httpapi.Position]
@@ -59,7 +61,7 @@ func Open(cfg *config.Config, o Options, log *slog.Logger) (*Reader, error) {
 	if o.Interval == 0 {
 		o.Interval = time.Second
 	}
-	r := &Reader{options: o, log: log, tables: tableCache{store: o.Control, maxAge: o.Interval}}
+	r := &Reader{options: o, log: log, lenient: cfg.Source.Waits(), tables: tableCache{store: o.Control, maxAge: o.Interval}}
 	r.positions.Store(&map[string]httpapi.Position{})
 	// Other nodes end the connections that have this node's name. Those of a reader block no take-over, and must stay.
 	unnamed := *cfg

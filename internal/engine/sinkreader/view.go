@@ -91,7 +91,7 @@ func (v *view) serveLocked() {
 			return
 		}
 		if served == nil {
-			served = &httpapi.View{Definition: g.View}
+			served = &httpapi.View{Definition: g.View, Patient: v.reader.lenient}
 		}
 		p.sink.Serve(served, g.Definition, g, composeNothing)
 	}

@@ -8,6 +8,7 @@ import { Badge, Card, Notes, Page, Table } from "../parts/layout.js";
 import { Nodes } from "../parts/nodes.js";
 import { Problems, problemsOf, processProblems } from "../parts/problems.js";
 import { Jobs, lag, Parked, State } from "../parts/progress.js";
+import { Recoveries } from "../parts/recoveries.js";
 
 const columns = [
   { title: "Projector", cell: (p) => html`<a href=${screenOf(p)}>${p.projector}</a>` },
@@ -51,6 +52,7 @@ export function Pipeline({ status, rates }) {
       <${Card} title="Projectors" aside="counted since ${clock(status.started)}">
         <${Table} columns=${columns} rows=${status.projectors} keyOf=${(p) => p.projector} empty="No view is deployed." />
       <//>
+      <${Recoveries} of=${status.recoveries} />
       <${Commands} of=${[cli("status"), curl("/v1/status/stream", "-N")]} />
     <//>`;
 }

@@ -1,0 +1,49 @@
+package main
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/output"
+)
+
+// shownRecoveries and shownTables limit the text of the status. Its JSON has more.
+const shownRecoveries, shownTables = 3, 5
+
+// printRecoveries prints the first of some recoveries.
+func printRecoveries(w io.Writer, all []httpapi.Recovery) {
+	for _, r := range all[:min(len(all), shownRecoveries)] {
+		label, progress := "recovery", fmt.Sprintf("%s after %s", r.State, r.Ended.Sub(r.Began).Round(time.Second))
+		if r.State == httpapi.RecoveryRunning {
+			label, progress = "RECOVERY", fmt.Sprintf("%d of %s read", r.TablesDone, output.Count(r.TablesTotal, "table", "tables"))
+		}
+		fmt.Fprintf(w, "%s %s, %s: %s; %s\n", label, r.Began.Local().Format(time.DateTime),
+			escape.Line(strings.Join(r.Reasons, ", ")), progress, escape.Line(recoveryResult(&r)))
+	}
+}
+
+// recoveryResult returns a text such as "3 differences (public.books 2, public.outbox 1)".
+func recoveryResult(r *httpapi.Recovery) string {
+	text := "no rows to compare"
+	if r.Compared {
+		text = output.Count(int(r.Differences), "difference", "differences")
+	}
+	if r.Repeated > 0 {
+		text += ", " + output.Count(int(r.Repeated), "row", "rows") + " sent again"
+	}
+	var tables []string
+	for _, t := range r.Tables {
+		tables = append(tables, fmt.Sprintf("%s %d", t.Table, t.Changes))
+	}
+	if len(tables) > shownTables {
+		tables = append(tables[:shownTables], "…")
+	}
+	if len(tables) > 0 {
+		text += " (" + strings.Join(tables, ", ") + ")"
+	}
+	return text
+}

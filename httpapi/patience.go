@@ -1,0 +1,47 @@
+package httpapi
+
+import (
+	"context"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/query"
+)
+
+// How long a read of a View.Patient is repeated, from the beginning of its request.
+const (
+	// reconnectPatience covers dead connections to a sink that answers again.
+	reconnectPatience = time.Second
+	// reopenPatience covers a projector that opens its generation, or writes lost documents again.
+	reopenPatience = 5 * time.Second
+)
+
+// The bounds of the pause between two attempts.
+const repeatPauseMin, repeatPauseMax = 5 * time.Millisecond, 100 * time.Millisecond
+
+// passesWithin marks a problem that may end by itself within some time.
+func (p *Problem) passesWithin(d time.Duration) *Problem {
+	p.patience = d
+	return p
+}
+
+// awaitRepeat reports whether a failed read is repeated, and pauses before that.
+func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem) bool {
+	spent := time.Since(r.began)
+	if !r.view.Patient || spent >= min(p.patience, r.views.cfg.ReadTimeout) {
+		return false
+	}
+	return delay.For(ctx, min(max(spent/2, repeatPauseMin), repeatPauseMax)) == nil
+}
+
+// demand returns what a read needs from the sink of a projector. exact means that the request has a token or a version.
+// Call it before the wait for that.
+func (r *viewReader) demand(p Projector, exact bool) query.Demand {
+	switch {
+	case !r.view.Patient:
+		return query.Demand{}
+	case exact:
+		return query.Demand{Generation: p.Status().Generation}
+	}
+	return query.Demand{Lenient: true}
+}
