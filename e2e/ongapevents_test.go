@@ -90,7 +90,7 @@ func (c trips) wantEnded(n int) {
 	c.awaitRows(n, "effects")
 }
 
-// wantDelivered acknowledges the messages of a queue until it has had all types.
+// wantDelivered acknowledges the messages of a queue until each of the types has arrived.
 func (c trips) wantDelivered(queue string, types ...string) {
 	c.t.Helper()
 	q := c.api().Queue(queue)

@@ -17,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 )
 
-// takeUntil takes messages from the queue until it has had some types. It returns all types in their order.
+// takeUntil acknowledges messages until each wanted type has arrived. It returns all received types in order.
 func (c gapCluster) takeUntil(want ...string) (got []string) {
 	c.t.Helper()
 	q := c.api().Queue("work")
@@ -34,7 +34,7 @@ func (c gapCluster) takeUntil(want ...string) (got []string) {
 	return got
 }
 
-// wantSurvivors checks a deployment that has had a gap, in which the letter "missed" was sent.
+// wantSurvivors checks the queue and the views after a gap. The test sends the letter "missed" during that gap.
 func (c gapCluster) wantSurvivors() {
 	c.t.Helper()
 	if got := c.takeUntil("gap", "missed"); !slices.Equal(got[:2], []string{"waiting", "gap"}) {

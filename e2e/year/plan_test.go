@@ -52,7 +52,7 @@ const slotLosses = 2
 // restarts no server, so leaked connections stay visible.
 const beforeMeasuring = "empty-database"
 
-// randomPlan returns n events. A restart would hide a leak, so there is none in the first tenth and the second half.
+// randomPlan returns n events. A restart would hide a leak, so no node restarts in the first tenth or second half.
 func randomPlan(random *rand.Rand, n int) []string {
 	var deck, plan []string
 	losses := 0
