@@ -173,6 +173,7 @@ var wantLines = []string{
 	"raw orders new", "raw orders replace", "orders load, of new, of replace",
 	"orders item update", "orders customer update, of new, of replace", "orders items truncated, of new, of replace",
 	"orders bulk in traffic, of new, of replace", "rebuild, of new, of replace", "rebuild item update, of no rebuild",
+	"gap mirror load", "gap, of load",
 	"sales inserts", "sales inserts, trigger, of no totals", "sales inserts, view, of no totals",
 	"sales totals, trigger, of refresh", "sales totals, refresh, of trigger", "sales totals, view, of trigger, of refresh",
 	"rows 100", "rows 1,000", "rows 10,000", "size 100", "size 1,000", "size 10,000", "size 100,000",

@@ -61,6 +61,8 @@ var workloads = []workload{
 	{name: "compose", fill: fillOrders, measure: measureCompose},
 	{name: "joined", needs: []string{sinkElasticsearch}, fill: fillOrders, measure: measureJoined},
 	{name: "rebuild", needs: []string{sinkElasticsearch}, fill: fillOrders, measure: measureRebuild},
+	// This workload deletes orders, so it is the last one that uses them.
+	{name: lineGap, needs: []string{sinkRedis}, fill: fillOrders, measure: measureGap},
 	{name: "vectors", needs: []string{sinkElasticsearch}, measure: measureVectors},
 	{name: "groups", fill: fillSales, measure: measureGroups},
 	{name: "growth", measure: measureGrowth},
