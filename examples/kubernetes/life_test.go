@@ -101,21 +101,34 @@ func TestLifeOfThePods(t *testing.T) {
 	p.expect(order, http.StatusOK, "shipped")
 	p.expect("/v1/events", http.StatusOK, "paid")
 
-	t.Log("the slot is lost, and the Job accepts the gap")
+	t.Log("the slot is lost, and the pods recover")
 	stop()
-	devstack.Eventually(t, time.Minute, func() error { // the slot is in use until its WAL sender has ended
-		_, err := db.Conn(t.Context()).Exec(t.Context(), "SELECT pg_drop_replication_slot('lanternist')")
-		return err
-	})
+	dropSlot := func() {
+		devstack.Eventually(t, time.Minute, func() error { // the slot is in use until its WAL sender has ended
+			_, err := db.Conn(t.Context()).Exec(t.Context(), "SELECT pg_drop_replication_slot('lanternist')")
+			return err
+		})
+	}
+	startAndExpect := func(status string) {
+		stop, stopOther = p.start(), other.start()
+		for _, p := range pods {
+			p.expect(order, http.StatusOK, status)
+			p.expectProbes(http.StatusOK)
+		}
+	}
+	dropSlot()
 	db.Exec("UPDATE orders SET status = 'returned' WHERE id = 2")
-	p.run(p.container, 2, "slot-missing", p.Args...)
+	startAndExpect("returned")
+	p.run(p.container, 0, "slot-missing", "status")
+	stopOther()
+	stop()
+
+	t.Log("the Job accepts a gap while the pods are stopped")
+	dropSlot()
+	db.Exec("UPDATE orders SET status = 'refunded' WHERE id = 2")
 	job := resources(t, jobFile)["Job"].Spec.Template.Spec.Containers[0]
 	p.run(job, 0, "Accepted", job.Args...)
-	stop, stopOther = p.start(), other.start()
-	for _, p := range pods {
-		p.expect(order, http.StatusOK, "returned")
-		p.expectProbes(http.StatusOK)
-	}
+	startAndExpect("refunded")
 	stopOther()
 	stop()
 }

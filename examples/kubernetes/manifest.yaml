@@ -16,6 +16,7 @@ data:
   lanternist.yaml: |
     source:
       url: ${DATABASE_URL}
+      on_gap: recover   # after a failover or a lost slot, the daemon finds what it has missed
       tables: [public.orders, public.customers]
     postgres:
       url: ${DATABASE_URL}

@@ -1,6 +1,7 @@
 # Lanternist beside the services of compose.yaml.
 source:
   url: ${DATABASE_URL}
+  on_gap: recover   # after a failover or a lost slot, the daemon finds what it has missed
   tables:
     - public.customers
     - public.addresses
