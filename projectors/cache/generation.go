@@ -9,6 +9,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/highest"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -49,7 +50,7 @@ func (g *generation) lose() error {
 }
 
 // saw notes a count of writes.
-func (g *generation) saw(writes int64) { raise(&g.seen, writes) }
+func (g *generation) saw(writes int64) { highest.Raise(&g.seen, writes) }
 
 // Checkpoint returns the checkpoint that was saved last. Runners and followers call it regularly, so it also checks
 // for evictions.
@@ -74,20 +75,10 @@ func (g *generation) Checkpoint(ctx context.Context) (projectors.Checkpoint, boo
 		g.fillsFrom.Store(uint64(cp.Offset))
 	}
 	if !g.store.peeked.Load() && g.highest.Load() == 0 {
-		g.expect(cp.Offset) // the writes of an earlier process can be lost, too
+		highest.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
 	}
 	g.caughtUp(cp.Offset)
 	return cp, true, nil
-}
-
-// expect raises highest to a version.
-func (g *generation) expect(version event.Offset) {
-	for {
-		highest := g.highest.Load()
-		if highest >= uint64(version) || g.highest.CompareAndSwap(highest, uint64(version)) {
-			break
-		}
-	}
 }
 
 // caughtUp is called with a checkpoint that Redis has. Once it covers every event whose documents were lost, reads are
@@ -164,14 +155,4 @@ func (g *generation) IDs(ctx context.Context, visit func(id string) error) error
 	// Documents that were lost during the scan, or are on another node, were not visited.
 	_, err = g.readUnlessLost(ctx, g.store.absentKey())
 	return g.store.classify("list documents", err)
-}
-
-// raise sets a to n if that is more.
-func raise(a *atomic.Int64, n int64) {
-	for {
-		old := a.Load()
-		if old >= n || a.CompareAndSwap(old, n) {
-			return
-		}
-	}
 }

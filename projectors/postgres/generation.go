@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/highest"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -104,7 +105,7 @@ func (g *generation) begin(ctx context.Context) error {
 		return err
 	}
 	for slot, writes := range stored[g.identity] {
-		raise(&g.writes[slot], writes)
+		highest.Raise(&g.writes[slot], writes)
 	}
 	return nil
 }
@@ -157,16 +158,6 @@ func (g *generation) trusted(lenient bool) error {
 	return nil
 }
 
-// expect raises highest to a version.
-func (g *generation) expect(version event.Offset) {
-	for {
-		highest := g.highest.Load()
-		if highest >= uint64(version) || g.highest.CompareAndSwap(highest, uint64(version)) {
-			break
-		}
-	}
-}
-
 // caughtUp ends the wait after a loss when a checkpoint covers everything that was lost.
 func (g *generation) caughtUp(to event.Offset) {
 	if event.Offset(g.awaited.Load()) <= to {
@@ -197,7 +188,7 @@ func (g *generation) Checkpoint(ctx context.Context) (cp projectors.Checkpoint, 
 		return cp, false, projectors.Fatalf(hintRebuild, "checkpoint of generation %d of %s cannot be read: %.200s", g.number, g.store.view, text)
 	}
 	if g.highest.Load() == 0 {
-		g.expect(cp.Offset) // the writes of an earlier process can be lost, too
+		highest.Raise(&g.highest, uint64(cp.Offset)) // the writes of an earlier process can be lost, too
 	}
 	g.caughtUp(cp.Offset)
 	return cp, true, nil
@@ -349,14 +340,4 @@ func (g *generation) Count(ctx context.Context) (n int64, ok bool, err error) {
 		return 0, false, fmt.Errorf("count documents of %s: %w", g.store.view, g.readError(err))
 	}
 	return n, true, nil
-}
-
-// raise sets a to n if that is more.
-func raise(a *atomic.Int64, n int64) {
-	for {
-		old := a.Load()
-		if old >= n || a.CompareAndSwap(old, n) {
-			return
-		}
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/highest"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
@@ -48,7 +49,7 @@ ON CONFLICT (_id) DO UPDATE SET _version = excluded._version, _deleted = exclude
 
 // Write implements projectors.Generation.
 func (g *generation) Write(ctx context.Context, version event.Offset, docs []views.Document) ([]projectors.Failure, error) {
-	g.expect(version)
+	highest.Raise(&g.highest, uint64(version))
 	order, err := g.order(docs)
 	if err != nil || len(order) == 0 {
 		return nil, err
@@ -152,7 +153,7 @@ func (g *generation) send(ctx context.Context, b *batch, order []int, stored ext
 		}
 		return err
 	}
-	raise(&g.writes[b.slot], writes)
+	highest.Raise(&g.writes[b.slot], writes)
 	return nil
 }
 
