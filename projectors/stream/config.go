@@ -30,6 +30,9 @@ type Config struct {
 	// Confirm is called before each call of the handler. In a cluster, it blocks while another process may have replaced
 	// this one, and returns an error that wraps journal.ErrFenced if one has. Run then returns that error. Default: none.
 	Confirm func(context.Context) error
+	// Prepare is called by each Run before it hands on an event. It is repeated after a transient error, which the status
+	// shows. Default: none.
+	Prepare func(context.Context) error
 
 	// BatchEvents is how many events a slice has at most. Default 1,000.
 	BatchEvents int

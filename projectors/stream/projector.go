@@ -142,6 +142,11 @@ func (p *Projector) run(ctx context.Context) error {
 	p.saved, p.savedAt = from.Offset, time.Now()
 	p.reached(from.Offset, from.LSN)
 	p.parts.Journal.Retain(p.cfg.Name, from.Offset)
+	if p.cfg.Prepare != nil {
+		if err := p.repeat(ctx, func() error { return p.cfg.Prepare(ctx) }); err != nil {
+			return err
+		}
+	}
 	ctx, ended, err := p.beginHolding(ctx)
 	if err != nil {
 		return err

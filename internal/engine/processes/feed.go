@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process"
@@ -65,7 +66,8 @@ type processFeed struct {
 	// These are set by open.
 	translator    *domain.Translator
 	projector     *stream.Projector
-	redoer        *redoer // nil if the daemon exits at a gap
+	prepared      chan struct{} // closed when the inputs were recovered for the first time
+	redoer        *redoer       // nil if the daemon exits at a gap
 	record        processRecord
 	storeHasRules bool // rules derive events from rows of the event store
 }
@@ -81,7 +83,7 @@ func (f *processFeed) open(ctx context.Context, after event.Offset) (err error) 
 	}
 	f.storeHasRules = slices.ContainsFunc(f.rules.Rules, func(r *domain.Rule) bool { return r.Table == domain.EventStoreTable })
 	cfg := stream.Config{Name: f.name(), Source: h.Source, Backoff: backoff.Config{Min: f.policy.BackoffFirst.D(), Max: f.policy.BackoffMax.D()}}
-	cfg.Confirm = h.Confirm
+	cfg.Confirm, cfg.Prepare, f.prepared = h.Confirm, f.prepare, make(chan struct{})
 	cfg.BatchEvents = batchEvents
 	if err := f.position(ctx, after); err != nil {
 		return err
@@ -143,16 +145,28 @@ const failoverCheckInterval = 5 * time.Second
 func (f *processFeed) run(ctx context.Context) {
 	var serving sync.WaitGroup
 	defer serving.Wait()
-	f.retry(ctx, "recover inputs", f.recoverInputs)
 	serving.Go(func() { f.host.ServeStream(ctx, f.name(), f.projector.Serve) })
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(failoverCheckInterval):
-			f.retry(ctx, "recover inputs", f.recoverInputs)
-		}
+	select {
+	case <-ctx.Done():
+	case <-f.prepared:
 	}
+	for delay.For(ctx, failoverCheckInterval) == nil {
+		f.retry(ctx, "recover inputs", f.recoverInputs)
+	}
+}
+
+// prepare recovers the inputs before the projector handles its first event. From then on, run does that.
+func (f *processFeed) prepare(ctx context.Context) error {
+	select {
+	case <-f.prepared:
+		return nil
+	default:
+	}
+	if err := f.recoverInputs(ctx); err != nil {
+		return fmt.Errorf("recover inputs: %s", err.Error()) // without its class, so that it is always repeated
+	}
+	close(f.prepared)
+	return nil
 }
 
 // recoverInputs reads the inputs from the event store if the journal has lost some, or a failover may have lost
@@ -221,7 +235,7 @@ func (f *processFeed) handle(ctx context.Context, events []event.Event, omits fu
 		case ev.GapTable() != "" && ev.GapTable() != domain.EventStoreTable:
 			// The event store has nothing that was missed, and the rows of an outbox follow as recovered events.
 		case ev.Op == event.Gap:
-			f.host.Logger.Warn("the journal has a gap; inputs are read from the event store, and those of rules and outboxes may be lost", "projector", f.name())
+			f.host.Logger.Warn("the journal has a gap; inputs are read from the event store, and others may be lost unless an outbox sends them again", "projector", f.name())
 			if err = decide(ctx, envelopes); err == nil {
 				envelopes, err = nil, f.decider.Recover(ctx, f.record.Since)
 			}
