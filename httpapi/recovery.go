@@ -19,7 +19,7 @@ type Recovery struct {
 	To          string           `json:"to" doc:"The position from which the source is read again."`
 	Began       time.Time        `json:"began" doc:"When the gap was accepted."`
 	Ended       time.Time        `json:"ended,omitzero" doc:"When all tables were read. Views may need longer."`
-	Compared    bool             `json:"compared" doc:"The mirror had rows to compare. Otherwise the tables were loaded, and the differences are unknown."`
+	Compared    bool             `json:"compared" doc:"All tables are compared with the mirror. Otherwise some or all are loaded, and their differences are unknown."`
 	TablesDone  int              `json:"tables_done"`
 	TablesTotal int              `json:"tables_total"`
 	Differences int64            `json:"differences" doc:"The changes that comparisons have found so far."`

@@ -12,7 +12,7 @@ import (
 // keyChecked is the key of checkedPosition.
 const keyChecked = "ingest/checked"
 
-// storeCheckedEvery is the least time between two writes of checkedPosition.
+// storeCheckedEvery is the least time between two writes of checkedPosition, unless WatchConfig.Followed is set.
 const storeCheckedEvery = time.Minute
 
 // checkedPosition is a position up to which every change without events has been noticed. The stored one may be older.
@@ -31,8 +31,8 @@ func (c *checkedPosition) read(ctx context.Context, store control.Store) error {
 }
 
 // advance records the mirror's progress from before a check that has covered all tables.
-func (c *checkedPosition) advance(ctx context.Context, store control.Store, lsn pglogrepl.LSN) error {
-	if c.lsn = max(c.lsn, lsn); c.lsn == c.stored || time.Since(c.storedAt) < storeCheckedEvery {
+func (c *checkedPosition) advance(ctx context.Context, store control.Store, lsn pglogrepl.LSN, atOnce bool) error {
+	if c.lsn = max(c.lsn, lsn); c.lsn == c.stored || !atOnce && time.Since(c.storedAt) < storeCheckedEvery {
 		return nil
 	}
 	c.stored, c.storedAt = c.lsn, time.Now()

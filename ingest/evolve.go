@@ -43,6 +43,9 @@ type WatchConfig struct {
 	Gone func(tables []TableState)
 	// Adopter selects new tables for capture. Optional.
 	Adopter Adopter
+	// Followed reports that other nodes load copies of the tables. Such a copy can be compared only if a check after it
+	// is on record, so each check is recorded at once.
+	Followed bool
 }
 
 // Watch checks the source's catalog regularly, and whenever Look is called, until ctx ends. If rows changed without
@@ -52,7 +55,7 @@ type WatchConfig struct {
 func (t *Tables) Watch(ctx context.Context, cfg WatchConfig) error {
 	every := cmp.Or(cfg.Every, 5*time.Second)
 	w := &watcher{Tables: t, changed: cfg.Changed, gone: cfg.Gone, last: map[uint32]*cdc.Shape{}, unpublished: map[uint32]bool{}, failed: map[uint32]string{}, refused: map[uint32]string{}}
-	w.adoption.Adopter, w.altered = cfg.Adopter, map[uint32]pglogrepl.LSN{}
+	w.adoption.Adopter, w.altered, w.followed = cfg.Adopter, map[uint32]pglogrepl.LSN{}, cfg.Followed
 	defer w.disconnect()
 	defer t.stopRecoveries()
 	for {
@@ -108,6 +111,7 @@ type watcher struct {
 	refused map[uint32]string
 
 	adoption adoption
+	followed bool // see WatchConfig
 }
 
 func (w *watcher) disconnect() {
@@ -172,7 +176,7 @@ func (w *watcher) tables(ctx context.Context) (states []TableState, err error) {
 		states = append(states, state)
 	}
 	if !slices.ContainsFunc(oids, func(oid uint32) bool { return w.failed[oid] != "" }) {
-		if err := w.checked.advance(ctx, w.pump.control, before.LSN); err != nil {
+		if err := w.checked.advance(ctx, w.pump.control, before.LSN, w.followed); err != nil {
 			return nil, err
 		}
 	}

@@ -149,7 +149,7 @@ func (w *watcher) reloadReason(table *row.Schema, was, now *cdc.Shape, forsaken 
 		return "it has another key", true
 	case forsaken != "":
 		return forsaken, mirror.MissedChanges(forsaken)
-	case r != nil && r.task.Compare && !w.canCompare(table, r.task):
+	case r != nil && r.task.Compare && !r.task.canCompare(w.mirror, table):
 		return r.task.Why, true
 	case was != nil && len(excludedSince(was.Definition, now.Definition)) > 0:
 		return "a column is now excluded; " + earlierValues, false

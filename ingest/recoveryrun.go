@@ -84,16 +84,9 @@ func (r *recoveryRun) compare(ctx context.Context, since pglogrepl.LSN) error {
 		}
 		c := &mirror.Comparison{Old: r.mirror, New: copied, OldTable: r.table, NewTable: r.table, Within: r.task.Scope.Contains}
 		return r.appendDifferences(ctx, c, func() bool {
-			return r.canCompare(r.table, r.task) && copied.Loaded(r.table.OID) && !copied.HasOtherKey(r.table)
+			return r.task.canCompare(r.mirror, r.table) && copied.Loaded(r.table.OID) && !copied.HasOtherKey(r.table)
 		})
 	})
-}
-
-// canCompare reports whether the mirror has the rows that the journal's readers know, under the table's current key. A
-// copy that a follower has loaded after the migration has the source's rows instead. canCompare needs no turn.
-func (t *Tables) canCompare(table *row.Schema, task recoveryTask) bool {
-	state, _, err := t.mirror.LoadState(table.OID)
-	return err == nil && state.Complete && state.LoadedAt == task.Load && state.CopiedAt <= task.Right && !t.mirror.HasOtherKey(table)
 }
 
 // resend appends the changes that make a consumer's copy equal to the mirror's table.

@@ -13,6 +13,8 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/row"
 )
 
 // keyRecovery and an OID are the key of a table's recoveryTask.
@@ -55,6 +57,13 @@ type recoveryTask struct {
 }
 
 func (r recoveryTask) followsGap() bool { return r.AfterGap || r.Announced }
+
+// canCompare reports whether a mirror has the rows that the journal's readers know, under the table's current key. A
+// copy that a follower has loaded after the migration has the source's rows instead.
+func (r recoveryTask) canCompare(m *mirror.Mirror, table *row.Schema) bool {
+	state, _, err := m.LoadState(table.OID)
+	return err == nil && state.Complete && state.LoadedAt == r.Load && state.CopiedAt <= r.Right && !m.HasOtherKey(table)
+}
 
 // after returns a task that also does the work of an unfinished one.
 func (r recoveryTask) after(old recoveryTask) recoveryTask {
@@ -117,4 +126,13 @@ func storedTasks(ctx context.Context, store control.Store) (map[uint32]recoveryT
 func Recovering(ctx context.Context, store control.Store) ([]uint32, error) {
 	tasks, err := storedTasks(ctx, store)
 	return slices.Sorted(maps.Keys(tasks)), err
+}
+
+// ComparesAll reports whether each of the tables has an unfinished comparison, and the mirror has the rows for it.
+func ComparesAll(ctx context.Context, store control.Store, m *mirror.Mirror, tables []*row.Schema) (bool, error) {
+	tasks, err := storedTasks(ctx, store)
+	return !slices.ContainsFunc(tables, func(table *row.Schema) bool {
+		task := tasks[table.OID]
+		return !task.Compare || !task.canCompare(m, table)
+	}), err
 }

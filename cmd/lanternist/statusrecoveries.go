@@ -28,9 +28,13 @@ func printRecoveries(w io.Writer, all []httpapi.Recovery) {
 
 // recoveryResult returns a text such as "3 differences (public.books 2, public.outbox 1)".
 func recoveryResult(r *httpapi.Recovery) string {
-	text := "no rows to compare"
-	if r.Compared {
-		text = output.Count(int(r.Differences), "difference", "differences")
+	text := output.Count(int(r.Differences), "difference", "differences")
+	switch {
+	case r.Compared:
+	case r.Differences > 0:
+		text = "some tables loaded again, " + text + " in the others"
+	default:
+		text = "tables loaded again"
 	}
 	if r.Repeated > 0 {
 		text += ", " + output.Count(int(r.Repeated), "row", "rows") + " sent again"

@@ -38,8 +38,12 @@ func (p *PendingGap) beginRecovery(ctx context.Context, s *Source, tables []*row
 	}
 	entry := recoverylog.Entry{Journal: s.stores.Journal.Identity(), Offset: s.stores.Journal.Head().Offset, Recovery: httpapi.Recovery{
 		Reasons: p.Info.Reasons, What: p.Info.What, From: p.Info.From, To: p.Info.To, Began: p.Info.Accepted, TablesTotal: len(tables),
-		Compared: p.Bridged && slices.ContainsFunc(tables, func(t *row.Schema) bool { return s.stores.Mirror.Loaded(t.OID) }),
 	}}
+	if p.Bridged {
+		if entry.Compared, err = ingest.ComparesAll(ctx, s.stores.Control, s.stores.Mirror, tables); err != nil {
+			return err
+		}
+	}
 	entry.WentBack = slices.ContainsFunc(p.Info.Reasons, isOfOtherHistory)
 	if entry.WentBack && p.SameDatabase {
 		if entry.LostFrom, err = lostFrom(ctx, s.Config(), p.Info.Before); err != nil {

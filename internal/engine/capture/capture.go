@@ -133,7 +133,9 @@ func (c *Capture) read(ctx context.Context, hooks Hooks) error {
 		if err := c.Tables.Start(ctx); err != nil {
 			return err
 		}
-		return c.Tables.Watch(ctx, ingest.WatchConfig{Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone, Adopter: hooks.Adopter})
+		return c.Tables.Watch(ctx, ingest.WatchConfig{
+			Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone, Adopter: hooks.Adopter, Followed: s.cfg.Cluster != nil,
+		})
 	})
 	g.Go(func() error {
 		return c.slots.run(ctx, s.PinnedConfig(), c.warnOfHolder, (&writeGuard{source: s, tables: c.Tables}).look)

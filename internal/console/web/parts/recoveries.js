@@ -9,7 +9,8 @@ const progress = (r) =>
   r.ended ? `took ${duration(secondsBetween(r.began, r.ended))}` : `${r.tables_done} of ${count(r.tables_total, "table")}`;
 
 function found({ compared, differences, repeated }) {
-  const text = compared ? count(differences, "difference") : "no rows to compare";
+  let text = count(differences, "difference");
+  if (!compared) text = differences ? `some tables loaded again, ${text} in the others` : "tables loaded again";
   return repeated ? `${text}, ${count(repeated, "row")} sent again` : text;
 }
 
