@@ -36,7 +36,7 @@ func (r *nodeReader) update(ctx context.Context) error {
 	}
 	api := startupConfig(now.cfg, r.version, r.settings.access.Control)
 	api.Embed = r.embedders.Query
-	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{Control: r.settings.store, API: api, Positions: r.front.Positions}, r.log)
+	reader, err := sinkreader.Open(now.cfg, sinkreader.Options{Control: r.settings.store, API: api, Positions: r.front.Positions, Reports: r.front.Reports}, r.log)
 	if err != nil {
 		return err
 	}

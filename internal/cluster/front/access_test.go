@@ -2,14 +2,17 @@ package front
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/accesstest"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // guardedNode is a node with the section access, and with its own keys and log.
@@ -63,7 +66,7 @@ func TestRoutesBetweenNodesNeedTokenAndInstance(t *testing.T) {
 	w := newWorld(t)
 	a, b := w.guardedNode("a"), w.guardedNode("b")
 	a.lead()
-	for _, path := range []string{positionsPath, ownPrefix + "/v1/views", strings.Replace(positionsPath, "internal", "%69nternal", 1)} {
+	for _, path := range []string{positionsPath, reportsPath, ownPrefix + "/v1/views", strings.Replace(positionsPath, "internal", "%69nternal", 1)} {
 		a.send("GET "+path, sentBy(accesstest.None, originHeader, "b", instanceHeader, "b")...).want(t, 401)
 		a.send("GET "+path, sentBy("admin", originHeader, "b", instanceHeader, "b")...).want(t, 403)
 		a.send("GET "+path, sentBy(accesstest.Token, originHeader, "b", instanceHeader, "guessed")...).want(t, 403)
@@ -115,4 +118,33 @@ func TestRefusingNodeIsNotReady(t *testing.T) {
 	a := w.node("a")
 	a.lead()
 	a.send("GET /readyz?for=reads").want(t, 503, "its keys differ")
+}
+
+func TestNodesShareReportsWhileNoneHoldsAView(t *testing.T) {
+	w := newWorld(t)
+	a, b, c := w.node("a"), w.node("b"), w.node("c")
+	report := func(age time.Duration) sinks {
+		at := time.Now().Add(-age)
+		return sinks{reports: map[string]httpapi.Position{"orders.cache": {Generation: 1, Time: at, Current: at}}}
+	}
+	newer := report(time.Minute)
+	a.front.SetReader(newer)
+	b.front.SetReader(report(time.Hour))
+	c.front.SetReader(sinks{})
+	devstack.Eventually(t, time.Minute, func() error {
+		want := newer.reports["orders.cache"].Current
+		if got := c.front.Reports(t.Context())["orders.cache"]; got.Current.After(want) || got.Current.Before(want.Add(-time.Minute)) {
+			return fmt.Errorf("the report is %+v, want one that is current at %s", got, want)
+		}
+		return nil
+	})
+}
+
+func TestRestrictedCallerGetsTheRefusalOfTheSinks(t *testing.T) {
+	const read = "GET /v1/views/orders/expired?wait=0s"
+	w := newWorld(t)
+	a := w.guardedNode("a")
+	a.front.SetReader(sinks{})
+	a.send(read, sentBy(accesstest.Claims)...).want(t, 503, "not composed")
+	a.send(read, sentBy("read")...).want(t, 504, "no node holds")
 }

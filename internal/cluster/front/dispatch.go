@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
-	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -36,7 +35,7 @@ func (f *Front) dispatch(w http.ResponseWriter, r *http.Request, to destination)
 		q.duty = f.dutyOfLatestJob(q)
 	}
 	s := f.state.Load()
-	if q.plain && f.readSinks(q, s) || f.try(q, s) {
+	if q.plain && f.readSinks(q, s, false) || f.try(q, s) {
 		return
 	}
 	if r.Pattern == subscriptionRoute { // it is not held: only the former holder had its ticket
@@ -55,7 +54,7 @@ func (f *Front) dispatch(w http.ResponseWriter, r *http.Request, to destination)
 		before := s
 		s = f.state.Load()
 		askSinks := q.plain && (s != before || pause == pauseMax)
-		if askSinks && f.readSinks(q, s) || f.try(q, s) {
+		if askSinks && f.readSinks(q, s, false) || f.try(q, s) {
 			return
 		}
 	}
@@ -122,6 +121,7 @@ func (f *Front) hold(q *request, s *state, pause time.Duration) bool {
 		f.giveUp(q, http.StatusServiceUnavailable, fmt.Sprintf("node %s is stopping", f.peers.self))
 	case q.write:
 		f.giveUp(q, http.StatusServiceUnavailable, q.why)
+	case q.plain && f.readSinks(q, f.state.Load(), q.isRestricted()): // the last attempt may have used up the wait
 	default:
 		f.giveUp(q, http.StatusGatewayTimeout, q.why)
 	}
@@ -142,7 +142,7 @@ func (f *Front) isClosing() bool {
 
 // giveUp answers a request that no node has run.
 func (f *Front) giveUp(q *request, status int, why string) {
-	if p := access.FromContext(q.r.Context()); p != nil && p.Restricted() { // the reason names nodes, addresses and views
+	if q.isRestricted() { // the reason names nodes, addresses and views
 		why = "no node can answer now"
 	}
 	switch {
@@ -162,7 +162,8 @@ func (f *Front) giveUp(q *request, status int, why string) {
 // readSinks answers a read from the sinks, unless this node's Server has the view. It reports false if the holder must
 // answer. The holder also answers a bad request while it is alive, because it may have a newer definition of the view.
 // A holder whose heartbeats fail reads the sinks like a follower, because its successor ends the Server's connections.
-func (f *Front) readSinks(q *request, s *state) bool {
+// With refusals, a 503 is an answer, too: it shows a restricted caller whether access.max_staleness is the reason.
+func (f *Front) readSinks(q *request, s *state, refusals bool) bool {
 	duty, h := q.target(s)
 	if s.reader == nil || duty == cluster.Source || s.serves(duty) && f.options.Member.Reachable() {
 		return false
@@ -173,6 +174,8 @@ func (f *Front) readSinks(q *request, s *state) bool {
 			return header.Get("Lanternist-Read-From") != "" // the view exists, and the document does not
 		case http.StatusUnprocessableEntity, http.StatusGone:
 			return !h.alive
+		case http.StatusServiceUnavailable:
+			return refusals
 		}
 		return status < http.StatusBadRequest
 	})

@@ -52,6 +52,8 @@ type Reader interface {
 	Unreadable(name string) string
 	// NeedsHolder reports whether a view is unreadable only because this node cannot compile its definition.
 	NeedsHolder(name string) bool
+	// Reports returns the last position that was reported for each projector. The caller must not change the map.
+	Reports() map[string]httpapi.Position
 }
 
 // Role is the role that a node's Server was made for.

@@ -357,6 +357,7 @@ func into[T any](t *testing.T, r reply) (v T) {
 type sinks struct {
 	unreadable  string
 	needsHolder bool
+	reports     map[string]httpapi.Position
 }
 
 func (sinks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -377,6 +378,8 @@ func (sinks) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (sinks) Views() ([]string, bool)    { return []string{"orders"}, true }
 func (s sinks) Unreadable(string) string { return s.unreadable }
 func (s sinks) NeedsHolder(string) bool  { return s.needsHolder }
+
+func (s sinks) Reports() map[string]httpapi.Position { return s.reports }
 
 func (s sinks) View(name string) *httpapi.View {
 	if name != "orders" || s.unreadable != "" {

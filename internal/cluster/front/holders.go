@@ -44,17 +44,20 @@ func (f *Front) AskHolders(ctx context.Context, path string) []httpapi.Answer {
 	if ctx.Value(ownKey{}) != nil {
 		return nil
 	}
-	return f.ask(ctx, ownPrefix+path, func(h holder) bool { return !h.self })
+	return f.ask(ctx, ownPrefix+path, func(h holder, duties []string) bool { return !h.self && len(duties) > 0 })
 }
 
-// ask sends a GET to the chosen nodes that are alive and hold a duty. The answers are ordered by node.
-func (f *Front) ask(ctx context.Context, path string, chosen func(holder) bool) []httpapi.Answer {
+// hasDuty chooses the nodes that are alive and hold a duty.
+func hasDuty(_ holder, duties []string) bool { return len(duties) > 0 }
+
+// ask sends a GET to the chosen nodes. The answers are ordered by node.
+func (f *Front) ask(ctx context.Context, path string, chosen func(h holder, duties []string) bool) []httpapi.Answer {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	s := f.state.Load()
 	var answers []httpapi.Answer
 	for _, name := range slices.Sorted(maps.Keys(s.nodes)) {
-		if duties := s.dutiesOf(name); len(duties) > 0 && chosen(s.nodes[name]) {
+		if duties := s.dutiesOf(name); chosen(s.nodes[name], duties) {
 			answers = append(answers, httpapi.Answer{Node: name, Views: viewsOfDuties(duties)})
 		}
 	}
@@ -130,7 +133,7 @@ func (f *Front) dutyOfLatestJob(q *request) string {
 	if q.origin == "" {
 		node = ""
 		var latest httpapi.Job
-		for _, answer := range f.ask(q.r.Context(), ownPrefix+"/v1/jobs", func(holder) bool { return true }) {
+		for _, answer := range f.ask(q.r.Context(), ownPrefix+"/v1/jobs", hasDuty) {
 			var body struct {
 				Jobs []httpapi.Job `json:"jobs"`
 			}

@@ -12,7 +12,10 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 )
 
-const positionsPath = InternalPath + "positions"
+const (
+	positionsPath = InternalPath + "positions"
+	reportsPath   = InternalPath + "reports"
+)
 
 // positionsBody is what a node's projectors have reached.
 type positionsBody struct {
@@ -30,26 +33,50 @@ type position struct {
 	Withholds  bool           `json:"withholds,omitempty"`
 }
 
+func encodePositions(all map[string]httpapi.Position) map[string]position {
+	encoded := map[string]position{}
+	for name, p := range all {
+		sent := position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Age: max(0, time.Since(p.Time)), Withholds: p.Withholds}
+		if !p.Current.IsZero() {
+			sent.CurrentAge = new(time.Since(p.Current))
+		}
+		encoded[name] = sent
+	}
+	return encoded
+}
+
 func (f *Front) servePositions(w http.ResponseWriter, _ *http.Request) {
 	s := f.state.Load()
-	body := positionsBody{Leading: s.leads(), Projectors: map[string]position{}}
+	var own map[string]httpapi.Position
 	if s.local != nil {
-		for name, p := range s.local.Positions() {
-			sent := position{Generation: p.Generation, Offset: p.Offset, LSN: p.LSN, Age: max(0, time.Since(p.Time)), Withholds: p.Withholds}
-			if !p.Current.IsZero() {
-				sent.CurrentAge = new(time.Since(p.Current))
-			}
-			body.Projectors[name] = sent
-		}
+		own = s.local.Positions()
 	}
-	writeJSON(w, body)
+	writeJSON(w, positionsBody{Leading: s.leads(), Projectors: encodePositions(own)})
+}
+
+func (f *Front) serveReports(w http.ResponseWriter, _ *http.Request) {
+	var reports map[string]httpapi.Position
+	if reader := f.state.Load().reader; reader != nil {
+		reports = reader.Reports()
+	}
+	writeJSON(w, positionsBody{Projectors: encodePositions(reports)})
 }
 
 // Positions returns what the projectors of all views have reached, by their names. It leaves out nodes that do not
 // answer.
 func (f *Front) Positions(ctx context.Context) map[string]httpapi.Position {
+	return f.askPositions(ctx, positionsPath, hasDuty)
+}
+
+// Reports returns the positions that holders have last reported to the other nodes.
+func (f *Front) Reports(ctx context.Context) map[string]httpapi.Position {
+	return f.askPositions(ctx, reportsPath, func(h holder, _ []string) bool { return h.alive && !h.self })
+}
+
+// askPositions returns the newest position of each projector among the answers of the chosen nodes.
+func (f *Front) askPositions(ctx context.Context, path string, chosen func(holder, []string) bool) map[string]httpapi.Position {
 	asked, all := time.Now(), map[string]httpapi.Position{}
-	for _, answer := range f.ask(ctx, positionsPath, func(holder) bool { return true }) {
+	for _, answer := range f.ask(ctx, path, chosen) {
 		var body positionsBody
 		err := answer.Err
 		if err == nil {
@@ -64,7 +91,9 @@ func (f *Front) Positions(ctx context.Context) map[string]httpapi.Position {
 			if p.CurrentAge != nil {
 				got.Current = asked.Add(-*p.CurrentAge)
 			}
-			all[name] = got
+			if !got.Time.Before(all[name].Time) {
+				all[name] = got
+			}
 		}
 	}
 	return all

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/access"
 )
 
 // request is a request on its way to the node that answers it.
@@ -61,6 +62,12 @@ func (f *Front) newRequest(w http.ResponseWriter, r *http.Request, to destinatio
 	}
 	q.until, q.hasWait = time.Now().Add(wait), q.hasWait && malformed == nil && len(query["wait"]) <= 1
 	return q
+}
+
+// isRestricted reports whether the caller is an end user.
+func (q *request) isRestricted() bool {
+	p := access.FromContext(q.r.Context())
+	return p != nil && p.Restricted()
 }
 
 // readBody reads the body, because the request may be sent later. The port has bounded its size and its time.

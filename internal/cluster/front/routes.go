@@ -97,6 +97,7 @@ func (f *Front) routes() *http.ServeMux {
 	}
 	mux.HandleFunc("GET /metrics", f.serveMetrics)
 	mux.HandleFunc("GET "+positionsPath, f.forNodes(f.servePositions))
+	mux.HandleFunc("GET "+reportsPath, f.forNodes(f.serveReports))
 	mux.HandleFunc("POST "+confirmPath, f.forNodes(f.serveConfirm))
 	for _, path := range ownPaths {
 		mux.HandleFunc("GET "+ownPrefix+path, f.forNodes(func(w http.ResponseWriter, r *http.Request) { f.serveOwn(w, r, path) }))

@@ -35,6 +35,9 @@ type Options struct {
 	API httpapi.Config
 	// Positions returns what the holders' projectors have reached. The staleness of answers is computed from it. Optional.
 	Positions func(context.Context) map[string]httpapi.Position
+	// Reports returns the positions that other readers know. A reader begins with them, because a view may have no holder
+	// at its start. Optional.
+	Reports func(context.Context) map[string]httpapi.Position
 	// Interval is how often the control store, the sinks and the holders are asked. Default 1s.
 	Interval time.Duration
 }
@@ -109,7 +112,10 @@ func (r *Reader) repeat(ctx context.Context, ask func(context.Context)) {
 
 // readPositions updates the positions of the holders. That of a holder that does not answer stays, and grows older.
 func (r *Reader) readPositions(ctx context.Context) {
-	known := maps.Clone(*r.positions.Load())
+	known := maps.Clone(r.Reports())
+	if len(known) == 0 && r.options.Reports != nil {
+		maps.Copy(known, r.options.Reports(ctx))
+	}
 	for name, p := range r.options.Positions(ctx) {
 		r.built.Store(name, p.Generation != 0)
 		if before := known[name]; p.Generation == before.Generation {
@@ -126,6 +132,9 @@ func (r *Reader) readPositions(ctx context.Context) {
 	}
 	r.positions.Store(&known)
 }
+
+// Reports returns the last position that was reported for each projector. The caller must not change the map.
+func (r *Reader) Reports() map[string]httpapi.Position { return *r.positions.Load() }
 
 // ServeHTTP answers a document, a lookup or a search without a token.
 func (r *Reader) ServeHTTP(w http.ResponseWriter, req *http.Request) {
