@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 )
@@ -67,22 +68,48 @@ func (l *Lobby) close() error {
 
 func (l *Lobby) serve(w http.ResponseWriter, r *http.Request) {
 	s, next := l.enter()
-	if s == nil && r.URL.Path != healthPath && r.URL.Path != l.cfg.Prefix+healthPath {
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(lobbyWait + l.http.WriteTimeout)) // fails only on a closed connection
-		select {
-		case <-next:
-			s, _ = l.enter()
-		case <-time.After(lobbyWait):
-		case <-r.Context().Done():
-		case <-l.ended.Done():
+	for {
+		if s == nil && r.URL.Path != healthPath && r.URL.Path != l.cfg.Prefix+healthPath {
+			s, next = l.await(w, r, next)
 		}
+		if s == nil {
+			l.starting.ServeHTTP(w, r)
+			return
+		}
+		if s.serveEntered(w, r) {
+			return
+		}
+		s = nil
 	}
-	if s == nil {
-		l.starting.ServeHTTP(w, r)
-		return
+}
+
+// await is enter after the next Server has begun. It returns nil if none does in time.
+func (l *Lobby) await(w http.ResponseWriter, r *http.Request, next <-chan struct{}) (*Server, <-chan struct{}) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(lobbyWait + l.http.WriteTimeout)) // fails only on a closed connection
+	select {
+	case <-next:
+		return l.enter()
+	case <-time.After(lobbyWait):
+	case <-r.Context().Done():
+	case <-l.ended.Done():
 	}
+	return nil, nil
+}
+
+// serveEntered serves a request after Lobby.enter. It reports false if the next Server must answer instead.
+func (s *Server) serveEntered(w http.ResponseWriter, r *http.Request) (answered bool) {
 	defer s.handlers.running.RUnlock()
-	serveUntil(s.handlers.ctx, s.handler, w, r)
+	if r.Method != http.MethodGet || !strings.HasPrefix(strings.TrimPrefix(r.URL.Path, s.cfg.Prefix), "/v1/views/") {
+		serveUntil(s.handlers.ctx, s.handler, w, r)
+		return true
+	}
+	answer := &leavable{ResponseWriter: w}
+	r = r.WithContext(context.WithValue(r.Context(), leavableKey{}, answer))
+	r.URL = new(*r.URL) // a Server changes the query
+	if serveUntil(s.handlers.ctx, s.handler, answer, r); answer.left {
+		clear(w.Header())
+	}
+	return !answer.left
 }
 
 // serveUntil cuts a request off when a context ends, even if its client neither sends nor reads.

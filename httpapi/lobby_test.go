@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 func TestLobbyHoldsRequestsForTheNextServer(t *testing.T) {
@@ -34,9 +35,35 @@ func TestLobbyHoldsRequestsForTheNextServer(t *testing.T) {
 		if health := ask(healthPath); len(held) != 0 || len(health) != 1 {
 			t.Errorf("%d answers for the status and %d for the health, want 0 and 1", len(held), len(health))
 		}
-		l.set(&Server{handler: answering(200), handlers: newHandlerGroup(t.Context())})
+		l.set(&Server{cfg: &Config{}, handler: answering(200), handlers: newHandlerGroup(t.Context())})
 		if status := <-held; status != 200 {
 			t.Errorf("status %d after the server has begun", status)
+		}
+	})
+}
+
+func TestLobbyRepeatsAReadThatAServerLeaves(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &Lobby{http: &http.Server{ReadHeaderTimeout: lobbyWait}, ended: t.Context(), next: make(chan struct{})}
+		begin := func(handler http.HandlerFunc) {
+			l.set(&Server{cfg: &Config{}, handler: handler, handlers: newHandlerGroup(t.Context())})
+		}
+		stopped, stop := context.WithCancel(t.Context())
+		stop()
+		begin(func(w http.ResponseWriter, r *http.Request) {
+			reader := &viewReader{view: &View{Patient: true}, views: &servedViews{cfg: &Config{ReadTimeout: time.Minute}, ending: stopped}, began: time.Now()}
+			if reader.awaitRepeat(r.Context(), problem(http.StatusServiceUnavailable, "lost").passesWithin(reopenPatience)) {
+				t.Error("a server that stops repeats the read itself")
+			}
+			Refuse(w, http.StatusServiceUnavailable, time.Second, "the sink has lost documents")
+		})
+		w := httptest.NewRecorder()
+		go l.serve(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/v1/views/orders/1", nil))
+		synctest.Wait()
+		begin(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") })
+		synctest.Wait()
+		if w.Code != http.StatusOK || w.Body.String() != "{}" || w.Header().Get("Retry-After") != "" {
+			t.Errorf("status %d with %v and %s", w.Code, w.Header(), w.Body)
 		}
 	})
 }

@@ -25,10 +25,15 @@ func (p *Problem) passesWithin(d time.Duration) *Problem {
 	return p
 }
 
-// awaitRepeat reports whether a failed read is repeated, and pauses before that.
+// awaitRepeat reports whether a failed read is repeated, and pauses before that. The projectors of a server that stops
+// open nothing more, so it leaves the read to its successor.
 func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem) bool {
 	spent := time.Since(r.began)
 	if !r.view.Patient || spent >= min(p.patience, r.views.cfg.ReadTimeout) {
+		return false
+	}
+	if r.views.isEnding() {
+		leaveToNextServer(ctx)
 		return false
 	}
 	return delay.For(ctx, min(max(spent/2, repeatPauseMin), repeatPauseMax)) == nil

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"fmt"
 	"log/slog"
 	"net/http"
@@ -20,14 +21,18 @@ type servedViews struct {
 	changed chan struct{}           // closed when the list is replaced; nil while no caller waits for that
 
 	cfg    *Config
-	clock  *sourceClock   // nil in a reader of the sinks
-	mirror *mirror.Mirror // nil in a reader of the sinks
+	clock  *sourceClock    // nil in a reader of the sinks
+	mirror *mirror.Mirror  // nil in a reader of the sinks
+	ending context.Context // as in Server; nil in a reader of the sinks
 	log    *slog.Logger
 	warned sync.Map // when each refusal of restricted reads was last logged
 
 	node      Node                    // nil without a cluster
 	elsewhere func(name string) *View // finds a view that runs in another process; may be nil
 }
+
+// isEnding reports whether the server has begun to stop.
+func (s *servedViews) isEnding() bool { return s.ending != nil && s.ending.Err() != nil }
 
 // all returns the views in the order in which they were added.
 func (s *servedViews) all() []*View {

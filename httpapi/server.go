@@ -186,6 +186,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 		s.consumers = &consumers.Set{}
 	}
 	s.ending, s.end = context.WithCancel(context.Background())
+	s.views.ending = s.ending
 	s.live = newStatusFeed(s, parts.Events)
 	if s.personal = parts.Personal; s.personal == nil {
 		s.personal = func(*row.Schema) []string { return nil }
