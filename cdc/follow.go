@@ -99,6 +99,9 @@ func (r *Reader) start(ctx context.Context, conn *pgconn.PgConn, catalog *pgx.Co
 	if err != nil {
 		return 0, err
 	}
+	if m.server, err = serverStart(ctx, catalog); err != nil {
+		return 0, err
+	}
 	// The stream starts at the last transaction, not after it. Receiving it again shows that the source still has what
 	// was read from it.
 	if err := startReplication(ctx, conn, r.cfg, at.CommitLSN); err != nil {

@@ -34,6 +34,10 @@ const (
 // errAdvance ends a stream so that its slot can be advanced.
 var errAdvance = errors.New("stream closed to advance the slot")
 
+// errOtherServer ends a stream whose server no longer gets the new connections, as when it shuts down after the promotion
+// of its standby.
+var errOtherServer = errors.New("the URL now leads to another server than that of the stream")
+
 // monitor queries the server beside one stream. It decides how acknowledged positions reach the slot, and finds out
 // whether the server holds changes back.
 //
@@ -44,6 +48,7 @@ type monitor struct {
 	*Reader
 	conn        *pgx.Conn // nil before the first query
 	sender      int       // process id of the stream on the server
+	server      time.Time // when the stream's server has started
 	application string    // application_name of the stream
 }
 
@@ -99,7 +104,7 @@ func (m *monitor) check(ctx context.Context) error {
 	position := m.feedback.position() // before the query: see monitor
 	o, err := m.observe(ctx)
 	if errors.Is(err, pgx.ErrNoRows) {
-		return nil // receiving reports why the stream has ended
+		return m.checkServer(ctx)
 	}
 	if err != nil {
 		return fmt.Errorf("read the state of replication: %w", err)
@@ -118,6 +123,25 @@ func (m *monitor) check(ctx context.Context) error {
 		return errAdvance
 	}
 	return nil
+}
+
+// checkServer returns errOtherServer unless the monitor is connected to the stream's server. If the stream has ended
+// there, receiving reports why.
+func (m *monitor) checkServer(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, m.cfg.ReceiveTimeout)
+	defer cancel()
+	started, err := serverStart(ctx, m.conn)
+	if err == nil && !started.Equal(m.server) {
+		return errOtherServer
+	}
+	return err
+}
+
+func serverStart(ctx context.Context, conn *pgx.Conn) (started time.Time, err error) {
+	if err := conn.QueryRow(ctx, `SELECT pg_postmaster_start_time()`).Scan(&started); err != nil {
+		return started, fmt.Errorf("read when the server has started: %w", err)
+	}
+	return started, nil
 }
 
 // observe runs monitorQuery. It replaces a lost connection once.
