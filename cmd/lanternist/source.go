@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
@@ -113,7 +112,11 @@ func (c *sourceAcceptGapCmd) Run(a *app) error {
 		fmt.Fprintln(a.stdout, ".\nAll tables are compared with the source at the next start.\nNext: lanternist run")
 		return nil
 	}
-	fmt.Fprintln(a.stdout, ".\nAll tables are loaded at the next start, and the views are built from them; until then readers see the old documents.\nNext: lanternist run")
+	views := "built from them"
+	if cfg.Source.Waits() {
+		views = "repaired"
+	}
+	fmt.Fprintf(a.stdout, ".\nAll tables are loaded at the next start, and the views are %s; until then readers see the old documents.\nNext: lanternist run\n", views)
 	return nil
 }
 
@@ -122,9 +125,8 @@ func acceptInDaemon(a *app, cfg *config.Config) error {
 	if err != nil {
 		return err
 	}
-	client.AwaitSource(a.ctx)
-	var gap httpapi.AcceptedGap
-	if err := client.Post(a.ctx, "/v1/source/accept-gap", &gap); err != nil {
+	gap, err := client.AcceptGap(a.ctx)
+	if err != nil {
 		return err
 	}
 	if !gap.Accepted {

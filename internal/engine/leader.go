@@ -45,7 +45,7 @@ type handOver struct {
 func (h *handOver) Error() string { return fmt.Sprintf("handing over to %s: %s", h.to, h.why) }
 
 // errReplaced is the cause with which a leader stops that has lost its duty.
-var errReplaced = fmt.Errorf("another node has taken over: %w", cluster.ErrFenced)
+var errReplaced = fmt.Errorf("this node has lost the duty of the leader: %w", cluster.ErrFenced)
 
 // lead runs the deployment until ctx ends, the lease is lost, the leader steps down, or a part fails. It always releases
 // the lease.

@@ -33,7 +33,8 @@ type sourceHost struct {
 	hasSlot, failover, synced, unready bool
 }
 
-// checkStandbys warns of each standby in source.url that would not have the slot after its promotion.
+// checkStandbys warns of each standby in source.url that would not have the slot after its promotion, and of a second
+// primary.
 func checkStandbys(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
 	conf, err := pgconnect.Parse(cfg.Source.URL.Renewable())
 	if err != nil {
@@ -45,6 +46,11 @@ func checkStandbys(ctx context.Context, cfg *config.Config) (problems []kind.Pro
 	}
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
+	if primaries := conf.Primaries(ctx); len(primaries) > 1 {
+		return []kind.Problem{{Where: "source", Code: "two-primaries", Warning: true,
+			What: "the hosts " + strings.Join(primaries, " and ") + " of source.url all accept writes, and the daemon uses the first one",
+			Fix:  "stop the former primary, or make it a standby"}}
+	}
 	hosts := make([]sourceHost, len(addresses))
 	var group sync.WaitGroup
 	for i, address := range addresses {

@@ -33,7 +33,8 @@ type DaemonIdentity struct {
 	} `json:"journal"`
 	Source struct {
 		Outage struct {
-			System string `json:"system"`
+			System  string   `json:"system"`
+			Reasons []string `json:"reasons"`
 		} `json:"outage"`
 	} `json:"source"`
 }
@@ -65,7 +66,8 @@ func (c *Client) Compare(ctx context.Context, it DaemonIdentity) error {
 		return nil
 	}
 	theirs, ours := it.Place(), placeOf(ctx, c.cfg, it)
-	if ours.system != "" && ours.system == it.Source.Outage.System { // the daemon waits for consent to that system
+	// The daemon may wait for consent to that system.
+	if outage := it.Source.Outage; ours.system != "" && ours.system == outage.System || slices.Contains(outage.Reasons, capture.StateCopied) {
 		theirs.system = ours.system
 	}
 	if ours.same(theirs) {

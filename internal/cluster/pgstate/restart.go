@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/cluster"
 )
@@ -18,14 +19,15 @@ import (
 type restarts struct {
 	watching atomic.Bool // set when a state with Config.Outlast is open
 	happened atomic.Bool
+	refusing atomic.Pointer[time.Time] // see State.RefusesCopy
 
 	mu     sync.Mutex
 	server string
+	tables string                  // the result of identifyTables
 	seen   map[string]cluster.Duty // with the highest term of each duty
 }
 
-const identifyServer = `SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), d.oid, f.tableoid)
-	FROM pg_database d, @.format f WHERE datname = current_database()`
+const identifyServer = `SELECT extract(epoch FROM pg_postmaster_start_time())::text, (` + identifyTables + `)`
 
 const endTerm = `INSERT INTO @.duties AS d VALUES ($1, $2::bigint + 1, '', '', $3)
 	ON CONFLICT (name) DO UPDATE SET term = excluded.term, node = '', instance = '', next = excluded.next WHERE d.term <= $2`
@@ -46,15 +48,20 @@ func (r *restarts) observe(duties []cluster.Duty) {
 
 // checkServer ends the terms that were seen on another server than that of a new connection.
 func (s *State) checkServer(ctx context.Context, c *connection) error {
-	var server string
-	if err := c.QueryRow(ctx, s.sql.in(identifyServer)).Scan(&server); err != nil {
+	var server, tables string
+	if err := c.QueryRow(ctx, s.sql.in(identifyServer)).Scan(&server, &tables); err != nil {
 		return fmt.Errorf("journal.url does not lead to the state: %w", err)
 	}
 	r := &s.restarts
 	r.mu.Lock()
-	was, seen := r.server, slices.Collect(maps.Values(r.seen))
+	was, known, seen := r.server, r.tables, slices.Collect(maps.Values(r.seen))
 	r.mu.Unlock()
-	if was == server {
+	if known != "" && known != tables {
+		if err := s.checkCopy(ctx, c, tables); err != nil {
+			return err
+		}
+	}
+	if r.refusing.Store(nil); was == server && known == tables {
 		return nil
 	}
 	for _, d := range seen {
@@ -69,10 +76,10 @@ func (s *State) checkServer(ctx context.Context, c *connection) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.server != server && was != "" {
+	if (r.server != server || r.tables != tables) && was != "" {
 		s.log.Warn("state database was restarted or replaced; all duties are taken again")
 	}
-	r.server = server
+	r.server, r.tables = server, tables
 	return nil
 }
 

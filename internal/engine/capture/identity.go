@@ -260,6 +260,12 @@ func (s *Source) explain(err error) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), explainTimeout)
 	defer cancel()
+	if s.waits && errors.Is(err, cdc.ErrSourceChanged) { // a state in the source may keep the rest waiting
+		if now, looking := cdc.Look(ctx, SourceConfig(s.cfg)); looking == nil {
+			s.system.Store(&now.SystemID)
+		}
+		s.setOutage(nil, err, nextRetry)
+	}
 	// A slot ahead of our journal is no loss if another process has journaled what is in between.
 	if other := s.stores.Journal.Alone(ctx); errors.Is(other, journal.ErrFenced) {
 		return fmt.Errorf("another process has taken this one's place: stop this one: %w; %w", other, err)

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/cluster/pgstate"
 )
 
 // outageWatch waits while the stream has ended or has not begun, and the rest of the daemon runs.
@@ -33,8 +34,21 @@ const outageEvery = time.Second
 
 const nextRetry = "nothing: the daemon keeps trying; if this lasts, run: lanternist check"
 
+// StateCopied is the reason of an outage in which journal.url leads to a restored dump of the state.
+const StateCopied = "state-copied"
+
 // Outage implements httpapi.Outages.
-func (w *outageWatch) Outage() *httpapi.Outage { return w.source.outage.Load() }
+func (w *outageWatch) Outage() *httpapi.Outage {
+	since := w.source.stores.RefusesStateCopy()
+	if since == nil {
+		return w.source.outage.Load()
+	}
+	// Without its state, the daemon cannot examine the source.
+	return &httpapi.Outage{
+		Since: since.UTC(), Reasons: []string{StateCopied}, What: []string{pgstate.ErrCopy.Error()},
+		Next: "correct journal.url or, if that database replaces the old one, run: " + identity.AcceptCommand,
+	}
+}
 
 // setOutage publishes why the source is not read. Either findings or failure may be nil. It logs only what is new.
 func (s *Source) setOutage(findings identity.Findings, failure error, next string) {

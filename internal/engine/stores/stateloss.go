@@ -2,6 +2,7 @@ package stores
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"time"
@@ -32,6 +33,25 @@ func AwaitState(ctx context.Context, cfg *config.Config) bool {
 	for CheckStateExists(cfg) != nil && delay.For(ctx, time.Second) == nil {
 	}
 	return ctx.Err() == nil
+}
+
+// RefusesStateCopy returns since when journal.url leads to a copy of the open state, or nil.
+func (s *Stores) RefusesStateCopy() *time.Time {
+	if state, ok := s.Backend.(*pgstate.State); ok {
+		return state.RefusesCopy()
+	}
+	return nil
+}
+
+// AcceptStateCopy lets running daemons continue with the state in Postgres to which journal.url leads now.
+func AcceptStateCopy(ctx context.Context, cfg *config.Config) error {
+	c := StateConfig(cfg)
+	c.Existing = true
+	state, err := pgstate.Open(ctx, c, quiet)
+	if err != nil {
+		return err
+	}
+	return errors.Join(state.AcceptCopy(ctx), state.Close())
 }
 
 // StateRestarted reports whether a daemon without a cluster has lost its duty because the state's server was restarted
