@@ -8,16 +8,18 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/journal"
 )
 
-// checkIdentity adds the differences between source and stored identity. It does nothing if nothing has run before, or
-// while a daemon runs, which compares them itself. Its problems with the slot replace those that were found without the
-// stored identity.
+// checkIdentity adds the differences between source and stored identity. It does nothing if nothing has run before.
+// A running daemon compares them itself, and is asked for the result. Problems with the slot replace those that were
+// found without the stored identity.
 func checkIdentity(ctx context.Context, cfg *config.Config, problems []kind.Problem) []kind.Problem {
 	if !stores.AnyExist(cfg) {
 		return problems
@@ -27,7 +29,7 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []kind.Prob
 	report, err := capture.Examine(ctx, cfg)
 	switch {
 	case errors.Is(err, control.ErrLocked):
-		return problems
+		return append(problems, outageProblems(ctx, cfg)...)
 	case cfg.Journal.InPostgres() && (errors.Is(err, stores.ErrNothingStored) || errors.Is(err, journal.ErrUnreachable)):
 		return problems // see checkState
 	case err != nil && len(problems) > 0:
@@ -49,6 +51,25 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []kind.Prob
 	}
 	if report.Pending {
 		problems = append(problems, kind.Problem{Where: "identity", What: "a gap was accepted and is not finished", Fix: "lanternist run", Warning: true})
+	}
+	return problems
+}
+
+// outageProblems returns why a running daemon does not read the source. An outage that needs no person is a warning.
+func outageProblems(ctx context.Context, cfg *config.Config) (problems []kind.Problem) {
+	var status httpapi.Status
+	client, err := remote.NewClient(cfg)
+	if err == nil {
+		err = client.Get(ctx, "/v1/status", nil, &status)
+	}
+	outage := status.Source.Outage
+	if err != nil || outage == nil {
+		return nil // checkDaemon reports a daemon that does not answer
+	}
+	for i, code := range outage.Reasons[:min(len(outage.Reasons), len(outage.What))] {
+		problems = append(problems, kind.Problem{
+			Where: "identity", What: code + ": " + outage.What[i], Fix: outage.Next, Warning: strings.HasPrefix(outage.Next, "nothing"), Code: code,
+		})
 	}
 	return problems
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/kind"
@@ -19,19 +20,19 @@ import (
 func checkOwners(ctx context.Context, cfg *config.Config, compiled []*views.View) []kind.Problem {
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	running := sync.OnceValue(func() []projectors.Status { return runningProjectors(ctx, cfg) })
+	running := sync.OnceValue(func() []httpapi.ProjectorStatus { return runningProjectors(ctx, cfg) })
 	return engine.CheckOwners(ctx, cfg, compiled, func(projector string) bool {
-		return slices.ContainsFunc(running(), func(s projectors.Status) bool {
+		return slices.ContainsFunc(running(), func(s httpapi.ProjectorStatus) bool {
 			return s.Projector == projector && s.Generation != 0 && s.State != projectors.StateStopped
 		})
 	})
 }
 
 // runningProjectors returns the projectors of this configuration's daemon, or nil if it does not answer.
-func runningProjectors(ctx context.Context, cfg *config.Config) []projectors.Status {
+func runningProjectors(ctx context.Context, cfg *config.Config) []httpapi.ProjectorStatus {
 	var status struct {
 		remote.DaemonIdentity
-		Projectors []projectors.Status `json:"projectors"`
+		Projectors []httpapi.ProjectorStatus `json:"projectors"`
 	}
 	client, err := remote.NewClient(cfg)
 	if err != nil || client.Send(ctx, http.MethodGet, "/v1/status", &status) != nil || client.Compare(ctx, status.DaemonIdentity) != nil {
