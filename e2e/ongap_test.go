@@ -139,6 +139,12 @@ func (c gapCluster) wantEvents(want ...string) {
 	}
 }
 
+// awaitCheck waits until the leader has recorded a check of the catalog after all loads so far.
+func (c gapCluster) awaitCheck() {
+	c.t.Helper()
+	c.awaitRows(1, "lanternist_state.control WHERE CASE WHEN key = 'ingest/checked'::bytea THEN convert_from(value, 'UTF8')::pg_lsn >= '"+c.position()+"' END")
+}
+
 // wantHealed checks that the views equal the source in their first generations.
 func (c gapCluster) wantHealed() {
 	c.t.Helper()
@@ -164,14 +170,34 @@ func TestLostSlotIsRecovered(t *testing.T) {
 	c.wantEvents("waiting", "gap", "missed")
 }
 
+// A fast shutdown ends all sessions but the stream, which then waits for the reader.
+func TestStreamLeavesAFormerPrimary(t *testing.T) {
+	t.Parallel()
+	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	standby := primary.Standby(t)
+	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover", database: primary.Database(), backend: onJetStream})
+	c.awaitRows(1, "pg_stat_replication WHERE application_name = 'walreceiver' AND flush_lsn >= '"+c.position()+"'")
+	standby.Promote()
+	former := c.database
+	c.moveTo(standby)
+	former.Exec(`SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+		WHERE backend_type = 'client backend' AND application_name LIKE 'lanternist%' AND pid <> pg_backend_pid()`)
+	c.database.Exec("DELETE FROM books WHERE id = 3")
+	c.awaitRecovery(1)
+	c.reach()
+	c.compare(booksTruth)
+}
+
 func TestClusterWaitsAtAGap(t *testing.T) {
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{onGap: "wait"})
 	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
 	c.want(t, 0, "no gap", "source", "accept-gap")
+	c.awaitCheck()
 	c.withoutSource(c.loseSlot)
 	c.awaitOutage("slot-missing", "accept-gap")
-	former := c.leader()
+	c.follower().want(t, 2, "slot-missing", "check")
+	former, copier := c.leader(), c.follower()
 	former.stop()
 	former.start().ready()
 	stop := c.keepReading()
@@ -180,12 +206,15 @@ func TestClusterWaitsAtAGap(t *testing.T) {
 	if a, err := c.ask(http.MethodGet, "/v1/views/book/1", url.Values{"after": {"0/1"}, "wait": {"0s"}}); a.status < http.StatusInternalServerError {
 		t.Errorf("a token gets the status %d: %v", a.status, err)
 	}
-	c.stepDownTo(former) // a mirror that was copied since the last stored check would be loaded again
+	c.stepDownTo(copier)
 	c.awaitOutage("slot-missing", "accept-gap")
 	c.follower().want(t, 0, "Accepted", "source", "accept-gap")
 	c.wantHealed()
 	stop()
 	c.wantEvents("gap", "missed")
+	if r := c.awaitRecovery(1); !r.Compared || r.Differences != 3 {
+		t.Errorf("the recovery is %+v", r)
+	}
 }
 
 func TestStartWithoutTheSource(t *testing.T) {
@@ -311,4 +340,36 @@ func TestRecoveryLeavesAnotherDatabaseAlone(t *testing.T) {
 	c.send("later")
 	c.wantHealed()
 	c.wantEvents("waiting", "later")
+}
+
+func TestFormerPrimaryIsNoRestore(t *testing.T) {
+	t.Parallel()
+	former := devstack.PostgresServer(t, devstack.PostgresOptions{})
+	database := former.Database()
+	promoted := former.Standby(t)
+	c := gapCluster{installBooks(t, clusterOptions{alone: true, onGap: "recover", database: database, backend: onJetStream})}
+	c.awaitRows(1, "pg_stat_replication WHERE application_name = 'walreceiver' AND flush_lsn >= '"+c.position()+"'")
+	promoted.Promote()
+	c.moveTo(promoted)
+	c.start()
+	c.database.Exec("DELETE FROM books WHERE id = 3")
+	c.reach()
+
+	// The URL names the former primary first.
+	n := c.nodes[0]
+	n.stop()
+	first, err := url.Parse(former.URL())
+	check(t, err)
+	n.environment = append(n.environment, "DATABASE_URL="+strings.Replace(c.database.URL(), "@", "@"+first.Host+",", 1))
+	n.start()
+	c.awaitOutage("source-diverged", "stop the former primary")
+	if a, err := c.ask(http.MethodGet, "/v1/views/book/3", nil); a.status != http.StatusNotFound {
+		t.Errorf("a deleted book has the status %d: %v", a.status, err)
+	}
+	check(t, former.Stop(t.Context()))
+	c.wantHealed()
+	var s httpapi.Status
+	if check(t, c.get("/v1/status", &s)); len(s.Recoveries) > 0 {
+		t.Errorf("the recoveries are %+v", s.Recoveries)
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/migrations"
+	"github.com/lanternist/lanternist/projectors"
 )
 
 const tripProcess = `process: trip
@@ -69,7 +70,7 @@ func (c trips) store(eventType string, trip int) {
 	c.database.Exec(fmt.Sprintf(`SELECT lanternist.append('desk-%d', -1, '[{"type": "%s", "data": {"id": %[1]d}}]')`, trip, eventType))
 }
 
-func (c trips) awaitRows(want int, from string) {
+func (c gapCluster) awaitRows(want int, from string) {
 	c.t.Helper()
 	conn := c.database.Conn(c.t.Context())
 	devstack.Eventually(c.t, reachWithin, func() error {
@@ -87,23 +88,6 @@ func (c trips) wantEnded(n int) {
 	c.awaitRows(n, fmt.Sprintf("(SELECT FROM effects WHERE job <= %d GROUP BY job) j", n))
 	c.awaitRows(0, "lanternist.instances")
 	c.awaitRows(n, "effects")
-}
-
-// wantDelivered acknowledges the messages of a queue until each of the types has arrived.
-func (c trips) wantDelivered(queue string, types ...string) {
-	c.t.Helper()
-	q := c.api().Queue(queue)
-	devstack.Eventually(c.t, reachWithin, func() error {
-		messages, err := q.Pull(c.t.Context(), lanternist.PullOptions{Limit: 100})
-		for _, m := range messages {
-			types = slices.DeleteFunc(types, func(wanted string) bool { return wanted == m.Event.Type })
-			err = errors.Join(err, q.Ack(c.t.Context(), m))
-		}
-		if len(types) > 0 {
-			return errors.Join(err, fmt.Errorf("queue %s has not delivered %q", queue, types))
-		}
-		return err
-	})
 }
 
 // awaitRecovery returns the recovery with a number when it is done.
@@ -153,7 +137,7 @@ func TestSagasAfterLostCommits(t *testing.T) {
 		c.post(5, "trip.paid", 3) // the comparison finds it before the start
 	})
 	c.awaitRecovery(1)
-	c.wantDelivered("work", "letter.same_id", "letter.same_version")
+	c.takeUntil("work", "same_id", "same_version")
 	c.wantEnded(3)
 }
 
@@ -183,8 +167,8 @@ func TestGapWithoutOldRowsRepeatsEvents(t *testing.T) {
 			if r := c.awaitRecovery(1); r.Compared || !slices.Contains(r.Tables, httpapi.RecoveredTable{Table: "public.letters", Changes: 3, Repeated: true}) {
 				t.Errorf("the recovery is %+v", r)
 			}
-			c.wantDelivered("work", "letter.posted", "letter.stored")
-			c.wantDelivered("copy", "jobs.truncated", "jobs.created")
+			c.takeUntil("work", "posted", "stored")
+			c.takeUntil("copy", "jobs.truncated", "jobs.created")
 			c.wantEnded(1)
 		})
 	}
@@ -198,6 +182,16 @@ func TestSagasOutlastTheSource(t *testing.T) {
 	c.withoutSource(func() {
 		n.start()
 		c.awaitOutage("source-unavailable", "nothing")
+		devstack.Eventually(t, reachWithin, func() error {
+			var s httpapi.Status
+			err := c.get("/v1/status", &s)
+			if !slices.ContainsFunc(s.Projectors, func(p httpapi.ProjectorStatus) bool {
+				return p.Projector == "process.trip" && p.State == projectors.StateRetrying && p.Error != ""
+			}) {
+				return errors.Join(err, fmt.Errorf("the process is not retrying: %+v", s.Projectors))
+			}
+			return nil
+		})
 		c.post(1, "trip.booked", 1)
 	})
 	c.awaitRows(1, "effects")
@@ -235,6 +229,7 @@ func TestRecoveryIsShownByEveryNode(t *testing.T) {
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{onGap: "recover"})
 	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
+	c.awaitCheck()
 	c.withoutSource(c.loseSlot)
 	c.awaitRecovery(1)
 	former := c.leader()

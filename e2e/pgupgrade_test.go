@@ -51,6 +51,9 @@ func TestPreparedUpgradeKeepsSlotAndEvents(t *testing.T) {
 		t.Errorf("the events had the ids %q, and now have %q", before, after)
 	}
 	c.wantEvents("waiting", "later")
+	if _, stdout, stderr := c.run("check"); stdout == "" || strings.Contains(stdout+stderr, "another deployment") {
+		t.Errorf("check does not know the deployment's earlier name: %s%s", stdout, stderr)
+	}
 }
 
 func TestPreparedUpgradeSkipsNoChange(t *testing.T) {

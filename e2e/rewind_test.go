@@ -17,10 +17,11 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 )
 
-// takeUntil acknowledges messages until each wanted type has arrived. It returns all received types in order.
-func (c gapCluster) takeUntil(want ...string) (got []string) {
+// takeUntil acknowledges the messages of a queue until each wanted type has arrived. It returns all received types in
+// order. Types are given without the prefix "letter.".
+func (c gapCluster) takeUntil(queue string, want ...string) (got []string) {
 	c.t.Helper()
-	q := c.api().Queue("work")
+	q := c.api().Queue(queue)
 	devstack.Eventually(c.t, reachWithin, func() error {
 		messages, err := q.Pull(c.t.Context(), lanternist.PullOptions{Limit: 1})
 		if err == nil && len(messages) > 0 {
@@ -37,7 +38,7 @@ func (c gapCluster) takeUntil(want ...string) (got []string) {
 // wantSurvivors checks the queue and the views after a gap. The test sends the letter "missed" during that gap.
 func (c gapCluster) wantSurvivors() {
 	c.t.Helper()
-	if got := c.takeUntil("gap", "missed"); !slices.Equal(got[:2], []string{"waiting", "gap"}) {
+	if got := c.takeUntil("work", "gap", "missed"); !slices.Equal(got[:2], []string{"waiting", "gap"}) {
 		c.t.Errorf("the queue has delivered %q", got)
 	}
 	c.reach()
@@ -123,7 +124,7 @@ func TestJournalContinuesInARestoredDump(t *testing.T) {
 		c.database.Exec("DELETE FROM books WHERE id = 5")
 		c.send("missed")
 	})
-	c.awaitOutage("source-other-database", "accept-gap")
+	c.awaitOutage("state-copied", "accept-gap")
 	c.want(t, 0, "Accepted", "source", "accept-gap")
 	c.wantSurvivors()
 }
@@ -155,7 +156,7 @@ func TestEmptyDatabaseGetsNoState(t *testing.T) {
 	lead(right.URL())
 	c.send("later")
 	c.wantHealed()
-	c.takeUntil("waiting", "later")
+	c.takeUntil("work", "waiting", "later")
 	conn, err := pgx.Connect(t.Context(), address)
 	check(t, err)
 	defer conn.Close(t.Context())

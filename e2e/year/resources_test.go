@@ -36,7 +36,9 @@ func (y *world) measure() Resources {
 	}
 	median := func(values [samples]int) int { slices.Sort(values[:]); return values[samples/2] }
 	used := Resources{median(memory), median(goroutines), median(files), median(connections)}
-	y.logf("the nodes use %+v", used)
+	sessions, err := y.admin.pairs("SELECT application_name, count(*)::text FROM pg_stat_activity WHERE usename = 'shop' GROUP BY 1")
+	y.must(err)
+	y.logf("the nodes use %+v, with the sessions %v", used, sessions)
 	return used
 }
 
