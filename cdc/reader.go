@@ -155,7 +155,7 @@ func (r *Reader) Run(ctx context.Context, from Start, deliver func(context.Conte
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if lacksPublication(err, r.cfg) {
+		if LacksPublication(err, r.cfg) {
 			return fmt.Errorf("%s: %w\nfix: %s", slotOrderProblem(r.cfg), err, slotOrderFix(r.cfg))
 		}
 		if !retryable(err) {

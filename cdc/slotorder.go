@@ -38,7 +38,7 @@ func (p *preflight) slotOrder(ctx context.Context, slot *Slot) error {
 	err = decodeCopy(ctx, p.conn, p.cfg)
 	refusal, refused := errors.AsType[*pgconn.PgError](err)
 	switch {
-	case lacksPublication(err, p.cfg):
+	case LacksPublication(err, p.cfg):
 		p.block("slot-before-publication", slotOrderProblem(p.cfg), slotOrderFix(p.cfg))
 	case refused && !p.conn.IsClosed():
 		p.note("slot-before-publication", fmt.Sprintf("replication slot %s may be older than publication %s, and a trial to read it failed: %s", slot.Name, p.cfg.Publication, refusal.Message),
@@ -68,8 +68,8 @@ func decodeCopy(ctx context.Context, conn *pgx.Conn, cfg Config) error {
 	return errors.Join(err, dropping)
 }
 
-// lacksPublication reports whether decoding failed because the publication did not exist at the time of a change.
-func lacksPublication(err error, cfg Config) bool {
+// LacksPublication reports whether decoding failed because the publication did not exist at the time of a change.
+func LacksPublication(err error, cfg Config) bool {
 	refusal, ok := errors.AsType[*pgconn.PgError](err)
 	return ok && refusal.Code == "42704" && strings.Contains(refusal.Message, cfg.Publication)
 }

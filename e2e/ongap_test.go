@@ -373,3 +373,15 @@ func TestFormerPrimaryIsNoRestore(t *testing.T) {
 		t.Errorf("the recoveries are %+v", s.Recoveries)
 	}
 }
+
+func TestDroppedPublicationIsAnOutage(t *testing.T) {
+	t.Parallel()
+	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover"})
+	stop := c.keepReading()
+	c.database.Exec(`DO $$ BEGIN EXECUTE format('DROP PUBLICATION %I', (SELECT pubname FROM pg_publication)); END $$`)
+	c.database.Exec("DELETE FROM books WHERE id = 3")
+	c.awaitOutage("publication-missing", "accept-gap")
+	c.want(t, 0, "Accepted", "source", "accept-gap")
+	c.wantHealed()
+	stop()
+}

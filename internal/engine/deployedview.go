@@ -92,8 +92,8 @@ func (v deployedView) shows(def *views.View) bool {
 
 // follows reports whether all projectors that are to stay follow a definition.
 func (v deployedView) follows(def *views.View) bool {
-	return !slices.ContainsFunc(v.projectors, func(p *runner) bool { return v.wants(p) && !p.follows(def) })
+	return !slices.ContainsFunc(v.projectors, func(p *runner) bool { return v.wants(p) && !follows(p, def) })
 }
 
 // needsBuild reports whether a generation must be built before a projector follows the wanted view.
-func (v deployedView) needsBuild(p *runner) bool { return !p.follows(v.wanted) || p.again.Load() }
+func (v deployedView) needsBuild(p *runner) bool { return !follows(p, v.wanted) || p.again.Load() }

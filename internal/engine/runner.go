@@ -91,8 +91,8 @@ func (p *runner) Status() projectors.Status {
 	return s
 }
 
-// follows reports whether the live generation has a definition, and a rebuild would use it, too.
-func (p *runner) follows(v *views.View) bool { return p.view().Same(v) && p.Configured().View.Same(v) }
+// follows reports whether a runner's live generation has a definition, and a rebuild would use it, too.
+func follows(p *runner, v *views.View) bool { return p.view().Same(v) && p.Configured().View.Same(v) }
 
 // Rebuild is projectors.Runner.Rebuild as a step of reconcile.
 func (p *runner) Rebuild(ctx context.Context, progress projectors.Progress) error {

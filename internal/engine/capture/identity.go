@@ -249,7 +249,7 @@ const explainTimeout = 20 * time.Second
 
 // explain adds what differs from the record, and what a person can do about it, to an error of the stream.
 func (s *Source) explain(err error) error {
-	about := false
+	about := s.waits && cdc.LacksPublication(err, s.Config())
 	for _, one := range []error{
 		cdc.ErrSlotMissing, cdc.ErrSlotAhead, cdc.ErrSlotLost, cdc.ErrSourceChanged, cdc.ErrPublicationChanged,
 	} {

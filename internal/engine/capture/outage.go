@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,6 +35,9 @@ const outageEvery = time.Second
 
 const nextRetry = "nothing: the daemon keeps trying; if this lasts, run: lanternist check"
 
+// unusableError has problems of the source that do not end by themselves.
+type unusableError struct{ error }
+
 // StateCopied is the reason of an outage in which journal.url leads to a restored dump of the state.
 const StateCopied = "state-copied"
 
@@ -54,7 +58,7 @@ func (w *outageWatch) Outage() *httpapi.Outage {
 func (s *Source) setOutage(findings identity.Findings, failure error, next string) {
 	now := &httpapi.Outage{Since: time.Now().UTC(), Next: next}
 	if now.Reasons, now.What = describeFindings(findings); failure != nil {
-		now.Reasons, now.What = append(now.Reasons, "source-unavailable"), append(now.What, failure.Error())
+		now.Reasons, now.What = append(now.Reasons, "source-unavailable"), append(now.What, strings.Join(strings.Fields(failure.Error()), " "))
 	}
 	if system := s.system.Load(); system != nil {
 		now.System = *system
@@ -90,6 +94,8 @@ func (w *outageWatch) awaitSource(ctx context.Context) error {
 		findings, next, err := w.tryToResume(ctx)
 		switch {
 		case ctx.Err() != nil:
+		case errors.As(err, new(unusableError)):
+			w.source.setOutage(findings, err, "correct these problems; the daemon then continues")
 		case err != nil:
 			w.source.setOutage(findings, err, nextRetry)
 		case next != "":
@@ -178,7 +184,10 @@ func (w *outageWatch) checkUsable(ctx context.Context, e *examination) (err erro
 	if err != nil {
 		return fmt.Errorf("look at the source: %w", err)
 	}
-	return problemsBesideIdentity(report)
+	if err = problemsBesideIdentity(report); err != nil && !isTemporary(report.Without(AboutIdentity...)) {
+		return unusableError{err}
+	}
+	return err
 }
 
 // accept stores the gap of an examination.

@@ -14,7 +14,7 @@ import (
 //
 // It discards the mirror. That may have rows whose commits have survived, but whose events were lost before their
 // delivery. A comparison would not find them, so consumers get all rows again.
-type rewinder struct{ *Source }
+type rewinder struct{ source *Source }
 
 // How many batches are skipped beyond the last one that is known. A writer's mirror lacks at most the batch that was
 // being appended. Other mirrors, and the checkpoints in sinks, may be seconds behind.
@@ -26,21 +26,21 @@ const (
 // notice begins a rewind if a state in Postgres has gone back, or may have. It then updates facts.
 func (r rewinder) notice(ctx context.Context, facts *identity.Facts) error {
 	record := facts.Record
-	if !r.cfg.Source.Waits() || !r.cfg.Journal.InPostgres() || record == nil || record.Journal.ID == "" || record.Journal.ID != facts.Journal.ID {
+	if !r.source.cfg.Source.Waits() || !r.source.cfg.Journal.InPostgres() || record == nil || record.Journal.ID == "" || record.Journal.ID != facts.Journal.ID {
 		return nil
 	}
 	seen := record.Journal.Head
 	if facts.Mirror.Journal == facts.Journal.ID {
 		seen = max(seen, facts.Mirror.Offset)
 	}
-	roster, err := r.stores.Backend.Roster(ctx)
+	roster, err := r.source.stores.Backend.Roster(ctx)
 	if err != nil {
 		return err
 	}
 	for _, n := range roster.Nodes {
 		seen = max(seen, n.Needs)
 	}
-	pending, err := readPending(ctx, r.stores.Control)
+	pending, err := readPending(ctx, r.source.stores.Control)
 	if err != nil {
 		return err
 	}
@@ -54,13 +54,13 @@ func (r rewinder) notice(ctx context.Context, facts *identity.Facts) error {
 	if isWriter && seen == facts.Mirror.Offset {
 		margin = marginOfWriter
 	}
-	if err := r.stores.Control.Delete(ctx, keyPending); err != nil { // its slot may begin before what the mirror has seen
+	if err := r.source.stores.Control.Delete(ctx, keyPending); err != nil { // its slot may begin before what the mirror has seen
 		return fmt.Errorf("end accepted gap: %w", err)
 	}
 	if err := r.begin(ctx, &facts.Rewind, head, max(head, seen.Sequence())+margin); err != nil {
 		return err
 	}
-	facts.Mirror, err = mirrorFacts(r.cfg, r.stores.Mirror)
+	facts.Mirror, err = mirrorFacts(r.source.cfg, r.source.stores.Mirror)
 	return err
 }
 
@@ -69,25 +69,25 @@ func (r rewinder) begin(ctx context.Context, rewind *identity.Rewind, from, to u
 	if !rewind.Open {
 		rewind.Open, rewind.From = true, from
 	}
-	progress, _ := r.stores.Mirror.Progress()
+	progress, _ := r.source.stores.Mirror.Progress()
 	rewind.To, rewind.Reached = max(rewind.To, to), max(rewind.Reached, progress.LSN)
-	if err := rewind.Write(ctx, r.stores.Control); err != nil {
+	if err := rewind.Write(ctx, r.source.stores.Control); err != nil {
 		return err
 	}
 	faultpoint.Hit("rewind", "stored")
-	return renewMirror(r.stores, r.log, whyRewound)
+	return renewMirror(r.source.stores, r.source.log, whyRewound)
 }
 
 // skip moves the open journal beyond everything that a reader may have seen. seen asks the sinks.
 func (r rewinder) skip(ctx context.Context, seen func() event.Offset) error {
-	open := r.stores
+	open := r.source.stores
 	rewind, err := identity.ReadRewind(ctx, open.Control, open.Journal.Identity())
 	if err != nil {
 		return err
 	}
 	head := open.Journal.Head().Offset.Sequence()
-	promoted := r.cfg.Journal.InPostgres() && r.findings.Has(identity.SourcePromoted)
-	if r.cfg.Source.Waits() && (head < rewind.To || r.Gap != nil && !r.Gap.Anew || promoted) {
+	promoted := r.source.cfg.Journal.InPostgres() && r.source.findings.Has(identity.SourcePromoted)
+	if r.source.cfg.Source.Waits() && (head < rewind.To || r.source.Gap != nil && !r.source.Gap.Anew || promoted) {
 		if highest := max(seen().Sequence(), r.lastArchived()); highest > max(head, rewind.To) {
 			if err := r.begin(ctx, &rewind, head, highest+marginOfOthers); err != nil {
 				return err
@@ -102,9 +102,9 @@ func (r rewinder) skip(ctx context.Context, seen func() event.Offset) error {
 			return err
 		}
 		faultpoint.Hit("rewind", "skipped")
-		r.log.Warn("offsets skipped, because the journal may have lost them", "from", head+1, "to", rewind.To)
+		r.source.log.Warn("offsets skipped, because the journal may have lost them", "from", head+1, "to", rewind.To)
 	}
-	if rewind.Open && r.Gap == nil && !r.isDetached() {
+	if rewind.Open && r.source.Gap == nil && !r.source.isDetached() {
 		return fmt.Errorf("a sink has seen more than the journal: %w", ErrResumable)
 	}
 	return nil
@@ -112,7 +112,7 @@ func (r rewinder) skip(ctx context.Context, seen func() event.Offset) error {
 
 // lastArchived returns the archive's last batch, or 0 if that is not known.
 func (r rewinder) lastArchived() uint64 {
-	if a := r.stores.Archiving.Archive; a != nil {
+	if a := r.source.stores.Archiving.Archive; a != nil {
 		if span, err := a.Range(); err == nil { // the start has logged an error
 			return span.Last
 		}
@@ -122,14 +122,14 @@ func (r rewinder) lastArchived() uint64 {
 
 // settle ends a rewind, and records the writer. The journal has the gap, if one was accepted.
 func (r rewinder) settle(ctx context.Context) error {
-	was, err := identity.ReadRewind(ctx, r.stores.Control, r.stores.Journal.Identity())
-	if err != nil || r.isDetached() || !was.Open && !r.cfg.Journal.InPostgres() {
+	was, err := identity.ReadRewind(ctx, r.source.stores.Control, r.source.stores.Journal.Identity())
+	if err != nil || r.source.isDetached() || !was.Open && !r.source.cfg.Journal.InPostgres() {
 		return err
 	}
 	now := was
 	now.Open, now.Reached = false, 0
-	if now.Writer, err = r.stores.Mirror.Identity(); err != nil || now == was {
+	if now.Writer, err = r.source.stores.Mirror.Identity(); err != nil || now == was {
 		return err
 	}
-	return now.Write(ctx, r.stores.Control)
+	return now.Write(ctx, r.source.stores.Control)
 }
