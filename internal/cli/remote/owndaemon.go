@@ -37,6 +37,15 @@ type DaemonIdentity struct {
 			Reasons []string `json:"reasons"`
 		} `json:"outage"`
 	} `json:"source"`
+	Cluster *struct {
+		Reachable bool `json:"reachable"`
+	} `json:"cluster"`
+}
+
+// mayWaitFor reports whether the daemon's URLs may have begun to lead to a system. Without its state, it cannot tell.
+func (it *DaemonIdentity) mayWaitFor(system string) bool {
+	outage := it.Source.Outage
+	return system == outage.System || slices.Contains(outage.Reasons, capture.StateCopied) || it.Cluster != nil && !it.Cluster.Reachable
 }
 
 // OtherDaemonError is returned if the daemon at http.listen belongs to another deployment. Commands treat it like a
@@ -66,8 +75,7 @@ func (c *Client) Compare(ctx context.Context, it DaemonIdentity) error {
 		return nil
 	}
 	theirs, ours := it.Place(), placeOf(ctx, c.cfg, it)
-	// The daemon may wait for consent to that system.
-	if outage := it.Source.Outage; ours.system != "" && ours.system == outage.System || slices.Contains(outage.Reasons, capture.StateCopied) {
+	if ours.system != "" && it.mayWaitFor(ours.system) {
 		theirs.system = ours.system
 	}
 	if ours.same(theirs) {
