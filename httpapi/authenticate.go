@@ -74,7 +74,7 @@ func (c *Config) unauthenticated(err error) *Problem {
 	case refused:
 		p, challenge = problem(http.StatusUnauthorized, "%s", refusal.Reason), challenge+`, error="invalid_token"`
 	case !errors.Is(err, errNoCredential):
-		return problem(http.StatusServiceUnavailable, "the credential cannot be checked now").retryAfter(time.Second)
+		return problem(http.StatusServiceUnavailable, "the credential cannot be checked now").retryAfter(time.Second).notRun(NotAdmitted)
 	case c.Access == nil:
 		p = problem(http.StatusUnauthorized, `send "Authorization: Bearer" and the token of the configuration`)
 	default:

@@ -153,7 +153,7 @@ func (e *Entrance) routes() http.Handler {
 		if e.gate.cfg.allows(r.Context(), access.Monitor) {
 			reason = ": " + *e.reason.Load()
 		}
-		writeProblem(w, problem(http.StatusServiceUnavailable, "the daemon is starting%s", reason).retryAfter(time.Second))
+		writeProblem(w, problem(http.StatusServiceUnavailable, "the daemon is starting%s", reason).retryAfter(time.Second).notRun(NotRun))
 	})
 	return mux
 }

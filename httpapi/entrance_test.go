@@ -29,6 +29,9 @@ func TestEntranceAnswersWhileTheDaemonStarts(t *testing.T) {
 		defer res.Body.Close()
 		body, err := io.ReadAll(res.Body)
 		must(t, err)
+		if strings.HasPrefix(path, "/v1/views/") && res.Header.Get(NotRunHeader) != NotRun {
+			t.Errorf("%s: another node would not repeat the request: %v", path, res.Header)
+		}
 		return res.StatusCode, string(body)
 	}
 	e.Report("it waits for pid 42")

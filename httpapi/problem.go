@@ -31,6 +31,16 @@ type Problem struct {
 	patience time.Duration // see passesWithin
 }
 
+// NotRunHeader marks the answer to a request that a node of a cluster may send again. Its value is NotRun, or
+// NotAdmitted if the credential could not be checked.
+const NotRunHeader, NotRun, NotAdmitted = "Lanternist-Not-Run", "true", "credential"
+
+// notRun sets NotRunHeader.
+func (p *Problem) notRun(value string) *Problem {
+	p.headers.Set(NotRunHeader, value)
+	return p
+}
+
 // GetHeaders implements huma.HeadersError.
 func (p *Problem) GetHeaders() http.Header { return p.headers }
 

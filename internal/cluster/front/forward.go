@@ -20,7 +20,7 @@ import (
 const (
 	originHeader   = "Lanternist-Forwarded-By" // the name of the node that a client has asked
 	instanceHeader = "Lanternist-Instance"     // proves that name: see IsFromNode
-	refusedHeader  = "Lanternist-Not-Run"      // of an answer: the request was not run, and may be sent again
+	refusedHeader  = httpapi.NotRunHeader      // of an answer: the request was not run, and may be sent again
 	locationHeader = "Lanternist-Location"     // of an answer: Location without http.prefix
 )
 
@@ -48,7 +48,7 @@ var errLate = errors.New("it has not answered in time")
 
 // refuseForwarded answers a forwarded request that was not run.
 func refuseForwarded(w http.ResponseWriter, why string) {
-	w.Header().Set(refusedHeader, "true")
+	w.Header().Set(refusedHeader, httpapi.NotRun)
 	httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, why)
 }
 
@@ -160,8 +160,8 @@ func (f *Front) misconfigured(q *request, why string) bool {
 
 // relay passes an answer to the client, unless the other node has not run the request. begin was read from its body.
 func (f *Front) relay(q *request, h holder, res *http.Response, begin []byte) bool {
-	switch {
-	case res.Header.Get(refusedHeader) != "":
+	switch refused := res.Header.Get(refusedHeader); {
+	case refused == httpapi.NotRun, refused != "" && q.plain: // the sinks may answer the next attempt
 		f.metrics.forwarded(outcomeRefused)
 		q.why = detailOf(res.StatusCode, begin)
 		return false
