@@ -31,9 +31,14 @@ type Problem struct {
 	patience time.Duration // see passesWithin
 }
 
-// NotRunHeader marks the answer to a request that a node of a cluster may send again. Its value is NotRun, or
-// NotAdmitted if the credential could not be checked.
-const NotRunHeader, NotRun, NotAdmitted = "Lanternist-Not-Run", "true", "credential"
+// NotRunHeader marks the answer to a request that a node of a cluster may send again.
+const NotRunHeader = "Lanternist-Not-Run"
+
+// The values of NotRunHeader.
+const (
+	NotRun      = "true"
+	NotAdmitted = "credential" // it could not be checked
+)
 
 // notRun sets NotRunHeader.
 func (p *Problem) notRun(value string) *Problem {

@@ -87,7 +87,7 @@ func (g *RedisGroup) awaitAgreement(ctx context.Context, down *redisMember) erro
 			if m == down {
 				continue
 			}
-			info, ranges := m.client.ClusterInfo(ctx), m.client.ClusterSlots(ctx)
+			info, ranges := m.client.ClusterInfo(ctx), m.client.ClusterSlots(ctx) //nolint:staticcheck // the client under test uses this command
 			if err := errors.Join(info.Err(), ranges.Err()); err != nil {
 				return err
 			}
