@@ -81,9 +81,12 @@ func (c *sourceClock) run(ctx context.Context) {
 			}
 			known = true
 		}
-		if at, end := c.wait.lastHeard(); end != 0 && end >= floor {
+		at, end := c.wait.lastHeard()
+		usable := end != 0 && end >= floor
+		if usable {
 			c.add(logMark{end, at})
-		} else if c.warming() {
+		}
+		if !usable && c.warming() || time.Since(at) > 2*clockInterval { // refusals must end as soon as an outage does
 			pause = clockPoll
 		}
 	}
