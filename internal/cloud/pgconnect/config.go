@@ -74,11 +74,19 @@ func (c *Config) Only(address string) *Config {
 
 // keepOnly removes the other addresses from an attempt.
 func keepOnly(c *pgconn.Config, address string) {
-	all := append([]*pgconn.FallbackConfig{{Host: c.Host, Port: c.Port, TLSConfig: c.TLSConfig}}, c.Fallbacks...)
-	all = slices.DeleteFunc(all, func(f *pgconn.FallbackConfig) bool {
+	setHosts(c, slices.DeleteFunc(hostsOf(c), func(f *pgconn.FallbackConfig) bool {
 		return net.JoinHostPort(f.Host, strconv.Itoa(int(f.Port))) != address
-	})
-	c.Host, c.Port, c.TLSConfig, c.Fallbacks, c.ValidateConnect = all[0].Host, all[0].Port, all[0].TLSConfig, all[1:], nil
+	}))
+	c.ValidateConnect = nil
+}
+
+// hostsOf returns what an attempt tries, in order. A host may occur twice: with and without TLS.
+func hostsOf(c *pgconn.Config) []*pgconn.FallbackConfig {
+	return append([]*pgconn.FallbackConfig{{Host: c.Host, Port: c.Port, TLSConfig: c.TLSConfig}}, c.Fallbacks...)
+}
+
+func setHosts(c *pgconn.Config, all []*pgconn.FallbackConfig) {
+	c.Host, c.Port, c.TLSConfig, c.Fallbacks = all[0].Host, all[0].Port, all[0].TLSConfig, all[1:]
 }
 
 // parse also accepts the parameters of a pool, because one URL may be used for all settings.

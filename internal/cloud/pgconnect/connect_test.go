@@ -70,7 +70,15 @@ func TestSilentHostLeavesTimeForTheNext(t *testing.T) {
 	defer silent.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
 	defer cancel()
-	must(t, ping(ctx, parsed(t, secret.Fixed(strings.Replace(db.URL(), "@", "@"+silent.Addr().String()+",", 1)))))
+	url := secret.Fixed(strings.Replace(db.URL(), "@", "@"+silent.Addr().String()+",", 1))
+	must(t, ping(ctx, parsed(t, url)))
+
+	conn, err := parsed(t, url).Connect(t.Context())
+	must(t, err)
+	defer conn.Close(t.Context())
+	if order := Addresses(&conn.Config().Config); len(order) != 2 || order[1] != silent.Addr().String() {
+		t.Errorf("the next connection tries %q, want the silent host last", order)
+	}
 }
 
 func TestRotation(t *testing.T) {

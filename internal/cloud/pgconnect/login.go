@@ -27,6 +27,8 @@ func (c *Config) setLogin(attempt *pgx.ConnConfig, text string) error {
 	attempt.TLSConfig, attempt.Fallbacks, attempt.Password = first.TLSConfig, first.Fallbacks, first.Password
 	if c.only != "" {
 		keepOnly(&attempt.Config, c.only)
+	} else if len(Addresses(&attempt.Config)) > 1 {
+		trySilentLast(&attempt.Config)
 	}
 	if text == c.url.First() {
 		return nil
