@@ -1,12 +1,12 @@
 package devstack
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"net/url"
-	"strings"
 	"testing"
 	"time"
 
@@ -22,12 +22,32 @@ type Database struct {
 	admin string // URL of the server's database postgres
 }
 
-// DatabaseOption selects the server in which a database is created.
+// DatabaseOption selects the server in which a database is created, or a property of the database.
 type DatabaseOption func(*databaseConfig)
 
 type databaseConfig struct {
 	version, encoding string
 	vectors           bool
+	locale            Locale
+}
+
+func newDatabaseConfig(opts []DatabaseOption) (c databaseConfig) {
+	for _, opt := range opts {
+		opt(&c)
+	}
+	return c
+}
+
+// clauses returns the options of CREATE DATABASE.
+func (c databaseConfig) clauses() string {
+	if c.encoding == "" && c.locale == "" {
+		return ""
+	}
+	clauses := "TEMPLATE template0 " + cmp.Or(c.locale, LocaleC).clause()
+	if c.encoding != "" {
+		clauses += " ENCODING '" + c.encoding + "'"
+	}
+	return clauses
 }
 
 // Version selects a major version of Postgres, "14" to "18". Default: the version on this machine.
@@ -46,35 +66,32 @@ func WithVectors() DatabaseOption {
 	return func(c *databaseConfig) { c.vectors = true }
 }
 
-// Postgres creates a database in the shared server, with a superuser, wal_level=logical, fsync off and collation C.
+// Postgres creates a database in the shared server, with a superuser, wal_level=logical, fsync off and locale C.
 // When the test ends, the connections to it, its replication slots and the database itself are removed. Slots and roles
 // belong to the whole server, so their names should begin with Name.
 func Postgres(t testing.TB, opts ...DatabaseOption) *Database {
 	t.Helper()
-	var c databaseConfig
-	for _, opt := range opts {
-		opt(&c)
-	}
+	c := newDatabaseConfig(opts)
 	variable := "LANTERNIST_POSTGRES_URL"
 	if c.version != "" || c.vectors {
 		variable = ""
 	}
-	var clauses []string
-	if c.encoding != "" {
-		clauses = []string{"TEMPLATE template0 LOCALE 'C' ENCODING '" + c.encoding + "'"}
-	}
-	d := newDatabase(t, sharedService(t, request{Service: "postgres", Version: c.version, Vectors: c.vectors}, variable), clauses...)
+	d := newDatabase(t, sharedService(t, request{Service: "postgres", Version: c.version, Vectors: c.vectors}, variable), c)
 	d.dropAtCleanup()
 	return d
 }
 
-func newDatabase(t testing.TB, admin string, clauses ...string) *Database {
+func newDatabase(t testing.TB, admin string, c databaseConfig) *Database {
 	t.Helper()
 	d := &Database{t: t, name: uniqueName(), admin: admin}
-	if err := d.onServer(func(ctx context.Context, conn *pgx.Conn) error {
-		_, err := conn.Exec(ctx, "CREATE DATABASE "+d.name+" "+strings.Join(clauses, " "))
+	err := d.onServer(func(ctx context.Context, conn *pgx.Conn) error {
+		_, err := conn.Exec(ctx, "CREATE DATABASE "+d.name+" "+c.clauses())
 		return err
-	}); err != nil {
+	})
+	if c.locale != "" && isMissingLocale(err) {
+		Missing(t, "locale "+string(c.locale), err)
+	}
+	if err != nil {
 		t.Fatalf("create database %s: %v", d.name, err)
 	}
 	return d
@@ -227,10 +244,11 @@ func PostgresServer(t testing.TB, opts PostgresOptions) *Server {
 	return &Server{t: t, stack: PrivateStack(t, Options{Postgres: &opts})}
 }
 
-// Database creates a database in the server. It is removed together with the server.
-func (s *Server) Database() *Database {
+// Database creates a database in the server. It is removed together with the server. Only the options for its encoding
+// and its locale apply.
+func (s *Server) Database(opts ...DatabaseOption) *Database {
 	s.t.Helper()
-	return newDatabase(s.t, s.URL())
+	return newDatabase(s.t, s.URL(), newDatabaseConfig(opts))
 }
 
 // URL returns the connection URL of database postgres as superuser.
