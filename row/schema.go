@@ -1,6 +1,9 @@
 package row
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // Class says what a type's text form means, whatever the type is called. Domains have the class of their base.
 type Class uint8
@@ -43,7 +46,24 @@ type Type struct {
 	// Delim separates elements of this type in the text of an array; 0 is a comma. "box" and the types of postgis have
 	// others.
 	Delim byte `json:"delim,omitempty"`
+	// Base is the name of the type at the bottom of a domain. It is "" for any other type.
+	Base string `json:"base,omitempty"`
+	// Labels has the labels of an enum in their order, each followed by a zero byte.
+	Labels string `json:"labels,omitempty"`
+	// Collation is that of the column, for a text.
+	Collation Collation `json:"collation,omitzero"`
 }
+
+// Collation says how texts are compared. The zero Collation compares their bytes.
+type Collation struct {
+	Locale           string `json:"locale,omitempty"`           // as in the catalog: "en_US.UTF-8", "und-u-ks-level2"
+	ICU              bool   `json:"icu,omitempty"`              // the provider is ICU, and not the C library
+	Nondeterministic bool   `json:"nondeterministic,omitempty"` // texts with different bytes can be equal
+	Tailored         bool   `json:"tailored,omitempty"`         // it has ICU rules of its own
+}
+
+// BaseName returns the name of the type, or for a domain that of the type at its bottom.
+func (t *Type) BaseName() string { return cmp.Or(t.Base, t.Name) }
 
 // Element returns the type of one value of an array, and any other type itself.
 func (t *Type) Element() *Type {

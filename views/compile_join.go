@@ -2,8 +2,8 @@ package views
 
 import (
 	"strconv"
-	"strings"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -52,30 +52,6 @@ func (c *compiler) joinContent(j *join, d *joinDef) {
 		}
 	}
 	c.joinFilters(j, d)
-}
-
-// joinOrder compiles order_by. Rows that it leaves equal are in the order of the primary key.
-func (c *compiler) joinOrder(j *join, d *joinDef) {
-	for _, by := range d.orderBy {
-		i := c.column(j.target, by.column)
-		if i < 0 {
-			continue
-		}
-		t := j.target.schema.Columns[i].Type
-		if !isOrdered(&t) {
-			c.failf(by.column.line, "rows cannot be sorted by column %q of %s: type %s is not supported", by.column.text, j.target.schema.QualifiedName(), t.Name)
-			continue
-		}
-		j.order = append(j.order, orderColumn{slot: j.target.slot(i), class: t.Class, descending: by.descending})
-	}
-	if j.unique {
-		return
-	}
-	j.target.useKey()
-	for n, i := range j.target.keySlots {
-		class := j.target.schema.Columns[j.target.schema.Key[n]].Type.Class
-		j.order = append(j.order, orderColumn{slot: i, class: class})
-	}
 }
 
 // connect joins child to parent on the given columns or forms. It reports whether all pairs are right.
@@ -184,6 +160,6 @@ func notJoinable(a, b *row.Type) string {
 // scale returns the number of digits after the point from a numeric's modifier.
 func scale(t *row.Type) int32 { return (t.Mod - 4) & 0x7ff }
 
-func isPadded(t *row.Type) bool { return t.Name == "character" || t.Name == "bpchar" }
+func isPadded(t *row.Type) bool { return sqlvalue.IsPadded(t) }
 
-func isCaseless(t *row.Type) bool { return t.Name == "citext" || strings.HasSuffix(t.Name, ".citext") }
+func isCaseless(t *row.Type) bool { return sqlvalue.IsCaseless(t) }

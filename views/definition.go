@@ -17,6 +17,7 @@ type Definition struct {
 	fields       []*fieldDef
 	where        *exprDef
 	versionField word // the field that counts the root row's versions, or ""
+	sqlValues    bool // values: sql
 	search       *searchDef
 	cache        *cacheDef
 

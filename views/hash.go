@@ -41,6 +41,9 @@ func (h hasher) view(v *View, def *Definition) string {
 	if v.version != "" {
 		h.add("version", v.version)
 	}
+	if def.sqlValues {
+		h.add("values", valuesSQL)
+	}
 	if def.search != nil {
 		h.json("search", def.search.options)
 	}

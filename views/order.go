@@ -15,6 +15,30 @@ type orderColumn struct {
 	descending bool
 }
 
+// joinOrder compiles order_by. Rows that it leaves equal are in the order of the primary key.
+func (c *compiler) joinOrder(j *join, d *joinDef) {
+	for _, by := range d.orderBy {
+		i := c.column(j.target, by.column)
+		if i < 0 {
+			continue
+		}
+		t := j.target.schema.Columns[i].Type
+		if !isOrdered(&t) {
+			c.failf(by.column.line, "rows cannot be sorted by column %q of %s: type %s is not supported", by.column.text, j.target.schema.QualifiedName(), t.Name)
+			continue
+		}
+		j.order = append(j.order, orderColumn{slot: j.target.slot(i), class: t.Class, descending: by.descending})
+	}
+	if j.unique {
+		return
+	}
+	j.target.useKey()
+	for n, i := range j.target.keySlots {
+		class := j.target.schema.Columns[j.target.schema.Key[n]].Type.Class
+		j.order = append(j.order, orderColumn{slot: i, class: class})
+	}
+}
+
 // isOrdered reports whether values of a type can be sorted here. Text, enums and uuids are sorted by their bytes,
 // which for enums is by label and not by position; types whose text has no order of its own are not sorted.
 func isOrdered(t *row.Type) bool {

@@ -38,6 +38,9 @@ func outlineOf(v *View, def *Definition) []Line {
 	if v.version != "" {
 		o.add("version", v.version)
 	}
+	if def.sqlValues {
+		o.add("values", valuesSQL)
+	}
 	if def.search != nil {
 		o.search(def.search.options)
 	}

@@ -52,7 +52,7 @@ func (p *parser) fail(n *yaml.Node, format string, args ...any) {
 
 var viewKeys = []string{
 	"view", "from", "fields", "where", "version", "group_by", "rows", "union", "schemas", "search", "cache", "postgres",
-	"access", "text", "embedding",
+	"access", "text", "embedding", "values",
 }
 
 // view reads one view.
@@ -72,6 +72,8 @@ func (p *parser) view(n *yaml.Node) *Definition {
 			p.rootKey(def, key, value)
 		case "version":
 			def.versionField = p.text(value, "version")
+		case "values":
+			def.sqlValues = p.values(value)
 		case "union":
 			def.union = p.union(value)
 		case "schemas":
@@ -94,7 +96,7 @@ func (p *parser) view(n *yaml.Node) *Definition {
 		return def
 	}
 	for _, b := range def.union {
-		b.def.Name = def.Name
+		b.def.Name, b.def.sqlValues = def.Name, def.sqlValues
 	}
 	usable := p.grouping(def, keys)
 	if usable = p.checkShape(def, keys) && usable; !usable {

@@ -42,6 +42,7 @@ type View struct {
 	prepared bool
 
 	refusedRules Problems
+	dependencies []string // see compiler.dependsOn
 
 	aliases Names
 	unfit   map[string]string

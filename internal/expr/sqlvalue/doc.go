@@ -1,0 +1,31 @@
+// Package sqlvalue knows how the values of a Postgres type are equal and how they are ordered. A value is its text, as
+// the replication stream sends it.
+//
+// An Order compares two values, or makes a key that sorts as the value does. An Equality gives one text for all equal
+// values, so that rows can be found by bytes. Parse turns a literal that a user wrote into such a text. Each of them
+// answers as Postgres does, or returns the reason why it cannot. The exceptions concern collations, and docs/values.md
+// lists them.
+package sqlvalue
+
+import (
+	"strings"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+const (
+	timeWithZone = "time with time zone"
+	xmlName      = "xml"
+)
+
+// IsCaseless reports whether a type is citext, or a domain over it.
+func IsCaseless(t *row.Type) bool {
+	name := t.BaseName()
+	return name == "citext" || strings.HasSuffix(name, ".citext")
+}
+
+// IsPadded reports whether a type is character(n), or a domain over it.
+func IsPadded(t *row.Type) bool {
+	name := t.BaseName()
+	return name == "character" || name == "bpchar"
+}
