@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/views"
 )
@@ -65,28 +64,12 @@ func (c *comparison) run(ctx context.Context) (err error) {
 
 // findParked adds the documents that have dead letters. Their rows may have changed, or be gone.
 func (c *comparison) findParked(ctx context.Context) error {
-	for next := (deadletter.Filter{Projector: c.set.cfg.Name, Limit: compareBatch}); ; {
-		var ids []string
-		var last string
-		err := c.set.repeat(ctx, "list dead letters", func() error {
-			ids, last = nil, ""
-			return c.set.letters.List(ctx, next, func(l deadletter.Letter) error {
-				// A letter that is newer than the snapshot is from the present rows.
-				if last = l.ID; l.Class != deadletter.Damaged && l.Offset <= c.snapshot.Progress().Offset &&
-					c.tenants[c.view.TenantOf(l.DocumentID)] != nil {
-					ids = append(ids, l.DocumentID)
-				}
-				return nil
-			})
-		})
-		if err != nil || last == "" {
-			return err
+	return c.set.visitParked(ctx, c.set.cfg.Name, c.snapshot.Progress().Offset, func(id string) error {
+		if c.tenants[c.view.TenantOf(id)] == nil {
+			return nil
 		}
-		if err := c.add(ctx, ids...); err != nil {
-			return err
-		}
-		next.After = last
-	}
+		return c.add(ctx, id)
+	})
 }
 
 // findChanged adds the documents of a tenant's root rows that the sink lacks, or has with another body.

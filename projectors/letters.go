@@ -122,3 +122,31 @@ func (gs *generationSet) visitLetters(ctx context.Context, name string, visit fu
 	}
 	return gs.letters.List(ctx, deadletter.Filter{Projector: name}, visit)
 }
+
+// visitParked calls visit with the document of each letter under a projector's name, up to an offset. visit may resolve
+// letters.
+func (gs *generationSet) visitParked(ctx context.Context, name string, upTo event.Offset, visit func(id string) error) error {
+	for next := (deadletter.Filter{Projector: name, Limit: compareBatch}); gs.letters.Count(name) > 0; {
+		var ids []string
+		var last string
+		err := gs.repeat(ctx, "list dead letters", func() error {
+			ids, last = nil, ""
+			return gs.letters.List(ctx, next, func(l deadletter.Letter) error {
+				if last = l.ID; l.Class != deadletter.Damaged && l.Offset <= upTo {
+					ids = append(ids, l.DocumentID)
+				}
+				return nil
+			})
+		})
+		if err != nil || last == "" {
+			return err
+		}
+		for _, id := range ids {
+			if err := visit(id); err != nil {
+				return err
+			}
+		}
+		next.After = last
+	}
+	return nil
+}

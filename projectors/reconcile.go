@@ -46,6 +46,10 @@ func (r *round) removeOrphans(ctx context.Context) error {
 		return nil
 	}
 	r.listed = true
+	// The sink may not list a parked document. Its deletion resolves its letter.
+	if err := r.f.set.visitParked(ctx, r.f.letters.name, r.end.Offset, r.removeOrphan); err != nil {
+		return err
+	}
 	return r.f.set.visitIDs(ctx, r.f.generation.IDs, r.removeOrphan)
 }
 

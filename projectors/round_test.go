@@ -229,3 +229,26 @@ func checkpointOf(m *memory, g *memoryGeneration) (offset event.Offset) {
 	}
 	return offset
 }
+
+// The sink has no id of a document that it has never taken.
+func TestTruncateResolvesLettersOfUnwrittenDocuments(t *testing.T) {
+	view := compile(t, orderView)
+	s, sink := newSource(t, view), newMemory()
+	r := s.runner(view, sink)
+	s.run(r)
+	s.reach(r, s.commit(insert(unrelated, "1")))
+	sink.script(nil, func(d views.Document) error {
+		if d.Body != nil {
+			return Permanentf("mapping conflict")
+		}
+		return nil
+	})
+	s.reach(r, s.commit(insert(orders, "1", "1", "new"), insert(orders, "2", "1", "new")))
+	if got := r.Status().Parked; got != 2 {
+		t.Fatalf("%d letters, want 2", got)
+	}
+	s.reach(r, s.commit(truncate(orders), insert(orders, "2", "1", "again")))
+	if letter := onlyLetter(t, s, r); letter.DocumentID != "2" {
+		t.Errorf("the letter is of document %s, want 2", letter.DocumentID)
+	}
+}
