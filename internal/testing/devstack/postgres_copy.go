@@ -51,6 +51,16 @@ func (s *Server) Restore(c DataCopy, recovery bool) {
 			p.write(s.stack.host, "recovery.signal", ""),
 			p.configure(s.stack.host, "restore_command = 'false'"))
 	})
+	// During a recovery, the server already accepts sessions that read.
+	Eventually(s.t, copyTimeout, func() error {
+		conn, err := pgx.Connect(s.t.Context(), s.URL())
+		if err != nil {
+			return err
+		}
+		defer conn.Close(s.t.Context())
+		_, err = conn.Exec(s.t.Context(), "SELECT pg_current_wal_lsn()")
+		return err
+	})
 }
 
 // Standby creates a standby from a copy of the server's data and starts it. The server is stopped for a moment. The
