@@ -18,9 +18,11 @@ import (
 type assembler struct {
 	maxBytes   int
 	maxChanges int
-	resolve    func(ctx context.Context, definition []byte) (*row.Schema, hiddenColumns, error)
+	resolve    func(ctx context.Context, definition []byte, newLabels bool) (*row.Schema, hiddenColumns, error)
 	convert    func(ctx context.Context, prefix string, content []byte) ([]byte, error) // of messages; may be nil
 	deliver    func(ctx context.Context, d *Delivery) error
+
+	awaitCommit func(ctx context.Context, xid uint32) (pglogrepl.LSN, error) // called only for tables with enums
 
 	position   Start          // up to which everything has been delivered
 	reached    pglogrepl.LSN  // the highest delivered WALEnd or EndLSN; a new connection may lower it
@@ -51,6 +53,9 @@ type described struct {
 	definition []byte
 	schema     *row.Schema // without the hidden columns
 	hidden     hiddenColumns
+
+	labels      labelCheck
+	labelsUntil pglogrepl.LSN // the labels were read again after all commits before it
 }
 
 // openTransaction is a transaction whose end has not been read.
@@ -184,6 +189,9 @@ func (a *assembler) close(tx *openTransaction) {
 
 func (a *assembler) change(ctx context.Context, op event.Op, m *message, size int) error {
 	table, err := a.table(ctx, m.relation)
+	if err == nil {
+		err = a.renewLabels(ctx, table, m.after)
+	}
 	if err != nil {
 		return err
 	}
@@ -241,17 +249,24 @@ func (a *assembler) logicalMessage(ctx context.Context, m *message, size int, se
 	return a.commit(m.lsn, m.lsn+1)
 }
 
-func (a *assembler) table(ctx context.Context, oid uint32) (_ *described, err error) {
+func (a *assembler) table(ctx context.Context, oid uint32) (*described, error) {
 	table := a.tables[oid]
 	if table == nil {
 		return nil, fmt.Errorf("%w: change of table %d, which was not described", ErrProtocol, oid)
 	}
 	if table.schema == nil {
-		if table.schema, table.hidden, err = a.resolve(ctx, table.definition); err != nil {
-			return nil, err
-		}
+		return table, a.describe(ctx, table)
 	}
 	return table, nil
+}
+
+// describe resolves a table. It is called a second time only for an unknown label.
+func (a *assembler) describe(ctx context.Context, table *described) error {
+	schema, hidden, err := a.resolve(ctx, table.definition, table.schema != nil)
+	if err == nil {
+		table.schema, table.hidden, table.labels = schema, hidden, newLabelCheck(schema, hidden)
+	}
+	return err
 }
 
 // add appends a change to the open transaction, and delivers when a bound is reached.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -226,12 +227,18 @@ func loadDefinitions(ctx context.Context, conn *pgx.Conn, publication string, oi
 	schemas := map[uint32]*row.Schema{}
 	keys := map[uint32][]int16{}
 	var types []uint32
+	var collation uint32
+	collated := map[uint32][]uint32{} // the collations of each table's columns
 	var s row.Schema
 	var identity string
 	var key []int16
 	var c row.Column
 	var sent, generated bool
-	_, err = pgx.ForEachRow(rows, []any{&s.OID, &s.Namespace, &s.Name, &identity, &s.Partitioned, &s.Width, &key, &c.Number, &c.Name, &c.Type.OID, &c.Type.Mod, &c.NotNull, &c.Missing, &sent, &generated}, func() error {
+	targets := []any{
+		&s.OID, &s.Namespace, &s.Name, &identity, &s.Partitioned, &s.Width, &key,
+		&c.Number, &c.Name, &c.Type.OID, &c.Type.Mod, &collation, &c.NotNull, &c.Missing, &sent, &generated,
+	}
+	_, err = pgx.ForEachRow(rows, targets, func() error {
 		table := schemas[s.OID]
 		if table == nil {
 			table = &row.Schema{OID: s.OID, Namespace: s.Namespace, Name: s.Name, Identity: identity[0], Partitioned: s.Partitioned, Width: s.Width}
@@ -242,7 +249,7 @@ func loadDefinitions(ctx context.Context, conn *pgx.Conn, publication string, oi
 			return nil
 		}
 		table.Columns = append(table.Columns, c)
-		types = append(types, c.Type.OID)
+		types, collated[s.OID] = append(types, c.Type.OID), append(collated[s.OID], collation)
 		return nil
 	})
 	if err != nil {
@@ -255,6 +262,12 @@ func loadDefinitions(ctx context.Context, conn *pgx.Conn, publication string, oi
 	if err != nil {
 		return nil, err
 	}
+	used := slices.Concat(slices.Collect(maps.Values(collated))...)
+	slices.Sort(used)
+	collations, err := loadCollations(ctx, conn, slices.Compact(used))
+	if err != nil {
+		return nil, err
+	}
 	for oid, table := range schemas {
 		if len(table.Columns) == 0 {
 			delete(schemas, oid)
@@ -263,6 +276,7 @@ func loadDefinitions(ctx context.Context, conn *pgx.Conn, publication string, oi
 		for i := range table.Columns {
 			t := &table.Columns[i].Type
 			*t = known.column(t.OID, t.Mod)
+			setCollation(t, collations[collated[oid][i]])
 		}
 		table.Key = indexesOf(keys[oid], table.Columns)
 	}
@@ -288,7 +302,7 @@ func columnsQuery(version int) string {
 		SELECT c.oid, n.nspname, c.relname, c.relreplident::text, c.relkind = 'p', c.relnatts,
 		       (SELECT array_agg(k.number ORDER BY k.place)
 		          FROM unnest(i.indkey::int2[]) WITH ORDINALITY AS k(number, place) WHERE k.place <= i.indnkeyatts),
-		       a.attnum, a.attname, a.atttypid, a.atttypmod, a.attnotnull,
+		       a.attnum, a.attname, a.atttypid, a.atttypmod, a.attcollation, a.attnotnull,
 		       CASE WHEN a.atthasmissing THEN array_to_string(a.attmissingval, '') END,
 		       (` + published + `), a.attgenerated <> ''
 		  FROM pg_class c

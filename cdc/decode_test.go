@@ -249,7 +249,7 @@ func FuzzDecode(f *testing.F) {
 
 func newTestAssembler(maxChanges, maxBytes int, deliver func(context.Context, *Delivery) error) *assembler {
 	a := &assembler{maxChanges: maxChanges, maxBytes: maxBytes, deliver: deliver}
-	a.resolve = func(_ context.Context, definition []byte) (*row.Schema, hiddenColumns, error) {
+	a.resolve = func(_ context.Context, definition []byte, _ bool) (*row.Schema, hiddenColumns, error) {
 		rel, err := decodeRelation(definition)
 		if err != nil {
 			return nil, nil, err

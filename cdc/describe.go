@@ -17,7 +17,10 @@ import (
 // numbers and the order of the key. The catalog explains the types. The rest comes from a definition with the same
 // columns: the catalog's, or one in known, which has the newest last. Without one, deduce determines it, and uncertain
 // numbers are left out. The definition lacks the excluded columns, which describe also returns.
-func describe(ctx context.Context, conn *pgx.Conn, cfg Config, rel relation, known []*row.Schema) (*row.Schema, hiddenColumns, error) {
+//
+// If only a known definition has the same columns, its labels are kept too, unless newLabels is true. The rows from before
+// a migration then need no further definition.
+func describe(ctx context.Context, conn *pgx.Conn, cfg Config, rel relation, known []*row.Schema, newLabels bool) (*row.Schema, hiddenColumns, error) {
 	definitions, err := loadDefinitions(ctx, conn, cfg.Publication, []uint32{rel.oid})
 	if err != nil {
 		return nil, nil, err
@@ -45,20 +48,59 @@ func describe(ctx context.Context, conn *pgx.Conn, cfg Config, rel relation, kno
 		table.Columns = append(table.Columns, row.Column{Name: c.name, Type: types.column(c.typ, c.mod)})
 	}
 	var candidates []*row.Schema
-	if now := definitions[rel.oid]; now != nil {
+	now := definitions[rel.oid]
+	if now != nil {
 		candidates = append(candidates, excluded.apply(now))
 	}
 	for _, s := range slices.Backward(known) {
 		candidates = append(candidates, s)
 	}
 	table.Partitioned = slices.ContainsFunc(candidates, func(s *row.Schema) bool { return s.Partitioned }) // the stream does not send it
-	if same := slices.IndexFunc(candidates, func(s *row.Schema) bool { return sameShape(table, s) }); same >= 0 {
+	same := slices.IndexFunc(candidates, func(s *row.Schema) bool { return sameShape(table, s) })
+	if same >= 0 {
 		adopt(table, candidates[same])
 	} else {
 		deduce(table, candidates)
 	}
 	table.Key = streamKey(rel, table, candidates)
-	return table, hidden, nil
+	if same >= 0 && (!newLabels || same == 0 && now != nil) {
+		adoptDetails(table, candidates[same])
+		return table, hidden, nil
+	}
+	return table, hidden, deduceCollations(ctx, conn, table, types, candidates)
+}
+
+// adoptDetails copies the bases of domains, the labels and the collations from a definition of the same shape.
+func adoptDetails(table, from *row.Schema) {
+	table.Incomplete = from.Incomplete
+	for i := range table.Columns {
+		for t, f := &table.Columns[i].Type, &from.Columns[i].Type; t != nil && f != nil; t, f = t.Elem, f.Elem {
+			t.Base, t.Labels, t.Collation = f.Base, f.Labels, f.Collation
+		}
+	}
+}
+
+// deduceCollations gives each column the collation that it has in the first candidate, or else that of its type.
+func deduceCollations(ctx context.Context, conn *pgx.Conn, table *row.Schema, types catalogTypes, candidates []*row.Schema) error {
+	var oids []uint32
+	for _, c := range table.Columns {
+		oids = append(oids, types[c.Type.OID].collation)
+	}
+	ofTypes, err := loadCollations(ctx, conn, oids)
+	if err != nil {
+		return err
+	}
+	for i := range table.Columns {
+		c, collation := &table.Columns[i], ofTypes[oids[i]]
+		for _, s := range candidates {
+			if at, _ := s.Place(c); at >= 0 && !s.Incomplete && s.Columns[at].Type.OID == c.Type.OID {
+				collation = s.Columns[at].Type.Element().Collation
+				break
+			}
+		}
+		setCollation(&c.Type, collation)
+	}
+	return nil
 }
 
 // awaitMigration blocks while a transaction of the stream still has its exclusive lock on a table. Postgres sends a

@@ -52,8 +52,13 @@ func (r *Reader) follow(ctx context.Context) error {
 	if !r.connected.Swap(true) {
 		r.log.Info("replication started", "slot", r.cfg.Slot, "from", r.assembler.position.EndLSN.String())
 	}
-	r.assembler.resolve = func(ctx context.Context, definition []byte) (*row.Schema, hiddenColumns, error) {
-		return r.resolve(ctx, catalog, definition)
+	r.assembler.resolve = func(ctx context.Context, definition []byte, newLabels bool) (*row.Schema, hiddenColumns, error) {
+		return r.resolve(ctx, catalog, definition, newLabels)
+	}
+	r.assembler.awaitCommit = func(ctx context.Context, xid uint32) (pglogrepl.LSN, error) {
+		ctx, cancel := context.WithTimeout(ctx, r.cfg.ReceiveTimeout) // the stream waits for it
+		defer cancel()
+		return awaitCommit(ctx, catalog, xid)
 	}
 	r.assembler.convert = func(ctx context.Context, prefix string, content []byte) ([]byte, error) {
 		return messageText(ctx, catalog, prefix, content)
@@ -333,7 +338,7 @@ func (r *Reader) decodeKeepalive(b []byte) error {
 
 // resolve turns a Relation message into a registered table definition. It reads the catalog each time, because a
 // primary key may change without the message changing. It calls the registrar only if the definition is new.
-func (r *Reader) resolve(ctx context.Context, catalog *pgx.Conn, definition []byte) (*row.Schema, hiddenColumns, error) {
+func (r *Reader) resolve(ctx context.Context, catalog *pgx.Conn, definition []byte, newLabels bool) (*row.Schema, hiddenColumns, error) {
 	rel, err := decodeRelation(definition)
 	if err != nil {
 		return nil, nil, err
@@ -351,7 +356,7 @@ func (r *Reader) resolve(ctx context.Context, catalog *pgx.Conn, definition []by
 			return nil, nil, fmt.Errorf("wait until the change of %s.%s is visible, as after a synchronous standby has it: %w", rel.namespace, rel.name, err)
 		}
 	}
-	table, hidden, err := describe(asking, catalog, r.cfg, rel, known)
+	table, hidden, err := describe(asking, catalog, r.cfg, rel, known, newLabels)
 	if err != nil {
 		return nil, nil, fmt.Errorf("describe %s.%s: %w", rel.namespace, rel.name, err)
 	}

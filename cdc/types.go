@@ -3,6 +3,7 @@ package cdc
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -47,6 +48,8 @@ type typeInfo struct {
 	baseMod   int32  // of a domain: the modifier of its base, or -1
 	element   uint32 // of an array
 	delim     string // between elements of this type in the text of an array
+	collation uint32 // of a column that names none
+	labels    []string
 }
 
 // catalogTypes holds the types that some columns need, with their bases and elements.
@@ -72,7 +75,8 @@ func loadTypes(ctx context.Context, conn *pgx.Conn, oids []uint32) (catalogTypes
 			SELECT t.oid, CASE WHEN n.nspname = 'pg_catalog' THEN format_type(t.oid, NULL)
 			                   ELSE quote_ident(n.nspname) || '.' || quote_ident(t.typname) END, n.nspname, t.typname, t.typtype::text, t.typbasetype, t.typtypmod,
 			       CASE WHEN t.typcategory = 'A' AND t.typlen = -1 AND t.typtype = 'b'
-			             AND t.oid NOT IN ('int2vector'::regtype, 'oidvector'::regtype) THEN t.typelem ELSE 0 END, t.typdelim::text
+			             AND t.oid NOT IN ('int2vector'::regtype, 'oidvector'::regtype) THEN t.typelem ELSE 0 END, t.typdelim::text,
+			       t.typcollation, ARRAY(SELECT enumlabel::text FROM pg_enum WHERE enumtypid = t.oid ORDER BY enumsortorder)
 			  FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace
 			 WHERE t.oid = ANY($1::oid[])`, missing)
 		if err != nil {
@@ -80,8 +84,10 @@ func loadTypes(ctx context.Context, conn *pgx.Conn, oids []uint32) (catalogTypes
 		}
 		oids = nil
 		var t typeInfo
-		_, err = pgx.ForEachRow(rows, []any{&t.oid, &t.formatted, &t.namespace, &t.name, &t.kind, &t.base, &t.baseMod, &t.element, &t.delim}, func() error {
+		targets := []any{&t.oid, &t.formatted, &t.namespace, &t.name, &t.kind, &t.base, &t.baseMod, &t.element, &t.delim, &t.collation, &t.labels}
+		_, err = pgx.ForEachRow(rows, targets, func() error {
 			types[t.oid] = t
+			t.labels = nil // the next row needs a slice of its own
 			oids = append(oids, t.base, t.element)
 			return nil
 		})
@@ -91,7 +97,7 @@ func loadTypes(ctx context.Context, conn *pgx.Conn, oids []uint32) (catalogTypes
 	}
 }
 
-// column returns the type of a column with the given modifier.
+// column returns the type of a column with the given modifier, without its collation.
 func (types catalogTypes) column(oid uint32, mod int32) row.Type {
 	info, ok := types[oid]
 	if !ok {
@@ -102,6 +108,12 @@ func (types catalogTypes) column(oid uint32, mod int32) row.Type {
 		mod = base.baseMod
 	}
 	t := row.Type{OID: oid, Mod: mod, Name: info.formatted, Class: class}
+	if info.kind == "d" {
+		base := types.column(info.base, mod)
+		t.Base, t.Labels = base.BaseName(), base.Labels
+	} else if len(info.labels) > 0 {
+		t.Labels = strings.Join(info.labels, "\x00") + "\x00"
+	}
 	if info.delim != "" && info.delim != "," {
 		t.Delim = info.delim[0]
 	}

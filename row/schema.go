@@ -105,6 +105,8 @@ type Schema struct {
 	// Unsent has the columns of the table that the stream does not send, if they are known. It explains why a column is
 	// missing, and is not part of the definition.
 	Unsent []Unsent `json:"-"`
+	// Incomplete reports that the definition is from a release whose types had no Base, Labels and Collation.
+	Incomplete bool `json:"-"`
 }
 
 // Unsent is a column that is not captured: because it is generated or excluded, or because the publication's column list

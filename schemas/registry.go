@@ -4,7 +4,8 @@
 // A definition is identical to another when relation, qualified name, columns (name, type, not null, number), key and
 // replica identity are. Each definition gets an ID, unique over all tables, that journal entries and mirror
 // rows refer to, and for its table a Version, which goes up by one when the columns change. Both are durable
-// before Register returns, and are never given twice.
+// before Register returns, and are never given twice. A definition with other labels of an enum, another collation or
+// another base of a domain gets its own ID, and keeps the Version. So does one that completes an incomplete definition.
 //
 // Invariants: a Schema returned by the registry is immutable; Schema(id) answers for every ID ever given, so
 // that old journal entries stay readable. How a row is written as JSON is left to package row.
@@ -148,11 +149,11 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 	if r.follows {
 		return known.latestLike(s)
 	}
-	if latest := known.latest[s.OID]; latest != nil && identical(latest, s) {
+	if latest := known.latest[s.OID]; latest != nil && identical(latest, s) && sameDetails(latest, s) {
 		return r.complete(ctx, latest, s)
 	}
 	for _, old := range known.tables[s.OID] {
-		if identical(old, s) {
+		if identical(old, s) && sameDetails(old, s) {
 			old, err := r.complete(ctx, old, s)
 			if err != nil {
 				return nil, err
@@ -260,9 +261,9 @@ func (r *Registry) Tables() []*row.Schema {
 	return tables
 }
 
-// identical reports whether the stored definition old and s are the same, apart from ID and version. It also ignores
-// what older releases did not store for partitioned tables: that they are partitioned, and Missing. Neither changes for
-// an OID and the number of a column.
+// identical reports whether the stored definition old and s are the same, apart from ID, version and what
+// sameDetails compares. It also ignores what older releases did not store for partitioned tables: that they are
+// partitioned, and Missing. Neither changes for an OID and the number of a column.
 func identical(old, s *row.Schema) bool {
 	return old.OID == s.OID && old.Namespace == s.Namespace && old.Name == s.Name && old.Identity == s.Identity && old.Width == s.Width &&
 		slices.Equal(old.Key, s.Key) && sameColumns(old.Columns, s.Columns) &&

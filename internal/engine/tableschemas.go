@@ -75,7 +75,7 @@ func (a *schemaAPI) EventTypes() ([]listing.Entry, error) {
 func SchemaOf(registry *schemas.Registry, s *row.Schema) httpapi.TableSchema {
 	t := httpapi.TableSchema{Table: s.QualifiedName(), OID: s.OID, Version: s.Version, Columns: len(s.Columns), Versions: []httpapi.SchemaVersion{}}
 	var before *row.Schema
-	for _, def := range registry.Versions(s.OID) {
+	for _, def := range registry.Distinct(s.OID) {
 		v := httpapi.SchemaVersion{ID: def.ID, Version: def.Version, Table: def.QualifiedName(), Columns: []httpapi.SchemaColumn{}, Key: []string{}}
 		for _, c := range def.Columns {
 			v.Columns = append(v.Columns, httpapi.SchemaColumn{Name: c.Name, Type: c.Type.Name, NotNull: c.NotNull})

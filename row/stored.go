@@ -1,0 +1,41 @@
+package row
+
+import (
+	"encoding/json"
+	"fmt"
+)
+
+// schemaFormat is the format of a Schema as JSON. Format 1 has no number, and its types lack Base, Labels and Collation.
+// Releases that know only format 1 ignore the other members.
+const schemaFormat = 2
+
+// plainSchema is Schema without its methods.
+type plainSchema Schema
+
+type storedSchema struct {
+	plainSchema
+	Format int `json:"format,omitempty"`
+}
+
+// MarshalJSON writes the definition with the number of its format. An Incomplete one keeps format 1.
+func (s *Schema) MarshalJSON() ([]byte, error) {
+	stored := storedSchema{plainSchema: plainSchema(*s)}
+	if !s.Incomplete {
+		stored.Format = schemaFormat
+	}
+	return json.Marshal(stored)
+}
+
+// UnmarshalJSON reads a definition in any format up to the present one, and sets Incomplete.
+func (s *Schema) UnmarshalJSON(text []byte) error {
+	var stored storedSchema
+	if err := json.Unmarshal(text, &stored); err != nil {
+		return err
+	}
+	if stored.Format > schemaFormat {
+		return fmt.Errorf("the definition of a table has format %d, which is newer than this program; run the version that wrote it", stored.Format)
+	}
+	*s = Schema(stored.plainSchema)
+	s.Incomplete = stored.Format < schemaFormat
+	return nil
+}
