@@ -45,7 +45,7 @@ func TestClusterOnJetStream(t *testing.T) {
 // eventIDs returns the ids of all events in the journal.
 func (in *installation) eventIDs() (ids []string) {
 	in.t.Helper()
-	var page struct{ Events []struct{ ID string } }
+	var page struct{ Events []lanternist.Event }
 	check(in.t, in.get("/v1/events?limit=1000", &page))
 	for _, e := range page.Events {
 		ids = append(ids, e.ID)

@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
@@ -17,20 +16,10 @@ func startBeforeUpgrade(t *testing.T, o clusterOptions) (gapCluster, *devstack.S
 	return startGapCluster(t, o), server
 }
 
-// storedEventIDs returns the id of each event in the journal.
-func (c gapCluster) storedEventIDs() (ids []string) {
-	var page struct{ Events []lanternist.Event }
-	check(c.t, c.get("/v1/events", &page))
-	for _, e := range page.Events {
-		ids = append(ids, e.ID)
-	}
-	return ids
-}
-
 func TestPreparedUpgradeKeepsSlotAndEvents(t *testing.T) {
 	t.Parallel()
 	c, server := startBeforeUpgrade(t, clusterOptions{})
-	before := c.storedEventIDs()
+	before := c.eventIDs()
 	for _, n := range c.nodes {
 		n.stop()
 	}
@@ -47,7 +36,7 @@ func TestPreparedUpgradeKeepsSlotAndEvents(t *testing.T) {
 	c.want(t, 2, "no daemon has read from this server", "source", "prepare-upgrade")
 	c.start()
 	c.wantHealed()
-	if after := c.storedEventIDs(); len(before) == 0 || before[0] == "" || len(after) <= len(before) || !slices.Equal(after[:len(before)], before) {
+	if after := c.eventIDs(); len(before) == 0 || before[0] == "" || len(after) <= len(before) || !slices.Equal(after[:len(before)], before) {
 		t.Errorf("the events had the ids %q, and now have %q", before, after)
 	}
 	c.wantEvents("waiting", "later")
