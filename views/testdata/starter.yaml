@@ -1,6 +1,7 @@
 # categories, one document for each row of public.categories. Guessed from the tables: take out what you do not need.
 view: categories
 from: public.categories
+values: sql   # compare and sort as Postgres does
 fields:
   id:
   name:
@@ -15,6 +16,7 @@ cache: {lookups: [parent_id]}      # into Postgres, found by id and by these
 # customers, one document for each row of public.customers. Guessed from the tables: take out what you do not need.
 view: customers
 from: public.customers
+values: sql   # compare and sort as Postgres does
 fields:
   id:
   name:
@@ -29,6 +31,7 @@ cache: {}      # into Postgres, found by id
 # orders, one document for each row of public.orders. Guessed from the tables: take out what you do not need.
 view: orders
 from: public.orders
+values: sql   # compare and sort as Postgres does
 fields:
   id:
   customer_id:
@@ -68,6 +71,7 @@ cache: {lookups: [customer_id]}      # into Postgres, found by id and by these
 # products, one document for each row of public.products. Guessed from the tables: take out what you do not need.
 view: products
 from: public.products
+values: sql   # compare and sort as Postgres does
 fields:
   id:
   sku:
