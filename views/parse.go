@@ -182,14 +182,23 @@ func (p *parser) expr(n *yaml.Node, what string) *exprDef {
 
 // boolean reads true or false.
 func (p *parser) boolean(n *yaml.Node, what string) bool {
-	switch {
-	case n.Kind == yaml.ScalarNode && n.Value == "true":
-		return true
-	case n.Kind == yaml.ScalarNode && n.Value == "false":
+	value, ok := booleanOf(n.Value)
+	if n.Kind != yaml.ScalarNode || !ok {
+		p.fail(n, "%s must be true or false", what)
 		return false
 	}
-	p.fail(n, "%s must be true or false", what)
-	return false
+	return value
+}
+
+// booleanOf returns the value of one of YAML's spellings of true and false. ok is false for any other text.
+func booleanOf(text string) (value, ok bool) {
+	switch text {
+	case "true", "True", "TRUE":
+		return true, true
+	case "false", "False", "FALSE":
+		return false, true
+	}
+	return false, false
 }
 
 // words reads one word or a list of words.

@@ -3,6 +3,7 @@ package views
 import (
 	"encoding/json"
 	"slices"
+	"strconv"
 	"time"
 
 	"go.yaml.in/yaml/v3"
@@ -28,6 +29,9 @@ func (p *parser) search(n *yaml.Node) *searchDef {
 		case "dynamic":
 			known := []string{"true", "false", "strict", "runtime"}
 			s.options.Dynamic = p.text(value, "dynamic").text
+			if on, ok := booleanOf(s.options.Dynamic); ok {
+				s.options.Dynamic = strconv.FormatBool(on)
+			}
 			if s.options.Dynamic != "" && !slices.Contains(known, s.options.Dynamic) {
 				p.fail(value, "dynamic must be true, false, strict or runtime%s", suggestion(s.options.Dynamic, known))
 			}
