@@ -37,14 +37,20 @@ func newAccumulator(c *Composer, a *aggregate, order []orderColumn) *accumulator
 	return s
 }
 
-// add adds the inputs of the rows that path leads to from a row. Of a one join, it follows only the row that is shown.
-func (s *accumulator) add(in *instance, path []*join) error {
+// inputSink takes the rows at the end of an aggregate's path.
+type inputSink interface {
+	addInput(*instance) error
+}
+
+// walk passes the rows that path leads to from a row. Of a one join, it follows only the row that is shown. The rows of
+// a join without inOrder arrive in any order, and are valid only during the call.
+func (in *instance) walk(path []*join, s inputSink) error {
 	if len(path) == 0 {
 		return s.addInput(in)
 	}
 	j := path[0]
-	if j.many && !in.holdsAll(j) {
-		return in.composer.each(in, j, func(below *instance) error { return s.add(below, path[1:]) })
+	if j.many && !j.inOrder && !in.holdsAll(j) {
+		return in.composer.each(in, j, func(below *instance) error { return below.walk(path[1:], s) })
 	}
 	r, err := in.rows(j)
 	if err != nil {
@@ -55,7 +61,7 @@ func (s *accumulator) add(in *instance, path []*join) error {
 		rows = r.shown(j)
 	}
 	for i := range rows {
-		if err := s.add(&rows[i], path[1:]); err != nil {
+		if err := rows[i].walk(path[1:], s); err != nil {
 			return err
 		}
 	}
@@ -67,6 +73,7 @@ func (in *instance) holdsAll(j *join) bool {
 	return in.joined != nil && in.joined[j.index].done && in.joined[j.index].reduced == nil
 }
 
+// addInput implements inputSink.
 func (s *accumulator) addInput(in *instance) error {
 	a := s.aggregate
 	v, err := a.input(in)

@@ -9,16 +9,18 @@ import (
 )
 
 // aggregate is a compiled count, sum, avg, min or max over the rows of a join that match its where, ignoring its limit.
-// As in SQL, nulls are ignored, the count of no rows is 0, and their other aggregates are null.
+// As in SQL, nulls are ignored, the count of no rows is 0, and their other aggregates are null. It can also be a value
+// or a list; see copiesInputs.
 type aggregate struct {
 	op       string
 	distinct bool
 	join     *join
 	path     []*join  // nested joins, which lead from the rows of join to the rows that have the input
+	joins    []*join  // join, and then path
 	slot     int      // of the input in those rows; -1 for the count of rows, and with computed
 	computed *field   // of those rows, if that is the input
 	of       row.Type // of the input
-	typ      row.Type // of the result
+	typ      row.Type // of the result, or of each element of a list
 	index    int      // in the aggregates of the join's reduction
 }
 
@@ -27,8 +29,12 @@ func (a *aggregate) isPlain() bool {
 	return !a.distinct && a.computed == nil && len(a.path) == 0 && a.op != "avg"
 }
 
-// aggregateText appends the text of an aggregate of the instance to dst. It returns false if the result is null.
+// aggregateText appends the text of an aggregate of the instance to dst. It returns false if the result is null. The
+// aggregate must not be a list.
 func (in *instance) aggregateText(dst []byte, a *aggregate) ([]byte, bool, error) {
+	if a.op == "value" {
+		return in.appendPathValue(dst, a)
+	}
 	r, err := in.rows(a.join)
 	switch {
 	case err != nil:
@@ -42,7 +48,7 @@ func (in *instance) aggregateText(dst []byte, a *aggregate) ([]byte, bool, error
 	}
 	sum := newAccumulator(in.composer, a, nil)
 	for i := range r.all {
-		if err := sum.add(&r.all[i], a.path); err != nil {
+		if err := r.all[i].walk(a.path, sum); err != nil {
 			return dst, false, in.composer.fail(err)
 		}
 	}

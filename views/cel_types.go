@@ -156,6 +156,9 @@ func fieldCELType(f *field) *types.Type {
 	case mergeField:
 		return f.merge.celType()
 	}
+	if f.isList() {
+		return types.NewListType(celrow.Type(&f.typ))
+	}
 	return celrow.Type(&f.typ)
 }
 

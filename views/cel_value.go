@@ -121,6 +121,9 @@ func (in *instance) fieldValue(f *field) (ref.Val, error) {
 	case joinField:
 		return in.joinValue(f.join)
 	case aggregateField:
+		if f.isList() {
+			return in.listValue(f)
+		}
 		text, ok, err := in.aggregateText(nil, f.aggregate)
 		if err != nil {
 			return nil, err

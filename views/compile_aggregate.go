@@ -26,7 +26,11 @@ func (c *compiler) aggregateField(o *object, def *fieldDef, siblings []*fieldDef
 		return nil // the join has a problem of its own
 	}
 	a := &aggregate{op: def.op.text, distinct: def.distinct, join: j, slot: -1}
-	if !c.aggregateInput(a, def, of, hasColumn) || !c.aggregateType(a, def) {
+	if !c.aggregateInput(a, def, of, hasColumn) {
+		return nil
+	}
+	a.joins = append([]*join{j}, a.path...)
+	if !c.aggregateType(a, def) {
 		return nil
 	}
 	return &field{name: def.name.text, kind: aggregateField, as: def.as, aggregate: a, typ: a.typ}
@@ -39,7 +43,7 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 	for named {
 		o, w := j.target, word{name, def.of.line}
 		f, declared := c.env.members[o][name]
-		if o.column(name) >= 0 || f != nil && f.kind == columnField {
+		if f != nil && f.kind == columnField || o.column(name) >= 0 && !(a.copiesInputs() && f.hidesColumn()) {
 			a.slot = c.memberSlot(o, w)
 			a.of = o.slots[a.slot].typ
 			return true
@@ -75,6 +79,11 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 	return true
 }
 
+// hidesColumn reports whether the field, which may be nil, can stand for a column of its name at the end of a path.
+func (f *field) hidesColumn() bool {
+	return f != nil && f.kind != columnField && (f.kind != joinField || f.join.many || f.join.value >= 0)
+}
+
 // isBroken reports whether a declared field has a problem of its own. See declareField.
 func (f *field) isBroken() bool { return f == nil || f.kind == exprField && f.program.program == nil }
 
@@ -98,7 +107,7 @@ func (c *compiler) noInput(def *fieldDef, o *object, w word, head string) {
 // computedInput makes an expression, an aggregate or a merge of the joined rows the input of an aggregate.
 func (c *compiler) computedInput(a *aggregate, def *fieldDef, f *field) bool {
 	a.computed, a.of = f, f.typ
-	if f.kind == exprField && f.program.many || f.kind == mergeField && (f.merge.many() || f.merge.result == wholeRow) {
+	if f.isList() || f.kind == exprField && f.program.many || f.kind == mergeField && (f.merge.many() || f.merge.result == wholeRow) {
 		c.failf(def.of.line, "%s of %q: %s is not one value", a.op, def.of.text, f.name)
 		return false
 	}
@@ -161,19 +170,17 @@ func (c *compiler) aggregateType(a *aggregate, def *fieldDef) bool {
 	switch a.op {
 	case "count":
 		a.typ = bigintType
-		if a.distinct && !hasIdentity(t) {
-			c.failf(def.of.line, "distinct count of %q: values of type %s can be equal and look different", def.of.text, t.Name)
-			return false
-		}
-		return true
+		return !a.distinct || c.distinctInputs(a, def)
 	case "min", "max":
 		a.typ = *t
-		if !isOrdered(t) {
-			c.failf(def.of.line, "%s of %q: type %s is not supported", a.op, def.of.text, t.Name)
-			return false
-		}
-		c.warnOfTextOrder(a, def)
-		return true
+		return c.orderedInputs(a, def)
+	case "value":
+		a.typ = *t
+		return c.valuePath(a, def)
+	case "list":
+		a.typ = *t
+		a.markListed()
+		return !a.distinct || c.distinctInputs(a, def) && c.orderedInputs(a, def)
 	}
 	var isNumber bool
 	if a.typ, isNumber = sumType(t); !isNumber {
@@ -186,6 +193,47 @@ func (c *compiler) aggregateType(a *aggregate, def *fieldDef) bool {
 		}
 	}
 	return isNumber
+}
+
+// distinctInputs reports whether equal inputs can be recognized.
+func (c *compiler) distinctInputs(a *aggregate, def *fieldDef) bool {
+	if !hasIdentity(&a.of) {
+		c.failf(def.of.line, "distinct %s of %q: values of type %s can be equal and look different", a.op, def.of.text, a.of.Name)
+		return false
+	}
+	return true
+}
+
+// orderedInputs reports whether the inputs have an order.
+func (c *compiler) orderedInputs(a *aggregate, def *fieldDef) bool {
+	if !isOrdered(&a.of) {
+		c.failf(def.of.line, "%s of %q: type %s is not supported", a.op, def.of.text, a.of.Name)
+		return false
+	}
+	c.warnOfTextOrder(a, def)
+	return true
+}
+
+// valuePath reports whether the path of a value leads to at most one row.
+func (c *compiler) valuePath(a *aggregate, def *fieldDef) bool {
+	for _, j := range a.joins {
+		if j.many {
+			c.failf(def.of.line, "value of %q: %s can have several rows; write {list: %s} for all of their values, or follow only one joins",
+				def.of.text, j.name, def.of.text)
+			return false
+		}
+	}
+	return true
+}
+
+// markListed notes in the many joins of a list how it reads them.
+func (a *aggregate) markListed() {
+	first := true
+	for _, j := range a.joins {
+		if j.many {
+			j.inList, j.inOrder, first = j.inList || first, j.inOrder || !a.distinct, false
+		}
+	}
 }
 
 // warnOfTextOrder warns of a minimum or maximum that is not the one that SQL gives.

@@ -94,6 +94,8 @@ func (c *compiler) sqlAggregate(o *object, def *fieldDef, siblings []*fieldDef) 
 		c.failf(def.of.line, "%s of %q: %s", op, of, distinctForms)
 	case strings.ContainsAny(name, "*+/("):
 		c.failf(def.of.line, "%s of %q: %s", op, of, computedAggregate)
+	case op == "value" && o.column(of) >= 0:
+		c.failf(def.of.line, "value of %q: a value follows joins, as in {value: %s.COLUMN}; for a column of this table, write {column: %s}", of, join, of)
 	case grouped && name == of:
 		c.failf(def.of.line, "%s of %q: the rows of a group are called rows; write {count: rows} or {%s: rows.%s}", op, of, op, of)
 	case o.column(of) >= 0:

@@ -116,9 +116,9 @@ type fieldDef struct {
 
 	column   word     // columnField
 	join     *joinDef // joinField
-	op       word     // aggregateField: count, sum, avg, min or max
+	op       word     // aggregateField: count, sum, avg, min, max, value or list
 	of       word     // aggregateField: "items", "items.price" or "orders.items.qty"
-	distinct bool     // aggregateField: count each value once
+	distinct bool     // aggregateField: take each value once
 	expr     *exprDef // exprField
 	merge    *mergeDef
 }

@@ -50,6 +50,9 @@
 // "items.price" is the join's field price if that is a column, else the table's column. As in SQL, nulls are ignored,
 // the count of no rows is 0, and their sum, min and max are null. Sums of integers and numerics are exact.
 //
+// {value: a.b.c} is the column at the end of a path of one joins, and {list: a.b.c} has all values at a path, in the
+// order of its joins. Both keep the column's type.
+//
 // A merge combines the rows that several writers have for one thing into one value: by last_writer, preference, counter
 // or set, or by a function of a and b in CEL. The result depends on the rows alone and not on the order in which they
 // arrived. Compile tests this for functions.

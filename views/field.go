@@ -41,6 +41,8 @@ type join struct {
 	throughWhere *program // of a row of the link table
 
 	inExpr    bool         // an expression reads the rows
+	inOrder   bool         // a list needs all rows in their order
+	inList    bool         // it is the first many join of a list, which no summary has
 	reduction *reduction   // nil if documents need all rows
 	summary   *joinSummary // nil if the join is always scanned
 }
@@ -61,6 +63,8 @@ func (o *object) describe(path string) []Field {
 				break
 			}
 			d.Type = f.join.target.slots[f.join.value].typ
+		case aggregateField:
+			d.Many = f.isList()
 		case exprField:
 			d.Many = f.program.many
 		case mergeField:

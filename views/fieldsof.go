@@ -24,22 +24,28 @@ func (v *View) FieldsOf(columns func(*row.Schema) []string) (paths []string) {
 			}
 		}
 	}
+	var shows func(o *object, f *field) bool
+	shows = func(o *object, f *field) bool {
+		switch a := f.aggregate; {
+		case f.kind == columnField:
+			return is(o, f.slot)
+		case f.kind == joinField:
+			return f.join.value >= 0 && is(f.join.target, f.join.value)
+		case f.kind == mergeField:
+			return reaches[f.merge.join.target]
+		case f.kind == exprField:
+			return reaches[o] && !isQuantity(f.typ.Class)
+		case !a.copiesInputs():
+			return reaches[a.join.target] && !isQuantity(f.typ.Class)
+		case a.computed != nil:
+			return shows(a.inputObject(), a.computed)
+		default:
+			return is(a.inputObject(), a.slot)
+		}
+	}
 	for _, o := range v.objects {
 		for _, f := range o.fields {
-			var shows bool
-			switch f.kind {
-			case columnField:
-				shows = is(o, f.slot)
-			case joinField:
-				shows = f.join.value >= 0 && is(f.join.target, f.join.value)
-			case mergeField:
-				shows = reaches[f.merge.join.target]
-			case aggregateField:
-				shows = reaches[f.aggregate.join.target] && !isQuantity(f.typ.Class)
-			case exprField:
-				shows = reaches[o] && !isQuantity(f.typ.Class)
-			}
-			if path := joinPath(o.path, f.name); shows && f.prefix != nil && !slices.Contains(paths, path) { // branches share paths
+			if path := joinPath(o.path, f.name); f.prefix != nil && shows(o, f) && !slices.Contains(paths, path) { // branches share paths
 				paths = append(paths, path)
 			}
 		}

@@ -102,6 +102,9 @@ func (in *instance) appendField(dst []byte, f *field) ([]byte, error) {
 
 // appendAggregate appends the JSON value of an aggregate.
 func (in *instance) appendAggregate(dst []byte, f *field) ([]byte, error) {
+	if f.isList() {
+		return in.appendList(dst, f)
+	}
 	text, ok, err := in.aggregateText(in.composer.text[:0], f.aggregate)
 	if err != nil || !ok {
 		return append(dst, "null"...), err

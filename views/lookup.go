@@ -181,7 +181,7 @@ func (f *field) isOneValue() bool {
 	case mergeField:
 		return !f.merge.many() && f.merge.result != wholeRow && isOneValue(&f.typ)
 	}
-	return isOneValue(&f.typ)
+	return !f.isList() && isOneValue(&f.typ)
 }
 
 // isOneValue reports whether the JSON of a type is a string, a number or a boolean.
@@ -234,8 +234,8 @@ func (p *lookupPart) value(in *instance) (string, error) {
 	}
 	switch p.field.kind {
 	case aggregateField:
-		text, _, err := in.aggregateText(nil, p.field.aggregate)
-		if err != nil {
+		text, ok, err := in.aggregateText(nil, p.field.aggregate)
+		if err != nil || !ok {
 			return "", err
 		}
 		return lookupText(&p.field.typ, text), nil

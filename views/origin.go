@@ -169,8 +169,15 @@ func (w *originWalk) join(in *instance, j *join, path string, shown bool, feeds 
 		return err
 	}
 	rows := &in.joined[j.index]
+	others := feeds // of the rows after the first
+	if !j.many {
+		others = slices.DeleteFunc(slices.Clone(feeds), func(f feed) bool { return f.aggregate != nil && f.aggregate.copiesInputs() })
+	}
 	for i := range rows.all {
 		at, feeds := path, feeds
+		if i > 0 {
+			feeds = others
+		}
 		if j.many {
 			at = fmt.Sprintf("%s[%d]", at, i)
 		}
@@ -189,7 +196,7 @@ func (w *originWalk) join(in *instance, j *join, path string, shown bool, feeds 
 		if n := len(rows.all); n > 0 && compareRows(other.values, rows.all[n-1].values, j.order) <= 0 {
 			return nil
 		}
-		return w.joinedRow(other, j, path, false, feeds)
+		return w.joinedRow(other, j, path, false, others)
 	})
 }
 

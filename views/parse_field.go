@@ -18,8 +18,8 @@ var (
 	joinKeys   = slices.Concat(joinKinds, []string{
 		"on", "through", "to", "parent", "fields", "value", "order_by", "limit", "where", "when", "through_where", "hidden",
 	})
-	aggregateOps  = []string{"count", "sum", "avg", "min", "max"}
-	aggregateKeys = slices.Concat(aggregateOps, []string{"distinct", "as", "hidden"})
+	aggregateOps  = []string{"count", "sum", "avg", "min", "max", "list"}
+	aggregateKeys = slices.Concat(aggregateOps, []string{"value", "distinct", "as", "hidden"})
 	fieldKeys     = slices.Concat(scalarKeys, exprKeys, aggregateKeys, joinKeys, mergeKeys)
 )
 
@@ -98,7 +98,7 @@ func (p *parser) field(name word, n *yaml.Node, depth int) *fieldDef {
 		f.hidden, ok = f.join.hidden, f.join.table.text != ""
 	case has("cel"):
 		ok = p.exprField(what, n, f)
-	case slices.ContainsFunc(aggregateOps, has):
+	case slices.ContainsFunc(aggregateOps, has) || isValuePath(n):
 		ok = p.aggregateField(what, n, f)
 	default:
 		ok = p.columnField(what, n, f)
@@ -107,6 +107,12 @@ func (p *parser) field(name word, n *yaml.Node, depth int) *fieldDef {
 		return brokenField(name)
 	}
 	return f
+}
+
+// isValuePath reports whether a field has value, and is not a join that lacks its one or many.
+func isValuePath(n *yaml.Node) bool {
+	has := func(key string) bool { return yamlfile.Find(n, key) != nil }
+	return has("value") && !slices.ContainsFunc(joinKeys, func(key string) bool { return has(key) && !slices.Contains(aggregateKeys, key) })
 }
 
 // notAMapping reports a field whose value is a word or a list.
@@ -158,8 +164,8 @@ func (p *parser) aggregateField(what string, n *yaml.Node, f *fieldDef) bool {
 			f.op, f.of = word{key.Value, key.Line}, p.text(value, key.Value)
 		}
 	})
-	if f.distinct && f.op.text != "count" {
-		p.Addf(f.op.line, "%s: %s of distinct values is not supported; only count takes distinct: true", what, f.op.text)
+	if f.distinct && f.op.text != "count" && f.op.text != "list" {
+		p.Addf(f.op.line, "%s: %s of distinct values is not supported; only count and list take distinct: true", what, f.op.text)
 		return false
 	}
 	return ok && f.of.text != ""
@@ -188,7 +194,7 @@ func (p *parser) columnField(what string, n *yaml.Node, f *fieldDef) bool {
 func (p *parser) strayKey(what string, key *yaml.Node) {
 	switch {
 	case key.Value == "distinct":
-		p.fail(key, "%s has distinct, but no count; %s", what, distinctForms)
+		p.fail(key, "%s has distinct, but no count or list; %s", what, distinctForms)
 	case slices.Contains(joinKeys, key.Value):
 		p.fail(key, "%s has %s, but neither one nor many", what, key.Value)
 	default:

@@ -135,7 +135,7 @@ func TestOneMessageForOneMistake(t *testing.T) {
 		{key("where: row.status IS NOT NULL"), "x != null"},
 		{field("{average: i.qty}"), "{avg: items.price}"},
 		{field("{median: i.qty}"), "not supported"},
-		{field("{sum: i.qty, distinct: true}"), "only count takes distinct"},
+		{field("{sum: i.qty, distinct: true}"), "only count and list take distinct"},
 		{field("{sum: i.qty, over: id}"), "window functions"},
 		{field("{sum: i.qty, where: row.qty > 1}"), "where of the join"},
 		{field("{sum: i.qty * i.price}"), "row.qty * row.price"},

@@ -30,7 +30,7 @@ func newReducer(c *Composer, j *join) *reducer {
 func (r *reducer) add(in *instance) error {
 	r.rows++
 	for _, a := range r.accumulators {
-		if err := a.add(in, a.aggregate.path); err != nil {
+		if err := in.walk(a.aggregate.path, a); err != nil {
 			return err
 		}
 	}

@@ -45,7 +45,7 @@ func (c *compiler) reduce(v *View) {
 func reductionOf(o *object, j *join) *reduction {
 	r := &reduction{held: maxHeldRows}
 	switch {
-	case j.unique || j.ownOrder:
+	case j.unique || j.ownOrder || j.inOrder:
 		return nil
 	case !j.many:
 		r.first = 1
@@ -59,7 +59,7 @@ func reductionOf(o *object, j *join) *reduction {
 		switch {
 		case f.kind == mergeField && f.merge.join == j:
 			return nil
-		case f.kind == aggregateField && f.aggregate.join == j:
+		case f.kind == aggregateField && f.aggregate.join == j && !f.aggregate.copiesInputs():
 			f.aggregate.index = len(r.aggregates)
 			r.aggregates = append(r.aggregates, f.aggregate)
 		}

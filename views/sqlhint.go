@@ -54,7 +54,7 @@ var foreignKeys = []foreign{
 	{[]string{"exists", "subquery"}, "", nil, noSubquery},
 	{[]string{"average", "mean"}, "avg", nil, "write {avg: items.price}"},
 	{[]string{"count_distinct"}, "", nil, distinctForms},
-	{[]string{"array_agg", "json_agg", "jsonb_agg"}, "", nil, "a many join is a list: give it value: COLUMN, or fields"},
+	{[]string{"array_agg", "json_agg", "jsonb_agg"}, "", nil, "a many join is a list: give it value: COLUMN, or fields; {list: items.product.name} follows nested joins"},
 	{[]string{"string_agg"}, "", nil, `give a many join value: COLUMN, and write {cel: "doc.NAME.join(', ')"}`},
 	{[]string{"median", "percentile", "percentile_cont", "stddev", "variance", "mode"}, "", nil, "it is not supported; the aggregates are count, sum, avg, min and max"},
 	{[]string{"cast", "type"}, "as", nil, `as sets the type in the search index; convert a value with an expression, such as {cel: "string(row.id)"}`},

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
@@ -69,11 +70,12 @@ func (v *View) ScannedJoins() (notes Problems) {
 	seen := map[Problem]bool{} // tenants have the same joins
 	for _, o := range v.objects {
 		for _, j := range o.joins {
-			if j.reduction == nil || j.summary != nil {
+			if j.reduction == nil || j.summary != nil && !j.inList {
 				continue
 			}
+			why := cmp.Or(j.whyScanned(), "a list is made of them")
 			note := Problem{File: v.file, Line: j.target.line, Text: fmt.Sprintf(
-				"join %s of view %s reads all of its rows for each change of a document, because %s", j.target.path, v.name, j.whyScanned())}
+				"join %s of view %s reads all of its rows for each change of a document, because %s", j.target.path, v.name, why)}
 			if !seen[note] {
 				seen[note], notes = true, append(notes, note)
 			}

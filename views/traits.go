@@ -85,7 +85,10 @@ func (o *object) traits(f *field) Traits {
 		return t
 	case aggregateField:
 		t.Count = f.aggregate.op == "count"
-		t.Null = !t.Count
+		t.Null = !t.Count && !f.isList()
+		if a := f.aggregate; f.isList() {
+			t.NullElements = a.slot < 0 || a.inputObject().isNullable(a.slot)
+		}
 	case mergeField:
 		if f.merge.result == evaluated {
 			return f.merge.function.traits()
