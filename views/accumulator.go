@@ -102,7 +102,7 @@ func (s *accumulator) addInput(in *instance) error {
 // that of the first row in the join's order wins. Rows of nested joins have no common order, so the first text wins.
 func (s *accumulator) isBetter(in *instance, text []byte) bool {
 	a := s.aggregate
-	if c := compareText(a.of.Class, text, s.best); c != 0 {
+	if c := a.order.Compare(text, s.best); c != 0 {
 		return (c < 0) == (a.op == "min")
 	}
 	if len(a.path) > 0 {
@@ -112,7 +112,7 @@ func (s *accumulator) isBetter(in *instance, text []byte) bool {
 }
 
 func (s *accumulator) addDistinct(text []byte) error {
-	s.identity = s.aggregate.appendIdentity(s.identity[:0], text)
+	s.identity = s.aggregate.equality.Append(s.identity[:0], text)
 	if _, known := s.seen[string(s.identity)]; known {
 		return nil
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/row"
 )
@@ -22,11 +23,18 @@ type aggregate struct {
 	of       row.Type // of the input
 	typ      row.Type // of the result, or of each element of a list
 	index    int      // in the aggregates of the join's reduction
+
+	order    sqlvalue.Order    // of the inputs of min, max and a distinct list
+	hasTies  bool              // inputs with different texts can be equal in order
+	equality sqlvalue.Equality // of distinct inputs
 }
 
 // isPlain reports whether appendText can compute the aggregate. Any other needs an accumulator.
 func (a *aggregate) isPlain() bool {
-	return !a.distinct && a.computed == nil && len(a.path) == 0 && a.op != "avg"
+	if a.op == "avg" || a.op == "sum" && (a.of.Class == row.Money || a.of.Class == row.Interval) {
+		return false
+	}
+	return !a.distinct && a.computed == nil && len(a.path) == 0
 }
 
 // aggregateText appends the text of an aggregate of the instance to dst. It returns false if the result is null. The
@@ -71,7 +79,7 @@ func (a *aggregate) appendText(dst []byte, rows []instance) ([]byte, bool) {
 			continue
 		}
 		if best != nil {
-			if c := compareText(a.typ.Class, v.Text, best); c == 0 || (c < 0) != (a.op == "min") {
+			if c := a.order.Compare(v.Text, best); c == 0 || (c < 0) != (a.op == "min") {
 				continue
 			}
 		}
@@ -121,5 +129,5 @@ func (a *aggregate) sum(dst []byte, rows []instance) ([]byte, bool) {
 	if !isFloat {
 		return exact.Append(dst), true
 	}
-	return row.AppendFloat(dst, float, a.typ.Name == "real"), true
+	return row.AppendFloat(dst, float, a.typ.BaseName() == realType.Name), true
 }

@@ -1,15 +1,16 @@
 package views
 
 import (
-	"bytes"
 	"encoding/hex"
 	"math"
 	"strconv"
+	"time"
 
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -26,6 +27,9 @@ func (a *aggregate) input(in *instance) (row.Value, error) {
 		v, err := in.exprValue(f)
 		if err != nil || v == types.NullValue {
 			return row.Value{Kind: row.Null}, err
+		}
+		if d, ok := v.(types.Duration); ok && a.of.Class == row.Interval {
+			return valueOf(intervalText(d.Duration), true), nil
 		}
 		text, err := inputText(v)
 		return valueOf(text, err == nil), err
@@ -53,12 +57,12 @@ func inputText(v ref.Val) ([]byte, error) {
 	case types.Uint:
 		return strconv.AppendUint(nil, uint64(v), 10), nil
 	case *expr.Decimal:
-		return appendNumericIdentity(nil, []byte(v.String())), nil
+		return sqlvalue.Number.Append(nil, []byte(v.String())), nil
 	case types.Double:
 		if f := float64(v); math.IsNaN(f) || math.IsInf(f, 0) {
 			return row.AppendFloat(nil, f, false), nil
 		}
-		return appendNumericIdentity(nil, strconv.AppendFloat(nil, float64(v), 'f', -1, 64)), nil
+		return sqlvalue.Number.Append(nil, strconv.AppendFloat(nil, float64(v), 'f', -1, 64)), nil
 	case types.Bool:
 		return []byte(strconv.FormatBool(bool(v))[:1]), nil
 	case types.String:
@@ -72,33 +76,8 @@ func inputText(v ref.Val) ([]byte, error) {
 	return []byte(trimQuotes(string(text))), err
 }
 
-// hasIdentity reports whether appendIdentity supports a type.
-func hasIdentity(t *row.Type) bool {
-	return t.Class == row.Numeric || t.Class == row.Float || t.Class == row.String || notJoinable(t, t) == ""
-}
-
-// appendIdentity appends bytes that are the same for two inputs if and only if the inputs are equal in Postgres.
-func (a *aggregate) appendIdentity(dst, text []byte) []byte {
-	switch t := &a.of; {
-	case t.Class == row.Numeric:
-		return appendNumericIdentity(dst, text)
-	case t.Class == row.Float && string(text) == "-0":
-		text = text[1:]
-	case isCaseless(t):
-		text = bytes.ToLower(text)
-	case isPadded(t):
-		text = bytes.TrimRight(text, " ")
-	}
-	return append(dst, text...)
-}
-
-// appendNumericIdentity appends a numeric without zeros at the end of its fraction, and 0 without a sign.
-func appendNumericIdentity(dst, text []byte) []byte {
-	if bytes.IndexByte(text, '.') >= 0 {
-		text = bytes.TrimSuffix(bytes.TrimRight(text, "0"), []byte("."))
-	}
-	if string(text) == "-0" {
-		text = text[1:]
-	}
-	return append(dst, text...)
+// intervalText returns a duration as Postgres writes the difference of two timestamps.
+func intervalText(d time.Duration) []byte {
+	const day = 24 * time.Hour
+	return []byte(sqlvalue.Interval{Days: int64(d / day), Microseconds: (d % day).Microseconds()}.String())
 }

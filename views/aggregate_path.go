@@ -2,6 +2,7 @@ package views
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"cel.dev/cel-go/common/types/ref"
@@ -50,7 +51,9 @@ func (in *instance) listValues(a *aggregate) ([]row.Value, error) {
 		return nil, in.composer.fail(err)
 	}
 	if a.distinct {
-		slices.SortFunc(l.values, func(x, y row.Value) int { return compareText(a.of.Class, x.Text, y.Text) })
+		slices.SortFunc(l.values, func(x, y row.Value) int {
+			return cmp.Or(a.order.Compare(x.Text, y.Text), bytes.Compare(x.Text, y.Text))
+		})
 	}
 	if l.hasNull {
 		l.values = append(l.values, row.Value{Kind: row.Null})
@@ -93,7 +96,7 @@ func (l *valueList) addInput(in *instance) error {
 
 // addDistinct keeps the least text of equal values, so that the order in which rows are read makes no difference.
 func (l *valueList) addDistinct(text []byte) {
-	l.identity = l.aggregate.appendIdentity(l.identity[:0], text)
+	l.identity = l.aggregate.equality.Append(l.identity[:0], text)
 	i, known := l.places[string(l.identity)]
 	switch {
 	case !known:

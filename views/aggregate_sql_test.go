@@ -1,6 +1,7 @@
 package views
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,17 +10,20 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
 
 // sqlCase is a view, and a query that returns the id and the JSON of each of its documents.
 type sqlCase struct {
 	tables      []*row.Schema
+	setup       string // statements that create the types of the tables; may be empty
 	data        string // statements that fill the tables; pick(n) is a random number from 1 to n, or null
 	view, query string
 }
 
-// check lets Postgres compare the documents with the result of the query, with and without reduction. The texts of
+// check lets Postgres compare the documents with the result of the query, with and without reduction and summaries.
+// The texts of
 // the JSON values must be equal, so numbers must have the same scale.
 func (c sqlCase) check(t *testing.T) {
 	t.Helper()
@@ -31,10 +35,14 @@ func (c sqlCase) check(t *testing.T) {
 			t.Fatalf("%s: %v", sql, err)
 		}
 	}
+	exec(c.setup)
 	for _, s := range c.tables {
 		var columns []string
 		for _, column := range s.Columns {
 			columns = append(columns, column.Name+" "+typeName(&column.Type))
+			if locale := column.Type.Collation.Locale; locale != "" {
+				columns[len(columns)-1] += " COLLATE " + pgx.Identifier{"test " + locale}.Sanitize()
+			}
 		}
 		exec(fmt.Sprintf("CREATE TABLE %s (%s)", s.Name, strings.Join(columns, ", ")))
 	}
@@ -49,9 +57,13 @@ func (c sqlCase) check(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := newWorld(t, list[0])
+	w := newWorldWith(t, mirror.Config{Dir: t.TempDir(), SummaryFrom: 1}, list[0])
 	for _, s := range c.tables {
 		w.schemas[s.ID] = s
+		w.succeeds(errors.Join(w.mirror.StartLoad(s, nil), w.mirror.FinishLoad(t.Context(), s.OID)))
+	}
+	w.succeeds(w.mirror.EnsureIndexes(t.Context(), list[0].Indexes()))
+	for _, s := range c.tables {
 		w.commit(insertsOf(t, conn, s)...)
 	}
 	rows, _ := conn.Query(t.Context(), "SELECT id::text, doc::jsonb::text FROM ("+c.query+") q(id, doc)") // CollectRows returns the error
@@ -70,6 +82,12 @@ func (c sqlCase) check(t *testing.T) {
 				t.Fatalf("document %s, reduced beyond %d rows: %v\n%s, want\n%s", doc.ID, held, err, got, doc.Doc)
 			}
 		}
+	}
+	for range 2 { // the first round requests the summaries
+		for _, doc := range want {
+			w.sameAsScanned(list[0], doc.ID)
+		}
+		w.fillSummaries(-1)
 	}
 }
 

@@ -66,10 +66,18 @@ func TestIdentityOfDistinctValues(t *testing.T) {
 		"text":    {{"a"}, {"A"}, {"a "}},
 		"char5":   {{"a    ", "a"}, {" a   "}},
 	} {
-		a, seen := &aggregate{of: testTypes[typ]}, map[string]int{}
+		defs, err := Parse("v.yaml", []byte("view: v\nfrom: t\ngroup_by: [id]\nfields: {x: {count: rows.x, distinct: true}}\nsearch: {}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		list, err := Compile(defs, []*row.Schema{table(301, 301, "t", "*id int", "x "+typ)})
+		if err != nil || len(list[0].dependencies) > 0 {
+			t.Fatalf("%s: the count differs from that of releases: %v", typ, err)
+		}
+		a, seen := list[0].root.fields[1].aggregate, map[string]int{}
 		for i, equal := range groups {
 			for _, text := range equal {
-				seen[string(a.appendIdentity(nil, []byte(text)))] = i
+				seen[string(a.equality.Append(nil, []byte(text)))] = i
 			}
 		}
 		if len(seen) != len(groups) {
@@ -164,25 +172,6 @@ func TestOriginsOfFiltersAndPaths(t *testing.T) {
 		}
 		if err := errors.Join(s.Close(), later.Close()); err != nil {
 			t.Fatal(err)
-		}
-	}
-}
-
-func TestExtremesInTextOrderGetAWarning(t *testing.T) {
-	severity := row.Column{Name: "severity", Number: 3, Type: row.Type{OID: 9001, Mod: -1, Name: "public.severity", Class: row.Enum}}
-	alerts := table(301, 301, "alerts", "*id int", "owner citext")
-	alerts.Columns = append(alerts.Columns, severity)
-	for aggregate, want := range map[string]string{"max: rows.severity": "by its labels", "min: rows.owner": "by its bytes", "max: rows.id": ""} {
-		defs, err := Parse("v.yaml", []byte("view: v\nfrom: alerts\ngroup_by: [id]\nfields: {x: {"+aggregate+"}}\nsearch: {}"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		list, err := Compile(defs, []*row.Schema{alerts})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := list[0].Warnings(); (len(got) > 0) != (want != "") || want != "" && !strings.Contains(got[0].Text, want) {
-			t.Errorf("%s: warnings %v, want %q", aggregate, got, want)
 		}
 	}
 }

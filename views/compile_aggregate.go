@@ -1,17 +1,12 @@
 package views
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/lanternist/lanternist/row"
-)
+	"cel.dev/cel-go/common/types"
 
-var (
-	bigintType  = row.Type{OID: 20, Mod: -1, Name: "bigint", Class: row.Int}
-	numericType = row.Type{OID: 1700, Mod: -1, Name: "numeric", Class: row.Numeric}
-	doubleType  = row.Type{OID: 701, Mod: -1, Name: "double precision", Class: row.Float}
+	"github.com/lanternist/lanternist/row"
 )
 
 // aggregateField compiles an aggregate over a join declared beside it.
@@ -43,13 +38,19 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 	for named {
 		o, w := j.target, word{name, def.of.line}
 		f, declared := c.env.members[o][name]
-		if f != nil && f.kind == columnField || o.column(name) >= 0 && !(a.copiesInputs() && f.hidesColumn()) {
+		isColumn := o.column(name) >= 0
+		if isColumn && f.hidesColumn() {
+			if isColumn = !c.def.sqlValues && !a.copiesInputs(); isColumn {
+				c.unlikeSQL(w.line, "%s of %q reads the column of %s, and not the field of the same name", a.op, def.of.text, o.schema.QualifiedName())
+			}
+		}
+		if isColumn || f != nil && f.kind == columnField {
 			a.slot = c.memberSlot(o, w)
 			a.of = o.slots[a.slot].typ
 			return true
 		}
 		if f != nil && f.kind != joinField && !f.isBroken() {
-			return c.computedInput(a, def, f)
+			return c.computedInput(a, def, o, f)
 		}
 		head := name
 		if named = false; !declared {
@@ -104,8 +105,8 @@ func (c *compiler) noInput(def *fieldDef, o *object, w word, head string) {
 	}
 }
 
-// computedInput makes an expression, an aggregate or a merge of the joined rows the input of an aggregate.
-func (c *compiler) computedInput(a *aggregate, def *fieldDef, f *field) bool {
+// computedInput makes an expression, an aggregate or a merge of o the input of an aggregate.
+func (c *compiler) computedInput(a *aggregate, def *fieldDef, o *object, f *field) bool {
 	a.computed, a.of = f, f.typ
 	if f.isList() || f.kind == exprField && f.program.many || f.kind == mergeField && (f.merge.many() || f.merge.result == wholeRow) {
 		c.failf(def.of.line, "%s of %q: %s is not one value", a.op, def.of.text, f.name)
@@ -117,11 +118,26 @@ func (c *compiler) computedInput(a *aggregate, def *fieldDef, f *field) bool {
 	if a.of.Class == row.Float {
 		a.of = numericType // expressions calculate with exact decimals
 	}
+	if f.kind == exprField && f.program.celType.Kind() == types.DurationKind {
+		c.durationInput(a, def)
+	} else if a.of == textType {
+		c.collateInput(a, def, o)
+	}
 	if a.of.Class == row.JSON && (a.op != "count" || a.distinct) {
 		c.failf(def.of.line, "%s of %q: the type of %s is not known; write int(…), double(…) or string(…) around its expression", a.op, def.of.text, f.name)
 		return false
 	}
 	return true
+}
+
+// durationInput makes a computed duration an interval, where it is added or ordered. Releases ordered it as a text.
+func (c *compiler) durationInput(a *aggregate, def *fieldDef) {
+	switch {
+	case a.isExtreme() && !c.def.sqlValues:
+		c.unlikeSQL(def.of.line, `%s of %q: a duration is ordered as a text, so "90s" is more than "100s"`, a.op, def.of.text)
+	case a.distinct || !a.copiesInputs():
+		a.of = intervalType
+	}
 }
 
 // findJoin returns the compiled join of that name, and reports whether one is declared at all.
@@ -149,6 +165,14 @@ func joinNames(defs []*fieldDef) []string {
 	return names
 }
 
+// mergedSlot is memberSlot for a merge, which cannot read a computed field.
+func (c *compiler) mergedSlot(o *object, w word) int {
+	if f := c.env.members[o][w.text]; o.column(w.text) >= 0 && f.hidesColumn() && !f.isBroken() {
+		c.notAsSQL(w.line, "a merge reads the column %q of %s, and cannot read the field of the same name; rename the field", w.text, o.schema.QualifiedName())
+	}
+	return c.memberSlot(o, w)
+}
+
 // memberSlot returns the slot of the column that a name means in a joined object: the field of that name if it is a
 // column, else the column of the table.
 func (c *compiler) memberSlot(o *object, w word) int {
@@ -162,101 +186,4 @@ func (c *compiler) memberSlot(o *object, w word) int {
 		return -1
 	}
 	return o.slot(i)
-}
-
-// aggregateType sets the result type that Postgres would use. If the input type is not supported, it reports a problem.
-func (c *compiler) aggregateType(a *aggregate, def *fieldDef) bool {
-	t := &a.of
-	switch a.op {
-	case "count":
-		a.typ = bigintType
-		return !a.distinct || c.distinctInputs(a, def)
-	case "min", "max":
-		a.typ = *t
-		return c.orderedInputs(a, def)
-	case "value":
-		a.typ = *t
-		return c.valuePath(a, def)
-	case "list":
-		a.typ = *t
-		a.markListed()
-		return !a.distinct || c.distinctInputs(a, def) && c.orderedInputs(a, def)
-	}
-	var isNumber bool
-	if a.typ, isNumber = sumType(t); !isNumber {
-		c.failf(def.of.line, "%s of %q: %s is not a number", a.op, def.of.text, t.Name)
-	}
-	if a.op == "avg" {
-		a.typ = numericType
-		if t.Class == row.Float {
-			a.typ = doubleType
-		}
-	}
-	return isNumber
-}
-
-// distinctInputs reports whether equal inputs can be recognized.
-func (c *compiler) distinctInputs(a *aggregate, def *fieldDef) bool {
-	if !hasIdentity(&a.of) {
-		c.failf(def.of.line, "distinct %s of %q: values of type %s can be equal and look different", a.op, def.of.text, a.of.Name)
-		return false
-	}
-	return true
-}
-
-// orderedInputs reports whether the inputs have an order.
-func (c *compiler) orderedInputs(a *aggregate, def *fieldDef) bool {
-	if !isOrdered(&a.of) {
-		c.failf(def.of.line, "%s of %q: type %s is not supported", a.op, def.of.text, a.of.Name)
-		return false
-	}
-	c.warnOfTextOrder(a, def)
-	return true
-}
-
-// valuePath reports whether the path of a value leads to at most one row.
-func (c *compiler) valuePath(a *aggregate, def *fieldDef) bool {
-	for _, j := range a.joins {
-		if j.many {
-			c.failf(def.of.line, "value of %q: %s can have several rows; write {list: %s} for all of their values, or follow only one joins",
-				def.of.text, j.name, def.of.text)
-			return false
-		}
-	}
-	return true
-}
-
-// markListed notes in the many joins of a list how it reads them.
-func (a *aggregate) markListed() {
-	first := true
-	for _, j := range a.joins {
-		if j.many {
-			j.inList, j.inOrder, first = j.inList || first, j.inOrder || !a.distinct, false
-		}
-	}
-}
-
-// warnOfTextOrder warns of a minimum or maximum that is not the one that SQL gives.
-func (c *compiler) warnOfTextOrder(a *aggregate, def *fieldDef) {
-	var why string
-	switch {
-	case a.of.Class == row.Enum:
-		why = "an enum is compared by its labels, not in its declared order; aggregate a computed rank, such as {'low': 0, 'high': 1}[row.COLUMN]"
-	case isCaseless(&a.of):
-		why = "citext is compared by its bytes, so upper case comes first; aggregate a computed field in lower case"
-	default:
-		return
-	}
-	c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: def.of.line, Text: fmt.Sprintf("%s of %q: %s", a.op, def.of.text, why)})
-}
-
-// sumType returns the type of a sum of values of type t, as Postgres has it; false if they are not numbers.
-func sumType(t *row.Type) (row.Type, bool) {
-	switch {
-	case t.Class == row.Int && t.Name != "bigint":
-		return bigintType, true
-	case t.Class == row.Int || t.Class == row.Numeric:
-		return numericType, true
-	}
-	return *t, t.Class == row.Float
 }

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"fmt"
 	"strings"
 
 	"cel.dev/cel-go/cel"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -31,7 +33,7 @@ func (c *compiler) mergeField(o *object, def *fieldDef, siblings []*fieldDef) *f
 	}
 	m := &merge{join: j, slot: j.value}
 	if hasColumn {
-		if m.slot = c.memberSlot(j.target, word{of, d.of.line}); m.slot < 0 {
+		if m.slot = c.mergedSlot(j.target, word{of, d.of.line}); m.slot < 0 {
 			return nil
 		}
 	}
@@ -115,16 +117,12 @@ func (c *compiler) contest(m *merge, d *mergeDef) bool {
 
 // sortableColumn returns a column by which the row with the greatest value wins.
 func (c *compiler) sortableColumn(o *object, w word) (orderColumn, bool) {
-	slot := c.memberSlot(o, w)
+	slot := c.mergedSlot(o, w)
 	if slot < 0 {
 		return orderColumn{}, false
 	}
-	t := &o.slots[slot].typ
-	if !isOrdered(t) {
-		c.failf(w.line, "rows cannot be sorted by column %q of %s: type %s is not supported", w.text, o.schema.QualifiedName(), t.Name)
-		return orderColumn{}, false
-	}
-	return orderColumn{slot: slot, class: t.Class, descending: true}, true
+	order, ok := c.orderOf(&o.slots[slot].typ, w.line, sortingBy(o, w.text))
+	return orderColumn{slot: slot, order: order, descending: true}, ok
 }
 
 // identifyingColumn returns a column whose values can be distinguished by their text. Without a word, it returns slot -1.
@@ -132,16 +130,30 @@ func (c *compiler) identifyingColumn(o *object, w word) (column, bool) {
 	if w.text == "" {
 		return column{slot: -1}, true
 	}
-	slot := c.memberSlot(o, w)
+	slot := c.mergedSlot(o, w)
 	if slot < 0 {
 		return column{slot: -1}, false
 	}
 	t := o.slots[slot].typ
-	if why := notJoinable(&t, &t); why != "" {
-		c.failf(w.line, "values of column %q of %s (%s) cannot be told apart: %s", w.text, o.schema.QualifiedName(), typeName(&t), why)
+	if !c.hasOneText(&t, w.line, fmt.Sprintf("values of column %q of %s (%s) cannot be told apart", w.text, o.schema.QualifiedName(), typeName(&t))) {
 		return column{slot: -1}, false
 	}
 	return column{slot, &t}, true
+}
+
+// hasOneText reports whether a merge can compare the values of a type by their texts. what begins the message.
+func (c *compiler) hasOneText(t *row.Type, line int, what string) bool {
+	equality, err := sqlvalue.EqualityOf(t)
+	if err == nil && (equality == sqlvalue.Same || equality == sqlvalue.Trimmed && t.Mod >= 0) {
+		return true
+	}
+	const message = "%s: values of this type can be equal and look different"
+	if t.Class == row.String && (t.Base != "" || !sqlvalue.IsCaseless(t)) { // releases have accepted these
+		c.notAsSQL(line, message, what)
+		return true
+	}
+	c.failf(line, message, what)
+	return false
 }
 
 // counter compiles a counter.
@@ -156,7 +168,7 @@ func (c *compiler) counter(m *merge, d *mergeDef) bool {
 	if d.removed.text == "" {
 		return named && counts
 	}
-	if m.counter.removed = c.memberSlot(target, d.removed); m.counter.removed < 0 {
+	if m.counter.removed = c.mergedSlot(target, d.removed); m.counter.removed < 0 {
 		return false
 	}
 	typ, countsDown := c.countType(target, m.counter.removed, d.removed)
@@ -170,8 +182,9 @@ func (c *compiler) counter(m *merge, d *mergeDef) bool {
 // their order.
 func (c *compiler) countType(o *object, slot int, w word) (row.Type, bool) {
 	t := o.slots[slot].typ
-	typ, isNumber := sumType(&t)
-	if !isNumber || t.Class == row.Float {
+	typ, _ := sumType(&t)
+	c.noteSumOfDomain(&t, "sum")
+	if t.Class != row.Int && t.Class != row.Numeric {
 		c.failf(w.line, "counter of %q: %s is not an exact number", w.text, t.Name)
 		return typ, false
 	}
@@ -195,12 +208,16 @@ func (c *compiler) set(m *merge, d *mergeDef) bool {
 		s.typ = *t.Elem
 	}
 	m.typ = s.typ
-	if why := notJoinable(&s.typ, &s.typ); why != "" {
-		c.failf(d.of.line, "set of %q (%s): %s", d.of.text, typeName(&s.typ), why)
+	what := fmt.Sprintf("set of %q (%s)", d.of.text, typeName(&s.typ))
+	if !c.hasOneText(&s.typ, d.of.line, what) {
+		return false
+	}
+	var ok bool
+	if s.order, ok = c.orderOf(&s.typ, d.of.line, what); !ok {
 		return false
 	}
 	if d.removed.text != "" {
-		slot := c.memberSlot(target, d.removed)
+		slot := c.mergedSlot(target, d.removed)
 		if slot < 0 {
 			return false
 		}
@@ -229,10 +246,13 @@ func (c *compiler) setMarks(s *elementSet, target *object, d *mergeDef) bool {
 		return false
 	}
 	t := target.slots[at.slot].typ
-	s.at = column{at.slot, &t}
+	s.at, s.atOrder = column{at.slot, &t}, at.order
 	if s.removed.typ.Class != t.Class {
 		c.failf(d.removed.line, "%q (%s) and %q (%s) cannot be compared", d.at[0].text, t.Name, d.removed.text, s.removed.typ.Name)
 		return false
+	}
+	if (t.Class == row.Enum || t.Class == row.Time || t.Class == row.Network) && s.removed.typ.BaseName() != t.BaseName() {
+		c.notAsSQL(d.removed.line, "%q (%s) and %q (%s) need the same type", d.at[0].text, t.Name, d.removed.text, s.removed.typ.Name)
 	}
 	return true
 }
@@ -261,7 +281,7 @@ func (c *compiler) function(m *merge, d *mergeDef, hasColumn bool) bool {
 	m.function.what = "merge of " + target.path
 	if !hasColumn {
 		if d.value.text != "" {
-			if m.slot = c.memberSlot(target, d.value); m.slot < 0 {
+			if m.slot = c.mergedSlot(target, d.value); m.slot < 0 {
 				return false
 			}
 		}

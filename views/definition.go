@@ -165,7 +165,7 @@ type pairDef struct {
 
 // orderDef is one column of order_by.
 type orderDef struct {
-	column     word
+	column     word // may end in "nulls first" or "nulls last"; the compiler decides, because a column of that name wins
 	descending bool
 }
 

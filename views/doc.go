@@ -25,7 +25,7 @@
 //	    many: public.order_items
 //	    on: {order_id: id}           # column of the joined table: column of this one; several pairs are and-ed
 //	    where: "row.qty > 0"         # CEL over the joined row
-//	    order_by: [-price, line_no]  # "-" is descending; nulls last; then by primary key
+//	    order_by: [-price, line_no]  # "-" is descending; "price nulls first"; then by primary key
 //	    limit: 100
 //	    fields: {sku: , qty: , price: }
 //	  tags: {many: public.tags, through: public.order_tags, on: {order_id: id}, to: {id: tag_id}, value: name}
@@ -44,10 +44,12 @@
 // in place of fields either gives the values of one column. Through a link table, on is between the link table and
 // this one, to between the joined table and the link table; a row that several links lead to is there once.
 //
-// Rows are sorted as Postgres sorts them, text in collation "C" and enums by label.
+// With "values: sql", rows are sorted as Postgres sorts them. Without it, texts are sorted by their bytes, enums by label,
+// and nulls are last in both directions.
 //
 // An aggregate is over the rows of a join declared beside it that match the join's where, ignoring its limit.
-// "items.price" is the join's field price if that is a column, else the table's column. As in SQL, nulls are ignored,
+// "items.price" is the join's field price, else the table's column. Without "values: sql", the column wins over a
+// computed field. As in SQL, nulls are ignored,
 // the count of no rows is 0, and their sum, min and max are null. Sums of integers and numerics are exact.
 //
 // {value: a.b.c} is the column at the end of a path of one joins, and {list: a.b.c} has all values at a path, in the

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/row"
 )
@@ -40,7 +41,11 @@ func FuzzValues(f *testing.F) {
 	types := valueTypes()
 	f.Fuzz(func(t *testing.T, a, b string, class uint8) {
 		typ := types[int(class)%len(types)]
-		if one, other := cmp.Compare(compareText(typ.Class, []byte(a), []byte(b)), 0), cmp.Compare(compareText(typ.Class, []byte(b), []byte(a)), 0); one != -other {
+		order, err := sqlvalue.OrderOf(typ)
+		if err != nil {
+			order = sqlvalue.ByteOrderOf(typ)
+		}
+		if one, other := cmp.Compare(order.Compare([]byte(a), []byte(b)), 0), cmp.Compare(order.Compare([]byte(b), []byte(a)), 0); one != -other {
 			t.Fatalf("class %d: %q to %q is %d, the other way round %d", typ.Class, a, b, one, other)
 		}
 		v, err := celrow.Value(typ, row.Value{Kind: row.Text, Text: []byte(a)})
@@ -79,7 +84,7 @@ func FuzzNumeric(f *testing.F) {
 		if !okX || !okY {
 			t.Fatalf("%q or %q is no number", a, b)
 		}
-		if got, want := compareNumeric([]byte(a), []byte(b)), x.Cmp(y); got != want {
+		if got, want := sqlvalue.ByteOrderOf(&numericType).Compare([]byte(a), []byte(b)), x.Cmp(y); got != want {
 			t.Fatalf("%s to %s is %d, want %d", a, b, got, want)
 		}
 		var sum total.Decimal

@@ -3,6 +3,7 @@ package views
 import (
 	"bytes"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/row"
 )
@@ -33,7 +34,7 @@ func (c *counter) total(rows []instance) row.Value {
 // highest returns the highest value in a slot for each source. Of equal values with different scales, it returns the
 // longest.
 func (c *counter) highest(rows []instance, slot int) map[string][]byte {
-	highest := map[string][]byte{}
+	highest, order := map[string][]byte{}, sqlvalue.ByteOrderOf(&numericType)
 	for i := range rows {
 		v := rows[i].values[slot]
 		if v.Kind != row.Text {
@@ -41,7 +42,7 @@ func (c *counter) highest(rows []instance, slot int) map[string][]byte {
 		}
 		source := string(rows[i].values[c.source].Text)
 		if most, counted := highest[source]; counted {
-			if by := compareNumeric(v.Text, most); by < 0 || by == 0 && len(v.Text) <= len(most) {
+			if by := order.Compare(v.Text, most); by < 0 || by == 0 && len(v.Text) <= len(most) {
 				continue
 			}
 		}
@@ -55,7 +56,7 @@ func negated(text []byte) []byte {
 	if positive, negative := bytes.CutPrefix(text, []byte("-")); negative {
 		return positive
 	}
-	if numericRank(text) == 2 { // NaN
+	if string(text) == "NaN" {
 		return text
 	}
 	return append([]byte("-"), text...)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -17,10 +18,12 @@ import (
 // An array or json column names several elements in a row: see several.
 type elementSet struct {
 	element column
-	typ     row.Type // of an element in the result
+	typ     row.Type       // of an element in the result
+	order   sqlvalue.Order // of the result
 	removed column
 	tag     column
 	at      column
+	atOrder sqlvalue.Order // of at and removed
 }
 
 // column is a slot of the joined rows and its type. A column that was not named has the slot -1.
@@ -55,7 +58,7 @@ func (s *elementSet) elements(rows []instance) ([]row.Value, error) {
 		list = append(list, row.Value{Kind: row.Text, Text: []byte(element)})
 	}
 	slices.SortFunc(list, func(a, b row.Value) int {
-		if by := compareText(s.typ.Class, a.Text, b.Text); by != 0 {
+		if by := s.order.Compare(a.Text, b.Text); by != 0 {
 			return by
 		}
 		return bytes.Compare(a.Text, b.Text)
@@ -90,7 +93,7 @@ func (s *elementSet) isRemoved(r *instance) bool {
 func (s *elementSet) byTime(in map[string]bool, rows []instance) {
 	removed := s.latest(rows, s.removed)
 	for element, added := range s.latest(rows, s.at) {
-		if when, is := removed[element]; !is || compareText(s.at.typ.Class, added, when) >= 0 {
+		if when, is := removed[element]; !is || s.atOrder.Compare(added, when) >= 0 {
 			in[element] = true
 		}
 	}
@@ -104,7 +107,7 @@ func (s *elementSet) latest(rows []instance, c column) map[string][]byte {
 		if element.Kind != row.Text || when.Kind != row.Text {
 			continue
 		}
-		if most, there := latest[string(element.Text)]; !there || compareText(c.typ.Class, when.Text, most) > 0 {
+		if most, there := latest[string(element.Text)]; !there || s.atOrder.Compare(when.Text, most) > 0 {
 			latest[string(element.Text)] = when.Text
 		}
 	}

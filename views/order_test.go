@@ -1,100 +1,211 @@
 package views
 
 import (
-	"cmp"
-	"math/big"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
-	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/row"
 )
 
-// Each list is in Postgres' order.
-func TestCompareText(t *testing.T) {
-	for class, list := range map[row.Class][]string{
-		row.Int:     {"-9223372036854775808", "-10", "-9", "0", "9", "10", "9223372036854775807"},
-		row.Numeric: {"-Infinity", "-10.5", "-10.49", "-0.1", "0", "0.001", "0.01", "1", "1.01", "10", "123456789012345678901234567890", "Infinity", "NaN"},
-		row.Float:   {"-Infinity", "-1e+20", "-0.5", "1e-07", "0.5", "2", "10", "1e+20", "Infinity", "NaN"},
-		row.Date:    {"-infinity", "0100-01-01 BC", "0044-03-15 BC", "0044-12-31 BC", "0001-01-01", "1999-12-31", "2026-01-02", "9999-12-31", "10000-01-01", "infinity"},
-		row.TimestampTZ: {"-infinity", "0044-03-15 12:00:00+00 BC", "2026-01-02 03:04:05+00", "2026-01-02 03:04:05.1+00", "2026-01-02 03:04:05.12+00",
-			"2026-01-02 03:04:06+00", "10000-01-01 00:00:00+00", "infinity"},
-		row.String: {"", "A", "B", "a", "ab", "é"},
-		row.Bool:   {"f", "t"},
+const orderSetup = `
+CREATE EXTENSION citext;
+CREATE TYPE level AS ENUM ('low', 'normal', 'high');
+CREATE DOMAIN email AS citext;
+CREATE DOMAIN big AS bigint;
+CREATE DOMAIN ratio AS real;
+CREATE COLLATION "test en" (provider = icu, locale = 'en');
+CREATE COLLATION "test und-u-ks-level2" (provider = icu, locale = 'und-u-ks-level2', deterministic = false)`
+
+var english = row.Collation{Locale: "en", ICU: true}
+
+// orderTables returns the tables owners and things. The types of things are those of orderSetup.
+func orderTables() []*row.Schema {
+	things := table(22, 122, "things", "*id text", "owner_id int", "n int", "took interval", "began timestamptz", "ended timestamptz", "plain text")
+	things.Columns[0].Type.Collation = english
+	types := map[string]row.Type{
+		"name":  {OID: 25, Name: "text", Class: row.String, Collation: english},
+		"loose": {OID: 25, Name: "text", Class: row.String, Collation: row.Collation{Locale: "und-u-ks-level2", ICU: true, Nondeterministic: true}},
+		"level": {OID: 9001, Name: "public.level", Class: row.Enum, Labels: "low\x00normal\x00high\x00"},
+		"email": {OID: 9002, Name: "public.email", Base: "public.citext", Class: row.String},
+		"big":   {OID: 9003, Name: "public.big", Base: "bigint", Class: row.Int},
+		"ratio": {OID: 9004, Name: "public.ratio", Base: "real", Class: row.Float},
+		"cash":  moneyType,
+	}
+	for _, name := range slices.Sorted(maps.Keys(types)) {
+		t := types[name]
+		t.Mod = -1
+		things.Columns = append(things.Columns, row.Column{Name: name, Type: t})
+	}
+	return []*row.Schema{table(21, 121, "owners", "*id int"), things}
+}
+
+func TestOrdersAndSumsEqualSQL(t *testing.T) {
+	var view, query []string
+	add := func(field, sql string) {
+		name := fmt.Sprintf("f%d", len(view))
+		view, query = append(view, "  "+name+": "+field), append(query, "'"+name+"', "+sql)
+	}
+	const own = " FROM things WHERE owner_id = o.id"
+	for by, sql := range map[string]string{
+		"name": "name", "-name": "name DESC", "-level": "level DESC", "level nulls first": "level NULLS FIRST",
+		"-n NULLS LAST": "n DESC NULLS LAST", "took": "took", "-email": "email DESC", "loose": "loose",
 	} {
-		for i, a := range list {
-			for j, b := range list {
-				if got := compareText(class, []byte(a), []byte(b)); cmp.Compare(got, 0) != cmp.Compare(i, j) {
-					t.Errorf("class %d: %q against %q is %d", class, a, b, got)
-				}
-			}
+		add("{many: things, on: {owner_id: id}, order_by: "+by+", limit: 4, value: id}", "ARRAY(SELECT id"+own+" ORDER BY "+sql+", id LIMIT 4)")
+	}
+	for field, sql := range map[string]string{
+		"min: all.name": "min(name)", "max: all.level": "max(level)", "min: all.label": "min(name || '!')", "sum: all.n": "sum(n * 2)",
+		"count: all.email, distinct: true": "count(DISTINCT email)", "count: all.loose, distinct: true": "count(DISTINCT loose)",
+		"count: all.took, distinct: true": "count(DISTINCT took)", "sum: all.took": "sum(took)", "avg: all.took": "avg(took)",
+		"max: all.took":   "(array_agg(took ORDER BY took DESC NULLS LAST, id COLLATE \"C\"))[1]",
+		"avg: all.lasted": "avg(ended - began)", "max: all.lasted": "max(ended - began)",
+		"sum: all.cash": "sum(cash)::numeric", "sum: all.big": "sum(big)", "avg: all.ratio": "avg(ratio)",
+		"list: all.level, distinct: true": "coalesce(array_agg(DISTINCT level), '{}')",
+		"list: all.name, distinct: true":  "coalesce(array_agg(DISTINCT name), '{}')",
+	} {
+		add("{"+field+"}", "(SELECT "+sql+own+")")
+	}
+	add("{merge: copies.id, by: last_writer, at: [level, id]}", "(SELECT id"+own+" AND level IS NOT NULL ORDER BY level DESC, id DESC LIMIT 1)")
+	add("{merge: copies.name, by: set}", "ARRAY(SELECT DISTINCT name"+own+" AND name IS NOT NULL ORDER BY 1)")
+	sqlCase{
+		tables: orderTables(), setup: orderSetup,
+		data: `
+SET lc_monetary = 'C';
+INSERT INTO owners SELECT generate_series(1, 16);
+INSERT INTO things (id, owner_id, n, took, began, ended, name, loose, level, email, big, ratio, cash)
+SELECT (ARRAY['a', 'B', 'é', 'Z'])[i % 4 + 1] || i, pick(pick(15)), pick(4),
+  (ARRAY['1 mon', '30 days', '720:00', '-1 year 3 days', '10 days', '7 days -00:00:00.000007', '36:00'])[pick(7)]::interval,
+  '2026-01-01', '2026-01-01'::timestamptz + (pick(9999) - 999) * interval '61.5 s',
+  (ARRAY['apple', 'Apple', 'banana', 'Émile', 'Zebra'])[pick(5)], (ARRAY['ann', 'Ann', 'bob', 'Zoe'])[pick(4)],
+  (enum_range(null::level))[pick(3)], (ARRAY['ann', 'ANN', 'bob', 'Zoe'])[pick(4)], 9223372036854775807 - pick(9), 0.1, (pick(999999) - 500000) / 100.0
+FROM generate_series(1, 200) i`,
+		view: `
+view: v
+values: sql
+from: owners
+search: {}
+fields:
+  copies: {many: things, on: {owner_id: id}, hidden: true}
+  all:
+    many: things
+    on: {owner_id: id}
+    hidden: true
+    fields: {n: {cel: "row.n * 2"}, label: {cel: "row.plain == 'x' ? 'x' : row.name + '!'"}, lasted: {cel: "row.ended - row.began"}}
+` + strings.Join(view, "\n"),
+		query: "SELECT id, jsonb_build_object(" + strings.Join(query, ", ") + ") FROM owners o",
+	}.check(t)
+}
+
+// compileThings compiles a view of orderTables. THINGS stands for the beginning of a join.
+func compileThings(tables []*row.Schema, setting, fields string) (*View, error) {
+	fields = strings.ReplaceAll(fields, "THINGS", "many: things, on: {owner_id: id}")
+	defs, err := Parse("v.yaml", []byte("view: v\nfrom: owners\nfields: {id: , "+fields+"}\nsearch: {}\n"+setting))
+	if err != nil {
+		return nil, err
+	}
+	list, err := Compile(defs, tables)
+	if err != nil {
+		return nil, err
+	}
+	return list[0], nil
+}
+
+func TestWarningsWithoutSQLValues(t *testing.T) {
+	const hidden = `j: {THINGS, hidden: true, fields: {n: {cel: "row.n + 1"}, label: {cel: "row.name + '!'"}, lasted: {cel: "row.ended - row.began"}}}, `
+	for fields, want := range map[string]string{
+		"j: {THINGS, hidden: true, order_by: name}":                 "not by the collation en",
+		"j: {THINGS, hidden: true, order_by: level}":                "by its labels",
+		"j: {THINGS, hidden: true, order_by: -n}":                   `write "-n nulls last"`,
+		"j: {THINGS, hidden: true, order_by: -n nulls last}":        "",
+		"j: {THINGS, hidden: true, order_by: [plain, took]}":        "",
+		"j: {many: owners, on: {id: id}, order_by: -id, value: id}": "",
+		"j: {THINGS, value: n}":                                     `the key column "id"`,
+		"j: {many: things, on: {id: text(id)}, value: n}":           "",
+		hidden + "x: {count: j}":                                    "",
+		hidden + "x: {list: j.n}":                                   `the key column "id"`,
+		hidden + "x: {max: j.level}":                                "by its labels",
+		hidden + "x: {min: j.email}":                                "citext is ordered by its bytes",
+		hidden + "x: {min: j.label}":                                "not by the collation en",
+		hidden + "x: {min: j.lasted}":                               "ordered as a text",
+		hidden + "x: {sum: j.n}":                                    "not the field of the same name",
+		hidden + "x: {merge: j.level, by: set}":                     "by its labels",
+	} {
+		v, err := compileThings(orderTables(), "", fields)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := v.Warnings(); len(got) != min(len(want), 1) || want != "" && !strings.Contains(got[0].Text, want) {
+			t.Errorf("%s: warnings %v, want %q", fields, got, want)
+		}
+		if v, err = compileThings(orderTables(), "values: sql", fields); err != nil {
+			t.Fatal(err)
+		}
+		if got := v.Warnings(); len(got) > 0 {
+			t.Errorf("%s with values: sql: %v", fields, got)
 		}
 	}
-	for _, pair := range [][2]string{{"1.0", "1.00"}, {"0", "0.00"}, {"-0", "0"}, {"007", "7"}} {
-		if c := compareText(row.Numeric, []byte(pair[0]), []byte(pair[1])); c != 0 {
-			t.Errorf("%s against %s is %d", pair[0], pair[1], c)
+}
+
+func TestRefusalsWithSQLValues(t *testing.T) {
+	for fields, want := range map[string]string{
+		`j: {THINGS, hidden: true, fields: {both: {cel: "row.name + row.plain"}}}, x: {min: j.both}`: "different collations",
+		`j: {THINGS, hidden: true, fields: {n: {cel: "row.n + 1"}}}, x: {merge: j.n, by: set}`:       "rename the field",
+		`j: {THINGS, hidden: true}, x: {merge: j.email, by: set}`:                                    "can be equal and look different",
+	} {
+		if _, err := compileThings(orderTables(), "values: sql", fields); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", fields, err, want)
+		}
+		if v, err := compileThings(orderTables(), "", fields); err != nil || !strings.Contains(fmt.Sprint(v.Warnings()), want) {
+			t.Errorf("%s without the setting: %v, want the warning %q", fields, err, want)
 		}
 	}
 }
 
-func decimalText() *rapid.Generator[string] {
-	return rapid.StringMatching(`-?[0-9]{1,25}(\.[0-9]{1,6})?`)
-}
-
-func TestCompareNumericIsExact(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		a, b := decimalText().Draw(t, "a"), decimalText().Draw(t, "b")
-		x, _ := new(big.Rat).SetString(a)
-		y, _ := new(big.Rat).SetString(b)
-		if got := compareNumeric([]byte(a), []byte(b)); got != x.Cmp(y) {
-			t.Fatalf("%s against %s is %d, want %d", a, b, got, x.Cmp(y))
-		}
-	})
-}
-
-func TestDecimalSumIsExact(t *testing.T) {
-	small := rapid.StringMatching(`-?[0-9]{1,5}(\.[0-9]{1,3})?`)
-	rapid.Check(t, func(t *rapid.T) {
-		texts := rapid.SliceOfN(rapid.OneOf(small, decimalText()), 1, 8).Draw(t, "addends")
-		var sum total.Decimal
-		want, scale := new(big.Rat), 0
-		for _, text := range texts {
-			sum.Add([]byte(text))
-			v, _ := new(big.Rat).SetString(text)
-			want.Add(want, v)
-			_, fraction := splitDecimal([]byte(text))
-			scale = max(scale, len(fraction))
-		}
-		if got := string(sum.Append(nil)); got != want.FloatString(scale) {
-			t.Fatalf("sum of %v is %s, want %s", texts, got, want.FloatString(scale))
-		}
-	})
-}
-
-func TestDecimalSumSpecial(t *testing.T) {
-	for _, c := range []struct {
-		addends []string
-		want    string
+func TestCorrectedAggregatesAreBuiltAgain(t *testing.T) {
+	for aggregate, want := range map[string]struct {
+		typ     string
+		depends bool
 	}{
-		{[]string{"1", "NaN", "2"}, "NaN"},
-		{[]string{"1", "Infinity", "Infinity"}, "Infinity"},
-		{[]string{"-Infinity", "5"}, "-Infinity"},
-		{[]string{"Infinity", "-Infinity"}, "NaN"},
-		{[]string{"NaN", "Infinity"}, "NaN"},
-		{[]string{"9223372036854775807", "1"}, "9223372036854775808"},
-		{[]string{"-9223372036854775808", "-1"}, "-9223372036854775809"},
-		{[]string{"999999999999999999", "0.000001"}, "999999999999999999.000001"},
-		{[]string{"0.05", "-0.06"}, "-0.01"},
-		{[]string{"0.05", "-0.05"}, "0.00"},
-		{[]string{"0", "0"}, "0"},
+		"sum: j.big": {"numeric", true}, "sum: j.ratio": {"real", true}, "sum: j.n": {"bigint", false}, "avg: j.big": {"numeric", false},
+		"count: j.email, distinct: true": {"bigint", true}, "count: j.loose, distinct: true": {"bigint", true},
+		"count: j.name, distinct: true": {"bigint", false}, "min: j.name": {"text", false},
 	} {
-		var sum total.Decimal
-		for _, text := range c.addends {
-			sum.Add([]byte(text))
+		v, err := compileThings(orderTables(), "", "j: {THINGS, hidden: true}, x: {"+aggregate+"}")
+		if err != nil {
+			t.Fatal(err)
 		}
-		if got := string(sum.Append(nil)); got != c.want {
-			t.Errorf("sum of %v is %s, want %s", c.addends, got, c.want)
+		if got := v.Fields()[1].Type.Name; got != want.typ || (len(v.dependencies) > 0) != want.depends {
+			t.Errorf("%s is %s and depends on %q, want %+v", aggregate, got, v.dependencies, want)
 		}
+	}
+}
+
+func TestColumnNamedLikeAPlaceOfNulls(t *testing.T) {
+	tables := orderTables()
+	tables[1].Columns[6].Name = "n nulls first"
+	v, err := compileThings(tables, "", "j: {THINGS, order_by: n nulls first, value: id}")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if j := v.root.joins[0]; j.order[0].nullsFirst || j.target.slots[j.order[0].slot].name != "n nulls first" {
+		t.Errorf("the order is %+v", j.order)
+	}
+}
+
+func TestNewLabelGivesNewSummaries(t *testing.T) {
+	signature := func(labels string) string {
+		tables := orderTables()
+		tables[1].Columns[tables[1].Column("level")].Type.Labels = labels
+		v, err := compileThings(tables, "values: sql", "j: {THINGS, hidden: true}, x: {max: j.level}")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return v.Summaries()[0].Signature
+	}
+	first, again := signature("a\x00c\x00"), signature("a\x00c\x00")
+	if first != again || first == signature("a\x00b\x00c\x00") {
+		t.Error("the signature does not follow the labels")
 	}
 }

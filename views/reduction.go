@@ -26,6 +26,7 @@ type reduced struct {
 // reduce gives each reducible join its reduction. It is called when all expressions of the view are compiled.
 func (c *compiler) reduce(v *View) {
 	for _, o := range v.objects {
+		c.keyOrders(o)
 		for _, j := range o.joins {
 			if j.reduction = reductionOf(o, j); j.reduction == nil {
 				continue

@@ -86,7 +86,8 @@ func (c *Composer) fetchDistinct(o *object, sought [][]byte) error {
 			return err
 		}
 	}
-	slices.SortFunc(keys, func(a, b []byte) int { return compareKeys(o.schema, a, b) })
+	order := c.current.join.keyOrder()
+	slices.SortFunc(keys, func(a, b []byte) int { return compareKeys(order, a, b) })
 	for _, key := range keys {
 		c.reading = o
 		if _, err := c.snapshot.Visit(o.schema.OID, key, c.visit); err != nil {
@@ -96,14 +97,14 @@ func (c *Composer) fetchDistinct(o *object, sought [][]byte) error {
 	return nil
 }
 
-// compareKeys orders two encoded primary keys of a table by their values.
-func compareKeys(s *row.Schema, a, b []byte) int {
-	for _, column := range s.Key {
+// compareKeys orders two encoded primary keys by their values.
+func compareKeys(order []orderColumn, a, b []byte) int {
+	for i := range order {
 		var x, y []byte
 		x, a, _ = row.CutPart(a)
 		y, b, _ = row.CutPart(b)
-		if order := compareText(s.Columns[column].Type.Class, x, y); order != 0 {
-			return order
+		if c := order[i].order.Compare(x, y); c != 0 {
+			return c
 		}
 	}
 	return 0

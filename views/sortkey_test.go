@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -41,12 +42,16 @@ func TestSortKeysOrderAsRowsDo(t *testing.T) {
 		var order []orderColumn
 		rows := make([][]row.Value, 24)
 		for slot := range rapid.IntRange(1, 3).Draw(t, "columns") {
-			by := orderColumn{slot: slot, class: classes.Draw(t, "class"), descending: rapid.Bool().Draw(t, "descending")}
+			typ := row.Type{Class: classes.Draw(t, "class")}
+			by := orderColumn{
+				slot: slot, order: sqlvalue.ByteOrderOf(&typ),
+				descending: rapid.Bool().Draw(t, "descending"), nullsFirst: rapid.Bool().Draw(t, "nulls first"),
+			}
 			order = append(order, by)
 			for i := range rows {
 				v := row.Value{Kind: row.Null}
 				if rapid.IntRange(0, 5).Draw(t, "null") < 5 {
-					v = row.Value{Kind: row.Text, Text: []byte(texts[by.class].Draw(t, "text"))}
+					v = row.Value{Kind: row.Text, Text: []byte(texts[typ.Class].Draw(t, "text"))}
 				}
 				rows[i] = append(rows[i], v)
 			}

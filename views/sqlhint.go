@@ -101,7 +101,7 @@ var columnHints = []textHint{
 	{sqlCast, `in on and group_by, write "text(id)" for id::text, and cast the other side for any other type; in a field, write {cel: "string(row.id)"}`},
 	{regexp.MustCompile(`(?i)\b(any|unnest)\s*\(|@>|<@`), `in on, write "each(tag_ids)" for the elements of an array`},
 	{sqlInequality, noInequality},
-	{regexp.MustCompile(`(?i)\snulls\s+(first|last)$`), "NULLS FIRST and NULLS LAST are not supported; write the column alone, with - before it for descending order"},
+	{regexp.MustCompile(`(?i)\snulls\s+(first|last)$`), `only order_by can place nulls, as in order_by: "-price nulls last"`},
 	{regexp.MustCompile(`(?i)\s(asc|desc)\s*(,|$)`), "write order_by: [-created_at, id], where - means descending"},
 	{regexp.MustCompile(`(?i)^\w+\s+as\s+\w+$`), "rename a column with NAME: {column: COLUMN}"},
 	{regexp.MustCompile(`^('.*'|\d+|true|false)$`), `compare with a constant in where or when, as in where: "row.kind == 'post'"; a constant field is {cel: "'post'"}`},

@@ -112,24 +112,28 @@ func newJoinSummary(v *View, j *join) *joinSummary {
 func (a *aggregate) isExtreme() bool { return a.op == "min" || a.op == "max" }
 
 // signatureOf covers everything that the share of a row depends on. That includes all columns that the view uses of the
-// row, because the row fails if one of them does not fit.
+// row, because the row fails if one of them does not fit. The labels of an enum are part of it, because a new one can change
+// the sort keys of the others.
 func signatureOf(j *join) string {
 	h := sha256.New()
 	add := func(parts ...any) { _, _ = fmt.Fprintf(h, "%#v\n", parts) } // a hash does not fail
 	down := &j.target.down
-	add(down.index.String(), down.kind, j.order, j.reduction.first)
+	add(down.index.String(), down.kind, j.reduction.first)
+	for _, by := range j.order {
+		add(by.slot, by.order.Name(), by.descending, by.nullsFirst)
+	}
 	for _, s := range j.target.slots {
 		missing := s.column.Default()
 		add(s.name, s.column.Number, missing.Kind, string(missing.Text))
 		for t := &s.typ; t != nil; t = t.Elem {
-			add(t.OID, t.Mod, t.Name, t.Class)
+			add(t.OID, t.Mod, t.Name, t.Class, t.Base, t.Labels, t.Collation)
 		}
 	}
 	if j.where != nil {
 		add("where", j.where.def.text)
 	}
 	for _, a := range j.reduction.aggregates {
-		if add(a.op, a.distinct, a.slot); a.computed != nil {
+		if add(a.op, a.distinct, a.slot, a.of.Class, a.order.Name(), a.equality); a.computed != nil {
 			add(a.computed.program.def.text)
 		}
 	}
@@ -188,12 +192,12 @@ func (e *shareEvaluator) set(a *aggregate, place int, in *instance, v row.Value)
 	switch {
 	case a.distinct:
 		d := &e.made.Distinct[place]
-		d.Kind, d.Text = v.Kind, a.appendIdentity(d.Text[:0], v.Text)
+		d.Kind, d.Text = v.Kind, a.equality.Append(d.Text[:0], v.Text)
 	case a.isExtreme():
 		key, ok := e.made.SortKeys[place][:0], true
 		if v.Kind == row.Text {
-			key, ok = appendValueKey(key, a.of.Class, v.Text, a.op == "max")
-			if ok && (a.of.Class == row.Numeric || a.of.Class == row.Float) { // equal values can look different
+			key, ok = appendValueKey(key, a.order, v.Text, a.op == "max")
+			if ok && a.hasTies {
 				key, ok = appendSortKey(key, in.values, e.summary.join.order)
 			}
 		}

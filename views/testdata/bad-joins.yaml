@@ -7,7 +7,7 @@ fields:
   d: {one: public.customers, on: {email: status}, value: name}
   e: {one: public.products, on: {code: status}, value: name}
   f: {one: public.products, on: {weight: total}, value: name}
-  g: {many: public.orders, on: {took: took}, order_by: took, value: id}
+  g: {many: public.orders, on: {took: took}, order_by: note, value: id}
   h: {many: public.orders, on: {note: note}, value: id}
   i: {many: public.audit_log, on: {what: status}, value: at}
   j: {one: public.payments, on: {order_id: id}, value: id}

@@ -19,8 +19,11 @@ func (t *Total) Encode(dst []byte) []byte {
 	for _, n := range t.counts {
 		dst = binary.AppendVarint(dst, n)
 	}
-	if t.Kind != Exact {
+	switch t.Kind {
+	case Double, Real:
 		return appendInteger(dst, &t.binary.units)
+	case Interval:
+		return appendInteger(binary.AppendVarint(binary.AppendVarint(dst, t.interval.months), t.interval.days), &t.interval.microseconds)
 	}
 	dst = binary.AppendVarint(dst, int64(len(t.scales)))
 	for _, s := range t.scales {
@@ -43,12 +46,17 @@ func appendInteger(dst []byte, n *big.Int) []byte {
 // Decode replaces the total by the one at the beginning of src, and returns the bytes after it.
 func (t *Total) Decode(src []byte) (rest []byte, err error) {
 	d := decoder{rest: src}
-	*t = Total{Kind: Kind(d.within(0, int64(Real)))}
+	*t = Total{Kind: Kind(d.within(0, int64(Interval)))}
 	for i := range t.counts {
 		t.counts[i] = d.next()
 	}
-	if t.Kind != Exact {
+	switch t.Kind {
+	case Double, Real:
 		d.integer(&t.binary.units)
+		return d.rest, d.err
+	case Interval:
+		t.interval.months, t.interval.days = d.next(), d.next()
+		d.integer(&t.interval.microseconds)
 		return d.rest, d.err
 	}
 	scale := -1

@@ -1,10 +1,11 @@
-// Package total adds the texts of Postgres' numbers exactly, and divides sums as avg does.
+// Package total adds the texts of Postgres' numbers and intervals exactly, and divides sums as avg does.
 //
 // The result of a Total depends only on the values that it has: not on their order, and not on values that were added
 // and removed again. So a stored total that follows the changes of rows equals one that is computed from the rows.
 package total
 
 import (
+	"bytes"
 	"cmp"
 	"math"
 	"math/big"
@@ -18,17 +19,23 @@ type Kind uint8
 
 // The kinds. Their numbers are part of the encoding of a Total.
 const (
-	Exact  Kind = iota // integers and numeric
-	Double             // double precision
-	Real               // real
+	Exact    Kind = iota // integers and numeric
+	Double               // double precision
+	Real                 // real
+	Money                // money, whose sum has no average
+	Interval             // interval
 )
 
-// KindOf returns the kind for a numeric type.
+// KindOf returns the kind for a type that can be added.
 func KindOf(t *row.Type) Kind {
 	switch {
+	case t.Class == row.Money:
+		return Money
+	case t.Class == row.Interval:
+		return Interval
 	case t.Class != row.Float:
 		return Exact
-	case t.Name == "real":
+	case t.BaseName() == "real":
 		return Real
 	}
 	return Double
@@ -39,10 +46,11 @@ func KindOf(t *row.Type) Kind {
 type Total struct {
 	Kind Kind // must not change after the first use
 
-	counts  [notANumber + 1]int64 // of the addends, by their class
-	decimal Decimal               // Exact: the finite addends
-	scales  []scaleCount          // Exact: the finite addends by scale, in ascending order; no count is 0
-	binary  wideFloat             // Double and Real: the finite addends
+	counts   [notANumber + 1]int64 // of the addends, by their class
+	decimal  Decimal               // Exact and Money: the finite addends
+	scales   []scaleCount          // the same by scale, in ascending order; no count is 0
+	binary   wideFloat             // Double and Real: the finite addends
+	interval intervalSum           // Interval: the finite addends
 }
 
 type scaleCount struct {
@@ -57,9 +65,15 @@ func (t *Total) Add(text []byte) { t.change(text, 1) }
 func (t *Total) Remove(text []byte) { t.change(text, -1) }
 
 func (t *Total) change(text []byte, sign int64) {
-	if t.Kind != Exact {
+	switch t.Kind {
+	case Double, Real:
 		t.counts[t.binary.add(text, t.Kind, sign)] += sign
 		return
+	case Interval:
+		t.counts[t.interval.add(text, sign)] += sign
+		return
+	case Money:
+		text = row.AppendMoneyDigits(nil, text)
 	}
 	class := specialOf(text)
 	if class == finite && !t.decimal.add(text, sign) {
@@ -114,21 +128,46 @@ func (t *Total) AppendSum(dst []byte) ([]byte, bool) {
 	switch sum := (Decimal{special: t.special()}); {
 	case t.Count() == 0:
 		return dst, false
+	case t.Kind == Interval:
+		return t.appendInterval(dst, 1)
 	case sum.special != finite:
 		return sum.Append(dst), true
 	case t.Kind == Exact:
 		sum = t.exact()
 		return sum.Append(dst), true
+	case t.Kind == Money:
+		sum = t.exact()
+		return appendMoney(dst, sum.Append(nil)), true
 	}
 	return row.AppendFloat(dst, t.binary.float(), t.Kind == Real), true
 }
 
+// appendMoney appends a number with two decimals as Postgres writes money: "-$1,234.56".
+func appendMoney(dst, number []byte) []byte {
+	digits, negative := bytes.CutPrefix(number, []byte("-"))
+	if negative {
+		dst = append(dst, '-')
+	}
+	dst = append(dst, '$')
+	whole := bytes.IndexByte(digits, '.')
+	for i, c := range digits {
+		if i > 0 && i < whole && (whole-i)%3 == 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(dst, c)
+	}
+	return dst
+}
+
 // AppendAverage appends the text of the average. It returns false if there are no addends. As in Postgres, the average
-// is a numeric for the kind Exact, and else a double precision.
+// is a numeric for the kind Exact, an interval for Interval, and else a double precision. The kind must not be Money.
 func (t *Total) AppendAverage(dst []byte) ([]byte, bool) {
 	n := t.Count()
 	if n <= 0 || t.special() != finite {
 		return t.AppendSum(dst)
+	}
+	if t.Kind == Interval {
+		return t.appendInterval(dst, n)
 	}
 	if t.Kind == Exact {
 		sum := t.exact()
