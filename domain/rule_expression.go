@@ -34,7 +34,7 @@ func newScope(rows map[string]tableVersions, others map[string]*cel.Type) *scope
 		provider.tables[rowType(v.then)] = v
 		declared[name] = types.NewObjectType(rowType(v.then))
 	}
-	return &scope{env: expr.NewEnv(expr.Config{Variables: declared, Types: provider}), rows: rows}
+	return &scope{env: expr.NewEnv(expr.Config{Variables: declared, Types: provider, AllTimes: true}), rows: rows}
 }
 
 // program is a compiled expression. It is safe for concurrent use.

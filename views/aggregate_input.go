@@ -10,6 +10,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/internal/expr/celtime"
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
@@ -70,7 +71,7 @@ func inputText(v ref.Val) ([]byte, error) {
 	case types.Bytes:
 		return hex.AppendEncode([]byte(`\x`), v), nil
 	case types.Timestamp:
-		return append(v.UTC().AppendFormat(nil, "2006-01-02 15:04:05.999999"), "+00"...), nil
+		return celtime.AppendText(nil, v.Time), nil
 	}
 	text, err := appendCEL(nil, v)
 	return []byte(trimQuotes(string(text))), err

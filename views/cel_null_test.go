@@ -1,7 +1,6 @@
 package views
 
 import (
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -67,21 +66,17 @@ func TestMergeFunctionRefusesNull(t *testing.T) {
 	}
 }
 
-// A list with a time that expressions do not have has a size. No expression that reads an element gives a result.
 func TestListWithInfiniteTime(t *testing.T) {
 	for _, list := range []string{
 		`t: {many: payments, on: {order_id: id}, value: paid_at, hidden: true}`,
 		`p: {many: payments, on: {order_id: id}, fields: {paid_at: }, hidden: true}, t: {merge: p.paid_at, by: set, hidden: true}`,
 	} {
 		for expression, want := range map[string]string{
-			"size(doc.t)": `{"e":2}`,
-			"timestamp('2026-01-01T00:00:00Z') in doc.t": "",
-			"size(doc.t.distinct())":                     "",
-			"doc.t.exists(x, x != null)":                 "",
-			"doc.t == doc.t":                             "",
-			"size(doc.t.slice(0, 1).sort())":             "",
-			"doc.t[0]":                                   "",
-			"doc.t":                                      "",
+			"timestamp('2026-01-01T00:00:00Z') in doc.t":             `{"e":false}`,
+			"size(doc.t.distinct())":                                 `{"e":2}`,
+			"doc.t.all(x, x != null)":                                `{"e":true}`,
+			"doc.t.sort()":                                           `{"e":["-infinity","infinity"]}`,
+			"doc.t.filter(x, x > timestamp('2026-01-01T00:00:00Z'))": `{"e":["infinity"]}`,
 		} {
 			v := compileView(t, `{view: v, from: orders, search: , fields: {`+list+`, e: {cel: "`+expression+`"}}}`)
 			w := openShop(t, v)
@@ -92,8 +87,7 @@ func TestListWithInfiniteTime(t *testing.T) {
 			s := w.snapshot()
 			doc, err := v.Composer().Compose(s, []byte(textKey("12")))
 			w.succeeds(s.Close())
-			refused := errors.Is(err, ErrEvaluate) && strings.Contains(err.Error(), `infinity" is not a time`)
-			if want == "" && !refused || want != "" && (err != nil || string(doc.Body) != want) {
+			if err != nil || string(doc.Body) != want {
 				t.Errorf("%s of %s: %s, %v; want %q", expression, list, doc.Body, err, want)
 			}
 		}

@@ -77,6 +77,7 @@ func (c *compiler) compileCheap(o *object, p *program) {
 func (c *compiler) exprEnv(def *exprDef, cfg expr.Config) *expr.Env {
 	c.env.line = def.line
 	cfg.Types, cfg.CostLimit = c.env, cmp.Or(cfg.CostLimit, costLimit)
+	cfg.AllTimes = true
 	cfg.RefuseFraction = true // sinks index the field as an integer
 	return expr.NewEnv(cfg)
 }
@@ -215,9 +216,6 @@ func (p *program) eval(in *instance) (ref.Val, error) {
 	result, err := compiled.EvalContext(in.composer.ctx, (*activation)(in))
 	switch failure := in.composer.failure; {
 	case failure != nil:
-		if element, ok := errors.AsType[elementError](failure); ok {
-			return nil, p.failure(in.composer.ctx, element.error)
-		}
 		return nil, failure
 	case expr.IsMissing(err):
 		return types.NullValue, nil

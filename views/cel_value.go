@@ -160,6 +160,18 @@ func (in *instance) joinValue(j *join) (ref.Val, error) {
 	return in.composer.celList(len(shown), element), nil
 }
 
+// celList returns a CEL list, or the error of an element.
+func (*Composer) celList(size int, element func(i int) (ref.Val, error)) ref.Val {
+	list := make([]ref.Val, size)
+	for i := range list {
+		var err error
+		if list[i], err = element(i); err != nil {
+			return types.WrapErr(err)
+		}
+	}
+	return types.NewRefValList(types.DefaultTypeAdapter, list)
+}
+
 // exprValue returns the value of a field that CEL computes. It is evaluated once for the instance.
 func (in *instance) exprValue(f *field) (ref.Val, error) {
 	if in.computed == nil {

@@ -39,8 +39,8 @@ type numberOperator func(c *call, f *frame, a, b ref.Val) ref.Val
 var numberOperators = map[string]numberOperator{
 	operators.Add: arithmetic(addition), operators.Subtract: arithmetic(subtraction),
 	operators.Multiply: arithmetic(multiplication), operators.Divide: arithmetic(division),
-	operators.Less: comparison(-1, -1), operators.LessEquals: comparison(-1, 0), operators.Equals: comparison(0, 0),
-	operators.Greater: comparison(1, 1), operators.GreaterEquals: comparison(0, 1),
+	operators.Less: less.ofNumbers, operators.LessEquals: atMost.ofNumbers, operators.Equals: same.ofNumbers,
+	operators.Greater: greater.ofNumbers, operators.GreaterEquals: atLeast.ofNumbers,
 }
 
 // takeNull are the functions for which null is a value like any other.
@@ -49,9 +49,10 @@ var takeNull = []string{
 	"optional.of", "optional.ofNonZeroValue", "hasValue",
 }
 
-// ownFunctions are the functions that must see exact numbers, or nulls in a list.
+// ownFunctions are the functions that must see exact numbers, all times, or nulls in a list.
 var ownFunctions = map[string]function{
 	operators.Negate: negate, operators.Equals: equals, operators.NotEquals: notEquals, operators.In: in, "hasValue": hasValue,
+	operators.Add: timeSum(1), operators.Subtract: timeSum(-1),
 
 	"int": toInteger(types.IntType), "uint": toInteger(types.UintType), "double": toDouble, "string": toString,
 	"dyn": identity, asNullable: identity, asDouble: mixedDouble, asChoice: chosenDouble, asKey: toKey, "format": format,
@@ -61,7 +62,7 @@ var ownFunctions = map[string]function{
 	"math.abs": abs, "math.sign": sign, "math.@min": extreme(-1), "math.@max": extreme(1),
 	"math.isNaN": classify, "math.isInf": classify, "math.isFinite": classify,
 
-	"distinct": distinct, "sort": sortList, sortByKeys: sortList,
+	"distinct": distinct, "sort": sortList, sortByKeys: sortList, "join": join,
 }
 
 // ID implements interpreter.Interpretable.
@@ -115,7 +116,11 @@ func (c *call) apply(f *frame, args []ref.Val) ref.Val {
 		for i := range args {
 			args[i] = toBinary(args[i])
 		}
-		result = c.original(args)
+		if i := slices.IndexFunc(args, isUnusualTime); i >= 0 {
+			result = c.withUnusualTime(args, i)
+		} else {
+			result = c.original(args)
+		}
 	}
 	if costs := f.CostTracker(); costs != nil {
 		costs.EvalVarArgs(f, c.id, c, args, result)

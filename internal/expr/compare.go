@@ -3,6 +3,7 @@ package expr
 import (
 	"slices"
 
+	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
@@ -15,18 +16,39 @@ func compare(a, b ref.Val) ref.Val {
 			return types.Int(x.value.Cmp(&y.value))
 		}
 	}
+	switch a.(type) {
+	case types.Duration, longDuration:
+		return compareTimes(a, b)
+	}
 	if ordered, ok := toBinary(a).(traits.Comparer); ok {
 		return ordered.Compare(toBinary(b))
 	}
 	return types.MaybeNoSuchOverloadErr(a)
 }
 
-// comparison returns an operator that is true if compare returns from least to most. It is false for NaN.
-func comparison(least, most types.Int) numberOperator {
-	return func(_ *call, _ *frame, a, b ref.Val) ref.Val {
-		order, ok := compare(a, b).(types.Int)
-		return types.Bool(ok && order >= least && order <= most)
+// relation is a comparison operator. It is true if compare returns from least to most.
+type relation struct{ least, most types.Int }
+
+var (
+	less, atMost, same, atLeast, greater = relation{-1, -1}, relation{-1, 0}, relation{0, 0}, relation{0, 1}, relation{1, 1}
+
+	orderOperators = map[string]relation{
+		operators.Less: less, operators.LessEquals: atMost, operators.GreaterEquals: atLeast, operators.Greater: greater,
 	}
+)
+
+// of returns the operator's value for a result of compare, or its error.
+func (r relation) of(compared ref.Val) ref.Val {
+	if order, ok := compared.(types.Int); ok {
+		return types.Bool(order >= r.least && order <= r.most)
+	}
+	return compared
+}
+
+// ofNumbers is the numberOperator of the relation. It is false for NaN.
+func (r relation) ofNumbers(_ *call, _ *frame, a, b ref.Val) ref.Val {
+	order, ok := compare(a, b).(types.Int)
+	return types.Bool(ok && order >= r.least && order <= r.most)
 }
 
 // equal is CEL's equality. cel-go's own numbers never equal a Decimal, so it also compares lists and maps.

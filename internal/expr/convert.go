@@ -83,7 +83,7 @@ func format(c *call, _ *frame, args []ref.Val) ref.Val {
 	return c.original([]ref.Val{args[0], allBinary(args[1])})
 }
 
-// allBinary is toBinary for a value and everything in it.
+// allBinary is toBinary for a value and everything in it. Times that cel-go does not have become texts.
 func allBinary(v ref.Val) ref.Val {
 	switch v := v.(type) {
 	case traits.Lister:
@@ -99,6 +99,9 @@ func allBinary(v ref.Val) ref.Val {
 			members[key] = allBinary(v.Get(key))
 		}
 		return types.NewRefValMap(types.DefaultTypeAdapter, members)
+	}
+	if isUnusualTime(v) {
+		return unusualText(v)
 	}
 	return toBinary(v)
 }

@@ -22,6 +22,8 @@ type Config struct {
 	CostLimit uint64
 	// Optionals declares optional values in the first check, for a place that has always had them.
 	Optionals bool
+	// AllTimes lets a sum of a time and a duration leave the years 1 to 9999, as columns can.
+	AllTimes bool
 	// RefuseNull makes it an error to calculate with null.
 	RefuseNull bool
 	// RefuseFraction makes it an error if an expression of type int has a fraction, as data.price * 2 can.

@@ -60,6 +60,8 @@ var fullLibrary = sync.OnceValue(func() *cel.Env {
 			cel.Overload("round_double", []*cel.Type{cel.DoubleType}, cel.DoubleType),
 			cel.Overload("round_double_int", []*cel.Type{cel.DoubleType, cel.IntType}, cel.DoubleType)),
 		textFunction("html.unescape", html.UnescapeString),
+		textFunction("lower", strings.ToLower), textMethod("lower", strings.ToLower),
+		textFunction("upper", strings.ToUpper), textMethod("upper", strings.ToUpper),
 	))
 })
 
@@ -94,14 +96,22 @@ func toDoubleFunction(name string) cel.EnvOption {
 
 // textFunction declares a function from a text to a text.
 func textFunction(name string, fn func(string) string) cel.EnvOption {
-	return cel.Function(name, cel.Overload(name+"_string", []*cel.Type{cel.StringType}, cel.StringType,
-		cel.UnaryBinding(func(v ref.Val) ref.Val {
-			text, ok := v.(types.String)
-			if !ok {
-				return types.MaybeNoSuchOverloadErr(v)
-			}
-			return types.String(fn(string(text)))
-		})))
+	return cel.Function(name, cel.Overload(name+"_string", []*cel.Type{cel.StringType}, cel.StringType, textBinding(fn)))
+}
+
+// textMethod declares the same function in the form text.name().
+func textMethod(name string, fn func(string) string) cel.EnvOption {
+	return cel.Function(name, cel.MemberOverload("string_"+name, []*cel.Type{cel.StringType}, cel.StringType, textBinding(fn)))
+}
+
+func textBinding(fn func(string) string) cel.OverloadOpt {
+	return cel.UnaryBinding(func(v ref.Val) ref.Val {
+		text, ok := v.(types.String)
+		if !ok {
+			return types.MaybeNoSuchOverloadErr(v)
+		}
+		return types.String(fn(string(text)))
+	})
 }
 
 // nestCoalesce expands coalesce(a, b, c) to coalesce(a, coalesce(b, c)).

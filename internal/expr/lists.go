@@ -61,6 +61,16 @@ func sortList(_ *call, f *frame, args []ref.Val) ref.Val {
 	return newList(append(sorted, nulls...))
 }
 
+// join joins the texts of a list. It skips nulls, as SQL's string_agg does.
+func join(c *call, _ *frame, args []ref.Val) ref.Val {
+	list, ok := args[0].(traits.Lister)
+	if !ok {
+		return nil
+	}
+	texts := slices.DeleteFunc(elements(list), func(v ref.Val) bool { return v == types.NullValue })
+	return c.original(append([]ref.Val{newList(texts)}, args[1:]...))
+}
+
 // distinct keeps the first of equal elements. cel-go's function compares each pair.
 func distinct(_ *call, f *frame, args []ref.Val) ref.Val {
 	list, ok := args[0].(traits.Lister)

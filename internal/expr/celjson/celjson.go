@@ -12,6 +12,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 	"cel.dev/cel-go/common/types/traits"
 
+	"github.com/lanternist/lanternist/internal/expr/celtime"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -45,7 +46,7 @@ func Append(dst []byte, v ref.Val) ([]byte, error) {
 	case types.Bytes:
 		return fmt.Appendf(dst, `"\\x%x"`, []byte(v)), nil
 	case types.Timestamp:
-		return v.UTC().AppendFormat(dst, `"2006-01-02T15:04:05.999999+00:00"`), nil
+		return append(celtime.AppendISO(append(dst, '"'), v.Time), '"'), nil
 	case types.Duration:
 		return fmt.Appendf(dst, `"%ss"`, strconv.FormatFloat(v.Seconds(), 'f', -1, 64)), nil
 	case *types.Err: // an element of a list

@@ -4,15 +4,14 @@ package celrow
 import (
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 	"strconv"
 	"strings"
-	"time"
 
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/internal/expr/celtime"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -66,7 +65,7 @@ func Value(t *row.Type, v row.Value) (ref.Val, error) {
 		b, err := hex.DecodeString(strings.TrimPrefix(text, `\x`))
 		return types.Bytes(b), err
 	case row.Date, row.Timestamp, row.TimestampTZ:
-		at, err := parseTime(t.Class, text)
+		at, err := celtime.Parse(text)
 		return types.Timestamp{Time: at}, err
 	case row.JSON:
 		return JSON([]byte(text))
@@ -115,23 +114,4 @@ func numbers(v any) (any, error) {
 		}
 	}
 	return v, nil
-}
-
-// parseTime reads a date or timestamp. CEL has the years 1 to 9999.
-func parseTime(class row.Class, text string) (time.Time, error) {
-	layout := "2006-01-02 15:04:05.999999"
-	switch class {
-	case row.Date:
-		layout = time.DateOnly
-	case row.TimestampTZ:
-		layout += "-07"
-		if i := strings.LastIndexAny(text, "+-"); i >= 0 && len(text)-i > 3 {
-			layout += ":00"
-		}
-	}
-	at, err := time.Parse(layout, text)
-	if err != nil {
-		return time.Time{}, fmt.Errorf("%q is not a time that expressions can work with", text)
-	}
-	return at.UTC(), nil
 }
