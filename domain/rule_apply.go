@@ -242,12 +242,12 @@ type withVersion struct {
 	schema *row.Schema
 }
 
-// rowData compiles the template for a row, once for each version of its table. If that failed, it tries again
-// when the table has changed.
+// rowData compiles the template for a row, once for each version of its table. If that failed, or if the table has
+// an enum, it tries again when the table has changed.
 func (t *Translator) rowData(w *withRows, s *row.Schema) (*compiledData, error) {
 	if known, ok := t.withData.Load(withVersion{w, s}); ok {
 		bound := known.(*boundData) // nothing else is stored there
-		if bound.broken == nil || bound.now == t.now(s) {
+		if bound.broken == nil && !hasEnum(s) || bound.now == t.now(s) {
 			return bound.data, bound.broken
 		}
 	}

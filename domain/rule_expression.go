@@ -25,8 +25,9 @@ type scope struct {
 	rows map[string]tableVersions // by variable
 }
 
-// newScope returns the scope of rows and of other variables.
-func newScope(rows map[string]tableVersions, others map[string]*cel.Type) *scope {
+// newScope returns the scope of rows and of other variables. If the rows are captured, their values are compared as in
+// Postgres.
+func newScope(rows map[string]tableVersions, others map[string]*cel.Type, captured bool) *scope {
 	provider := &rowTypes{Provider: expr.StandardTypes(), tables: map[string]tableVersions{}}
 	declared := map[string]*cel.Type{}
 	maps.Copy(declared, others)
@@ -34,7 +35,11 @@ func newScope(rows map[string]tableVersions, others map[string]*cel.Type) *scope
 		provider.tables[rowType(v.then)] = v
 		declared[name] = types.NewObjectType(rowType(v.then))
 	}
-	return &scope{env: expr.NewEnv(expr.Config{Variables: declared, Types: provider, AllTimes: true}), rows: rows}
+	cfg := expr.Config{Variables: declared, Types: provider}
+	if captured {
+		cfg.Columns, cfg.AllTimes = &expr.Columns{Origin: provider.origin}, true
+	}
+	return &scope{env: expr.NewEnv(cfg), rows: rows}
 }
 
 // program is a compiled expression. It is safe for concurrent use.
@@ -62,7 +67,7 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 		return nil, mistakes
 	}
 	p := &program{program: compiled, typ: compiled.Type()}
-	for _, warning := range compiled.Warnings(nil) {
+	for _, warning := range slices.Concat(compiled.Warnings(nil), compiled.Findings().Impossible) {
 		p.warnings = append(p.warnings, ruleMistake{e.line + warning.Line, what + ": " + warning.String()})
 	}
 	if root := compiled.Tree(); root.Kind() == ast.SelectKind && !root.AsSelect().IsTestOnly() {

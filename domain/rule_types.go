@@ -9,7 +9,9 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -71,6 +73,33 @@ func (t *rowTypes) FindStructFieldType(name, member string) (*types.FieldType, b
 			return celrow.Value(&c.typ, value)
 		},
 	}, true
+}
+
+// origin returns what a column's value comes from. It prefers the present definition of the same type: an enum may have got
+// labels, and definitions that a release has stored have neither labels nor collations.
+func (t *rowTypes) origin(object, name string) expr.Origin {
+	v, ok := t.tables[object]
+	if !ok {
+		return expr.Origin{}
+	}
+	c := v.column(name)
+	if c.at < 0 || v.now == nil {
+		return expr.OriginOf(&c.typ)
+	}
+	at, presence := v.now.Place(&v.then.Columns[c.at])
+	if presence != row.Present || v.now.Columns[at].Type.OID != c.typ.OID {
+		return expr.OriginOf(&c.typ)
+	}
+	present := &v.now.Columns[at].Type
+	labels := sqlvalue.Labels(present.Element())
+	if slices.ContainsFunc(sqlvalue.Labels(c.typ.Element()), func(label string) bool { return !slices.Contains(labels, label) }) {
+		return expr.OriginOf(&c.typ) // a label was renamed since
+	}
+	return expr.OriginOf(present)
+}
+
+func hasEnum(s *row.Schema) bool {
+	return slices.ContainsFunc(s.Columns, func(c row.Column) bool { return c.Type.Element().Class == row.Enum })
 }
 
 // placedColumn is a column and the place of its value in a row. If at is -1, all rows have the same value.

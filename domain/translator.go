@@ -185,21 +185,23 @@ type meaning struct {
 	outbox  bool
 	rules   []boundRule
 	partial bool        // a rule cannot be bound
+	hasEnum bool        // the table has rules and an enum
 	now     *row.Schema // the table as it was when the rules were bound
 }
 
 // meaning returns what is declared about a table. Rules that could not be compiled are tried again
-// when the table has changed.
+// when the table has changed. So are those of a table with an enum, which may have a new label.
 func (t *Translator) meaning(s *row.Schema) *meaning {
 	if known, ok := t.tables.Load(s); ok {
 		m := known.(*meaning) // nothing else is stored there
-		if !m.partial || m.now == t.now(s) {
+		if !m.partial && !m.hasEnum || m.now == t.now(s) {
 			return m
 		}
 	}
 	m := &meaning{now: t.now(s)}
 	m.rules = t.bind(s, m.now)
 	m.partial = slices.ContainsFunc(m.rules, func(r boundRule) bool { return r.broken != nil })
+	m.hasEnum = len(m.rules) > 0 && hasEnum(s)
 	name := s.QualifiedName()
 	if o := t.outboxOf(s); o != nil {
 		m.outbox = true

@@ -266,6 +266,9 @@ func (c *compiler) function(m *merge, d *mergeDef, hasColumn bool) bool {
 	}
 	// A comparison with null would be false, and so the order of the rows would choose the winner.
 	cfg := expr.Config{Variables: map[string]*cel.Type{"a": t, "b": t}, RefuseNull: true}
+	if hasColumn {
+		cfg.Columns = c.operandColumns(&target.slots[m.slot].typ)
+	}
 	m.function = c.expression(d.expr, cfg, func(message string) string { return c.meantInExpr(target, message, "a", false) })
 	if m.function == nil {
 		return false

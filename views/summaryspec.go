@@ -130,11 +130,11 @@ func signatureOf(j *join) string {
 		}
 	}
 	if j.where != nil {
-		add("where", j.where.def.text)
+		add("where", j.where.identity())
 	}
 	for _, a := range j.reduction.aggregates {
 		if add(a.op, a.distinct, a.slot, a.of.Class, a.order.Name(), a.equality); a.computed != nil {
-			add(a.computed.program.def.text)
+			add(a.computed.program.identity())
 		}
 	}
 	return string(h.Sum(nil))

@@ -25,6 +25,7 @@ type call struct {
 	lazy               func(c *call, f *frame) ref.Val // evaluates the arguments itself; or nil
 	numeric            numberOperator                  // or nil
 	own                function                        // or nil
+	comparer           *comparer                       // or nil
 	takesNull          bool                            // a null argument does not make the result null
 	byName, byOverload *functions.Overload             // cel-go's implementations; each may be nil
 }
@@ -45,7 +46,7 @@ var numberOperators = map[string]numberOperator{
 
 // takeNull are the functions for which null is a value like any other.
 var takeNull = []string{
-	operators.Equals, operators.NotEquals, operators.In, "type", "dyn", asNullable, asChoice, asKey,
+	operators.Equals, operators.NotEquals, operators.In, "type", "dyn", asNullable, asChoice, asKey, asUnpadded, asWidened, asReal,
 	"optional.of", "optional.ofNonZeroValue", "hasValue",
 }
 
@@ -57,6 +58,7 @@ var ownFunctions = map[string]function{
 	"int": toInteger(types.IntType), "uint": toInteger(types.UintType), "double": toDouble, "string": toString,
 	"dyn": identity, asNullable: identity, asDouble: mixedDouble, asChoice: chosenDouble, asKey: toKey, "format": format,
 	"optional.of": unconverted, "optional.ofNonZeroValue": unconverted,
+	asUnpadded: unpadded, asWidened: ofDoubles(exactReal), asReal: ofDoubles(shownReal),
 
 	"round": round, "math.round": rounding(halfAway), "math.floor": rounding(down), "math.ceil": rounding(up), "math.trunc": rounding(towardsZero),
 	"math.abs": abs, "math.sign": sign, "math.@min": extreme(-1), "math.@max": extreme(1),

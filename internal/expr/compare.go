@@ -90,14 +90,14 @@ func tested(f *frame, args []ref.Val) {
 	}
 }
 
-func equals(_ *call, f *frame, args []ref.Val) ref.Val {
+func equals(c *call, f *frame, args []ref.Val) ref.Val {
 	tested(f, args)
-	return equal(args[0], args[1])
+	return equal(c.comparer.identity(args[0]), c.comparer.identity(args[1]))
 }
 
-func notEquals(_ *call, f *frame, args []ref.Val) ref.Val {
+func notEquals(c *call, f *frame, args []ref.Val) ref.Val {
 	tested(f, args)
-	return types.Bool(!isEqual(args[0], args[1]))
+	return types.Bool(!isEqual(c.comparer.identity(args[0]), c.comparer.identity(args[1])))
 }
 
 // in looks for a value, which may be null, in a list or a map. If that is null, so is the result.
@@ -110,8 +110,9 @@ func in(c *call, f *frame, args []ref.Val) ref.Val {
 	if !ok {
 		return nil
 	}
+	wanted := c.comparer.identity(args[0])
 	for it := list.Iterator(); it.HasNext() == types.True; {
-		if isEqual(args[0], it.Next()) {
+		if isEqual(wanted, c.comparer.identity(it.Next())) {
 			return types.True
 		}
 	}
@@ -119,9 +120,9 @@ func in(c *call, f *frame, args []ref.Val) ref.Val {
 }
 
 // hasValue is optional.hasValue(value).
-func hasValue(_ *call, _ *frame, args []ref.Val) ref.Val {
+func hasValue(c *call, _ *frame, args []ref.Val) ref.Val {
 	if optional, ok := args[0].(*types.Optional); ok && len(args) == 2 {
-		return types.Bool(optional.HasValue() && isEqual(optional.GetValue(), args[1]))
+		return types.Bool(optional.HasValue() && isEqual(c.comparer.identity(optional.GetValue()), c.comparer.identity(args[1])))
 	}
 	return nil
 }
@@ -140,7 +141,7 @@ func extreme(order types.Int) function {
 		}
 		best := args[0]
 		for _, v := range args[1:] {
-			if found := compare(v, best); types.IsError(found) {
+			if found := c.comparer.compare(v, best); types.IsError(found) {
 				return found
 			} else if found == order {
 				best = v

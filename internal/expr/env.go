@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"cel.dev/cel-go/cel"
+	"cel.dev/cel-go/common/ast"
 	"cel.dev/cel-go/common/types"
 )
 
@@ -18,6 +19,8 @@ type Config struct {
 	Variables map[string]*cel.Type
 	// Types knows the fields of the variables' object types. It must embed StandardTypes. Default: there are none.
 	Types types.Provider
+	// Columns describes the columns that values come from. Default: all texts are compared by their bytes.
+	Columns *Columns
 	// CostLimit bounds the work of one evaluation. Default: DefaultCostLimit.
 	CostLimit uint64
 	// Optionals declares optional values in the first check, for a place that has always had them.
@@ -77,6 +80,11 @@ func (p Problem) String() string {
 		return "CEL: " + p.Message
 	}
 	return fmt.Sprintf("CEL, column %d: %s", p.Column, p.Message)
+}
+
+func problemAt(checked *ast.AST, e ast.Expr, message string) Problem {
+	at := checked.SourceInfo().GetStartLocation(e.ID())
+	return Problem{max(at.Line()-1, 0), at.Column() + 1, message}
 }
 
 // Compile compiles an expression. It returns nil and every mistake if that is not possible.

@@ -22,6 +22,11 @@ const (
 	asChoice   = "@choice"   // an integer that is chosen in place of a double
 	asKey      = "@key"      // an index, or a key of a map
 	asRange    = "@range"    // what a loop iterates over
+	asUnpadded = "@unpadded" // a character(n) as a text
+	asWidened  = "@widened"  // a real as a double
+	asReal     = "@real"     // a double as a real
+	orNull     = "@orNull"   // a path into JSON, which is null if it does not exist
+	orFalse    = "@orFalse"  // a test of such a path
 	holds      = "@holds"    // a condition, which is false if it is null
 	loop       = "@loop"     // a loop, which is null if its range is
 	and        = "@and"

@@ -27,7 +27,7 @@ func elements(list traits.Lister) []ref.Val {
 func newList(values []ref.Val) ref.Val { return types.NewRefValList(types.DefaultTypeAdapter, values) }
 
 // sortList sorts a list by itself, or by a second list of keys. Nulls are last, and ties keep their order.
-func sortList(_ *call, f *frame, args []ref.Val) ref.Val {
+func sortList(c *call, f *frame, args []ref.Val) ref.Val {
 	list, isList := args[0].(traits.Lister)
 	by, hasKeys := args[len(args)-1].(traits.Lister)
 	if !isList || !hasKeys {
@@ -44,14 +44,14 @@ func sortList(_ *call, f *frame, args []ref.Val) ref.Val {
 		}
 	}
 	charge(f, len(nulls))
-	ordered := true
+	hasOrder := true
 	slices.SortStableFunc(entries, func(a, b entry) int {
 		charge(f, 1)
-		order, ok := compare(a.key, b.key).(types.Int)
-		ordered = ordered && ok
+		order, ok := c.comparer.compare(a.key, b.key).(types.Int)
+		hasOrder = hasOrder && ok
 		return int(order)
 	})
-	if !ordered {
+	if !hasOrder {
 		return types.NewErr("the list cannot be sorted: its elements have different types, or no order")
 	}
 	sorted := make([]ref.Val, len(entries), len(entries)+len(nulls))
@@ -72,13 +72,14 @@ func join(c *call, _ *frame, args []ref.Val) ref.Val {
 }
 
 // distinct keeps the first of equal elements. cel-go's function compares each pair.
-func distinct(_ *call, f *frame, args []ref.Val) ref.Val {
+func distinct(c *call, f *frame, args []ref.Val) ref.Val {
 	list, ok := args[0].(traits.Lister)
 	if !ok {
 		return nil
 	}
 	seen := map[uint64][]ref.Val{}
 	return newList(slices.DeleteFunc(elements(list), func(v ref.Val) bool {
+		v = c.comparer.identity(v)
 		sum := hash(f, v)
 		charge(f, len(seen[sum]))
 		if slices.ContainsFunc(seen[sum], func(other ref.Val) bool { return isEqual(v, other) }) {

@@ -11,6 +11,7 @@ import (
 // lazyFunctions are the functions that evaluate their arguments only as far as needed, or that see their errors.
 var lazyFunctions = map[string]func(c *call, f *frame) ref.Val{
 	and: logic(types.False), or: logic(types.True), holds: condition, coalesce: firstValue, asRange: loopRange, loop: loopResult,
+	orNull: unlessAbsent(types.NullValue), orFalse: unlessAbsent(types.False),
 }
 
 // logic returns "and" or "or" with three values. The decisive value of an operand is the result, even if another
@@ -79,7 +80,12 @@ func firstValue(c *call, f *frame) ref.Val {
 // isAbsence reports whether a missing or null value caused err.
 func (c *call) isAbsence(err error) bool {
 	var null *nullError
-	return IsMissing(err) || strings.HasPrefix(err.Error(), "index out of bounds") || c.cfg.RefuseNull && errors.As(err, &null)
+	return isAbsent(err) || c.cfg.RefuseNull && errors.As(err, &null)
+}
+
+// isAbsent reports whether err is that of a member or an element that does not exist.
+func isAbsent(err error) bool {
+	return IsMissing(err) || strings.HasPrefix(err.Error(), "index out of bounds")
 }
 
 // nullRange is the error with which a null range ends its loop. cel-go has no other way to skip a loop.

@@ -16,8 +16,9 @@ type node = interpreter.InterpretableV2
 
 // planner replaces the calls that cel-go has planned.
 type planner struct {
-	cfg   *Config
-	sites map[int64]site
+	cfg       *Config
+	sites     map[int64]site
+	comparers map[int64]*comparer
 }
 
 // decorate returns the node that is evaluated in place of n. The arguments of n are decorated already. cel-go's
@@ -34,8 +35,14 @@ func (p *planner) decorate(n node) (node, error) {
 	}
 	c.numeric, c.own, c.takesNull = numberOperators[name], ownFunctions[name], slices.Contains(takeNull, name)
 	c.byName, c.byOverload = originals()[name], originals()[c.overload]
+	if c.comparer = p.comparers[n.ID()]; c.comparer != nil {
+		c.numeric = nil
+		if _, ok := orderOperators[name]; ok {
+			c.own = ordered
+		}
+	}
 	switch {
-	case name == operators.In && c.overload == overloads.InList && areTexts(constant(c.args[1])):
+	case name == operators.In && c.comparer == nil && c.overload == overloads.InList && areTexts(constant(c.args[1])):
 		return n, nil // the optimizer makes a set of them
 	case name == "distinct" || name == "sort" || name == sortByKeys:
 		c.overload = "" // they charge their own cost

@@ -20,21 +20,31 @@ const interruptEvery = 16
 
 // Program is a compiled expression. It is safe for concurrent use.
 type Program struct {
-	cfg     *Config
-	checked *ast.AST
-	planned cel.Program
-	loops   bool // the expression has a macro such as map or exists
+	cfg      *Config
+	checked  *ast.AST
+	planned  cel.Program
+	loops    bool // the expression has a macro such as map or exists
+	origin   Origin
+	findings Findings
 }
 
 func newProgram(env *cel.Env, checked *ast.AST, text string, cfg *Config) (*Program, error) {
-	r := newRewriter(checked, text)
+	t := &tracer{Columns: cfg.Columns, checked: checked, comparers: map[int64]*comparer{}, casts: map[int64][]string{}}
+	var origin Origin
+	if cfg.Columns != nil {
+		if t.SQL {
+			t.castMissing()
+		}
+		origin = t.trace(checked.Expr(), nil)
+	}
+	r := newRewriter(checked, text, t.casts)
 	tree := r.tree()
-	planned, err := env.PlanProgram(tree, cel.CustomDecoratorV2((&planner{cfg, r.sites}).decorate),
+	planned, err := env.PlanProgram(tree, cel.CustomDecoratorV2((&planner{cfg, r.sites, t.comparers}).decorate),
 		cel.CostLimit(cfg.CostLimit), cel.EvalOptions(cel.OptOptimize), cel.InterruptCheckFrequency(interruptEvery))
 	if err != nil {
 		return nil, err
 	}
-	return &Program{cfg: cfg, checked: checked, planned: planned, loops: r.loops}, nil
+	return &Program{cfg: cfg, checked: checked, planned: planned, loops: r.loops, origin: origin, findings: t.Findings}, nil
 }
 
 // Type returns the type of the result. Every result can also be null.
@@ -42,6 +52,12 @@ func (p *Program) Type() *cel.Type { return p.checked.GetType(p.checked.Expr().I
 
 // Tree returns the checked expression. It must not be changed.
 func (p *Program) Tree() ast.Expr { return p.checked.Expr() }
+
+// Origin returns what the result comes from. It needs Config.Columns.
+func (p *Program) Origin() Origin { return p.origin }
+
+// Findings returns how the expression relates to SQL. It needs Config.Columns.
+func (p *Program) Findings() Findings { return p.findings }
 
 // Result is the result of an evaluation.
 type Result struct {

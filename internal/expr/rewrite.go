@@ -28,13 +28,14 @@ type rewriter struct {
 	source  []rune
 	types   map[int64]*types.Type
 	sites   map[int64]site
+	casts   map[int64][]string // see tracer
 	lastID  int64
 	loops   bool
 }
 
-func newRewriter(checked *ast.AST, text string) *rewriter {
+func newRewriter(checked *ast.AST, text string, casts map[int64][]string) *rewriter {
 	return &rewriter{
-		ExprFactory: ast.NewExprFactory(), checked: checked, source: []rune(text),
+		ExprFactory: ast.NewExprFactory(), checked: checked, source: []rune(text), casts: casts,
 		types: maps.Clone(checked.TypeMap()), sites: map[int64]site{}, lastID: ast.MaxID(checked),
 	}
 }
@@ -44,6 +45,14 @@ func (r *rewriter) tree() *ast.AST {
 }
 
 func (r *rewriter) copy(e ast.Expr) ast.Expr {
+	copied := r.copyNode(e)
+	for _, function := range r.casts[e.ID()] {
+		copied = r.wrap(function, copied)
+	}
+	return copied
+}
+
+func (r *rewriter) copyNode(e ast.Expr) ast.Expr {
 	switch e.Kind() {
 	case ast.LiteralKind:
 		if f, ok := e.AsLiteral().(types.Double); ok {
@@ -83,11 +92,16 @@ func (r *rewriter) copyAll(list []ast.Expr) []ast.Expr {
 	return copies
 }
 
-func (r *rewriter) call(id int64, c ast.CallExpr) ast.Expr {
-	name, operands := c.FunctionName(), c.Args()
+// operandsOf returns the arguments of a call, after its receiver if it has one.
+func operandsOf(c ast.CallExpr) []ast.Expr {
 	if c.IsMemberFunction() {
-		operands = append([]ast.Expr{c.Target()}, operands...)
+		return append([]ast.Expr{c.Target()}, c.Args()...)
 	}
+	return c.Args()
+}
+
+func (r *rewriter) call(id int64, c ast.CallExpr) ast.Expr {
+	name, operands := c.FunctionName(), operandsOf(c)
 	if name == operators.Index || name == operators.OptIndex {
 		return r.NewCall(id, name, r.copy(operands[0]), r.key(operands[1]))
 	}

@@ -22,8 +22,7 @@ func (p *Program) Warnings(typeOf func(path string) *types.Type) (warnings []Pro
 		if n, ok := args[1].AsLiteral().(types.Int); ok {
 			fix = fmt.Sprintf("write / %[1]d.0 to keep it, or int(%[2]s) / %[1]d to drop it", n, cmp.Or(pathOf(args[0]), "…"))
 		}
-		at := p.checked.SourceInfo().GetStartLocation(e.ID())
-		warnings = append(warnings, Problem{max(at.Line()-1, 0), at.Column() + 1, "/ drops the fraction if both numbers are whole, so 99 / 2 is 49; " + fix})
+		warnings = append(warnings, problemAt(p.checked, e, "/ drops the fraction if both numbers are whole, so 99 / 2 is 49; "+fix))
 	}))
 	return warnings
 }

@@ -1,0 +1,87 @@
+package views
+
+import (
+	"fmt"
+
+	"github.com/lanternist/lanternist/internal/expr"
+	"github.com/lanternist/lanternist/row"
+)
+
+// exprColumns describes the columns of the view to its expressions.
+func (c *compiler) exprColumns() *expr.Columns {
+	return &expr.Columns{Origin: c.env.origin, SQL: c.def.sqlValues}
+}
+
+// operandColumns describes the operands of a function that merges values of type t. Its result must not depend on their
+// order, so bytes decide between equal values.
+func (c *compiler) operandColumns(t *row.Type) *expr.Columns {
+	operand := expr.OriginOf(t)
+	return &expr.Columns{Origin: func(string, string) expr.Origin { return operand }, SQL: c.def.sqlValues, BreakTies: true}
+}
+
+// origin returns what a member of a row or of a document comes from.
+func (t *celTypes) origin(object, name string) expr.Origin {
+	if o := t.rows[object]; o != nil {
+		return expr.OriginOf(&o.slots[o.addSlot(o.column(name))].typ)
+	}
+	f := t.members[t.objects[object]][name]
+	switch {
+	case f.isBroken():
+		return expr.Origin{}
+	case f.kind == exprField:
+		return f.program.program.Origin()
+	case f.kind == mergeField && f.merge.result == evaluated:
+		return f.merge.function.program.Origin()
+	}
+	typ, many := f.valueType()
+	switch {
+	case typ == nil:
+		return expr.Origin{}
+	case many:
+		return expr.OriginOf(typ).List()
+	}
+	return expr.OriginOf(typ)
+}
+
+// valueType returns the type of a field's value, or of each value of its list. It returns nil for objects.
+func (f *field) valueType() (t *row.Type, many bool) {
+	switch {
+	case f.kind == joinField && f.join.value < 0, f.kind == mergeField && f.merge.result == wholeRow:
+		return nil, false
+	case f.kind == joinField:
+		return &f.join.target.slots[f.join.value].typ, f.join.many
+	case f.kind == mergeField:
+		return &f.typ, f.merge.many()
+	case f.kind == exprField:
+		return &f.typ, f.program.many
+	}
+	return &f.typ, false
+}
+
+// reportFindings reports where an expression differs from SQL, and notes the rules that its result depends on.
+func (c *compiler) reportFindings(p *program) {
+	found := p.program.Findings()
+	for _, problem := range found.Unlike {
+		c.unlikeSQL(p.def.line+problem.Line, "%s", problem)
+	}
+	for _, problem := range found.Impossible {
+		c.notAsSQL(p.def.line+problem.Line, "%s", problem)
+	}
+	for _, rule := range found.Rules {
+		c.dependsOn(rule)
+	}
+	if !c.def.sqlValues { // only other views follow new labels without a rebuild
+		for _, labels := range found.Labels {
+			c.dependsOn("labels " + labels)
+		}
+	}
+}
+
+// identity returns a text that is the same for two expressions over the same columns only if their results are.
+func (p *program) identity() string {
+	found := p.program.Findings()
+	if !p.sqlValues && len(found.Rules) == 0 {
+		return p.def.text
+	}
+	return fmt.Sprintf("%s\x00%t %q %q", p.def.text, p.sqlValues, found.Rules, found.Labels)
+}
