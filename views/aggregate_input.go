@@ -68,6 +68,8 @@ func inputText(v ref.Val) ([]byte, error) {
 		return []byte(strconv.FormatBool(bool(v))[:1]), nil
 	case types.String:
 		return []byte(v), nil
+	case *columnValue:
+		return v.text, nil
 	case types.Bytes:
 		return hex.AppendEncode([]byte(`\x`), v), nil
 	case types.Timestamp:

@@ -34,7 +34,8 @@ type program struct {
 	usesDoc   bool
 	sqlValues bool // of the view
 	celType   *cel.Type
-	typ       row.Type // of the result, or of the elements when it is a list
+	typ       row.Type    // of the result, or of the elements when it is a list
+	column    *columnPath // set if the field keeps the type and the text of a column
 	many      bool
 }
 

@@ -182,7 +182,9 @@ func resultType(t *cel.Type) (row.Type, bool) {
 		elem, _ := resultType(t.Parameters()[0])
 		return elem, true
 	}
-	return row.Type{OID: 3802, Mod: -1, Name: "jsonb", Class: row.JSON}, false
+	return jsonbType, false
 }
+
+var jsonbType = row.Type{OID: 3802, Mod: -1, Name: "jsonb", Class: row.JSON}
 
 var _ ref.Val = (*documentValue)(nil)

@@ -135,6 +135,9 @@ func (in *instance) fieldValue(f *field) (ref.Val, error) {
 	case mergeField:
 		return in.mergeValue(f)
 	}
+	if f.keepsColumn() {
+		return f.program.eval(in)
+	}
 	return in.exprValue(f)
 }
 
@@ -189,6 +192,9 @@ func (in *instance) exprValue(f *field) (ref.Val, error) {
 }
 
 func (in *instance) evaluate(f *field) (ref.Val, error) {
+	if f.keepsColumn() {
+		return f.program.column.value(in)
+	}
 	if f.kind == exprField {
 		return f.program.eval(in)
 	}

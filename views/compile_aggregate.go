@@ -115,7 +115,7 @@ func (c *compiler) computedInput(a *aggregate, def *fieldDef, o *object, f *fiel
 	if !f.isEvaluated() {
 		return true
 	}
-	if a.of.Class == row.Float {
+	if a.of.Class == row.Float && !f.keepsColumn() {
 		a.of = numericType // expressions calculate with exact decimals
 	}
 	if f.kind == exprField && f.program.celType.Kind() == types.DurationKind {

@@ -172,7 +172,7 @@ func TestFindings(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"text == 'a' && english != text && text < 'b' && level == 'low' && real > 4.5 && numeric > 1 && citext != null": "",
-		"uuid == 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11' && string(uuid) == text":                                     "",
+		"uuid == 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11' && string(uuid) == text":                                        "",
 		"coalesce(level, 'none')":                        "",
 		"json.a == 'x' || json.n * 2 > 1":                "",
 		"has(json.a) && json.a != 1":                     "",
