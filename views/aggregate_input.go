@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 	"math"
 	"strconv"
-	"time"
 
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
@@ -29,8 +28,8 @@ func (a *aggregate) input(in *instance) (row.Value, error) {
 		if err != nil || v == types.NullValue {
 			return row.Value{Kind: row.Null}, err
 		}
-		if d, ok := v.(types.Duration); ok && a.of.Class == row.Interval {
-			return valueOf(intervalText(d.Duration), true), nil
+		if a.of.Class == row.Interval && v.Type() == types.DurationType {
+			return valueOf([]byte(expr.IntervalOf(v).String()), true), nil
 		}
 		text, err := inputText(v)
 		return valueOf(text, err == nil), err
@@ -77,10 +76,4 @@ func inputText(v ref.Val) ([]byte, error) {
 	}
 	text, err := appendCEL(nil, v)
 	return []byte(trimQuotes(string(text))), err
-}
-
-// intervalText returns a duration as Postgres writes the difference of two timestamps.
-func intervalText(d time.Duration) []byte {
-	const day = 24 * time.Hour
-	return []byte(sqlvalue.Interval{Days: int64(d / day), Microseconds: (d % day).Microseconds()}.String())
 }

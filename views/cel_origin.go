@@ -55,7 +55,7 @@ func (f *field) valueType() (t *row.Type, many bool) {
 	case f.kind == exprField:
 		return &f.typ, f.program.many
 	}
-	return &f.typ, false
+	return &f.typ, f.isList()
 }
 
 // reportFindings reports where an expression differs from SQL, and notes the rules that its result depends on.

@@ -13,6 +13,7 @@ import (
 	"cel.dev/cel-go/common/types/ref"
 
 	"github.com/lanternist/lanternist/internal/expr/celtime"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 )
 
 // longDuration is a duration beyond the 292 years of a types.Duration. It is the time that long after the Unix epoch,
@@ -86,6 +87,23 @@ func instantOf(v ref.Val) (time.Time, bool) {
 		return v.end, true
 	}
 	return time.Time{}, false
+}
+
+// IntervalOf returns a duration as the interval that Postgres has for the difference of two timestamps.
+func IntervalOf(duration ref.Val) sqlvalue.Interval {
+	end, _ := instantOf(duration)
+	switch celtime.InfinitySign(end) {
+	case 1:
+		return sqlvalue.Infinity
+	case -1:
+		return sqlvalue.NegativeInfinity
+	}
+	const day = 24 * 60 * 60
+	seconds, nanoseconds := end.Unix(), int64(end.Nanosecond())
+	if seconds < 0 && nanoseconds > 0 { // all parts have the same sign
+		seconds, nanoseconds = seconds+1, nanoseconds-1e9
+	}
+	return sqlvalue.Interval{Days: seconds / day, Microseconds: seconds%day*1e6 + nanoseconds/1e3}
 }
 
 // compareTimes compares two times or two durations.

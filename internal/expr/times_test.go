@@ -52,6 +52,12 @@ func TestAllTimes(t *testing.T) {
 			t.Errorf("%s is %s, %v; want %s", text, got, err, want)
 		}
 	}
+	for text, want := range map[string]string{"duration('-25h0.5s')": "-1 days -01:00:00.5", "last - day": "2912442 days", "day - never": "-infinity"} {
+		program, _ := expr.NewEnv(cfg).Compile(text)
+		if result, err := program.Eval(variables); err != nil || expr.IntervalOf(result.Value).String() != want {
+			t.Errorf("%s is %v, %v; want the interval %s", text, result.Value, err, want)
+		}
+	}
 	expect(t, expr.Config{}, map[string]string{"timestamp('9999-12-31T00:00:00Z') + duration('48h')": "error: overflow"})
 }
 
