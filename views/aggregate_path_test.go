@@ -2,6 +2,7 @@ package views
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -176,5 +177,74 @@ func TestListsOfALargeParent(t *testing.T) {
 	composer.Limit(64 << 10)
 	if _, err := w.scanned(composer, "1"); !errors.Is(err, ErrTooLarge) {
 		t.Errorf("all values: %v", err)
+	}
+}
+
+func TestPathsInGroupsUnionsAndRules(t *testing.T) {
+	list := compileViews(t, `
+view: grouped
+from: orders
+group_by: [customer_id]
+fields:
+  c: {one: customers, on: {id: customer_id}, hidden: true}
+  name: {value: c.name}
+  statuses: {list: rows.status, distinct: true}
+  ids: {list: rows.id}
+search: {}
+access:
+  - {rule: own, rows: {name: user.name, statuses: user.statuses}, fields: all}
+---
+view: both
+union:
+  c: {from: customers, fields: {o: {many: orders, on: {customer_id: id}, hidden: true}, words: {list: o.status}}}
+  o: {from: orders, fields: {words: {column: tags}}}
+search: {}`)
+	w := newWorld(t, list...)
+	w.commit(w.insert("customers", record{"id": "7", "name": "Ann"}), w.insert("orders", record{"id": "10", "customer_id": "7", "status": "paid"}),
+		w.insert("orders", record{"id": "9", "customer_id": "7"}), w.insert("orders", record{"id": "8", "customer_id": "7", "status": "paid"}))
+	if got, want := w.compose(list[0], "7"), `{"name":"Ann","statuses":["paid",null],"ids":[8,9,10]}`; got != want {
+		t.Errorf("the group is %s, want %s", got, want)
+	}
+	if got, want := w.compose(list[1], "c:7"), `"words":["paid",null,"paid"]`; !strings.Contains(got, want) || !fieldAt(list[1].Fields(), "words").Many {
+		t.Errorf("the branch has %s, want the list %s", got, want)
+	}
+}
+
+func TestPathsAreInHashAndOutline(t *testing.T) {
+	hashes, outlines := map[string]bool{}, map[string]bool{}
+	fields := []string{
+		"{value: c.name}", "{list: c.name}", "{list: c.name, distinct: true}", "{min: c.name}",
+		"{ITEMS, order_by: qty, value: qty}", "{ITEMS, order_by: qty nulls first, value: qty}",
+	}
+	for _, field := range fields {
+		v := compileView(t, orderView(pathJoins+"x: "+field))
+		hashes[v.Hash()], outlines[fmt.Sprint(v.Outline())] = true, true
+	}
+	if len(hashes) != len(fields) || len(outlines) != len(fields) {
+		t.Errorf("%d fields have %d hashes and %d outlines", len(fields), len(hashes), len(outlines))
+	}
+}
+
+func TestPathsAndNullsFollowARename(t *testing.T) {
+	const text = `from: a
+fields:
+  first: {one: b, on: {a_id: id}, order_by: -old nulls last, hidden: true}
+  all: {many: b, on: {a_id: id}, hidden: true}
+  x: {value: first.old}
+  y: {list: all.old, distinct: true}`
+	m := newMigrations(t)
+	m.set(1, "public.a", "id")
+	m.set(2, "public.b", "id a_id old")
+	v, err := m.compile(text, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.set(2, "public.b", "id a_id new")
+	followed, err := m.compile(text, v)
+	if err != nil || followed.Hash() != v.Hash() {
+		t.Fatalf("the view does not follow the rename: %v", err)
+	}
+	if corrected, err := m.compile(strings.ReplaceAll(text, "old", "new"), followed); err != nil || !corrected.Respells(followed) {
+		t.Errorf("the corrected file is another view: %v", err)
 	}
 }

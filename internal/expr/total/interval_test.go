@@ -1,0 +1,48 @@
+package total
+
+import (
+	"bytes"
+	"testing"
+)
+
+// Each total is stored and read again, and has had another addend in between.
+func TestIntervalsAndMoney(t *testing.T) {
+	for _, c := range []struct {
+		kind         Kind
+		addends      []string
+		sum, average string // "" is null
+	}{
+		{Interval, nil, "", ""},
+		{Interval, []string{"1 mon", "-1 days +02:00:00"}, "1 mon -1 days +02:00:00", "15 days -11:00:00"},
+		{Interval, []string{"1 day", "infinity"}, "infinity", "infinity"},
+		{Interval, []string{"-infinity", "infinity"}, "", ""},
+		{Interval, []string{"2400000000:00:00", "2400000000:00:00"}, "200000000 days", "100000000 days"},
+		{Money, []string{"$999.99", "$0.01"}, "$1,000.00", ""},
+		{Money, []string{"-$0.05"}, "-$0.05", ""},
+		{Money, []string{"$92,233,720,368,547,758.07", "$92,233,720,368,547,758.07"}, "$184,467,440,737,095,516.14", ""},
+	} {
+		other := []byte(map[Kind]string{Interval: "-3 years -00:00:01", Money: "-$1,234.56"}[c.kind])
+		plain, changed := &Total{Kind: c.kind}, &Total{Kind: c.kind}
+		changed.Add(other)
+		for _, text := range c.addends {
+			plain.Add([]byte(text))
+			changed.Add([]byte(text))
+		}
+		if _, err := changed.Decode(changed.Encode(nil)); err != nil {
+			t.Fatal(err)
+		}
+		changed.Remove(other)
+		if !bytes.Equal(changed.Encode(nil), plain.Encode(nil)) {
+			t.Errorf("%q: the removed addend has left a trace", c.addends)
+		}
+		if got, ok := changed.AppendSum(nil); string(got) != c.sum || ok != (c.sum != "") {
+			t.Errorf("the sum of %q is %q, want %q", c.addends, got, c.sum)
+		}
+		if c.kind == Money {
+			continue
+		}
+		if got, ok := changed.AppendAverage(nil); string(got) != c.average || ok != (c.average != "") {
+			t.Errorf("the average of %q is %q, want %q", c.addends, got, c.average)
+		}
+	}
+}
