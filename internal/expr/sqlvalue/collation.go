@@ -1,10 +1,13 @@
 package sqlvalue
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"strings"
 	"sync"
+	"unicode"
+	"unicode/utf8"
 
 	"golang.org/x/text/collate"
 	"golang.org/x/text/language"
@@ -16,30 +19,42 @@ const collationVersion = "CLDR " + collate.CLDRVersion
 
 // collation orders texts by the rules of a locale. It is safe for concurrent use.
 type collation struct {
-	name          string
+	collationOptions
+	name      string
+	numeric   bool // digits are compared as numbers
+	collators sync.Pool
+}
+
+type collationOptions struct {
 	deterministic bool // bytes decide between texts that the rules find equal
-	collators     sync.Pool
+	libc          bool // blanks, punctuation and symbols decide only between texts that are otherwise equal
 }
 
 // collator is not safe for concurrent use.
 type collator struct {
 	*collate.Collator
 	buffer collate.Buffer
+	text   []byte
 }
 
 // collations has each *collation by its name, so that equal orders are equal in Go.
 var collations sync.Map
 
-func collationOf(tag language.Tag, deterministic bool) *collation {
+func collationOf(tag language.Tag, options collationOptions) *collation {
 	name := tag.String() + " " + collationVersion
-	if !deterministic {
+	if !options.deterministic {
 		name += " nondeterministic"
+	}
+	if options.libc {
+		name += " libc"
 	}
 	if c, ok := collations.Load(name); ok {
 		return c.(*collation)
 	}
-	made := &collation{name: name, deterministic: deterministic}
-	made.collators.New = func() any { return &collator{Collator: collate.New(tag)} }
+	made := &collation{collationOptions: options, name: name, numeric: tag.TypeForKey("kn") == "true"}
+	// The library's own numeric order misplaces a zero that more text follows.
+	notNumeric := collate.OptionsFromTag(language.MustParse("und-u-kn-false"))
+	made.collators.New = func() any { return &collator{Collator: collate.New(tag, notNumeric)} }
 	c, _ := collations.LoadOrStore(name, made)
 	return c.(*collation)
 }
@@ -55,19 +70,72 @@ func orderingCollation(c row.Collation) (*collation, error) {
 			return nil, fmt.Errorf("the option %s of the collation %s is not supported", key, c.Locale)
 		}
 	}
-	return collationOf(tag, !c.Nondeterministic), nil
+	return collationOf(tag, collationOptions{deterministic: !c.Nondeterministic, libc: !c.ICU}), nil
 }
 
 // appendKey appends the key of a text. No key is a prefix of another one.
 func (c *collation) appendKey(dst, text []byte) []byte {
 	own := c.collators.Get().(*collator)
-	dst = appendBytesKey(dst, own.Key(&own.buffer, text))
+	compared := text
+	switch {
+	case c.numeric:
+		own.text = appendCountedDigits(own.text[:0], text)
+		compared = own.text
+	case c.libc:
+		own.text = appendLetters(own.text[:0], text)
+		compared = own.text
+	}
+	dst = appendBytesKey(dst, own.Key(&own.buffer, compared))
 	own.buffer.Reset()
 	c.collators.Put(own)
+	if c.libc {
+		dst = appendSkippedKey(dst, text)
+	}
 	if c.deterministic {
 		return appendBytesKey(dst, text)
 	}
 	return dst
+}
+
+// appendCountedDigits appends a text in which each number begins with the count of its digits, without zeros at its start.
+func appendCountedDigits(dst, text []byte) []byte {
+	for len(text) > 0 {
+		rest := bytes.TrimLeft(text, "0123456789")
+		if len(rest) == len(text) {
+			dst, text = append(dst, text[0]), text[1:]
+			continue
+		}
+		digits := bytes.TrimLeft(text[:len(text)-len(rest)], "0")
+		dst, text = append(fmt.Appendf(dst, "%03d", min(len(digits), 999)), digits...), rest
+	}
+	return dst
+}
+
+// isSkipped reports whether the C library ignores a character until all letters, accents and cases are equal.
+func isSkipped(r rune) bool {
+	return !unicode.IsLetter(r) && !unicode.In(r, unicode.Number, unicode.Mark, unicode.Sc)
+}
+
+// appendLetters appends the characters that are not skipped.
+func appendLetters(dst, text []byte) []byte {
+	for _, r := range string(text) {
+		if !isSkipped(r) {
+			dst = utf8.AppendRune(dst, r)
+		}
+	}
+	return dst
+}
+
+// appendSkippedKey orders skipped characters by their codes, and before all others.
+func appendSkippedKey(dst, text []byte) []byte {
+	for _, r := range string(text) {
+		if isSkipped(r) {
+			dst = utf8.AppendRune(dst, max(r, 1))
+		} else {
+			dst = append(dst, 0xff)
+		}
+	}
+	return append(dst, 0)
 }
 
 // keywords translates the names and values of ICU's older form, "de@collation=phonebook", to those of a language tag.

@@ -31,7 +31,7 @@ func foldingOf(tag string) *folding {
 const foldedBelow = 0x20000
 
 func newFolding(tag language.Tag) *folding {
-	c := collationOf(tag, false)
+	c := collationOf(tag, collationOptions{})
 	simplest := map[string]string{}
 	var key []byte
 	// choose returns the first text that it was given with the key of this one.
@@ -52,7 +52,7 @@ func newFolding(tag language.Tag) *folding {
 			choose(string(a) + string(b)) // for ß, æ and ligatures
 		}
 	}
-	f := &folding{replaced: map[rune]string{}, numeric: tag.TypeForKey("kn") == "true"}
+	f := &folding{replaced: map[rune]string{}, numeric: c.numeric}
 	for _, upper := range []bool{false, true} {
 		for r := range rune(foldedBelow) {
 			if !utf8.ValidRune(r) || r == utf8.RuneError || (unicode.ToLower(r) != r) != upper {

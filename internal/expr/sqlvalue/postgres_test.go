@@ -24,7 +24,7 @@ func typed(name string, class row.Class, literals string) sample {
 	return sample{name, row.Type{Name: name, Class: class, Mod: -1}, literals}
 }
 
-const words = "apple|Apple|APPLE|Äpfel|apfel|banana|Émile|emile|e\u0301mile|émile|Zebra|zebra|øl|ol|Öl|oel|a b|ab|a10|a9|a09|ΟΔΟΣ|οδος|οδοσ|ıs|is|Is|İs||日本"
+const words = "apple|Apple|APPLE|Äpfel|apfel|banana|Émile|emile|e\u0301mile|émile|Zebra|zebra|øl|ol|Öl|oel|a b|ab|a10|a9|a09|0a|9|00|ΟΔΟΣ|οδος|οδοσ|ıs|is|Is|İs||日本"
 
 // samples returns samples of each way to compare, and creates what they need.
 func samples(t *testing.T, conn *pgx.Conn) []sample {
@@ -44,11 +44,14 @@ func samples(t *testing.T, conn *pgx.Conn) []sample {
 		typed("macaddr", row.Network, "08:00:2B:01:02:03|0800.2b01.0203|ff-00-00-00-00-00"),
 		typed("macaddr8", row.Network, "08:00:2B:01:02:03|08:00:2b:ff:fe:01:02:03"),
 		typed("bit varying", row.Other, "|0|1|10|01|100000000"),
-		typed("bpchar", row.String, "a|a  |a\t|a b|B| a|"),
-		typed("citext", row.String, "a|A|B|b|_|Ab"),
+		{`bpchar COLLATE "C"`, row.Type{Name: "character", Class: row.String}, "a|a  |a\t|a b|B| a|"},
+		{`citext COLLATE "C"`, row.Type{Name: "public.citext", Class: row.String}, "a|A|B|b|_|Ab"},
+		{`text COLLATE libc`, row.Type{Name: "text", Class: row.String, Collation: row.Collation{Locale: "en_US.UTF-8"}},
+			"| |-|-1|1|1-1|1.1|11| ab|-ab|a  b|a b|a--b|a-b|a_b|ab|ab |ab-|a B|aB|A b|Ab|a-c|$5|€5|+a|Émile|Oak desk|Oakbed|O'Neil|Onassis|a😀b|a@z"},
 		{"priority", row.Type{Name: "priority", Class: row.Enum, Labels: "low\x00normal\x00high\x00"}, "high|low|normal"},
 	}
 	statements := "CREATE EXTENSION citext; CREATE TYPE priority AS ENUM ('low', 'normal', 'high');"
+	statements += "CREATE COLLATION libc (locale = 'en_US.UTF-8');"
 	for i, c := range []row.Collation{
 		{Locale: "en-US"}, {Locale: "sv"}, {Locale: "de@collation=phonebook"}, {Locale: "en-u-kn"},
 		{Locale: "und-u-ks-level2", Nondeterministic: true}, {Locale: "@colStrength=primary", Nondeterministic: true},
@@ -71,7 +74,7 @@ type ranked struct {
 }
 
 func TestValuesAgreeWithPostgres(t *testing.T) {
-	conn := devstack.Postgres(t, devstack.WithLocale(devstack.LocaleC)).Conn(t.Context())
+	conn := devstack.Postgres(t, devstack.WithLocale(devstack.LocaleLibc)).Conn(t.Context())
 	for _, s := range samples(t, conn) {
 		t.Run(strings.TrimSpace(s.typ.Name+" "+s.typ.Collation.Locale), func(t *testing.T) {
 			query := fmt.Sprintf("SELECT l, format('%%s', l::%s), dense_rank() OVER (ORDER BY l::%[1]s) FROM unnest($1::text[]) l", s.sql)
