@@ -71,25 +71,6 @@ type Decision struct {
 // Stream returns the name of the stream of the instance with a key.
 func (p *Process) Stream(key string) string { return p.Name + "-" + key }
 
-// Key returns the key of the instance that an event belongs to.
-func (p *Process) Key(in *Input) (string, error) {
-	if p.code != nil {
-		return p.code.key(in)
-	}
-	e := p.Keys[in.Type]
-	if e == nil {
-		e = p.Keys[""]
-	}
-	if e == nil {
-		return "", fmt.Errorf("the process does not read %s", in.Type)
-	}
-	key, err := e.string(&Values{Process: p, Input: in})
-	if err == nil && key == "" {
-		err = fmt.Errorf("%s: %q is empty", e.What, e.Text)
-	}
-	return key, err
-}
-
 // Decide returns what an input causes. It depends on nothing but the arguments, so a repeated decision is identical.
 // Without events, the input was handled before, or does not concern the instance: it has not started, or has ended.
 func (p *Process) Decide(key string, was *Instance, in Input) *Decision {

@@ -78,14 +78,7 @@ func (e *Expression) encode(v *Values, required bool) (json.RawMessage, error) {
 // string evaluates the expression and returns the result as text: null is "".
 func (e *Expression) string(v *Values) (string, error) {
 	raw, err := e.json(v)
-	if err != nil {
-		return "", err
-	}
-	var text string
-	if json.Unmarshal(raw, &text) == nil { // also for null
-		return text, nil
-	}
-	return string(raw), nil
+	return textOf(raw), err
 }
 
 // holds evaluates a condition. Null is false.

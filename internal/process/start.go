@@ -106,7 +106,7 @@ func (d *decider) subjects(columns map[string]json.RawMessage) (all []string, er
 	v := d.values()
 	v.Columns = columns
 	for _, e := range d.process.Locks {
-		subject, err := e.string(v)
+		subject, number, err := e.name(v)
 		if err != nil {
 			return nil, err
 		}
@@ -114,6 +114,9 @@ func (d *decider) subjects(columns map[string]json.RawMessage) (all []string, er
 			return nil, fmt.Errorf("lock: %q has %d bytes; want 1 to %d", e.Text, len(subject), maxSubject)
 		}
 		all = append(all, subject)
+		if number != "" && number != subject && len(number) <= maxSubject {
+			all = append(all, number) // an instance that a release has started may hold it
+		}
 	}
 	return all, nil
 }

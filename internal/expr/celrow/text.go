@@ -95,7 +95,7 @@ func integer(t *row.Type, v ref.Val) ([]byte, error) {
 	default:
 		return nil, unlike(t, v)
 	}
-	most := map[string]int64{"smallint": math.MaxInt16, "integer": math.MaxInt32}[t.Name]
+	most := map[string]int64{"smallint": math.MaxInt16, "integer": math.MaxInt32}[t.BaseName()]
 	if most != 0 && (n > most || n < -most-1) {
 		return nil, fmt.Errorf("the number is too large for %s", t.Name)
 	}
@@ -121,7 +121,7 @@ func float(t *row.Type, v ref.Val) ([]byte, error) {
 	default:
 		return nil, unlike(t, v)
 	}
-	return row.AppendFloat(nil, f, t.Name == "real"), nil
+	return row.AppendFloat(nil, f, t.BaseName() == "real"), nil
 }
 
 // decimal matches a number as numeric writes it. Other notations such as 1e9 are refused, because written out they

@@ -27,10 +27,11 @@ type Decider struct {
 	types   []string    // that the process reads
 	queued  atomic.Bool // a call of the present batch waits behind many others
 
-	mu      sync.Mutex
-	retired bool // see Retire
-	cache   cache
-	expired time.Time // up to when early events were deleted
+	mu           sync.Mutex
+	retired      bool // see Retire
+	cache        cache
+	expired      time.Time // up to when early events were deleted
+	hasSpellings *bool     // an instance has a key such as 7.0; nil until that is needed
 }
 
 // Decider returns a new decider for one of the executor's processes.
@@ -52,18 +53,23 @@ func (d *Decider) Handle(ctx context.Context, events []event.Envelope) error {
 	if d.retired {
 		return ErrRetired
 	}
+	var inputs []routed
+	for n := range events {
+		if r := d.route(&events[n]); r.key != "" {
+			inputs = append(inputs, r)
+		}
+	}
+	if err := d.respell(ctx, inputs); err != nil {
+		return err
+	}
 	var all []*instance
 	byKey := map[string]*instance{}
-	for n := range events {
-		key, in := d.route(&events[n])
-		if key == "" {
-			continue
+	for _, r := range inputs {
+		if byKey[r.key] == nil {
+			byKey[r.key] = d.instance(r.key)
+			all = append(all, byKey[r.key])
 		}
-		if byKey[key] == nil {
-			byKey[key] = d.instance(key)
-			all = append(all, byKey[key])
-		}
-		byKey[key].inputs = append(byKey[key].inputs, in)
+		byKey[r.key].inputs = append(byKey[r.key].inputs, r.input)
 	}
 	if err := d.advanceAll(ctx, all); err != nil || len(events) == 0 {
 		return err
@@ -93,20 +99,20 @@ func checkKey(key string) error {
 	return nil
 }
 
-// route returns the key of the instance that an event is for, or "".
-func (d *Decider) route(e *event.Envelope) (key string, in process.Input) {
+// route returns the input that an event is. Its key is "" if the event is for no instance.
+func (d *Decider) route(e *event.Envelope) routed {
 	if !d.Reads(e.Type, e.Subject) {
-		return "", in
+		return routed{}
 	}
 	key, own := strings.CutPrefix(e.Subject, d.process.Stream(""))
 	// Any role can emit a message, so only rows of the event store count as results and requests.
 	own = own && process.IsInput(e.Type) && bytes.Contains(e.Key, []byte(`"stream"`))
 	if !own && !slices.Contains(d.types, e.Type) {
-		return "", in
+		return routed{}
 	}
-	in = process.Input{ID: e.ID, Type: e.Type, Subject: e.Subject, Time: e.Time.UTC(), Data: e.Data, CorrelationID: e.CorrelationID}
+	in := process.Input{ID: e.ID, Type: e.Type, Subject: e.Subject, Time: e.Time.UTC(), Data: e.Data, CorrelationID: e.CorrelationID}
 	if own {
-		return key, in
+		return routed{key: key, input: in}
 	}
 	in.Order = fmt.Sprintf("%016x%04x", uint64(e.Place.Offset), e.Place.Index)
 	var metadata struct {
@@ -118,16 +124,16 @@ func (d *Decider) route(e *event.Envelope) (key string, in process.Input) {
 	if e.Type == d.process.Start {
 		in.Trace = traceOf(e)
 	}
-	key, err := d.process.Key(&in)
+	key, number, err := d.process.KeyAndNumber(&in)
 	if err == nil {
 		err = checkKey(key)
 	}
 	if err != nil {
 		d.x.metrics.inputs.WithLabelValues(d.process.Name, "no_key").Inc()
 		d.x.log.Warn("event ignored: it names no instance", "process", d.process.Name, "event", e.ID, "type", e.Type, "error", err)
-		return "", in
+		return routed{}
 	}
-	return key, in
+	return routed{key, number, in}
 }
 
 // advanceAll advances instances in two transactions at a time, so that one is decided while the other is stored.

@@ -127,7 +127,8 @@ func (s *memorySystem) decide() bool {
 	waiting := s.journal[s.handled:]
 	s.handled = len(s.journal)
 	for n := range waiting {
-		if key, in := s.decider.route(&waiting[n]); key != "" {
+		if r := s.decider.route(&waiting[n]); r.key != "" {
+			key, in := r.key, r.input
 			stream := s.definition().Stream(key)
 			if s.instances[stream] == nil {
 				s.instances[stream] = &instance{key: key, stream: stream, at: &process.Instance{}}

@@ -113,6 +113,10 @@ func (x *Executor) Ask(ctx context.Context, name, key string, id uuid.UUID, a pr
 	if err := a.Validate(); err != nil {
 		return id, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
+	key, err := x.StoredKey(ctx, name, key)
+	if err != nil {
+		return id, err
+	}
 	at, err := x.Load(ctx, name, key)
 	if err != nil {
 		return id, err

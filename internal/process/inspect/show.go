@@ -69,6 +69,9 @@ func (i *Inspector) Show(ctx context.Context, name, key string) (*InstanceDetail
 	if err != nil {
 		return nil, err
 	}
+	if key, err = i.executor.StoredKey(ctx, name, key); err != nil {
+		return nil, err
+	}
 	at, err := i.executor.Load(ctx, name, key)
 	if err != nil {
 		return nil, err
