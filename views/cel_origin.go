@@ -24,7 +24,11 @@ func (t *celTypes) origin(object, name string) expr.Origin {
 	if o := t.rows[object]; o != nil {
 		return expr.OriginOf(&o.slots[o.addSlot(o.column(name))].typ)
 	}
-	f := t.members[t.objects[object]][name]
+	return t.members[t.objects[object]][name].origin()
+}
+
+// origin returns what the value of a field comes from. f may be nil.
+func (f *field) origin() expr.Origin {
 	switch {
 	case f.isBroken():
 		return expr.Origin{}

@@ -93,3 +93,17 @@ func TestMergeFunctionComparesByType(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAggregateOfAChoiceAmongColumns(t *testing.T) {
+	const view = `{view: v, from: customers, search: , %s fields: {longest: {max: o.time},
+		o: {many: orders, on: {customer_id: id}, hidden: true, fields: {time: {cel: "coalesce(row.took, '7 days')"}}}}}`
+	v := compileView(t, fmt.Sprintf(view, "values: sql,"))
+	w := typedWorld(t, v)
+	w.commit(w.insert("orders", record{"id": "2", "customer_id": "1"}))
+	if got := w.compose(v, "1"); got != `{"longest":"10 days"}` {
+		t.Error(got)
+	}
+	if got := fmt.Sprint(compileView(t, fmt.Sprintf(view, "")).warnings); !strings.Contains(got, "time is compared as a text, and not as interval") {
+		t.Errorf("warnings: %s", got)
+	}
+}

@@ -50,7 +50,7 @@ func (c *compiler) aggregateInput(a *aggregate, def *fieldDef, name string, name
 			return true
 		}
 		if f != nil && f.kind != joinField && !f.isBroken() {
-			return c.computedInput(a, def, o, f)
+			return c.computedInput(a, def, f)
 		}
 		head := name
 		if named = false; !declared {
@@ -105,8 +105,8 @@ func (c *compiler) noInput(def *fieldDef, o *object, w word, head string) {
 	}
 }
 
-// computedInput makes an expression, an aggregate or a merge of o the input of an aggregate.
-func (c *compiler) computedInput(a *aggregate, def *fieldDef, o *object, f *field) bool {
+// computedInput makes an expression, an aggregate or a merge of the joined rows the input of an aggregate.
+func (c *compiler) computedInput(a *aggregate, def *fieldDef, f *field) bool {
 	a.computed, a.of = f, f.typ
 	if f.isList() || f.kind == exprField && f.program.many || f.kind == mergeField && (f.merge.many() || f.merge.result == wholeRow) {
 		c.failf(def.of.line, "%s of %q: %s is not one value", a.op, def.of.text, f.name)
@@ -120,8 +120,8 @@ func (c *compiler) computedInput(a *aggregate, def *fieldDef, o *object, f *fiel
 	}
 	if f.kind == exprField && f.program.celType.Kind() == types.DurationKind {
 		c.durationInput(a, def)
-	} else if a.of == textType {
-		c.collateInput(a, def, o)
+	} else if a.of.OID == textType.OID && !f.keepsColumn() {
+		c.collateInput(a, def)
 	}
 	if a.of.Class == row.JSON && (a.op != "count" || a.distinct) {
 		c.failf(def.of.line, "%s of %q: the type of %s is not known; write int(…), double(…) or string(…) around its expression", a.op, def.of.text, f.name)

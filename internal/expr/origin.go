@@ -115,15 +115,15 @@ func (o Origin) computed(result *types.Type) Origin {
 	}
 	if unknown || result.Kind() == types.StringKind {
 		made.texts = []*row.Type{anyText}
-		for _, c := range o.collations() {
+		for _, c := range o.Collations() {
 			made.texts = append(made.texts, &row.Type{Name: "text", Class: row.String, Collation: c})
 		}
 	}
 	return made
 }
 
-// collations returns the different collations of the texts.
-func (o Origin) collations() (all []row.Collation) {
+// Collations returns the different collations of the texts.
+func (o Origin) Collations() (all []row.Collation) {
 	for _, t := range o.texts {
 		if t.Class == row.String && t != anyText {
 			all = union(all, []row.Collation{t.Collation})
@@ -134,7 +134,7 @@ func (o Origin) collations() (all []row.Collation) {
 
 // Collation returns the collation of the texts. It is the zero Collation if they have none, or several.
 func (o Origin) Collation() row.Collation {
-	if all := o.collations(); len(all) == 1 {
+	if all := o.Collations(); len(all) == 1 {
 		return all[0]
 	}
 	return row.Collation{}

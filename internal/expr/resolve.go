@@ -40,7 +40,7 @@ func (t *tracer) compare(e ast.Expr, operands []ast.Expr, origins []Origin, p pu
 			}
 		}
 		if m.literals, err = readLiterals(typ, all.literals); err == nil && p == forOrder {
-			err = t.chooseOrder(e, m, typ, all.collations())
+			err = t.chooseOrder(e, m, typ, all.Collations())
 		} else if err == nil {
 			err = t.chooseEquality(m, typ)
 		}
@@ -88,6 +88,22 @@ func shownReal(f float64) float64 {
 	return shown
 }
 
+// ChosenType returns the type of the columns whose texts the value has, or nil if there are none. The error says why not
+// every value is Postgres' text of that type.
+func (o Origin) ChosenType() (*row.Type, error) {
+	t, err := comparedType([]Origin{o}, o)
+	if t == nil {
+		return o.textType(), err
+	}
+	texts, err := readLiterals(t, o.literals)
+	for _, literal := range o.literals {
+		if text, differs := texts[literal]; differs {
+			return t, fmt.Errorf("write %q as %q", literal, text)
+		}
+	}
+	return t, err
+}
+
 // comparedType returns the type as which SQL compares the texts of operands, or nil if they have none. all is the union
 // of the origins.
 func comparedType(origins []Origin, all Origin) (*row.Type, error) {
@@ -114,7 +130,7 @@ func comparedType(origins []Origin, all Origin) (*row.Type, error) {
 	}
 	typ := *common
 	typ.Collation = row.Collation{}
-	for _, c := range all.collations() { // a nondeterministic one is never the database's, which yields to any other
+	for _, c := range all.Collations() { // a nondeterministic one is never the database's, which yields to any other
 		if !typ.Collation.Nondeterministic && c != (row.Collation{}) {
 			typ.Collation = c
 		}
