@@ -130,6 +130,7 @@ func (s *documentRoutes) getDocument(ctx context.Context, in *getInput) (*getOut
 }
 
 func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, in *getInput) (*getOutput, error) {
+	in.ID = r.view.Definition.StoredID(in.ID)
 	got, err := s.findDocument(ctx, r, in)
 	if err != nil {
 		return nil, err

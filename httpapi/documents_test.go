@@ -11,6 +11,8 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
 )
 
 // The sinks can return documents of a new definition before the API knows that the view has it.
@@ -67,6 +69,27 @@ func TestGetDocument(t *testing.T) {
 		if asked != id {
 			t.Errorf("asked for %q, want %q", asked, id)
 		}
+	}
+}
+
+func TestAnIDMaySpellAnEqualValue(t *testing.T) {
+	w := newWorld(t, nil)
+	schema := &row.Schema{OID: 16500, Namespace: "public", Name: "prices", Key: []int{0}, Identity: 'd', Columns: []row.Column{
+		{Name: "id", Type: row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int}, NotNull: true},
+	}}
+	defs, err := views.Parse("prices.yaml", []byte("{view: prices, from: prices, fields: [id], cache: {}}"))
+	must(t, err)
+	compiled, err := views.Compile(defs, []*row.Schema{schema})
+	must(t, err)
+	must(t, w.server.PutView(&View{Definition: compiled[0], Cache: &CacheSink{Documents: w.docs, Projector: w.cache}}))
+	w.docs.get = func(id string) (query.Document, error) {
+		if id != "42" {
+			return query.Document{}, query.ErrNotFound
+		}
+		return query.Document{ID: id, Version: 77, Body: []byte(`{}`)}, nil
+	}
+	for id, status := range map[string]int{"42.0": 200, "042": 200, "42.5": 404} {
+		w.get("/v1/views/prices/"+id).want(t, status)
 	}
 }
 

@@ -100,9 +100,11 @@ func (s *documentRoutes) registerHistory(api huma.API) {
 }
 
 // readPast is readView for the earlier states of one document. It calls read only if the caller may read them.
-func readPast[T any](ctx context.Context, s *documentRoutes, view, id string, read func(*viewReader, *history.Service) (*T, error)) (*T, error) {
+// It changes id to the spelling that the document has.
+func readPast[T any](ctx context.Context, s *documentRoutes, view string, id *string, read func(*viewReader, *history.Service) (*T, error)) (*T, error) {
 	return readView(ctx, s.views, view, func(r *viewReader) (*T, error) {
-		past, err := r.past(ctx, id, s.history)
+		*id = r.view.Definition.StoredID(*id)
+		past, err := r.past(ctx, *id, s.history)
 		if err != nil {
 			return nil, err
 		}
@@ -124,7 +126,7 @@ func moment(name, text string) (*asof.Moment, error) {
 
 // getPastDocument answers as_of=.
 func (s *documentRoutes) getPastDocument(ctx context.Context, in *getInput) (*getOutput, error) {
-	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*getOutput, error) { return s.documentAsOf(ctx, r, h, in) })
+	return readPast(ctx, s, in.View, &in.ID, func(r *viewReader, h *history.Service) (*getOutput, error) { return s.documentAsOf(ctx, r, h, in) })
 }
 
 func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *history.Service, in *getInput) (*getOutput, error) {
@@ -161,7 +163,7 @@ func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *his
 }
 
 func (s *documentRoutes) getHistory(ctx context.Context, in *historyInput) (*historyOutput, error) {
-	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*historyOutput, error) { return s.listChanges(ctx, r, h, in) })
+	return readPast(ctx, s, in.View, &in.ID, func(r *viewReader, h *history.Service) (*historyOutput, error) { return s.listChanges(ctx, r, h, in) })
 }
 
 func (s *documentRoutes) listChanges(ctx context.Context, r *viewReader, h *history.Service, in *historyInput) (*historyOutput, error) {
@@ -249,7 +251,7 @@ func (s *documentRoutes) documentChange(c *history.Change, document bool) Docume
 }
 
 func (s *documentRoutes) getDiff(ctx context.Context, in *diffInput) (*diffOutput, error) {
-	return readPast(ctx, s, in.View, in.ID, func(r *viewReader, h *history.Service) (*diffOutput, error) { return s.compareStates(ctx, r, h, in) })
+	return readPast(ctx, s, in.View, &in.ID, func(r *viewReader, h *history.Service) (*diffOutput, error) { return s.compareStates(ctx, r, h, in) })
 }
 
 func (s *documentRoutes) compareStates(ctx context.Context, r *viewReader, h *history.Service, in *diffInput) (*diffOutput, error) {

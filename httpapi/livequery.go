@@ -85,6 +85,7 @@ func (q *liveQuery) follow(p Projector) error {
 }
 
 func (q *liveQuery) selectID() error {
+	q.id = q.reader.view.Definition.StoredID(q.id)
 	q.scope = q.reader.scope().byIDs(q.id)
 	q.read = func(ctx context.Context, _ event.Offset, add func(live.Document) error) error {
 		doc, err := q.reader.get(ctx, q.id)

@@ -5,26 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"math/big"
-	"net/netip"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
-// Types of Postgres whose text form depends on more than their class.
-const (
-	oidChar   = 1042 // character(n)
-	oidFloat4 = 700
-	oidTime   = 1083
-	oidCIDR   = 650
-	oidInet   = 869
-)
+const oidChar = 1042 // character(n)
 
 // lookupType returns the type of a field that a lookup names: a field of the document, or else a hidden field or a
 // column of the root table.
@@ -65,7 +57,7 @@ func lookupValue(t *row.Type, text string) (string, error) {
 		if err != nil && !errors.Is(err, strconv.ErrRange) {
 			return "", wantNumber(bare, "number such as 99.5")
 		}
-		return string(row.AppendFloat(nil, f, t.OID == oidFloat4)), nil
+		return string(row.AppendFloat(nil, f, t.BaseName() == "real")), nil
 	case row.Date:
 		return lookupDate(bare)
 	case row.Timestamp, row.TimestampTZ:
@@ -78,8 +70,8 @@ func lookupValue(t *row.Type, text string) (string, error) {
 		return lookupBytes(bare)
 	case row.Network:
 		return lookupNetwork(t, bare)
-	case row.String:
-		return lookupChar(t, text), nil
+	case row.String, row.Interval:
+		return sqlvalue.Stored(t, text), nil
 	}
 	return text, nil
 }
@@ -184,15 +176,13 @@ func lookupTimestamp(text string, zoned bool) (string, error) {
 	return "", errors.New("want a time with its zone, such as 2026-01-31T12:00:00Z")
 }
 
-// lookupTime writes a time of day. One with a zone is taken as it is.
+// lookupTime writes a time of day. One with a zone is taken as it is if it cannot be read.
 func lookupTime(t *row.Type, text string) (string, error) {
-	if t.OID != oidTime || text == "24:00:00" {
-		return text, nil
+	if t.BaseName() != "time without time zone" {
+		return sqlvalue.Stored(t, text), nil
 	}
-	for _, form := range []string{"15:04:05", "15:04"} {
-		if at, err := time.Parse(form, text); err == nil {
-			return at.Format("15:04:05.999999999"), nil
-		}
+	if stored, err := sqlvalue.Parse(t, text); err == nil {
+		return stored, nil
 	}
 	return "", errors.New("want a time of day such as 12:30:00")
 }
@@ -214,30 +204,13 @@ func lookupBytes(text string) (string, error) {
 	return `\x` + digits, nil
 }
 
-// lookupNetwork writes an address as Postgres does: without the mask of a single host, which only a cidr has.
+// lookupNetwork writes an address as Postgres does. A MAC address is taken as it is if it cannot be read.
 func lookupNetwork(t *row.Type, text string) (string, error) {
-	if t.OID != oidInet && t.OID != oidCIDR {
-		return strings.ToLower(text), nil // macaddr
+	if t.BaseName() != "inet" && t.BaseName() != "cidr" {
+		return sqlvalue.Stored(t, text), nil
 	}
-	prefix, err := netip.ParsePrefix(text)
-	if err != nil {
-		addr, err := netip.ParseAddr(text)
-		if err != nil || addr.Zone() != "" {
-			return "", errors.New("want an address such as 10.0.0.1 or 10.0.0.0/8")
-		}
-		prefix = netip.PrefixFrom(addr, addr.BitLen())
+	if stored, err := sqlvalue.Parse(t, text); err == nil {
+		return stored, nil
 	}
-	if t.OID == oidInet && prefix.IsSingleIP() {
-		return prefix.Addr().String(), nil
-	}
-	return prefix.String(), nil
-}
-
-// lookupChar adds the blanks with which the values of a character(n) are padded.
-func lookupChar(t *row.Type, text string) string {
-	if t.OID != oidChar || t.Mod < 4 {
-		return text
-	}
-	text = strings.TrimRight(text, " ")
-	return text + strings.Repeat(" ", max(0, int(t.Mod)-4-utf8.RuneCountInString(text)))
+	return "", errors.New("want an address such as 10.0.0.1 or 10.0.0.0/8")
 }

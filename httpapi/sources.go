@@ -84,6 +84,7 @@ func (s *sourceRoutes) getSources(ctx context.Context, in *sourcesInput) (*sourc
 	if v.frozen() != nil {
 		return nil, problem(http.StatusConflict, "view %s shows an earlier moment, whose rows are not kept", v.name())
 	}
+	in.ID = v.Definition.StoredID(in.ID)
 	key, err := v.Definition.Key(in.ID)
 	if err != nil {
 		return nil, problem(http.StatusNotFound, "%v", err)

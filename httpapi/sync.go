@@ -56,7 +56,11 @@ func (s *documentRoutes) syncDocuments(ctx context.Context, in *syncInput) (*syn
 }
 
 func (s *documentRoutes) sync(ctx context.Context, r *viewReader, in *syncInput) (*syncOutput, error) {
-	got, err := s.findDocuments(ctx, r, in.Body.IDs, Freshness{After: in.Body.Token, Wait: in.Body.Wait}, 0, in.Body.WaitFor)
+	ids := make([]string, len(in.Body.IDs))
+	for i, id := range in.Body.IDs {
+		ids[i] = r.view.Definition.StoredID(id)
+	}
+	got, err := s.findDocuments(ctx, r, ids, Freshness{After: in.Body.Token, Wait: in.Body.Wait}, 0, in.Body.WaitFor)
 	if err != nil {
 		return nil, inBody(err)
 	}

@@ -43,8 +43,10 @@ func (r *viewReader) lookup(ctx context.Context, l views.Lookup, values []string
 	}
 	read := func(after string, limit int) (query.Page, error) {
 		page, err := r.lookUpCurrent(ctx, l.Name(), l.Value(values...), after, limit)
-		if other, ok := l.Other(); ok && errors.Is(err, query.ErrNoLookup) { // another version of Lanternist has built the live generation
-			return r.lookUpCurrent(ctx, other.Name(), other.Value(values...), after, limit)
+		for _, other := range l.Others() {
+			if errors.Is(err, query.ErrNoLookup) { // another version of Lanternist has built the live generation
+				page, err = r.lookUpCurrent(ctx, other.Name(), other.Value(values...), after, limit)
+			}
 		}
 		return page, err
 	}
@@ -98,7 +100,7 @@ func (r *viewReader) excludes(l views.Lookup, values []string) bool {
 	if r.grant.Empty() != nil {
 		return true
 	}
-	other, _ := l.Other()
+	forms := append(l.Others(), l)
 	for _, c := range r.grant.Conditions() {
 		i := slices.Index(l.Fields, c.Field)
 		if i < 0 {
@@ -110,7 +112,7 @@ func (r *viewReader) excludes(l views.Lookup, values []string) bool {
 		granted := slices.Clone(values)
 		if !slices.ContainsFunc(c.Values, func(value string) bool {
 			granted[i] = value
-			return l.Value(granted...) == l.Value(values...) || other.Value(granted...) == other.Value(values...)
+			return slices.ContainsFunc(forms, func(l views.Lookup) bool { return l.Value(granted...) == l.Value(values...) })
 		}) {
 			return true
 		}

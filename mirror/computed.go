@@ -53,10 +53,16 @@ func (ix Index) rules() string {
 
 // format returns the format of a mirror with these indexes.
 func (d *declarations) format() byte {
-	if slices.ContainsFunc(d.Indexes, func(ix *index) bool { return ix.Computed() }) {
-		return formatComputed
+	format := byte(formatVersion)
+	for _, ix := range d.Indexes {
+		if slices.ContainsFunc(ix.Forms, keyform.Form.Extended) {
+			return formatExtended
+		}
+		if ix.Computed() {
+			format = formatComputed
+		}
 	}
-	return formatVersion
+	return format
 }
 
 // retireOutdated marks the indexes that were built under other rules as not ready, so that EnsureIndexes builds them

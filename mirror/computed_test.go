@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/expr/keyform"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -179,6 +180,15 @@ func TestFormat2OpensAndIsRaisedOnlyByComputedIndexes(t *testing.T) {
 	defer func() { must(t, copied.Close()) }()
 	wantFormat(t, copied, formatComputed)
 	want(t, "index of the copy", lookup(t, copied, byLowerNote, "gift"), []string{`"1"`, `"2"`})
+
+	byEqualNote := Index{OID: 1, Columns: []string{"note"}, Forms: []keyform.Form{{Equal: sqlvalue.Lower}}}
+	must(t, m.EnsureIndexes(t.Context(), []Index{byLowerNote, byEqualNote}))
+	wantFormat(t, m, formatExtended)
+	must(t, m.Close())
+	m = openAt(t, dir, r)
+	want(t, "extended index", lookup(t, m, byEqualNote, "gift"), []string{`"1"`, `"2"`})
+	must(t, m.EnsureIndexes(t.Context(), []Index{byLowerNote}))
+	wantFormat(t, m, formatComputed)
 
 	must(t, m.EnsureIndexes(t.Context(), []Index{byCustomer}))
 	wantFormat(t, m, formatVersion)

@@ -79,7 +79,7 @@ func (ix Index) sameTerms(other Index) bool {
 func (ix Index) Terms() []string {
 	terms := make([]string, len(ix.Columns))
 	for i, name := range ix.Columns {
-		if terms[i] = ix.Form(i).Untyped().Format(name); ix.Nulls {
+		if terms[i] = ix.Form(i).Untyped().Describe(name); ix.Nulls {
 			terms[i] += " or null"
 		}
 	}

@@ -104,15 +104,15 @@ func newAccess(o *object, sought []term, from *object, source []term) access {
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(i, k int) int {
-		return cmp.Or(rank(i)-rank(k), sought[i].form.Compare(sought[k].form))
+		return cmp.Or(rank(i)-rank(k), sought[i].key().Compare(sought[k].key()))
 	})
 	for _, i := range order {
 		a.index.Columns = append(a.index.Columns, o.schema.Columns[sought[i].column].Name)
-		a.index.Forms = append(a.index.Forms, sought[i].form.Untyped())
+		a.index.Forms = append(a.index.Forms, sought[i].key().Untyped())
 		a.source = append(a.source, from.slot(source[i].column))
-		a.forms = append(a.forms, source[i].form.Untyped())
+		a.forms = append(a.forms, source[i].key().Untyped())
 		a.several = a.several || source[i].form.Several()
-		a.converts = a.converts || sought[i].form != (keyform.Form{}) || source[i].form != (keyform.Form{})
+		a.converts = a.converts || sought[i].key() != (keyform.Form{}) || source[i].key() != (keyform.Form{})
 	}
 	a.index.Forms, a.forms = unlessPlain(a.index.Forms), unlessPlain(a.forms)
 	a.index = a.index.In(o.schema)
@@ -125,7 +125,7 @@ func kindOf(s *row.Schema, sought []term) accessKind {
 		return byIndex
 	}
 	for _, column := range s.Key[:len(sought)] {
-		if !slices.ContainsFunc(sought, func(t term) bool { return t.column == column && t.form.Plain() }) {
+		if !slices.ContainsFunc(sought, func(t term) bool { return t.column == column && t.key().Plain() }) {
 			return byIndex
 		}
 	}

@@ -23,12 +23,12 @@ type tree struct {
 	children access // finds the rows that refer to a row
 }
 
-// ancestors compiles the tree of an object that is connected to its parent.
-func (c *compiler) ancestors(o *object, d *joinDef) {
+// ancestors compiles the tree of an object that is connected to its parent by the pairs of on.
+func (c *compiler) ancestors(o *object, d *joinDef, on termPairs) {
 	key, table := o.schema.Key, o.schema.QualifiedName()
 	names := strings.Join(keyColumns(o.schema), ", ")
 	switch {
-	case !o.isFoundByKey():
+	case !on.givesKeyOf(o):
 		c.failf(d.table.line, "ancestors begin at one row: on must give one value for each column of the primary key of %s (%s)", table, names)
 		return
 	case len(d.parent) != len(key):
@@ -44,6 +44,8 @@ func (c *compiler) ancestors(o *object, d *joinDef) {
 		case p.form != (keyform.Form{}):
 			c.failf(w.line, "parent must be a column of %s, not a form such as %s", table, w.text)
 		case c.equate(w.line, o, &k, o, &p):
+			at := on.indexOf(key[i])
+			c.compareAsKey(w.line, o, [2]*term{&k, &p}, [2]*term{&on.joined[at], &on.from[at]})
 			keys, parents = append(keys, k), append(parents, p)
 		}
 	}
@@ -54,18 +56,26 @@ func (c *compiler) ancestors(o *object, d *joinDef) {
 		c.failf(d.parent[0].line, "parent is the primary key of %s itself; name the column that refers to it, such as parent_id", table)
 		return
 	}
+	on.link(o, o.parent)
+	c.dependsOnComparisons("ancestors "+o.path, slices.Concat(keys, parents))
 	o.tree = &tree{parent: newAccess(o, keys, o, parents), children: newAccess(o, parents, o, keys)}
 }
 
-// isFoundByKey reports whether the object's rows are found by one value of their primary key, compared as Postgres
-// compares it.
-func (o *object) isFoundByKey() bool {
-	keys := make([]term, len(o.schema.Key))
-	for i, column := range o.schema.Key {
-		keys[i] = columnTerm(o, column)
-		keys[i].form.Lower = isCaseless(&keys[i].typ)
+// compareAsKey makes the pair of parent and that of on compare values as the primary key does, like a foreign key. Each
+// value then finds at most one row, and both use the same index. Each pair begins with the term of the key's column.
+func (c *compiler) compareAsKey(line int, o *object, parent, on [2]*term) {
+	key, t := parent[0], parent[0].typ
+	if own := comparisonOf(&t, &t).left; key.key().Untyped() == own && on[0].key().Untyped() == own {
+		return
 	}
-	return !o.down.several && o.down.index.Equal(newAccess(o, keys, o, keys).index)
+	by := looseForm(t)
+	for _, pair := range [][2]*term{parent, on} {
+		if was := pair[0].key(); t.Class == row.String && (was.Lower != by.Lower || was.Equal != by.Equal) {
+			c.notAsSQL(line, "ancestors compare values as the primary key %s does, and = in SQL compares them in another way; "+
+				"give the columns of on and parent the type and the collation of that key", key.qualified(o))
+		}
+		pair[0].by, pair[1].by = by, by
+	}
 }
 
 // readAncestors reads the rows of an ancestors join from the top down. The walk ends at null, at a missing row, or

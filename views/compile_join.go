@@ -1,6 +1,7 @@
 package views
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
@@ -27,14 +28,17 @@ func (c *compiler) joinField(o *object, def *fieldDef) *field {
 		return nil
 	}
 	target := c.object(schema, from, path)
-	connected := (link != nil || d.through.text == "") && c.connect(target, from, pairs)
-	if d.ancestors && connected {
-		c.ancestors(target, d)
+	var on termPairs
+	if link != nil || d.through.text == "" {
+		var ok bool
+		if on, ok = c.connect(target, from, pairs); ok && d.ancestors {
+			c.ancestors(target, d, on)
+		}
 	}
 	j := &join{
 		name: def.name.text, many: d.many, hidden: d.hidden, link: link, target: target,
 		value: -1, limit: d.limit, index: len(o.joins),
-		unique:   link == nil && target.down.kind == byKey && !target.down.several && !d.ancestors,
+		unique:   link == nil && !d.ancestors && on.findsOneRow(target),
 		ownOrder: link == nil && target.down.several && len(d.orderBy) == 0 || d.ancestors,
 	}
 	o.joins = append(o.joins, j)
@@ -54,9 +58,9 @@ func (c *compiler) joinContent(j *join, d *joinDef) {
 	c.joinFilters(j, d)
 }
 
-// connect joins child to parent on the given columns or forms. It reports whether all pairs are right.
-func (c *compiler) connect(child, parent *object, pairs []pairDef) bool {
-	var childTerms, parentTerms []term
+// connect joins child to parent on the given columns or forms. It returns the terms of both sides, and reports whether
+// all pairs are right.
+func (c *compiler) connect(child, parent *object, pairs []pairDef) (on termPairs, ok bool) {
 	several := parent.isLink && parent.hasSeveral()
 	for _, pair := range pairs {
 		a, b, ok := c.pair(child, parent, pair)
@@ -72,14 +76,52 @@ func (c *compiler) connect(child, parent *object, pairs []pairDef) bool {
 		}
 		child.slot(a.column)
 		parent.slot(b.column)
-		childTerms, parentTerms = append(childTerms, a), append(parentTerms, b)
+		on.joined, on.from = append(on.joined, a), append(on.from, b)
 	}
-	child.down = newAccess(child, childTerms, parent, parentTerms)
-	child.up = newAccess(parent, parentTerms, child, childTerms)
+	on.link(child, parent)
+	c.dependsOnComparisons("join "+child.path, slices.Concat(on.joined, on.from))
+	return on, len(on.joined) == len(pairs)
+}
+
+// termPairs has both sides of the pairs of a join.
+type termPairs struct{ joined, from []term }
+
+// link sets the accesses between child and parent.
+func (on termPairs) link(child, parent *object) {
+	child.down = newAccess(child, on.joined, parent, on.from)
+	child.up = newAccess(parent, on.from, child, on.joined)
+	child.own = nil
 	for _, name := range child.down.index.Columns {
 		child.own = append(child.own, child.slotNames[name])
 	}
-	return len(childTerms) == len(pairs)
+}
+
+// indexOf returns the index of the pair that has a column of the joined table, or -1.
+func (on termPairs) indexOf(column int) int {
+	return slices.IndexFunc(on.joined, func(t term) bool { return t.column == column })
+}
+
+// givesKeyOf reports whether the pairs give one value for each column of the object's primary key, and nothing else.
+func (on termPairs) givesKeyOf(o *object) bool {
+	lacks := func(column int) bool {
+		at := on.indexOf(column)
+		if at < 0 {
+			return true
+		}
+		form := on.joined[at].form
+		form.Trim = false
+		form.Lower = form.Lower && !sqlvalue.IsCaseless(&o.schema.Columns[column].Type)
+		return !form.Plain()
+	}
+	return !o.down.several && len(on.joined) == len(o.schema.Key) && !slices.ContainsFunc(o.schema.Key, lacks)
+}
+
+// findsOneRow reports whether the pairs give one value for the object's primary key, and compare it at least as strictly
+// as that key does.
+func (on termPairs) findsOneRow(o *object) bool {
+	return on.givesKeyOf(o) && !slices.ContainsFunc(on.joined, func(t term) bool {
+		return !t.key().Plain() && t.key().Untyped() != looseForm(o.schema.Columns[t.column].Type)
+	})
 }
 
 // pair compiles both sides of a pair.
@@ -95,20 +137,6 @@ func (c *compiler) pair(child, parent *object, pair pairDef) (a, b term, ok bool
 	return a, b, aOK && bOK && c.equate(pair.joined.line, child, &a, parent, &b)
 }
 
-// equate reports whether two terms can be joined. If both are citext, it changes them to their lower case.
-func (c *compiler) equate(line int, child *object, a *term, parent *object, b *term) bool {
-	if isCaseless(&a.typ) && isCaseless(&b.typ) {
-		a.form.Lower, b.form.Lower = true, true
-		return true
-	}
-	why := notJoinable(&a.typ, &b.typ)
-	if why != "" {
-		c.failf(line, "%s (%s) cannot be joined to %s (%s): %s%s",
-			a.qualified(child), typeName(&a.typ), b.qualified(parent), typeName(&b.typ), why, joinHint(child, a, parent, b))
-	}
-	return why == ""
-}
-
 // swapped reports whether a pair is wrong as it stands, and would be right the other way round.
 func swapped(child, parent *object, pair pairDef) bool {
 	has := func(o *object, w word) bool { return o.column(columnIn(o, w.text)) >= 0 }
@@ -121,40 +149,6 @@ func typeName(t *row.Type) string {
 		return t.Name + "(" + strconv.Itoa(int((t.Mod-4)>>16&0xffff)) + "," + strconv.Itoa(int(scale(t))) + ")"
 	}
 	return t.Name
-}
-
-// notJoinable returns the reason why columns of two types cannot be joined, or "" if they can. Rows are found by the
-// text of their values, so equal values must have equal texts.
-func notJoinable(a, b *row.Type) string {
-	if a.Class != b.Class {
-		return "the types cannot be compared"
-	}
-	switch a.Class {
-	case row.Int, row.Bool, row.UUID, row.Date, row.Timestamp, row.TimestampTZ, row.Bytea, row.Money:
-		return ""
-	case row.String:
-		if isCaseless(a) || isCaseless(b) {
-			return "citext values can be equal and look different"
-		}
-		if (isPadded(a) || isPadded(b)) && (a.Name != b.Name || a.Mod != b.Mod) {
-			return "character(n) is padded with blanks, and can only be joined to the same length"
-		}
-		return ""
-	case row.Numeric:
-		if scale(a) != scale(b) || a.Mod < 0 {
-			return "numeric can only be joined to the same declared scale, because 1.0 and 1.00 are equal and look different"
-		}
-		return ""
-	case row.Enum, row.Time, row.Network:
-		if a.Name != b.Name {
-			return "the types are not the same"
-		}
-		if a.Name == "time with time zone" {
-			return "equal values can look different"
-		}
-		return ""
-	}
-	return "values of this type can be equal and look different"
 }
 
 // scale returns the number of digits after the point from a numeric's modifier.

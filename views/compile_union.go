@@ -121,9 +121,7 @@ func (c *compiler) unionLookups(v *View) {
 			path.lookup.Fields, types = append(path.lookup.Fields, w.text), append(types, t)
 			path.parts = append(path.parts, lookupPart{field: &field{typ: *t}})
 		}
-		if slices.ContainsFunc(types, hasTexts) {
-			path.lookup.types = types
-		}
+		path.lookup.setTypes(types, c.def.sqlValues)
 		complete := false
 		for _, b := range v.branches {
 			own := &b.view.lookups[i]

@@ -341,6 +341,12 @@ cache: {lookups: [created_at, customer.vip, who, n, kind, big, [status, kind, bi
 	}
 }
 
+func lookupOf(t row.Type) Lookup {
+	l := Lookup{Fields: []string{"f"}}
+	l.setTypes([]*row.Type{&t}, true)
+	return l
+}
+
 // TestLookupsByEqualValues looks up values of types whose equal values can have different texts.
 func TestLookupsByEqualValues(t *testing.T) {
 	v := compileView(t, "{view: v, from: customers, fields: {id: , email: , name: }, cache: {lookups: [email, name]}}")
@@ -350,11 +356,11 @@ func TestLookupsByEqualValues(t *testing.T) {
 	}
 	numeric, scaled := row.Type{Class: row.Numeric, Mod: -1}, row.Type{Class: row.Numeric, Mod: 12<<16 | 2 + 4}
 	for text, want := range map[string]string{"1.50": "1.5", "100": "100", "2.00": "2", "NaN": "NaN", "-0.10": "-0.1"} {
-		if got := equalText(&numeric, text); got != want {
+		if got := lookupOf(numeric).Value(text); got != want {
 			t.Errorf("numeric %s is %q in a lookup, want %q", text, got, want)
 		}
 	}
-	if got := equalText(&scaled, "1.50"); got != "1.50" {
+	if got := lookupOf(scaled).Value("1.50"); got != "1.50" {
 		t.Errorf("numeric(12,2) 1.50 is %q in a lookup", got)
 	}
 }

@@ -155,6 +155,9 @@ func (v *View) Continues(earlier *View) bool {
 		if before.schema.QualifiedName() != o.schema.QualifiedName() || !sameKeyColumns(before.schema, o.schema) {
 			return false
 		}
+		if o.parent == nil && !sameIDs(before.schema, o.schema) {
+			return false
+		}
 		for k := range o.slots {
 			if !shownAlike(&before.slots[k].typ, &o.slots[k].typ) {
 				return false

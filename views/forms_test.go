@@ -72,7 +72,6 @@ func TestMistakesInFormsAndAncestors(t *testing.T) {
 		`many: nodes, on: {ref: "each(meta)"}`:                                          "write each(json(column))",
 		`many: nodes, on: {ref: refs}`:                                                  `did you mean {ref: "each(refs)"}?`,
 		`many: nodes, on: {id: "json(meta, a)"}`:                                        `did you mean {"text(id)": "json(meta, a)"}?`,
-		`many: nodes, on: {"lower(ref)": email}`:                                        `did you mean {"lower(ref)": "lower(email)"}?`,
 		`many: links, on: {"lower(ref)": "each(refs)"}`:                                 `column "ref" is not in public.links`,
 		`many: nodes, on: {"each(refs)": "each(refs)"}`:                                 "only one form with several values",
 		`many: nodes, on: {"each(refs)": ref, path: "prefixes(path, 2)"}`:               "only one form with several values",

@@ -28,6 +28,7 @@ type group struct {
 type groupKey struct {
 	column int // of the table
 	form   keyform.Form
+	by     keyform.Form // the steps of form that give equal values the same text
 	line   int
 }
 

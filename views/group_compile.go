@@ -64,20 +64,23 @@ func (c *compiler) groupKeys(table *row.Schema) *group {
 		view: c.def.Name, table: table, places: map[*object][]int{},
 		schema: &row.Schema{OID: table.OID, Namespace: table.Namespace, Name: table.Name},
 	}
+	var terms []term
 	for _, def := range defs {
 		if t, ok := c.groupKey(table, def); ok {
+			terms = append(terms, t)
 			g.schema.Key = append(g.schema.Key, len(g.keys))
 			g.schema.Columns = append(g.schema.Columns, row.Column{Name: def.name.text, Type: t.typ})
-			g.keys = append(g.keys, groupKey{column: t.column, form: t.form.Untyped(), line: def.term.line})
+			g.keys = append(g.keys, groupKey{column: t.column, form: t.key().Untyped(), by: t.by, line: def.term.line})
 		}
 	}
 	if len(g.keys) < len(defs) {
 		return nil
 	}
+	c.dependsOnComparisons("group_by", terms)
 	return g
 }
 
-// groupKey compiles one key. Groups are found by the texts of their keys, so equal values must have equal texts.
+// groupKey compiles one key. A group shows the text that the key's form gives to all of its equal values.
 func (c *compiler) groupKey(table *row.Schema, def groupKeyDef) (term, bool) {
 	of, name, w := &object{schema: table, lines: map[string]int{}}, def.name.text, def.term
 	if join, _, dotted := strings.Cut(columnIn(of, w.text), "."); dotted && of.column(columnIn(of, w.text)) < 0 {
@@ -88,30 +91,30 @@ func (c *compiler) groupKey(table *row.Schema, def groupKeyDef) (term, bool) {
 		}
 	}
 	t, ok := c.term(of, w)
-	switch {
+	switch by := comparisonOf(&t.typ, &t.typ); {
 	case !ok:
 	case t.form.Several():
 		c.failf(w.line, "group_by %q: %s gives several values, and a row can be in only one group", name, w.text)
-	case notJoinable(&t.typ, &t.typ) != "":
-		c.failf(w.line, "group_by %q: rows cannot be grouped by %s (%s): %s", name, t.qualified(of), typeName(&t.typ), notGroupable(of, t))
+	case by.refusal != "":
+		c.failf(w.line, "group_by %q: rows cannot be grouped by %s (%s): %s", name, t.qualified(of), typeName(&t.typ), notGroupable(of, t, by))
 	default:
+		if by.inexact != nil && !t.form.Lower {
+			c.notAsSQL(w.line, "group_by %q: texts are compared by their bytes, because %v; to ignore case, write %q",
+				name, by.inexact, keyform.Form{Lower: true}.Format(table.Columns[t.column].Name))
+		}
+		t.by = by.left
 		return t, true
 	}
 	return term{}, false
 }
 
-// notGroupable returns why a term that cannot be joined cannot be a key either, with the form that can.
-func notGroupable(of *object, t term) string {
-	column := of.schema.Columns[t.column].Name
-	switch {
-	case isCaseless(&t.typ):
-		return fmt.Sprintf("citext values can be equal and look different; write %q", keyform.Form{Lower: true}.Format(column))
-	case t.typ.Class == row.JSON:
-		return fmt.Sprintf("name one of its members, as in %q", keyform.Form{JSON: true, Path: "MEMBER\x00"}.Format(column))
-	case t.typ.Class == row.Numeric:
-		return "it needs a declared scale, because 1.0 and 1.00 are equal and look different"
+// notGroupable returns why a term that cannot be compared cannot be a key, or the form that can.
+func notGroupable(of *object, t term, by comparison) string {
+	if t.typ.Class != row.JSON {
+		return by.refusal
 	}
-	return "values of this type can be equal and look different"
+	member := keyform.Form{JSON: true, Path: "MEMBER\x00"}
+	return fmt.Sprintf("name one of its members, as in %q", member.Format(of.schema.Columns[t.column].Name))
 }
 
 // groupFields returns the hidden join rows, without its columns, followed by the fields of the view.
@@ -164,12 +167,13 @@ func (c *compiler) connectToKeys(g *group, o *object) {
 	var keys []groupKey
 	for i, name := range o.up.index.Columns {
 		k, form := g.keys[g.schema.Column(name)], o.up.index.Form(i)
+		both, ok := k.form.Then(form)
 		switch {
 		case form.Several():
 			c.failf(o.line, "%s: a join from a key of group_by cannot use a form with several values", form.Format(name))
-		case k.form.Plain():
-			k.form = form
-		case !form.Plain():
+		case ok:
+			k.form = both
+		default:
 			c.failf(o.line, "%s: key %q is a form already; add the form of %s as another key of group_by, and join from that",
 				form.Format(name), name, g.table.Columns[k.column].Name)
 		}

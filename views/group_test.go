@@ -35,9 +35,7 @@ func TestGroupProblems(t *testing.T) {
 		{groupedOrders("group_by: {land: c.country}\nfields: {c: {one: customers, on: {id: customer_id}, value: name}}"), ":3: group_by \"land\": groups over joined columns"},
 		{groupedOrders("group_by: {tag: each(tags)}" + count), "a row can be in only one group"},
 		{groupedOrders("group_by: [note]" + count), `as in "json(note, MEMBER)"`},
-		{groupedOrders("group_by: [took]" + count), "rows cannot be grouped by public.orders.took (interval)"},
-		{"view: v\nfrom: customers\ngroup_by: [email]" + count + "\ncache: {}", `write "lower(email)"`},
-		{"view: v\nfrom: order_items\ngroup_by: [discount]" + count + "\ncache: {}", "it needs a declared scale"},
+		{groupedOrders("group_by: [tags]" + count), "rows cannot be grouped by public.orders.tags (text[])"},
 		{
 			groupedOrders("group_by: {day: day(created_at)}\nfields: {p: {many: payments, on: {month(paid_at): month(day)}, value: id}}"),
 			`:4: month(day): key "day" is a form already; add the form of created_at as another key`,

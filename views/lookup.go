@@ -1,76 +1,16 @@
 package views
 
 import (
+	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
-
-// Lookup is a declared way to find documents in the cache by the value of one or more fields.
-type Lookup struct {
-	Fields []string // paths of document fields, or columns of the root table
-
-	types  []*row.Type // of the fields; nil if equal values of all fields have the same text
-	byText bool        // texts are compared as they are
-}
-
-// Name returns the fields joined with "+", as in "customer_id" or "status+country". It ends in "~" if the lookup finds
-// equal values that have different texts. Sinks store a lookup under its name, so both forms of a lookup can exist.
-func (l Lookup) Name() string {
-	name := strings.Join(l.Fields, "+")
-	if l.byValue() {
-		name += "~"
-	}
-	return name
-}
-
-// Value returns the lookup value for the given field values, as in Document.Lookups: the text itself for one field,
-// else the parts joined like those of an ID. It returns "" if a part is "".
-func (l Lookup) Value(parts ...string) string {
-	if slices.Contains(parts, "") {
-		return ""
-	}
-	if l.byValue() {
-		parts = slices.Clone(parts)
-		for i, t := range l.types {
-			parts[i] = equalText(t, parts[i])
-		}
-	}
-	return joinParts(parts)
-}
-
-// Other returns the other form of the lookup: by text if this one finds equal values, and by equal values if this one
-// compares texts. It reports false if both forms are the same.
-func (l Lookup) Other() (Lookup, bool) {
-	l.byText = !l.byText
-	return l, l.hasForms()
-}
-
-func (l Lookup) hasForms() bool { return l.types != nil }
-
-func (l Lookup) byValue() bool { return l.hasForms() && !l.byText }
-
-// hasTexts reports whether equal values of a type can have different texts, for which equalText returns the same text.
-func hasTexts(t *row.Type) bool { return isCaseless(t) || t.Class == row.Numeric && t.Mod < 4 }
-
-// equalText returns the same text for all equal values, for lookups. It returns citext in lower case, and a numeric
-// without a declared scale without trailing zeros. It returns texts of other types unchanged.
-func equalText(t *row.Type, text string) string {
-	switch {
-	case !hasTexts(t):
-		return text
-	case t.Class != row.Numeric:
-		return strings.ToLower(text)
-	case strings.Contains(text, "."):
-		return strings.TrimSuffix(strings.TrimRight(text, "0"), ".")
-	}
-	return text
-}
 
 // lookupPath finds the value of one declared lookup in a composed document.
 type lookupPath struct {
@@ -99,6 +39,7 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 	for _, words := range def.lookups {
 		var path lookupPath
 		var lookup Lookup
+		var fieldTypes []*row.Type
 		for _, w := range words {
 			if w.text == "" {
 				continue
@@ -108,12 +49,11 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 				path.parts = append(path.parts, lookupPart{})
 			} else if part, ok := c.lookupPart(root, w); ok {
 				path.parts = append(path.parts, part)
-				lookup.types = append(lookup.types, &part.field.typ)
+				fieldTypes = append(fieldTypes, &part.field.typ)
+				c.checkLookupType(w, len(path.parts), &part.field.typ)
 			}
 		}
-		if !slices.ContainsFunc(lookup.types, hasTexts) {
-			lookup.types = nil
-		}
+		lookup.setTypes(fieldTypes, c.def.sqlValues)
 		path.lookup = lookup
 		for _, other := range c.made.cache.Lookups {
 			if other.Name() == lookup.Name() {
@@ -122,6 +62,19 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 		}
 		c.made.lookups = append(c.made.lookups, path)
 		c.made.cache.Lookups = append(c.made.cache.Lookups, lookup)
+	}
+}
+
+// checkLookupType reports a collation that the lookup ignores, and notes an equality of texts that releases have ignored.
+func (c *compiler) checkLookupType(w word, part int, t *row.Type) {
+	if t.Class != row.String || isNarrow(t) {
+		return
+	}
+	if err := comparisonOf(t, t).inexact; err != nil {
+		c.notAsSQL(w.line, "lookup %q compares texts by their bytes, because %v; look up a cel field in lower case", w.text, err)
+	}
+	if e := lookupEquality(t, c.def.sqlValues); e != sqlvalue.Same {
+		c.dependsOn(fmt.Sprintf("lookup %d.%d: %s %s", len(c.made.lookups), part, e, e.Rules()))
 	}
 }
 

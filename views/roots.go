@@ -23,6 +23,8 @@ type roots interface {
 	id(key []byte) string
 	// key is the inverse of id.
 	key(id string) ([]byte, error)
+	// stored returns a key with each value in the text that an equal root has; see View.StoredID.
+	stored(key []byte) []byte
 	// tables returns the tables whose changes can add or remove roots, each once. There is at least one.
 	tables() []*row.Schema
 }

@@ -313,7 +313,7 @@ func joinPairs(joined *row.Schema, joinedColumns []string, from *row.Schema, fro
 		switch {
 		case a < 0 || b < 0:
 			return "", mismatch
-		case notJoinable(&joined.Columns[a].Type, &from.Columns[b].Type) != "":
+		case !comparisonOf(&joined.Columns[a].Type, &from.Columns[b].Type).isExact():
 			why = mismatch
 		case slices.Contains(SecretColumns(joined), joinedColumns[i]), slices.Contains(SecretColumns(from), fromColumns[i]):
 			why = "joins on a column that may hold a secret"

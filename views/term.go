@@ -2,6 +2,7 @@ package views
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -13,8 +14,12 @@ import (
 type term struct {
 	column int // index into the columns of the object's table
 	form   keyform.Form
-	typ    row.Type // of the values
+	typ    row.Type     // of the values
+	by     keyform.Form // gives equal values the same text; it depends on what the term is compared with
 }
+
+// key returns the form of the texts by which rows are found.
+func (t *term) key() keyform.Form { return t.form.Comparing(t.by) }
 
 // columnTerm returns the term for a column as it is.
 func columnTerm(o *object, column int) term {
@@ -39,6 +44,12 @@ func (c *compiler) term(o *object, w word) (term, bool) {
 	if name == "" && w.text != "" {
 		c.noColumn(o, word{line: w.line})
 	}
+	if slices.ContainsFunc(o.schema.Unsent, func(u row.Unsent) bool { return u.Name == name && u.Generated && !u.Excluded }) {
+		c.failf(w.line, "column %q of %s is generated, and Postgres does not send it: use the columns that it is computed from, "+
+			"or a key form of one, or make it an ordinary column that a trigger sets; from Postgres 18 on, a stored one can be published "+
+			"(ALTER PUBLICATION … SET (publish_generated_columns = stored))", name, o.schema.QualifiedName())
+		return term{}, false
+	}
 	column := c.column(o, word{name, w.line})
 	if column < 0 {
 		return term{}, false
@@ -48,7 +59,10 @@ func (c *compiler) term(o *object, w word) (term, bool) {
 		c.failf(w.line, "%s of %s: %v", w.text, o.schema.QualifiedName(), err)
 		return term{}, false
 	}
-	return term{column, form, typ}, true
+	if form = form.For(&o.schema.Columns[column].Type); form.Trim {
+		c.dependsOn("forms without padding")
+	}
+	return term{column: column, form: form, typ: typ}, true
 }
 
 // columnIn returns the name of the column that a column or a form refers to.
@@ -80,7 +94,7 @@ func joinHint(child *object, a *term, parent *object, b *term) string {
 	for _, x := range a.variants(child) {
 		for _, y := range b.variants(parent) {
 			bothCast := x.form.Text && y.form.Text
-			if !bothCast && (!x.form.Several() || !y.form.Several()) && notJoinable(&x.typ, &y.typ) == "" &&
+			if !bothCast && (!x.form.Several() || !y.form.Several()) && comparisonOf(&x.typ, &y.typ).refusal == "" &&
 				x.form.Lower == y.form.Lower {
 				return fmt.Sprintf("; did you mean {%s: %s}?", flowText(x.text(child)), flowText(y.text(parent)))
 			}
@@ -96,7 +110,7 @@ func (t *term) variants(o *object) []term {
 		f := t.form
 		f.Elements, f.Text, f.Lower = f.Elements || add.Elements, f.Text || add.Text, f.Lower || add.Lower
 		if typ, err := f.Check(&o.schema.Columns[t.column].Type); err == nil && t.form.Step == 0 && t.form.Period == "" {
-			list = append(list, term{t.column, f, typ})
+			list = append(list, term{column: t.column, form: f, typ: typ})
 		}
 	}
 	return list

@@ -73,8 +73,8 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 	if len(list) != 1 {
 		return nil, fmt.Errorf("%s: %d views, want one", storedFile, len(list))
 	}
-	if byText := list[0].LookupsByText(); byText != nil && byText.Hash() == built.Hash {
-		return byText, nil
+	if earlier := list[0].WithEarlierLookups(built.Hash); earlier != nil {
+		return earlier, nil
 	}
 	return list[0], nil
 }

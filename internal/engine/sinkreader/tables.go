@@ -90,8 +90,8 @@ func compileWith(def *views.Definition, tables []*row.Schema, hash string) (*vie
 	if hash == "" || list[0].Hash() == hash {
 		return list[0], nil
 	}
-	if byText := list[0].LookupsByText(); byText != nil && byText.Hash() == hash {
-		return byText, nil
+	if earlier := list[0].WithEarlierLookups(hash); earlier != nil {
+		return earlier, nil
 	}
 	return nil, fmt.Errorf("view %s compiles to hash %s, and its documents have %s", def.Name, list[0].Hash(), hash)
 }

@@ -1,9 +1,11 @@
 package keyform
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -13,8 +15,15 @@ var (
 	dateType = row.Type{OID: 1082, Mod: -1, Name: "date", Class: row.Date}
 )
 
+// For returns the form with the steps that follow from the type of its column.
+func (f Form) For(t *row.Type) Form {
+	f.Trim = (f.Text || f.Lower || f.Step > 0) && sqlvalue.IsPadded(t.Element())
+	f.FromUTC = f.Zone != "" && t.Element().Class == row.Timestamp
+	return f
+}
+
 // Check returns the type of the form's values for a column of type t, or the reason why the form does not fit it.
-// json, text and lower give text. day, month and year give a date, and hour gives the type of its column.
+// json, text, lower and prefixes give text. hour gives the type of its column, and the other periods give a date.
 func (f Form) Check(t *row.Type) (row.Type, error) {
 	result := *t
 	if f.JSON {
@@ -33,36 +42,36 @@ func (f Form) Check(t *row.Type) (row.Type, error) {
 		if result = *t.Elem; result.Mod < 0 {
 			result.Mod = t.Mod // the modifier of an array is that of its elements
 		}
+		result.Collation = cmp.Or(result.Collation, t.Collation)
 	}
 	if f.Text {
-		if result.Class != row.Int && result.Class != row.UUID && result.Class != row.Enum {
-			return row.Type{}, fmt.Errorf("text() takes an integer, a uuid or an enum, not %s", result.Name)
+		if result.Class != row.Int && result.Class != row.UUID && result.Class != row.Enum && result.Class != row.String {
+			return row.Type{}, fmt.Errorf("text() takes an integer, a uuid, an enum or a type of text, not %s", result.Name)
 		}
-		result = textType
+		result = textOf(&result)
 	}
 	if f.Lower {
-		if err := checkString("lower", &result); err != nil {
-			return row.Type{}, err
+		if result.Class != row.String {
+			return row.Type{}, fmt.Errorf("lower() takes text, not %s", result.Name)
 		}
-		result = textType
+		result = textOf(&result)
 	}
 	switch {
-	case f.Step > 0:
-		return result, checkString("prefixes", &result)
+	case f.Step > 0 && result.Class != row.String:
+		return row.Type{}, fmt.Errorf("prefixes() takes text, not %s", result.Name)
+	case f.Step > 0 && !sqlvalue.IsCaseless(&result): // the prefixes of a citext ignore case, too
+		return textOf(&result), nil
 	case f.Period != "":
 		return f.checkPeriod(result)
 	}
 	return result, nil
 }
 
-func checkString(function string, t *row.Type) error {
-	switch {
-	case t.Class != row.String:
-		return fmt.Errorf("%s() takes text, not %s", function, t.Name)
-	case t.Name == "character" || t.Name == "bpchar":
-		return fmt.Errorf("%s() takes text or varchar, not character(n), which is padded with blanks", function)
-	}
-	return nil
+// textOf returns the type of a value that was cast to text. It keeps its collation, as in SQL.
+func textOf(t *row.Type) row.Type {
+	text := textType
+	text.Collation = t.Collation
+	return text
 }
 
 func (f Form) checkPeriod(t row.Type) (row.Type, error) {
@@ -71,9 +80,8 @@ func (f Form) checkPeriod(t row.Type) (row.Type, error) {
 		return row.Type{}, fmt.Errorf("%s() takes a date or a timestamp, not %s", f.Period, t.Name)
 	case t.Class == row.Date && f.Period == hour:
 		return row.Type{}, errors.New("hour() takes a timestamp, not a date")
-	case t.Class != row.TimestampTZ && f.Zone != "":
-		return row.Type{}, fmt.Errorf("%s() takes a zone only for timestamp with time zone, not for %s: leave out %s",
-			f.Period, t.Name, f.Zone)
+	case t.Class == row.Date && f.Zone != "":
+		return row.Type{}, fmt.Errorf("%s() takes a zone only for a timestamp, not for a date: leave out %s", f.Period, f.Zone)
 	case f.Period == hour:
 		return t, nil
 	}

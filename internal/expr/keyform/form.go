@@ -7,12 +7,13 @@
 package keyform
 
 import (
+	"bytes"
 	"cmp"
 	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -23,10 +24,15 @@ type Form struct {
 	Path     string `json:"path,omitempty"`     // the members of json, each followed by a zero byte
 	Elements bool   `json:"elements,omitempty"` // each(c)
 	Text     bool   `json:"-"`                  // text(c), which changes only the type
+	Trim     bool   `json:"trim,omitempty"`     // character(n) becomes text, without its padding; see For
 	Lower    bool   `json:"lower,omitempty"`    // lower(c)
 	Step     int    `json:"step,omitempty"`     // prefixes(c, Step)
-	Period   string `json:"period,omitempty"`   // "hour", "day", "month" or "year"
+	Period   string `json:"period,omitempty"`   // "hour", "day", "week", "month", "quarter" or "year"
 	Zone     string `json:"zone,omitempty"`     // of Period; "" is UTC
+	FromUTC  bool   `json:"from_utc,omitempty"` // Zone applies to a timestamp without a zone, which holds UTC; see For
+
+	// Equal gives equal values the same text. A definition cannot write it; see Comparing.
+	Equal sqlvalue.Equality `json:"equal,omitempty"`
 }
 
 // Untyped returns the form without text(), which gives the same texts.
@@ -41,24 +47,65 @@ func (f Form) Plain() bool { return f.Untyped() == Form{} }
 // Several reports whether the form can give more than one value.
 func (f Form) Several() bool { return f.Elements || f.Step > 0 }
 
+// Extended reports whether the form has a step that the first versions of this package lack. They would ignore it in a
+// stored form, and compute other values.
+func (f Form) Extended() bool {
+	return f.Trim || f.FromUTC || f.Equal != sqlvalue.Same || f.Period == week || f.Period == quarter
+}
+
+// Comparing returns the form followed by the steps Trim, Lower and Equal of another one.
+func (f Form) Comparing(by Form) Form {
+	f.Trim, f.Lower, f.Equal = f.Trim || by.Trim, f.Lower || by.Lower, cmp.Or(by.Equal, f.Equal)
+	if f.Lower && string(f.Equal.Append(nil, []byte("A"))) == "a" {
+		f.Lower = false // the collation ignores case, and knows more of it
+	}
+	return f
+}
+
+// Then returns the form that applies next to the values of f. It reports false if there is no such form.
+func (f Form) Then(next Form) (Form, bool) {
+	if f.Plain() {
+		return next, true
+	}
+	onlyCompares := next.Untyped() == Form{Trim: next.Trim, Lower: next.Lower, Equal: next.Equal}
+	return f.Comparing(next), onlyCompares
+}
+
 // Compare orders forms. It returns 0 if they differ at most in text().
 func (f Form) Compare(other Form) int {
 	if f.Untyped() == other.Untyped() {
 		return 0
 	}
-	return cmp.Compare(f.Untyped().Format("c"), other.Untyped().Format("c"))
+	return cmp.Compare(f.Untyped().Describe("c"), other.Untyped().Describe("c"))
 }
 
-// Rules identifies the tables outside of this package that the values depend on: the version of Unicode, or the rules
-// of the time zone. It returns "" if the form uses neither. A change of the rules invalidates computed values.
+// Rules identifies the tables outside of this package that the values depend on: those of Unicode or of a collation, or
+// the rules of the time zone. It returns "" if the form uses none. A change of the rules invalidates computed values.
 func (f Form) Rules() string {
 	switch {
+	case f.Equal.Rules() != "": // they include the version of Unicode
+		return f.Equal.Rules()
 	case f.Lower:
-		return "Unicode " + unicode.Version
+		return sqlvalue.Lower.Rules()
 	case f.Zone != "":
 		return f.Zone + " " + zoneRules(f.Zone)
 	}
 	return ""
+}
+
+// Describe is like Format, but also names the steps that follow from types. Different forms have different descriptions.
+func (f Form) Describe(column string) string {
+	text := f.Format(column)
+	if f.Trim {
+		text += " without padding"
+	}
+	if f.FromUTC {
+		text += " from UTC"
+	}
+	if f.Equal != sqlvalue.Same {
+		text += " by " + string(f.Equal)
+	}
+	return text
 }
 
 // Format returns the form of a column as Parse reads it. For the zero Form, it returns the name as it is.
@@ -116,33 +163,50 @@ func (f Form) Append(dst, text []byte) ([]byte, bool) {
 
 // appendScalar applies the steps after json and each, except for prefixes.
 func (f Form) appendScalar(dst, text []byte) ([]byte, bool) {
-	switch {
-	case f.Lower:
-		return appendLower(dst, text), true
-	case f.Period != "":
-		return appendPeriod(dst, text, f.Period, f.Zone)
+	if f.Trim {
+		text = bytes.TrimRight(text, " ")
 	}
-	return append(dst, text...), true
+	switch {
+	case f.Period != "":
+		return f.appendPeriod(dst, text)
+	case !f.Lower:
+		return f.Equal.Append(dst, text), true
+	case f.Equal == sqlvalue.Same:
+		return sqlvalue.AppendLower(dst, text), true
+	}
+	return f.Equal.Append(dst, sqlvalue.AppendLower(nil, text)), true
 }
 
 // Each calls visit with each value that is not null, in order, until visit returns false. A value can come more than
 // once, and is valid only during the call.
 func (f Form) Each(text []byte, visit func(value []byte) bool) {
-	if f.Elements {
-		f.eachElement(text, visit)
-		return
-	}
-	value, ok := f.Append(nil, text)
 	switch {
-	case !ok:
-	case f.Step == 0:
-		visit(value)
+	case f.Elements:
+		f.eachElement(text, visit)
+	case f.Step > 0:
+		f.eachPrefix(text, visit)
 	default:
-		for end, characters := 0, 1; end < len(value); characters++ {
-			_, size := utf8.DecodeRune(value[end:])
-			if end += size; characters%f.Step == 0 && !visit(value[:end:end]) {
-				return
-			}
+		if value, ok := f.Append(nil, text); ok {
+			visit(value)
+		}
+	}
+}
+
+func (f Form) eachPrefix(text []byte, visit func(value []byte) bool) {
+	whole := f
+	whole.Equal = sqlvalue.Same         // it can change the number of characters, so it applies to each prefix
+	value, _ := whole.Append(nil, text) // null has no prefixes
+	for end, characters := 0, 1; end < len(value); characters++ {
+		_, size := utf8.DecodeRune(value[end:])
+		if end += size; characters%f.Step != 0 {
+			continue
+		}
+		prefix := value[:end:end]
+		if f.Equal != sqlvalue.Same {
+			prefix = f.Equal.Append(nil, prefix)
+		}
+		if !visit(prefix) {
+			return
 		}
 	}
 }
@@ -170,18 +234,4 @@ func (f Form) eachElement(text []byte, visit func(value []byte) bool) {
 			return
 		}
 	}
-}
-
-// appendLower maps each character to its lower case. Bytes that are not UTF-8 stay as they are.
-func appendLower(dst, text []byte) []byte {
-	for len(text) > 0 {
-		r, size := utf8.DecodeRune(text)
-		if lower := unicode.ToLower(r); lower != r {
-			dst = utf8.AppendRune(dst, lower)
-		} else {
-			dst = append(dst, text[:size]...)
-		}
-		text = text[size:]
-	}
-	return dst
 }

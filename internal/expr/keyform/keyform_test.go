@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -79,6 +80,24 @@ func TestJSONOfAForm(t *testing.T) {
 		if got, err := json.Marshal(parse(t, text)); err != nil || string(got) != want {
 			t.Errorf("%s: %s, %v; want %s", text, got, err, want)
 		}
+	}
+}
+
+// A mirror with such a form must have a format that versions without its steps refuse.
+func TestExtendedForms(t *testing.T) {
+	for want, f := range map[string]Form{
+		`{"trim":true,"lower":true}`:                              parse(t, "lower(c)").For(&row.Type{Class: row.String, Name: "character"}),
+		`{"period":"day","zone":"Europe/Berlin","from_utc":true}`: parse(t, "day(c, Europe/Berlin)").For(&row.Type{Class: row.Timestamp}),
+		`{"period":"week"}`:                                       parse(t, "week(c)"),
+		`{"period":"quarter"}`:                                    parse(t, "quarter(c)"),
+		`{"equal":"number"}`:                                      {Equal: sqlvalue.Number},
+	} {
+		if got, err := json.Marshal(f); err != nil || string(got) != want || !f.Extended() {
+			t.Errorf("%s, %v, extended %t; want %s", got, err, f.Extended(), want)
+		}
+	}
+	if parse(t, "day(c, Europe/Berlin)").For(&row.Type{Class: row.TimestampTZ}).Extended() {
+		t.Error("a period of a timestamptz is extended")
 	}
 }
 

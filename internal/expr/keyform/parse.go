@@ -29,7 +29,9 @@ var functions = map[string]function{
 	"prefixes": {5, 1, 1, "prefixes(column, length)"},
 	hour:       {5, 0, 1, "hour(column) or hour(column, zone)"},
 	day:        {5, 0, 1, "day(column) or day(column, zone)"},
+	week:       {5, 0, 1, "week(column) or week(column, zone)"},
 	month:      {5, 0, 1, "month(column) or month(column, zone)"},
+	quarter:    {5, 0, 1, "quarter(column) or quarter(column, zone)"},
 	year:       {5, 0, 1, "year(column) or year(column, zone)"},
 }
 
@@ -83,7 +85,8 @@ func (p *parser) term() error {
 	}
 	fn, ok := functions[strings.ToLower(name)]
 	if !ok {
-		return fmt.Errorf("there is no form %s(); the forms are text, lower, json, each, prefixes, hour, day, month and year", name)
+		return fmt.Errorf("there is no form %s(); the forms are text, lower, json, each, prefixes, "+
+			"hour, day, week, month, quarter and year", name)
 	}
 	name = strings.ToLower(name)
 	if err := p.term(); err != nil {

@@ -12,15 +12,17 @@ import (
 
 // The periods.
 const (
-	hour  = "hour"
-	day   = "day"
-	month = "month"
-	year  = "year"
+	hour    = "hour"
+	day     = "day"
+	week    = "week"
+	month   = "month"
+	quarter = "quarter"
+	year    = "year"
 )
 
 // appendPeriod appends the beginning of the period that has a date or a timestamp. That of an hour is a timestamp, as
 // date_trunc returns it. The others are dates in the zone.
-func appendPeriod(dst, text []byte, period, zoneName string) ([]byte, bool) {
+func (f Form) appendPeriod(dst, text []byte) ([]byte, bool) {
 	if bytes.HasSuffix(text, []byte("infinity")) {
 		return append(dst, text...), true
 	}
@@ -28,21 +30,26 @@ func appendPeriod(dst, text []byte, period, zoneName string) ([]byte, bool) {
 	if !ok {
 		return dst, false
 	}
-	if zoned && zoneName != "" {
-		z := zoneNamed(zoneName)
+	if (zoned || f.FromUTC) && f.Zone != "" {
+		z := zoneNamed(f.Zone)
 		if z == nil {
 			return dst, false
 		}
 		t = t.In(z.location)
 	}
-	if period == hour {
+	if f.Period == hour {
 		_, minute, second := t.Clock()
 		t = t.Add(-time.Duration(minute*60+second) * time.Second).UTC()
 	}
 	y, m, d := t.Date()
-	switch period {
+	switch f.Period {
+	case week:
+		sinceMonday := (int(t.Weekday()) + 6) % 7
+		y, m, d = time.Date(y, m, d-sinceMonday, 0, 0, 0, 0, time.UTC).Date()
 	case month:
 		d = 1
+	case quarter:
+		m, d = m-(m-1)%3, 1
 	case year:
 		m, d = 1, 1
 	}
@@ -53,7 +60,7 @@ func appendPeriod(dst, text []byte, period, zoneName string) ([]byte, bool) {
 	dst = appendDigits(dst, y, 4)
 	dst = appendDigits(append(dst, '-'), int(m), 2)
 	dst = appendDigits(append(dst, '-'), d, 2)
-	if period == hour {
+	if f.Period == hour {
 		dst = t.AppendFormat(dst, " 15:04:05")
 		if zoned {
 			dst = append(dst, "+00"...)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/row"
 )
 
 // moments has the SQL of timestamps around changes of offsets, and at the ends of their range.
@@ -35,7 +36,7 @@ func TestFormsAgreeWithPostgres(t *testing.T) {
 		sql := fmt.Sprintf("SELECT %s_array_elements_text(c -> 'a') WHERE %[1]s_typeof(c -> 'a') = 'array'", typ)
 		examples = append(examples, example{"each(json(c, a))", values, sql})
 	}
-	for _, period := range []string{hour, day, month, year} {
+	for _, period := range []string{hour, day, week, month, quarter, year} {
 		for _, zone := range []string{"UTC", "Europe/Berlin", "Asia/Kathmandu", "America/Sao_Paulo", "Australia/Lord_Howe", "Pacific/Apia"} {
 			sql := fmt.Sprintf("SELECT date_trunc('%s', c AT TIME ZONE '%s')::date", period, zone)
 			if period == hour {
@@ -45,7 +46,12 @@ func TestFormsAgreeWithPostgres(t *testing.T) {
 		}
 	}
 	as := func(typ string) string { return fmt.Sprintf("SELECT m::%s FROM (%s) v(m)", typ, moments) }
+	const inBerlin = "c AT TIME ZONE 'UTC' AT TIME ZONE 'Europe/Berlin'"
 	examples = append(examples,
+		example{"day(c, Europe/Berlin)", as("timestamp"), "SELECT (" + inBerlin + ")::date"},
+		example{"week(c, Europe/Berlin)", as("timestamp"), "SELECT date_trunc('week', " + inBerlin + ")::date"},
+		example{"hour(c, Asia/Kathmandu)", as("timestamp"), "SELECT date_trunc('hour', c AT TIME ZONE 'UTC', 'Asia/Kathmandu') AT TIME ZONE 'UTC'"},
+		example{"week(c)", as("date"), "SELECT date_trunc('week', c)::date"},
 		example{"hour(c)", as("timestamp"), "SELECT date_trunc('hour', c)"},
 		example{"month(c)", as("date"), "SELECT date_trunc('month', c)::date"})
 
@@ -65,7 +71,11 @@ func TestFormsAgreeWithPostgres(t *testing.T) {
 			if err := rows.Scan(&text, &want); err != nil {
 				t.Fatal(err)
 			}
-			if got := valuesOf(parse(t, e.form), text); !slices.Equal(got, want) {
+			form := parse(t, e.form)
+			if e.values == as("timestamp") {
+				form = form.For(&row.Type{Class: row.Timestamp})
+			}
+			if got := valuesOf(form, text); !slices.Equal(got, want) {
 				t.Errorf("%s of %s: %q, and in Postgres %q", e.form, text, got, want)
 			}
 		}

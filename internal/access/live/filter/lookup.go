@@ -21,7 +21,8 @@ func OfLookup(view *views.View, lookup views.Lookup, values []string) (*Filter, 
 		}
 		want := values[i]
 		passes := func(value []byte) bool { return string(value) == want }
-		if stored := storedPart(lookup, i); stored("A") == stored("a") || stored("1.0") == stored("1") {
+		if !lookup.ComparesText(i) {
+			stored := storedPart(lookup, i)
 			key := stored(want)
 			passes = func(value []byte) bool { return len(value) > 0 && stored(string(value)) == key }
 		} else {
