@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math/big"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -152,16 +152,38 @@ func (d *differ) list(path string, got, want []any) {
 	}
 }
 
-// equalNumbers reports whether two JSON numbers are exactly equal. Numbers with exponents are equal only if their texts
-// are, because written out they may not fit into memory.
+// equalNumbers reports whether two JSON numbers are exactly equal.
 func equalNumbers(a, b string) bool {
 	if a == b {
 		return true
 	}
-	if strings.ContainsAny(a+b, "eE") {
-		return false
+	x, okX := normalize(a)
+	y, okY := normalize(b)
+	return okX && okY && x == y
+}
+
+// number is digits times a power of ten. The digits have no zeros at either end, so equal numbers are equal values.
+type number struct {
+	negative bool
+	digits   string
+	exponent int64
+}
+
+// normalize does not write a number out, which may not fit into memory. It reports false for an exponent beyond 32 bits.
+func normalize(text string) (n number, ok bool) {
+	if at := strings.IndexAny(text, "eE"); at >= 0 {
+		exponent, err := strconv.ParseInt(text[at+1:], 10, 32)
+		if err != nil {
+			return n, false
+		}
+		text, n.exponent = text[:at], exponent
 	}
-	x, okX := new(big.Rat).SetString(a)
-	y, okY := new(big.Rat).SetString(b)
-	return okX && okY && x.Cmp(y) == 0
+	text, n.negative = strings.CutPrefix(text, "-")
+	whole, fraction, _ := strings.Cut(text, ".")
+	all := strings.TrimLeft(whole+fraction, "0")
+	if n.digits = strings.TrimRight(all, "0"); n.digits == "" {
+		return number{}, true
+	}
+	n.exponent += int64(len(all) - len(n.digits) - len(fraction))
+	return n, true
 }
