@@ -52,6 +52,9 @@ func TestClusterViews(t *testing.T) {
 	generations := c.reach()
 	c.runsOn("shelf", b)
 	c.wantGenerations(generations)
+	a.write("shelf.sql", []byte(`SELECT id, name, (SELECT coalesce(json_agg(b ORDER BY id), '[]')
+		FROM (SELECT id, title FROM books WHERE shelf_id = shelves.id) b) AS books FROM shelves WHERE id > 1`))
+	a.want(t, 3, "0 missing, 1 extra, 0 different", "verify", "shelf", "--query", filepath.Join(a.dir, "shelf.sql"))
 
 	// Only the files of the node that is asked have the change.
 	b.put("shelf", strings.Replace(string(inAllSinks(shelfView)), "name: {as: keyword}", "name: {as: text}", 1))

@@ -29,6 +29,9 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 	documents := &documentRoutes{cfg: s.cfg, ending: s.ending, history: parts.History, letters: s.letters, log: s.log, mirror: s.mirrorReads, views: s.views, wait: s.wait}
 	searches := &searchRoutes{cfg: s.cfg, journal: s.journal, log: s.log, views: s.views, wait: s.wait}
 	changed := &viewRoutes{jobs: s.jobs, verify: parts.Verify, views: s.views}
+	stored := &storedRoutes{
+		cfg: s.cfg, comparison: parts.Comparison, ending: s.ending, letters: s.letters, lists: make(chan struct{}, maxIDLists), log: s.log, views: s.views, wait: s.wait,
+	}
 	events := &eventRoutes{
 		audit: parts.Audit, cfg: s.cfg, consumers: s.consumers, ending: s.ending, eventStreams: s.eventStreams, jobs: s.jobs, journal: s.journal,
 		letters: s.letters, log: s.log, schemas: parts.Schemas, translator: parts.Translator, views: s.views, wait: s.wait,
@@ -45,7 +48,7 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 		searches.registerSearch, s.liveQueries.register,
 		changed.registerRebuild, changed.registerProjectors, events.registerReplay, changed.registerVerify, changed.registerRollback, changed.registerRetire,
 		(&asofRoutes{asof: parts.AsOf, cfg: s.cfg, jobs: s.jobs, log: s.log, views: s.views}).registerAsOf,
-		documents.registerHistory,
+		documents.registerHistory, stored.register,
 		(&sourceRoutes{cfg: s.cfg, letters: s.letters, log: s.log, mirror: s.mirror, personal: s.personal, views: s.views}).register,
 		designs.register,
 		s.registerCheckpoints,

@@ -90,7 +90,10 @@ var routeNeeds = map[string][]string{
 		"GET /v1/journal/archive", "GET /v1/mirror/checkpoints", "GET /v1/mirror/checkpoints/making",
 	},
 	// A comparison returns the values of fields. A view as of a moment copies documents to a name that the caller chooses.
-	"operate and read:{view}":            {"POST /v1/views/{view}/verify", "DELETE /v1/views/{view}/verify", "POST /v1/views/{view}/asof"},
+	"operate and read:{view}": {
+		"POST /v1/views/{view}/verify", "DELETE /v1/views/{view}/verify", "POST /v1/views/{view}/asof",
+		"GET /v1/views/{view}/verify/sinks", "GET /v1/views/{view}/verify/ids", "POST /v1/views/{view}/verify/documents",
+	},
 	"operate and read:{view} or inspect": {"GET /v1/views/{view}/verify"},
 
 	"erase": {"POST /v1/erasures", "GET /v1/erasures"}, // the progress names the person

@@ -27,6 +27,7 @@ import (
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/verify"
 )
 
 // Source is what the API needs of a *cdc.Reader.
@@ -67,6 +68,8 @@ type Parts struct {
 	Audit *Audit
 	// Verify compares documents. Optional: without it, requests to compare are answered 501.
 	Verify Verify
+	// Comparison returns a view with its sinks, for callers that compare them with a query. Optional, as Verify is.
+	Comparison func(view string) (verify.Comparison, error)
 	// AsOf makes views as of moments. Optional, as Verify is.
 	AsOf *asof.Service
 	// Erasures erases subjects. Optional.

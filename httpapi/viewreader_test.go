@@ -198,6 +198,7 @@ func TestReadsWithoutRulesAreRefused(t *testing.T) {
 	ctx, documents := access.NewContext(t.Context(), ticketUsers["manager"]), &documentRoutes{views: w.server.views}
 	for i, err := range []error{
 		errorOf((&sourceRoutes{views: w.server.views}).getSources(ctx, &sourcesInput{View: "tickets"})),
+		errorOf((&storedRoutes{views: w.server.views}).read(ctx, &storedDocumentsInput{ViewInput: ViewInput{View: "tickets"}})),
 		errorOf(documents.getHistory(ctx, &historyInput{View: "tickets"})),
 		errorOf(documents.getDiff(ctx, &diffInput{View: "tickets"})),
 		errorOf(documents.getDocument(ctx, &getInput{View: "tickets", AsOf: "0/10"})),

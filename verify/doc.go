@@ -5,6 +5,9 @@
 // taken from the source under one exported snapshot (Source). Both are points in commit order. A sink is read after its
 // projector's watermark has reached the point, so it shows that point or a later one.
 //
+// RunQuery compares the documents with the rows of a user's SELECT instead. It runs in the process of a command, which
+// reads the source itself, and reads the sinks through the daemon (Stored).
+//
 // The projectors and Mirror find rows through the same indexes. So Run first compares the view's indexes and summaries
 // with the mirror's rows.
 //

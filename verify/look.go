@@ -35,6 +35,7 @@ type observation struct {
 	held         Held
 	uncomposable bool
 	reason       error // why it is uncomposable
+	certain      bool  // if it is wrong, it need not have been so in the same way before
 }
 
 // observer is called with each observation, from several goroutines.

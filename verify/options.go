@@ -12,6 +12,7 @@ type Against string
 const (
 	AgainstMirror Against = "mirror"
 	AgainstSource Against = "source"
+	AgainstQuery  Against = "query" // only in the Result of RunQuery
 )
 
 // Options say what is compared. Zero fields have their defaults.

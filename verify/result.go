@@ -15,6 +15,10 @@ type Result struct {
 	Sinks []SinkResult `json:"sinks"`
 	// Indexes are the view's indexes and summaries in the mirror that differ from the rows of their tables.
 	Indexes []WrongIndex `json:"wrong_indexes,omitempty"`
+	// FieldsWithoutColumn and ColumnsWithoutField are the names that only the view has, or only the query of RunQuery.
+	// Documents and rows were compared without them.
+	FieldsWithoutColumn []string `json:"fields_without_column,omitempty"`
+	ColumnsWithoutField []string `json:"columns_without_field,omitempty"`
 }
 
 // WrongIndex is an index of the mirror, or a summary, that differs from the rows of its table.
@@ -30,8 +34,11 @@ func (r *Result) Compared() bool {
 	return r.Against == AgainstSource || !slices.ContainsFunc(r.Indexes, func(ix WrongIndex) bool { return !ix.Summary && !ix.Repaired })
 }
 
-// Equal reports whether no wrong document, index or summary is left.
+// Equal reports whether no wrong document, index or summary is left, and a query has the fields of the view.
 func (r *Result) Equal() bool {
+	if len(r.FieldsWithoutColumn)+len(r.ColumnsWithoutField) > 0 {
+		return false
+	}
 	for i := range r.Sinks {
 		if r.Sinks[i].Left() > 0 {
 			return false
@@ -50,6 +57,8 @@ type SinkResult struct {
 	Repaired  int64  `json:"repaired"`  // of those
 	// Unsettled counts documents that changed each time they were compared.
 	Unsettled int64 `json:"unsettled"`
+	// Unconfirmed counts documents that differed from a query once, and were too many to compare again.
+	Unconfirmed int64 `json:"unconfirmed,omitempty"`
 	// Expired counts documents that are composed again when they are read. They were not compared.
 	Expired int64 `json:"expired"`
 	// Uncomposable counts documents that are dead letters, because the definition yields an error for them.

@@ -107,13 +107,8 @@ func (r *run) compareAgain(ctx context.Context, found [][]finding) error {
 	if err != nil {
 		return err
 	}
-	before := make([]map[string]fingerprint, len(r.sinks))
-	total := 0
-	for i := range r.suspects {
-		before[i] = maps.Clone(r.suspects[i])
-		total += len(before[i])
-	}
-	r.enter(Settling, int64(total))
+	before := r.cloneSuspects()
+	r.enter(Settling, r.progress.Suspects)
 	err = r.look(ctx, p, func(hand func(task) error) error {
 		for i := range before {
 			for id := range before[i] {
@@ -123,10 +118,24 @@ func (r *run) compareAgain(ctx context.Context, found [][]finding) error {
 			}
 		}
 		return nil
-	}, func(t task, sink int, s *observation) error {
+	}, r.recordAgain(before, found))
+	return errors.Join(err, p.Close())
+}
+
+func (r *run) cloneSuspects() []map[string]fingerprint {
+	clone := make([]map[string]fingerprint, len(r.suspects))
+	for i := range r.suspects {
+		clone[i] = maps.Clone(r.suspects[i])
+	}
+	return clone
+}
+
+// recordAgain returns the observer of suspects. It moves those that are wrong as they were before to found.
+func (r *run) recordAgain(before []map[string]fingerprint, found [][]finding) observer {
+	return func(t task, sink int, s *observation) error {
 		wrong, now := s.wrong(), s.fingerprint()
 		var d Difference
-		if wrong && now == before[sink][t.id] {
+		if wrong && (s.certain || now == before[sink][t.id]) {
 			d = s.difference(t.id)
 		}
 		r.mu.Lock()
@@ -145,8 +154,7 @@ func (r *run) compareAgain(ctx context.Context, found [][]finding) error {
 			found[sink] = append(found[sink], finding{id: t.id, difference: d})
 		}
 		return nil
-	})
-	return errors.Join(err, p.Close())
+	}
 }
 
 // difference describes what is wrong.

@@ -259,7 +259,7 @@ func (r *run) recordFirst(t task, sink int, s *observation) error {
 	wrong := s.wrong()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if t.sink < 0 && sink == len(r.sinks)-1 {
+	if t.sink < 0 && sink == len(r.sinks)-1 || r.options.Against == AgainstQuery {
 		r.step()
 	}
 	result := &r.result.Sinks[sink]
@@ -275,6 +275,10 @@ func (r *run) recordFirst(t task, sink int, s *observation) error {
 	}
 	result.Compared++
 	if !wrong {
+		return nil
+	}
+	if r.options.Against == AgainstQuery && len(r.suspects[sink]) == suspectsMax {
+		result.Unconfirmed++ // a mistake in a query concerns all documents, and the first ones show it
 		return nil
 	}
 	if r.suspects[sink][t.id] = s.fingerprint(); len(r.suspects[sink]) > suspectsMax {

@@ -26,6 +26,7 @@ type verifyCmd struct {
 	Seed    uint64 `help:"Number that determines the sample." placeholder:"N"`
 	Repair  bool   `help:"Correct or delete the wrong documents."`
 	Against string `enum:"mirror,source" default:"mirror" help:"Compare with documents made from the mirror, or from a copy of the source's tables: mirror, source."`
+	Query   string `help:"Compare with the rows of the SELECT in this file. Its columns are the fields, and the key or _id." placeholder:"FILE"`
 	Rate    int    `help:"Check at most this many documents per second (default 5,000)." placeholder:"N"`
 	JSON    bool   `help:"Print the outcome as JSON."`
 }
@@ -47,12 +48,12 @@ func (c *verifyCmd) Run(a *app) error {
 	if c.Sample < 0 || c.Rate < 0 {
 		return badInput(errors.New("--sample and --rate cannot be negative"))
 	}
-	_, client, err := c.connect()
-	if err != nil {
-		return err
+	compare := c.ask
+	if c.Query != "" {
+		compare = c.compareWithQuery
 	}
 	bar := a.newProgress("verify "+c.View, "documents")
-	answer, err := c.ask(a.ctx, client, bar)
+	answer, err := compare(a.ctx, bar)
 	bar.Finish()
 	if errors.Is(err, remote.ErrNoDaemon) {
 		return fmt.Errorf("%w; documents are compared by the daemon that writes them: lanternist run", err)
@@ -64,7 +65,11 @@ func (c *verifyCmd) Run(a *app) error {
 }
 
 // ask starts a comparison and follows it. If this command ends early, it cancels the comparison.
-func (c *verifyCmd) ask(ctx context.Context, client *remote.Client, bar *output.Progress) (*verifyAnswer, error) {
+func (c *verifyCmd) ask(ctx context.Context, bar *output.Progress) (*verifyAnswer, error) {
+	_, client, err := c.connect()
+	if err != nil {
+		return nil, err
+	}
 	path := "/v1/views/" + url.PathEscape(c.View) + "/verify"
 	query := url.Values{"against": {c.Against}, "repair": {strconv.FormatBool(c.Repair)}}
 	for name, n := range map[string]uint64{"sample": uint64(c.Sample), "rate": uint64(c.Rate), "seed": c.Seed} {
@@ -124,10 +129,13 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 		fmt.Fprintln(w, "no documents were compared, because they are composed through a wrong index")
 		return
 	}
+	printColumns(w, answer.Result)
 	took := output.Duration(answer.Finished.Sub(answer.Started))
 	for _, s := range answer.Result.Sinks {
 		fmt.Fprintf(w, "%s: %s compared with the %s in %s: ", s.Sink, output.Count(s.Compared, "document", "documents"), answer.Result.Against, took)
 		switch wrong := s.Missing + s.Extra + s.Different; {
+		case wrong == 0 && len(answer.Result.FieldsWithoutColumn)+len(answer.Result.ColumnsWithoutField) > 0:
+			fmt.Fprint(w, "the other fields are right")
 		case wrong == 0 && s.Uncomposable == 0:
 			fmt.Fprint(w, "all are right")
 		case wrong == 0:
@@ -143,7 +151,7 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 			what string
 		}{
 			{s.Unsettled, "changed each time they were looked at"}, {s.Expired, "expired"},
-			{s.Uncomposable, "more cannot be composed"},
+			{s.Uncomposable, "more cannot be composed"}, {s.Unconfirmed, "more differed, and were not compared again"},
 		} {
 			if more.n > 0 {
 				fmt.Fprintf(w, "; %s %s", output.Thousands(more.n), more.what)

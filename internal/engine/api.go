@@ -59,7 +59,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 		folds: func() *folds.Set { return n.folds },
 	}
 	parts := httpapi.Parts{
-		Views: served.all(), Verify: check.verify, Changes: n, Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
+		Views: served.all(), Verify: check.verify, Comparison: check.comparison, Changes: n, Schemas: &schemaAPI{cfg: n.cfg, contracts: n.contracts, stores: n.stores, state: n.state, reconciler: n.reconciler},
 		Sinks:  n.stores.Sinks.Statuses,
 		Source: n.capture, Outages: n.capture, Journal: n.stores.Journal, Mirror: n.stores.Mirror, Letters: n.stores.Letters,
 		Load: n.LoadStatus, Metrics: registry, EventStore: store,

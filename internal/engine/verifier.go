@@ -30,8 +30,8 @@ type verifier struct {
 	ask    func(pglogrepl.LSN) // makes the mirror reach a position of the source
 }
 
-// verify compares the documents of a view with what they should be.
-func (n verifier) verify(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error) {
+// comparison returns the comparison of a view's sinks with the mirror.
+func (n verifier) comparison(view string) (verify.Comparison, error) {
 	c := verify.Comparison{Truth: verify.Mirror{Mirror: n.stores.Mirror}, Mirror: n.stores.Mirror, Ask: n.ask}
 	for _, r := range n.state.get().projectors() {
 		if r.view().Name() == view {
@@ -40,7 +40,16 @@ func (n verifier) verify(ctx context.Context, view string, o verify.Options, pro
 		}
 	}
 	if c.View == nil {
-		return nil, fmt.Errorf("there is no view %q", view)
+		return c, fmt.Errorf("there is no view %q", view)
+	}
+	return c, nil
+}
+
+// verify compares the documents of a view with what they should be.
+func (n verifier) verify(ctx context.Context, view string, o verify.Options, progress func(verify.Progress)) (*verify.Result, error) {
+	c, err := n.comparison(view)
+	if err != nil {
+		return nil, err
 	}
 	if o.Against == verify.AgainstSource {
 		c.Truth = &verify.Source{

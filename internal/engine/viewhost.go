@@ -195,7 +195,7 @@ func (h *viewHost) newAPI(ctx context.Context) (*httpapi.Server, error) {
 	check := verifier{cfg: s.cfg, log: h.log, stores: s.Stores, state: h.state, source: source, folds: s.capture.Folds, ask: s.capture.RequestPosition}
 	api, err := httpapi.New(cfg, httpapi.Parts{
 		Node: h.front, Source: s.capture, Journal: s.Journal, Mirror: s.Mirror, Letters: s.Letters, Metrics: registry, Sinks: s.Sinks.Statuses,
-		Load: s.capture.LoadStatus, Verify: check.verify, Translator: translator,
+		Load: s.capture.LoadStatus, Verify: check.verify, Comparison: check.comparison, Translator: translator,
 		Personal: func(table *row.Schema) []string { return s.Sealing.Rules.Columns(table, s.Registry) },
 	}, h.log)
 	h.runners.lineage, h.runners.serving = lineage, (&servedViews{log: h.log, stores: s.Stores, state: h.state, api: api}).serve

@@ -141,6 +141,9 @@ func (c *Client) Send(ctx context.Context, method, path string, v any) error {
 	return c.exchange(ctx, method, path, nil, v)
 }
 
+// bodyReader takes the place of v in a request whose answer is not one JSON value.
+type bodyReader func(body io.Reader) error
+
 func (c *Client) exchange(ctx context.Context, method, path string, body io.Reader, v any) error {
 	req, err := http.NewRequestWithContext(ctx, method, c.Base+path, body)
 	if err != nil {
@@ -177,6 +180,9 @@ func (c *Client) exchange(ctx context.Context, method, path string, body io.Read
 	}
 	if v == nil {
 		return nil
+	}
+	if read, ok := v.(bodyReader); ok {
+		return read(res.Body)
 	}
 	if err := json.NewDecoder(res.Body).Decode(v); err != nil {
 		return fmt.Errorf("%s %s: %w", method, path, err)

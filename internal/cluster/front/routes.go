@@ -45,6 +45,7 @@ var destinations = map[destination][]string{
 		"GET /v1/views/{view}/rollback", "POST /v1/views/{view}/rollback",
 		"GET /v1/views/{view}/retire", "POST /v1/views/{view}/retire",
 		"GET /v1/views/{view}/verify", "POST /v1/views/{view}/verify", "DELETE /v1/views/{view}/verify",
+		"GET /v1/views/{view}/verify/sinks", "GET /v1/views/{view}/verify/ids", "POST /v1/views/{view}/verify/documents",
 	},
 	toProjector: {"GET /v1/projectors/{projector}/replay", "POST /v1/projectors/{projector}/replay", "GET /v1/events/wait"},
 	toLetters: {

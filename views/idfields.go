@@ -1,0 +1,58 @@
+package views
+
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+// IDFields describes how the id of a document follows from its fields. It works without the compiled view.
+type IDFields struct {
+	// Names has the field that shows each part of the id. It is empty if the document does not show all parts.
+	Names []string `json:"names,omitempty"`
+	// Grouped reports that the parts are the keys of a group, which may be null.
+	Grouped bool `json:"grouped,omitempty"`
+}
+
+// IDFields returns the fields that show the id. A union has none, because its ids begin with a branch.
+func (v *View) IDFields() IDFields {
+	o := v.root
+	if o == nil {
+		return IDFields{}
+	}
+	found := IDFields{Grouped: v.group != nil}
+	for _, column := range o.schema.Key {
+		at := slices.IndexFunc(o.fields, func(f *field) bool {
+			return f.kind == columnField && f.prefix != nil && o.column(o.slots[f.slot].name) == column
+		})
+		if at < 0 {
+			return IDFields{}
+		}
+		found.Names = append(found.Names, o.fields[at].name)
+	}
+	return found
+}
+
+// ID returns the id of the document whose fields in Names have these texts; nil is null. It reports false if no
+// document can have them.
+func (f IDFields) ID(texts [][]byte) (string, bool) {
+	if !f.Grouped {
+		parts := make([]string, len(texts))
+		for i, text := range texts {
+			if text == nil {
+				return "", false
+			}
+			parts[i] = string(text)
+		}
+		return joinParts(parts), true
+	}
+	var key []byte
+	for _, text := range texts {
+		if text == nil {
+			key = row.AppendNullPart(key)
+		} else {
+			key = row.AppendPart(key, text)
+		}
+	}
+	return (&group{keys: make([]groupKey, len(texts))}).id(key), true
+}
