@@ -315,6 +315,33 @@ func TestEarlierLookups(t *testing.T) {
 	}
 }
 
+func TestLookupOfATypeWithoutEquality(t *testing.T) {
+	tailored := testTypes["text"]
+	tailored.Collation = row.Collation{Locale: "und", ICU: true, Nondeterministic: true, Tailored: true}
+	for _, typ := range []row.Type{tailored, {Name: "numrange", Class: row.Range, Mod: -1}} {
+		for text, want := range map[string]string{
+			"fields: [v]":              "warning",
+			"values: sql, fields: [v]": "problem",
+			`values: sql, fields: {v: {cel: "string(row.v)"}}`: "nothing",
+		} {
+			defs, err := Parse("v.yaml", []byte("{view: v, from: people, cache: {lookups: [v]}, "+text+"}"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			list, err := Compile(defs, people(testTypes["int"], typ))
+			got := "nothing"
+			if err != nil {
+				got = "problem"
+			} else if len(list[0].Warnings()) > 0 {
+				got = "warning"
+			}
+			if got != want {
+				t.Errorf("%s of %s: %s, want %s; %v", text, typ.Name, got, want, err)
+			}
+		}
+	}
+}
+
 func TestStoredID(t *testing.T) {
 	const uuid = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
 	for _, c := range []struct{ typ, id, ofRow, ofGroup string }{

@@ -50,7 +50,7 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 			} else if part, ok := c.lookupPart(root, w); ok {
 				path.parts = append(path.parts, part)
 				fieldTypes = append(fieldTypes, &part.field.typ)
-				c.checkLookupType(w, len(path.parts), &part.field.typ)
+				c.checkLookupType(w, len(path.parts), part.field)
 			}
 		}
 		lookup.setTypes(fieldTypes, c.def.sqlValues)
@@ -65,15 +65,15 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 	}
 }
 
-// checkLookupType reports a collation that the lookup ignores, and notes an equality of texts that releases have ignored.
-func (c *compiler) checkLookupType(w word, part int, t *row.Type) {
-	if t.Class != row.String || isNarrow(t) {
-		return
+// checkLookupType reports a type whose equal values the lookup can miss, and notes an equality of texts that releases have
+// ignored.
+func (c *compiler) checkLookupType(w word, part int, f *field) {
+	t, computed := &f.typ, f.kind == exprField && !f.keepsColumn()
+	if _, err := sqlvalue.EqualityOf(t); err != nil && !computed {
+		c.notAsSQL(w.line, "lookup %q finds only the same text, because %v; if that is enough, look up a field with cel: string(row.COLUMN)",
+			w.text, err)
 	}
-	if err := comparisonOf(t, t).inexact; err != nil {
-		c.notAsSQL(w.line, "lookup %q compares texts by their bytes, because %v; look up a cel field in lower case", w.text, err)
-	}
-	if e := lookupEquality(t, c.def.sqlValues); e != sqlvalue.Same {
+	if e := lookupEquality(t, c.def.sqlValues); t.Class == row.String && !isNarrow(t) && e != sqlvalue.Same {
 		c.dependsOn(fmt.Sprintf("lookup %d.%d: %s %s", len(c.made.lookups), part, e, e.Rules()))
 	}
 }

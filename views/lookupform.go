@@ -37,7 +37,7 @@ func (l *Lookup) setTypes(types []*row.Type, sqlValues bool) {
 func lookupEquality(t *row.Type, sqlValues bool) sqlvalue.Equality {
 	equality, err := sqlvalue.EqualityOf(t)
 	switch {
-	case err != nil: // the compiler reports a collation that is not supported
+	case err != nil: // checkLookupType reports it
 		return sqlvalue.Same
 	case equality == sqlvalue.Trimmed && t.Mod >= 4: // readers pad the value
 		return sqlvalue.Same
