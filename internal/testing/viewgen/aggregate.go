@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// aggregate is a count, sum, avg, min or max over the rows of a join.
+// aggregate is a count, sum, avg, min, max, value or list over the rows of a join.
 type aggregate struct {
 	op       string
 	distinct bool
@@ -20,13 +20,23 @@ func (g *generator) aggregate(j *join) *aggregate {
 	if g.has(Aggregates) && g.chance(20) {
 		a.op = "avg"
 	}
-	g.count("aggregate: " + a.op)
+	if g.has(Paths) && g.chance(25) {
+		a.op = "list"
+	}
 	for nested := j.target.joins(); len(nested) > 0 && g.with(Aggregates, 60, "aggregate: of a nested join"); nested = j.target.joins() {
 		j = pick(g, nested)
 		a.path = append(a.path, j)
 	}
+	if a.op == "list" && !slices.ContainsFunc(a.path, func(j *join) bool { return j.many }) && g.chance(80) {
+		a.op = "value"
+	}
+	g.count("aggregate: " + a.op)
 	accept := sorts
 	switch {
+	case a.op == "list" && g.sometimes(50, "aggregate: distinct list"):
+		a.distinct = true
+	case a.op == "list" || a.op == "value":
+		accept = anyKind
 	case a.op == "sum" || a.op == "avg":
 		accept = isNumber
 	case a.op != "count":
@@ -102,7 +112,9 @@ func (a *aggregate) kind() *kind {
 	switch {
 	case a.op == "count":
 		return countKind
-	case a.op == "min" || a.op == "max":
+	case a.op == "list":
+		return nil
+	case a.op == "min" || a.op == "max" || a.op == "value":
 		return a.input.kind()
 	case a.op == "sum" && slices.Contains([]*kind{intKind, smallKind}, a.input.kind()):
 		return countKind
@@ -111,7 +123,11 @@ func (a *aggregate) kind() *kind {
 }
 
 func (a *aggregate) sql() string {
-	rows := a.path[0].rows()
+	first := a.path[0]
+	rows := first.rows()
+	if !first.many && (a.op == "value" || a.op == "list") { // other aggregates cover all rows that match
+		rows = "(" + first.shown("*") + ") " + first.target.alias
+	}
 	for _, j := range a.path[1:] {
 		if j.many {
 			rows += ", LATERAL " + j.rows()
@@ -124,12 +140,20 @@ func (a *aggregate) sql() string {
 		return "(SELECT count(*) FROM " + rows + ")"
 	}
 	inputs := fmt.Sprintf("(SELECT %s AS input, ARRAY[%s] AS nth FROM %s) inputs", a.input.sql(), order, rows)
-	if a.op == "min" || a.op == "max" { // of equal values, such as 1.0 and 1.00, the first row's is the result
+	sorted, compared := a.input.kind().sortable("input", first.target.asSQL), a.input.kind().comparable("input")
+	switch {
+	case a.op == "min" || a.op == "max": // of equal values, such as 1.0 and 1.00, the first row's is the result
 		direction := map[string]string{"min": "ASC", "max": "DESC"}[a.op]
-		return fmt.Sprintf("(SELECT input FROM %s ORDER BY %s %s NULLS LAST, nth LIMIT 1)", inputs, a.input.kind().sortable("input"), direction)
-	}
-	if a.distinct {
-		return fmt.Sprintf("(SELECT count(DISTINCT %s) FROM %s)", a.input.kind().comparable("input"), inputs)
+		return fmt.Sprintf("(SELECT input FROM %s ORDER BY %s %s NULLS LAST, nth LIMIT 1)", inputs, sorted, direction)
+	case a.op == "value":
+		return "(SELECT input FROM " + inputs + ")"
+	case a.op == "list" && a.distinct: // of equal values, it has the one with the least text
+		return fmt.Sprintf(`to_json(ARRAY(SELECT input FROM (SELECT DISTINCT ON (%s) input FROM %s ORDER BY %[1]s, input::text COLLATE "C") kept ORDER BY %[3]s))`,
+			compared, inputs, sorted)
+	case a.op == "list":
+		return "to_json(ARRAY(SELECT to_json(input) FROM " + inputs + " ORDER BY nth))"
+	case a.distinct:
+		return fmt.Sprintf("(SELECT count(DISTINCT %s) FROM %s)", compared, inputs)
 	}
 	return fmt.Sprintf("(SELECT %s(input) FROM %s)", a.op, inputs)
 }

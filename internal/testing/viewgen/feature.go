@@ -21,10 +21,12 @@ const (
 	Unions     Feature = "unions"
 	Tenants    Feature = "tenants"
 	Summaries  Feature = "summaries" // of small groups, filled in small chunks
+	Values     Feature = "values"    // values: sql, and the place of nulls in order_by
+	Paths      Feature = "paths"     // value and list
 )
 
 // All has all features.
-var All = []Feature{Short, Filters, Aggregates, Forms, Ancestors, Groups, Unions, Tenants, Summaries}
+var All = []Feature{Short, Filters, Aggregates, Forms, Ancestors, Groups, Unions, Tenants, Summaries, Values, Paths}
 
 // ParseFeatures reads "all", "none", or features that are separated by commas.
 func ParseFeatures(text string) (features []Feature, err error) {

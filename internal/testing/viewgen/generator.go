@@ -12,8 +12,9 @@ type generator struct {
 	made     *Case
 	features []Feature
 	inUnion  bool
-	serial   int // of aliases and field names
-	joins    int // how many more the view may have
+	asSQL    bool // the view has values: sql
+	serial   int  // of aliases and field names
+	joins    int  // how many more the view may have
 }
 
 // chance returns true with the given probability, in percent.

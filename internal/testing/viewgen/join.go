@@ -1,6 +1,7 @@
 package viewgen
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -27,6 +28,7 @@ type join struct {
 type order struct {
 	column     *column
 	descending bool
+	nulls      string // "first", "last", or "" for the default
 }
 
 // joinFields adds a join to an object, and aggregates and merges over it. It adds nothing if no columns match.
@@ -101,7 +103,11 @@ func (j *join) leastOrder() int {
 
 func (g *generator) joinOrder(j *join) {
 	for len(j.order) < j.leastOrder() || len(j.order) < 3 && g.sometimes(50, "join: order_by") {
-		j.order = append(j.order, order{g.orderColumn(j.target.table), g.chance(40)})
+		o := order{column: g.orderColumn(j.target.table), descending: g.chance(40)}
+		if g.with(Values, 30, "join: place of nulls") {
+			o.nulls = pick(g, []string{"first", "first", "last"})
+		}
+		j.order = append(j.order, o)
 	}
 	if j.many && g.sometimes(55, "join: limit") {
 		j.limit = g.between(1, 3)
@@ -169,10 +175,26 @@ func (j *join) options(string) []option {
 }
 
 func (o order) yaml() string {
+	item := o.column.name
 	if o.descending {
-		return "-" + o.column.name
+		item = "-" + item
 	}
-	return o.column.name
+	if o.nulls != "" {
+		item += " nulls " + o.nulls
+	}
+	return item
+}
+
+// sql returns the item of ORDER BY for the rows of a join.
+func (o order) sql(j *join) string {
+	item := o.column.kind.sortable(j.of(o.column), j.target.asSQL)
+	if o.descending {
+		item += " DESC"
+	}
+	if o.nulls != "" || !j.target.asSQL {
+		item += " NULLS " + cmp.Or(o.nulls, "last")
+	}
+	return item
 }
 
 func (j *join) sql() string {
@@ -228,10 +250,5 @@ func (j *join) orderBy() string {
 	for _, c := range j.target.table.key {
 		orders = append(orders, order{column: c})
 	}
-	return position + strings.Join(texts(orders, func(o order) string {
-		if o.descending {
-			return o.column.kind.sortable(j.of(o.column)) + " DESC NULLS LAST"
-		}
-		return o.column.kind.sortable(j.of(o.column))
-	}), ", ")
+	return position + strings.Join(texts(orders, func(o order) string { return o.sql(j) }), ", ")
 }

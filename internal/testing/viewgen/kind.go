@@ -10,7 +10,7 @@ type kind struct {
 	values []string // as Postgres reads them. A repeated value is drawn more often
 	keys   []string // the values in a primary key
 	sorts  bool
-	asText bool   // it sorts by the bytes of its text
+	asText bool   // without values: sql, it sorts by the bytes of its text
 	number bool   // it can be summed
 	cel    string // celInt, celDecimal, celString or celBool; "" if expressions only test it for null
 }
@@ -75,8 +75,11 @@ func literal(value string) string {
 	return "'" + strings.ReplaceAll(value, "'", "''") + "'"
 }
 
-// sortable returns an SQL expression that sorts as views sort values of the kind.
-func (k *kind) sortable(sql string) string {
+// sortable returns an SQL expression that sorts as a view sorts values of the kind, with or without values: sql.
+func (k *kind) sortable(sql string, asSQL bool) string {
+	if asSQL { // the database has the locale C
+		return k.comparable(sql)
+	}
 	if k.asText {
 		return "(" + sql + `)::text COLLATE "C"`
 	}

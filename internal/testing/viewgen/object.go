@@ -11,6 +11,7 @@ type object struct {
 	alias  string // in SQL
 	parent *object
 	fields []*field
+	asSQL  bool // its view has values: sql
 	short  bool // its fields are written as a list
 }
 
@@ -31,7 +32,7 @@ type value interface {
 }
 
 func (g *generator) object(t *table, parent *object) *object {
-	return &object{table: t, alias: g.name("r"), parent: parent}
+	return &object{table: t, alias: g.name("r"), parent: parent, asSQL: g.asSQL}
 }
 
 func (o *object) depth() int {
