@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -14,20 +15,20 @@ import (
 // storedFormsBytesMax limits the converted values of a filter. A character(n) can have ten million characters.
 const storedFormsBytesMax = 1 << 20
 
-// addStoredForms makes conditions of equality find what they find in SQL. Every engine compares a uuid and a
-// character(n) as text, so each value gets the form that documents have: in lower case, or padded. The value as it was
-// written stays too, while the condition has room: an expression or an earlier generation may have that form.
+// addStoredForms makes conditions of equality find what they find in SQL. Every engine compares a uuid, a
+// character(n), a time, an interval and an address as text, so each value gets the form that documents have. The value as
+// it was written stays too, while the condition has room: an expression or an earlier generation may have that form.
 func addStoredForms(v *views.View, filters []query.Filter) error {
 	size := 0
 	for i, f := range filters {
 		t := comparedAsText(v, f.Field)
-		if f.Op != query.In || t == nil || t.Class != row.UUID && t.OID != oidChar {
+		if f.Op != query.In || t == nil {
 			continue
 		}
 		values := slices.Clone(f.Values)
 		for j, written := range f.Values {
-			stored, err := lookupValue(t, written)
-			if err != nil || stored == written { // a text that is no UUID finds nothing
+			stored, err := storedForm(t, written)
+			if err != nil || stored == written { // a text that is no value of the type finds nothing
 				continue
 			}
 			if size += len(stored); size > storedFormsBytesMax {
@@ -44,14 +45,25 @@ func addStoredForms(v *views.View, filters []query.Filter) error {
 	return nil
 }
 
-// comparedAsText returns the type of one value of a field. It returns nil if the view has no such field, or indexes it
-// as something other than text.
+// storedForm returns the text that documents have for a value.
+func storedForm(t *row.Type, written string) (string, error) {
+	switch t.Class {
+	case row.UUID, row.String:
+		return lookupValue(t, written)
+	case row.Time, row.Interval, row.Network:
+		return sqlvalue.Parse(t, written)
+	}
+	return written, nil
+}
+
+// comparedAsText returns the type of one value of a field. It returns nil if the view has no such field, indexes it as
+// something other than text, or lets the engines convert its values.
 func comparedAsText(v *views.View, path string) *row.Type {
 	f := fieldAt(v.Fields(), path)
 	if f == nil {
 		f = fieldAt(v.Fields(), strings.TrimSuffix(path, ".keyword"))
 	}
-	if f == nil {
+	if f == nil || f.SQL != nil {
 		return nil
 	}
 	as := f.As

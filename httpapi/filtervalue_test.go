@@ -12,6 +12,7 @@ import (
 )
 
 func TestFilterValuesFollowTheColumnType(t *testing.T) {
+	const oidChar = 1042
 	char := func(n int32) row.Type {
 		return row.Type{OID: oidChar, Mod: n + 4, Name: "character", Class: row.String}
 	}
@@ -22,6 +23,10 @@ func TestFilterValuesFollowTheColumnType(t *testing.T) {
 		{Name: "ch", Type: char(5)},
 		{Name: "wide", Type: char(600_000)},
 		{Name: "codes", Type: row.Type{OID: 1014, Mod: 7, Name: "character[]", Class: row.Array, Elem: &element}},
+		{Name: "code", Type: row.Type{OID: 16400, Mod: 8, Name: "public.code", Base: "character", Class: row.String}},
+		{Name: "opens", Type: row.Type{Mod: -1, Name: "public.hour", Base: "time without time zone", Class: row.Time}},
+		{Name: "lasts", Type: row.Type{Mod: -1, Name: "interval", Class: row.Interval}},
+		{Name: "host", Type: row.Type{Mod: -1, Name: "inet", Class: row.Network}},
 		{Name: "note", Type: row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String}},
 	}}
 	defs, err := views.Parse("parts.yaml", []byte(`
@@ -33,6 +38,10 @@ fields:
   wide:
   codes:
   note:
+  code:
+  opens:
+  lasts:
+  host:
   number: {column: ch, as: integer}
   mapped: {column: ch}
   items: {many: parts, on: {id: id}, fields: {uid: , ch: }}
@@ -53,6 +62,7 @@ search: {mappings: {mapped: {type: integer}, items: {properties: {ch: {type: lon
 		"uid:" + upper: {lower, upper}, "-uid:none," + upper: {"none", lower, upper}, "uid:" + lower: {lower},
 		"items.uid:" + upper: {lower, upper}, "uids:" + upper: {lower, upper}, "note:" + upper: {upper},
 		"ch:ab": {"ab   ", "ab"}, "ch.keyword:é": {"é    ", "é"}, `ch:"ab   "`: {"ab   "}, "codes:a": {"a  ", "a"},
+		"code:ab": {"ab  ", "ab"}, "opens:9:00": {"09:00:00", "9:00"}, `lasts:"90 minutes"`: {"01:30:00", "90 minutes"}, "host:10.0.0.1/32": {"10.0.0.1", "10.0.0.1/32"},
 		"ch:ab*": {"ab"}, "ch>ab": {"ab"}, "number:12": {"12"}, "mapped:12": {"12"}, "items.ch:12": {"12"}, "unknown:a": {"a"},
 		"ch:a" + strings.Repeat(",a", query.FilterValuesMax-1): slices.Repeat([]string{"a    "}, query.FilterValuesMax),
 	} {

@@ -217,7 +217,9 @@ func (q *liveQuery) subscription() live.Query {
 	var equalities []filter.Equality
 	if r.restricted() {
 		for _, c := range r.grant.Conditions() {
-			equalities = append(equalities, filter.Equality{Field: c.Field, Values: c.Values})
+			if c.ComparesText() {
+				equalities = append(equalities, filter.Equality{Field: c.Field, Values: c.Values})
+			}
 		}
 	}
 	return live.Query{

@@ -16,8 +16,6 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-const oidChar = 1042 // character(n)
-
 // lookupType returns the type of a field that a lookup names: a field of the document, or else a hidden field or a
 // column of the root table.
 func lookupType(v *views.View, path string) *row.Type {

@@ -141,6 +141,7 @@ func (c *compiler) sections() {
 	if c.def.embedding != nil {
 		c.embedding(c.def.embedding)
 	}
+	c.comparedFields()
 	c.rules()
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -37,7 +38,8 @@ func (v *View) CheckRulesOf(other *Definition) error {
 	}
 	def := *v.def
 	def.File = other.File
-	c := &compiler{def: &def, made: v, problems: &diag.List{}}
+	c := &compiler{def: &def, made: new(*v), problems: &diag.List{}}
+	c.made.warnings = nil // v is immutable
 	for _, r := range other.rules.list {
 		for _, condition := range r.rows {
 			if fieldAt(v.fields, condition.field.text) != nil {
@@ -99,6 +101,19 @@ func (c *compiler) ruleRow(r *ruleDef, path word) {
 			c.failf(path.line, "rule %s: a search cannot compare field %q exactly, because of %s; remove that, or add a second field for the rule",
 				name, path.text, option)
 		}
+	}
+	if t := c.made.RuleType(path.text); t != nil {
+		c.ruleEquality(name, path, t)
+	}
+}
+
+// ruleEquality reports a condition that grants fewer documents than the same comparison in SQL.
+func (c *compiler) ruleEquality(rule string, path word, t *row.Type) {
+	switch equality, err := sqlvalue.EqualityOf(t); {
+	case err != nil && t.Collation.Nondeterministic:
+		c.notAsSQL(path.line, "rule %s: field %q cannot be compared as in SQL: %v; compute a text for the rule with cel", rule, path.text, err)
+	case equality != sqlvalue.Same && !c.def.sqlValues && (equality != sqlvalue.Trimmed || RuleWidth(c.made, t) == 0):
+		c.unlikeSQL(path.line, "rule %s: field %q must have the same bytes as the claim", rule, path.text)
 	}
 }
 

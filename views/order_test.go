@@ -101,7 +101,7 @@ fields:
 // compileThings compiles a view of orderTables. THINGS stands for the beginning of a join.
 func compileThings(tables []*row.Schema, setting, fields string) (*View, error) {
 	fields = strings.ReplaceAll(fields, "THINGS", "many: things, on: {owner_id: id}")
-	defs, err := Parse("v.yaml", []byte("view: v\nfrom: owners\nfields: {id: , "+fields+"}\nsearch: {}\n"+setting))
+	defs, err := Parse("v.yaml", []byte("view: v\nfrom: owners\nfields: {id: , "+fields+"}\ncache: {}\n"+setting))
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -97,6 +98,28 @@ func (v *View) RuleType(path string) *row.Type {
 		return t
 	}
 	return nil
+}
+
+// RuleEquality returns the equality by which the rules of a view compare the values of a RuleType, which may be nil.
+func RuleEquality(v *View, t *row.Type) sqlvalue.Equality {
+	if t == nil || !v.SQLValues() {
+		return sqlvalue.Same
+	}
+	equality, err := sqlvalue.EqualityOf(t)
+	if err != nil {
+		return sqlvalue.Same // it grants the least, and compiling refuses such a rule
+	}
+	return equality
+}
+
+// RuleWidth returns the number of characters to which the rules of a view pad the values of a RuleType, or 0. Only
+// "values: sql" does that for a domain over character(n), because it grants more than releases did.
+func RuleWidth(v *View, t *row.Type) int {
+	const oidChar = 1042
+	if t == nil || t.OID != oidChar && (!v.SQLValues() || !sqlvalue.IsPadded(t)) {
+		return 0
+	}
+	return max(0, int(t.Mod)-4)
 }
 
 // FiltersExactly reports whether a search filter on a path finds the documents that the condition of a rule selects.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/mirror"
@@ -100,6 +101,9 @@ type Field struct {
 	As       string   // the type that the definition asks the search sink for; "" for the default
 	Many     bool     // the value is a list: a many join, or a computed list
 	Children []Field  // of a joined object, or of each object in the list; empty for scalars
+
+	// SQL is set in a searched view with "values: sql", for a field whose values the engines would compare as texts.
+	SQL *fieldvalue.Spec
 }
 
 // SearchOptions is a view's search section. The maps are as in the definition, ready for encoding/json.

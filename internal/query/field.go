@@ -3,6 +3,7 @@ package query
 import (
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -35,6 +36,8 @@ type Field struct {
 	// Origin is the field's index in the list of CatalogOf. The keyword beside a text has that of the text, and a path
 	// in a flattened object that of the object. IgnoredField has none.
 	Origin int
+	// SQL is set if filters and sorts compare the values as Postgres does.
+	SQL *fieldvalue.Spec
 
 	bits int // of a KindInteger
 }

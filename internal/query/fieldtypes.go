@@ -1,6 +1,10 @@
 package query
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/query/fieldvalue"
+)
 
 // FieldType describes one field.
 type FieldType struct {
@@ -14,6 +18,8 @@ type FieldType struct {
 	NoValues bool
 	// Many reports that a document can have several values.
 	Many bool
+	// SQL is set if filters and sorts compare the values as Postgres does.
+	SQL *fieldvalue.Spec
 }
 
 // CatalogOf returns the catalog of a list of fields. A text also has its exact value beside it, as ".keyword".
@@ -25,12 +31,12 @@ func CatalogOf(list []FieldType) *Catalog {
 			continue
 		}
 		f := NewField(of.Path, of.Type, Nesting{})
-		f.Words, f.Many, f.Origin = f.Words && !of.NoWords, of.Many, i
+		f.Words, f.Many, f.Origin, f.SQL = f.Words && !of.NoWords, of.Many, i, of.SQL
 		switch {
 		case of.NoValues:
 			f.Exact = ""
 		case f.Text:
-			exact := &Field{Path: of.Path + ".keyword", Exact: of.Path + ".keyword", Origin: i}
+			exact := &Field{Path: of.Path + ".keyword", Exact: of.Path + ".keyword", Origin: i, SQL: of.SQL}
 			index.Fields[exact.Path], f.Exact = exact, exact.Path
 		case of.Type == "flattened":
 			index.Open = append(index.Open, f)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/textquery"
 )
@@ -32,12 +33,20 @@ type Plan struct {
 type PlannedFilter struct {
 	Filter
 	On *Field
+	// Keys is set if Values are keys, which are compared with those of the field's values.
+	Keys *fieldvalue.Comparer
 }
 
 // PlannedSort is a sort key with its field.
 type PlannedSort struct {
 	Sort
 	On *Field // nil: relevance; Plan.Place: the distance
+
+	// Only a field with Field.SQL has the following.
+
+	ByKey    bool     // the keys of its values are compared
+	Labels   []string // of an enum, in their order; else nil
+	Ordering string   // see fieldvalue.Comparer.Ordering
 }
 
 // Normalized returns the query with the filters and the conditions of the plan.
@@ -102,13 +111,14 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 	}
 	for _, f := range q.Filters {
 		planned, err := c.planFilter(f)
+		if err == nil {
+			p.Notes = append(p.Notes, c.notes(&planned)...)
+			err = planned.compareAsSQL()
+		}
 		if err != nil {
 			add("filter: %v", err)
 		}
 		p.Filters = append(p.Filters, planned)
-		if err == nil {
-			p.Notes = append(p.Notes, c.notes(&planned)...)
-		}
 	}
 	problems = append(problems, p.planOrder()...)
 	for _, name := range q.Facets {
@@ -155,7 +165,9 @@ func (p *Plan) planOrder() (problems []string) {
 		case s.Field == DistanceField && (p.Query.Near != nil || p.Fields.Find(s.Field) == nil): // a view may have such a field
 			planned.On, err = p.Place, p.Query.checkDistanceSort(s)
 		default:
-			planned.On, err = p.Fields.documentField(s.Field, "sorted by")
+			if planned.On, err = p.Fields.documentField(s.Field, "sorted by"); err == nil {
+				err = planned.orderAsSQL()
+			}
 		}
 		if err != nil {
 			problems = append(problems, "sort: "+err.Error())

@@ -40,10 +40,11 @@ func (c *column) searchType() string {
 
 // catalog returns the fields of the columns. unindexed has further paths, whose values are only stored.
 func (l *layout) catalog(unindexed []string) *query.Catalog {
-	types := make([]query.FieldType, len(l.Columns))
+	types := make([]query.FieldType, 0, len(l.Columns))
 	for i := range l.Columns {
-		c := &l.Columns[i]
-		types[i] = query.FieldType{Path: c.Path, Type: c.searchType(), NoWords: !c.Words, NoValues: c.NoValues, Many: c.List}
+		if c := &l.Columns[i]; !c.isKey() {
+			types = append(types, query.FieldType{Path: c.Path, Type: c.searchType(), NoWords: !c.Words, NoValues: c.NoValues, Many: c.List, SQL: l.spec(c)})
+		}
 	}
 	for _, path := range unindexed {
 		types = append(types, query.FieldType{Path: path, Type: asNone})
@@ -81,7 +82,7 @@ func (r *record) check(asked query.Query, current *layout) (*query.Plan, error) 
 	if outdated {
 		unindexed = current.Unindexed
 	}
-	fields := r.catalog(slices.DeleteFunc(slices.Clone(named), func(path string) bool {
+	fields := r.withLabelsOf(current).catalog(slices.DeleteFunc(slices.Clone(named), func(path string) bool {
 		return !slices.ContainsFunc(unindexed, func(field string) bool { return path == field || isBelow(path, field) })
 	}))
 	p, err := fields.Plan(asked)

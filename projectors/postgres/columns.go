@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -42,6 +43,15 @@ type column struct {
 	Hidden bool `json:"hidden,omitempty"`
 	// Shown is the type of one value in the SQL view, if a mapping has changed Type; see keepTypes.
 	Shown string `json:"shown,omitempty"`
+
+	// Formats 1 to 4 have none of the following; see keys.go.
+
+	// SQL is views.Field.SQL, without the labels of an enum.
+	SQL *fieldvalue.Spec `json:"sql,omitempty"`
+	// Key is the index of the column with the keys of the values; 0 if they have none.
+	Key int `json:"key,omitempty"`
+	// KeyRules is set in a column of keys. It identifies how they were computed.
+	KeyRules string `json:"key_rules,omitempty"`
 }
 
 // Types of fields that are not one scalar.
@@ -135,6 +145,7 @@ func (l *layout) deriveColumns(fields []views.Field, own mappings, around column
 		switch c.Type = typeAs(as, t); {
 		case c.Type != "":
 			c.describe(as, t, own[f.Path])
+			l.compareAsSQL(&c, f)
 		case as == asFlattened:
 			continue
 		case typeAs(f.As, t) != "": // a mapping is about searches: the SQL view keeps the column

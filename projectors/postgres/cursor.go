@@ -72,7 +72,7 @@ func (q *request) decodeCursor(text string) error {
 		return fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
 	}
 	if c.Orders != nil && !slices.Equal(c.Orders, q.orderings()) {
-		return fmt.Errorf("%w: the type of a sort field has changed", query.ErrCursorExpired)
+		return fmt.Errorf("%w: the type or the order of a sort field has changed", query.ErrCursorExpired)
 	}
 	q.from = &c
 	return nil

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/views"
 )
@@ -32,15 +33,16 @@ type columnValue struct {
 type extractor struct {
 	record     *record
 	tree       *fieldTree
-	words      *wordList     // nil when the view is not searched
-	fieldWords *fieldWords   // nil unless the table has them
-	terms      *terms.Reader // nil without a text section
+	words      *wordList              // nil when the view is not searched
+	fieldWords *fieldWords            // nil unless the table has them
+	terms      *terms.Reader          // nil without a text section
+	comparers  []*fieldvalue.Comparer // by column; nil for one without keys
 	lists      [][]string
 	row        rowValues // of the last document
 }
 
 func newExtractor(r *record) *extractor {
-	e := &extractor{record: r, tree: newFieldTree(r.Columns), lists: make([][]string, len(r.Columns))}
+	e := &extractor{record: r, tree: newFieldTree(r.Columns), comparers: r.comparers(), lists: make([][]string, len(r.Columns))}
 	e.row.columns = make([]columnValue, len(r.Columns))
 	if r.Searched {
 		e.words = r.newWords()
@@ -93,6 +95,9 @@ func (e *extractor) add(i int, value string, _ bool) {
 	}
 	if c.Words && e.fieldWords != nil && !e.fieldWords.add(i, c, value) {
 		row.ignore(c.Path)
+	}
+	if c.Key > 0 {
+		e.add(c.Key, e.comparers[i].Key(value), true)
 	}
 	if value == "" && c.Type == sqlNumeric {
 		return // no value, as in Elasticsearch
@@ -161,7 +166,7 @@ func (r *rowValues) reduce(columns []column, stored extent) {
 		return
 	}
 	for i, value := range r.columns {
-		if value.set {
+		if value.set && !columns[i].isKey() {
 			r.ignore(columns[i].exactPath())
 		}
 		if value.words && stored == withoutWords {

@@ -19,6 +19,8 @@ const (
 	fieldWordsFormat = 3
 	// rankedFormat is that of new generations that are searched. It adds _length, places and the dictionary.
 	rankedFormat = 4
+	// keyedFormat is rankedFormat with fields that are compared as in SQL; see keys.go.
+	keyedFormat = 5
 )
 
 // layout is the shape of a generation's table.
@@ -52,6 +54,9 @@ type layout struct {
 	// VectorSchema is the schema of pgvector, if there are vectors.
 	VectorSchema string `json:"vector_schema,omitempty"`
 
+	// Labels has the labels of the enums with column.SQL, by path. Only format 5 has it.
+	Labels map[string][]string `json:"labels,omitempty"`
+
 	definition string // hash of the view that the layout was derived from; "" for a stored layout
 }
 
@@ -81,7 +86,9 @@ func layoutOf(view View) layout {
 		c.Indexed = slices.ContainsFunc(indexes, func(paths []string) bool { return slices.Contains(paths, c.Path) })
 	}
 	l.placeColumns()
+	l.addKeys()
 	l.addIndexes(indexes)
+	l.addKeyIndexes()
 	l.HasPacked = slices.ContainsFunc(l.Columns, func(c column) bool { return c.Packed || c.Nest != "" })
 	l.HasLong = slices.ContainsFunc(l.fieldIndexes(), func(x fieldIndex) bool { return x.limited })
 	return l
@@ -125,9 +132,9 @@ func (r *record) findStem() (err error) {
 
 // checkFormat returns an error if this version cannot read the generation.
 func (r *record) checkFormat(view string) error {
-	if r.Format < firstFormat || r.Format > rankedFormat {
+	if r.Format < firstFormat || r.Format > keyedFormat {
 		return projectors.Fatalf(hintRebuild, "generation %d of %s has format %d, and this version reads formats %d to %d",
-			r.Number, view, r.Format, firstFormat, rankedFormat)
+			r.Number, view, r.Format, firstFormat, keyedFormat)
 	}
 	return nil
 }

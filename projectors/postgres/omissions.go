@@ -37,7 +37,7 @@ func Omissions(view View) []Omission {
 			}
 		}
 	}
-	if i := slices.IndexFunc(l.Columns, func(c column) bool { return c.Hidden && c.As != asFlattened && c.As != asPlace }); i >= 0 {
+	if i := slices.IndexFunc(l.Columns, func(c column) bool { return c.Hidden && !c.isKey() && c.As != asFlattened && c.As != asPlace }); i >= 0 {
 		list = append(list, Omission{
 			What: fmt.Sprintf("the SQL view has columns for %d fields, and none for %q and those after it", shownColumnsMax, l.Columns[i].Path),
 			Fix:  "read them from the column document, or divide the view",

@@ -32,7 +32,7 @@ func (r *record) plan(asked query.Query, current *layout, now time.Time) (*reque
 		q.place = r.columnOf(p.Place)
 	}
 	for _, f := range p.Filters {
-		q.conditions = append(q.conditions, condition{Filter: f.Filter, column: r.columnOf(f.On)})
+		q.conditions = append(q.conditions, condition{Filter: f.Filter, column: r.compared(r.columnOf(f.On), f.Keys != nil)})
 	}
 	if err := q.translateText(r, p); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (q *request) translateSorts(r *record, p *query.Plan) {
 		case s.On == p.Place:
 			q.sorts = append(q.sorts, sortKey{column: q.place, near: q.query.Near})
 		default:
-			q.sorts = append(q.sorts, sortKey{column: r.columnOf(s.On), descending: s.Descending})
+			q.sorts = append(q.sorts, sortKey{column: r.compared(r.columnOf(s.On), s.ByKey), descending: s.Descending, labels: s.Labels, sqlOrder: s.Ordering})
 		}
 	}
 	if len(p.Sorts) == 0 && q.text != nil {

@@ -23,7 +23,7 @@ func (s *Store) Fits(earlier projectors.Store) bool {
 		return false
 	}
 	own := s.layout
-	own.definition = other.layout.definition
+	own.definition, own.Labels = other.layout.definition, other.layout.Labels
 	return reflect.DeepEqual(own, other.layout)
 }
 

@@ -38,7 +38,7 @@ func (q *request) restrict(r *record, granted []query.PlannedFilter) error {
 		if c.Nest != "" || c.Narrow || c.As == asFlattened {
 			return query.ErrNotPrepared
 		}
-		q.granted = append(q.granted, condition{Filter: f.Filter, column: c})
+		q.granted = append(q.granted, condition{Filter: f.Filter, column: r.compared(c, f.Keys != nil)})
 	}
 	q.conditions = slices.Concat(q.granted, q.conditions)
 	_, all := r.searchedColumns(restriction)

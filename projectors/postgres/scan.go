@@ -19,9 +19,11 @@ func newFieldTree(columns []column) *fieldTree {
 	root := &fieldTree{column: -1, whole: -1}
 	for i := range columns {
 		c := &columns[i]
-		if c.As == asFlattened || c.Type == sqlPoint {
+		switch {
+		case c.isKey():
+		case c.As == asFlattened || c.Type == sqlPoint:
 			root.at(c.Path).whole = i
-		} else {
+		default:
 			root.at(c.Path).column = i
 		}
 		if c.Nest != "" {

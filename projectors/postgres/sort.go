@@ -13,6 +13,8 @@ type sortKey struct {
 	id         bool    // the document's id, which makes the order total
 	descending bool
 	near       *query.Near // if it is set, the key is the distance of the column's place
+	labels     []string    // if it is set, the key is the position of the column's value in it
+	sqlOrder   string      // see query.PlannedSort.Ordering
 }
 
 // expression returns the SQL expression to sort by. For a list, that is the least value, or the greatest one in
@@ -26,14 +28,22 @@ func (k sortKey) expression(st *statement) string {
 	case k.near != nil:
 		return distance(st, k.column, k.near)
 	case !k.column.many():
-		return k.column.ordered("t." + quote(k.column.Name))
+		return k.ordered(st, "t."+quote(k.column.Name))
 	}
 	from, value := k.column.each(st)
 	direction := ""
 	if k.descending {
 		direction = " DESC"
 	}
-	return fmt.Sprintf("(SELECT %s FROM %s ORDER BY 1%s NULLS LAST LIMIT 1)", k.column.ordered(value), from, direction)
+	return fmt.Sprintf("(SELECT %s FROM %s ORDER BY 1%s NULLS LAST LIMIT 1)", k.ordered(st, value), from, direction)
+}
+
+// ordered returns one value of the column as it is sorted.
+func (k sortKey) ordered(st *statement, value string) string {
+	if k.labels != nil {
+		return rank(st, k.labels, value)
+	}
+	return k.column.ordered(value)
 }
 
 // argument returns a value of a cursor, to be compared with the expression.
@@ -54,6 +64,8 @@ func (k sortKey) sqlType() string {
 		return sqlReal
 	case k.near != nil:
 		return sqlFloat
+	case k.labels != nil:
+		return sqlInteger
 	}
 	return k.column.Type
 }
@@ -61,6 +73,8 @@ func (k sortKey) sqlType() string {
 // ordering names how the key's values are compared. A place in one ordering has no meaning in another.
 func (k sortKey) ordering() string {
 	switch {
+	case k.sqlOrder != "":
+		return k.sqlOrder
 	case k.column != nil && k.column.Narrow:
 		return k.column.Type + " as " + k.column.As
 	case integerBits[k.sqlType()] > 0:
@@ -103,7 +117,7 @@ func (q *request) page(st *statement, base matches) string {
 	limit := fmt.Sprintf(" LIMIT %d", q.query.Offset+q.query.Size+1)
 	// An index has nulls at one end. So the documents with a value are read first, in the order of an index, and the
 	// others only if the page has room. Postgres does not run parts with LIMIT in parallel, so they keep their order.
-	if c := keys[0].column; len(keys) == 2 && c != nil && !c.many() && !c.Narrow && c.Type != sqlInet && c != q.place {
+	if c := keys[0].column; len(keys) == 2 && c != nil && !c.many() && !c.Narrow && c.Type != sqlInet && c != q.place && keys[0].labels == nil {
 		name, direction := "t."+quote(c.Name), ""
 		if keys[0].descending {
 			direction = " DESC"

@@ -50,11 +50,13 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 	if err != nil {
 		return nil, fmt.Errorf("create %s: %w", g.names.index, classify(err))
 	}
+	s.ranks.Store(g.names.index, s.keys.extend(nil))
 	return g, nil
 }
 
 func (s *Store) create(ctx context.Context, g *Generation, info projectors.Info) error {
 	origin, about := s.origin(), meta{Format: metaFormat, View: s.view, Enabled: s.index.enabled, Info: info}
+	about.Ranks = s.keys.extend(nil)
 	if origin != s.hash {
 		about.Origin = origin
 	}

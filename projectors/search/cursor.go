@@ -22,6 +22,8 @@ type cursor struct {
 	Kept string `json:"k,omitempty"`
 	// Definition is the hash of the definition by which the first page was searched.
 	Definition string `json:"d,omitempty"`
+	// Orders is plan.orderings of the first page.
+	Orders string `json:"o,omitempty"`
 }
 
 const cursorBytesMax = 64 << 10
@@ -77,6 +79,9 @@ func decodeCursor(text string, p *plan) (cursor, error) {
 	}
 	if !slices.Equal(c.Query, p.fingerprint()) {
 		return c, errOtherQuery
+	}
+	if c.Orders != p.orderings() {
+		return c, errOtherOrder
 	}
 	return c, nil
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/comparedtest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
 	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
@@ -60,6 +61,7 @@ func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.
 	t.Run("fenced requests", func(t *testing.T) { search.CheckFencedRequests(t, open(t, storetest.View(t))) })
 	t.Run("search", func(t *testing.T) { storetest.RunSearch(t, engineOf(open)) })
 	t.Run("restricted", func(t *testing.T) { restrictedtest.Run(t, engineOf(open)) })
+	t.Run("compared as in SQL", func(t *testing.T) { comparedtest.Run(t, comparedIn(open)) })
 	t.Run("search box", func(t *testing.T) { searchboxtest.Run(t, engineOf(open)) })
 	if engine != "opensearch-2" { // no kNN plugin is published for it
 		t.Run("meaning", func(t *testing.T) { searchboxtest.RunMeaning(t, engineOf(open)) })

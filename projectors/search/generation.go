@@ -21,7 +21,8 @@ type Generation struct {
 // newWrite returns a write of documents to the generation.
 func (g *Generation) newWrite(version event.Offset, docs []views.Document) *write {
 	w := &write{client: g.store.client, path: "/" + g.names.writer + "/_bulk", docs: docs, tail: appendTail(nil, version)}
-	w.storesIDs, w.terms = g.store.storesIDs, g.store.terms
+	w.storesIDs, w.terms, w.keys = g.store.storesIDs, g.store.terms, g.store.keys
+	w.ranks = g.store.ranksOf(g.names.index)
 	if g.term != 0 {
 		w.fenced = g
 	}

@@ -19,6 +19,7 @@ type sharedState struct {
 	promoting sync.Mutex
 	term      atomic.Uint64 // see UseTerm
 	repeats   repeats
+	ranks     sync.Map // of type ranks, by index
 	// Warnings about the aliases of users, from the last promotion and the last listing. Both may be nil.
 	refusedAliases, leftAliases atomic.Pointer[[]string]
 

@@ -34,9 +34,7 @@ func defineIndex(fields []views.Field, options *views.SearchOptions, gcDeletes t
 		d.dynamic = "false" // the mapping is complete; what it leaves out is kept and not indexed
 	}
 	d.properties[checkpointField] = map[string]any{"type": "object", "enabled": false}
-	if n := countProperties(d.properties); n*5/4 > totalFieldsDefault {
-		d.settings["index.mapping.total_fields.limit"] = n * 3 / 2
-	}
+	d.allowFields()
 	own := map[string]any{}
 	flatten(own, "index.", options.Settings)
 	d.own = maps.Clone(own)
@@ -49,6 +47,14 @@ func defineIndex(fields []views.Field, options *views.SearchOptions, gcDeletes t
 	}
 	maps.Copy(d.settings, own)
 	return d
+}
+
+// allowFields raises the limit of fields if the properties come near it, unless the view sets it.
+func (d indexDefinition) allowFields() {
+	const limit = "index.mapping.total_fields.limit"
+	if n := countProperties(d.properties); n*5/4 > totalFieldsDefault && d.own[limit] == nil {
+		d.settings[limit] = n * 3 / 2
+	}
 }
 
 // flatten writes nested settings as "index.a.b" names.

@@ -24,6 +24,8 @@ type meta struct {
 	// Origin is the hash in the name of idField, if Relabel has made it differ from Hash.
 	Origin string `json:"origin,omitempty"`
 	projectors.Info
+	// Ranks has those of the labels of enums; see ranks.go.
+	Ranks ranks `json:"ranks,omitempty"`
 }
 
 // indexState is the part of GET <index> that is read here.

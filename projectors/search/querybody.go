@@ -21,7 +21,8 @@ func (s *Store) plan(q Query) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &plan{checked}, nil
+	p := &plan{checked}
+	return p, p.checkNestedKeys()
 }
 
 // queryBody returns the query clause. Filters do not affect the score, text does.
@@ -70,6 +71,9 @@ func (p *plan) filterClauses() (must, not []object) {
 	together := map[string][]object{}
 	for _, f := range p.Filters {
 		clause, nest := filterClause(&f), f.On.Nest
+		if f.Keys != nil {
+			nest = "" // see checkNestedKeys
+		}
 		switch {
 		case f.Not:
 			not = append(not, nestedClause(nest, clause))
@@ -113,7 +117,11 @@ func ofThisField(f *query.Field, comparison object) object {
 
 // operatorClause returns the query for the operator.
 func operatorClause(f *query.PlannedFilter) object {
-	path, values := f.On.Exact, f.Values
+	on := f.On
+	if f.Keys != nil {
+		on = &query.Field{Exact: keyField(on)}
+	}
+	path, values := on.Exact, f.Values
 	bound := func(last bool) string {
 		if f.On.Kind == query.KindDate {
 			return dateBound(values[0], last)
@@ -126,13 +134,13 @@ func operatorClause(f *query.PlannedFilter) object {
 	case Prefix:
 		return object{"prefix": object{path: object{"value": f.Values[0]}}}
 	case Gt:
-		return rangeClause(f.On, "gt", bound(true))
+		return rangeClause(on, "gt", bound(true))
 	case Gte:
-		return rangeClause(f.On, "gte", bound(false))
+		return rangeClause(on, "gte", bound(false))
 	case Lt:
-		return rangeClause(f.On, "lt", bound(false))
+		return rangeClause(on, "lt", bound(false))
 	case Lte:
-		return rangeClause(f.On, "lte", bound(true))
+		return rangeClause(on, "lte", bound(true))
 	}
 	if f.On.Kind == query.KindDate {
 		return sameDates(path, values)
@@ -179,7 +187,11 @@ func (p *plan) sortBody() []any {
 		if s.On.Half { // Elasticsearch 8.19 can fail with 500 when it skips documents by a half_float that some lack
 			order["numeric_type"] = "double"
 		}
-		keys = append(keys, object{s.On.Exact: order})
+		field := s.On.Exact
+		if s.ByKey || s.Labels != nil {
+			field = keyField(s.On)
+		}
+		keys = append(keys, object{field: order})
 		if s.On.Kind == query.KindInteger {
 			keys = append(keys, object{s.On.Exact: missingAfterExtreme(s.Descending)})
 		}

@@ -16,7 +16,7 @@ var _ projectors.Continuer = (*Store)(nil)
 // Fits implements projectors.Continuer.
 func (s *Store) Fits(earlier projectors.Store) bool {
 	other, ok := earlier.(*Store)
-	return ok && reflect.DeepEqual(s.indexFor(s.hash), other.indexFor(s.hash))
+	return ok && reflect.DeepEqual(s.indexFor(s.hash), other.indexFor(s.hash)) && s.keys.keepsOrder(other.keys)
 }
 
 // Relabel implements projectors.Continuer. It changes the index through the writers' alias, which a higher term
@@ -32,21 +32,32 @@ func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info proj
 	about.Origin = about.origin()
 	about.Hash, about.Binding, about.Definition, about.Epoch = info.Hash, info.Binding, info.Definition, info.Epoch
 	s.client.origins.Store(s.hash, about.Origin)
-	var answer struct {
-		Acknowledged bool `json:"acknowledged"`
-	}
-	g, body := s.generation(info.Number), object{"_meta": object{"lanternist": about}}
-	err = s.client.do(ctx, call{method: http.MethodPut, path: "/" + g.names.writer + "/_mapping", body: body}, &answer)
-	if err == nil && !answer.Acknowledged {
-		err = errNotAcknowledged
-	}
-	if err != nil {
-		return fmt.Errorf("relabel %s: %w", g.names.index, g.explain(ctx, classify(err)))
+	about.Ranks = s.keys.extend(about.Ranks)
+	g := s.generation(info.Number)
+	if err := s.storeMeta(ctx, g, about); err != nil {
+		return fmt.Errorf("relabel %s: %w", g.names.index, err)
 	}
 	s.saw(g.names.index, s.hash)
 	if other, ok := earlier.(*Store); ok {
 		s.succeed(other)
 	}
+	return nil
+}
+
+// storeMeta replaces the _meta of an index. Later writes use its ranks.
+func (s *Store) storeMeta(ctx context.Context, g *Generation, about meta) error {
+	var answer struct {
+		Acknowledged bool `json:"acknowledged"`
+	}
+	body := object{"_meta": object{"lanternist": about}}
+	err := s.client.do(ctx, call{method: http.MethodPut, path: "/" + g.names.writer + "/_mapping", body: body}, &answer)
+	if err == nil && !answer.Acknowledged {
+		err = errNotAcknowledged
+	}
+	if err != nil {
+		return g.explain(ctx, classify(err))
+	}
+	s.ranks.Store(g.names.index, about.Ranks)
 	return nil
 }
 

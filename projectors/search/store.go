@@ -32,6 +32,7 @@ type Store struct {
 
 	storesIDs bool         // documents have idMember
 	terms     *termsWriter // nil without a text section
+	keys      *keysWriter  // nil if no field has keys
 
 	hash string // of the definition; "" if it is unknown
 	*sharedState
@@ -58,6 +59,7 @@ func newStore(c *Client, view string, fields []views.Field, options *views.Searc
 		fields: newCatalog(index.properties, options.Dynamic == "true" || options.Dynamic == "runtime"),
 	}
 	markLists(&s.fields.Index, fields, false)
+	markCompared(&s.fields.Index, fields)
 	s.sharedState = newHome(newVisibility(c, s.names.alias))
 	if !validIndexName.MatchString(view) {
 		s.nameFail = projectors.Fatalf("rename the view",
@@ -132,6 +134,9 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 		if err := s.change(ctx, addAlias(g.names.index, g.names.writer, true)); err != nil {
 			return nil, fmt.Errorf("open %s: %w", g.names.index, classify(err))
 		}
+	}
+	if err := s.loadRanks(ctx, g, *state.Mappings.Meta.Lanternist); err != nil {
+		return nil, fmt.Errorf("open %s: %w", g.names.index, err)
 	}
 	return g, nil
 }
@@ -252,6 +257,7 @@ func (s *Store) Retire(ctx context.Context, number int) error {
 	if err := s.deleteIndex(ctx, index); err != nil {
 		return fmt.Errorf("retire %s: %w", index, err)
 	}
+	s.ranks.Delete(index)
 	return nil
 }
 

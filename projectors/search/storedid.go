@@ -4,23 +4,27 @@ import (
 	"bytes"
 	"encoding/json"
 	"maps"
+	"slices"
 
+	"github.com/lanternist/lanternist/internal/base/jsonscan"
 	"github.com/lanternist/lanternist/views"
 )
 
 // Elasticsearch does not sort by _id. So each document of a prepared view (see views.View.Prepared), or of one with a
-// text section, has its id in a last member, which reads remove.
+// text section or with keys, has its id in a last member, which reads remove.
 // No field of a view has that name, because it has a dot. _source.excludes cannot remove
 // the member: Elasticsearch would then encode the document again, and round its numbers.
 const (
 	idObject = "_lanternist"
 	idMember = idObject + ".id"
+	// memberEnd ends the members with terms and with keys.
+	memberEnd = `"format":1}`
 )
 
 // defined returns the store of a compiled view. Its caller registers it with known.
 func defined(c *Client, view *views.View) *Store {
 	s := newStore(c, view.Name(), view.Fields(), view.Search())
-	if !view.Prepared() && view.Text() == nil {
+	if s.keys = newKeysWriter(s.fields); !view.Prepared() && view.Text() == nil && s.keys == nil {
 		return s
 	}
 	own := properties{"id": idMapping(view.Hash())}
@@ -31,6 +35,10 @@ func defined(c *Client, view *views.View) *Store {
 	if view.Text() != nil {
 		s.terms, s.fields.Text, s.fields.Embedding = newTermsWriter(view), view.Text(), view.Embedding()
 		own["search"] = s.terms.mapping()
+	}
+	if s.keys != nil {
+		own["keys"] = s.keys.mapping()
+		s.index.allowFields()
 	}
 	if view.Embedding() != nil {
 		s.index.settings[sourceVectorsSetting] = false
@@ -62,8 +70,8 @@ func appendIDMember(dst []byte, id string) []byte {
 	return append(appendID(append(dst, `"`+idMember+`":`...), id), '}')
 }
 
-// withMembers adds the id, and the terms unless text is nil, to the document that is the last line of a bulk request.
-func withMembers(request []byte, d *views.Document, text *termsWriter) []byte {
+// withMembers adds the keys, the terms and the id to the document that is the last line of a bulk request.
+func (w *write) withMembers(request []byte, d *views.Document) []byte {
 	open, ok := bytes.CutSuffix(request, []byte("}\n"))
 	if !ok {
 		return request // it is no object, and Elasticsearch refuses it
@@ -71,8 +79,11 @@ func withMembers(request []byte, d *views.Document, text *termsWriter) []byte {
 	if !bytes.HasSuffix(open, []byte("{")) {
 		open = append(open, ',')
 	}
-	if text != nil {
-		open = text.appendMember(open, d)
+	if w.keys != nil {
+		open = w.keys.appendMember(open, d, w.ranks)
+	}
+	if w.terms != nil {
+		open = w.terms.appendMember(open, d)
 	}
 	return append(appendIDMember(open, d.ID), '\n')
 }
@@ -85,7 +96,23 @@ func asComposed(source json.RawMessage, id string) json.RawMessage {
 		return source
 	}
 	if rest, ok := bytes.CutSuffix(open, []byte(",")); ok || string(open) == "{" {
-		return withoutTerms(append(rest, '}'))
+		return withoutMember(withoutMember(append(rest, '}'), termsStart), keysStart)
 	}
 	return source
+}
+
+// withoutMember returns a document without its last member, if that begins with start. It may change source.
+func withoutMember(source json.RawMessage, start string) json.RawMessage {
+	if !bytes.HasSuffix(source, []byte(memberEnd+"}")) {
+		return source
+	}
+	at := bytes.LastIndex(source, []byte(start))
+	if at < 0 {
+		return source
+	}
+	value := source[at+len(start):]
+	if s := jsonscan.New(value); len(s.Value()) != len(value)-1 { // the name is a key inside a json field
+		return source
+	}
+	return slices.Clip(append(bytes.TrimSuffix(source[:at], []byte(",")), '}'))
 }

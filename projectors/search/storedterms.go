@@ -1,12 +1,8 @@
 package search
 
 import (
-	"bytes"
-	"encoding/json"
-	"slices"
 	"sync"
 
-	"github.com/lanternist/lanternist/internal/base/jsonscan"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/row"
@@ -18,7 +14,6 @@ import (
 const (
 	termsMember = idObject + ".search"
 	termsStart  = `"` + termsMember + `":`
-	termsEnd    = `"format":1}`
 
 	termsField     = termsMember + ".terms"     // each value of each field, as often as the field weighs
 	spellingsField = termsMember + ".spellings" // with their marks
@@ -112,7 +107,7 @@ func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
 	case d.Vector.Pending:
 		dst = append(dst, `,"state":"`+statePending+`"`...)
 	}
-	return append(dst, ","+termsEnd+","...)
+	return append(dst, ","+memberEnd+","...)
 }
 
 // spellings returns the distinct spellings with their marks. The fields with higher weights come first in values.
@@ -147,22 +142,6 @@ func (r *termsReader) appendElement(dst []byte) []byte {
 		dst = append(dst, ',')
 	}
 	return row.AppendJSONString(dst, r.text)
-}
-
-// withoutTerms returns a document without the member, after the id was removed. It may change source.
-func withoutTerms(source json.RawMessage) json.RawMessage {
-	if !bytes.HasSuffix(source, []byte(termsEnd+"}")) {
-		return source
-	}
-	at := bytes.LastIndex(source, []byte(termsStart))
-	if at < 0 {
-		return source
-	}
-	value := source[at+len(termsStart):]
-	if s := jsonscan.New(value); len(s.Value()) != len(value)-1 { // the name is a key inside a json field
-		return source
-	}
-	return slices.Clip(append(bytes.TrimSuffix(source[:at], []byte(",")), '}'))
 }
 
 // similarity marks the mapping of vectorField for the translation to OpenSearch.

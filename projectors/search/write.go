@@ -36,7 +36,9 @@ type write struct {
 	creates   bool         // whether the request may create the index
 	storesIDs bool         // see idMember
 	terms     *termsWriter // may be nil
-	fenced    *Generation  // nil unless it is written under a term
+	keys      *keysWriter  // may be nil
+	ranks     ranks
+	fenced    *Generation // nil unless it is written under a term
 	docs      []views.Document
 	tail      []byte
 	mu        sync.Mutex
@@ -153,7 +155,7 @@ func (w *write) fill(c *chunk) {
 			w.failures = append(w.failures, projectors.Failure{Index: w.next, Err: err})
 			continue
 		}
-		size += sizeOf(d) + w.terms.size(d)
+		size += sizeOf(d) + w.terms.size(d) + w.keys.size(d)
 		if size > target && len(c.index) > 0 {
 			return
 		}
@@ -270,7 +272,7 @@ func (w *write) send(ctx context.Context, c *chunk) (reusable bool, out outcome,
 	for _, i := range c.index {
 		d := &w.docs[i]
 		if c.body = appendDocument(c.body, d, w.tail); w.storesIDs && d.Body != nil {
-			c.body = withMembers(c.body, d, w.terms)
+			c.body = w.withMembers(c.body, d)
 		}
 	}
 	guarded := w.needsGuard(c)

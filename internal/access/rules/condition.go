@@ -1,9 +1,12 @@
 package rules
 
 import (
+	"slices"
 	"sort"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
+	"github.com/lanternist/lanternist/views"
 )
 
 // Condition requires that a field has one of some values. If the field or an object above it is a list, one element is
@@ -13,6 +16,35 @@ type Condition struct {
 	Values []string // as documents have them, without quotation marks; sorted and distinct. If empty, nothing matches
 
 	quoted bool // documents have the values as strings
+
+	equality sqlvalue.Equality
+	forms    []string // Values in the form that equality gives them; sorted
+}
+
+// newCondition returns a condition without values.
+func newCondition(served *views.View, field string) Condition {
+	t := served.RuleType(field)
+	return Condition{Field: field, quoted: isQuoted(t), equality: views.RuleEquality(served, t)}
+}
+
+// ComparesText reports whether a document that meets the condition has one of Values, and not only an equal value.
+func (c *Condition) ComparesText() bool { return c.equality == sqlvalue.Same }
+
+// setValues sets Values. It leaves out those that equal the empty text, and returns an error if none remains.
+func (c *Condition) setValues(values []string) error {
+	if c.ComparesText() {
+		c.Values, c.forms = values, values
+		return nil
+	}
+	for _, value := range values {
+		if form := c.equality.Append(nil, []byte(value)); len(form) > 0 {
+			c.Values, c.forms = append(c.Values, value), append(c.forms, string(form))
+		}
+	}
+	if slices.Sort(c.forms); len(c.forms) == 0 {
+		return errEmpty
+	}
+	return nil
 }
 
 // Holds reports whether a document meets the condition.
@@ -23,6 +55,9 @@ func (c *Condition) Holds(document []byte) bool {
 }
 
 func (c *Condition) has(value []byte) bool {
-	i := sort.Search(len(c.Values), func(i int) bool { return c.Values[i] >= string(value) })
-	return i < len(c.Values) && c.Values[i] == string(value)
+	if !c.ComparesText() {
+		value = c.equality.Append(nil, value)
+	}
+	i := sort.Search(len(c.forms), func(i int) bool { return c.forms[i] >= string(value) })
+	return i < len(c.forms) && c.forms[i] == string(value)
 }

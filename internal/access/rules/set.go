@@ -16,7 +16,6 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/userexpr"
-	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -110,13 +109,12 @@ func (r *rule) apply(served *views.View, claims map[string]any) (*Grant, error) 
 	}
 	for i, e := range r.rows {
 		field := r.Rows[i].Field
-		t := served.RuleType(field)
-		if t == nil && g.missing == "" {
+		if served.RuleType(field) == nil && g.missing == "" {
 			g.missing = field
 		}
-		g.conditions[i] = Condition{Field: field, quoted: isQuoted(t)}
+		g.conditions[i] = newCondition(served, field)
 		if g.empty == nil {
-			g.conditions[i].Values, g.empty = e.values(claims, t)
+			g.empty = e.fill(&g.conditions[i], served, claims)
 		}
 	}
 	return g, nil
@@ -144,7 +142,8 @@ func (r *rule) checkWhen(served *views.View, claims map[string]any) error {
 		if len(userexpr.Common(e.claims, r.when.claims)) == 0 {
 			continue
 		}
-		if _, err := e.values(claims, served.RuleType(r.Rows[i].Field)); err != nil {
+		c := newCondition(served, r.Rows[i].Field)
+		if err := e.fill(&c, served, claims); err != nil {
 			return undecided(err)
 		}
 	}
@@ -189,15 +188,19 @@ func (e *expression) eval(claims map[string]any) (ref.Val, error) {
 	return nil, fmt.Errorf("%s in %s %w", name, e.text, errAbsent)
 }
 
-// values returns the values of a condition on a field of type t, or the reason why it has none.
-func (e *expression) values(claims map[string]any, t *row.Type) ([]string, error) {
+// fill sets the values of a condition, or returns the reason why it has none.
+func (e *expression) fill(c *Condition, served *views.View, claims map[string]any) error {
 	result, err := e.eval(claims)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	values, err := valuesOf(result, t)
+	t := served.RuleType(c.Field)
+	values, err := valuesOf(result, t, views.RuleWidth(served, t))
+	if err == nil {
+		err = c.setValues(values)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("%s %w", e.text, err)
+		return fmt.Errorf("%s %w", e.text, err)
 	}
-	return values, nil
+	return nil
 }

@@ -41,11 +41,11 @@ var (
 
 // valuesOf returns the values in the result of an expression, as documents have them in a field of type t. They are
 // sorted and distinct. It leaves out the elements of a list that are no values, and returns an error if none remains.
-// t is nil for a field that documents lack.
-func valuesOf(result ref.Val, t *row.Type) ([]string, error) {
+// t is nil for a field that documents lack. width is its views.RuleWidth.
+func valuesOf(result ref.Val, t *row.Type, width int) ([]string, error) {
 	list, isList := result.(traits.Lister)
 	if !isList {
-		value, err := valueOf(result, t)
+		value, err := valueOf(result, t, width)
 		return []string{value}, err
 	}
 	size, _ := list.Size().(types.Int)
@@ -58,7 +58,7 @@ func valuesOf(result ref.Val, t *row.Type) ([]string, error) {
 	var last error
 	values := make([]string, 0, size)
 	for i := range size {
-		if value, err := valueOf(list.Get(i), t); err != nil {
+		if value, err := valueOf(list.Get(i), t, width); err != nil {
 			last = err
 		} else {
 			values = append(values, value)
@@ -75,7 +75,7 @@ var uuidForm = regexp.MustCompile(`^[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdig
 
 // valueOf converts one value. It accepts fewer forms than a lookup does, because the subjects "1e3", "01000" and "1000"
 // are different users.
-func valueOf(v ref.Val, t *row.Type) (string, error) {
+func valueOf(v ref.Val, t *row.Type, width int) (string, error) {
 	text, ok := textOf(v)
 	switch {
 	case v == types.NullValue:
@@ -109,7 +109,7 @@ func valueOf(v ref.Val, t *row.Type) (string, error) {
 		if !ok || v.Type() == types.BoolType {
 			return "", errNotText
 		}
-		return padded(text, t)
+		return padded(text, width)
 	}
 	return text, nil
 }
@@ -133,15 +133,14 @@ func textOf(v ref.Val) (string, bool) {
 }
 
 // padded adds the blanks that documents have after the values of a character(n).
-func padded(text string, t *row.Type) (string, error) {
-	const oidChar = 1042
-	if t.OID != oidChar || t.Mod < 4 {
+func padded(text string, width int) (string, error) {
+	if width == 0 {
 		return text, nil
 	}
 	if text = strings.TrimRight(text, " "); text == "" {
 		return "", errEmpty
 	}
-	blanks := max(0, int(t.Mod)-4-utf8.RuneCountInString(text))
+	blanks := max(0, width-utf8.RuneCountInString(text))
 	if len(text)+blanks > valueBytesMax {
 		return "", errTooLong
 	}

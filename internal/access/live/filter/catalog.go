@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -23,6 +24,8 @@ type field struct {
 	lengthMax int
 	wordsOnly bool   // it is a text without an exact form
 	obstacle  string // why a Filter cannot use it, and the fix; "" if it can
+
+	sql *fieldvalue.Spec // see views.Field.SQL
 }
 
 // catalog has the fields of a view by path.
@@ -63,7 +66,7 @@ func (c catalog) add(fields []views.Field, mapped, derived object, obstacle stri
 			continue
 		}
 		t := f.Type.Element()
-		leaf := &field{path: f.Path, class: t.Class, typ: "none", obstacle: obstacle}
+		leaf := &field{path: f.Path, class: t.Class, typ: "none", obstacle: obstacle, sql: f.SQL}
 		if obstacle == "" && m["enabled"] != false {
 			leaf.describe(m, d)
 		}
@@ -212,7 +215,7 @@ func (c catalog) searchFields() *query.Catalog {
 		if f.obstacle != "" {
 			typ = "none"
 		}
-		list = append(list, query.FieldType{Path: f.path, Type: typ, NoValues: f.wordsOnly})
+		list = append(list, query.FieldType{Path: f.path, Type: typ, NoValues: f.wordsOnly, SQL: f.sql})
 	}
 	return query.CatalogOf(list)
 }

@@ -43,7 +43,7 @@ func Compile(view *views.View, engine Engine, filters []query.Filter, visible fu
 	}
 	compiled := &Filter{}
 	for _, f := range checked.Filters {
-		if err := compiled.add(fields.find(f.Field), engine, f.Filter); err != nil {
+		if err := compiled.add(fields.find(f.Field), engine, f); err != nil {
 			problems = append(problems, fmt.Sprintf("filter: %q: %v", f.Field, err))
 		}
 	}
@@ -54,7 +54,12 @@ func Compile(view *views.View, engine Engine, filters []query.Filter, visible fu
 }
 
 // add appends a condition that package query has checked.
-func (f *Filter) add(of *field, engine Engine, c query.Filter) (err error) {
+func (f *Filter) add(of *field, engine Engine, planned query.PlannedFilter) (err error) {
+	c := planned.Filter
+	if planned.Keys != nil {
+		f.conditions = append(f.conditions, condition{path: of.path, not: c.Not, test: keyTest(planned)})
+		return nil
+	}
 	var passes test
 	switch of.typ {
 	case "text", "keyword", "boolean":

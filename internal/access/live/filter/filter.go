@@ -38,7 +38,7 @@ type Equality struct {
 }
 
 // Matches reports whether a whole document meets all conditions. It allocates only for rare values, such as a text with
-// an escape sequence, and for a lookup by a citext or by a numeric without a scale.
+// an escape sequence, for keys, and for a lookup by a citext or by a numeric without a scale.
 func (f *Filter) Matches(document []byte) bool {
 	if f == nil {
 		return true

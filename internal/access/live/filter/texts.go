@@ -3,6 +3,8 @@ package filter
 import (
 	"bytes"
 	"fmt"
+	"slices"
+	"strings"
 	"unicode/utf16"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -32,6 +34,12 @@ func textTest(of *field, engine Engine, c query.Filter) (test, error) {
 		return func(value []byte) bool { return bytes.HasPrefix(value, bounds[0]) && indexed(value) }, nil
 	}
 	return ordered(c.Op, bounds, func(value []byte) ([]byte, bool) { return value, indexed(value) }, bytes.Compare), nil
+}
+
+// keyTest compares the keys of values. Every engine has them for all values.
+func keyTest(c query.PlannedFilter) test {
+	key := func(value []byte) (string, bool) { return string(c.Keys.AppendKey(nil, value)), true }
+	return ordered(c.Op, slices.Clone(c.Values), key, strings.Compare)
 }
 
 // fits reports whether a text has at most lengthMax code units in UTF-16.

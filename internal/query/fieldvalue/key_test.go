@@ -1,0 +1,50 @@
+package fieldvalue
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+var english = row.Type{Name: "text", Class: row.String, Collation: row.Collation{Locale: "en_US.UTF-8"}}
+
+// Sinks store keys. If this test fails, raise keyFormat.
+func TestStoredKeys(t *testing.T) {
+	for _, test := range []struct {
+		typ        row.Type
+		text, want string
+	}{
+		{english, "Äb", "~4TwL0F-0--3--H---JR--H---F-01-71--2zzk22W57---"},
+		{row.Type{Name: "public.citext", Class: row.String}, "Ab", "~NL7--EiD7EkiI2wZY522axOHww3"},
+		{row.Type{Name: "interval", Class: row.Interval}, "24:00:00", "~V---------5----------EdaMOMHbcDwYRTjlOXwIIB"},
+	} {
+		if got := (&Spec{Type: test.typ}).Comparer().Key(test.text); got != test.want {
+			t.Errorf("%s has the key %s, want %s", test.text, got, test.want)
+		}
+	}
+}
+
+func TestLongTextsHaveShortDistinctKeys(t *testing.T) {
+	c := (&Spec{Type: english}).Comparer()
+	for _, letter := range []string{"a", "ﷺ", "\u200b", "\xff"} {
+		long := strings.Repeat(letter, 10_000)
+		a, b := c.Key(long+"a"), c.Key(long+"b")
+		if a == b || len(a) > KeyBytesMax || c.Key("B"+long) <= c.Key("a"+long) {
+			t.Errorf("%q: the keys are %s and %s", letter, a, b)
+		}
+	}
+}
+
+func BenchmarkKey(b *testing.B) {
+	c := (&Spec{Type: english}).Comparer()
+	for name, text := range map[string]string{"name": "Brightly desk lamp", "long": strings.Repeat("A lamp for desks. ", 100)} {
+		b.Run(name, func(b *testing.B) {
+			var key []byte
+			for value := []byte(text); b.Loop(); {
+				key = c.AppendKey(key[:0], value)
+			}
+			b.ReportMetric(float64(len(key)), "bytes")
+		})
+	}
+}

@@ -1,0 +1,60 @@
+package search_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/access/live/filter"
+	"github.com/lanternist/lanternist/internal/testing/comparedtest"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/search"
+	"github.com/lanternist/lanternist/projectors/storetest"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+// comparedIn opens stores for the suite of comparisons as in SQL.
+func comparedIn(open func(*testing.T, *views.View) *search.Store) comparedtest.Sink {
+	return comparedtest.Sink{Engine: filter.Elasticsearch, Open: engineOf(open), Redefined: func(e storetest.Engine, view *views.View) storetest.Engine {
+		s := e.Store.(*search.Store).Redefined(view)
+		return storetest.Engine{Store: s, Searcher: s}
+	}}
+}
+
+func TestComparesAsSQL(t *testing.T) { comparedtest.Run(t, comparedIn(open)) }
+
+func TestKeysOfNestedListBesideTerms(t *testing.T) {
+	view := storetest.Compile(t, `
+view: users
+from: users
+values: sql
+fields: {mail: , friends: {many: users, on: {id: id}, fields: {id: , mail: }}}
+search: {mappings: {friends: {type: nested}}}
+text: {fields: [mail]}`, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "users", Key: []int{0}, Identity: 'd', Columns: []row.Column{
+		storetest.Column("id", "integer", row.Int), storetest.Column("mail", "public.citext", row.String),
+	}})
+	s := open(t, view)
+	g, err := s.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const body = `{"mail":"Zoe","friends":[{"id":1,"mail":"Ann"}]}`
+	failures, err := g.Write(t.Context(), 5, []views.Document{{ID: "1", Body: []byte(body)}, {ID: "2", Body: []byte(`{}`)}})
+	if err = errors.Join(err, s.Promote(t.Context(), 1)); err != nil || len(failures) > 0 {
+		t.Fatal(err, failures)
+	}
+	for text, want := range map[string]string{"friends.mail:ANN": body, "-friends.mail:ANN": "{}", "friends.mail:ANN friends.id:1": "cannot compare"} {
+		filters, err := search.ParseFilters(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := s.Search(t.Context(), search.Query{Filters: filters})
+		if errors.Is(err, search.ErrBadQuery) && strings.Contains(err.Error(), want) {
+			continue
+		}
+		if err != nil || len(result.Hits) != 1 || string(result.Hits[0].Source) != want {
+			t.Errorf("%s: %+v, %v; want %s", text, result, err, want)
+		}
+	}
+}

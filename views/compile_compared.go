@@ -1,0 +1,86 @@
+package views
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/query/fieldvalue"
+	"github.com/lanternist/lanternist/row"
+)
+
+var (
+	// textualClasses are the classes whose values the engines compare as texts.
+	textualClasses = []row.Class{row.String, row.Enum, row.UUID, row.Time, row.Interval, row.Network, row.Range, row.Composite, row.Other}
+	// The search types in which a value stays a text.
+	keywordTypes  = []string{"", "string", "keyword", "wildcard"}
+	fullTextTypes = []string{"text", "match_only_text", "search_as_you_type"}
+)
+
+// comparedFields sets Field.SQL in a searched view with "values: sql". In any other searched view, it warns of the fields
+// that filters and sorts compare in another way than Postgres.
+func (c *compiler) comparedFields() {
+	if !c.def.searched() {
+		return
+	}
+	var unlike []string
+	eachLeaf(c.made.fields, func(f *Field) {
+		spec := c.made.specOf(f)
+		if spec == nil {
+			return
+		}
+		comparer := spec.Comparer()
+		if !c.def.sqlValues {
+			if comparer.HasKeys() || comparer.IsEnum() && !slices.IsSorted(comparer.Labels()) {
+				unlike = append(unlike, f.Path)
+			}
+			return
+		}
+		if f.SQL = spec; comparer.HasKeys() {
+			c.dependsOn("keys " + comparer.Rules())
+		}
+	})
+	if len(unlike) > 0 {
+		c.unlikeSQL(cmp.Or(lineOf(c.def.fields, unlike[0]), c.def.Line), "filters and sorts compare the bytes of %s", strings.Join(unlike, ", "))
+	}
+}
+
+// eachLeaf calls visit with each field that has no fields of its own.
+func eachLeaf(fields []Field, visit func(*Field)) {
+	for i := range fields {
+		if f := &fields[i]; len(f.Children) == 0 {
+			visit(f)
+		} else {
+			eachLeaf(f.Children, visit)
+		}
+	}
+}
+
+// specOf describes a field for searches that compare as Postgres does. It returns nil if the values are no texts, or if
+// the view chooses another comparison by a type or a normalizer.
+func (v *View) specOf(f *Field) *fieldvalue.Spec {
+	t, as := f.Type.Element(), f.As
+	var own map[string]any
+	if v.search != nil {
+		own = v.search.Mappings
+	}
+	keyword := false // the mapping of a text has a keyword beside it
+	for _, mapping := range mappingsAt(own, f.Path) {
+		beside, _ := mapping["fields"].(map[string]any)
+		exact, _ := beside["keyword"].(map[string]any)
+		if mapping["normalizer"] != nil || exact["normalizer"] != nil || mapping["enabled"] == false {
+			return nil
+		}
+		typ, _ := mapping["type"].(string)
+		// A mapping with the type that the field has anyway is merged into the derived one.
+		keyword = keyword || exact != nil || typ == "text" && (f.As == "string" || f.As == "" && t.Class == row.String)
+		as = cmp.Or(typ, as)
+	}
+	fullText := slices.Contains(fullTextTypes, as)
+	if !slices.Contains(textualClasses, t.Class) || !fullText && !slices.Contains(keywordTypes, as) {
+		return nil
+	}
+	// The rest of a type, such as its OID, can change without an effect on searches.
+	compared := row.Type{Name: t.BaseName(), Class: t.Class, Labels: t.Labels, Collation: t.Collation}
+	return &fieldvalue.Spec{Path: f.Path, Type: compared, NoKeys: fullText && !keyword}
+}

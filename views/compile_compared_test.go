@@ -1,0 +1,46 @@
+package views_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+func TestSearchesAndRulesUnlikeSQL(t *testing.T) {
+	table := &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "public", Name: "users", Key: []int{0}, Identity: 'd', Columns: []row.Column{
+		{Name: "id", Type: row.Type{Name: "integer", Class: row.Int}},
+		{Name: "plain", Type: row.Type{Name: "text", Class: row.String}},
+		{Name: "name", Type: row.Type{Name: "text", Class: row.String, Collation: row.Collation{Locale: "en_US.UTF-8"}}},
+		{Name: "mail", Type: row.Type{Name: "public.email", Base: "public.citext", Class: row.String}},
+		{Name: "odd", Type: row.Type{Name: "text", Class: row.String, Collation: row.Collation{Locale: "und", ICU: true, Nondeterministic: true, Tailored: true}}},
+	}}
+	rule := func(field string) string {
+		return "\naccess: [{rule: r, rows: {" + field + ": user.sub}, fields: all}]"
+	}
+	for text, want := range map[string]string{
+		"fields: [id, plain, name, mail]\nsearch: {}":                 "filters and sorts compare the bytes of name, mail;",
+		"fields: [id, plain]\nsearch: {}":                             "",
+		"fields: [name, mail]\ncache: {}":                             "",
+		"fields: [name, mail]\nsearch: {}\nvalues: sql":               "",
+		"fields: [name]\nsearch: {mappings: {name: {normalizer: a}}}": "",
+		"fields: [mail]\ncache: {}" + rule("mail"):                    `field "mail" must have the same bytes as the claim`,
+		"fields: [name]\ncache: {}" + rule("name"):                    "",
+		"fields: [odd]\ncache: {}\nvalues: sql" + rule("odd"):         `field "odd" cannot be compared as in SQL`,
+	} {
+		defs, err := views.Parse("users.yaml", []byte("view: users\nfrom: users\n"+text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := ""
+		if compiled, err := views.Compile(defs, []*row.Schema{table}); err != nil {
+			got = err.Error()
+		} else if warnings := compiled[0].Warnings(); len(warnings) > 0 {
+			got = warnings.Error()
+		}
+		if !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s\n got %s\nwant %s", text, got, want)
+		}
+	}
+}
