@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -46,7 +48,7 @@ func (p *Process) CheckEvents(tables []*row.Schema) (all []diag.Problem) {
 			continue
 		}
 		for _, e := range p.readersOf(typ) {
-			if problems := p.checkData(e, of); problems != nil && !reported[e] {
+			if problems := append(p.checkData(e, of), p.checkKeyType(e, of)...); problems != nil && !reported[e] {
 				all, reported[e] = append(all, problems...), true
 			}
 		}
@@ -105,6 +107,27 @@ func (p *Process) checkData(e *Expression, of *tableEvent) (all []diag.Problem) 
 		}
 	}
 	return all
+}
+
+// checkKeyType reports a key that is a column whose equal values can have different texts. Equal numbers are one key.
+func (p *Process) checkKeyType(e *Expression, of *tableEvent) []diag.Problem {
+	if e != cmp.Or(p.Keys[of.typ], p.Keys[""]) || e.Root != "data" || len(e.Path) != 2 || e.Path[0] != "after" && e.Path[0] != "before" {
+		return nil
+	}
+	at := of.table.Column(e.Path[1])
+	if at < 0 {
+		return nil // checkData reports it
+	}
+	t := &of.table.Columns[at].Type
+	if t.Class == row.Numeric || t.Class == row.Float || sqlvalue.HasOneText(t) {
+		return nil
+	}
+	fix := "use a column of another type"
+	if t.Class == row.String && !sqlvalue.IsPadded(t) {
+		fix = "to ignore case, write lower(" + e.Text + ")"
+	}
+	return []diag.Problem{p.Problemf(e.Line, "%s: equal values of %s (%s) can look different, and then name different instances; %s",
+		e.What, e.Path[1], t.Name, fix)}
 }
 
 // checkFilled reports the first use of each column that neither the starting row nor the definition fills.

@@ -23,12 +23,17 @@ steps:
 `
 
 func TestCheckEvents(t *testing.T) {
-	tables := []*row.Schema{{Namespace: "public", Name: "orders", Columns: []row.Column{{Name: "id"}, {Name: "total"}, {Name: "gift"}}}}
+	tables := []*row.Schema{{Namespace: "public", Name: "orders", Columns: []row.Column{
+		{Name: "id", Type: row.Type{Name: "numeric", Class: row.Numeric}}, {Name: "total"}, {Name: "gift"},
+		{Name: "email", Type: row.Type{Name: "public.citext", Class: row.String}},
+	}}}
 	for _, c := range []struct{ from, to, want string }{
 		{"", "", ""},
 		{"data.after.id", "data.id", `p.yaml:3: key: the data of orders.created has no "id"; write data.after.id`},
 		{"data.after.id", `"has(data.id) ? data.id : data.after.id"`, ""},
 		{"data.after.id", "data.after.idd", `p.yaml:3: key: public.orders has no column "idd" (did you mean "id"?)`},
+		{"data.after.id", "data.after.email", "p.yaml:3: key: equal values of email (public.citext) can look different"},
+		{"data.after.id", "lower(data.after.email)", ""},
 		{"orders.created", "orders.deleted", "p.yaml:3: key: data.after is null in orders.deleted; write data.before.id"},
 		{"data.before.total", "data.before.totl", `p.yaml:6: on.orders.updated.when: public.orders has no column "totl"`},
 		{"gift", "gif", `p.yaml:8: charge uses state.gif, which is always null: public.orders has no column "gif" (did you mean "gift"?)`},
