@@ -41,6 +41,7 @@ var (
 		"span":    {"interval", row.Type{Name: "interval", Class: row.Interval}, []string{"7 days", "10 days", "168 hours", "1 month", "-1 hour"}},
 		"clock":   {"time", row.Type{Name: "time without time zone", Class: row.Time}, []string{"17:00", "9:30", "17:00:00.5"}},
 		"uuid":    {"uuid", row.Type{Name: "uuid", Class: row.UUID}, []string{"A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "b0eebc999c0b4ef8bb6d6bb9bd380a11"}},
+		"cidr":    {"cidr", row.Type{Name: "cidr", Class: row.Network}, []string{"10.0.0.9/32", "10.0.0.10", "9.0.0.0/8", "::1"}},
 		"inet":    {"inet", row.Type{Name: "inet", Class: row.Network}, []string{"10.0.0.9/32", "10.0.0.10", "9.0.0.0/8", "::1"}},
 		"periods": {"", row.Type{Name: "numrange", Class: row.Range}, nil},
 		"real":    {"real", row.Type{Name: "real", Class: row.Float}, floats},

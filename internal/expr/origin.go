@@ -27,6 +27,7 @@ type Origin struct {
 	literals []string          // texts that take the type of what they are compared with
 	members  map[string]Origin // of a map that the expression has made
 	depth    int               // of lists around the values
+	whole    bool              // it is a column of JSON, and not one of its members
 }
 
 // Types of values that no column has.
@@ -44,7 +45,7 @@ func OriginOf(t *row.Type) Origin {
 	case row.Float, row.Numeric:
 		return Origin{numbers: []*row.Type{t}}
 	case row.JSON, row.HStore:
-		return Origin{texts: []*row.Type{anyText}}
+		return Origin{texts: []*row.Type{anyText}, whole: true}
 	case row.String, row.UUID, row.Time, row.Interval, row.Enum, row.Range, row.Composite, row.Network, row.Other:
 		return Origin{texts: []*row.Type{t}}
 	}
@@ -58,7 +59,7 @@ func (o Origin) List() Origin {
 }
 
 func (o Origin) element() Origin {
-	o.depth = max(o.depth-1, 0)
+	o.depth, o.whole = max(o.depth-1, 0), false
 	return o
 }
 

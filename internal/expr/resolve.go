@@ -42,7 +42,7 @@ func (t *tracer) compare(e ast.Expr, operands []ast.Expr, origins []Origin, p pu
 		if m.literals, err = readLiterals(typ, all.literals); err == nil && p == forOrder {
 			err = t.chooseOrder(e, m, typ, all.Collations())
 		} else if err == nil {
-			err = t.chooseEquality(m, typ)
+			err = t.chooseEquality(m, typ, all)
 		}
 	}
 	switch {
@@ -175,11 +175,15 @@ func readLiterals(t *row.Type, literals []string) (map[string]string, error) {
 	return texts, nil
 }
 
-func (t *tracer) chooseEquality(m *comparer, typ *row.Type) (err error) {
+func (t *tracer) chooseEquality(m *comparer, typ *row.Type, all Origin) (err error) {
 	if m.breaksTies {
 		return nil
 	}
-	if m.equality, err = sqlvalue.EqualityOf(typ); m.equality != sqlvalue.Same {
+	m.equality, err = sqlvalue.EqualityOf(typ)
+	if slices.ContainsFunc(all.texts, func(t *row.Type) bool { return t.BaseName() == "cidr" }) {
+		m.equality = sqlvalue.Address
+	}
+	if m.equality != sqlvalue.Same {
 		t.depend(strings.TrimSpace(fmt.Sprintf("expressions compare by %s %s", m.equality, m.equality.Rules())))
 	}
 	return err

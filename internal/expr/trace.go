@@ -125,7 +125,11 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 		}
 		return Origin{}
 	case operators.Less, operators.LessEquals, operators.Greater, operators.GreaterEquals:
-		t.compare(e, operands, origins, forOrder)
+		if first.depth > 0 || last.depth > 0 || first.whole && last.whole {
+			t.Impossible = append(t.Impossible, problemAt(t.checked, e, "arrays and whole JSON values have no order here; compare their elements or members"))
+		} else {
+			t.compare(e, operands, origins, forOrder)
+		}
 		return Origin{}
 	case "distinct":
 		t.compare(e, operands, origins, forEquality)

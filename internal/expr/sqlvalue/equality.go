@@ -22,6 +22,7 @@ const (
 	Trimmed   Equality = "trim"     // character(n): blanks at the end do not count
 	Number    Equality = "number"   // zeros at the end of a fraction do not count
 	Unsigned0 Equality = "zero"     // floats: -0 is 0
+	Address   Equality = "address"  // a cidr beside an inet: the length of a single address does not count
 	Justified Equality = "interval" // a month has 30 days, and a day 24 hours
 )
 
@@ -104,6 +105,11 @@ func (e Equality) Append(dst, text []byte) []byte {
 			return append(dst, text...)
 		}
 		return appendShortNumeric(dst, text)
+	case Address:
+		if inet, ok := readInet(string(text)); ok {
+			return append(dst, inet...)
+		}
+		return append(dst, text...)
 	case Justified:
 		return appendJustified(dst, text)
 	}
