@@ -44,3 +44,25 @@ func TestSearchesAndRulesUnlikeSQL(t *testing.T) {
 		}
 	}
 }
+
+func TestRuleNeedsOneEqualityInAllBranches(t *testing.T) {
+	var tables []*row.Schema
+	for i, collation := range []row.Collation{{Locale: "und-u-ks-level2", ICU: true, Nondeterministic: true}, {}} {
+		tables = append(tables, &row.Schema{ID: uint32(i + 1), OID: uint32(i + 100), Namespace: "public", Name: "ab"[i : i+1], Key: []int{0}, Identity: 'd', Columns: []row.Column{
+			{Name: "id", Type: row.Type{Name: "integer", Class: row.Int}},
+			{Name: "owner", Type: row.Type{Name: "text", Class: row.String, Collation: collation}},
+		}})
+	}
+	defs, err := views.Parse("all.yaml", []byte(`
+view: all
+values: sql
+union: {a: {from: a, fields: [owner]}, b: {from: b, fields: [owner]}}
+cache: {}
+access: [{rule: r, rows: {owner: user.sub}, fields: all}]`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := views.Compile(defs, tables); err == nil || !strings.Contains(err.Error(), "is compared in another way in branch b") {
+		t.Errorf("got %v", err)
+	}
+}
