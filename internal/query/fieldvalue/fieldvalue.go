@@ -37,11 +37,7 @@ type Comparer struct {
 func (s *Spec) Comparer() *Comparer {
 	c := &Comparer{spec: s}
 	c.order, c.unordered = sqlvalue.OrderOf(&s.Type)
-	var err error
-	// Ranges, composites and types of extensions are found by their text.
-	if c.equality, err = sqlvalue.EqualityOf(&s.Type); s.Type.Collation.Nondeterministic {
-		c.unequal = err
-	}
+	c.equality, c.unequal = sqlvalue.EqualityOf(&s.Type)
 	return c
 }
 
@@ -91,10 +87,13 @@ func (c *Comparer) CheckOrder() error {
 
 // CheckEquality returns the reason why equal values cannot be found, or nil.
 func (c *Comparer) CheckEquality() error {
-	if c.spec.NoKeys && c.EqualsByKey() {
+	switch {
+	case c.unequal != nil:
+		return fmt.Errorf("%w; to compare their texts, add a field with cel and string(…)", c.unequal)
+	case c.spec.NoKeys && c.EqualsByKey():
 		return errNoKeys
 	}
-	return c.unequal
+	return nil
 }
 
 // Parse returns a reader's value as documents have it. A type whose literals cannot be read takes any text.

@@ -105,7 +105,7 @@ func compile(t *testing.T, table *row.Schema) *views.View {
 
 // fill creates the table, and makes documents of its rows.
 func (s *suite) fill(t *testing.T) {
-	script := types + "; CREATE TABLE things (id integer, span int4range"
+	script := types + "; CREATE TABLE things (id integer, span numrange"
 	for _, c := range columns {
 		script += ", " + c.name + " " + c.declared
 	}
@@ -289,8 +289,9 @@ func (s *suite) rules(t *testing.T) {
 
 func (s *suite) refused(t *testing.T) {
 	for _, test := range [][3]string{
-		{"", "span", "cannot be sorted as in SQL: type int4range"},
-		{"span>a", "", "cannot be compared as in SQL: type int4range"},
+		{"", "span", "cannot be sorted as in SQL: type numrange"},
+		{"span>a", "", "cannot be compared as in SQL: type numrange"},
+		{"span:a", "", "can be equal and look different"},
 		{"", "words", "indexed for full text only"},
 		{"priority>hihg", "", `"hihg" is not a label`},
 		{"host:nowhere", "", "is not a value of type inet"},

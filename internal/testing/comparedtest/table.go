@@ -99,7 +99,7 @@ func (c *column) sorted(direction string) string {
 // schema describes the table, with the given row.Type.Labels in its enums.
 func schema(labels string) *row.Schema {
 	table := &row.Schema{ID: 1, Version: 1, OID: 105, Namespace: "public", Name: "things", Key: []int{0}, Identity: 'd', Columns: []row.Column{
-		{Name: "id", Type: row.Type{Name: "integer", Class: row.Int}}, {Name: "span", Type: row.Type{Name: "int4range", Class: row.Range}},
+		{Name: "id", Type: row.Type{Name: "integer", Class: row.Int}}, {Name: "span", Type: row.Type{Name: "numrange", Class: row.Range}},
 	}}
 	for _, c := range columns {
 		if c.typ.Class == row.Enum {
