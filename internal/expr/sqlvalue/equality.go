@@ -131,6 +131,12 @@ func (e Equality) Rules() string {
 	return ""
 }
 
+// LowersAsUnicode reports whether a database with this collation is known to map letters as AppendLower does. The locale C
+// maps only ASCII, and ICU and Turkish have special cases.
+func LowersAsUnicode(c row.Collation) bool {
+	return c.Locale != "" && !c.ICU && !strings.HasPrefix(c.Locale, "tr_") && !strings.HasPrefix(c.Locale, "az_")
+}
+
 // AppendLower maps each character to its lower case. Bytes that are not UTF-8 stay as they are.
 func AppendLower(dst, text []byte) []byte {
 	for len(text) > 0 {
