@@ -138,6 +138,9 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 	doc := got.docs[0]
 	if doc.Body == nil {
 		missing := problem(http.StatusNotFound, "view %s has no document %q", r.name(), in.ID).at(got.pos)
+		if r.view.Definition.NeedsExactIDs() {
+			missing.Detail += "; its ids are compared by their exact text, so an equal value in another spelling finds nothing"
+		}
 		missing.headers.Set("Lanternist-Read-From", got.from)
 		return nil, missing
 	}

@@ -117,6 +117,8 @@ func (c *compiler) equate(line int, child *object, a *term, parent *object, b *t
 	case by.inexact != nil && (!a.form.Lower || !b.form.Lower):
 		c.notAsSQL(line, "%s is joined to %s by the bytes of their texts, because %v; to ignore case, write lower() on both sides",
 			left, right, by.inexact)
+	case by.left.Lower && a.form.Step+b.form.Step > 0:
+		c.unlikeSQL(line, "%s is joined to %s in any letter case, but in SQL a prefix of a citext is text", left, right)
 	case sqlvalue.IsCaseless(&a.typ) != sqlvalue.IsCaseless(&b.typ):
 		c.warnf(line, "%s is joined to %s as text, as in SQL, so case matters; write lower() on both sides to ignore case, "+
 			"or text() of the citext to keep it", left, right)

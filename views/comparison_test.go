@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	celtypes "cel.dev/cel-go/common/types"
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/event"
@@ -342,6 +343,26 @@ func TestLookupOfATypeWithoutEquality(t *testing.T) {
 	}
 }
 
+func TestPrefixesOfCitextIgnoreCaseOnlyAsReleased(t *testing.T) {
+	const join = `from: people, fields: {j: {many: people, on: {k: "prefixes(v, 1)"}, value: v}}`
+	for setting, caseless := range map[string]bool{"": true, "values: sql, ": false} {
+		v, err := compileFor(t, people(testTypes["citext"], testTypes["citext"]), setting+join)
+		if err != nil {
+			t.Fatal(err)
+		}
+		warned := strings.Contains(fmt.Sprint(v.Warnings()), "a prefix of a citext is text")
+		if lower := v.root.joins[0].target.down.forms[0].Lower; lower != caseless || warned != caseless {
+			t.Errorf("%q: lower case is %t, warnings %v", setting, lower, v.Warnings())
+		}
+	}
+}
+
+func TestLookupOfComputedBytes(t *testing.T) {
+	if got, err := lookupCEL(celtypes.Bytes{0, 0xff}); err != nil || got != `\x00ff` {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestStoredID(t *testing.T) {
 	const uuid = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
 	for _, c := range []struct{ typ, id, ofRow, ofGroup string }{
@@ -357,11 +378,19 @@ func TestStoredID(t *testing.T) {
 		{"citext", "Ab", "Ab", "ab"},
 		{"text", "7.0 ", "7.0 ", "7.0 "},
 		{"bool", "true", "t", "t"},
-		{"interval", "24 hours", "24 hours", "1 day"},
+		{"interval", "24 hours", "24:00:00", "1 day"},
+		{"interval", "-1 years -2 mons +3 days", "-1 years -2 mons +3 days", ""},
+		{"cash", "-1234567.5", "-$1,234,567.50", "-$1,234,567.50"},
+		{"cash", "123", "$123.00", "$123.00"},
+		{"cash", "$1,000.00", "$1,000.00", "$1,000.00"},
 		{"timestamptz", "2026-01-31T12%3A00%3A00.50+02%3A00", "", "2026-01-31 10%3A00%3A00.5+00"},
 		{"int", "%N", "%N", "%N"},
 	} {
-		tables := people(testTypes[c.typ], testTypes[c.typ])
+		typ := testTypes[c.typ]
+		if c.typ == "cash" {
+			typ = row.Type{Name: "money", Class: row.Money, Mod: -1}
+		}
+		tables := people(typ, typ)
 		for _, view := range []struct{ text, prefix, want string }{
 			{"from: people, fields: [v]", "", c.ofRow},
 			{"union: {a: {from: people, fields: [v]}, b: {from: people, fields: [v]}}", "b:", c.ofRow},
@@ -370,6 +399,9 @@ func TestStoredID(t *testing.T) {
 			v, err := compileFor(t, tables, view.text)
 			if err != nil {
 				t.Fatal(err)
+			}
+			if exact := v.group == nil && slices.Contains([]string{"numeric", "citext", "interval"}, c.typ); v.NeedsExactIDs() != exact {
+				t.Errorf("%s, %s: NeedsExactIDs is not %t", view.text, c.typ, exact)
 			}
 			if got := v.StoredID(view.prefix + c.id); view.want != "" && got != view.prefix+view.want {
 				t.Errorf("%s, %s: id %q is %q, want %q", view.text, c.typ, c.id, got, view.want)

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -65,13 +66,16 @@ func (c *compiler) lookups(root *object, def *cacheDef) {
 	}
 }
 
-// checkLookupType reports a type whose equal values the lookup can miss, and notes an equality of texts that releases have
-// ignored.
+// checkLookupType reports a type whose equal values the lookup can miss, and notes where releases have stored other
+// values.
 func (c *compiler) checkLookupType(w word, part int, f *field) {
 	t, computed := &f.typ, f.kind == exprField && !f.keepsColumn()
 	if _, err := sqlvalue.EqualityOf(t); err != nil && !computed {
 		c.notAsSQL(w.line, "lookup %q finds only the same text, because %v; if that is enough, look up a field with cel: string(row.COLUMN)",
 			w.text, err)
+	}
+	if t.Class == row.Bytea && (f.kind == exprField || f.kind == mergeField) { // releases doubled the backslash
+		c.dependsOn("lookup of computed bytes")
 	}
 	if e := lookupEquality(t, c.def.sqlValues); t.Class == row.String && !isNarrow(t) && e != sqlvalue.Same {
 		c.dependsOn(fmt.Sprintf("lookup %d.%d: %s %s", len(c.made.lookups), part, e, e.Rules()))
@@ -217,7 +221,12 @@ func lookupCEL(v ref.Val) (string, error) {
 		return string(s), nil
 	}
 	text, err := appendCEL(nil, v)
-	return trimQuotes(string(text)), err
+	if err != nil || len(text) == 0 || text[0] != '"' {
+		return string(text), err
+	}
+	var unquoted string
+	err = json.Unmarshal(text, &unquoted)
+	return unquoted, err
 }
 
 // lookupText returns the text of a column's value in a lookup.

@@ -21,16 +21,29 @@ func (v *View) StoredID(id string) string {
 	return id
 }
 
+// NeedsExactIDs reports whether StoredID can miss the document of an equal key.
+func (v *View) NeedsExactIDs() bool {
+	tables := v.Roots()
+	if v.group != nil {
+		tables = []*row.Schema{v.group.schema}
+	}
+	for _, s := range tables {
+		for _, column := range s.Key {
+			t := &s.Columns[column].Type
+			if t.Class == row.Range || t.Class == row.Other || v.group == nil && !sqlvalue.HasOneText(t) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 func (t *tableRoots) stored(key []byte) []byte {
 	var stored []byte
 	for _, column := range t.schema.Key {
 		var text []byte
 		text, key, _ = row.CutPart(key)
-		if typ := &t.schema.Columns[column].Type; sqlvalue.HasOneText(typ) {
-			stored = row.AppendPart(stored, sqlvalue.Stored(typ, string(text)))
-		} else {
-			stored = row.AppendPart(stored, text)
-		}
+		stored = row.AppendPart(stored, sqlvalue.Stored(&t.schema.Columns[column].Type, string(text)))
 	}
 	return stored
 }

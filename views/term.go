@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/expr/keyform"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -58,6 +59,11 @@ func (c *compiler) term(o *object, w word) (term, bool) {
 	if err != nil {
 		c.failf(w.line, "%s of %s: %v", w.text, o.schema.QualifiedName(), err)
 		return term{}, false
+	}
+	if form.Step > 0 && sqlvalue.IsCaseless(&typ) && (c.def.sqlValues || typ.Base != "") { // left() gives text
+		collation := typ.Collation
+		typ = textType
+		typ.Collation = collation
 	}
 	if form = form.For(&o.schema.Columns[column].Type); form.Trim {
 		c.dependsOn("forms without padding")

@@ -28,6 +28,8 @@ func Stored(t *row.Type, literal string) string {
 		return storedNumber(t, literal)
 	case row.Timestamp, row.TimestampTZ:
 		return storedTimestamp(literal, t.Class == row.TimestampTZ)
+	case row.Money:
+		return storedMoney(literal)
 	case row.Bytea:
 		return strings.ToLower(literal)
 	case row.Bool:
@@ -67,6 +69,22 @@ func storedNumber(t *row.Type, literal string) string {
 		return whole + "." + fraction + strings.Repeat("0", scale-len(fraction))
 	}
 	return text
+}
+
+// storedMoney reads a number, which documents have, and writes it as "-$1,234.50".
+func storedMoney(literal string) string {
+	cents := row.Type{Class: row.Numeric, Mod: modifierHeader + 2}
+	if _, ok := readNumeric(literal); !ok {
+		return literal
+	}
+	digits, negative := strings.CutPrefix(storedNumber(&cents, literal), "-")
+	for at := strings.IndexByte(digits, '.') - 3; at > 0; at -= 3 {
+		digits = digits[:at] + "," + digits[at:]
+	}
+	if negative {
+		return "-$" + digits
+	}
+	return "$" + digits
 }
 
 // storedTimestamp reads the form of RFC 3339, which documents have, and that of Postgres.
