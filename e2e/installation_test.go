@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
@@ -140,11 +141,17 @@ func (in *installation) write(name string, text []byte) {
 // run runs a command of the binary. It returns its exit code and output.
 func (in *installation) run(args ...string) (code int, stdout, stderr string) {
 	in.t.Helper()
+	return in.runWithin(readyWithin+reachWithin, args...) // some wait for a view to be built
+}
+
+// runWithin is run with another time limit.
+func (in *installation) runWithin(limit time.Duration, args ...string) (code int, stdout, stderr string) {
+	in.t.Helper()
 	path, err := binaryPath()
 	if err != nil {
 		in.t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(in.t.Context(), readyWithin+reachWithin) // some wait for a view to be built
+	ctx, cancel := context.WithTimeout(in.t.Context(), limit)
 	defer cancel()
 	var out, errs strings.Builder
 	cmd := exec.CommandContext(ctx, path, append(args, "--config", in.file)...)

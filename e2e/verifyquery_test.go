@@ -25,6 +25,9 @@ fields:
   depot: {one: depots, on: {id: depot_id}, fields: [name]}
 postgres:
 `
+	// weightView shows the key 1.5 where weightQuery has 1.50.
+	weightView  = "view: weight\nfrom: samples\ngroup_by: [weight]\nfields: [weight]\npostgres:\n"
+	weightQuery = "SELECT DISTINCT weight FROM samples"
 	parcelQuery = `SELECT p.id AS number, weight, (SELECT jsonb_build_object('name', name) FROM depots WHERE id = depot_id) AS depot FROM parcels p`
 	// parcelMistakes lacks parcel 2, has a parcel 0, and has another depot for parcel 1.
 	parcelMistakes = `SELECT number, weight, CASE number WHEN 1 THEN '{"name": "elsewhere"}' ELSE depot END AS depot
@@ -43,15 +46,24 @@ func TestVerifyQuery(t *testing.T) {
 		view, sinks = parcelView, 1
 	}
 	in := install(t, options{
-		tables: []string{"public.parcels", "public.depots"}, views: map[string][]byte{"parcel": []byte(view)},
-		more: "postgres: {url: \"${DATABASE_URL}\"}\n",
+		tables: []string{"public.parcels", "public.depots", "public.samples"},
+		views:  map[string][]byte{"parcel": []byte(view), "weight": []byte(weightView)},
+		more:   "postgres: {url: \"${DATABASE_URL}\"}\n",
 	})
 	in.database.Exec(`CREATE TABLE depots (id int PRIMARY KEY, name text); CREATE TABLE parcels (id int PRIMARY KEY, depot_id int, weight numeric)`,
+		`CREATE TABLE samples (id serial PRIMARY KEY, weight numeric); INSERT INTO samples (weight) VALUES (1.50), (1.500), (2), (NULL)`,
 		fmt.Sprintf(`INSERT INTO depots SELECT n, 'Depot ' || n FROM generate_series(0, %d / 10) n`, count),
 		fmt.Sprintf(`INSERT INTO parcels SELECT n, n / 10, n / 8.0 FROM generate_series(1, %d) n; ANALYZE`, count))
 	d := in.start()
-	d.ready()
+	limit := readyWithin + time.Duration(count)*time.Millisecond
+	devstack.Eventually(t, limit, func() error {
+		d.alive()
+		return in.get("/readyz", nil)
+	})
 
+	if code, result := in.verifyQuery(limit, "weight", weightQuery); code != 0 || result.Sinks[0].Compared != 3 {
+		t.Errorf("groups: exit code %d, %+v", code, result)
+	}
 	stop := writeParcels(t, in.database, randomSource(t), count)
 	for _, c := range []struct {
 		sql, want string
@@ -61,7 +73,7 @@ func TestVerifyQuery(t *testing.T) {
 		{parcelMistakes, `0 missing; 1 different depot.name "Depot 0" "elsewhere"; 2 extra`, 3},
 	} {
 		began := time.Now()
-		code, result := in.verifyQuery("parcel", c.sql)
+		code, result := in.verifyQuery(limit, "parcel", c.sql)
 		if code != c.code || len(result.Sinks) != sinks {
 			t.Errorf("exit code %d and %d sinks, want %d and %d", code, len(result.Sinks), c.code, sinks)
 		}
@@ -79,10 +91,10 @@ func TestVerifyQuery(t *testing.T) {
 }
 
 // verifyQuery runs the command with a query, and returns its result.
-func (in *installation) verifyQuery(view, sql string) (int, *verify.Result) {
+func (in *installation) verifyQuery(limit time.Duration, view, sql string) (int, *verify.Result) {
 	in.t.Helper()
 	in.write("query.sql", []byte(sql))
-	code, stdout, stderr := in.run("verify", view, "--query", filepath.Join(in.dir, "query.sql"), "--rate", "100000", "--json")
+	code, stdout, stderr := in.runWithin(limit, "verify", view, "--query", filepath.Join(in.dir, "query.sql"), "--rate", "100000", "--json")
 	var answer struct {
 		Result *verify.Result `json:"result"`
 	}

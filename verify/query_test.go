@@ -107,6 +107,11 @@ func TestQueryFindings(t *testing.T) {
 				map[string]string{"%N": `{"k":null}`, "%E": `{"k":""}`, "a%3Ab": `{"k":"a:b"}`}},
 			`SELECT unnest(ARRAY[NULL, '', 'a:b']) AS k`, "",
 		},
+		"groups of values that look different": {
+			fixed{Description{Fields: []string{"k"}, ID: views.IDFields{Names: []string{"k"}, Grouped: true, Spellings: []views.KeySpelling{{Lower: true}}}},
+				map[string]string{"%N": `{"k":null}`, "%E": `{"k":""}`, "ab": `{"k":"ab"}`}},
+			`SELECT unnest(ARRAY[NULL, '', 'Ab']) AS k`, "",
+		},
 		"a union": {
 			fixed{Description{Fields: []string{"a", "b"}, Union: true}, map[string]string{"x:1": `{"a":1}`, "x:2": `{"a":1}`}},
 			`SELECT 'x:' || id AS _id, 1 AS a, nullif(id, 1) AS b FROM t`, "x:2 different b",

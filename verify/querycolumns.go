@@ -19,7 +19,7 @@ type layout struct {
 	view    *Description
 	columns []row.Column
 	id      int      // the column idColumn, or -1
-	keys    []int    // without it, the columns of view.ID.Names
+	keys    []int    // the columns of view.ID.Names, or -1
 	members []member // in the order of the view's fields
 
 	withoutColumn, withoutField []string
@@ -68,6 +68,15 @@ func newLayout(view *Description, columns []row.Column) (*layout, error) {
 		return nil, fmt.Errorf("the query needs the key of the documents (%s), or a column _id with their ids", strings.Join(view.ID.Names, ", "))
 	}
 	return l, nil
+}
+
+// respell gives the keys of a group the texts that the view shows for them.
+func (l *layout) respell(values [][]byte) {
+	for i, spelling := range l.view.ID.Spellings {
+		if column := l.keys[i]; column >= 0 {
+			values[column] = spelling.Of(values[column])
+		}
+	}
 }
 
 // idOf returns the id of a row's document.

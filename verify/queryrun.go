@@ -156,6 +156,7 @@ func (r *queryRun) selectRows(ctx context.Context, rows *spool.Spool, wanted fun
 			return nil
 		},
 		Row: func(values [][]byte) error {
+			r.layout.respell(values)
 			id, err := r.layout.idOf(values)
 			if err != nil {
 				return r.query.mistake(0, "%v", err)

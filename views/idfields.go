@@ -3,6 +3,8 @@ package views
 import (
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/expr/keyform"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -12,6 +14,27 @@ type IDFields struct {
 	Names []string `json:"names,omitempty"`
 	// Grouped reports that the parts are the keys of a group, which may be null.
 	Grouped bool `json:"grouped,omitempty"`
+	// Spellings has, for each key of a group, how the group chooses one text for all equal values.
+	Spellings []KeySpelling `json:"spellings,omitempty"`
+}
+
+// KeySpelling has the steps that give the equal values of a key one text.
+type KeySpelling struct {
+	Trim  bool   `json:"trim,omitempty"`
+	Lower bool   `json:"lower,omitempty"`
+	Equal string `json:"equal,omitempty"`
+}
+
+// Of returns the text that a group shows for a value. SQL's GROUP BY shows any of the equal values. nil is null.
+func (s KeySpelling) Of(text []byte) []byte {
+	if text == nil || s == (KeySpelling{}) {
+		return text
+	}
+	shown, ok := keyform.Form{Trim: s.Trim, Lower: s.Lower, Equal: sqlvalue.Equality(s.Equal)}.Append([]byte{}, text)
+	if !ok {
+		return text
+	}
+	return shown
 }
 
 // IDFields returns the fields that show the id. A union has none, because its ids begin with a branch.
@@ -29,6 +52,10 @@ func (v *View) IDFields() IDFields {
 			return IDFields{}
 		}
 		found.Names = append(found.Names, o.fields[at].name)
+		if v.group != nil {
+			by := v.group.keys[column].by
+			found.Spellings = append(found.Spellings, KeySpelling{Trim: by.Trim, Lower: by.Lower, Equal: string(by.Equal)})
+		}
 	}
 	return found
 }

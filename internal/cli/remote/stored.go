@@ -37,9 +37,7 @@ func (c *Client) Stored(ctx context.Context, view string) (*Stored, error) {
 	if err := c.recognizeOnce(ctx); err != nil {
 		return nil, err
 	}
-	s := &Stored{client: *c, path: "/v1/views/" + url.PathEscape(view) + "/verify/"}
-	s.client.answered = true
-	return s, nil
+	return &Stored{client: *c, path: "/v1/views/" + url.PathEscape(view) + "/verify/"}, nil
 }
 
 // Describe implements verify.Stored.
