@@ -82,5 +82,8 @@ func (v *View) specOf(f *Field) *fieldvalue.Spec {
 	}
 	// The rest of a type, such as its OID, can change without an effect on searches.
 	compared := row.Type{Name: t.BaseName(), Class: t.Class, Labels: t.Labels, Collation: t.Collation}
+	if f.isDuration { // its text is a literal of an interval
+		compared = row.Type{Name: intervalType.Name, Class: row.Interval}
+	}
 	return &fieldvalue.Spec{Path: f.Path, Type: compared, NoKeys: fullText && !keyword}
 }

@@ -1,6 +1,8 @@
 package views
 
 import (
+	"cel.dev/cel-go/common/types"
+
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -66,7 +68,7 @@ func (o *object) describe(path string) []Field {
 		case aggregateField:
 			d.Many = f.isList()
 		case exprField:
-			d.Many = f.program.many
+			d.Many, d.isDuration = f.program.many, f.program.celType.Kind() == types.DurationKind
 		case mergeField:
 			d.Many = f.merge.many()
 			if f.merge.result == wholeRow {

@@ -104,6 +104,8 @@ type Field struct {
 
 	// SQL is set in a searched view with "values: sql", for a field whose values the engines would compare as texts.
 	SQL *fieldvalue.Spec
+
+	isDuration bool // the text is a computed duration, such as "90s"
 }
 
 // SearchOptions is a view's search section. The maps are as in the definition, ready for encoding/json.
