@@ -165,6 +165,8 @@ func TestRowsSwapTheirKeys(t *testing.T) {
 	move := func(from, to, customer string) *event.Event {
 		return change(event.Update, s, 20, rowOf(from, customer, "x"), rowOf(to, customer, "x"))
 	}
+	relabeled := r.define(1, "orders", "id", "customer", "note") // as after a new label of an enum
+	relabeled.Identity = 'f'
 	remove := func(id, customer string) *event.Event {
 		return change(event.Delete, s, 20, rowOf(id, customer, "x"), nil)
 	}
@@ -174,6 +176,9 @@ func TestRowsSwapTheirKeys(t *testing.T) {
 		want    []string
 	}{
 		{"two", []*event.Event{move("1", "2", "7"), move("2", "1", "8")}, []string{`"1": ["1" "8" "x"]`, `"2": ["2" "7" "x"]`, `"3": ["3" "9" "x"]`}},
+		{"with two definitions", []*event.Event{
+			move("1", "2", "7"), change(event.Update, relabeled, 20, rowOf("2", "8", "x"), rowOf("1", "8", "x")),
+		}, []string{`"1": ["1" "8" "x"]`, `"2": ["2" "7" "x"]`, `"3": ["3" "9" "x"]`}},
 		{"three", []*event.Event{move("1", "2", "7"), move("2", "3", "8"), move("3", "1", "9")}, []string{`"1": ["1" "9" "x"]`, `"2": ["2" "7" "x"]`, `"3": ["3" "8" "x"]`}},
 		{"there and back", []*event.Event{move("1", "2", "7"), move("2", "1", "7")}, []string{`"1": ["1" "7" "x"]`, `"2": ["2" "8" "x"]`, `"3": ["3" "9" "x"]`}},
 		{"all at one key", []*event.Event{move("1", "3", "7"), move("2", "3", "8"), remove("3", "9"), move("3", "1", "7")}, []string{`"1": ["1" "7" "x"]`, `"3": ["3" "8" "x"]`}},

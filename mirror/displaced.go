@@ -49,7 +49,7 @@ func (s *stage) displace(p *plan, k []byte, old stored) error {
 func (s *stage) takeDisplaced(k []byte, ev *event.Event) (stored, bool) {
 	rows := s.displaced[string(k)]
 	for i, r := range rows {
-		if r.plan.schema.ID == ev.Schema.ID && bytes.Equal(r.row, ev.Before) {
+		if bytes.Equal(r.row, ev.Before) && newMapping(r.plan.schema, ev.Schema) == nil {
 			s.setDisplaced(k, append(rows[:i:i], rows[i+1:]...))
 			return r.stored, true
 		}
@@ -120,9 +120,13 @@ func (s *stage) takeKey(p *plan, k []byte, old stored, found bool, rec stored, l
 
 // leaveKey removes the row before from key k, for a transaction that commits at lsn. old is the row under k, if found.
 func (s *stage) leaveKey(p *plan, k []byte, before row.Row, old stored, found bool, lsn pglogrepl.LSN) error {
-	switch {
-	case !tracksKeys(p.schema), !found, old.lsn < lsn,
-		old.schema != p.schema.ID: // Postgres refuses to change a table in which two rows have the same key
+	if !tracksKeys(p.schema) || !found || old.lsn < lsn {
+		return s.removeWithTombstone(k, old, found, lsn)
+	}
+	switch mp, err := s.t.mapping(old.schema, p.schema); { // a new label changes the definition, but not its columns
+	case err != nil:
+		return err
+	case mp != nil: // Postgres refuses to change the columns of a table in which two rows have the same key
 		return s.removeWithTombstone(k, old, found, lsn)
 	case !bytes.Equal(old.row, before): // old has taken the key from the row, which is not loaded yet
 		return s.setTombstone(k, lsn)
