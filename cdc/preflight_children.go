@@ -3,6 +3,7 @@ package cdc
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -25,16 +26,26 @@ func (p *preflight) unloggedPartitions(ctx context.Context) error {
 	return nil
 }
 
-// inheritingTables warns of the tables for which SELECT also returns rows of other tables that are not captured.
+// inheritingTables warns of the tables for which SELECT also returns rows of other tables that are not captured. It
+// lists the captured ones in the report.
 func (p *preflight) inheritingTables(ctx context.Context) error {
 	rows, err := p.conn.Query(ctx, `
-		SELECT inhparent::regclass::text, min(inhrelid::regclass::text) FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid
-		 WHERE inhparent = ANY($1::oid[]) AND inhrelid <> ALL($1) AND NOT c.relispartition GROUP BY 1 ORDER BY 1`, oidsOf(p.found))
+		SELECT inhparent, inhparent::regclass::text, min(inhrelid::regclass::text) FILTER (WHERE inhrelid <> ALL($1)),
+		       array_agg(inhrelid) FILTER (WHERE inhrelid = ANY($1))
+		  FROM pg_inherits JOIN pg_class c ON c.oid = inhrelid
+		 WHERE inhparent = ANY($1::oid[]) AND NOT c.relispartition GROUP BY 1 ORDER BY 2`, oidsOf(p.found))
 	if err == nil {
-		var parent, child string
-		_, err = pgx.ForEachRow(rows, []any{&parent, &child}, func() error {
-			p.warn("table-inherited", fmt.Sprintf("views and events of %s lack the rows of the tables that inherit from it, such as %s", parent, child),
-				"-- add these tables to source.tables and combine them with a union, or use partitions")
+		var oid uint32
+		var parent string
+		var uncaptured *string
+		var captured []uint32
+		p.Children = map[uint32][]uint32{}
+		_, err = pgx.ForEachRow(rows, []any{&oid, &parent, &uncaptured, &captured}, func() error {
+			p.Children[oid] = slices.Clone(captured)
+			if uncaptured != nil {
+				p.warn("table-inherited", fmt.Sprintf("views and events of %s lack the rows of the tables that inherit from it, such as %s", parent, *uncaptured),
+					"-- add these tables to source.tables and combine them with a union, or use partitions")
+			}
 			return nil
 		})
 	}

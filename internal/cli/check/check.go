@@ -85,6 +85,7 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 			problems = append(problems, checkIndexed(cfg, compiled)...)
 			problems = append(problems, viewWarnings(compiled)...)
 			problems = append(problems, viewDifferences(compiled, usable)...)
+			problems = append(problems, inheritanceWarnings(compiled, source.report)...)
 			notes = append(notes, scanNotes(compiled)...)
 			problems = append(problems, checkSearch(ctx, cfg, compiled)...)
 			problems = append(problems, checkVectors(ctx, cfg, compiled)...)

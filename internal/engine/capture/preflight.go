@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -115,10 +116,10 @@ func (s *Source) lookAtIdleSource(ctx context.Context, facts *identity.Facts) er
 }
 
 // logWarnings logs the tables that are left out, those that applications could not write to if they were published,
-// and a missing standby for which the start may wait.
+// those with inheriting tables that are not captured, and a missing standby for which the start may wait.
 func (s *Source) logWarnings(report *cdc.Report) {
 	for _, p := range report.Problems {
-		if p.Code == "tables-omitted" || p.Code == "publication-writes" || p.Code == "standby-missing" {
+		if slices.Contains([]string{"tables-omitted", "publication-writes", "table-inherited", "standby-missing"}, p.Code) {
 			s.log.Warn(p.What, "fix", p.Fix)
 		}
 	}
