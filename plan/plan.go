@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/views"
 )
 
 // Action is what is done to a part of the deployment.
@@ -216,6 +218,8 @@ func (p *Plan) view(name string, deployed, wanted *Deployment) ViewChange {
 			c.note(differences)
 		case !slices.Equal(now.Tables, next.Tables):
 			c.Sinks = append(c.Sinks, SinkChange{Projector: next.Name, Sink: next.Sink, Action: Rebuild, Reason: "the view was built from another table with the same name"})
+		case !views.SameRules(now.Binding, next.Binding):
+			c.Sinks = append(c.Sinks, SinkChange{Projector: next.Name, Sink: next.Sink, Action: Rebuild, Reason: "the view compares values by other rules than it was built with"})
 		case now.Binding != "" && now.Binding != next.Binding:
 			c.Sinks = append(c.Sinks, SinkChange{Projector: next.Name, Sink: next.Sink, Action: Rebuild, Reason: "the view was built from another column with the same name"})
 		}

@@ -61,14 +61,12 @@ func define(d Definition) *definition {
 }
 
 // is reports whether both make the same documents of the same tables and columns.
-func (d *definition) is(other *definition) bool {
-	return d.hash == other.hash && d.binding == other.binding
-}
+func (d *definition) is(other *definition) bool { return d.View.Same(other.View) }
 
 // built reports whether the generation's documents are those that the definition makes. If the generation has no
-// binding, only the hash is compared.
+// binding, only the hash is compared. Such a generation is older than all rules of comparison that a binding can have.
 func (d *definition) built(info Info) bool {
-	return d.hash == info.Hash && (info.Binding == "" || info.Binding == d.binding)
+	return d.hash == info.Hash && (info.Binding == "" && views.SameRules("", d.binding) || info.Binding == d.binding)
 }
 
 // compiled caches the definitions of generations, because Status asks for them repeatedly. It is safe for concurrent
@@ -115,7 +113,9 @@ func (c *compiled) put(info Info, found compilation) {
 // keep caches a definition for the generations that it has built.
 func (c *compiled) keep(def *definition) {
 	c.put(Info{Hash: def.hash, Binding: def.binding}, compilation{def: def})
-	c.put(Info{Hash: def.hash}, compilation{def: def})
+	if unbound := (Info{Hash: def.hash}); def.built(unbound) {
+		c.put(unbound, compilation{def: def})
+	}
 }
 
 // keepOnly forgets the definitions that no generation has.
@@ -156,6 +156,8 @@ func (d *definitions) definitionOf(ctx context.Context, info Info) (*definition,
 var errReplacedTable = errors.New("a table or a column that it was built from has been replaced by another one of the same name, " +
 	"or the rules of Unicode or of a time zone that it uses have changed")
 
+var errOtherRules = errors.New("it compares values by other rules: a collation or the type of a column has changed, or Lanternist has")
+
 func (d *definitions) compile(ctx context.Context, info Info) (*definition, error) {
 	switch {
 	case info.Definition == "":
@@ -171,6 +173,8 @@ func (d *definitions) compile(ctx context.Context, info Info) (*definition, erro
 	switch {
 	case def.hash != info.Hash:
 		return nil, fmt.Errorf("the definition that built it means something else today: a table that it uses has changed, or Lanternist has")
+	case !views.SameRules(def.binding, info.Binding):
+		return nil, errOtherRules
 	case !def.built(info):
 		return nil, errReplacedTable
 	}
@@ -193,10 +197,13 @@ func (d *definitions) knownDefinition(info Info) compilation {
 func (d *definitions) serve(def *definition) {
 	d.firstHead.CompareAndSwap(nil, new(d.journal.Head().Offset))
 	was := d.served.Swap(def)
-	if was.hash == def.hash && !was.is(def) {
-		d.compiled.put(Info{Hash: was.hash, Binding: was.binding}, compilation{refusal: errReplacedTable.Error()})
-	} else {
+	switch built := (Info{Hash: was.hash, Binding: was.binding}); {
+	case was.hash != def.hash || was.binding == def.binding:
 		d.compiled.keep(was)
+	case views.SameRules(was.binding, def.binding):
+		d.compiled.put(built, compilation{refusal: errReplacedTable.Error()})
+	default:
+		d.compiled.put(built, compilation{refusal: errOtherRules.Error()})
 	}
 	d.compiled.keep(def)
 	if !was.is(def) && d.cfg.Serving != nil {

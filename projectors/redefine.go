@@ -20,9 +20,11 @@ var errUnknownDefinition = errors.New("it does not hold the text of its definiti
 // of the same definition, and replaces any other.
 //
 // It keeps the live generation if Config.InPlace, views.View.Continuation and the store allow that, and then returns as
-// soon as that has the new definition. The tenants whose documents may differ are Stale until they are compared.
+// soon as that has the new definition. The tenants whose documents may differ are Stale until they are compared. A
+// definition that views.View.Renews the live one does not need Config.InPlace.
 func (r *Runner) Redefine(ctx context.Context, d Definition, progress Progress) error {
-	if err := r.change(ctx, switchRequest{def: define(d), progress: progress, inPlace: r.cfg.InPlace}); err != nil {
+	inPlace := r.cfg.InPlace || d.View.Renews(r.Definition().View)
+	if err := r.change(ctx, switchRequest{def: define(d), progress: progress, inPlace: inPlace}); err != nil {
 		return fmt.Errorf("redefine %s: %w", r.cfg.Name, err)
 	}
 	return nil

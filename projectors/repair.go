@@ -11,6 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
 )
 
 // JournalDistance is how many batches a new journal must begin after a checkpoint of an earlier one, for Config.Repair
@@ -28,11 +29,11 @@ func (p *projector) mayRepair(cp Checkpoint) bool {
 }
 
 // rebinds reports whether a generation has the wanted definition, but tables from before a gap. A restored dump gives
-// all tables other numbers.
+// all tables other numbers. If it also has another locale, the comparison would miss what a sink stores beside documents.
 func (gs *generationSet) rebinds(live Info, cp Checkpoint) bool {
 	def := gs.wanted.Load()
 	_, relabels := def.Store.(Continuer)
-	return relabels && def.hash == live.Hash && !def.built(live) && gs.mayRepair(cp) &&
+	return relabels && def.hash == live.Hash && !def.built(live) && views.SameRules(def.binding, live.Binding) && gs.mayRepair(cp) &&
 		(cp.Offset < gs.cfg.Gap || !gs.sameHistory(live.Epoch))
 }
 

@@ -29,14 +29,3 @@ func (r *Registry) Distinct(oid uint32) (list []*row.Schema) {
 	}
 	return list
 }
-
-// Completed returns the first definition that adds what an incomplete one lacks. It returns s if that is complete, or if
-// there is none.
-func (r *Registry) Completed(s *row.Schema) *row.Schema {
-	for _, other := range r.known.Load().tables[s.OID] {
-		if s.Incomplete && !other.Incomplete && identical(s, other) {
-			return other
-		}
-	}
-	return s
-}

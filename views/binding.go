@@ -4,22 +4,42 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/row"
 )
 
 // Binding identifies the tables and columns that the view reads, by their numbers in Postgres's catalog. The hash knows
 // them by name only: when a table or a column is replaced by another of the same name and type, the hash stays and the
-// binding changes. It also changes with the version of Unicode or the rules of a time zone, if a key form uses them.
+// binding changes. It also changes with the version of Unicode or the rules of a time zone, if a key form uses them, and
+// with the rules by which the view compares values.
 func (v *View) Binding() string { return v.binding }
 
 // Same reports whether both views make the same documents of the same tables and columns.
-func (v *View) Same(other *View) bool { return v.hash == other.hash && v.binding == other.binding }
+func (v *View) Same(other *View) bool {
+	return v.hash == other.hash && v.binding == other.binding && v.sameTypes(other, comparesAlike)
+}
 
-func bindingOf(objects []*object) string {
+// rulesSeparator precedes the part of a binding that identifies the view's dependencies. A view without any has the
+// binding that releases gave it.
+const rulesSeparator = "-"
+
+// SameRules reports whether two bindings are of views that compare values by the same rules.
+func SameRules(a, b string) bool {
+	_, a, _ = strings.Cut(a, rulesSeparator)
+	_, b, _ = strings.Cut(b, rulesSeparator)
+	return a == b
+}
+
+func bindingOf(v *View) string {
 	h := hasher{sha256.New()}
-	for _, o := range objects {
+	for _, o := range v.objects {
 		h.add("table", o.schema.OID)
 		for _, s := range o.slots {
 			h.add("column", s.column.Number)
+			if t := s.typ.Element(); t.Class == row.Enum && o.tracksTypes {
+				h.add("enum", t.OID, t.Labels == "") // another one of the same name may have another order
+			}
 		}
 		for _, f := range slices.Concat(o.down.index.Forms, o.down.forms) {
 			if rules := f.Rules(); rules != "" {
@@ -27,5 +47,21 @@ func bindingOf(objects []*object) string {
 			}
 		}
 	}
-	return hex.EncodeToString(h.Sum(nil)[:16])
+	binding := hex.EncodeToString(h.Sum(nil)[:16])
+	if rules := v.allDependencies(); len(rules) > 0 {
+		h.Reset()
+		h.json("rules", rules)
+		binding += rulesSeparator + hex.EncodeToString(h.Sum(nil)[:8])
+	}
+	return binding
+}
+
+// allDependencies returns the dependencies of the view and of its branches, sorted, each once.
+func (v *View) allDependencies() []string {
+	rules := slices.Clone(v.dependencies)
+	for _, b := range v.branches {
+		rules = append(rules, b.view.dependencies...)
+	}
+	slices.Sort(rules)
+	return slices.Compact(rules)
 }

@@ -74,7 +74,7 @@ func (c *compiler) reportFindings(p *program) {
 	for _, rule := range found.Rules {
 		c.dependsOn(rule)
 	}
-	if !c.def.sqlValues { // only other views follow new labels without a rebuild
+	if !c.def.sqlValues { // a view with it follows all labels anyway
 		for _, labels := range found.Labels {
 			c.dependsOn("labels " + labels)
 		}

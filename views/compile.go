@@ -158,7 +158,8 @@ func (c *compiler) tableRoot(v *View, schema *row.Schema) {
 func (c *compiler) finish(v *View) {
 	v.tables, v.schemas, v.indexes = tablesOf(v.objects), schemasOf(v.objects), indexesOf(v.objects)
 	v.prepared = c.def.prepared()
-	v.hash, v.binding, v.outline = hashOf(v, c.def), bindingOf(v.objects), outlineOf(v, c.def)
+	v.trackTypes()
+	v.hash, v.binding, v.outline = hashOf(v, c.def), bindingOf(v), outlineOf(v, c.def)
 	if c.scope == nil {
 		v.source = c.def.Source()
 	}
@@ -228,6 +229,7 @@ func (c *compiler) table(w word) *row.Schema {
 			c.tableLines = map[uint32]int{}
 		}
 		c.tableLines[s.OID] = w.line
+		c.checkComplete(w.line, s)
 		return s
 	}
 	isTenant := c.scope != nil && c.scope.schema != "public"

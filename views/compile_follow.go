@@ -154,7 +154,7 @@ func (c *compiler) leaveOutOtherTypes(v *View) {
 
 // fieldConflict returns why two branches cannot be in one union, or "".
 func fieldConflict(a, b *branch) (why string) {
-	m := fieldMerger{first: map[string]string{}, branch: a.name, fail: func(path, text string) {
+	m := fieldMerger{first: map[string]string{}, branch: a.name, sqlValues: b.view.SQLValues(), fail: func(path, text string) {
 		why = cmp.Or(why, fmt.Sprintf("field %q %s", path, text))
 	}}
 	fields := m.merge(nil, a.view.fields)

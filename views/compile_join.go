@@ -153,7 +153,3 @@ func typeName(t *row.Type) string {
 
 // scale returns the number of digits after the point from a numeric's modifier.
 func scale(t *row.Type) int32 { return (t.Mod - 4) & 0x7ff }
-
-func isPadded(t *row.Type) bool { return sqlvalue.IsPadded(t) }
-
-func isCaseless(t *row.Type) bool { return sqlvalue.IsCaseless(t) }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -16,8 +17,8 @@ import (
 type Conflicts struct {
 	// Open conflicts need a decision by a person. Their texts say what can be done.
 	Open Problems
-	// Replaced conflicts need none: a table or a column was replaced by another one of the same name. The view must be
-	// compiled and built again.
+	// Replaced conflicts need none: a table or a column was replaced by another one of the same name, or its values
+	// compare in another way. The view must be compiled again, and be built again unless that Renews it.
 	Replaced Problems
 }
 
@@ -106,6 +107,8 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	}
 	if t := &now.Columns[at].Type; !sameMeaning(&s.typ, t) {
 		c.open.Addf(file, line, "column %q of %s was %s and is now %s: `lanternist schemas ack %s` builds the view with that", s.name, table, typeText(&s.typ), typeText(t), now.QualifiedName())
+	} else if change := s.comparisonChange(o, now, at); change != "" {
+		c.replaced.Addf(file, line, "column %q of %s %s", s.name, table, change)
 	}
 }
 
@@ -164,7 +167,7 @@ func (v *View) Continues(earlier *View) bool {
 			}
 		}
 	}
-	return true
+	return v.sameTypes(earlier, comparesAlike)
 }
 
 // shownAlike reports whether documents and indexes have values of both types in the same form. A length or precision
@@ -173,13 +176,17 @@ func shownAlike(a, b *row.Type) bool {
 	if a.Class != b.Class || a.Delim != b.Delim {
 		return false
 	}
+	if a.OID == b.OID && a.Name == b.Name && a.Mod == b.Mod && a.Class != row.Array {
+		return true // also if one is from a release, and lacks its Base
+	}
 	switch a.Class {
 	case row.Array:
 		return shownAlike(a.Elem, b.Elem)
 	case row.Int:
 		return isSmall(a) == isSmall(b)
 	case row.String:
-		return isCaseless(a) == isCaseless(b) && isPadded(a) == isPadded(b) && (!isPadded(a) || a.Mod == b.Mod)
+		padded := sqlvalue.IsPadded(a)
+		return sqlvalue.IsCaseless(a) == sqlvalue.IsCaseless(b) && padded == sqlvalue.IsPadded(b) && (!padded || a.Mod == b.Mod)
 	case row.Numeric, row.Float, row.Enum:
 		return true
 	case row.Vector, row.Geometry:
@@ -187,10 +194,12 @@ func shownAlike(a, b *row.Type) bool {
 	case row.Composite, row.Range, row.Other:
 		return a.Name == b.Name
 	}
-	return a.Name == b.Name || strings.Contains(a.Name, ".") && strings.Contains(b.Name, ".")
+	sameBase := a.Base == b.Base || a.Base == "" || b.Base == ""
+	return sameBase && (a.Name == b.Name || strings.Contains(a.Name, ".") && strings.Contains(b.Name, "."))
 }
 
-// isSmall reports whether values of an integer type fit into 32 bits; those of a domain may not.
+// isSmall reports whether sinks store values of an integer type in 32 bits. They never do for a domain, because the hash
+// does not have its base.
 func isSmall(t *row.Type) bool { return t.Name == "smallint" || t.Name == "integer" }
 
 // typeText returns the name of a type for messages, with its modifier if it has one.

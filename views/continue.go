@@ -8,21 +8,28 @@ import (
 )
 
 // Continuation reports whether the documents of an earlier compilation can become those of v one by one, while they
-// are read. That needs the same definition, fields, lookups and form of ids. changed has the tenants whose documents
-// may differ, sorted: the added, the removed, and those with other tables, columns or types.
+// are read. That needs the same definition, fields, lookups, form of ids and rules of comparison. changed has the
+// tenants whose documents may differ, sorted: the added, the removed, and those with other tables, columns or types.
 func (v *View) Continuation(earlier *View) (changed []string, ok bool) {
-	if v.Respells(earlier) {
+	if v.Respells(earlier) || v.Renews(earlier) {
 		return nil, true
 	}
 	sameText := v.source != "" && v.source == earlier.source
 	if !sameText || v.prepared != earlier.prepared || !sameFields(v.fields, earlier.fields) || !v.sameLookups(earlier) {
 		return nil, false
 	}
+	if !slices.Equal(v.dependencies, earlier.dependencies) {
+		return nil, false
+	}
 	if !v.tenants && !slices.EqualFunc(v.Roots(), earlier.Roots(), sameKeyNames) {
 		return nil, false
 	}
 	for _, name := range slices.Concat(v.Tenants(), earlier.Tenants()) {
-		if now, was := v.Tenant(name), earlier.Tenant(name); now == nil || was == nil || !now.Same(was) {
+		now, was := v.Tenant(name), earlier.Tenant(name)
+		if now != nil && was != nil && !SameRules(now.binding, was.binding) {
+			return nil, false // equal bodies may have other lookups or keys of order, which no comparison finds
+		}
+		if now == nil || was == nil || !now.Renews(was) {
 			changed = append(changed, name)
 		}
 	}
@@ -37,6 +44,15 @@ func sameFields(a, b []Field) bool {
 		return a.Path == b.Path && a.As == b.As && a.Many == b.Many && shownAlike(&a.Type, &b.Type) &&
 			sameFields(a.Children, b.Children)
 	})
+}
+
+// equalFields reports whether two lists of fields have the same names and types. Bases, labels and collations do not
+// count, because a view that does not depend on them may have older ones.
+func equalFields(a, b []Field) bool {
+	return slices.EqualFunc(a, b, func(a, b Field) bool {
+		return a.Name == b.Name && a.Type.OID == b.Type.OID && a.Type.Mod == b.Type.Mod && a.Type.Name == b.Type.Name &&
+			equalFields(a.Children, b.Children)
+	}) && sameFields(a, b)
 }
 
 func (v *View) sameLookups(other *View) bool {

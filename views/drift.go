@@ -27,6 +27,7 @@ func (d *Definition) Drift(other *Definition) Drift {
 	own, rules := d.rootsByBranch(), d.Rules()
 	for branch, was := range other.rootsByBranch() {
 		now, kept := own[branch]
+		was.otherValues = d.sqlValues != other.sqlValues
 		sameRows := kept && now.rows == was.rows
 		drift.Documents = drift.Documents || !sameRows || now.excludesMore(was)
 		for _, path := range shownPaths("", was.fields) {
@@ -63,6 +64,8 @@ type declaredRoot struct {
 	fields  []*fieldDef
 	where   *exprDef
 	grouped *joinDef // the rows of a group; nil without group_by
+
+	otherValues bool // only one of the compared definitions has "values: sql"
 }
 
 // excludesMore reports whether the root may exclude a document that another root of the same rows has.

@@ -32,7 +32,7 @@ func (v *View) Stale(latest map[uint32]*row.Schema) map[string]Problems {
 			list.Addf(v.file, o.line, "the key of %s was %v and is now %v", name, keyColumns(o.schema), keyColumns(now))
 		default:
 			for _, s := range o.slots {
-				if change := s.change(now, v.aliases[name].Columns[s.name].Last); change != "" {
+				if change := s.change(o, now, v.aliases[name].Columns[s.name].Last); change != "" {
 					list.Addf(v.file, cmp.Or(s.line, o.line), "column %q of %s %s", s.name, name, change)
 				}
 			}
@@ -46,7 +46,7 @@ func (v *View) Stale(latest map[uint32]*row.Schema) map[string]Problems {
 
 // change returns why the slot does not have the column that its name means in a table, or "". last is the last name of
 // a dropped column.
-func (s *slot) change(now *row.Schema, last string) string {
+func (s *slot) change(o *object, now *row.Schema, last string) string {
 	at, presence := now.Place(&s.column)
 	switch named := now.Column(s.name); {
 	case s.isDropped() && (named >= 0 || now.Column(last) >= 0):
@@ -60,7 +60,7 @@ func (s *slot) change(now *row.Schema, last string) string {
 	case !sameMeaning(&s.typ, &now.Columns[at].Type):
 		return fmt.Sprintf("was %s and is now %s", typeText(&s.typ), typeText(&now.Columns[at].Type))
 	}
-	return ""
+	return s.comparisonChange(o, now, at)
 }
 
 // Differences returns where the view's file differs from the newest definitions of its tables although the view

@@ -40,6 +40,8 @@ type object struct {
 	tree  *tree  // set if the rows are ancestors
 	group *group // set for the virtual root of a view with group_by
 
+	tracksTypes bool // the view must be compiled again when a column gets other labels or another collation
+
 	layouts atomic.Pointer[[]layout]
 }
 
@@ -133,6 +135,9 @@ func (o *object) layout(s *row.Schema) *layout {
 	made := layout{schema: s, missing: make([]row.Value, len(o.slots))}
 	for i := range o.slots {
 		made.place(i, &o.slots[i])
+	}
+	if made.misfit == nil && o.tracksTypes && o.hasNewerLabels(s) {
+		made.misfit = fmt.Errorf("%w: an enum of %s has a new label", ErrMisfit, s.QualifiedName())
 	}
 	var next []layout
 	if known != nil && len(*known) < maxLayouts {

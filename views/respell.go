@@ -3,7 +3,6 @@ package views
 import (
 	"crypto/sha256"
 	"hash"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +11,7 @@ import (
 // Respells reports whether v differs from an earlier view only in the names by which it refers to the same tables and
 // columns, as after a rename was corrected in its file. Both then make the same documents, mapping and lookups.
 func (v *View) Respells(earlier *View) bool {
-	if v.binding != earlier.binding || !reflect.DeepEqual(v.fields, earlier.fields) || v.version != earlier.version ||
+	if v.binding != earlier.binding || !equalFields(v.fields, earlier.fields) || v.version != earlier.version || !v.sameTypes(earlier, keepsLabelOrder) ||
 		!slices.EqualFunc(v.lookups, earlier.lookups, func(a, b lookupPath) bool { return a.lookup.Name() == b.lookup.Name() }) {
 		return false
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -14,13 +15,15 @@ type fieldMerger struct {
 	first  map[string]string // by path, the first branch that has the field
 	branch string            // that is being merged
 	fail   func(path, text string)
+	// sqlValues reports that the view has "values: sql". A field then needs one order in all branches.
+	sqlValues bool
 }
 
 // unionFields returns the fields of all branches, in the order in which they first appear. A document has only those of
 // its branch.
 func (c *compiler) unionFields(branches []*branch) (fields []Field) {
 	failed := map[string]bool{}
-	m := fieldMerger{first: map[string]string{}}
+	m := fieldMerger{first: map[string]string{}, sqlValues: c.def.sqlValues}
 	for i, b := range branches {
 		defs := c.def.fields
 		if c.def.schemas == nil {
@@ -66,6 +69,9 @@ func (m *fieldMerger) merge(all, own []Field) []Field {
 			m.fail(f.Path, fmt.Sprintf("has as: %s in branch %s and as: %s in branch %s; a sink has one type for it", was.As, m.first[f.Path], f.As, m.branch))
 		}
 		was.As = cmp.Or(was.As, f.As)
+		if why := orderConflict(&was.Type, &f.Type); why != "" && m.sqlValues {
+			m.fail(f.Path, fmt.Sprintf("has %s in branch %s than in branch %s; give both the same one, or give the fields different names", why, m.branch, m.first[f.Path]))
+		}
 		if !m.widen(was, f) {
 			m.fail(f.Path, fmt.Sprintf("is %s in branch %s and %s in branch %s; convert one of them with cel, or give the fields different names",
 				shapeText(was), m.first[f.Path], shapeText(&f), m.branch))
@@ -123,6 +129,12 @@ func commonType(a, b *row.Type) (*row.Type, bool) {
 	if a.Class != b.Class {
 		return nil, false
 	}
+	if a.Labels != b.Labels || a.Collation != b.Collation {
+		x, y := *a, *b
+		x.Labels, x.Collation = commonLabels(a, b), cmp.Or(a.Collation, b.Collation)
+		y.Labels, y.Collation = x.Labels, x.Collation
+		a, b = &x, &y
+	}
 	if a.Name == b.Name && a.Mod == b.Mod && a.Class != row.Array {
 		return a, true
 	}
@@ -146,10 +158,7 @@ func commonType(a, b *row.Type) (*row.Type, bool) {
 	case row.Float:
 		return &row.Type{OID: 701, Mod: -1, Name: "double precision", Class: row.Float}, true
 	case row.String:
-		if isCaseless(a) && isCaseless(b) {
-			return a, true
-		}
-		return &row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String}, isCaseless(a) == isCaseless(b) && !isPadded(a) && !isPadded(b)
+		return commonText(a, b)
 	case row.Numeric:
 		if a.Mod >= 4 && b.Mod >= 4 && scale(a) == scale(b) {
 			wider.Mod = max(a.Mod, b.Mod) // the precision is in the upper half
@@ -159,6 +168,42 @@ func commonType(a, b *row.Type) (*row.Type, bool) {
 		return a, true
 	}
 	return a, bareName(a) == bareName(b) && (a.Mod == b.Mod || a.Class != row.Vector && a.Class != row.Geometry)
+}
+
+// commonText is commonType for texts of one collation. Releases did not know the base of a domain, and so accepted every
+// domain beside a text.
+func commonText(a, b *row.Type) (*row.Type, bool) {
+	if sqlvalue.IsCaseless(a) && sqlvalue.IsCaseless(b) || sqlvalue.IsPadded(a) && sqlvalue.IsPadded(b) && a.Mod == b.Mod {
+		return a, true
+	}
+	isPlain := func(t *row.Type) bool { return t.Base != "" || !sqlvalue.IsCaseless(t) && !sqlvalue.IsPadded(t) }
+	return &row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String, Collation: a.Collation}, isPlain(a) && isPlain(b)
+}
+
+// commonLabels returns the labels of two enums. It keeps the order of a, and puts each other label after the one that
+// precedes it in b. So tenants can get a label one after the other.
+func commonLabels(a, b *row.Type) string {
+	labels, at := sqlvalue.Labels(a), 0
+	for _, label := range sqlvalue.Labels(b) {
+		if known := slices.Index(labels, label); known >= 0 {
+			at = known + 1
+		} else {
+			labels, at = slices.Insert(labels, at, label), at+1
+		}
+	}
+	return strings.Join(append(labels, ""), "\x00")
+}
+
+// orderConflict returns why the values of two branches have no common order, or "". A text in the order of bytes, such as
+// a computed one, gets the collation of the other branch.
+func orderConflict(a, b *row.Type) string {
+	switch a, b = a.Element(), b.Element(); {
+	case !keepsLabelOrder(a, b):
+		return "its labels in another order"
+	case a.Collation != b.Collation && a.Collation.Locale != "" && b.Collation.Locale != "":
+		return "another collation"
+	}
+	return ""
 }
 
 // bareName returns the name of a type without its schema.

@@ -165,8 +165,8 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 		return v, nil
 	}
 	if earlier != nil && was.Source == def.Source() && (c.cfg.Source.Follows() || len(was.Aliases) > 0) {
-		v.wanted = earlier // reconcile continues from here
-		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, earlier)
+		v.wanted = follow.Completed(earlier, def.After(p), catalog) // reconcile continues from here
+		return v, checkCompiled(c.cfg, sinks.Configured(c.cfg), c.stores.Registry, v.wanted)
 	}
 	if v.wanted, err = c.compileOne(def.After(p), was, catalog); err == nil {
 		v.unfit = v.wanted.Unfit()
@@ -210,7 +210,7 @@ func (c *compiler) compileOne(def *views.Definition, was acceptance, catalog []*
 	}
 	before, earlierErr := c.compileViews(one, earlier)
 	switch {
-	case earlierErr == nil && (err != nil || !now[0].Same(before[0])):
+	case earlierErr == nil && (err != nil || !now[0].Renews(before[0])):
 		return before[0], nil //nolint:nilerr // conflicts returns the reason, or reconcile compiles the view again
 	case err != nil:
 		return nil, err

@@ -122,3 +122,34 @@ func TestRefusalEndsWithTheChange(t *testing.T) {
 		t.Errorf("still refused for %q", why)
 	}
 }
+
+// The first start after an upgrade completes the definitions of a release. A view that does not depend on what they have
+// lacked continues with the new ones.
+func TestCompletedDefinitionsDoNotChangeAView(t *testing.T) {
+	store, err := control.OpenPebble(t.TempDir(), slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	defs, err := views.Parse("order.yaml", []byte("view: order\nfrom: orders\nfields: {id: , status: }\ncache:\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := changedTable{t, store, defs}
+	released, completed := c.orders("id", "status"), c.orders("id", "status")
+	released.Incomplete, completed.Columns[1].Type.Collation.Locale = true, "en_US.UTF-8"
+	r, before := c.open(released)
+	if err := r.compiler.acceptDefinitions(t.Context(), before, r.state.get().tables); err != nil {
+		t.Fatal(err)
+	}
+	r, evolving := c.open(completed)
+	r.cfg.Source.SchemaChange = "follow"
+	if err := r.compiler.compileAccepted(t.Context(), defs); err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range []*views.View{evolving, r.state.get().view("order").wanted} {
+		if reasons, _ := r.pauses.conflicts(v); !v.Same(before) || len(reasons) > 0 || v.Root().Incomplete || v.Root().Version != 1 {
+			t.Errorf("the view has the table %+v, and is paused for %q", v.Root(), reasons)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -58,6 +59,15 @@ func Accepted(a shared.Acceptance, file *views.Definition, registry *schemas.Reg
 		return nil
 	}
 	return list[0]
+}
+
+// Completed compiles a view again if its tables are as a release has stored them, without bases, labels and collations.
+// It returns v itself if the result would make other documents, or if there is none.
+func Completed(v *views.View, def *views.Definition, catalog []*row.Schema) *views.View {
+	if !slices.ContainsFunc(v.Schemas(), func(s *row.Schema) bool { return s.Incomplete }) {
+		return v
+	}
+	return cmp.Or(Reproduce(v.Hash(), v.Binding(), []*views.Definition{def}, catalog), v)
 }
 
 // Definitions returns the definitions of tables that have some IDs, the newest first.

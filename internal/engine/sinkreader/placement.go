@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
@@ -21,6 +22,8 @@ type placement struct {
 	lister projectors.Store // only lists generations
 	added  bool             // the view was added to the sink while this process ran
 	stop   context.CancelFunc
+
+	accepted string // the stored acceptance that isRenewed has seen last; only look uses it
 
 	live    atomic.Pointer[generation] // the last one that could be read; nil before the first
 	problem atomic.Pointer[string]     // why it cannot be read now; nil if it can
@@ -90,10 +93,29 @@ func (p *placement) readLive(ctx context.Context) error {
 		return fmt.Errorf("%w: %w", errForeign, err)
 	}
 	g := p.live.Load()
-	if g != nil && g.is(info) && g.info.Hash == info.Hash && g.info.Binding == info.Binding {
+	if g != nil && g.is(info) && g.info.Hash == info.Hash && g.info.Binding == info.Binding && !p.isRenewed(ctx, g.View) {
 		return g.readCheckpoint(ctx, record)
 	}
-	return p.switchTo(ctx, info, record)
+	if err = p.switchTo(ctx, info, record); err != nil {
+		p.accepted = "" // so that a renewal is tried again
+	}
+	return err
+}
+
+// isRenewed reports whether the leader has compiled a view again since the last call that returned true. That gives it
+// new labels of an enum, and changes nothing in the sink. While the control store is away, the view stays as it is.
+func (p *placement) isRenewed(ctx context.Context, v *views.View) bool {
+	if !v.UsesLabels() {
+		return false
+	}
+	tables := &p.view.reader.tables
+	text, _, err := tables.store.Get(ctx, shared.KeyAccepted+v.Name())
+	if err != nil || string(text) == p.accepted {
+		return false
+	}
+	p.accepted = string(text)
+	tables.expire()
+	return true
 }
 
 // switchTo makes readers use a generation that was promoted, or continues with another definition. It gets a new store,
@@ -125,7 +147,7 @@ func (p *placement) compile(ctx context.Context, info projectors.Info) (*views.V
 		}
 		def = defs[0]
 	}
-	compiled, err := p.view.reader.tables.compile(ctx, def, info.Hash)
+	compiled, err := p.view.reader.tables.compile(ctx, def, info)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/engine/shared"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
@@ -40,14 +41,21 @@ func (c *tableCache) open(ctx context.Context) (*schemas.Registry, error) {
 	return c.registry, nil
 }
 
-// compile compiles a definition with the tables that give it a hash; any hash if that is "". A view may be paused with
-// earlier definitions of its tables, so it also tries the accepted ones.
-func (c *tableCache) compile(ctx context.Context, def *views.Definition, hash string) (*views.View, error) {
+// expire makes the next compilation read the definitions again.
+func (c *tableCache) expire() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.registry = nil
+}
+
+// compile compiles a definition with the tables that give it the hash and the rules of a generation; any for the zero
+// Info. A view may be paused with earlier definitions of its tables, so it also tries the accepted ones.
+func (c *tableCache) compile(ctx context.Context, def *views.Definition, built projectors.Info) (*views.View, error) {
 	registry, err := c.open(ctx)
 	if err != nil {
 		return nil, err
 	}
-	compiled, err := compileWith(def, catalogOf(registry, nil), hash)
+	compiled, err := compileBuilt(def, catalogOf(registry, nil), built)
 	if err == nil {
 		return compiled, nil
 	}
@@ -59,10 +67,10 @@ func (c *tableCache) compile(ctx context.Context, def *views.Definition, hash st
 	if err := json.Unmarshal(text, &accepted); err != nil {
 		return nil, fmt.Errorf("%s: %w", shared.KeyAccepted+def.Name, err)
 	}
-	if compiled, err = compileWith(def, catalogOf(registry, accepted.Tables), hash); err == nil {
+	if compiled, err = compileBuilt(def, catalogOf(registry, accepted.Tables), built); err == nil {
 		return compiled, nil
 	}
-	return compileWith(def, catalogOf(registry, accepted.Next), hash)
+	return compileBuilt(def, catalogOf(registry, accepted.Next), built)
 }
 
 // catalogOf returns one definition for each name of a table: the one in ids, or else the newest.
@@ -80,6 +88,14 @@ func catalogOf(registry *schemas.Registry, ids map[uint32]uint32) []*row.Schema 
 		}
 	}
 	return slices.SortedFunc(maps.Values(byName), func(a, b *row.Schema) int { return cmp.Compare(a.OID, b.OID) })
+}
+
+func compileBuilt(def *views.Definition, tables []*row.Schema, built projectors.Info) (*views.View, error) {
+	v, err := compileWith(def, tables, built.Hash)
+	if err == nil && built.Hash != "" && !views.SameRules(v.Binding(), built.Binding) {
+		return nil, fmt.Errorf("view %s compares values by other rules than its documents were built with", def.Name)
+	}
+	return v, err
 }
 
 func compileWith(def *views.Definition, tables []*row.Schema, hash string) (*views.View, error) {

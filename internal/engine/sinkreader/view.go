@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -39,7 +40,7 @@ func (v *view) follow(life context.Context) {
 			placed = def
 			return
 		}
-		compiled, err := v.reader.tables.compile(ctx, def, "")
+		compiled, err := v.reader.tables.compile(ctx, def, projectors.Info{})
 		v.mu.Lock()
 		defer v.mu.Unlock()
 		if v.problem = err; err == nil {

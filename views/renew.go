@@ -1,0 +1,104 @@
+package views
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
+	"github.com/lanternist/lanternist/row"
+)
+
+// Renews reports whether all documents of an earlier compilation are also those of v. Unlike Same, it allows that an
+// enum has new labels, or a column has a collation on which no document depends. The earlier one cannot continue then,
+// and v takes its place without a build.
+func (v *View) Renews(earlier *View) bool {
+	return v.hash == earlier.hash && v.binding == earlier.binding && v.sameTypes(earlier, keepsLabelOrder)
+}
+
+// labelsRule begins the dependency of a view that uses the order of an enum's labels.
+const labelsRule = "labels"
+
+// trackTypes marks the objects of a view that has "values: sql" or depends on labels. It removes the labels themselves
+// from the dependencies, because a new one needs no build.
+func (v *View) trackTypes() {
+	for i, rule := range v.dependencies {
+		if strings.HasPrefix(rule, labelsRule) {
+			v.dependencies[i] = labelsRule
+		}
+	}
+	v.dependencies = slices.Compact(v.dependencies)
+	for _, o := range v.objects {
+		o.tracksTypes = o.tracksTypes || v.SQLValues() || slices.Contains(v.dependencies, labelsRule)
+	}
+}
+
+// UsesLabels reports whether the view must be compiled again when an enum gets a label.
+func (v *View) UsesLabels() bool {
+	return slices.ContainsFunc(v.objects, func(o *object) bool {
+		return o.tracksTypes && slices.ContainsFunc(o.slots, func(s slot) bool { return s.typ.Element().Class == row.Enum })
+	})
+}
+
+// sameTypes compares the types of the columns of two views with the same hash. Only those of objects that track
+// types can make a difference that hash and binding do not show.
+func (v *View) sameTypes(other *View, same func(a, b *row.Type) bool) bool {
+	return v == other || slices.EqualFunc(v.objects, other.objects, func(a, b *object) bool {
+		return !a.tracksTypes || slices.EqualFunc(a.slots, b.slots, func(a, b slot) bool { return same(&a.typ, &b.typ) })
+	})
+}
+
+// comparesAlike reports whether two types of one class have the same labels, collation and equality.
+func comparesAlike(a, b *row.Type) bool { return comparisonChange(a, b) == "" }
+
+// comparisonChange returns why values of a column are equal or ordered in another way with its present type, or "".
+func comparisonChange(was, now *row.Type) string {
+	switch was, now = was.Element(), now.Element(); {
+	case was.Labels != now.Labels:
+		return "has other labels"
+	case was.Collation != now.Collation:
+		return "has another collation"
+	case sqlvalue.IsCaseless(was) != sqlvalue.IsCaseless(now) || sqlvalue.IsPadded(was) != sqlvalue.IsPadded(now):
+		return "was " + typeText(was) + " and is now " + typeText(now)
+	}
+	return ""
+}
+
+// comparisonChange returns why the view must be compiled again although a column has kept its kind of type, or "".
+func (s *slot) comparisonChange(o *object, now *row.Schema, at int) string {
+	if !o.tracksTypes || now.Incomplete {
+		return ""
+	}
+	return comparisonChange(&s.typ, &now.Columns[at].Type)
+}
+
+// keepsLabelOrder reports whether the labels that both types have are in the same order. A row whose label was renamed
+// gets an event, so no other document changes.
+func keepsLabelOrder(a, b *row.Type) bool {
+	return slices.Equal(sharedLabels(a.Element(), b.Element()), sharedLabels(b.Element(), a.Element()))
+}
+
+// sharedLabels returns the labels of t that other has, too.
+func sharedLabels(t, other *row.Type) []string {
+	others := sqlvalue.Labels(other)
+	return slices.DeleteFunc(sqlvalue.Labels(t), func(label string) bool { return !slices.Contains(others, label) })
+}
+
+// hasNewerLabels reports whether rows of a version of the table can have a label that was added after the object was
+// compiled. An enum never loses one.
+func (o *object) hasNewerLabels(s *row.Schema) bool {
+	return slices.ContainsFunc(o.slots, func(used slot) bool {
+		at, _ := s.Locate(&used.column)
+		if at < 0 {
+			return false
+		}
+		was, now := used.typ.Element(), s.Columns[at].Type.Element()
+		return was.OID == now.OID && strings.Count(now.Labels, "\x00") > strings.Count(was.Labels, "\x00")
+	})
+}
+
+// checkComplete refuses a table for "values: sql" if its collations and labels are not known.
+func (c *compiler) checkComplete(line int, s *row.Schema) {
+	if c.def.sqlValues && s.Incomplete {
+		c.failf(line, "`values: sql` needs the collations of %s, which an earlier version has not stored: let the daemon connect to the source first", s.QualifiedName())
+	}
+}

@@ -1,0 +1,140 @@
+package views
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+func enumType(oid uint32, labels ...string) row.Type {
+	return row.Type{OID: oid, Mod: -1, Name: "public.level", Class: row.Enum, Labels: strings.Join(append(labels, ""), "\x00")}
+}
+
+func collatedText(locale string) row.Type {
+	return row.Type{OID: 25, Mod: -1, Name: "text", Class: row.String, Collation: row.Collation{Locale: locale}}
+}
+
+// tableWithColumn returns a table with a key and the column x.
+func tableWithColumn(oid uint32, namespace string, x row.Type) *row.Schema {
+	return &row.Schema{OID: oid, Namespace: namespace, Name: "t", Key: []int{0}, Width: 2, Columns: []row.Column{
+		{Name: "id", Number: 1, Type: row.Type{OID: 23, Mod: -1, Name: "integer", Class: row.Int}}, {Name: "x", Number: 2, Type: x},
+	}}
+}
+
+func mustCompileWith(t *testing.T, text string, tables ...*row.Schema) *View {
+	t.Helper()
+	v, err := compileWith(text, tables)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+const showsColumn = "view: v\nfrom: t\nfields: {x: }\ncache:\n"
+
+func TestChangedComparisonsRenewViews(t *testing.T) {
+	for name, c := range map[string]struct {
+		was, now       row.Type
+		renews, misfit bool
+	}{
+		"added label":       {enumType(9, "a", "c"), enumType(9, "a", "b", "c"), true, true},
+		"renamed label":     {enumType(9, "a", "c"), enumType(9, "a", "b"), true, false},
+		"exchanged labels":  {enumType(9, "a", "c"), enumType(9, "c", "a"), false, false},
+		"replaced enum":     {enumType(9, "a", "c"), enumType(10, "a", "b", "c"), false, false},
+		"another collation": {collatedText(""), collatedText("de_DE"), true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			was, now := tableWithColumn(1, "public", c.was), tableWithColumn(1, "public", c.now)
+			latest := map[uint32]*row.Schema{1: now}
+			plain := mustCompileWith(t, showsColumn, was)
+			if !plain.Same(mustCompileWith(t, showsColumn, now)) || len(plain.Conflicts(latest).All())+len(plain.Stale(latest)) > 0 || plain.root.checkTypes(now) != nil {
+				t.Error("a view without values: sql is affected")
+			}
+			before, after := mustCompileWith(t, showsColumn+"values: sql", was), mustCompileWith(t, showsColumn+"values: sql", now)
+			if found := before.Conflicts(latest); len(found.Open) > 0 || len(found.Replaced) != 1 || len(before.Stale(latest)) != 1 {
+				t.Errorf("the conflicts are %+v", found)
+			}
+			if after.Hash() != before.Hash() || after.Same(before) || after.Continues(before) || after.Renews(before) != c.renews {
+				t.Errorf("Same is %t, Renews is %t", after.Same(before), after.Renews(before))
+			}
+			if changed, ok := after.Continuation(before); !ok || (len(changed) == 0) != c.renews {
+				t.Errorf("Continuation returns %q, %t", changed, ok)
+			}
+			if err := before.root.checkTypes(now); errors.Is(err, ErrMisfit) != c.misfit || after.root.checkTypes(was) != nil {
+				t.Errorf("newer rows give %v, older ones %v", err, after.root.checkTypes(was))
+			}
+		})
+	}
+}
+
+func TestDependenciesChangeOnlyTheBinding(t *testing.T) {
+	released := mustCompileWith(t, showsColumn, tableWithColumn(1, "public", collatedText("")))
+	corrected := *released
+	corrected.dependencies = []string{"rule"}
+	corrected.binding = bindingOf(&corrected)
+	if _, ok := corrected.Continuation(released); ok || corrected.Same(released) || corrected.Continues(released) || SameRules(corrected.binding, released.binding) {
+		t.Errorf("binding %s continues %s", corrected.binding, released.binding)
+	}
+	if !strings.HasPrefix(corrected.binding, released.binding) || !SameRules(released.binding, "") {
+		t.Errorf("the bindings are %s and %s", corrected.binding, released.binding)
+	}
+}
+
+func TestLabelsAreNoPartOfTheBinding(t *testing.T) {
+	compile := func(labels ...string) *View {
+		level := enumType(9, labels...)
+		v := mustCompileWith(t, showsColumn, tableWithColumn(1, "public", level))
+		v.dependencies = []string{"labels " + level.Labels}
+		v.trackTypes()
+		v.binding = bindingOf(v)
+		return v
+	}
+	before, after := compile("a", "c"), compile("a", "b", "c")
+	if !before.UsesLabels() || after.Same(before) || !after.Renews(before) || after.Renews(compile()) {
+		t.Errorf("the bindings are %s, %s, and without labels %s", before.binding, after.binding, compile().binding)
+	}
+}
+
+func TestSQLValuesNeedCompleteTables(t *testing.T) {
+	stored := tableWithColumn(1, "public", collatedText(""))
+	stored.Incomplete = true
+	mustCompileWith(t, showsColumn, stored)
+	if _, err := compileWith(showsColumn+"values: sql", []*row.Schema{stored}); err == nil || !strings.Contains(err.Error(), "needs the collations of public.t") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestUnionsCombineLabelsAndCollations(t *testing.T) {
+	const union = "view: v\ncache:\nunion: {a: {from: a.t, fields: {x: }}, b: {from: b.t, fields: {x: }}}\n"
+	email := row.Type{OID: 9, Mod: -1, Name: "public.email", Base: "public.citext", Class: row.String}
+	for _, c := range []struct {
+		a, b, want row.Type
+		refusal    string
+	}{
+		{enumType(9, "a", "c"), enumType(10, "a", "b", "c", "d"), enumType(9, "a", "b", "c", "d"), ""},
+		{enumType(9, "a", "c"), enumType(10, "c", "a"), enumType(9, "a", "c"), "its labels in another order"},
+		{collatedText(""), collatedText("de_DE"), collatedText("de_DE"), ""},
+		{collatedText("sv_SE"), collatedText("de_DE"), collatedText("sv_SE"), "another collation"},
+		{email, collatedText(""), collatedText(""), ""},
+	} {
+		tables := []*row.Schema{tableWithColumn(1, "a", c.a), tableWithColumn(2, "b", c.b)}
+		if got := mustCompileWith(t, union, tables...).Fields()[0].Type; got != c.want {
+			t.Errorf("%+v and %+v give %+v", c.a, c.b, got)
+		}
+		if _, err := compileWith(union+"values: sql", tables); (err != nil) != (c.refusal != "") || err != nil && !strings.Contains(err.Error(), c.refusal) {
+			t.Errorf("%+v and %+v with values: sql give %v", c.a, c.b, err)
+		}
+	}
+}
+
+func TestSQLValuesChangeWhatConditionsExclude(t *testing.T) {
+	table := tableWithColumn(1, "public", collatedText(""))
+	for text, want := range map[string]bool{showsColumn: false, showsColumn + "where: row.x > 'a'\n": true} {
+		was, now := mustCompileWith(t, text, table).Declared(), mustCompileWith(t, text+"values: sql", table).Declared()
+		if got := now.Drift(was); got.Documents != want || (len(got.Shown) > 0) != want {
+			t.Errorf("%s: the drift is %+v", text, got)
+		}
+	}
+}
