@@ -45,6 +45,20 @@ func TestDetailsGiveAnIDAndKeepTheVersion(t *testing.T) {
 	}
 }
 
+func TestIncompleteDefinitionGetsTheValuesOfOlderRows(t *testing.T) {
+	r, released, now := open(t, store(t)), orders("id"), orders("id")
+	released.Incomplete, released.Columns[0].Number = true, 1
+	now.Partitioned, now.Columns[0].Number, now.Columns[0].Missing = true, 1, new("{}")
+	for _, s := range []*row.Schema{released, now} {
+		if _, err := r.Register(t.Context(), s); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got, _ := r.Schema(1); !got.Incomplete || !got.Partitioned || got.Columns[0].Missing == nil {
+		t.Errorf("got %+v", got)
+	}
+}
+
 func TestDefinitionOfANewerFormatIsRefused(t *testing.T) {
 	kv := store(t)
 	if err := kv.Put(t.Context(), "schemas/0000000001", []byte(`{"id":1,"format":3}`)); err != nil {

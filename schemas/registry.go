@@ -149,16 +149,21 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 	if r.follows {
 		return known.latestLike(s)
 	}
+	for _, old := range known.tables[s.OID] {
+		if !identical(old, s) {
+			continue
+		}
+		if err := r.complete(ctx, old, s); err != nil { // also one with other details, because rows refer to it
+			return nil, err
+		}
+	}
+	known = r.known.Load()
 	if latest := known.latest[s.OID]; latest != nil && identical(latest, s) && sameDetails(latest, s) {
-		return r.complete(ctx, latest, s)
+		return latest, nil
 	}
 	for _, old := range known.tables[s.OID] {
 		if identical(old, s) && sameDetails(old, s) {
-			old, err := r.complete(ctx, old, s)
-			if err != nil {
-				return nil, err
-			}
-			return old, r.setLatest(ctx, r.known.Load().clone(), old)
+			return old, r.setLatest(ctx, known.clone(), old)
 		}
 	}
 	added := clone(s)
@@ -185,7 +190,7 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 
 // complete adds to a stored definition what only the identical s has: that the table is partitioned, and the values
 // that its older rows have in added columns. Older releases did not store that. The definition keeps its ID.
-func (r *Registry) complete(ctx context.Context, old, s *row.Schema) (*row.Schema, error) {
+func (r *Registry) complete(ctx context.Context, old, s *row.Schema) error {
 	completed := clone(old)
 	completed.Partitioned = old.Partitioned || s.Partitioned
 	for i := range completed.Columns {
@@ -194,14 +199,14 @@ func (r *Registry) complete(ctx context.Context, old, s *row.Schema) (*row.Schem
 		}
 	}
 	if completed.Partitioned == old.Partitioned && slices.EqualFunc(completed.Columns, old.Columns, sameMissing) {
-		return old, nil
+		return nil
 	}
 	value, err := json.Marshal(completed)
 	if err == nil {
 		err = r.store.Put(ctx, schemaKey(old.ID), value)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("complete schema %d of %s: %w", old.ID, old.QualifiedName(), err)
+		return fmt.Errorf("complete schema %d of %s: %w", old.ID, old.QualifiedName(), err)
 	}
 	next := r.known.Load().clone()
 	next.byID[old.ID] = completed
@@ -211,7 +216,7 @@ func (r *Registry) complete(ctx context.Context, old, s *row.Schema) (*row.Schem
 		next.latest[old.OID] = completed
 	}
 	r.known.Store(next)
-	return completed, nil
+	return nil
 }
 
 // setLatest records s as the definition that was registered last for its table, in the store and in next. next then
