@@ -305,6 +305,9 @@ func TestEarlierLookups(t *testing.T) {
 		if earlier == nil || v.Hash() == released.Hash() || v.WithEarlierLookups("other") != nil {
 			t.Fatalf("%s: the earlier view is %v", from, earlier)
 		}
+		if earlier.Binding() != released.Binding() || v.Binding() == released.Binding() {
+			t.Errorf("%s: bindings are %s and %s, released %s", from, v.Binding(), earlier.Binding(), released.Binding())
+		}
 		both := v.Cache().Lookups[2]
 		var got []string
 		for _, l := range append(both.Others(), both, earlier.Cache().Lookups[2]) {

@@ -78,7 +78,7 @@ func (c *compiler) checkLookupType(w word, part int, f *field) {
 		c.dependsOn("lookup of computed bytes")
 	}
 	if e := lookupEquality(t, c.def.sqlValues); t.Class == row.String && !isNarrow(t) && e != sqlvalue.Same {
-		c.dependsOn(fmt.Sprintf("lookup %d.%d: %s %s", len(c.made.lookups), part, e, e.Rules()))
+		c.dependsOn(lookupRule + fmt.Sprintf("%d.%d: %s %s", len(c.made.lookups), part, e, e.Rules()))
 	}
 }
 

@@ -22,6 +22,9 @@ type Lookup struct {
 	narrow     bool                // only citext and numeric are compared by value
 }
 
+// lookupRule begins the dependencies of a view that the earlier forms of its lookups do not have.
+const lookupRule = "lookup by value "
+
 // setTypes makes the lookup find the equal values of its fields' types.
 func (l *Lookup) setTypes(types []*row.Type, sqlValues bool) {
 	equalities := make([]sqlvalue.Equality, len(types))
@@ -132,7 +135,8 @@ func (v *View) WithEarlierLookups(hash string) *View {
 	if v.cache == nil || !slices.ContainsFunc(v.cache.Lookups, Lookup.hasForms) {
 		return nil
 	}
-	for _, earlier := range []*View{v.withNarrowLookups(), v.LookupsByText()} {
+	narrow := v.withNarrowLookups()
+	for _, earlier := range []*View{narrow, narrow.LookupsByText()} {
 		if earlier != nil && earlier.hash == hash {
 			return earlier
 		}
@@ -147,6 +151,9 @@ func (v *View) withNarrowLookups() *View {
 	for i := range cache.Lookups {
 		cache.Lookups[i].narrow, other.lookups[i].lookup.narrow = true, true
 	}
+	other.dependencies = slices.DeleteFunc(slices.Clone(v.dependencies), func(rule string) bool {
+		return strings.HasPrefix(rule, lookupRule)
+	})
 	if v.union != nil {
 		other.branches = nil
 		for _, b := range v.branches {
@@ -155,6 +162,6 @@ func (v *View) withNarrowLookups() *View {
 		other.union = newUnion(v.name, other.branches)
 		other.setRoots(other.union)
 	}
-	other.hash, other.outline = hashOf(&other, v.def), outlineOf(&other, v.def)
+	other.hash, other.binding, other.outline = hashOf(&other, v.def), bindingOf(&other), outlineOf(&other, v.def)
 	return &other
 }
