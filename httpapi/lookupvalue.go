@@ -59,7 +59,7 @@ func lookupValue(t *row.Type, text string) (string, error) {
 	case row.Date:
 		return lookupDate(bare)
 	case row.Timestamp, row.TimestampTZ:
-		return lookupTimestamp(bare, t.Class == row.TimestampTZ)
+		return lookupTimestamp(t, bare)
 	case row.Time:
 		return lookupTime(t, bare)
 	case row.UUID:
@@ -153,9 +153,16 @@ func lookupDate(text string) (string, error) {
 
 var longYear = regexp.MustCompile(`^\d{5,}-\d\d-\d\d`)
 
+// postgresTimestamp matches a timestamp as Postgres writes it in UTC.
+var postgresTimestamp = regexp.MustCompile(`^\d{4,}-\d\d-\d\d \d\d:\d\d:\d\d(?:\.\d+)?(\+00)?(?: BC)?$`)
+
 // lookupTimestamp writes a time as documents have it: one with a zone in UTC.
-func lookupTimestamp(text string, zoned bool) (string, error) {
+func lookupTimestamp(t *row.Type, text string) (string, error) {
+	zoned := t.Class == row.TimestampTZ
 	if endless(text) || strings.HasSuffix(text, " BC") || longYear.MatchString(text) {
+		if m := postgresTimestamp.FindStringSubmatch(text); m != nil && zoned == (m[1] != "") {
+			return strings.Trim(string(row.AppendJSON(nil, t, []byte(text))), `"`), nil
+		}
 		return text, nil
 	}
 	text = strings.Replace(withPlus(text), " ", "T", 1)
