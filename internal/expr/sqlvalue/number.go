@@ -162,3 +162,20 @@ func appendShortNumeric(dst, text []byte) []byte {
 	}
 	return append(dst, text...)
 }
+
+// AppendMoney appends a number with two decimals as Postgres writes money: "-$1,234.56".
+func AppendMoney(dst, number []byte) []byte {
+	digits, negative := bytes.CutPrefix(number, []byte("-"))
+	if negative {
+		dst = append(dst, '-')
+	}
+	dst = append(dst, '$')
+	whole := bytes.IndexByte(digits, '.')
+	for i, c := range digits {
+		if i > 0 && i < whole && (whole-i)%3 == 0 {
+			dst = append(dst, ',')
+		}
+		dst = append(dst, c)
+	}
+	return dst
+}

@@ -77,14 +77,7 @@ func storedMoney(literal string) string {
 	if _, ok := readNumeric(literal); !ok {
 		return literal
 	}
-	digits, negative := strings.CutPrefix(storedNumber(&cents, literal), "-")
-	for at := strings.IndexByte(digits, '.') - 3; at > 0; at -= 3 {
-		digits = digits[:at] + "," + digits[at:]
-	}
-	if negative {
-		return "-$" + digits
-	}
-	return "$" + digits
+	return string(AppendMoney(nil, []byte(storedNumber(&cents, literal))))
 }
 
 // storedTimestamp reads the form of RFC 3339, which documents have, and that of Postgres.

@@ -5,12 +5,12 @@
 package total
 
 import (
-	"bytes"
 	"cmp"
 	"math"
 	"math/big"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -137,26 +137,9 @@ func (t *Total) AppendSum(dst []byte) ([]byte, bool) {
 		return sum.Append(dst), true
 	case t.Kind == Money:
 		sum = t.exact()
-		return appendMoney(dst, sum.Append(nil)), true
+		return sqlvalue.AppendMoney(dst, sum.Append(nil)), true
 	}
 	return row.AppendFloat(dst, t.binary.float(), t.Kind == Real), true
-}
-
-// appendMoney appends a number with two decimals as Postgres writes money: "-$1,234.56".
-func appendMoney(dst, number []byte) []byte {
-	digits, negative := bytes.CutPrefix(number, []byte("-"))
-	if negative {
-		dst = append(dst, '-')
-	}
-	dst = append(dst, '$')
-	whole := bytes.IndexByte(digits, '.')
-	for i, c := range digits {
-		if i > 0 && i < whole && (whole-i)%3 == 0 {
-			dst = append(dst, ',')
-		}
-		dst = append(dst, c)
-	}
-	return dst
 }
 
 // AppendAverage appends the text of the average. It returns false if there are no addends. As in Postgres, the average
