@@ -110,7 +110,7 @@ func (c *compiler) ruleRow(r *ruleDef, path word) {
 // ruleEquality reports a condition that grants other documents than the same comparison in SQL.
 func (c *compiler) ruleEquality(rule string, path word, t *row.Type) {
 	switch equality, err := sqlvalue.EqualityOf(t); {
-	case err != nil && t.Collation.Nondeterministic:
+	case err != nil && t.Class == row.String:
 		c.notAsSQL(path.line, "rule %s: field %q cannot be compared as in SQL: %v; compute a text for the rule with cel", rule, path.text, err)
 	case equality != sqlvalue.Same && !c.def.sqlValues && (equality != sqlvalue.Trimmed || RuleWidth(c.made, t) == 0):
 		c.unlikeSQL(path.line, "rule %s: field %q must have the same bytes as the claim", rule, path.text)

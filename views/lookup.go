@@ -74,6 +74,9 @@ func (c *compiler) checkLookupType(w word, part int, f *field) {
 		c.notAsSQL(w.line, "lookup %q finds only the same text, because %v; if that is enough, look up a field with cel: string(row.COLUMN)",
 			w.text, err)
 	}
+	if computed && t.Class == row.Float {
+		c.notAsSQL(w.line, "lookup %q can miss a computed double with over 15 digits; look up a column, or put int(…) or string(…) around the expression", w.text)
+	}
 	if t.Class == row.Bytea && (f.kind == exprField || f.kind == mergeField) { // releases doubled the backslash
 		c.dependsOn("lookup of computed bytes")
 	}

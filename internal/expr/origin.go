@@ -27,7 +27,7 @@ type Origin struct {
 	literals []string          // texts that take the type of what they are compared with
 	members  map[string]Origin // of a map that the expression has made
 	depth    int               // of lists around the values
-	whole    bool              // it is a column of JSON, and not one of its members
+	whole    bool              // it is a column that CEL has as JSON, and not one of its members
 }
 
 // Types of values that no column has.
@@ -46,6 +46,8 @@ func OriginOf(t *row.Type) Origin {
 		return Origin{numbers: []*row.Type{t}}
 	case row.JSON, row.HStore:
 		return Origin{texts: []*row.Type{anyText}, whole: true}
+	case row.Point, row.Vector, row.Geometry:
+		return Origin{whole: true}
 	case row.String, row.UUID, row.Time, row.Interval, row.Enum, row.Range, row.Composite, row.Network, row.Other:
 		return Origin{texts: []*row.Type{t}}
 	}
