@@ -7,6 +7,8 @@ import (
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/lanternist/lanternist/internal/base/highest"
 )
 
 const (
@@ -45,7 +47,7 @@ func newFeedback() *feedback {
 
 // acknowledge raises the position that is reported.
 func (f *feedback) acknowledge(lsn pglogrepl.LSN) {
-	if raise(&f.acknowledged, uint64(lsn)) {
+	if highest.Raise(&f.acknowledged, uint64(lsn)) {
 		f.signalPosition()
 	}
 }
@@ -101,7 +103,7 @@ func (f *feedback) requestUntil(lsn pglogrepl.LSN) {
 		return
 	}
 	f.targetUntil.Store(time.Now().Add(targetPatience).UnixNano())
-	raise(&f.target, uint64(lsn))
+	highest.Raise(&f.target, uint64(lsn))
 	f.request()
 }
 
@@ -113,7 +115,7 @@ func (f *feedback) missing() bool {
 // delivered is called when everything committed before reached was delivered, and the server has read its log up to
 // there.
 func (f *feedback) delivered(reached pglogrepl.LSN) {
-	raise(&f.reached, uint64(reached))
+	highest.Raise(&f.reached, uint64(reached))
 	if f.withheld.Load() != 0 && uint64(reached) >= f.acknowledged.Load() {
 		f.withheld.Store(0)
 		f.signalPosition()
@@ -198,17 +200,4 @@ func earlier(a, b time.Time) time.Time {
 		return b
 	}
 	return a
-}
-
-// raise sets v to n if n is higher, and reports whether it was.
-func raise(v *atomic.Uint64, n uint64) bool {
-	for {
-		old := v.Load()
-		if n <= old {
-			return false
-		}
-		if v.CompareAndSwap(old, n) {
-			return true
-		}
-	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/lanternist/lanternist/internal/base/highest"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
 )
@@ -320,8 +321,8 @@ func (r *Reader) decodeData(ctx context.Context, b []byte, m *message) error {
 	if err := decodeMessage(b[header:], m); err != nil {
 		return fmt.Errorf("at %s: %w", pglogrepl.LSN(lsn), err)
 	}
-	raise(&r.received, lsn)
-	raise(&r.walEnd, binary.BigEndian.Uint64(b[8:]))
+	highest.Raise(&r.received, lsn)
+	highest.Raise(&r.walEnd, binary.BigEndian.Uint64(b[8:]))
 	return r.assembler.message(ctx, m, pglogrepl.LSN(lsn), len(b)-header, sent)
 }
 
@@ -330,8 +331,8 @@ func (r *Reader) decodeKeepalive(b []byte) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrProtocol, err)
 	}
-	raise(&r.received, uint64(k.ServerWALEnd))
-	raise(&r.walEnd, uint64(k.ServerWALEnd))
+	highest.Raise(&r.received, uint64(k.ServerWALEnd))
+	highest.Raise(&r.walEnd, uint64(k.ServerWALEnd))
 	r.keepalive.Store(&Keepalive{WALEnd: k.ServerWALEnd, Time: time.Now()})
 	return r.assembler.keepalive(k.ServerWALEnd, k.ReplyRequested)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/highest"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -152,12 +153,8 @@ func (m *Mirror) Sync() (event.Offset, error) {
 	if err := m.db.LogData([]byte("sync"), pebble.Sync); err != nil {
 		return m.DurableOffset(), fmt.Errorf("sync mirror: %w", err)
 	}
-	for {
-		was := m.durable.Load()
-		if was >= uint64(offset) || m.durable.CompareAndSwap(was, uint64(offset)) {
-			return m.DurableOffset(), nil
-		}
-	}
+	highest.Raise(&m.durable, uint64(offset))
+	return m.DurableOffset(), nil
 }
 
 // DurableOffset returns the offset that the mirror does not fall behind, even if the machine crashes. The journal must

@@ -56,8 +56,8 @@ func (c *Config) HostTimeout() time.Duration { return cmp.Or(c.ConnectTimeout, c
 
 // Addresses returns the servers that are tried, in order.
 func Addresses(pc *pgconn.Config) []string {
-	all := []string{net.JoinHostPort(pc.Host, strconv.Itoa(int(pc.Port)))}
-	for _, f := range pc.Fallbacks {
+	var all []string
+	for _, f := range hostsOf(pc) {
 		if at := net.JoinHostPort(f.Host, strconv.Itoa(int(f.Port))); !slices.Contains(all, at) {
 			all = append(all, at)
 		}
