@@ -48,7 +48,7 @@ func checkStandbys(ctx context.Context, cfg *config.Config) (problems []kind.Pro
 	defer cancel()
 	if primaries := conf.Primaries(ctx); len(primaries) > 1 {
 		return []kind.Problem{{Where: "source", Code: "two-primaries", Warning: true,
-			What: "the hosts " + strings.Join(primaries, " and ") + " of source.url all accept writes, and the daemon uses the first one",
+			What: "the hosts " + strings.Join(primaries, " and ") + " of source.url all accept writes, and the daemon uses whichever it reaches first",
 			Fix:  "stop the former primary, or make it a standby"}}
 	}
 	hosts := make([]sourceHost, len(addresses))

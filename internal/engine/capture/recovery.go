@@ -151,8 +151,8 @@ func (w *outageWatch) rivalPrimaries(ctx context.Context, facts *identity.Facts)
 		return "", err
 	}
 	if primaries := url.Primaries(ctx); len(primaries) > 1 {
-		return fmt.Sprintf("%s accept writes: stop the former primary or, to continue with the first one, run: %s",
-			strings.Join(primaries, " and "), identity.AcceptCommand), nil
+		return fmt.Sprintf("%s accept writes: stop the former primary or, to continue with the one on timeline %d, run: %s",
+			strings.Join(primaries, " and "), facts.Source.Timeline, identity.AcceptCommand), nil
 	}
 	return "", nil
 }
