@@ -36,6 +36,7 @@ data:
   orders.view.yaml: |
     view: orders
     from: public.orders
+    values: sql
     fields:
       id:
       status: {as: keyword}

@@ -1,5 +1,6 @@
 view: account
 from: public.accounts
+values: sql
 fields:
   id:
   owner: {as: keyword}

@@ -1,6 +1,7 @@
 # A category with its parent, its children and its products.
 view: category_page
 from: public.categories
+values: sql
 fields:
   id:
   name:

@@ -1,6 +1,7 @@
 # A customer reads, searches and follows only their own orders, and never sees the margin.
 view: orders
 from: public.orders
+values: sql
 fields:
   id:
   customer_id:
