@@ -17,7 +17,7 @@ RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine/...
 # These repeat the same concurrent code for minutes. make race runs them.
 RACE_SKIP  := ^Test(CrashAtEveryStep(OfChangedConsumers|BetweenRandomTargets)|SummariesFollowRandomChanges|NonInterference.*)$$
 
-.PHONY: help build test programs e2e-binary examples short race race-core race-compile vet lint fuzz engines engines-table relays bench idle-cost relevance demo verify release clean
+.PHONY: help build test programs e2e-binary examples short race race-core race-compile vet lint fuzz engines engines-table values relays bench idle-cost relevance demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -75,6 +75,9 @@ engines: ## run the suites on every search engine, and write down in docs/engine
 
 engines-table: ## write docs/engines.md from the results of make test or make engines
 	$(GO) run ./internal/tools/doctables engines $(ENGINES) docs/engines.md
+
+values: ## compare every type in every use and locale with Postgres; SEED chooses the random values
+	LANTERNIST_VALUES=all LANTERNIST_VALUES_SEED='$(SEED)' $(GO) test -count=1 -timeout=1h -v ./internal/testing/valuetest
 
 relays: ## run the suite on every target of relays, and write down the results in docs/targets.md
 	rm -rf build/relays

@@ -1,0 +1,113 @@
+package valuetest_test
+
+import (
+	"encoding/json"
+	"math"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/lanternist/lanternist/row"
+)
+
+// This file has every difference from Postgres that the tests accept. The manual lists each.
+
+// orderDifference returns the reason why a collation may order two texts otherwise than Postgres does, or "".
+func orderDifference(c row.Collation, a, b string) string {
+	has := func(pattern *regexp.Regexp) bool { return pattern.MatchString(a) || pattern.MatchString(b) }
+	switch libc := !c.ICU; {
+	case c.Locale == "":
+		return ""
+	case libc && has(fraction):
+		return "the C library puts a fraction such as ½ after all numbers that begin with its numerator"
+	case strings.Contains(c.Locale, "-kn") && has(otherDigit):
+		return "a numeric order reads only the digits of ASCII"
+	case libc && has(hangul):
+		return "the C library puts Korean syllables first"
+	case libc && has(combining):
+		return "the C library does not compose accents that are characters of their own"
+	case has(ukrainianYi):
+		return "ї is a letter of its own, not і with an accent"
+	case strings.Contains(c.Locale, "phonebk") && has(umlaut) && notASCII.MatchString(a) && notASCII.MatchString(b):
+		return "in a phone book, an umlaut and the same letters with other accents"
+	}
+	return ""
+}
+
+var (
+	fraction       = regexp.MustCompile(`[¼½¾]`)
+	otherDigit     = regexp.MustCompile(`[^\P{Nd}0-9]`)
+	hangul         = regexp.MustCompile(`\p{Hangul}`)
+	combining      = regexp.MustCompile(`[\x{300}-\x{36f}]`)
+	ukrainianYi    = regexp.MustCompile(`[їЇ]`)
+	umlaut         = regexp.MustCompile(`[äöüÄÖÜ]`)
+	notASCII       = regexp.MustCompile(`[^[:ascii:]]`)
+	thaiVowelFirst = regexp.MustCompile(`[เ-ไ]`)
+)
+
+// equalityDifference returns the reason why two texts may be equal only here or only in Postgres, or "".
+func equalityDifference(c row.Collation, a, b string) string {
+	switch {
+	case c.Nondeterministic && thaiVowelFirst.MatchString(a) && thaiVowelFirst.MatchString(b):
+		return "ICU ignores whether a leading Thai vowel stands before or after its consonant"
+	case strings.Contains(c.Locale, "level1") && ukrainianYi.MatchString(a+b):
+		return "ї is a letter of its own, not і with an accent"
+	}
+	return ""
+}
+
+// caseDifference returns the reason why a text may have another lower case than in Postgres, or "".
+func caseDifference(c row.Collation, text string) string {
+	switch {
+	case c.Locale == "" && strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsUpper(r) }):
+		return "in the locale C, Postgres has a lower case only for ASCII"
+	case c.ICU && strings.ContainsAny(text, "İΣ"):
+		return "ICU keeps the dot of İ, and ends a word with ς"
+	}
+	return ""
+}
+
+// needsDocumentText reports whether filters and lookups must spell a value as documents do, because the daemon does not
+// read the literals of its type.
+func needsDocumentText(s *subject) bool {
+	return strings.HasSuffix(s.base, "range") || slices.Contains([]string{"pg_lsn", "tsvector"}, s.base)
+}
+
+// equalsEmptyText reports whether a value equals the empty text, which no lookup finds; see "cache" in docs/views.md.
+func equalsEmptyText(s *subject, value string) bool {
+	return s.base == "bpchar" && strings.TrimRight(value, " ") == ""
+}
+
+// isIndexed reports whether an engine's index has a value exactly; see "Precision" and "Values that are left out of the
+// index" in docs/types.md.
+func isIndexed(e engine, s *subject, value string) bool {
+	isNumber := slices.Contains([]string{"numeric", "real", "double precision", "bigint"}, s.base)
+	switch {
+	case isNumber && value == "NaN":
+		return false
+	case s.base == "numeric" && len(value) > 16:
+		return e != inElasticsearch && s.cel == ""
+	case e != inElasticsearch:
+		return true
+	case isNumber:
+		return !strings.HasSuffix(value, "Infinity")
+	case s.base == "date" || strings.HasPrefix(s.base, "timestamp"):
+		return !strings.HasSuffix(value, "infinity") && !strings.Contains(value, ".500001")
+	}
+	return true
+}
+
+// isRoundedTotal reports whether two sums or averages of floats differ only in their last digits; see "Aggregates" in
+// docs/views.md.
+func isRoundedTotal(s *subject, got, want any) bool {
+	a, isNumber := got.(json.Number)
+	b, wantsNumber := want.(json.Number)
+	if !isNumber || !wantsNumber {
+		return false
+	}
+	x, _ := rational(a).Float64()
+	y, _ := rational(b).Float64()
+	precision := map[string]float64{"real": 1e-6, "double precision": 1e-15}[s.base]
+	return math.Abs(x-y) < precision*max(1000, math.Abs(y)) // values of up to 1,000 can cancel each other
+}
