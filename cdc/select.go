@@ -89,6 +89,9 @@ func describeSelect(ctx context.Context, conn *pgx.Conn, sql, path string) ([]ro
 	if err != nil {
 		return nil, asStatementError(err)
 	}
+	if len(statement.ParamOIDs) > 0 {
+		return nil, &StatementError{&pgconn.PgError{Severity: "ERROR", Code: "42P02", Message: "the query has a parameter such as $1; write its value"}}
+	}
 	if err := setLocal(ctx, conn, "search_path", sessionSettings["search_path"]); err != nil {
 		return nil, err
 	}

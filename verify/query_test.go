@@ -134,6 +134,7 @@ func TestMistakesInQueries(t *testing.T) {
 		"SELECT id\nFROM t WHERE\n\n":                    "q.sql:2: syntax error at end of input",
 		"SELECT id FROM t; SELECT 1":                     "q.sql: the file has several statements",
 		"-- nothing":                                     "q.sql: the statement returns no columns",
+		"SELECT $1::int AS id":                           "q.sql: the query has a parameter",
 		"COMMIT":                                         "q.sql: the statement returns no columns",
 		"DELETE FROM t RETURNING id":                     "the query may only read",
 		"SELECT nextval('s') AS id":                      "the query may only read",

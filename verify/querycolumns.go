@@ -34,7 +34,7 @@ type member struct {
 // newLayout matches columns and fields by their names.
 func newLayout(view *Description, columns []row.Column) (*layout, error) {
 	if len(columns) == 0 {
-		return nil, errors.New("the statement returns no columns; write one SELECT")
+		return nil, errors.New("the statement returns no columns; write one SELECT, without CREATE … AS")
 	}
 	find := func(name string) int {
 		return slices.IndexFunc(columns, func(c row.Column) bool { return c.Name == name })
@@ -70,7 +70,7 @@ func newLayout(view *Description, columns []row.Column) (*layout, error) {
 	return l, nil
 }
 
-// respell gives the keys of a group the texts that the view shows for them.
+// respell gives the keys the texts that the view shows for them.
 func (l *layout) respell(values [][]byte) {
 	for i, spelling := range l.view.ID.Spellings {
 		if column := l.keys[i]; column >= 0 {

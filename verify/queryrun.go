@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/jackc/pglogrepl"
@@ -108,6 +109,8 @@ func (r *queryRun) conclude(ctx context.Context) error {
 	for i := range r.sinks {
 		s := &r.result.Sinks[i]
 		s.Unsettled, s.DeadLetters = int64(len(r.suspects[i])), r.description.Sinks[i].DeadLetters
+		unsettled := slices.Sorted(maps.Keys(r.suspects[i]))
+		s.UnsettledIDs = unsettled[:min(len(unsettled), shownMax)]
 		if r.count(i, found[i], nil); s.Unconfirmed > 0 && s.Left() == 0 {
 			return fmt.Errorf("over %d documents in the %s sink have changed during the comparison; raise the rate, or compare under fewer writes", suspectsMax, s.Sink)
 		}

@@ -57,6 +57,8 @@ type SinkResult struct {
 	Repaired  int64  `json:"repaired"`  // of those
 	// Unsettled counts documents that changed each time they were compared.
 	Unsettled int64 `json:"unsettled"`
+	// UnsettledIDs are the first of these, in a comparison with a query.
+	UnsettledIDs []string `json:"unsettled_ids,omitempty"`
 	// Unconfirmed counts documents that differed from a query once, and were too many to compare again.
 	Unconfirmed int64 `json:"unconfirmed,omitempty"`
 	// Expired counts documents that are composed again when they are read. They were not compared.

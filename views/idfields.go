@@ -14,7 +14,7 @@ type IDFields struct {
 	Names []string `json:"names,omitempty"`
 	// Grouped reports that the parts are the keys of a group, which may be null.
 	Grouped bool `json:"grouped,omitempty"`
-	// Spellings has, for each key of a group, how the group chooses one text for all equal values.
+	// Spellings has, for each name, how the view chooses one text for all equal values.
 	Spellings []KeySpelling `json:"spellings,omitempty"`
 }
 
@@ -25,7 +25,7 @@ type KeySpelling struct {
 	Equal string `json:"equal,omitempty"`
 }
 
-// Of returns the text that a group shows for a value. SQL's GROUP BY shows any of the equal values. nil is null.
+// Of returns the text that a document shows for a value. SQL's GROUP BY shows any of the equal values. nil is null.
 func (s KeySpelling) Of(text []byte) []byte {
 	if text == nil || s == (KeySpelling{}) {
 		return text
@@ -52,10 +52,15 @@ func (v *View) IDFields() IDFields {
 			return IDFields{}
 		}
 		found.Names = append(found.Names, o.fields[at].name)
+		var spelling KeySpelling
 		if v.group != nil {
 			by := v.group.keys[column].by
-			found.Spellings = append(found.Spellings, KeySpelling{Trim: by.Trim, Lower: by.Lower, Equal: string(by.Equal)})
+			spelling = KeySpelling{Trim: by.Trim, Lower: by.Lower, Equal: string(by.Equal)}
 		}
+		if o.schema.Columns[column].Type.Class == row.Int { // a query may give it as a numeric
+			spelling.Equal = string(sqlvalue.Number)
+		}
+		found.Spellings = append(found.Spellings, spelling)
 	}
 	return found
 }

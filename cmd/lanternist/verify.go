@@ -136,6 +136,8 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 		switch wrong := s.Missing + s.Extra + s.Different; {
 		case wrong == 0 && len(answer.Result.FieldsWithoutColumn)+len(answer.Result.ColumnsWithoutField) > 0:
 			fmt.Fprint(w, "the other fields are right")
+		case wrong == 0 && len(s.UnsettledIDs) > 0:
+			fmt.Fprint(w, "no difference was confirmed")
 		case wrong == 0 && s.Uncomposable == 0:
 			fmt.Fprint(w, "all are right")
 		case wrong == 0:
@@ -163,6 +165,9 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 		}
 		if hidden := s.Missing + s.Extra + s.Different - int64(len(s.Differences)); hidden > 0 {
 			fmt.Fprintf(w, "  and %s more\n", output.Thousands(hidden))
+		}
+		for _, id := range s.UnsettledIDs {
+			fmt.Fprint(w, escape.Sprintf("  %s: unsettled\n", id))
 		}
 		if c.Repair && answer.Result.Against == verify.AgainstSource && s.Missing+s.Extra+s.Different > s.Repaired+s.DeadLetters {
 			fmt.Fprintln(w, "  the mirror is probably wrong, and --repair writes from it; stop the daemon, remove mirror.dir, and start the daemon again")
