@@ -30,7 +30,7 @@ func (c *compiler) typeInput(a *aggregate, def *fieldDef, origin expr.Origin) {
 	}
 	switch {
 	case err != nil:
-		c.notAsSQL(def.of.line, "%s of %q: %v; or write string(…) around the column to compare texts", a.op, def.of.text, err)
+		c.notAsSQL(def.of.line, "%s of %q: %v", a.op, def.of.text, err)
 	case c.def.sqlValues:
 		a.of = *t
 	default:

@@ -154,6 +154,9 @@ func familyOf(t *row.Type) string {
 	}
 }
 
+// wrongLiteral is a literal that is no value of its type. A comparison of texts would not mend it.
+type wrongLiteral struct{ error }
+
 // readLiterals returns Postgres' text of each literal that is written in another way.
 func readLiterals(t *row.Type, literals []string) (map[string]string, error) {
 	if t.BaseName() == "cidr" { // its operators are those of inet
@@ -165,8 +168,11 @@ func readLiterals(t *row.Type, literals []string) (map[string]string, error) {
 			break // a release has stored the type
 		}
 		text, err := sqlvalue.Parse(t, literal)
-		if err != nil {
+		switch {
+		case errors.Is(err, sqlvalue.ErrNoLiterals):
 			return nil, err
+		case err != nil:
+			return nil, wrongLiteral{err}
 		}
 		if text != literal {
 			texts[literal] = text

@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -235,5 +236,9 @@ func (t *tracer) unlike(e ast.Expr, format string, args ...any) {
 }
 
 func (t *tracer) impossible(e ast.Expr, err error) {
-	t.Impossible = append(t.Impossible, problemAt(t.checked, e, err.Error()+"; write string(…) around each column to compare their texts"))
+	text := err.Error()
+	if _, isLiteral := errors.AsType[wrongLiteral](err); !isLiteral {
+		text += "; write string(…) around each column to compare their texts"
+	}
+	t.Impossible = append(t.Impossible, problemAt(t.checked, e, text))
 }

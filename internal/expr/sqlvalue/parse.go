@@ -17,6 +17,9 @@ import (
 // ErrNoLiterals is in the error of Parse if it cannot read any literal of the type.
 var ErrNoLiterals = errors.New("literals of this type cannot be read")
 
+// shownLabelsMax is the most labels that a message lists.
+const shownLabelsMax = 12
+
 // Parse returns the text that Postgres would write for a literal. It reads the usual forms, and refuses the rare ones.
 // The type's modifier does not apply, as in a comparison of SQL. So compare the result with Equality or Order.
 func Parse(t *row.Type, literal string) (string, error) {
@@ -26,7 +29,11 @@ func Parse(t *row.Type, literal string) (string, error) {
 	case row.Enum:
 		labels := Labels(t)
 		if !slices.Contains(labels, literal) {
-			return "", fmt.Errorf("%q is not a label of %s%s", literal, t.Name, suggest.Hint(literal, labels))
+			hint := suggest.Hint(literal, labels)
+			if hint == "" && len(labels) <= shownLabelsMax {
+				hint = fmt.Sprintf(", which has %q", labels)
+			}
+			return "", fmt.Errorf("%q is not a label of %s%s", literal, t.Name, hint)
 		}
 		return literal, nil
 	case row.Interval:

@@ -29,6 +29,13 @@ func TestWrongLiteralsAreRefused(t *testing.T) {
 	}
 }
 
+func TestRenamedLabelIsExplained(t *testing.T) {
+	_, err := Parse(&row.Type{Name: "priority", Class: row.Enum, Labels: "low\x00major\x00"}, "high")
+	if want := `"high" is not a label of priority, which has ["low" "major"]`; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
 func TestUnknownCollationsHaveNoOrder(t *testing.T) {
 	for want, c := range map[string]row.Collation{
 		"is not known":     {Locale: "English_United States.1252"},
