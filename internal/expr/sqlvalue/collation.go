@@ -2,9 +2,7 @@ package sqlvalue
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
-	"strings"
 	"sync"
 	"unicode"
 	"unicode/utf8"
@@ -136,45 +134,4 @@ func appendSkippedKey(dst, text []byte) []byte {
 		}
 	}
 	return append(dst, 0)
-}
-
-// keywords translates the names and values of ICU's older form, "de@collation=phonebook", to those of a language tag.
-var keywords = map[string]string{
-	"collation": "co", "colstrength": "ks", "colnumeric": "kn", "colcaselevel": "kc", "colbackwards": "kb", "colalternate": "ka",
-	"colnormalization": "kk", "colcasefirst": "kf", "colreorder": "kr",
-	"primary": "level1", "secondary": "level2", "tertiary": "level3", "quaternary": "level4", "identical": "identic",
-	"yes": "true", "no": "false", "non-ignorable": "noignore", "phonebook": "phonebk", "traditional": "trad", "dictionary": "dict",
-}
-
-// tagOf returns the language tag for a locale of ICU or of the C library.
-func tagOf(c row.Collation) (language.Tag, error) {
-	if c.Tailored {
-		return language.Und, fmt.Errorf("the collation %s has rules of its own, which are not supported", c.Locale)
-	}
-	name, options, _ := strings.Cut(strings.ToLower(c.Locale), "@")
-	name, _, _ = strings.Cut(name, ".") // the encoding
-	if name == "" || name == "root" {
-		name = "und"
-	}
-	if c.ICU && options != "" {
-		parts := strings.FieldsFunc(options, func(r rune) bool { return r == ';' || r == '=' })
-		for i, part := range parts {
-			parts[i] = cmp.Or(keywords[part], part)
-		}
-		name += "-u-" + strings.Join(parts, "-")
-	}
-	tag, err := language.Parse(name)
-	if err != nil {
-		return language.Und, fmt.Errorf("the collation %s is not known", c.Locale)
-	}
-	// Postgres writes "kn-true" as "kn", which the library does not read.
-	subtags := strings.Split(tag.String(), "-")
-	for _, key := range []string{"kn", "kc", "kb", "kk"} {
-		for i := 2; i < len(subtags); i++ {
-			if subtags[i] == key && (i+1 == len(subtags) || len(subtags[i+1]) <= 2) {
-				subtags[i] += "-true"
-			}
-		}
-	}
-	return language.Make(strings.Join(subtags, "-")), nil
 }

@@ -24,7 +24,7 @@ func typed(name string, class row.Class, literals string) sample {
 	return sample{name, row.Type{Name: name, Class: class, Mod: -1}, literals}
 }
 
-const words = "apple|Apple|APPLE|Äpfel|apfel|banana|Émile|emile|e\u0301mile|émile|Zebra|zebra|øl|ol|Öl|oel|a b|ab|a10|a9|a09|0a|9|00|ΟΔΟΣ|οδος|οδοσ|ıs|is|Is|İs||日本"
+const words = "apple|Apple|APPLE|Äpfel|apfel|banana|Émile|emile|e\u0301mile|émile|Zebra|zebra|øl|ol|Öl|oel|Ås|Aarhus|coté|côte|čaj|cz|a b|ab|a10|a9|a09|0a|9|00|ΟΔΟΣ|οδος|οδοσ|ıs|is|Is|İs||日本"
 
 // samples returns samples of each way to compare, and creates what they need.
 func samples(t *testing.T, conn *pgx.Conn) []sample {
@@ -54,6 +54,7 @@ func samples(t *testing.T, conn *pgx.Conn) []sample {
 	statements += "CREATE COLLATION libc (locale = 'en_US.UTF-8');"
 	for i, c := range []row.Collation{
 		{Locale: "en-US"}, {Locale: "sv"}, {Locale: "de@collation=phonebook"}, {Locale: "en-u-kn"},
+		{Locale: "nb-NO"}, {Locale: "no"}, {Locale: "fr-CA"}, {Locale: "bs"}, {Locale: "sr-Latn"},
 		{Locale: "und-u-ks-level2", Nondeterministic: true}, {Locale: "@colStrength=primary", Nondeterministic: true},
 		{Locale: "tr-u-ks-level2", Nondeterministic: true}, {Locale: "und-u-kn-true", Nondeterministic: true},
 	} {
