@@ -161,7 +161,7 @@ func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
 
 // refusedDefinition explains that a generation cannot be continued because of its definition.
 func refusedDefinition(reason string) string {
-	if reason == errReplacedTable.Error() { // no edit of the file helps
+	if reason == errReplacedTable.Error() || reason == errOtherRules.Error() { // no edit of the file helps
 		return "cannot be continued, because " + reason
 	}
 	return "was built by another definition of the view, and cannot go on by it (" + cmp.Or(reason, "it was not looked at") +

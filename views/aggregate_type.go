@@ -76,7 +76,7 @@ func sumType(t *row.Type) (row.Type, bool) {
 
 // distinctInputs sets the equality of the inputs, and reports whether they have one.
 func (c *compiler) distinctInputs(a *aggregate, def *fieldDef) bool {
-	t := &a.of
+	t, place := &a.of, c.nextPlace()
 	var err error
 	switch a.equality, err = sqlvalue.EqualityOf(t); {
 	case err != nil && t.Class == row.String:
@@ -85,7 +85,7 @@ func (c *compiler) distinctInputs(a *aggregate, def *fieldDef) bool {
 		c.failf(def.of.line, "distinct %s of %q: %v", a.op, def.of.text, err)
 		return false
 	case t.Class == row.String && a.equality != releasedEquality(t):
-		c.dependsOn(strings.TrimSpace(fmt.Sprintf("distinct %s %s", a.equality, a.equality.Rules())))
+		c.dependsOn(strings.TrimSpace(fmt.Sprintf("%s distinct %s %s", place, a.equality, a.equality.Rules())))
 	}
 	return true
 }

@@ -47,6 +47,11 @@ func bindingOf(v *View) string {
 			}
 		}
 	}
+	for _, b := range v.branches { // one tenant can lose a rule that the others keep
+		if v.tenants && len(b.view.dependencies) > 0 {
+			h.json(b.name, b.view.dependencies)
+		}
+	}
 	binding := hex.EncodeToString(h.Sum(nil)[:16])
 	if rules := v.allDependencies(); len(rules) > 0 {
 		h.Reset()
@@ -60,7 +65,12 @@ func bindingOf(v *View) string {
 func (v *View) allDependencies() []string {
 	rules := slices.Clone(v.dependencies)
 	for _, b := range v.branches {
-		rules = append(rules, b.view.dependencies...)
+		for _, rule := range b.view.dependencies {
+			if !v.tenants { // a new tenant must not change the rules
+				rule = b.name + " " + rule
+			}
+			rules = append(rules, rule)
+		}
 	}
 	slices.Sort(rules)
 	return slices.Compact(rules)

@@ -71,8 +71,8 @@ func (c *compiler) reportFindings(p *program) {
 	for _, problem := range found.Impossible {
 		c.notAsSQL(p.def.line+problem.Line, "%s", problem)
 	}
-	for _, rule := range found.Rules {
-		c.dependsOn(rule)
+	if place := c.nextPlace(); len(found.Rules) > 0 {
+		c.dependsOn(place + found.Placed)
 	}
 	if !c.def.sqlValues { // a view with it follows all labels anyway
 		for _, labels := range found.Labels {
@@ -87,5 +87,5 @@ func (p *program) identity() string {
 	if !p.sqlValues && len(found.Rules) == 0 {
 		return p.def.text
 	}
-	return fmt.Sprintf("%s\x00%t %q %q", p.def.text, p.sqlValues, found.Rules, found.Labels)
+	return fmt.Sprintf("%s\x00%t %q %q", p.def.text, p.sqlValues, found.Placed, found.Labels)
 }

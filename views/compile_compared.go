@@ -37,7 +37,7 @@ func (c *compiler) comparedFields() {
 			return
 		}
 		if f.SQL = spec; comparer.HasKeys() {
-			c.dependsOn("keys " + comparer.Rules())
+			c.dependsOn("keys of " + f.Path + " " + comparer.Rules())
 		}
 	})
 	if len(unlike) > 0 {

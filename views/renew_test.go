@@ -138,3 +138,45 @@ func TestSQLValuesChangeWhatConditionsExclude(t *testing.T) {
 		}
 	}
 }
+
+// A rollback compares the rules, so a column must not hide behind another one that keeps its collation.
+func TestEachPlaceHasItsOwnRule(t *testing.T) {
+	table := func(oid uint32, namespace, locale string) *row.Schema {
+		s := tableWithColumn(oid, namespace, collatedText(locale))
+		s.Width, s.Columns = 3, append(s.Columns, row.Column{Name: "y", Number: 3, Type: collatedText("en_US")})
+		return s
+	}
+	const join = "{many: t, on: {id: id}, value: id, order_by: "
+	for _, text := range []string{
+		"from: t\nfields: [x, y]\nsearch:",
+		"from: t\nfields: {a: " + join + "x}, b: " + join + "y}}\ncache:",
+		"from: t\nfields: [id]\nwhere: row.x > 'a' && row.y > 'a'\ncache:",
+		"union: {a: {from: t, fields: [id], where: row.x > 'a'}, b: {from: t, fields: [id], where: row.y > 'a'}}\ncache:",
+	} {
+		text = "view: v\nvalues: sql\n" + text
+		was, now := mustCompileWith(t, text, table(1, "public", "en_US")), mustCompileWith(t, text, table(1, "public", ""))
+		if SameRules(was.binding, now.binding) {
+			t.Errorf("%s\nhas the same rules with another collation: %q", text, now.allDependencies())
+		}
+	}
+	const tenants = "view: v\nvalues: sql\nschemas: {like: t_*}\nfrom: t\nfields: [id]\nwhere: row.x > 'a'\ncache:"
+	first := table(1, "t_a", "en_US")
+	was := mustCompileWith(t, tenants, first, table(2, "t_b", "en_US"))
+	if now := mustCompileWith(t, tenants, first, table(2, "t_b", "")); was.binding == now.binding {
+		t.Error("a tenant has another collation, and the binding is the same")
+	}
+	if fewer := mustCompileWith(t, tenants, first); !SameRules(was.binding, fewer.binding) {
+		t.Error("a new tenant changes the rules")
+	}
+}
+
+func TestCollationWithKnownDifferenceIsNamed(t *testing.T) {
+	for locale, want := range map[string]string{"ru-RU": "own script", "da": "some letters", "sv": ""} {
+		x := collatedText(locale)
+		x.Collation.ICU = true
+		v := mustCompileWith(t, "view: v\nvalues: sql\nfrom: t\nfields: [x]\nsearch:", tableWithColumn(1, "public", x))
+		if (len(v.warnings) == 0) != (want == "") || want != "" && !strings.Contains(v.warnings[0].Text, want) {
+			t.Errorf("%s: got %v, want %q", locale, v.warnings, want)
+		}
+	}
+}

@@ -1,8 +1,10 @@
 package views
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"go.yaml.in/yaml/v3"
 
@@ -55,10 +57,34 @@ func (c *compiler) dependsOn(rule string) {
 	}
 }
 
+// nextPlace returns a name for the next order, distinct aggregate or expression of the definition. A rule begins with it,
+// because one place can lose a rule that another keeps. Lines would not do: a stored definition has other ones.
+func (c *compiler) nextPlace() string {
+	c.made.places++
+	return "#" + strconv.Itoa(c.made.places)
+}
+
+// warnOfCollations names each collation whose order the library is known to miss.
+func (c *compiler) warnOfCollations(v *View) {
+	if !c.def.sqlValues || len(v.dependencies) == 0 {
+		return
+	}
+	var named []row.Collation
+	for _, o := range v.objects {
+		for _, s := range o.slots {
+			collation := s.typ.Element().Collation
+			if difference := sqlvalue.KnownDifference(collation); difference != "" && !slices.Contains(named, collation) {
+				named = append(named, collation)
+				c.warnf(cmp.Or(s.line, o.line), "the order of %q can differ from that of its collation %s: %s", s.name, collation.Locale, difference)
+			}
+		}
+	}
+}
+
 // orderOf returns the order of a type in this view. If it has none, orderOf reports that and returns false. what begins
 // the messages.
 func (c *compiler) orderOf(t *row.Type, line int, what string) (sqlvalue.Order, bool) {
-	released := sqlvalue.ByteOrderOf(t)
+	place, released := c.nextPlace(), sqlvalue.ByteOrderOf(t)
 	order, err := sqlvalue.OrderOf(t)
 	switch {
 	case err == nil && order == released:
@@ -74,7 +100,7 @@ func (c *compiler) orderOf(t *row.Type, line int, what string) (sqlvalue.Order, 
 		c.failf(line, "%s: %v", what, err)
 		return released, false
 	}
-	c.dependsOn("order " + order.Name())
+	c.dependsOn(place + " order " + order.Name())
 	return order, true
 }
 

@@ -44,6 +44,7 @@ type View struct {
 
 	refusedRules Problems
 	dependencies []string // see compiler.dependsOn
+	places       int      // see compiler.nextPlace
 
 	aliases Names
 	unfit   map[string]string

@@ -187,6 +187,7 @@ func TestFindings(t *testing.T) {
 		"periods == periods":                             "impossible",
 		"english < 'b'":                                  "unlike: CEL, column 9: texts are ordered by their bytes",
 		"size(char)":                                     "size gets a character(n) with the blanks",
+		"coalesce(text, char)":                           "coalesce gets a character(n) with the blanks",
 		"real == 0.1":                                    "a real is taken as the number that it shows",
 		"level > 'low'":                                  "rule: expressions order by enum",
 		"clock == '17:00'":                               "rule: expressions read literals",

@@ -11,6 +11,8 @@ import (
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/overloads"
 	"cel.dev/cel-go/common/types"
+
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 )
 
 // Findings says how an expression over columns relates to SQL.
@@ -21,6 +23,8 @@ type Findings struct {
 	Impossible []Problem
 	// Rules names the orders and equalities that the result depends on, other than those of bytes and of numbers.
 	Rules []string
+	// Placed has each use of a rule, with the number of its call.
+	Placed string
 	// Labels has row.Type.Labels of each enum whose order the result depends on.
 	Labels []string
 }
@@ -30,6 +34,7 @@ type tracer struct {
 	*Columns
 	Findings
 	checked   *ast.AST
+	calls     int                 // that were traced
 	comparers map[int64]*comparer // by call
 	casts     map[int64][]string  // by node: functions that are applied to its value
 }
@@ -116,6 +121,7 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 	if len(operands) == 0 {
 		return Origin{}
 	}
+	t.calls++
 	first, last := origins[0], origins[len(origins)-1]
 	switch name := e.AsCall().FunctionName(); name {
 	case operators.Equals, operators.NotEquals, operators.In, "hasValue":
@@ -141,9 +147,9 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 	case "math.@min", "math.@max":
 		t.compare(e, operands, origins, forOrder)
 	case operators.Conditional:
-		return last.or(origins[1]) // SQL looks at ELSE first
+		return t.choice(last.or(origins[1]), operands[1:], origins[1:], "?:") // SQL looks at ELSE first
 	case coalesce, "or", "orValue":
-		return first.or(last)
+		return t.choice(first.or(last), operands, origins, callName(name))
 	case "dyn", asNullable, asChoice, "optional.of", "optional.ofNonZeroValue", "value", "slice", "optional.unwrap", "unwrapOpt", operators.Negate, "math.abs":
 		return first
 	case "first", "last":
@@ -163,6 +169,16 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 		t.depend("letter case of Unicode " + unicode.Version)
 	}
 	return t.function(e, operands, origins)
+}
+
+// choice returns the origin of a call that gives one of its operands. If the result is a text, so becomes a character(n).
+func (t *tracer) choice(all Origin, operands []ast.Expr, origins []Origin, user string) Origin {
+	if typ := all.textType(); typ != nil && !sqlvalue.IsPadded(typ) {
+		for i, operand := range operands {
+			t.useAsText(operand, origins[i], user)
+		}
+	}
+	return all
 }
 
 func isNull(e ast.Expr) bool { return e.AsLiteral() == types.NullValue }
@@ -229,7 +245,10 @@ func (t *tracer) cast(e ast.Expr, function string) {
 	t.casts[e.ID()] = append(t.casts[e.ID()], function)
 }
 
-func (t *tracer) depend(rule string) { t.Rules = union(t.Rules, []string{rule}) }
+func (t *tracer) depend(rule string) {
+	t.Rules = union(t.Rules, []string{rule})
+	t.Placed += fmt.Sprintf(", %d: %s", t.calls, rule)
+}
 
 func (t *tracer) unlike(e ast.Expr, format string, args ...any) {
 	t.Unlike = append(t.Unlike, problemAt(t.checked, e, fmt.Sprintf(format, args...)))
