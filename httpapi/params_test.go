@@ -74,6 +74,7 @@ var expectations = map[string]expectation{
 	"reason":                               {valid: "too long", empty: taken, quote: taken},
 	"single_page":                          {valid: "true", wrong: "2"},
 	"since":                                {valid: "2026-01-31T12:00:00Z", wrong: "2026-01-31", empty: taken},
+	"/v1/views/{view}/verify/ids sink":     {valid: "cache", wrong: "memory"},
 	"size":                                 {valid: "5", wrong: "ten", empty: taken},
 	"sort":                                 {valid: "-id", wrong: "-", empty: taken, twice: taken, quote: taken},
 	"source":                               {valid: "journal", wrong: "archive", empty: taken},
