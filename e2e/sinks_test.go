@@ -70,6 +70,9 @@ func (in *installation) searchDocuments(view string) documents {
 			if _, twice := all[h.ID]; twice {
 				in.t.Fatalf("search %s: document %s comes twice", alias, h.ID)
 			}
+			if fields, _, more := bytes.Cut(h.Source, []byte(`,"_lanternist.`)); more { // the daemon's own members are last
+				h.Source = append(fields, '}')
+			}
 			all[h.ID] = h.Source
 		}
 		scroll := p.Scroll

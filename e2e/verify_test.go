@@ -100,7 +100,9 @@ func (in *installation) tamper(view string) {
 	in.elasticsearch(http.MethodGet, index+"/_doc/1", nil, &found)
 	index = in.search + "/" + found.Index
 	found.Source["status"] = "tampered"
-	delete(found.Source, "items")
+	for _, member := range []string{"items", "_lanternist.id", "_lanternist.keys"} {
+		delete(found.Source, member)
+	}
 	in.elasticsearch(http.MethodPut, index+"/_doc/1", found.Source, nil)
 	in.elasticsearch(http.MethodDelete, index+"/_doc/2", nil, nil)
 	found.Source["id"] = 900001
