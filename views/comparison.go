@@ -83,11 +83,9 @@ func compareStrings(a, b *row.Type) (c comparison) {
 	if paddedA && paddedB && a.Mod == b.Mod && a.Mod >= 4 && c.left.Equal == sqlvalue.Same {
 		return c // equal values have the same padding
 	}
-	c.left.Trim, c.right.Trim = paddedA || paddedB && isVarchar(a), paddedB || paddedA && isVarchar(b)
+	c.left.Trim, c.right.Trim = paddedA || paddedB && sqlvalue.IsVarchar(a), paddedB || paddedA && sqlvalue.IsVarchar(b)
 	return c
 }
-
-func isVarchar(t *row.Type) bool { return t.BaseName() == "character varying" }
 
 // collationEquality returns the equality of texts with two collations. A nondeterministic one decides.
 func collationEquality(a, b row.Collation) (sqlvalue.Equality, error) {

@@ -143,8 +143,7 @@ func (c *compiler) identifyingColumn(o *object, w word) (column, bool) {
 
 // hasOneText reports whether a merge can compare the values of a type by their texts. what begins the message.
 func (c *compiler) hasOneText(t *row.Type, line int, what string) bool {
-	equality, err := sqlvalue.EqualityOf(t)
-	if err == nil && (equality == sqlvalue.Same || equality == sqlvalue.Trimmed && t.Mod >= 0) {
+	if sqlvalue.HasOneText(t) {
 		return true
 	}
 	const message = "%s: values of this type can be equal and look different"

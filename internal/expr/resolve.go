@@ -122,9 +122,9 @@ func comparedType(origins []Origin, all Origin) (*row.Type, error) {
 	for _, o := range origins {
 		switch typ := o.textType(); {
 		case typ == nil:
-		case common == nil, sqlvalue.IsPadded(typ) && isVarchar(common):
+		case common == nil, sqlvalue.IsPadded(typ) && sqlvalue.IsVarchar(common):
 			common = typ
-		case typ.BaseName() != common.BaseName() && !(sqlvalue.IsPadded(common) && isVarchar(typ)):
+		case typ.BaseName() != common.BaseName() && !(sqlvalue.IsPadded(common) && sqlvalue.IsVarchar(typ)):
 			common = anyText
 		}
 	}
@@ -137,8 +137,6 @@ func comparedType(origins []Origin, all Origin) (*row.Type, error) {
 	}
 	return &typ, nil
 }
-
-func isVarchar(t *row.Type) bool { return t.BaseName() == "character varying" }
 
 // familyOf returns the same name for the types that SQL compares with each other.
 func familyOf(t *row.Type) string {

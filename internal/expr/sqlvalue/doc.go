@@ -29,3 +29,6 @@ func IsPadded(t *row.Type) bool {
 	name := t.BaseName()
 	return name == "character" || name == "bpchar"
 }
+
+// IsVarchar reports whether a type is varchar, or a domain over it.
+func IsVarchar(t *row.Type) bool { return t.BaseName() == "character varying" }
