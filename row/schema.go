@@ -54,7 +54,7 @@ type Type struct {
 	Collation Collation `json:"collation,omitzero"`
 }
 
-// Collation says how texts are compared. The zero Collation compares their bytes.
+// Collation identifies the rules by which Postgres compares texts. The zero value means byte order.
 type Collation struct {
 	Locale           string `json:"locale,omitempty"`           // as in the catalog: "en_US.UTF-8", "und-u-ks-level2"
 	ICU              bool   `json:"icu,omitempty"`              // the provider is ICU, and not the C library

@@ -116,7 +116,7 @@ func (l Lookup) Others() (others []Lookup) {
 	return others
 }
 
-// Other returns the first of Others. It reports false, and returns the lookup itself, if there is none.
+// Other returns the first form that Others lists. If the lookup has only one form, Other returns l and false.
 func (l Lookup) Other() (Lookup, bool) {
 	if others := l.Others(); len(others) > 0 {
 		return others[0], true

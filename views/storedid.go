@@ -8,7 +8,7 @@ import (
 )
 
 // StoredID returns the id that a document has whose key equals that of id: 7 for 7.0, a uuid in lower case, a
-// character(n) with its padding. It returns id itself if the types of the key do not decide that. So it cannot change
+// character(n) with its padding. It returns id unchanged if the type allows several texts for a value. So it cannot change
 // the case of a primary key of citext, because each row has its own.
 func (v *View) StoredID(id string) string {
 	key, err := v.Key(id)

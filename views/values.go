@@ -58,13 +58,13 @@ func (c *compiler) dependsOn(rule string) {
 }
 
 // nextPlace returns a name for the next order, distinct aggregate or expression of the definition. A rule begins with it,
-// because one place can lose a rule that another keeps. Lines would not do: a stored definition has other ones.
+// because one place can lose a rule that another keeps. It cannot use line numbers, which differ in a stored definition.
 func (c *compiler) nextPlace() string {
 	c.made.places++
 	return "#" + strconv.Itoa(c.made.places)
 }
 
-// warnOfCollations names each collation whose order the library is known to miss.
+// warnOfCollations warns once of each collation that the library sorts differently from Postgres.
 func (c *compiler) warnOfCollations(v *View) {
 	if !c.def.sqlValues || len(v.dependencies) == 0 {
 		return
@@ -110,7 +110,7 @@ func hasByteOrder(t *row.Type) bool {
 	return t.Class == row.String || t.Class == row.Enum || t.Class == row.Time && t.Base != ""
 }
 
-// byteOrderDifference says how the order of bytes differs from that of a type.
+// byteOrderDifference returns the text of the warning for a type that the view sorts by bytes.
 func byteOrderDifference(t *row.Type) string {
 	switch {
 	case t.Class == row.Enum:

@@ -20,7 +20,7 @@ type Columns struct {
 	BreakTies bool
 }
 
-// Origin has what a value can come from. For a list it describes the elements. The zero Origin knows nothing.
+// Origin lists the column types and literals that a value, or each element of a list, can come from. The zero value lists none.
 type Origin struct {
 	texts    []*row.Type       // the types whose CEL type is string
 	numbers  []*row.Type       // floats and numerics

@@ -56,7 +56,7 @@ func (p *Program) Tree() ast.Expr { return p.checked.Expr() }
 // Origin returns what the result comes from. It needs Config.Columns.
 func (p *Program) Origin() Origin { return p.origin }
 
-// Findings returns how the expression relates to SQL. It needs Config.Columns.
+// Findings returns where the expression differs from SQL, and the rules that it uses. It needs Config.Columns.
 func (p *Program) Findings() Findings { return p.findings }
 
 // Result is the result of an evaluation.

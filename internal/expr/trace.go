@@ -15,7 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 )
 
-// Findings says how an expression over columns relates to SQL.
+// Findings lists where an expression differs from SQL, and the comparison rules that it uses.
 type Findings struct {
 	// Unlike has the places that give the result of SQL only with Columns.SQL. With it, there are none.
 	Unlike []Problem

@@ -62,7 +62,7 @@ func Accepted(a shared.Acceptance, file *views.Definition, registry *schemas.Reg
 }
 
 // Completed compiles a view again if its tables are as a release has stored them, without bases, labels and collations.
-// It returns v itself if the result would make other documents, or if there is none.
+// It returns v if the definition does not compile, or if the new view would compose different documents.
 func Completed(v *views.View, def *views.Definition, catalog []*row.Schema) *views.View {
 	if !slices.ContainsFunc(v.Schemas(), func(s *row.Schema) bool { return s.Incomplete }) {
 		return v

@@ -1,4 +1,4 @@
-// Package sqlvalue knows how the values of a Postgres type are equal and how they are ordered. A value is its text, as
+// Package sqlvalue compares and orders the values of Postgres types as Postgres does. A value is its text, as
 // the replication stream sends it.
 //
 // An Order compares two values, or makes a key that sorts as the value does. An Equality gives one text for all equal

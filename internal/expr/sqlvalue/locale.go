@@ -73,7 +73,7 @@ var (
 	ownScript    = strings.Fields("ar as be bg bn el fa gu he hi hr kk kn ko ky ml mn mr ne or pa ps ru si ta te th ug uk ur yi zh")
 )
 
-// KnownDifference says how the order of a collation differs from that of Postgres in its own language, or returns "".
+// KnownDifference returns a message if the library and ICU sort the collation's language differently, and otherwise "".
 func KnownDifference(c row.Collation) string {
 	name, _, _ := strings.Cut(strings.NewReplacer("_", "-", "@", "-", ".", "-").Replace(strings.ToLower(c.Locale)), "-")
 	switch {

@@ -19,7 +19,7 @@ func HasOneText(t *row.Type) bool {
 const modifierHeader = 4
 
 // Stored returns the text that a column of a type has for the value of a literal. Unlike Parse, it applies the length
-// and the scale of the column, but it never rounds or cuts. It returns the literal itself if it cannot read it.
+// and the scale of the column, but it never rounds or cuts. If the literal is not valid for the type, Stored returns it unchanged.
 func Stored(t *row.Type, literal string) string {
 	switch t.Class {
 	case row.String:

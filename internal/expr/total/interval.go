@@ -49,8 +49,8 @@ func (s *intervalSum) value() sqlvalue.Interval {
 	return sqlvalue.Interval{Months: s.months, Days: s.days + days.Int64(), Microseconds: rest.Int64()}
 }
 
-// appendInterval appends the sum of intervals, divided by n. It returns false if there is none. Postgres fails for
-// infinities with both signs.
+// appendInterval appends the sum of intervals, divided by n. It returns false if the total has no addends, or
+// has both infinity and -infinity. Postgres raises an error in the second case.
 func (t *Total) appendInterval(dst []byte, n int64) ([]byte, bool) {
 	sum := t.interval.value()
 	switch special := t.special(); {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Each total is stored and read again, and has had another addend in between.
+// The test adds and removes an extra value, and encodes and decodes each total. Neither may change the result.
 func TestIntervalsAndMoney(t *testing.T) {
 	for _, c := range []struct {
 		kind         Kind
