@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -179,10 +178,13 @@ func dropChanges(ctx context.Context, conn *pgconn.PgConn, changes int) error {
 }
 
 // read measures the daemon, with or without a spool.
-func (b *backfill) read(ctx context.Context, spool bool) (_ []sample, err error) {
-	name := "daemon"
-	if spool {
-		name = "spool"
+func (b *backfill) read(ctx context.Context, spooled bool) (_ []sample, err error) {
+	name, edits := "daemon", []string{spool.source, ""}
+	if spooled {
+		if !b.knows[spool] {
+			return nil, nil
+		}
+		name, edits = "spool", nil
 	}
 	if err := b.prepare(ctx); err != nil {
 		return nil, err
@@ -191,13 +193,9 @@ func (b *backfill) read(ctx context.Context, spool bool) (_ []sample, err error)
 	if err != nil {
 		return nil, err
 	}
-	if err := d.configureBackfill(name); err != nil {
+	edits = append(edits, d.prefix, d.prefix+name+"-", "[view.yaml]", "[view.yaml, own.yaml]")
+	if err := errors.Join(d.editConfig("", edits...), os.WriteFile(filepath.Join(d.dir, "own.yaml"), []byte(ownView), 0o600)); err != nil {
 		return nil, err
-	}
-	if spool {
-		if known, err := d.trySourceSetting(ctx, "spool", "4GiB"); err != nil || !known {
-			return nil, err
-		}
 	}
 	d.views = 2
 	if err := d.startReady(ctx); err != nil {
@@ -212,7 +210,7 @@ func (b *backfill) read(ctx context.Context, spool bool) (_ []sample, err error)
 		return nil, err
 	}
 	return b.run(ctx, name, "a read of an own write in another table", d.cmd.Process.Pid, func(mark string, after pglogrepl.LSN) error {
-		return d.awaitOwn(ctx, mark, after)
+		return d.awaitMark(ctx, "own/1", after.String(), mark)
 	})
 }
 
@@ -223,29 +221,4 @@ func (b *backfill) writeOwn(ctx context.Context, mark string) (after pglogrepl.L
 	}
 	err = b.conn.QueryRow(ctx, "SELECT pg_current_wal_flush_lsn()::text").Scan(&after)
 	return after, err
-}
-
-// configureBackfill adds the small table's view, and a prefix in Redis.
-func (d *daemon) configureBackfill(prefix string) error {
-	file := filepath.Join(d.dir, "lanternist.yaml")
-	cfg, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	text := strings.NewReplacer(d.prefix, d.prefix+prefix+"-", "[view.yaml]", "[view.yaml, own.yaml]").Replace(string(cfg))
-	return errors.Join(os.WriteFile(file, []byte(text), 0o600), os.WriteFile(filepath.Join(d.dir, "own.yaml"), []byte(ownView), 0o600))
-}
-
-// awaitOwn reads the small table's document with a token, again after each timeout. It must contain mark.
-func (d *daemon) awaitOwn(ctx context.Context, mark string, after pglogrepl.LSN) error {
-	for {
-		answer, code, err := get(ctx, d.base+"/v1/views/own/1?wait=30s&after="+after.String())
-		if err == nil && code == http.StatusGatewayTimeout {
-			continue
-		}
-		if err != nil || code != http.StatusOK || !strings.Contains(string(answer), mark) {
-			return refused(fmt.Sprintf("read the own write %q", mark), answer, code, err)
-		}
-		return nil
-	}
 }

@@ -141,8 +141,13 @@ func (r *round) install(ctx context.Context, sink, name string, what subject) (*
 	}
 	cfg := fmt.Sprintf("source: {url: \"${DATABASE_URL}\", slot: %s, publication: %s, tables: [%s]}\n%s\nhttp: {listen: %q}\nviews: [view.yaml]\n",
 		r.slot(strings.ReplaceAll(name, "-", "_")), publication, strings.Join(what.Tables, ", "), service, address)
+	for _, s := range settingsOfInit {
+		if r.knows[s] {
+			cfg = s.addTo(cfg)
+		}
+	}
 	return d, errors.Join(os.MkdirAll(d.dir, 0o700),
-		os.WriteFile(filepath.Join(d.dir, "lanternist.yaml"), []byte(cfg), 0o600),
+		os.WriteFile(d.configFile(), []byte(cfg), 0o600),
 		os.WriteFile(filepath.Join(d.dir, "view.yaml"), what.in(sink), 0o600))
 }
 
@@ -163,7 +168,7 @@ func freeAddress(ctx context.Context) (string, error) {
 
 func (d *daemon) start(ctx context.Context) error {
 	// The daemon outlives ctx, because stop must end it in order.
-	cmd := exec.CommandContext(context.WithoutCancel(ctx), d.binary, "run", "--config", filepath.Join(d.dir, "lanternist.yaml"))
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), d.binary, "run", "--config", d.configFile())
 	if profile := d.profile(filepath.Base(d.dir)); profile != "" {
 		cmd.Args = append(cmd.Args, "--cpu-profile", profile)
 	}

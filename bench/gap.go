@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -112,13 +110,7 @@ func (r *round) installGap(ctx context.Context, name string, edits ...string) (*
 	if err != nil {
 		return nil, err
 	}
-	file := filepath.Join(d.dir, "lanternist.yaml")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	edit := strings.NewReplacer(append(edits, "source: {", "source: {on_gap: recover, ")...)
-	return d, os.WriteFile(file, []byte(edit.Replace(string(text))), 0o600)
+	return d, d.editConfig("", append(edits, "source: {", "source: {on_gap: recover, ")...)
 }
 
 // timeStart starts the daemon and measures until wait returns. The time is also the phase's latency.

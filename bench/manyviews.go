@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -125,10 +124,5 @@ func (d *daemon) initViews(ctx context.Context) error {
 			return err
 		}
 	}
-	path := filepath.Join(d.dir, "lanternist.yaml")
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(path, bytes.ReplaceAll(text, []byte("[view.yaml]"), []byte("[init/views/*.yaml]")), 0o600)
+	return d.editConfig("", "[view.yaml]", "[init/views/*.yaml]")
 }

@@ -31,7 +31,8 @@ const workloadTimeout = 15 * time.Minute
 type session struct {
 	options options
 	stack   *devstack.Stack
-	binary  string // of the daemon
+	binary  string           // of the daemon
+	knows   map[setting]bool // whether the daemon has a setting
 	dir     string
 	prefix  string // of all names in Redis and Elasticsearch
 	say     func(format string, args ...any)
@@ -62,6 +63,9 @@ func measure(ctx context.Context, o options, stderr io.Writer) (_ *result, err e
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(s.dir)) }()
 	if err := s.buildDaemon(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.findSettings(ctx); err != nil {
 		return nil, err
 	}
 	s.say("Starting the services …")

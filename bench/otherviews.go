@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -108,12 +107,7 @@ func (r *round) installPairs(ctx context.Context, schema string, views int) (*da
 			return nil, err
 		}
 	}
-	path := filepath.Join(d.dir, "lanternist.yaml")
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return nil, err
-	}
-	return d, os.WriteFile(path, bytes.ReplaceAll(text, []byte("[view.yaml]"), []byte("[view-*.yaml]")), 0o600)
+	return d, d.editConfig("", "[view.yaml]", "[view-*.yaml]")
 }
 
 // awaitAllViews waits until the watermarks of all views have passed everything that was committed.

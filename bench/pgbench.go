@@ -71,10 +71,11 @@ func measurePgbench(ctx context.Context, r *round) ([]sample, error) {
 	for _, name := range []string{linePgbench, linePgbench + " gathered"} {
 		about := "the daemon, one joined view in Postgres"
 		if name != linePgbench {
-			if known, err := d.trySourceSetting(ctx, "gather", pgbenchGather); err != nil {
-				return nil, err
-			} else if !known {
+			if !r.knows[gather] {
 				break
+			}
+			if err := d.editConfig("", "source: {", gather.addTo("source: {")); err != nil {
+				return nil, err
 			}
 			about = "the daemon with source.gather: " + pgbenchGather
 		}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -120,13 +119,7 @@ func (r *round) installProcesses(ctx context.Context, service string) (*daemon, 
 		return nil, err
 	}
 	d.views = 1 + len(stepKinds)
-	file := filepath.Join(d.dir, "lanternist.yaml")
-	config, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	config = bytes.Replace(config, []byte("tables: ["), []byte("tables: [lanternist.events, "), 1)
-	config = fmt.Appendf(config, "events: {store: {url: \"${DATABASE_URL}\"}, processes: [processes.yaml]}\nprocesses: {services: {bench: {url: %q}}}\n", service)
+	sections := fmt.Sprintf("events: {store: {url: \"${DATABASE_URL}\"}, processes: [processes.yaml]}\nprocesses: {services: {bench: {url: %q}}}\n", service)
 	var text []byte
 	for _, kind := range stepKinds {
 		text = fmt.Appendf(text, "---\nprocess: by_%[1]s\nstart: start.%[1]s\nkey: data.id\n%[2]s:\n", kind.name, kind.list)
@@ -138,7 +131,7 @@ func (r *round) installProcesses(ctx context.Context, service string) (*daemon, 
 			text = fmt.Appendf(text, "  %s\n", strings.NewReplacer("THIS", fmt.Sprint("s", i), "NEXT", next).Replace(kind.step))
 		}
 	}
-	return d, errors.Join(os.WriteFile(file, config, 0o600), os.WriteFile(filepath.Join(d.dir, "processes.yaml"), text, 0o600))
+	return d, errors.Join(d.editConfig(sections, "tables: [", "tables: [lanternist.events, "), os.WriteFile(filepath.Join(d.dir, "processes.yaml"), text, 0o600))
 }
 
 // measure measures the rate of one kind of step, and then its latency.

@@ -37,7 +37,7 @@ func installDaemon(ctx context.Context, r *round, c contest) (*program, error) {
 		_, err := d.applied(ctx, conn)
 		return err
 	}
-	return p, d.settingsOfInit(ctx)
+	return p, nil
 }
 
 // peer returns a program that runs a command in the round's folder. The caller sets loaded.

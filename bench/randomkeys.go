@@ -86,9 +86,6 @@ func (r *round) loadRandomKeys(ctx context.Context, count int, suffix string) (d
 	if d, err = r.install(ctx, sinkRedis, lineRandomKeys, randomOrders); err != nil {
 		return nil, nil, err
 	}
-	if err := d.settingsOfInit(ctx); err != nil {
-		return nil, nil, err
-	}
 	mirrored, all, err := d.firstStart(ctx, len(randomOrders.Tables), count)
 	if err != nil {
 		return nil, nil, err

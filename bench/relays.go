@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/jackc/pglogrepl"
@@ -169,5 +168,3 @@ func (d *relayDaemon) consumers(count int) (lines []string) {
 func (d *relayDaemon) configure(consumers []string) error {
 	return os.WriteFile(d.configFile(), append(d.config[:len(d.config):len(d.config)], strings.Join(consumers, "")...), 0o600)
 }
-
-func (d *relayDaemon) configFile() string { return filepath.Join(d.dir, "lanternist.yaml") }

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -20,12 +18,7 @@ func (r *round) installState(ctx context.Context, place string) (*daemon, subjec
 	if err != nil || place == statePlaces[0] {
 		return d, view, err
 	}
-	file := filepath.Join(d.dir, "lanternist.yaml")
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return nil, view, err
-	}
-	return d, view, os.WriteFile(file, append(text, "journal: {url: \"${DATABASE_URL}\"}\n"...), 0o600)
+	return d, view, d.editConfig("journal: {url: \"${DATABASE_URL}\"}\n")
 }
 
 func prepareState(ctx context.Context, r *round) error {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"crypto/rand"
 	"crypto/rsa"
@@ -13,8 +12,6 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"runtime"
 	"strings"
 	"time"
@@ -102,19 +99,13 @@ func (r *round) startNotes(ctx context.Context, name, jwks string) (*daemon, err
 	}
 	if jwks != "" {
 		d.key = access.NewKey()
-		file := filepath.Join(d.dir, "lanternist.yaml")
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		text = bytes.Replace(text, []byte("http: {"), fmt.Appendf(nil, "http: {max_live: %d, ", r.options.users), 1)
 		// The rate limit is checked, but never reached.
-		text = fmt.Appendf(text, `access:
+		section := fmt.Sprintf(`access:
   keys: {bench: {sha256: [%q], scopes: [monitor]}}
   issuers: {bench: {issuer: %q, audience: bench, jwks: %q, claims: {id: jwt.sub}}}
   limits: {rate: 100000, burst: 100000}
 `, access.HashOf(d.key).String(), userIssuer, jwks)
-		if err := os.WriteFile(file, text, 0o600); err != nil {
+		if err := d.editConfig(section, "http: {", fmt.Sprintf("http: {max_live: %d, ", r.options.users)); err != nil {
 			return nil, err
 		}
 	}

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -126,13 +124,8 @@ func (d *productsDaemon) installIn(ctx context.Context, r *round, sink, viewsURL
 	if d.model == nil {
 		return nil
 	}
-	file := filepath.Join(d.dir, "lanternist.yaml")
-	config, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(file, fmt.Appendf(config, "embedders:\n  hashes: {url: %q, model: %s, dimensions: %d}\n",
-		d.model.server.URL, embedtest.Model, vectorDimensions), 0o600)
+	return d.editConfig(fmt.Sprintf("embedders:\n  hashes: {url: %q, model: %s, dimensions: %d}\n",
+		d.model.server.URL, embedtest.Model, vectorDimensions))
 }
 
 // write changes all products in one transaction. It measures from the commit until a search sees them, with their
