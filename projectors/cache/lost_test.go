@@ -156,6 +156,22 @@ func TestOpenAgainWithoutLoss(t *testing.T) {
 	wantDocument(t, s, "1", "5 @5")
 }
 
+// TestOpenAgainDuringARead opens a generation between the two steps of a read, as a node does when a view returns to it.
+func TestOpenAgainDuringARead(t *testing.T) {
+	s, g := liveStore(t, testClient(t, nil), orders)
+	mustWrite(t, g, 5, order("1", "7", "", "5"))
+	p, err := s.pointer(t.Context(), false)
+	must(t, err)
+	trust := s.lossCheck(t.Context(), p)
+	values, err := s.readKeys(t.Context(), p.keys.writes)
+	must(t, err)
+	_, err = s.Open(t.Context(), 1)
+	must(t, err)
+	if err := trust.check(values[0]); !errors.Is(err, errMoved) {
+		t.Errorf("the read ends with %v, want it to be repeated", err)
+	}
+}
+
 // TestRestart stops a server that keeps nothing, and starts it again.
 func TestRestart(t *testing.T) {
 	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})

@@ -25,7 +25,7 @@ const (
 	Deleted              // it does not exist, as of Version
 )
 
-// errMoved means that another generation went live between two steps of a read.
+// errMoved means that another generation went live between two steps of a read, or that the live one was opened again.
 var errMoved = errors.New("the live generation has changed")
 
 // moves is how often a read follows the pointer to the live generation before it gives up.
@@ -150,10 +150,13 @@ func (t lossCheck) check(writes any) error {
 	if n, ok := parseWrites(writes); !ok || n < t.seen {
 		return fmt.Errorf("%w: %w", ErrUnavailable, t.g.lose())
 	}
-	if t.g.lost.Load() {
-		return fmt.Errorf("%w: %w", ErrUnavailable, t.g.lose())
+	if !t.g.lost.Load() {
+		return t.refusal
 	}
-	return t.refusal
+	if now := t.g.store.generation(t.g.number, t.g.record.Identity); now != nil && now != t.g {
+		return errMoved // it was opened again during the read, and only the new object knows whether data was lost
+	}
+	return fmt.Errorf("%w: %w", ErrUnavailable, t.g.lose())
 }
 
 // Lookup reads documents by the value of a declared lookup, in one round trip: at most limit of them, after the one
