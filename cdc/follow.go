@@ -80,7 +80,11 @@ func closeConn(conn *pgconn.PgConn) {
 	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
 	defer cancel()
 	_ = conn.Close(ctx) // an error means that the connection was broken already
-	<-conn.CleanupDone()
+	select {
+	case <-conn.CleanupDone():
+	case <-ctx.Done(): // after an interrupted query, pgconn waits 15 seconds for a silent server to cancel it
+		_ = conn.Conn().Close()
+	}
 }
 
 // start checks that the server and the slot are those that the stream belongs to, and starts the stream. It returns the

@@ -1,0 +1,43 @@
+package cdc
+
+import (
+	"context"
+	"net/url"
+	"testing"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+)
+
+// A query that is interrupted makes pgconn ask the server to cancel it. A daemon that stops has no time to wait for that.
+func TestCloseDoesNotWaitForASilentServer(t *testing.T) {
+	server, err := url.Parse(devstack.Postgres(t).URL())
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy, err := faultproxy.New(server.Host)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer proxy.Close()
+	server.Host = proxy.Address()
+	conn, err := Connect(t.Context(), Config{URL: server.String()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy.Hold(faultproxy.Both)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	if _, err := conn.Exec(ctx, "SELECT 1"); err == nil {
+		t.Fatal("the server has answered")
+	}
+	closeConn(conn.PgConn())
+	select {
+	case <-conn.PgConn().CleanupDone():
+		t.Error("closing has waited for the end of the cancel request")
+	default:
+	}
+	proxy.Cut()
+	<-conn.PgConn().CleanupDone()
+}
