@@ -280,7 +280,7 @@ func (w *waiter) refusal(ctx context.Context, status projectors.Status, err erro
 		changed.replaced = true
 		return changed
 	case errors.Is(err, errEnding):
-		return problem(http.StatusServiceUnavailable, "the daemon is stopping")
+		return problem(http.StatusServiceUnavailable, "the daemon is stopping, or is about to open its stores again")
 	case ctx.Err() != nil && !errors.Is(err, context.DeadlineExceeded):
 		return problem(statusClientGone, "the client has gone")
 	case status.State == projectors.StateStopped:

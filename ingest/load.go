@@ -297,7 +297,11 @@ func (l *Loader) readSnapshot(ctx context.Context, finishing *errgroup.Group) er
 		return err
 	}
 	asked := time.Now()
-	s, err := cdc.OpenSession(ctx, l.source)
+	s, err := cdc.OpenSession(cdc.WithWaitReport(ctx, func(reason string) {
+		if reason != "" {
+			l.log.Info("snapshot not opened yet", "why", reason)
+		}
+	}), l.source)
 	if err != nil {
 		return err
 	}
