@@ -90,8 +90,8 @@ func releaseBinary(t *testing.T) string {
 	return filepath.Join(dir, "lanternist")
 }
 
-// clusterSettings matches the lines of a test cluster's configuration that a deployment with folders does not have.
-var clusterSettings = regexp.MustCompile(`(?m)^(journal|cluster):.*\n`)
+// clusterSettings matches the lines of a test cluster's configuration that lastRelease does not have with folders.
+var clusterSettings = regexp.MustCompile(`(?m)^(journal|cluster|  on_gap):.*\n`)
 
 // TestFaultClusterFromRelease runs the last release with folders. Its deployment then becomes a cluster, whose first
 // node is killed.
