@@ -34,12 +34,13 @@ func memoryGoal(c *config.Config) int64 {
 }
 
 // goMemory returns the part of the goal that Go manages. Its collector does not see other memory and would use that
-// room a second time.
+// room a second time. A sixteenth of the goal is left for the program's code, which has about 50 MiB resident.
 func goMemory(c *config.Config) int64 {
+	managed := memoryGoal(c) - memoryGoal(c)/16
 	if cacheOutside {
-		return memoryGoal(c) - int64(c.Mirror.Cache)
+		return managed - int64(c.Mirror.Cache)
 	}
-	return memoryGoal(c)
+	return managed
 }
 
 // BoundMemory makes the process return memory early, and the garbage collector work harder near the goal. This is no
