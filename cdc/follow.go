@@ -193,10 +193,12 @@ func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, m 
 			cancel(err)
 		}
 	})
+	decoding, decoded := context.WithCancel(ctx)
 	if r.cfg.LeaveAtShutdown {
-		watching.Go(func() { r.leaveAtShutdown(running, conn, q) })
+		watching.Go(func() { r.leaveAtShutdown(decoding, running, conn, q) })
 	}
 	err := r.decode(ctx, running, q)
+	decoded()
 	cancel(errDone)
 	watching.Wait()
 	// Reading is interrupted; writing ends by itself, within its deadline.

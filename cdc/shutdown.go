@@ -18,8 +18,8 @@ const (
 // leaveAtShutdown closes the connection if the server shuts down while a delivery blocks. It returns when ctx ends.
 //
 // A server does not shut down until its log is acknowledged or the reader has gone. A delivery that writes to the same
-// server cannot end before that has started again.
-func (r *Reader) leaveAtShutdown(ctx context.Context, conn *pgconn.PgConn, q *queue) {
+// server cannot end before that has started again. The shutdown can also end running; then nothing more is received.
+func (r *Reader) leaveAtShutdown(ctx, running context.Context, conn *pgconn.PgConn, q *queue) {
 	ticker := time.NewTicker(shutdownCheckEvery)
 	defer ticker.Stop()
 	for {
@@ -29,7 +29,7 @@ func (r *Reader) leaveAtShutdown(ctx context.Context, conn *pgconn.PgConn, q *qu
 			return
 		case <-ticker.C:
 		}
-		if takes, waiting := q.progress(); takes == before && waiting && r.shutsDown(ctx) {
+		if takes, waiting := q.progress(); takes == before && (waiting || running.Err() != nil) && r.shutsDown(ctx) {
 			r.log.Warn("replication connection closed, so that the source can shut down", "slot", r.cfg.Slot)
 			_ = conn.Conn().Close() // receiving fails, and reports it
 			return
