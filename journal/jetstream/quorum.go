@@ -51,6 +51,10 @@ func (q *quorum) confirms(c *jetstream.ClusterInfo) bool {
 	if c == nil || len(c.Replicas) == 0 {
 		return true // there is one server
 	}
+	if c.Leader == "" { // the servers elect one
+		*q = quorum{}
+		return false
+	}
 	if q.leader != c.Leader {
 		*q = quorum{leader: c.Leader, silent: map[string]time.Duration{}, heard: map[string]bool{}}
 	}

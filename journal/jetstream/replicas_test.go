@@ -94,3 +94,12 @@ func TestQuorum(t *testing.T) {
 		t.Error("answers of two leaders were compared")
 	}
 }
+
+func TestAnAnswerWithoutALeaderConfirmsNothing(t *testing.T) {
+	var q quorum
+	for _, silent := range []time.Duration{time.Second, time.Millisecond} {
+		if q.confirms(&jetstream.ClusterInfo{Replicas: []*jetstream.PeerInfo{{Name: "b", Active: silent}, {Name: "c", Active: silent}}}) {
+			t.Errorf("replicas that were silent for %v confirm a server that does not lead", silent)
+		}
+	}
+}
