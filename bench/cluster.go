@@ -88,7 +88,7 @@ http: {listen: %q}
 cluster: {node: %s, address: %q, %s}
 views: ["view-*.yaml"]
 `, n.slot(p.name), p.name, p.views[0].Tables[0], p.journal, urls[2], n.prefix, listen, n.name, urls[3], p.section)
-	errs := []error{os.MkdirAll(n.dir, 0o700), os.WriteFile(filepath.Join(n.dir, "lanternist.yaml"), []byte(cfg), 0o600)}
+	errs := []error{os.MkdirAll(n.dir, 0o700), os.WriteFile(n.configFile(), []byte(cfg), 0o600)}
 	for _, view := range p.views {
 		errs = append(errs, os.WriteFile(filepath.Join(n.dir, "view-"+view.Name+".yaml"), view.in(sinkRedis), 0o600))
 	}

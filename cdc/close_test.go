@@ -2,7 +2,6 @@ package cdc
 
 import (
 	"context"
-	"net/url"
 	"testing"
 	"time"
 
@@ -12,17 +11,8 @@ import (
 
 // A query that is interrupted makes pgconn ask the server to cancel it. A daemon that stops has no time to wait for that.
 func TestCloseDoesNotWaitForASilentServer(t *testing.T) {
-	server, err := url.Parse(devstack.Postgres(t).URL())
-	if err != nil {
-		t.Fatal(err)
-	}
-	proxy, err := faultproxy.New(server.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer proxy.Close()
-	server.Host = proxy.Address()
-	conn, err := Connect(t.Context(), Config{URL: server.String()})
+	proxy, url := faultproxy.ForURL(t, devstack.Postgres(t).URL())
+	conn, err := Connect(t.Context(), Config{URL: url})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,6 @@ package cdc_test
 
 import (
 	"errors"
-	"net/url"
 	"testing"
 	"time"
 
@@ -16,17 +15,8 @@ import (
 func TestReaderAsksAgainWhenTheCatalogIsSilent(t *testing.T) {
 	s := newSource(t, devstack.Postgres(t), plainTable, `CREATE TABLE later (id int PRIMARY KEY)`)
 	s.setup()
-	server, err := url.Parse(s.cfg.URL)
-	if err != nil {
-		t.Fatal(err)
-	}
-	proxy, err := faultproxy.New(server.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer proxy.Close()
-	server.Host = proxy.Address()
-	s.cfg.URL, s.cfg.ReceiveTimeout = server.String(), 3*time.Second
+	proxy, url := faultproxy.ForURL(t, s.cfg.URL)
+	s.cfg.URL, s.cfg.ReceiveTimeout = url, 3*time.Second
 	st := s.follow(cdc.Start{})
 	s.Exec(`INSERT INTO t VALUES (1, 'a')`)
 	st.transactions(1)
