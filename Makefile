@@ -17,7 +17,11 @@ RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine $(addprefix ./in
 # These repeat the same concurrent code for minutes, or have only one goroutine. make race runs them.
 RACE_SKIP  := ^Test(CrashAtEveryStep(OfChanged.*|BetweenRandomTargets)|CrashAtEveryOperationOf.*|SummariesFollowRandomChanges|NonInterference.*|LoadMeetsTheStream|RowsSwapTheirKeys|RecordsAreSorted|MirrorEqualsSourceWhateverTheOrder)$$
 
-.PHONY: help build test test-full programs e2e-binary examples short race race-core race-compile vet lint fuzz engines engines-table values relays bench idle-cost relevance demo verify release clean
+# The workloads of make performance that run at the default sizes.
+MEASURED := receive,raw-redis,raw-bulk,load-redis,load-elasticsearch,journal,redis,elasticsearch,postgres,load-postgres,raw-postgres
+MEASURED := $(MEASURED),live-elasticsearch,live-postgres,live-redis,wait,recovery,joined,rebuild,debezium,pgsync
+
+.PHONY: help build test test-full programs e2e-binary examples short race race-core race-compile vet lint fuzz engines engines-table values relays bench performance idle-cost relevance demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -89,6 +93,10 @@ relays: ## run the suite on every target of relays, and write down the results i
 
 bench: ## the benchmark: ratios to limits measured in the same run
 	$(GO) run ./bench
+
+performance: ## the run of the benchmark that docs/performance.md has
+	$(GO) run ./bench -traffic 5s -only $(MEASURED)
+	$(GO) run ./bench -orders 1000000 -transaction-rows 1000000 -changes 50000 -only random-keys,pgbench,other-views,backfill
 
 idle-cost: e2e-binary ## the CPU time of Postgres beside an idle daemon; TABLES='1000 5000', STATE=folders or source
 	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_IDLE_TABLES='$(or $(TABLES),5000)' LANTERNIST_IDLE_STATE='$(STATE)' \
