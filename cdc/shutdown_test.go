@@ -12,9 +12,12 @@ import (
 
 // TestFaultShutdownDuringDelivery stops the server while a delivery waits for its restart.
 func TestFaultShutdownDuringDelivery(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	faults.Cause(t, faults.Fault{
+		ID: "source-shutdown-during-delivery", Area: "Source", Heavy: true,
+		Fault:   "The source shuts down while a delivery waits for its restart",
+		Promise: "The shutdown ends, and the next transaction arrives after the restart.",
+		Answer:  "nothing: the reader disconnects, and connects again",
+	})
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	s := newSource(t, server.Database(), plainTable)
 	s.cfg.LeaveAtShutdown = true

@@ -73,9 +73,12 @@ func TestClusterViews(t *testing.T) {
 
 // TestFaultClusterViews causes the rarer changes of a view that runs on a follower.
 func TestFaultClusterViews(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	faults.Cause(t, faults.Fault{
+		ID: "cluster-views-change", Area: "Process", Heavy: true,
+		Fault:   "A view changes while it runs on a follower",
+		Promise: "The node that has the view follows the change.",
+		Answer:  "`lanternist apply`",
+	})
 	c := installBooks(t, clusterOptions{nodes: 3, section: "views: {shelf: b}"})
 	a, b, third := c.nodes[0], c.nodes[1], c.nodes[2]
 	c.start()
@@ -136,9 +139,12 @@ func TestFaultClusterViews(t *testing.T) {
 
 // TestFaultClusterSettings changes the settings of a cluster in each of the three ways.
 func TestFaultClusterSettings(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	faults.Cause(t, faults.Fault{
+		ID: "cluster-settings-change", Area: "Process", Heavy: true,
+		Fault:   "The nodes of a cluster get other settings",
+		Promise: "The cluster takes the new settings, and a node whose settings differ reports that.",
+		Answer:  "`lanternist apply`, or a restart",
+	})
 	const queue = "events: {consumers: {work: {types: {books.updated: }, queue: {}}}}\n"
 	c := installBooks(t, clusterOptions{})
 	a, b := c.nodes[0], c.nodes[1]

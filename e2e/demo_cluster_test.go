@@ -13,9 +13,12 @@ import (
 
 // TestFaultDemoCluster kills the leader of a demo with the command that the demo prints. Its comparison must succeed.
 func TestFaultDemoCluster(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	faults.Cause(t, faults.Fault{
+		ID: "cluster-demo-leader-killed", Area: "Process", Heavy: true,
+		Fault:   "The leader of the demo is killed",
+		Promise: "The demo's comparison finds all documents right.",
+		Answer:  "nothing: the other node takes over",
+	})
 	path, err := binaryPath()
 	check(t, err)
 	log := newDaemonLog()

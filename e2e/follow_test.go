@@ -302,9 +302,12 @@ func (f *following) awaitDocuments(want int) {
 
 // A follower compiles the view with the leader's aliases, and the next leader continues with them.
 func TestFaultClusterFollowsMigrations(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	faults.Cause(t, faults.Fault{
+		ID: "cluster-follows-migrations", Area: "Schema", Heavy: true,
+		Fault:   "A migration renames what a view on a follower uses, and the leader changes",
+		Promise: "The view continues with the new names.",
+		Answer:  "nothing: the nodes share the names",
+	})
 	c := installCluster(t, clusterOptions{section: "views: {v: b}",
 		tables: []string{"public.brands", "public.items"}, views: map[string][]byte{"v": []byte(followedView + "cache:\n")},
 	})

@@ -67,9 +67,12 @@ func TestTenants(t *testing.T) { testTenants(t, 4) }
 
 // TestFaultManyTenants is TestTenants with 200 tenants.
 func TestFaultManyTenants(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skip("heavy: set LANTERNIST_FAULTS=all")
-	}
+	faults.Cause(t, faults.Fault{
+		ID: "many-tenants-change", Area: "Schema", Heavy: true,
+		Fault:   "Of 200 tenants, one is added under traffic, one truncates a table, and one is dropped",
+		Promise: "The documents of all tenants stay right.",
+		Answer:  "`lanternist apply`",
+	})
 	testTenants(t, 200)
 }
 

@@ -126,9 +126,12 @@ func TestWaitsWhileUnreachable(t *testing.T) {
 }
 
 func TestFaultSilentCut(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	faults.Cause(t, faults.Fault{
+		ID: "state-postgres-silent-cut", Area: "Journal", Heavy: true,
+		Fault:   "The packets to or from a journal in Postgres vanish during an append",
+		Promise: "The append ends when they arrive again, and its entry is stored once.",
+		Answer:  "nothing: the append is repeated",
+	})
 	for _, dir := range []faultproxy.Direction{faultproxy.ToServer, faultproxy.ToClient} {
 		t.Run(fmt.Sprint(dir), func(t *testing.T) {
 			t.Parallel()
@@ -149,9 +152,12 @@ func TestFaultSilentCut(t *testing.T) {
 
 // TestFaultRestart stops and kills the server under a busy writer.
 func TestFaultRestart(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	faults.Cause(t, faults.Fault{
+		ID: "state-postgres-restarted", Area: "Journal", Heavy: true,
+		Fault:   "The server of a journal in Postgres is stopped or killed under a busy writer",
+		Promise: "Nothing that was acknowledged is lost.",
+		Answer:  "nothing: the writer continues after the restart",
+	})
 	ctx, server := t.Context(), devstack.PostgresServer(t, devstack.PostgresOptions{})
 	db := server.Database()
 	s := open(t, db.URL(), "")
