@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 	"testing"
 
@@ -16,13 +15,9 @@ import (
 func TestAnswersDuringBuild(t *testing.T) {
 	t.Parallel()
 	space := devstack.Redis(t)
-	address, err := url.Parse(space.URL())
-	check(t, err)
-	redis, err := faultproxy.New(address.Host)
-	check(t, err)
-	t.Cleanup(func() { check(t, redis.Close()) })
+	redis, toCache := faultproxy.ForURL(t, space.URL())
 	in := install(t, options{
-		cache: space.URL(), toCache: throughProxy(t, space.URL(), redis), tables: []string{"public.books", "public.notes"},
+		cache: space.URL(), toCache: toCache, tables: []string{"public.books", "public.notes"},
 		views: map[string][]byte{
 			"books": []byte("view: books\nfrom: books\nfields: {id: , title: }\ncache:\n"),
 			"notes": []byte("view: notes\nfrom: notes\nfields: {id: , body: }\nsearch:\n"),

@@ -116,19 +116,7 @@ func newStorm(t *testing.T, random *rand.Rand) *storm {
 
 func proxyTo(t *testing.T, service string) *faultproxy.Proxy {
 	t.Helper()
-	u, err := url.Parse(service)
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := faultproxy.New(u.Host)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := p.Close(); err != nil {
-			t.Error(err)
-		}
-	})
+	p, _ := faultproxy.ForURL(t, service)
 	return p
 }
 

@@ -82,11 +82,7 @@ func TestReplicas(t *testing.T) {
 // after a restart. With replicas, they are stored again.
 func TestRepeatedMessages(t *testing.T) {
 	s := startNew(t)
-	u, err := url.Parse(s.Redis())
-	must(t, err)
-	proxy, err := faultproxy.New(u.Host)
-	must(t, err)
-	t.Cleanup(func() { must(t, proxy.Close()) })
+	proxy, _ := faultproxy.ForURL(t, s.Redis())
 	to := open(t, "redis://"+proxy.Address()+"/0?stream=orders")
 	messages := make([]relay.Message, maxMessages)
 	for i := range messages {
