@@ -75,26 +75,26 @@ fuzz: ## fuzz every target in turn, for FUZZTIME each
 
 include faults.mk
 
-engines: ## run the suites on every search engine, and write down in docs/engines.md where they differ
+engines: ## run the suites on every search engine, and write down in docs/views/engines.md where they differ
 	LANTERNIST_SIZE=full LANTERNIST_ENGINES_DIR=$(ENGINES) $(TESTRUN) -record build/engines.json \
 		-run '^Test(Engines|Differences|StoreSuite|SearchSuite)$$' .ci/test.plan ./projectors/postgres ./projectors/search
 	$(MAKE) --no-print-directory engines-table
 
-engines-table: ## write docs/engines.md from the results of make test or make engines
-	$(GO) run ./internal/tools/doctables engines $(ENGINES) docs/engines.md
+engines-table: ## write docs/views/engines.md from the results of make test or make engines
+	$(GO) run ./internal/tools/doctables engines $(ENGINES) docs/views/engines.md
 
 values: ## compare every type in every use and locale with Postgres; SEED chooses the random values
 	LANTERNIST_VALUES=all LANTERNIST_VALUES_SEED='$(SEED)' $(GO) test -count=1 -timeout=1h -v ./internal/testing/valuetest
 
-relays: ## run the suite on every target of relays, and write down the results in docs/targets.md
+relays: ## run the suite on every target of relays, and write down the results in docs/events/targets.md
 	rm -rf build/relays
 	LANTERNIST_RELAYS_DIR=$(abspath build/relays) $(GO) test -count=1 -run '^Test(Suite|Kafka|RabbitMQ|SQS|Others)' ./internal/relay/...
-	$(GO) run ./internal/tools/doctables relays build/relays docs/targets.md
+	$(GO) run ./internal/tools/doctables relays build/relays docs/events/targets.md
 
 bench: ## the benchmark: ratios to limits measured in the same run
 	$(GO) run ./bench
 
-performance: ## the run of the benchmark that docs/performance.md has
+performance: ## the run of the benchmark that docs/performance/performance.md has
 	$(GO) run ./bench -traffic 5s -only $(MEASURED)
 	$(GO) run ./bench -orders 1000000 -transaction-rows 1000000 -changes 50000 -only random-keys,pgbench,other-views,backfill
 

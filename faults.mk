@@ -47,7 +47,7 @@ migrations: e2e-binary ## run COUNT (default 1000) generated sequences of migrat
 wagtail: e2e-binary ## upgrade Wagtail from 2.16 beside a daemon, under reads and writes; needs python3 and PyPI
 	LANTERNIST_WAGTAIL=1 LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 1h -v -run '^TestWagtail$$' ./e2e
 
-# docs/reliability.md describes the variables. Runs with different folders can go side by side.
+# docs/about/reliability.md describes the variables. Runs with different folders can go side by side.
 YEAR_DIR := build/year/nodes$(or $(NODES),1)$(STATE:%=-%)-seed$(or $(SEED),1)
 
 year: e2e-binary ## EVENTS (default 100) failovers, restores, upgrades and more from SEED, on NODES daemons, under traffic
@@ -56,5 +56,5 @@ year: e2e-binary ## EVENTS (default 100) failovers, restores, upgrades and more 
 		LANTERNIST_YEAR_EVENTS=$(or $(EVENTS),$(if $(KINDS),,100)) LANTERNIST_YEAR_DIR=$(abspath $(YEAR_DIR)) \
 		LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 0 -v -run '^TestYear$$' ./e2e/year
 
-year-table: ## write the results of all runs in build/year to docs/reliability.md
-	$(GO) run ./internal/tools/doctables year build/year docs/reliability.md
+year-table: ## write the results of all runs in build/year to docs/about/reliability.md
+	$(GO) run ./internal/tools/doctables year build/year docs/about/reliability.md

@@ -12,7 +12,7 @@ import (
 // own way.
 type provider string
 
-// The services that are recognized. docs/managed-postgres.md describes each.
+// The services that are recognized. docs/operation/managed-postgres.md describes each.
 const (
 	selfManaged provider = ""
 	amazonRDS   provider = "Amazon RDS"

@@ -13,7 +13,7 @@
 //	doc, err := c.Get(ctx, "order_summary", "42", client.After(token)) // shows the order as paid
 //
 // A read with a token is answered when the view reflects everything that committed before the token, or fails with
-// ErrStale. It never returns an older document. docs/read-your-writes.md compares the ways to do that.
+// ErrStale. It never returns an older document. docs/reading/tokens.md compares the ways to do that.
 //
 // Follow handles events as they come, and reconnects when a connection ends. Await waits for one event, and Append
 // appends events to a stream.
@@ -21,6 +21,6 @@
 // Events from a relay or a queue can be delivered several times. Once makes their effect in a Postgres database happen
 // once.
 //
-// Except for the inbox of Once, the package stores nothing. Only Wait, Await and Follow repeat requests. docs/api.md
-// describes the API and its answers, and docs/search.md describes searches.
+// Except for the inbox of Once, the package stores nothing. Only Wait, Await and Follow repeat requests. docs/reading/api.md
+// describes the API and its answers, and docs/search/search.md describes searches.
 package client

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Query is a search. docs/search.md describes the syntax of its fields.
+// Query is a search. docs/search/search.md describes the syntax of its fields.
 type Query struct {
 	Text string // the parameter q: words and operators; "" is everything
 	// Typed is the parameter text: what a person has typed, without operators. It needs a view with a text section,

@@ -16,7 +16,7 @@ import (
 // Relay configures where the events of a consumer are sent. Exactly one target is set. In YAML a URL is enough:
 // to: kafka://kafka:9092/orders.
 type Relay struct {
-	// The targets, by their addresses. docs/targets.md has the forms.
+	// The targets, by their addresses. docs/events/targets.md has the forms.
 	Kafka       Secret `yaml:"kafka,omitempty"`
 	RabbitMQ    Secret `yaml:"rabbitmq,omitempty"`
 	NATS        Secret `yaml:"nats,omitempty"`

@@ -9,20 +9,20 @@ import (
 	"testing"
 )
 
-// tableRow is a row of a table of docs/configuration.md: a setting in code, then its default.
+// tableRow is a row of a table of docs/reference/configuration.md: a setting in code, then its default.
 var tableRow = regexp.MustCompile("(?m)^\\| `([a-z_.]+)` \\| ([^|]*) \\|")
 
-// TestReference compares docs/configuration.md with the Config struct. Each setting has a row in a table there, with
+// TestReference compares docs/reference/configuration.md with the Config struct. Each setting has a row in a table there, with
 // the default that SetDefaults gives, and every row has a setting that exists.
 func TestReference(t *testing.T) {
-	text, err := os.ReadFile("../docs/configuration.md")
+	text, err := os.ReadFile("../docs/reference/configuration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	documented := map[string]string{}
 	for _, m := range tableRow.FindAllStringSubmatch(string(text), -1) {
 		if _, twice := documented[m[1]]; twice {
-			t.Errorf("docs/configuration.md: %s has two rows", m[1])
+			t.Errorf("docs/reference/configuration.md: %s has two rows", m[1])
 		}
 		documented[m[1]] = m[2]
 	}
@@ -42,16 +42,16 @@ func TestReference(t *testing.T) {
 		shown, ok := documented[key]
 		switch {
 		case !ok:
-			t.Errorf("docs/configuration.md has no row for %s", key)
+			t.Errorf("docs/reference/configuration.md has no row for %s", key)
 		case value != "" && !strings.Contains(shown, "`"+value+"`"):
-			t.Errorf("docs/configuration.md: default of %s is %q there, `%s` in force", key, shown, value)
+			t.Errorf("docs/reference/configuration.md: default of %s is %q there, `%s` in force", key, shown, value)
 		case value == "" && strings.Contains(shown, "`"):
-			t.Errorf("docs/configuration.md: %s has default %q there, none in force", key, shown)
+			t.Errorf("docs/reference/configuration.md: %s has default %q there, none in force", key, shown)
 		}
 	}
 	for key := range documented {
 		if _, ok := settings[key]; !ok {
-			t.Errorf("docs/configuration.md has a row for %s, which does not exist", key)
+			t.Errorf("docs/reference/configuration.md has a row for %s, which does not exist", key)
 		}
 	}
 }

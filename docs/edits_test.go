@@ -19,7 +19,7 @@ func TestEditedAnswerFails(t *testing.T) {
 	}
 	const read = "$ curl localhost:8080/v1/views/prices/1\n"
 	page := strings.Join([]string{
-		"<!-- example after=sample-database.md -->\n`lanternist.yaml`:\n",
+		"<!-- example after=start/sample-database.md -->\n`lanternist.yaml`:\n",
 		`yaml title="lanternist.yaml"
 source: {url: "${DATABASE_URL}", tables: [public.products]}
 postgres: {url: "${DATABASE_URL}"}

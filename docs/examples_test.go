@@ -55,7 +55,7 @@ func eachPage(t *testing.T, test func(*testing.T, *pagetest.Page)) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			mustRun := slices.Contains([]string{"README.md", "docs/tutorial.md"}, name) || strings.HasPrefix(name, "docs/guides/")
+			mustRun := slices.Contains([]string{"README.md", "docs/start/tutorial.md"}, name) || strings.HasPrefix(name, "docs/guides/")
 			if mustRun && !page.Example {
 				t.Fatalf("%s must begin with <!-- example -->", name)
 			}

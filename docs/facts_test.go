@@ -9,12 +9,12 @@ import (
 // TestFactsAreStated keeps facts in the pages when they are shortened. A user who lacks one loses data or time.
 func TestFactsAreStated(t *testing.T) {
 	for page, facts := range map[string][]string{
-		"engines.md":          {"8.1 to 9"},
-		"configuration.md":    {"password=REDIS-PASSWORD"},
-		"changing-views.md":   {"`SIGHUP` and a restart do the same as `apply`", "`lanternist rebuild VIEW` or `lanternist apply` builds"},
-		"types.md":            {"with `as: flattened`, over 20 levels", "over 10,000 elements in `nested`"},
-		"running.md":          {"`sync_interval: always` on every server", "`journal.replicas: 3`"},
-		"managed-postgres.md": {"rds_replication", "rds.logical_replication", "cloudsql.logical_decoding"},
+		"views/engines.md":              {"8.1 to 9"},
+		"reference/configuration.md":    {"password=REDIS-PASSWORD"},
+		"views/changing-views.md":       {"`SIGHUP` and a restart do the same as `apply`", "`lanternist rebuild VIEW` or `lanternist apply` builds"},
+		"views/column-types.md":         {"with `as: flattened`, over 20 levels", "over 10,000 elements in `nested`"},
+		"operation/running.md":          {"`sync_interval: always` on every server", "`journal.replicas: 3`"},
+		"operation/managed-postgres.md": {"rds_replication", "rds.logical_replication", "cloudsql.logical_decoding"},
 	} {
 		text, err := os.ReadFile(page)
 		if err != nil {

@@ -15,7 +15,7 @@ import (
 const FoldNamespace = "folds"
 
 // Fold makes one row of each stream of a category: it applies the stream's events to the row, one after the other.
-// docs/folds.md describes how a fold is written. Once compiled it is immutable and safe for concurrent use.
+// docs/events/folds.md describes how a fold is written. Once compiled it is immutable and safe for concurrent use.
 //
 // A row follows from the events alone. It is also a snapshot of its stream: the row after event n and event n+1 give
 // the row after event n+1.

@@ -9,7 +9,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// Rule declares an event that follows from changes of a table. See docs/rules.md for how it is written.
+// Rule declares an event that follows from changes of a table. See docs/events/derived-events.md for how it is written.
 type Rule struct {
 	// Event is the type of the event that the rule makes, and Version the version of its data. 0 is the
 	// newest that is declared, or 1.

@@ -24,7 +24,7 @@ const (
 // The number of sinks, and the largest number of workers of a projector.
 const sinks, workers = 2, 4
 
-// memoryBound is the limit that follows from the configuration, as docs/running.md describes it, plus the memory of the
+// memoryBound is the limit that follows from the configuration, as docs/operation/running.md describes it, plus the memory of the
 // program itself.
 const memoryBound = 2*(projectorsMost+recentEvents+receiving) + mirrorCache + programItself
 

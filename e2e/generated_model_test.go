@@ -18,7 +18,7 @@ import (
 )
 
 // engineModel is a simple evaluator of searches. Its fields are the differences between the engines; listedDifferences
-// has the line of docs/engines.md for each.
+// has the line of docs/views/engines.md for each.
 type engineModel struct {
 	exactNumbers bool // numbers keep all digits
 	microseconds bool // times keep all digits

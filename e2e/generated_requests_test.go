@@ -44,7 +44,7 @@ func newRequest(r *rand.Rand, s *generatedSchema, docs []modelDocument) *generat
 		indexed = inItems
 	}
 	for range oneOf(r, 0, 0, 1, 1, 1, 2, 3) {
-		// For Elasticsearch, such a name is a pattern; docs/engines.md lists that.
+		// For Elasticsearch, such a name is a pattern; docs/views/engines.md lists that.
 		if f := newFilter(r, oneOf(r, indexed...), docs); f.Op != search.Exists || !strings.Contains(f.Field, "*") {
 			q.filters = append(q.filters, f)
 		}

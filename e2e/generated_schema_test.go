@@ -32,7 +32,7 @@ type fieldType struct {
 	generate func(*rand.Rand) string
 }
 
-// defaultIndex returns the type that docs/types.md lists for a column.
+// defaultIndex returns the type that docs/views/column-types.md lists for a column.
 func defaultIndex(sql string) string {
 	name, _, _ := strings.Cut(strings.TrimSuffix(sql, "[]"), "(")
 	switch name {
@@ -158,7 +158,7 @@ func declaredTypes() []fieldType {
 		fieldType{sql: "text", mapping: `{"type": "keyword", "index": false, "doc_values": false}`, index: "none", generate: among("lamp", "zulu")})
 }
 
-// randomType returns a usual type, one with as:, or any type of docs/types.md.
+// randomType returns a usual type, one with as:, or any type of docs/views/column-types.md.
 func randomType(r *rand.Rand) fieldType {
 	switch r.IntN(3) {
 	case 0:

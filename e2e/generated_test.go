@@ -25,10 +25,10 @@ var (
 	searchModel   = engineModel{}
 )
 
-// listedDifferences has the text by which docs/engines.md lists each field of engineModel.
+// listedDifferences has the text by which docs/views/engines.md lists each field of engineModel.
 var listedDifferences = map[string]string{
 	"keywordWords": "`q=nl` finds the keyword `NL`",
-	"fewPositions": "| Phrases and words of [very long documents](limits.md#views-in-postgres) | can be missed",
+	"fewPositions": "| Phrases and words of [very long documents](../reference/limits.md#views-in-postgres) | can be missed",
 	"exactNumbers": "| Numbers with a fraction | exact",
 	"microseconds": "| Times | microseconds | milliseconds",
 	"longValues":   "on long texts and keywords | any length",
@@ -38,11 +38,11 @@ var listedDifferences = map[string]string{
 
 // TestDifferencesAreListed fails if the evaluator allows a difference that the manual does not list.
 func TestDifferencesAreListed(t *testing.T) {
-	page, err := os.ReadFile("../docs/engines.md")
+	page, err := os.ReadFile("../docs/views/engines.md")
 	check(t, err)
 	for f := range reflect.TypeFor[engineModel]().Fields() {
 		if text := listedDifferences[f.Name]; text == "" || !strings.Contains(string(page), text) {
-			t.Errorf("docs/engines.md does not list the difference %s as %q", f.Name, text)
+			t.Errorf("docs/views/engines.md does not list the difference %s as %q", f.Name, text)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
-// TestChangeThatLosesDocuments follows docs/changing-views.md: a changed view cannot compose most of its documents.
+// TestChangeThatLosesDocuments follows docs/views/changing-views.md: a changed view cannot compose most of its documents.
 func TestChangeThatLosesDocuments(t *testing.T) {
 	t.Parallel()
 	const view = "view: product\nfrom: public.product\npostgres:\nfields:\n  title:\n"

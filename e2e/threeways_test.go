@@ -19,7 +19,7 @@ import (
 // threeWaysRounds is how often each way is used. LANTERNIST_E2E_ROUNDS overrides it.
 const threeWaysRounds = 1000
 
-// TestThreeWaysToReadYourWrites runs the example of docs/read-your-writes.md. No way may ever show a balance older than
+// TestThreeWaysToReadYourWrites runs the example of docs/reading/tokens.md. No way may ever show a balance older than
 // the one written.
 func TestThreeWaysToReadYourWrites(t *testing.T) {
 	t.Parallel()

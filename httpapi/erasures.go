@@ -81,7 +81,7 @@ type erasureDetail struct {
 
 func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*erasureOutput, error) {
 	if s.erasures == nil {
-		return nil, problem(http.StatusNotImplemented, "the configuration has no privacy section, which declares what is personal; see docs/privacy.md")
+		return nil, problem(http.StatusNotImplemented, "the configuration has no privacy section, which declares what is personal; see docs/operation/privacy.md")
 	}
 	detail := erasureDetail{who: privacy.Subject{Kind: in.Kind, ID: in.ID}, dryRun: in.DryRun}
 	if err := s.erasures.Check(ctx, detail.who); errors.Is(err, privacy.ErrUnknownKind) {

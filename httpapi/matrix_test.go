@@ -131,7 +131,7 @@ func TestRouteWithoutScopeStopsTheStart(t *testing.T) {
 }
 
 func TestScopesAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../docs/routes.md")
+	page, err := os.ReadFile("../docs/reference/routes.md")
 	must(t, err)
 	_, section, _ := strings.Cut(string(page), "\n| Needs | Routes |\n|---|---|\n")
 	section, _, _ = strings.Cut(section, "\n\n")
@@ -143,11 +143,11 @@ func TestScopesAreDocumented(t *testing.T) {
 	}
 	for text, patterns := range routeNeeds {
 		if got := slices.Sorted(slices.Values(documented[text])); !slices.Equal(got, slices.Sorted(slices.Values(patterns))) {
-			t.Errorf("docs/routes.md has %q for %q, want %q", got, text, patterns)
+			t.Errorf("docs/reference/routes.md has %q for %q, want %q", got, text, patterns)
 		}
 		delete(documented, text)
 	}
 	if len(documented) > 0 {
-		t.Errorf("docs/routes.md has more: %q", documented)
+		t.Errorf("docs/reference/routes.md has more: %q", documented)
 	}
 }

@@ -38,7 +38,7 @@ var liveRoutePatterns = []string{liveDocumentRoute, liveListRoute, "POST /v1/liv
 // routeNeeds has every route, by what a caller needs for it. "and" binds tighter than "or". The first alternative that
 // the caller has decides whether the call is audited. A name in braces comes from the request, and * is any name.
 //
-// Tests compare it with docs/routes.md and testdata/matrix.txt.
+// Tests compare it with docs/reference/routes.md and testdata/matrix.txt.
 var routeNeeds = map[string][]string{
 	needsNothing: {"GET " + healthPath, "GET " + readyPath, "GET /ui", "GET /ui/"},
 	needsCredential: {

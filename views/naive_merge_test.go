@@ -20,7 +20,7 @@ var mergeFunctions = map[string]func(a, b record) bool{
 	},
 }
 
-// merge computes a field that merges rows, as docs/views.md describes it: by sorting, and by comparing every pair.
+// merge computes a field that merges rows, as docs/views/views.md describes it: by sorting, and by comparing every pair.
 func (n *naive) merge(m *mergeDef, siblings []*fieldDef, r record) any {
 	name, of, _ := strings.Cut(m.of.text, ".")
 	j := siblings[slices.IndexFunc(siblings, func(s *fieldDef) bool { return s.name.text == name })].join

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	commandsPage = "../../docs/commands.md"
+	commandsPage = "../../docs/reference/commands.md"
 	// commandsMarker precedes the generated part of the page, which reaches to its end.
 	commandsMarker = "<!-- The rest is written by: go test ./cmd/lanternist -run TestCommandsPage -update -->\n"
 )
@@ -23,21 +23,21 @@ var commandTasks = []struct {
 	title, pages string
 	commands     []string
 }{
-	{"Set up", "[tutorial](tutorial.md), [init](init.md), [configuration](configuration.md)",
+	{"Set up", "[tutorial](../start/tutorial.md), [init](../start/init.md), [configuration](configuration.md)",
 		[]string{"demo", "init", "check", "config", "migrations", "version"}},
-	{"Run", "[running](running.md), [monitoring](monitoring.md)", []string{"run", "status", "step-down", "apply", "remove"}},
-	{"Control access", "[keys](guides/keys.md), [end users](guides/end-users.md), [access rules](access.md)", []string{"keys", "access"}},
-	{"Write a client", "[TypeScript](typescript.md), [Python](python.md)", []string{"types"}},
-	{"Rebuild and repair views", "[changing views](changing-views.md), [verify and replay](verify-and-replay.md), [dead letters](dead-letters.md)",
+	{"Run", "[running](../operation/running.md), [monitoring](../operation/monitoring.md)", []string{"run", "status", "step-down", "apply", "remove"}},
+	{"Control access", "[keys](../guides/keys.md), [end users](../guides/end-users.md), [access rules](../access/rules.md)", []string{"keys", "access"}},
+	{"Write a client", "[TypeScript](../reading/typescript.md), [Python](../reading/python.md)", []string{"types"}},
+	{"Rebuild and repair views", "[changing views](../views/changing-views.md), [verify and replay](../operation/verify-and-replay.md), [dead letters](../operation/dead-letters.md)",
 		[]string{"rebuild", "verify", "replay", "deadletters"}},
-	{"Follow changes of tables and event types", "[table changes](table-changes.md), [contracts](contracts.md)", []string{"schemas"}},
-	{"Read and send events", "[events](events.md), [relays](relays.md), [existing rows](existing-rows.md)", []string{"events", "existing-rows"}},
-	{"Operate processes", "[operating processes](process-operations.md), [testing processes](process-tests.md)", []string{"processes"}},
-	{"Look into the past, and erase it", "[archive](archive.md), [personal data](privacy.md)", []string{"history", "diff", "erase"}},
-	{"Back up and recover", "[archive](archive.md), [recovery](recovery.md)", []string{"journal", "mirror", "source"}},
+	{"Follow changes of tables and event types", "[table changes](../views/table-changes.md), [contracts](../events/contracts.md)", []string{"schemas"}},
+	{"Read and send events", "[events](../events/events.md), [relays](../events/relays.md), [existing rows](../events/existing-rows.md)", []string{"events", "existing-rows"}},
+	{"Operate processes", "[operating processes](../processes/operations.md), [testing processes](../processes/tests.md)", []string{"processes"}},
+	{"Look into the past, and erase it", "[archive](../operation/archive.md), [personal data](../operation/privacy.md)", []string{"history", "diff", "erase"}},
+	{"Back up and recover", "[archive](../operation/archive.md), [recovery](../operation/recovery.md)", []string{"journal", "mirror", "source"}},
 }
 
-// TestCommandsPage compares docs/commands.md with the commands of the program. With -update it writes the page.
+// TestCommandsPage compares docs/reference/commands.md with the commands of the program. With -update it writes the page.
 func TestCommandsPage(t *testing.T) {
 	page, err := os.ReadFile(commandsPage)
 	if err != nil {
@@ -45,7 +45,7 @@ func TestCommandsPage(t *testing.T) {
 	}
 	head, _, found := strings.Cut(string(page), commandsMarker)
 	if !found {
-		t.Fatalf("docs/commands.md lacks the line %s", commandsMarker)
+		t.Fatalf("docs/reference/commands.md lacks the line %s", commandsMarker)
 	}
 	want := head + commandsMarker + commandReference(t)
 	if *update {
@@ -53,7 +53,7 @@ func TestCommandsPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if string(page) != want {
-		t.Error("docs/commands.md differs from the program; run: go test ./cmd/lanternist -run TestCommandsPage -update")
+		t.Error("docs/reference/commands.md differs from the program; run: go test ./cmd/lanternist -run TestCommandsPage -update")
 	}
 }
 

@@ -12,7 +12,7 @@ const shopProcesses = "../../examples/shop/processes/"
 
 // TestProcessGraphsInDocs requires that a page shows each process of the shop, together with its graph.
 func TestProcessGraphsInDocs(t *testing.T) {
-	pages := map[string]string{"place_order": "process-definitions.md", "order_fulfilment": "process-states.md"}
+	pages := map[string]string{"place_order": "processes/definitions.md", "order_fulfilment": "processes/states.md"}
 	for _, name := range shop.Processes() {
 		page, err := os.ReadFile("../../docs/" + pages[name])
 		if err != nil {

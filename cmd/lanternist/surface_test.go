@@ -31,7 +31,7 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-var update = flag.Bool("update", false, "add what is new to testdata/surface.txt, and write docs/commands.md")
+var update = flag.Bool("update", false, "add what is new to testdata/surface.txt, and write docs/reference/commands.md")
 
 // surfaceFile lists everything that users and their programs can name: commands, flags, routes, parameters, fields,
 // metrics and settings, one per line.

@@ -8,7 +8,7 @@ import (
 
 // TestProcessInDocs requires that the program in the manual is ExampleProcess, so that it compiles.
 func TestProcessInDocs(t *testing.T) {
-	page, err := os.ReadFile("../../docs/process-go.md")
+	page, err := os.ReadFile("../../docs/processes/go.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -18,6 +18,6 @@ func TestProcessInDocs(t *testing.T) {
 	}
 	program := strings.NewReplacer("package decider_test", "package main", "func ExampleProcess()", "func main()").Replace(string(example))
 	if !strings.Contains(string(page), "```go\n"+program+"```") {
-		t.Errorf("docs/process-go.md lacks this program:\n%s", program)
+		t.Errorf("docs/processes/go.md lacks this program:\n%s", program)
 	}
 }

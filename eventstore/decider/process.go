@@ -11,7 +11,7 @@ import (
 )
 
 // Process is a process manager or saga in Go. S is the data of an instance, which is stored as JSON. Instances, timers,
-// calls and compensation work as for a definition in YAML; see docs/process-go.md.
+// calls and compensation work as for a definition in YAML; see docs/processes/go.md.
 type Process[S any] struct {
 	// Name begins the names of the instances' streams. Required.
 	Name string

@@ -38,7 +38,7 @@ func TestLifeOfThePods(t *testing.T) {
 	const order = "/v1/views/orders/2"
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	db := server.Database()
-	_, sample, _ := strings.Cut(read(t, "../../docs/sample-database.md"), "```sql title=\"shop.sql\"\n")
+	_, sample, _ := strings.Cut(read(t, "../../docs/start/sample-database.md"), "```sql title=\"shop.sql\"\n")
 	sample, _, _ = strings.Cut(sample, "```")
 	db.Exec(sample)
 	pods := newPods(t)

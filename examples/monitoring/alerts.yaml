@@ -13,7 +13,7 @@ groups:
             1. Run `lanternist status`. If it answers, correct the address or the token in Prometheus.
             2. Otherwise read the last line of the daemon's log, and run `lanternist check`. Both name the fix.
             3. Start the daemon. If it is not needed any more, `lanternist remove` releases the WAL.
-          manual: docs/troubleshooting.md
+          manual: docs/operation/troubleshooting.md
 
       - alert: LanternistNotReady
         expr: lanternist_ready == 0
@@ -27,7 +27,7 @@ groups:
             - stopped or pending: run the command that the status shows.
             - retrying: bring the sink back.
             - waiting or building: the first load is running. Silence this alert until it ends.
-          manual: docs/troubleshooting.md
+          manual: docs/operation/troubleshooting.md
 
       - alert: LanternistConsumerStopped
         expr: lanternist_projector_state{sink="stream",state="stopped"} == 1
@@ -39,7 +39,7 @@ groups:
             A relay, a queue, a process or the audit index handles no events. They wait in the journal. Views continue.
             1. Run `lanternist status`. It shows the error and the fix.
             2. Remove the cause, then restart the daemon. With `on_fatal: retry`, it continues without a restart.
-          manual: docs/monitoring.md#readiness
+          manual: docs/operation/monitoring.md#readiness
 
       - alert: LanternistSourceAway
         expr: lanternist_source_connected == 0 or lanternist_source_silent_seconds > 60
@@ -51,7 +51,7 @@ groups:
             Reads return old documents. The lag stays 0, because new changes are not known.
             1. Run `lanternist check`. It tests the connection, the privileges and the slot.
             2. Bring Postgres or the network back. The daemon reconnects within 15 seconds.
-          manual: docs/troubleshooting.md#unavailable-services
+          manual: docs/operation/troubleshooting.md#unavailable-services
 
       - alert: LanternistRecovery
         expr: lanternist_recovery_age_seconds < 900
@@ -62,7 +62,7 @@ groups:
             The slot was lost, or Postgres went back. Views heal by themselves. Consumers get a gap, and may have missed events.
             1. Run `lanternist status`. It shows the reason, the progress and what was found.
             2. Unless there was a failover, a restore or an upgrade, find out why the slot was lost.
-          manual: docs/monitoring.md#recoveries
+          manual: docs/operation/monitoring.md#recoveries
 
       - alert: LanternistSourceHeld
         expr: lanternist_source_held == 1
@@ -74,7 +74,7 @@ groups:
             Reads return old documents. Postgres sends a change only after the standbys of synchronized_standby_slots have it.
             1. Run `lanternist check`. It shows whether the standby is disconnected or behind.
             2. Bring the standby back, or remove its slot from synchronized_standby_slots and reload Postgres.
-          manual: docs/recovery.md#failover
+          manual: docs/operation/recovery.md#failover
 
       - alert: LanternistBehind
         expr: lanternist_projector_lag_seconds > 60
@@ -87,7 +87,7 @@ groups:
             1. Run `lanternist status`. If the projector shows an error, repair its sink ({{ $labels.sink }}).
             2. If its lag in events falls, it is catching up. Wait.
             3. Otherwise look for locks or overload in the sink, and for a busy processor on the daemon's machine.
-          manual: docs/troubleshooting.md#errors-of-sinks
+          manual: docs/operation/troubleshooting.md#errors-of-sinks
 
       - alert: LanternistDeadLetters
         expr: lanternist_dead_letters > 0
@@ -99,7 +99,7 @@ groups:
             1. Read the reasons: `lanternist deadletters list --projector {{ $labels.projector }}`.
             2. Correct the row, the view or the sink. The letter of a corrected document disappears.
             3. Send the others again: `lanternist deadletters redrive --projector {{ $labels.projector }}`.
-          manual: docs/dead-letters.md
+          manual: docs/operation/dead-letters.md
 
       - alert: LanternistArchiveFailing
         expr: lanternist_archive_failing == 1
@@ -111,7 +111,7 @@ groups:
             New events are not backed up, and the journal keeps them. When it is full, Postgres retains WAL.
             1. Run `lanternist status` for the last error, and `lanternist check`, which tests the store.
             2. Bring the store back, or correct its permissions. The daemon continues without a restart.
-          manual: docs/archive.md
+          manual: docs/operation/archive.md
 
       # 10 GB, or half of max_slot_wal_keep_size. Keep the first well below the free space of the primary's disk.
       - alert: LanternistSlotRetainsWAL
@@ -126,7 +126,7 @@ groups:
             1. Run `lanternist status`. If it names an open transaction, end it with the SQL that it shows.
             2. If the journal or a disk of the daemon is full, bring the sink back or free some space.
             3. To gain time, raise max_slot_wal_keep_size. Do not drop the slot: that loses changes.
-          manual: docs/troubleshooting.md#retained-wal
+          manual: docs/operation/troubleshooting.md#retained-wal
 
       - alert: LanternistDiskFull
         expr: lanternist_disk_waiting_seconds > 0
@@ -139,7 +139,7 @@ groups:
             1. Run `lanternist status`. It names the store and the file.
             2. Enlarge that disk, or delete other files. Never delete files of the journal or the control store.
             The daemon continues without a restart.
-          manual: docs/troubleshooting.md#full-disk
+          manual: docs/operation/troubleshooting.md#full-disk
 
       - alert: LanternistProcessStuck
         expr: lanternist_process_stuck_instances > 0
@@ -151,7 +151,7 @@ groups:
             1. Run `lanternist processes stuck`. It lists their keys and reasons.
             2. Remove the cause, then run `lanternist processes resume {{ $labels.process }} KEY --why TEXT`.
             3. To end an instance, use `undo` instead of `resume`. `cancel` ends it without undoing its steps.
-          manual: docs/process-operations.md
+          manual: docs/processes/operations.md
 
       - alert: LanternistProcessOverdue
         expr: lanternist_process_overdue_instances > 0
@@ -164,7 +164,7 @@ groups:
             1. Run `lanternist processes stuck` for their keys.
             2. `lanternist processes show {{ $labels.process }} KEY` shows the awaited event or call. Repair its service.
             3. If the event will never come, run `lanternist processes undo {{ $labels.process }} KEY --why TEXT`.
-          manual: docs/process-operations.md
+          manual: docs/processes/operations.md
 
       # Only the nodes of a cluster have the metrics of the following rules.
       - alert: LanternistNoLeader
@@ -178,7 +178,7 @@ groups:
             1. Run `lanternist status`. It shows why each running node does not take over.
             2. Start a node that is down, or let a running one reach the source.
             3. If all running nodes have other settings, run `lanternist step-down --to NODE --adopt`.
-          manual: docs/cluster.md#failures
+          manual: docs/operation/cluster.md#failures
 
       - alert: LanternistStateAway
         expr: lanternist_cluster_reachable == 0
@@ -190,7 +190,7 @@ groups:
             This node writes nothing. If all nodes have this alert, documents are not updated, and Postgres retains WAL.
             1. Run `lanternist check` on its machine. It tests journal.url.
             2. Bring that server or the network back. The node continues without a restart.
-          manual: docs/cluster.md#failures
+          manual: docs/operation/cluster.md#failures
 
       - alert: LanternistNoStandby
         expr: lanternist_cluster_nodes_ready < 2
@@ -202,7 +202,7 @@ groups:
             If the leader fails now, changes wait until another node has started or has loaded the tables.
             1. Run `lanternist status`. It shows each node, and why it is not ready.
             2. Start a node that is down. If a node is loading the tables, silence this alert until that ends.
-          manual: docs/cluster.md#failures
+          manual: docs/operation/cluster.md#failures
 
       - alert: LanternistSettingsDiffer
         expr: lanternist_cluster_digest_differs == 1
@@ -214,4 +214,4 @@ groups:
             This node takes no duty. Its log names the sections that differ.
             - If its files are outdated, give it those of the leader.
             - If they are the new ones, run `lanternist step-down --to NODE --adopt`, and update the other nodes.
-          manual: docs/cluster.md#change-the-configuration
+          manual: docs/operation/cluster.md#change-the-configuration

@@ -1,5 +1,5 @@
 // Package expr is the language of expressions in views, rules, folds, casts, relays, queues and processes. It is CEL
-// with exact decimals, and with nulls as in SQL. docs/expressions.md describes it for users.
+// with exact decimals, and with nulls as in SQL. docs/views/expressions.md describes it for users.
 //
 // cel-go parses, checks and plans an expression. Its operators cannot be bound again, so this package works around them:
 //

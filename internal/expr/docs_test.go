@@ -13,7 +13,7 @@ import (
 
 // TestDocumentedResults evaluates the rows of the manual's tables that have an expression and its result.
 func TestDocumentedResults(t *testing.T) {
-	page, err := os.ReadFile("../../docs/expressions.md")
+	page, err := os.ReadFile("../../docs/views/expressions.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// typeRow is a row of the table in docs/types.md.
+// typeRow is a row of the table in docs/views/column-types.md.
 type typeRow struct {
 	line     int
 	names    []string // as they stand in CREATE TABLE
@@ -32,10 +32,10 @@ var (
 	typeExample = regexp.MustCompile("^`(.+)` → `(.+)`$")
 )
 
-// typesTable reads the first table of docs/types.md.
+// typesTable reads the first table of docs/views/column-types.md.
 func typesTable(t *testing.T) (rows []typeRow) {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/types.md")
+	text, err := os.ReadFile("../../docs/views/column-types.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +48,7 @@ func typesTable(t *testing.T) (rows []typeRow) {
 		}
 		cells := strings.Split(strings.Trim(line, "|"), "|")
 		if len(cells) != 6 {
-			t.Fatalf("docs/types.md:%d: %d cells, want 6", i+1, len(cells))
+			t.Fatalf("docs/views/column-types.md:%d: %d cells, want 6", i+1, len(cells))
 		}
 		for j := range cells {
 			cells[j] = strings.TrimSpace(cells[j])
@@ -81,7 +81,7 @@ func typesTable(t *testing.T) (rows []typeRow) {
 		if m := typeExample.FindStringSubmatch(cells[5]); m != nil {
 			r.literal, r.document = m[1], m[2]
 		} else if cells[5] != "" {
-			t.Fatalf("docs/types.md:%d: example %q", i+1, cells[5])
+			t.Fatalf("docs/views/column-types.md:%d: example %q", i+1, cells[5])
 		}
 		rows = append(rows, r)
 	}
@@ -102,7 +102,7 @@ var celNames = map[string]string{
 	"timestamp with time zone": "timestamp", "jsonb": "dyn",
 }
 
-// TestTypesTable compares docs/types.md with the code and the server: each type has a row, and behaves as the row says.
+// TestTypesTable compares docs/views/column-types.md with the code and the server: each type has a row, and behaves as the row says.
 func TestTypesTable(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
@@ -184,7 +184,7 @@ func TestTypesTable(t *testing.T) {
 	}
 	for _, name := range types {
 		if !named[name] {
-			t.Errorf("docs/types.md has no row for %s", name)
+			t.Errorf("docs/views/column-types.md has no row for %s", name)
 		}
 	}
 }
@@ -210,7 +210,7 @@ func (r *typeRow) check(t *testing.T, name string, typ *row.Type) {
 		got = "kept"
 	}
 	if got != r.search {
-		t.Errorf("docs/types.md:%d: %s is %v in Elasticsearch, there %s", r.line, name, m, r.search)
+		t.Errorf("docs/views/column-types.md:%d: %s is %v in Elasticsearch, there %s", r.line, name, m, r.search)
 	}
 }
 
@@ -230,15 +230,15 @@ func (r *typeRow) checkViews(t *testing.T, name, column string, catalog []*row.S
 	}
 	v, err := compile(`x: {cel: "row.` + column + `"}`)
 	if err != nil {
-		t.Errorf("docs/types.md:%d: %s: %v", r.line, name, err)
+		t.Errorf("docs/views/column-types.md:%d: %s: %v", r.line, name, err)
 		return
 	}
 	if got := celNames[v.Fields()[0].Type.Name]; got != r.cel {
-		t.Errorf("docs/types.md:%d: %s is %s in CEL, there %s", r.line, name, got, r.cel)
+		t.Errorf("docs/views/column-types.md:%d: %s is %s in CEL, there %s", r.line, name, got, r.cel)
 	}
 	_, err = compile(`x: {many: every, on: {id: id}, order_by: ` + column + `, value: id}`)
 	if sorts := err == nil; sorts != r.sorts {
-		t.Errorf("docs/types.md:%d: %s sorts: %t, there %t (%v)", r.line, name, sorts, r.sorts, err)
+		t.Errorf("docs/views/column-types.md:%d: %s sorts: %t, there %t (%v)", r.line, name, sorts, r.sorts, err)
 	}
 }
 
@@ -253,12 +253,12 @@ func (r *typeRow) checkExample(t *testing.T, conn *pgx.Conn, name string, typ *r
 		quoted := "'" + strings.ReplaceAll(r.literal, "'", "''") + "'"
 		result := conn.PgConn().ExecParams(t.Context(), "SELECT "+quoted+"::"+name, nil, nil, nil, nil).Read()
 		if result.Err != nil {
-			t.Errorf("docs/types.md:%d: %v", r.line, result.Err)
+			t.Errorf("docs/views/column-types.md:%d: %v", r.line, result.Err)
 			return
 		}
 		text = result.Rows[0][0]
 	}
 	if got := string(row.AppendJSON(nil, typ, text)); got != r.document {
-		t.Errorf("docs/types.md:%d: %s %s is %s in a document, there %s", r.line, name, text, got, r.document)
+		t.Errorf("docs/views/column-types.md:%d: %s %s is %s in a document, there %s", r.line, name, text, got, r.document)
 	}
 }

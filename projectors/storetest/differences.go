@@ -17,7 +17,7 @@ import (
 // DifferencesVariable names the folder into which RunDifferences writes what it has found, a file for each engine.
 const DifferencesVariable = "LANTERNIST_ENGINES_DIR"
 
-// RunDifferences asks an engine the questions whose answers differ. They are written down for docs/engines.md, and are
+// RunDifferences asks an engine the questions whose answers differ. They are written down for docs/views/engines.md, and are
 // no failures.
 func RunDifferences(t *testing.T, engine string, open func(t *testing.T, view *views.View) Engine) {
 	e := open(t, Shop(t))

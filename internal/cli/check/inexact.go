@@ -17,7 +17,7 @@ func inexactNotes(compiled []*views.View, hasElasticsearch bool) (notes []kind.P
 			notes = append(notes, kind.Problem{
 				Where: "views",
 				What:  fmt.Sprintf("%s: reads of view %s can differ from SQL for %s", list[0].File, v.Name(), describeInexact(list)),
-				Fix:   `this matters only if rows have such values; "Limits of reads" in docs/values.md has the fix for each`,
+				Fix:   `this matters only if rows have such values; "Limits of reads" in docs/views/values.md has the fix for each`,
 			})
 		}
 	}

@@ -75,7 +75,7 @@ func attachArchive(ctx context.Context, s *Stores) error {
 }
 
 // ErrNoArchive means that a command needs an archive.
-var ErrNoArchive = badinput.Mark(errors.New("the configuration has no archive; see docs/configuration.md"))
+var ErrNoArchive = badinput.Mark(errors.New("the configuration has no archive; see docs/reference/configuration.md"))
 
 // OpenArchive opens the archive of any journal, and lists its files. The caller closes the store.
 func OpenArchive(ctx context.Context, cfg *config.Config, id journal.ID) (*archive.Archive, *bloburl.Lazy, error) {

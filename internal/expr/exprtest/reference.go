@@ -27,7 +27,7 @@ const (
 // numberText is the result of string() for a number, in any notation.
 type numberText struct{ number any }
 
-// reference evaluates expressions by the rules in docs/expressions.md. It shares only the parser with the program.
+// reference evaluates expressions by the rules in docs/views/expressions.md. It shares only the parser with the program.
 // Its values are nil, bool, int64, *big.Rat (exact), float64 (binary), string, []any, map[string]any and failure.
 type reference struct {
 	variables map[string]any

@@ -3,7 +3,7 @@
 //
 // An Order compares two values, or makes a key that sorts as the value does. An Equality gives one text for all equal
 // values, so that rows can be found by bytes. Parse turns a literal that a user wrote into such a text. Each of them
-// answers as Postgres does, or returns the reason why it cannot. The exceptions concern collations, and docs/values.md
+// answers as Postgres does, or returns the reason why it cannot. The exceptions concern collations, and docs/views/values.md
 // lists them.
 package sqlvalue
 

@@ -23,19 +23,19 @@ func readPage(t *testing.T, path string) string {
 // TestKeysInDocs finds keys that have no row in the reference of definitions.
 func TestKeysInDocs(t *testing.T) {
 	var described string
-	for _, cell := range regexp.MustCompile(`(?m)^\| [^|]+`).FindAllString(readPage(t, docs+"process-definitions.md"), -1) {
+	for _, cell := range regexp.MustCompile(`(?m)^\| [^|]+`).FindAllString(readPage(t, docs+"processes/definitions.md"), -1) {
 		described += cell
 	}
 	for _, key := range slices.Concat(processKeys, allStepKeys, reactionKeys) {
 		if !strings.Contains(described, "`"+key+"`") {
-			t.Errorf("docs/process-definitions.md does not describe %s", key)
+			t.Errorf("docs/processes/definitions.md does not describe %s", key)
 		}
 	}
 }
 
 // TestDefinitionsInDocs requires that the definitions in the manual cause no warnings. Package docs runs their tests.
 func TestDefinitionsInDocs(t *testing.T) {
-	pages, err := filepath.Glob(docs + "process*.md")
+	pages, err := filepath.Glob(docs + "processes/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/relay"
 )
 
-// ReportsVariable names the folder into which each run of the suite writes its report. The table in docs/targets.md is made
+// ReportsVariable names the folder into which each run of the suite writes its report. The table in docs/events/targets.md is made
 // from them.
 const ReportsVariable = "LANTERNIST_RELAYS_DIR"
 

@@ -146,11 +146,11 @@ func (d *deployment) optionsOf(tr *trial) (options []string) {
 	if found == nil {
 		d.t.Fatalf("%s does not refuse an unknown option with a list of the known ones: %v", tr.kind, err)
 	}
-	manual, err := os.ReadFile("../../../docs/targets.md")
+	manual, err := os.ReadFile("../../../docs/events/targets.md")
 	must(d.t, err)
 	for name := range strings.SplitSeq(found[1], ", ") {
 		if !strings.Contains(string(manual), "`"+name+"`") {
-			d.t.Errorf("docs/targets.md lacks the option %s of %s", name, tr.kind)
+			d.t.Errorf("docs/events/targets.md lacks the option %s of %s", name, tr.kind)
 		}
 		options = append(options, "?"+name)
 	}

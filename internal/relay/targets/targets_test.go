@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 )
 
-// TestNames compares the targets with the settings and with the table of docs/targets.md.
+// TestNames compares the targets with the settings and with the table of docs/events/targets.md.
 func TestNames(t *testing.T) {
 	var settings, documented []string
 	for f := range reflect.TypeFor[config.Relay]().Fields() {
@@ -20,7 +20,7 @@ func TestNames(t *testing.T) {
 			settings = append(settings, name)
 		}
 	}
-	text, err := os.ReadFile("../../../docs/targets.md")
+	text, err := os.ReadFile("../../../docs/events/targets.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -102,15 +102,15 @@ func writeOddPython(t *testing.T, dir string) {
 	writeFile(t, filepath.Join(dir, "odd.json"), string(text))
 }
 
-// runPythonPage runs docs/python.md as an example page whose python3 has the client. The page has no marker, because
+// runPythonPage runs docs/reading/python.md as an example page whose python3 has the client. The page has no marker, because
 // the tests of the manual have no such Python.
 func runPythonPage(t *testing.T, python string) {
 	t.Helper()
 	t.Setenv("PATH", filepath.Dir(python)+string(os.PathListSeparator)+os.Getenv("PATH"))
 	dir := t.TempDir()
 	page := filepath.Join(dir, "python.md")
-	writeFile(t, filepath.Join(dir, "sample-database.md"), readFile(t, repository+"/docs/sample-database.md"))
-	writeFile(t, page, "<!-- example after=sample-database.md -->\n"+readFile(t, repository+"/docs/python.md"))
+	writeFile(t, filepath.Join(dir, "sample-database.md"), readFile(t, repository+"/docs/start/sample-database.md"))
+	writeFile(t, page, "<!-- example after=sample-database.md -->\n"+readFile(t, repository+"/docs/reading/python.md"))
 	if err := pagetest.Run(t, page, pagetest.Options{Binary: devstack.Binary(t)}); err != nil {
 		t.Fatal(err)
 	}

@@ -47,13 +47,13 @@ func TestTypeScript(t *testing.T) {
 	})
 }
 
-// manualProgram returns the example of docs/typescript.md, with the types of this deployment.
+// manualProgram returns the example of docs/reading/typescript.md, with the types of this deployment.
 func manualProgram(t *testing.T) string {
 	t.Helper()
-	_, rest, _ := strings.Cut(readFile(t, "../../../docs/typescript.md"), "```ts title=\"shop.mts\"\n")
+	_, rest, _ := strings.Cut(readFile(t, "../../../docs/reading/typescript.md"), "```ts title=\"shop.mts\"\n")
 	program, _, found := strings.Cut(rest, "```")
 	if !found {
-		t.Fatal("docs/typescript.md lacks the block shop.mts")
+		t.Fatal("docs/reading/typescript.md lacks the block shop.mts")
 	}
 	return strings.Replace(program, "./views.js", "./customer.js", 1)
 }

@@ -1,7 +1,7 @@
 // Package faults stores, for each fault, what is promised and what a test has measured. The test that causes the fault
 // calls Cause with both descriptions. When the test ends, the package stores the result, and the command in
 // faults/report prints a page of all results. The tests themselves cause the faults and check the outcome.
-// docs/reliability.md summarizes the promises for users.
+// docs/about/reliability.md summarizes the promises for users.
 //
 //	LANTERNIST_FAULTS=all       heavy faults are caused as well: long, large, or in need of the machine for themselves
 //	LANTERNIST_FAULTS_DIR=DIR   where results are kept, a file for each fault; without it they are only logged

@@ -1,8 +1,8 @@
 // Package pagetest runs the examples of the manual and compares their outputs with those that the pages show.
 //
 //	make examples                                # all pages
-//	make examples PAGE=docs/tutorial.md          # one page
-//	make examples PAGE=docs/tutorial.md UPDATE=1 # write the real outputs into it
+//	make examples PAGE=docs/start/tutorial.md          # one page
+//	make examples PAGE=docs/start/tutorial.md UPDATE=1 # write the real outputs into it
 //
 // To add an example, write only its commands, update the page, and read what they printed. An update keeps an output
 // that already matches.
@@ -12,7 +12,7 @@
 // A page is run if its first line is a marker, with or without options:
 //
 //	<!-- example -->
-//	<!-- example after=sample-database.md services=redis,elasticsearch -->
+//	<!-- example after=../start/sample-database.md services=redis,elasticsearch -->
 //
 // It runs from top to bottom in one bash, in an empty directory. The PATH has lanternist, psql, curl, jq, python3 and
 // node. DATABASE_URL names the empty database shop on a Postgres server that belongs to the page. No other variable is

@@ -1,6 +1,6 @@
 // Package valuetest compares the meaning of values with that in Postgres. It has only tests.
 //
-// A subject is a type of docs/types.md, a domain over it, a text with a collation, or the result of an expression. A use
+// A subject is a type of docs/views/column-types.md, a domain over it, a text with a collation, or the result of an expression. A use
 // is a place that compares values, such as a join or a filter. TestValuesMeanWhatTheyMeanInPostgres tries each subject
 // in each use, with "values: sql". One of these must hold:
 //   - The result equals that of the same SQL. A sum of floats may instead be the exact one, rounded once.

@@ -131,7 +131,7 @@ func multi(ranges string) sample {
 	return opaque("{" + strings.ReplaceAll(ranges, "|", "}|{") + "}")
 }
 
-// samples has the samples for each name in the first column of the table in docs/types.md.
+// samples has the samples for each name in the first column of the table in docs/views/column-types.md.
 var samples = map[string][]sample{
 	"smallint":         {integers("32767|-32768", 1<<16)},
 	"integer":          {integers("2147483647|-2147483648", 1<<32)},

@@ -113,7 +113,7 @@ func newSubjects(t *testing.T, rows int, seed uint64) (all []*subject) {
 	documented := documentedTypes(t)
 	for _, name := range documented {
 		if len(samples[name]) == 0 {
-			t.Errorf("docs/types.md has %s, but samples has no values for it", name)
+			t.Errorf("docs/views/column-types.md has %s, but samples has no values for it", name)
 		}
 		for _, of := range samples[name] {
 			of.declared = cmp.Or(of.declared, name)
@@ -125,7 +125,7 @@ func newSubjects(t *testing.T, rows int, seed uint64) (all []*subject) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(samples)) {
 		if !slices.Contains(documented, name) {
-			t.Errorf("samples has %s, but docs/types.md does not", name)
+			t.Errorf("samples has %s, but docs/views/column-types.md does not", name)
 		}
 	}
 	for _, c := range computed {
@@ -156,13 +156,13 @@ var typeName = regexp.MustCompile("`([^`]+)`|(multiranges|ranges of your own)")
 
 // documentedTypes returns the names in the first column of the table of all types.
 func documentedTypes(t *testing.T) (names []string) {
-	page, err := os.ReadFile("../../../docs/types.md")
+	page, err := os.ReadFile("../../../docs/views/column-types.md")
 	must(t, err)
 	_, table, _ := strings.Cut(string(page), "\n| Postgres |")
 	table, _, _ = strings.Cut(table, "\n\n")
 	lines := strings.Split(table, "\n")
 	if len(lines) < 3 {
-		t.Fatal("docs/types.md has no table whose first column is Postgres")
+		t.Fatal("docs/views/column-types.md has no table whose first column is Postgres")
 	}
 	for _, line := range lines[2:] {
 		cell := strings.TrimSpace(strings.Split(line, "|")[1])

@@ -1,8 +1,8 @@
 // Command doctables writes tables of the docs from the results of test suites:
 //
-//	doctables engines FINDINGS docs/engines.md
-//	doctables relays REPORTS docs/targets.md
-//	doctables year REPORTS docs/reliability.md
+//	doctables engines FINDINGS docs/views/engines.md
+//	doctables relays REPORTS docs/events/targets.md
+//	doctables year REPORTS docs/about/reliability.md
 //
 // FINDINGS and REPORTS are the folders that the suites write to. A subcommand has the name of its target in the Makefile.
 package main

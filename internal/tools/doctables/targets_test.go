@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/relay/targets"
 )
 
-const page = "../../../docs/targets.md"
+const page = "../../../docs/events/targets.md"
 
 // addresses has one of each target, and two if they have different capabilities. Nothing connects to them.
 var addresses = map[string][]relay.Address{

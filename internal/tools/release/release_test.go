@@ -97,7 +97,7 @@ func TestDebianPackage(t *testing.T) {
 	}
 }
 
-// TestShellReadsTheEnvironmentFile fills in the example, and reads it as docs/installation.md does.
+// TestShellReadsTheEnvironmentFile fills in the example, and reads it as docs/start/installation.md does.
 func TestShellReadsTheEnvironmentFile(t *testing.T) {
 	const password = "a&b$c;d"
 	example, err := os.ReadFile("files/environment")
