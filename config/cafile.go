@@ -20,7 +20,7 @@ func (p *parser) validateCAFile(section, file, address string) {
 	case file == "":
 	case strings.HasPrefix(address, "http://"):
 		p.add(p.line(at), "%s has no effect with http://; use https://, or remove ca_file", at)
-	default:
+	case p.needs == needsAll:
 		if _, err := (outgoing.TLS{CAFile: pathFrom(filepath.Dir(p.file), file)}).Config(); err != nil {
 			p.add(p.line(at), "%s.%v", section, err)
 		}

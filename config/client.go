@@ -32,7 +32,7 @@ func parseClient(file string, data []byte, env func(string) (string, bool), hasK
 	p, others := newParser(file, env), newParser(file, env)
 	others.lines = p.lines
 	c := &Config{File: file, Dir: filepath.Dir(file), lines: p.lines}
-	root := p.document(data)
+	root, _ := p.selectEnvironment(p.document(data))
 	if root == nil {
 		return nil, p.problems
 	}
@@ -40,10 +40,7 @@ func parseClient(file string, data []byte, env func(string) (string, bool), hasK
 	if hasKey && len(http.Content) == 2 && http.Content[1].Kind == yaml.MappingNode {
 		_, http.Content[1] = splitSection(http.Content[1], "token")
 	}
-	p.walk(http, reflect.TypeFor[Config](), "")
-	if err := http.Decode(c); err != nil {
-		p.yaml(err)
-	}
+	p.decode(http, c)
 	others.walk(rest, reflect.TypeFor[Config](), "")
 	_ = rest.Decode(c) // it decodes all that it can; a command that needs more than http calls Load, which reports the rest
 	c.SetDefaults()

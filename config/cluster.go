@@ -103,7 +103,7 @@ func (p *parser) validateNodeAddress(all *Config) {
 		p.add(line, "cluster.address must be http:// or https:// and a host, without user or query, for example %s", example)
 	case net.ParseIP(u.Hostname()).IsUnspecified() || u.Port() == "0":
 		p.add(line, "cluster.address is %q, to which no other node can connect; write this machine's name and port, for example %s", all.Cluster.Address, example)
-	case p.lines["cluster.address"] == 0 && isLoopback(u.Hostname()) && isRemote(all.Journal.URL.Reveal()):
+	case p.lines["cluster.address"] == 0 && isLoopback(u.Hostname()) && isRemote(all.Journal.URL.Reveal()) && !p.refused["journal.url"]:
 		p.add(p.line("http.listen"), "http.listen is %q, which nodes on other machines cannot reach; listen on another address, such as 0.0.0.0:8080. "+
 			"If all nodes run on this machine, set cluster.address: %s", all.HTTP.Listen, all.Cluster.Address)
 	}

@@ -3,7 +3,12 @@
 //
 // Nothing else reads YAML settings, flags or the environment; every other package is handed its own Config.
 // A value may refer to the environment (${DATABASE_URL}) or to a file (${file:/run/secrets/token}); that is the
-// only way to hand over a secret, and what a reference stands for is never printed (see Masked).
+// only way to hand over a secret, and what a reference stands for is never printed (see Masked). A variable
+// may have a default: ${SLOT:-lanternist}.
+//
+// The section environments has further settings by name, and $LANTERNIST_ENV selects those that are merged into the
+// file before it is read. A Config has only the result. So a sink exists because the file says so, never because its
+// variable happens to be set, and the settings that need a sink stand beside it.
 package config
 
 import (

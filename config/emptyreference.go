@@ -37,25 +37,27 @@ type emptyReference struct {
 	whole  bool   // all references of the value are empty
 }
 
-// expand replaces the references in a value, and records the empty ones.
-func (p *parser) expand(text string, line int, path string) string {
+// expand returns the value that parts stand for, and records the empty references.
+func (p *parser) expand(parts []valuePart, line int, path string) string {
 	var empty []emptyReference
+	var value strings.Builder
 	whole := true
-	value := reference.ReplaceAllStringFunc(text, func(ref string) string {
-		part := p.referenced(ref[2:len(ref)-1], line, path)
-		if strings.TrimSpace(part) != "" {
-			whole = false
-			return part
+	for _, part := range parts {
+		text := part.text
+		if part.reference {
+			if text = p.referenced(part, line, path); strings.TrimSpace(text) == "" {
+				empty = append(empty, emptyReference{line: line, path: path, text: part.text, before: value.String()})
+			} else {
+				whole = false
+			}
 		}
-		before, _, _ := strings.Cut(text, ref)
-		empty = append(empty, emptyReference{line: line, path: path, text: ref, before: before})
-		return part
-	})
+		value.WriteString(text)
+	}
 	for _, e := range empty {
 		e.whole = whole
 		p.empty = append(p.empty, e)
 	}
-	return value
+	return value.String()
 }
 
 // tlsParameter matches a URL up to the value of a parameter that asks for TLS.

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,8 +38,8 @@ type Problems []Problem
 func (p Problems) Error() string { return diag.Lines(p) }
 
 // Load reads a configuration file and fills in defaults. Its error is a Problems that has every mistake. If the file is
-// valid YAML, the configuration is returned with the error, as far as it could be read. A check can then find more
-// problems.
+// valid YAML and its environment is known, the configuration is returned with the error, as far as it could be read. A
+// check can then find more problems.
 func Load(file string) (*Config, error) { return newParser(file, os.LookupEnv).load() }
 
 // Reload is Load for a running daemon. Its messages take into account that the environment can no longer be changed.
@@ -73,24 +72,30 @@ func Parse(file string, data []byte, env func(string) (string, bool)) (*Config, 
 }
 
 func (p *parser) parse(data []byte) (*Config, error) {
-	c := &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines}
-	root := p.document(data)
-	if root == nil {
-		return nil, p.problems
+	var c *Config
+	root, unselected := p.selectEnvironment(p.document(data))
+	if root != nil {
+		c = &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines}
+		p.decode(root, c)
+		c.shadowed = p.shadowed
+		c.SetDefaults()
+		p.refuseEmptyReferences(c)
+		p.validateKnown(c)
 	}
-	p.walk(root, reflect.TypeFor[Config](), "")
-	if err := root.Decode(c); err != nil {
-		p.yaml(err)
-	}
-	c.shadowed = p.shadowed
-	c.SetDefaults()
-	p.refuseEmptyReferences(c)
-	p.validate(c)
+	p.checkUnselected(unselected)
 	if len(p.problems) > 0 {
 		slices.SortStableFunc(p.problems, func(a, b Problem) int { return a.Line - b.Line })
 		return c, p.problems
 	}
 	return c, nil
+}
+
+// decode resolves the references of a mapping of sections, and stores its values in c.
+func (p *parser) decode(root *yaml.Node, c *Config) {
+	p.walk(root, reflect.TypeFor[Config](), "")
+	if err := root.Decode(c); err != nil {
+		p.yaml(err)
+	}
 }
 
 // document returns the file's only document, a mapping, or nil if the file is anything else.
@@ -126,6 +131,8 @@ type parser struct {
 	problems Problems
 	shadowed Problems // see Config.shadowed
 	empty    []emptyReference
+	needs    needs
+	omitted  []string // settings that were left out because their values are unknown
 }
 
 func newParser(file string, env func(string) (string, bool)) *parser {
@@ -196,7 +203,7 @@ func (p *parser) mapping(n *yaml.Node, t reflect.Type, path string) {
 			ft, ok = t.Elem(), true
 		}
 		if !ok {
-			p.add(key.Line, "unknown setting %q%s", at, didYouMean(key.Value, fields))
+			p.add(key.Line, "unknown setting %q%s", at, didYouMean(key.Value, path, fields))
 			continue
 		}
 		p.walk(value, ft, at)
@@ -220,10 +227,13 @@ func fieldsOf(t reflect.Type) map[string]reflect.Type {
 	return fields
 }
 
-func didYouMean(word string, fields map[string]reflect.Type) string {
+func didYouMean(word, path string, fields map[string]reflect.Type) string {
 	names := make([]string, 0, len(fields))
 	for name := range fields {
 		names = append(names, name)
+	}
+	if path == "" && word != environmentsKey {
+		names = append(names, environmentsKey)
 	}
 	slices.Sort(names)
 	if near, ok := suggest.Nearest(word, names); ok {
@@ -232,18 +242,23 @@ func didYouMean(word string, fields map[string]reflect.Type) string {
 	return "; known here: " + strings.Join(names, ", ")
 }
 
-var reference = regexp.MustCompile(`\$\{([^}]*)\}`)
-
 // resolve replaces references in a scalar. It refuses a secret in clear text, and a URL whose parts are ambiguous. Such
 // a URL becomes empty, so that nothing connects to a part of its password.
 func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 	problems := len(p.problems)
-	literal := !reference.MatchString(n.Value)
+	parts, literal := p.partsOf(n.Value, n.Line, path)
 	if literal && t == reflect.TypeFor[Secret]() && holdsSecret(n.Value, path) {
 		p.add(n.Line, "%s holds a secret in clear text; put it into the environment and write ${NAME}, or into a file and write ${file:/path}", path)
 	}
-	text := n.Value
-	n.Value = p.expand(text, n.Line, path)
+	text, empty := n.Value, len(p.empty)
+	n.Value = p.expand(parts, n.Line, path)
+	if len(p.empty) > empty && p.mayBeUnknown(path) {
+		p.replaceUnknown(n, t, path)
+		return
+	}
+	if !literal && n.Value == "" && (t == reflect.TypeFor[Duration]() || t == reflect.TypeFor[Size]()) {
+		*n = nullNode(n.Line) // selects the default
+	}
 	if t == reflect.TypeFor[Secret]() && isURL(path) {
 		if err := connurl.Check(n.Value); err != nil {
 			p.add(n.Line, "%s: %v", path, err)
@@ -258,56 +273,8 @@ func (p *parser) resolve(n *yaml.Node, t reflect.Type, path string) {
 	if len(p.problems) > problems {
 		p.refused[path] = true
 	} else if t == reflect.TypeFor[Secret]() {
-		n.Content = p.secretParts(text)
+		n.Content = p.secretParts(parts)
 	}
-}
-
-// referenced returns what a reference stands for, without the line breaks at its end: files and the output of commands
-// have them.
-func (p *parser) referenced(name string, line int, path string) string {
-	var value string
-	if file, ok := strings.CutPrefix(name, "file:"); ok {
-		data, err := p.readReferenced(file, line, path)
-		if err != nil {
-			p.add(line, "%s: %v", path, err)
-		}
-		value = string(data)
-	} else if name == "" {
-		p.add(line, "%s: ${} names no variable; write ${NAME}, or ${file:/path}", path)
-	} else if value, ok = p.env(name); !ok && p.running {
-		p.add(line, "%s: the environment has no %s; this is the daemon's environment, as of its start: "+
-			"put the value into a file and write ${file:/path}, or restart the daemon with %s set", path, name, name)
-	} else if !ok {
-		p.add(line, "%s: the environment has no %s; set it, for example: export %s=…", path, name, name)
-	}
-	return trimLineBreaks(value)
-}
-
-// referencedPath returns the file of a reference. A relative path starts at the configuration's directory. However, a
-// file at that path in the working directory wins: earlier releases looked only there, and an upgrade must not change
-// a secret.
-func (p *parser) referencedPath(file string) string {
-	if file == "" || filepath.IsAbs(file) {
-		return file
-	}
-	if _, err := os.ReadFile(file); err == nil {
-		return file
-	}
-	return filepath.Join(filepath.Dir(p.file), file)
-}
-
-// readReferenced reads the file of a reference, and records if it hides another one beside the configuration.
-func (p *parser) readReferenced(file string, line int, path string) ([]byte, error) {
-	data, err := os.ReadFile(p.referencedPath(file))
-	if err != nil || filepath.IsAbs(file) {
-		return data, err
-	}
-	beside := filepath.Join(filepath.Dir(p.file), file)
-	if hidden, err := os.ReadFile(beside); err == nil && !bytes.Equal(data, hidden) {
-		p.shadowed = append(p.shadowed, Problem{File: p.file, Line: line, Text: fmt.Sprintf(
-			"%s: %s is not read, because the working directory has another %s; write an absolute path, or remove one of the files", path, beside, file)})
-	}
-	return data, nil
 }
 
 // retype allows a value that is quoted or contains a reference to be a number, or true or false. In YAML it is text.

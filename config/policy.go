@@ -54,7 +54,7 @@ func (p *parser) validateProjectors(c *Projectors) {
 	for _, name := range slices.Sorted(maps.Keys(c.Overrides)) {
 		path := at + ".overrides." + name
 		p.validatePolicy(path, c.Policy(name), func(key string) bool { return p.lines[path+"."+key] != 0 })
-		if o := c.Overrides[name]; o == (Policy{}) && p.lines[path] != 0 {
+		if o := c.Overrides[name]; o == (Policy{}) && p.lines[path] != 0 && !p.omitsBelow(path) {
 			p.add(p.line(path), "%s overrides nothing", path)
 		}
 	}

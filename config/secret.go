@@ -63,23 +63,23 @@ const (
 	filePart = "!file" // the value is a path
 )
 
-// secretParts returns the parts of a text with valid references, or nil if it refers to no file.
-func (p *parser) secretParts(text string) (parts []*yaml.Node) {
-	hasFile, between := false, reference.Split(text, -1)
-	for i, match := range reference.FindAllStringSubmatch(text, -1) {
-		part := &yaml.Node{Tag: textPart}
-		if file, ok := strings.CutPrefix(match[1], "file:"); ok {
-			hasFile, part.Tag, part.Value = true, filePart, p.referencedPath(file)
-		} else {
-			value, _ := p.env(match[1])
-			part.Value = trimLineBreaks(value)
+// secretParts returns the nodes for the parts of a value with valid references, or nil if it refers to no file.
+func (p *parser) secretParts(parts []valuePart) (nodes []*yaml.Node) {
+	hasFile := false
+	for _, part := range parts {
+		n := &yaml.Node{Tag: textPart, Value: part.text}
+		if file, ok := strings.CutPrefix(part.name, "file:"); ok {
+			hasFile, n.Tag, n.Value = true, filePart, p.referencedPath(file)
+		} else if part.reference {
+			value, _ := p.env(part.name)
+			n.Value = trimLineBreaks(value)
 		}
-		parts = append(parts, &yaml.Node{Tag: textPart, Value: between[i]}, part)
+		nodes = append(nodes, n)
 	}
 	if !hasFile {
 		return nil
 	}
-	return append(parts, &yaml.Node{Tag: textPart, Value: between[len(between)-1]})
+	return nodes
 }
 
 // readParts returns the text of a secret with the present content of its files.

@@ -60,7 +60,7 @@ func (p *parser) validateTelemetry(c *Config) {
 	const urlPath, example = "telemetry.traces.url", "an OTLP/HTTP receiver, for example http://collector:4318"
 	t := c.Telemetry.Traces
 	if t.URL.IsZero() {
-		if (t.Service != "" || len(t.Headers) > 0 || len(t.Attributes) > 0) && !p.hasTraceEndpoint() {
+		if (t.Service != "" || len(t.Headers) > 0 || len(t.Attributes) > 0) && !p.hasTraceEndpoint() && !p.mayBeUnknown(urlPath) {
 			p.missing(urlPath, example)
 		}
 	} else if u, err := url.Parse(t.URL.Reveal()); err != nil || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https" {

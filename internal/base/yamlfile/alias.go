@@ -12,11 +12,32 @@ func ReadBounded(data []byte) (roots []*yaml.Node, mistakes []Error) {
 	left := maxAliased
 	for _, root := range roots {
 		if alias := excessiveAlias(root, &left); alias != nil {
-			return nil, append(mistakes, mistake(alias.Line,
-				"the alias *%s contains itself, or aliases stand for more than %d values; write the values out", alias.Value, maxAliased))
+			return nil, append(mistakes, tooManyValues(alias))
 		}
 	}
 	return roots, mistakes
+}
+
+// WithoutAliases returns a copy of a tree in which each alias is a copy of its anchor. It returns nil if the aliases
+// exceed the limit of ReadBounded.
+func WithoutAliases(root *yaml.Node) (*yaml.Node, []Error) {
+	if alias := excessiveAlias(root, new(maxAliased)); alias != nil {
+		return nil, []Error{tooManyValues(alias)}
+	}
+	return resolvedCopy(root), nil
+}
+
+func resolvedCopy(n *yaml.Node) *yaml.Node {
+	c := *Resolve(n)
+	c.Content = nil
+	for _, child := range Resolve(n).Content {
+		c.Content = append(c.Content, resolvedCopy(child))
+	}
+	return &c
+}
+
+func tooManyValues(alias *yaml.Node) Error {
+	return mistake(alias.Line, "the alias *%s contains itself, or aliases stand for more than %d values; write the values out", alias.Value, maxAliased)
 }
 
 // excessiveAlias subtracts the nodes that aliases stand for from left. It returns the alias at which none is left, or
