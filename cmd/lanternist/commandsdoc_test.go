@@ -18,23 +18,17 @@ const (
 	commandsMarker = "<!-- The rest is written by: go test ./cmd/lanternist -run TestCommandsPage -update -->\n"
 )
 
-// commandTasks groups the commands on the page. A name stands for a command, or for all commands of a group.
-var commandTasks = []struct {
-	title, pages string
-	commands     []string
-}{
-	{"Set up", "[tutorial](../start/tutorial.md), [init](../start/init.md), [configuration](configuration.md)",
-		[]string{"demo", "init", "check", "config", "migrations", "version"}},
-	{"Run", "[running](../operation/running.md), [monitoring](../operation/monitoring.md)", []string{"run", "status", "step-down", "apply", "remove"}},
-	{"Control access", "[keys](../guides/keys.md), [end users](../guides/end-users.md), [access rules](../access/rules.md)", []string{"keys", "access"}},
-	{"Write a client", "[TypeScript](../reading/typescript.md), [Python](../reading/python.md)", []string{"types"}},
-	{"Rebuild and repair views", "[changing views](../views/changing-views.md), [verify and replay](../operation/verify-and-replay.md), [dead letters](../operation/dead-letters.md)",
-		[]string{"rebuild", "verify", "replay", "deadletters"}},
-	{"Follow changes of tables and event types", "[table changes](../views/table-changes.md), [contracts](../events/contracts.md)", []string{"schemas"}},
-	{"Read and send events", "[events](../events/events.md), [relays](../events/relays.md), [existing rows](../events/existing-rows.md)", []string{"events", "existing-rows"}},
-	{"Operate processes", "[operating processes](../processes/operations.md), [testing processes](../processes/tests.md)", []string{"processes"}},
-	{"Look into the past, and erase it", "[archive](../operation/archive.md), [personal data](../operation/privacy.md)", []string{"history", "diff", "erase"}},
-	{"Back up and recover", "[archive](../operation/archive.md), [recovery](../operation/recovery.md)", []string{"journal", "mirror", "source"}},
+// groupPages has the pages that explain each group of commands.
+var groupPages = map[string]string{
+	"Daily work":                               "[running](../operation/running.md), [changing views](../views/changing-views.md), [monitoring](../operation/monitoring.md), [TypeScript](../reading/typescript.md), [Python](../reading/python.md)",
+	"Set up and remove":                        "[tutorial](../start/tutorial.md), [init](../start/init.md), [configuration](configuration.md)",
+	"Control access":                           "[keys](../guides/keys.md), [end users](../guides/end-users.md), [access rules](../access/rules.md)",
+	"Rebuild and repair views":                 "[changing views](../views/changing-views.md), [verify and replay](../operation/verify-and-replay.md), [dead letters](../operation/dead-letters.md)",
+	"Follow changes of tables and event types": "[table changes](../views/table-changes.md), [contracts](../events/contracts.md)",
+	"Read and send events":                     "[events](../events/events.md), [relays](../events/relays.md), [existing rows](../events/existing-rows.md)",
+	"Operate processes":                        "[operating processes](../processes/operations.md), [testing processes](../processes/tests.md)",
+	"Look into the past, and erase it":         "[archive](../operation/archive.md), [personal data](../operation/privacy.md)",
+	"Back up, recover and fail over":           "[archive](../operation/archive.md), [recovery](../operation/recovery.md), [cluster](../operation/cluster.md)",
 }
 
 // TestCommandsPage compares docs/reference/commands.md with the commands of the program. With -update it writes the page.
@@ -59,43 +53,22 @@ func TestCommandsPage(t *testing.T) {
 
 // commandReference returns an overview of all commands, and then a section for each.
 func commandReference(t *testing.T) string {
-	left := map[string]*command.Command{}
-	for _, c := range newProgram().Commands {
-		left[c.Name] = c
-	}
 	var overview, sections strings.Builder
 	overview.WriteString("\n## Commands by task\n\n| Task | Commands |\n|---|---|\n")
-	for _, task := range commandTasks {
-		fmt.Fprintf(&sections, "\n## %s\n\nExamples and explanations: %s.\n", task.title, task.pages)
-		var links []string
-		for _, name := range task.commands {
-			if left[name] == nil {
-				t.Fatalf("commandTasks names %q twice, or the program lacks it", name)
-			}
-			for _, c := range runnableCommands(left[name]) {
-				title := strings.TrimPrefix(c.Path(), "lanternist ")
-				links = append(links, fmt.Sprintf("[`%s`](#lanternist-%s)", title, strings.ReplaceAll(title, " ", "-")))
-				sections.WriteString(commandSection(t, c))
-			}
-			delete(left, name)
+	for _, group := range newProgram().Sections() {
+		if groupPages[group.Heading] == "" {
+			t.Fatalf("%s has the tag group:%q, which groupPages lacks", group.Commands[0].Path(), group.Heading)
 		}
-		fmt.Fprintf(&overview, "| %s | %s |\n", task.title, strings.Join(links, ", "))
+		fmt.Fprintf(&sections, "\n## %s\n\nExamples and explanations: %s.\n", group.Heading, groupPages[group.Heading])
+		var links []string
+		for _, c := range group.Commands {
+			title := strings.TrimPrefix(c.Path(), "lanternist ")
+			links = append(links, fmt.Sprintf("[`%s`](#lanternist-%s)", title, strings.ReplaceAll(title, " ", "-")))
+			sections.WriteString(commandSection(t, c))
+		}
+		fmt.Fprintf(&overview, "| %s | %s |\n", group.Heading, strings.Join(links, ", "))
 	}
-	for name := range left {
-		t.Errorf("add the command %q to commandTasks", name)
-	}
-	return overview.String() + sections.String()
-}
-
-// runnableCommands returns the commands of a group, or the command itself.
-func runnableCommands(c *command.Command) (all []*command.Command) {
-	if len(c.Commands) == 0 {
-		return []*command.Command{c}
-	}
-	for _, child := range c.Commands {
-		all = append(all, runnableCommands(child)...)
-	}
-	return all
+	return overview.String() + sections.String() + "\n## Next\n\n- [Configuration](configuration.md)\n- [All pages](../index.md)\n"
 }
 
 var markdownEscapes = strings.NewReplacer("|", `\|`, "<", `\<`, "*", `\*`, "$", `\$`)

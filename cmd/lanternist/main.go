@@ -27,35 +27,44 @@ const (
 	exitInterrupted = 130 // a second signal
 )
 
+// commands has the order of the help and of docs/reference/commands.md.
 type commands struct {
-	Demo         demoCmd         `cmd:"" help:"Run a shop with live traffic on local services. With --once, check all documents and exit."`
-	Init         initCmd         `cmd:"" help:"Read a database's tables and write a first configuration."`
-	Check        checkCmd        `cmd:"" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
-	Run          runCmd          `cmd:"" help:"Run the daemon."`
-	Source       sourceCmd       `cmd:"" help:"Show what belongs together (source, slot, journal, mirror), and accept gaps."`
-	Apply        applyCmd        `cmd:"" help:"Apply a changed configuration (tables, views, consumers, processes and access) to the running daemon."`
-	Status       statusCmd       `cmd:"" help:"Show state, position and lag of each projector."`
-	StepDown     stepDownCmd     `cmd:"" help:"Make another node of the cluster the leader, and wait until it answers."`
-	Rebuild      rebuildCmd      `cmd:"" help:"Build the documents of a view again, and switch readers to them when they are complete."`
-	Replay       replayCmd       `cmd:"" help:"Process stored events again with one projector."`
-	Verify       verifyCmd       `cmd:"" help:"Compare a view's documents with the correct ones. With --repair, correct them."`
-	History      historyCmd      `cmd:"" help:"Show what changed a document: when, by which events, and which fields."`
-	Diff         diffCmd         `cmd:"" help:"Show the differences of a document between two moments."`
-	Access       accessCmd       `cmd:"" help:"Test the access rules of a view."`
-	Types        typesCmd        `cmd:"" help:"Print the types of documents for the TypeScript or Python client. It reads the files, and the types of columns from the source."`
-	Schemas      schemasCmd      `cmd:"" help:"List table definitions and event types, show their versions, acknowledge changes."`
-	Deadletters  deadlettersCmd  `cmd:"" help:"List, try again or discard documents that a sink refused."`
-	Erase        eraseCmd        `cmd:"" help:"Erase what is stored about a subject, such as a customer."`
-	Events       eventsCmd       `cmd:"" help:"Print stored events, or events as they happen."`
-	ExistingRows existingRowsCmd `cmd:"" help:"Send the rows that tables have now to a relay or a queue."`
-	Processes    processesCmd    `cmd:"" help:"Show, repair, test and draw long business processes."`
-	Journal      journalCmd      `cmd:"" help:"Print, archive, verify or restore the journal."`
-	Mirror       mirrorCmd       `cmd:"" help:"Manage copies of the mirror in the archive, which are needed for views as of a moment."`
-	Migrations   migrationsCmd   `cmd:"" help:"Manage what Lanternist has in the source: the outbox, the event store, and functions that write to the log."`
-	Remove       removeCmd       `cmd:"" help:"Remove everything that Lanternist has in the database, in Elasticsearch, in Redis and on disk."`
-	Config       configCmd       `cmd:"" help:"Print the configuration with all defaults. Secrets are masked."`
-	Keys         keysCmd         `cmd:"" help:"Make keys for the programs that call the API."`
-	Version      versionCmd      `cmd:"" help:"Print the version."`
+	Check  checkCmd  `cmd:"" group:"Daily work" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
+	Run    runCmd    `cmd:"" group:"Daily work" help:"Run the daemon."`
+	Apply  applyCmd  `cmd:"" group:"Daily work" help:"Apply a changed configuration (tables, views, consumers, processes and access) to the running daemon."`
+	Status statusCmd `cmd:"" group:"Daily work" help:"Show state, position and lag of each projector."`
+	Types  typesCmd  `cmd:"" group:"Daily work" help:"Print the types of documents for the TypeScript or Python client. It reads the files, and the types of columns from the source."`
+
+	Demo    demoCmd    `cmd:"" group:"Set up and remove" help:"Run a shop with live traffic on local services. With --once, check all documents and exit."`
+	Init    initCmd    `cmd:"" group:"Set up and remove" help:"Read a database's tables and write a first configuration."`
+	Config  configCmd  `cmd:"" group:"Set up and remove" help:"Print the configuration with all defaults. Secrets are masked."`
+	Version versionCmd `cmd:"" group:"Set up and remove" help:"Print the version."`
+	Remove  removeCmd  `cmd:"" group:"Set up and remove" help:"Remove everything that Lanternist has in the database, in Elasticsearch, in Redis and on disk."`
+
+	Keys   keysCmd   `cmd:"" group:"Control access" help:"Make keys for the programs that call the API."`
+	Access accessCmd `cmd:"" group:"Control access" help:"Test the access rules of a view."`
+
+	Rebuild     rebuildCmd     `cmd:"" group:"Rebuild and repair views" help:"Build the documents of a view again, and switch readers to them when they are complete."`
+	Verify      verifyCmd      `cmd:"" group:"Rebuild and repair views" help:"Compare a view's documents with the correct ones. With --repair, correct them."`
+	Replay      replayCmd      `cmd:"" group:"Rebuild and repair views" help:"Process stored events again with one projector."`
+	Deadletters deadlettersCmd `cmd:"" group:"Rebuild and repair views" help:"List, try again or discard documents that a sink refused."`
+
+	Schemas schemasCmd `cmd:"" group:"Follow changes of tables and event types" help:"List table definitions and event types, show their versions, acknowledge changes."`
+
+	Events       eventsCmd       `cmd:"" group:"Read and send events" help:"Print stored events, or events as they happen."`
+	ExistingRows existingRowsCmd `cmd:"" group:"Read and send events" help:"Send the rows that tables have now to a relay or a queue."`
+	Migrations   migrationsCmd   `cmd:"" group:"Read and send events" help:"Install Lanternist's own SQL in the source: the outbox, the event store, and functions that write to the log. Views need none of it."`
+
+	Processes processesCmd `cmd:"" group:"Operate processes" help:"Show, repair, test and draw long business processes."`
+
+	History historyCmd `cmd:"" group:"Look into the past, and erase it" help:"Show what changed a document: when, by which events, and which fields."`
+	Diff    diffCmd    `cmd:"" group:"Look into the past, and erase it" help:"Show the differences of a document between two moments."`
+	Erase   eraseCmd   `cmd:"" group:"Look into the past, and erase it" help:"Erase what is stored about a subject, such as a customer."`
+
+	Journal  journalCmd  `cmd:"" group:"Back up, recover and fail over" help:"Print, archive, verify or restore the journal."`
+	Mirror   mirrorCmd   `cmd:"" group:"Back up, recover and fail over" help:"Manage copies of the mirror in the archive, which are needed for views as of a moment."`
+	Source   sourceCmd   `cmd:"" group:"Back up, recover and fail over" help:"Show what belongs together (source, slot, journal, mirror), and accept gaps."`
+	StepDown stepDownCmd `cmd:"" group:"Back up, recover and fail over" help:"Make another node of the cluster the leader, and wait until it answers."`
 }
 
 // app is passed to every command.
@@ -114,7 +123,8 @@ func realMain(args []string, stdout, stderr io.Writer) int {
 type runnable interface{ Run(a *app) error }
 
 func newProgram() *command.Command {
-	return command.New("lanternist", "Postgres changes, in order and exactly, in search views and caches.\n\n"+
+	return command.New("lanternist", "Lanternist joins Postgres tables into JSON documents and keeps them up to date.\n"+
+		"To begin, run \"lanternist demo\", or \"lanternist init\" for your own database.\n\n"+
 		"Exit codes: 0 done, 1 failed, 2 bad input (flags, configuration, database, sinks), 3 documents differ or stored data is damaged, 130 interrupted twice.",
 		&commands{})
 }

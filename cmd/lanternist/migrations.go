@@ -17,9 +17,9 @@ import (
 )
 
 type migrationsCmd struct {
-	Print  migrationsPrintCmd  `cmd:"" help:"Print the SQL for psql, with the privileges that an application needs."`
-	Apply  migrationsApplyCmd  `cmd:"" help:"Install what the database lacks."`
-	Status migrationsStatusCmd `cmd:"" help:"Show what is installed in the database."`
+	Print  migrationsPrintCmd  `cmd:"" help:"Print the SQL of Lanternist's own outbox and event store for psql, with the privileges that an application needs."`
+	Apply  migrationsApplyCmd  `cmd:"" help:"Install or upgrade Lanternist's own outbox and event store in the source."`
+	Status migrationsStatusCmd `cmd:"" help:"Show which parts of Lanternist's own SQL are installed in the source."`
 }
 
 type migrationsPrintCmd struct {

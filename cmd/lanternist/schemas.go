@@ -28,7 +28,7 @@ type schemasCmd struct {
 	List   schemasListCmd   `cmd:"" help:"List the captured tables with the views that wait for them, and the declared event types."`
 	Show   schemasShowCmd   `cmd:"" help:"Show every version of a table's definition, or of an event type."`
 	Diff   schemasDiffCmd   `cmd:"" help:"Show the differences between two versions of a declared event type, and whether each can read the other."`
-	Check  schemasCheckCmd  `cmd:"" help:"Check the declared event types, and that no released one has changed. Needs no daemon and no database."`
+	Check  schemasCheckCmd  `cmd:"" help:"Check the files that declare event types, and that no released type has changed. Needs no daemon and no database. For tables and views, use: lanternist check."`
 	Export schemasExportCmd `cmd:"" help:"Print every event type with its JSON Schemas, or as an AsyncAPI document."`
 	Ack    schemasAckCmd    `cmd:"" help:"Let the views of a changed table continue with its newest definition."`
 	Usage  schemasUsageCmd  `cmd:"" help:"Show which consumer reads which version of an event type."`

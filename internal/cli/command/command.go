@@ -5,6 +5,7 @@
 //
 //	cmd, arg             a command, an argument
 //	help                 what the help says of it; a method Help() string of a group replaces it
+//	group                the heading under which the help lists a command; headings keep the order of the fields
 //	name                 the name; default: the field's, as in dry-run
 //	short                a letter, for -c
 //	default              the value when none is given; for lists with commas
@@ -35,8 +36,9 @@ type Command struct {
 	Arguments  []*Field
 	Commands   []*Command
 
-	parent *Command
-	value  reflect.Value // the struct
+	heading string // the tag group
+	parent  *Command
+	value   reflect.Value // the struct
 }
 
 // Field is a flag or an argument.
@@ -70,7 +72,7 @@ func (c *Command) add(from reflect.Value) {
 		_, isCommand := f.Tag.Lookup("cmd")
 		switch {
 		case isCommand:
-			child := &Command{Name: nameOf(f), Help: f.Tag.Get("help"), parent: c, value: value}
+			child := &Command{Name: nameOf(f), Help: f.Tag.Get("help"), heading: f.Tag.Get("group"), parent: c, value: value}
 			if long, ok := value.Interface().(interface{ Help() string }); ok {
 				child.Help = long.Help()
 			}

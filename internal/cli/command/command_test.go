@@ -166,6 +166,29 @@ Flags:
 	}
 }
 
+func TestHelpWithHeadings(t *testing.T) {
+	var root struct {
+		Serve serve `cmd:"" group:"Often" help:"Serve."`
+		Files files `cmd:"" group:"Now and then"`
+		Show  show  `cmd:"" group:"Often" help:"Show."`
+	}
+	const want = `
+Commands:
+
+Often
+  serve    Serve.
+  show     Show.
+
+Now and then
+  files read    Read.
+
+`
+	var b strings.Builder
+	if err := New("app", "An app.", &root).PrintHelp(&b); err != nil || !strings.Contains(b.String(), want) {
+		t.Errorf("%v\n%s", err, b.String())
+	}
+}
+
 // files is a group with a longer help, and a command whose argument is a list.
 type files struct {
 	Read struct {

@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -30,23 +31,56 @@ func (c *Command) PrintHelp(w io.Writer) error {
 		rows = append(rows, [2]string{f.label(), f.described()})
 	}
 	b.WriteString("\nFlags:\n" + table(rows))
-	if rows := c.leaves(""); len(rows) > 0 {
-		fmt.Fprintf(&b, "\nCommands:\n%s\nRun \"%s <command> --help\" for more information on a command.\n", table(rows), c.Path())
+	if len(c.Commands) > 0 {
+		fmt.Fprintf(&b, "\nCommands:\n%s\nRun \"%s <command> --help\" for more information on a command.\n", c.commandList(), c.Path())
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
 }
 
-// leaves returns the commands without the groups. A command in a group has the group's name before its own.
-func (c *Command) leaves(prefix string) (rows [][2]string) {
+// Section is the commands that the help lists under one heading.
+type Section struct {
+	Heading  string     // "" for commands without the tag group
+	Commands []*Command // only commands that can be run
+}
+
+// Sections returns all commands below c by their headings.
+func (c *Command) Sections() (sections []Section) {
 	for _, child := range c.Commands {
-		if len(child.Commands) > 0 {
-			rows = append(rows, child.leaves(prefix+child.Name+" ")...)
-			continue
+		i := slices.IndexFunc(sections, func(s Section) bool { return s.Heading == child.heading })
+		if i < 0 {
+			i, sections = len(sections), append(sections, Section{Heading: child.heading})
 		}
-		rows = append(rows, [2]string{prefix + child.Name, child.Help})
+		sections[i].Commands = append(sections[i].Commands, child.leaves()...)
 	}
-	return rows
+	return sections
+}
+
+// leaves returns the commands of a group, or the command itself.
+func (c *Command) leaves() (all []*Command) {
+	if len(c.Commands) == 0 {
+		return []*Command{c}
+	}
+	for _, child := range c.Commands {
+		all = append(all, child.leaves()...)
+	}
+	return all
+}
+
+// commandList returns a table for each section. A command in a group has the group's name before its own.
+func (c *Command) commandList() string {
+	var b strings.Builder
+	for _, section := range c.Sections() {
+		if section.Heading != "" {
+			b.WriteString("\n" + section.Heading + "\n")
+		}
+		var rows [][2]string
+		for _, leaf := range section.Commands {
+			rows = append(rows, [2]string{strings.TrimPrefix(leaf.Path(), c.Path()+" "), leaf.Help})
+		}
+		b.WriteString(table(rows))
+	}
+	return b.String()
 }
 
 func (c *Command) usage() string {
