@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -19,8 +20,8 @@ var (
 
 // TestLinks finds links to files and headings that do not exist.
 func TestLinks(t *testing.T) {
-	others := []string{"../README.md", "../ARCHITECTURE.md", "../DECISIONS.md", "../CHANGELOG.md", "../CONTRIBUTING.md"}
-	for _, page := range append(manualPages(t), others...) {
+	others := []string{"../ARCHITECTURE.md", "../DECISIONS.md", "../CHANGELOG.md", "../CONTRIBUTING.md"}
+	for _, page := range slices.Concat(manualPages(t), others, filesNamed(t, "README.md"), filesNamed(t, "DESIGN.md")) {
 		for _, m := range link.FindAllStringSubmatch(prose(t, page), -1) {
 			target, anchor, _ := strings.Cut(m[1], "#")
 			if strings.Contains(target, "://") {
@@ -39,14 +40,39 @@ func TestLinks(t *testing.T) {
 	}
 }
 
-// TestEveryPageIsListed finds pages that docs/index.md does not link to.
+// TestEveryPageIsListed finds pages that docs/index.md does not link to in the section of their folder.
 func TestEveryPageIsListed(t *testing.T) {
-	index := prose(t, "index.md")
+	sections := map[string]string{}
+	for section := range strings.SplitSeq(prose(t, "index.md"), "\n## ") {
+		title, text, _ := strings.Cut(section, "\n")
+		sections[strings.ToLower(title)] = text
+	}
 	for _, page := range manualPages(t) {
-		if page != "index.md" && !strings.Contains(index, "]("+page+")") {
-			t.Errorf("docs/index.md does not list %s", page)
+		if page != "index.md" && !strings.Contains(sections[filepath.Dir(page)], "]("+page+")") {
+			t.Errorf("docs/index.md does not list %s in the section of its folder", page)
 		}
 	}
+}
+
+// filesNamed returns the repository's files of that name. It leaves out what was built or installed.
+func filesNamed(t *testing.T, name string) (files []string) {
+	t.Helper()
+	foreign := regexp.MustCompile(`^(\.\w.*|build|dist|node_modules|venv)$`)
+	err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && foreign.MatchString(entry.Name()):
+			return fs.SkipDir
+		case entry.Name() == name:
+			files = append(files, path)
+		}
+		return nil
+	})
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found %d files named %s: %v", len(files), name, err)
+	}
+	return files
 }
 
 // manualPages returns the pages below docs, with the guides.
