@@ -29,9 +29,9 @@ type Config struct {
 	Mirror Mirror `yaml:"mirror"`
 	// Control is where small durable state is stored: schema versions, dead letters, identity.
 	Control Control `yaml:"control"`
-	// Elasticsearch holds search views. Needed when a view has a search section.
+	// Elasticsearch holds the views with a search section. Default: Postgres holds them.
 	Elasticsearch *Elasticsearch `yaml:"elasticsearch"`
-	// Redis holds cached views. Needed when a view has a cache section.
+	// Redis holds the views with a cache section. Default: Postgres holds them.
 	Redis *Redis `yaml:"redis"`
 	// Postgres holds views in tables: those with a postgres section, and all whose own sink is not configured.
 	Postgres *Postgres `yaml:"postgres"`

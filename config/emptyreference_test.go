@@ -25,6 +25,7 @@ func TestEmptyReferenceWeakensNothing(t *testing.T) {
 	for section, want := range map[string]string{
 		`http: {token: "${E}"}`:                                          ":3: http.token: ${E} is empty",
 		`http: {token: "${file:blank}"}`:                                 "http.token: ${file:blank} is empty",
+		`http: {token: ["${SET}"]}`:                                      "want a single value",
 		`http: {token: "api-${E}"}`:                                      "no secret part",
 		`http: {tls_cert: "${E}", tls_key: "${E}"}`:                      "would not use TLS",
 		key + `, expires: "${E}"}}}`:                                     "expires is empty",

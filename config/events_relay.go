@@ -16,18 +16,28 @@ import (
 // Relay configures where the events of a consumer are sent. Exactly one target is set. In YAML a URL is enough:
 // to: kafka://kafka:9092/orders.
 type Relay struct {
-	// The targets, by their addresses. docs/events/targets.md has the forms.
-	Kafka       Secret `yaml:"kafka,omitempty"`
-	RabbitMQ    Secret `yaml:"rabbitmq,omitempty"`
-	NATS        Secret `yaml:"nats,omitempty"`
-	Redis       Secret `yaml:"redis,omitempty"`
-	SQS         Secret `yaml:"sqs,omitempty"`
-	SNS         Secret `yaml:"sns,omitempty"`
-	Kinesis     Secret `yaml:"kinesis,omitempty"`
+	// Kafka is the address of a topic: kafka://host:9092/topic.
+	Kafka Secret `yaml:"kafka,omitempty"`
+	// RabbitMQ is the address of an exchange: amqp://host/vhost?exchange=NAME.
+	RabbitMQ Secret `yaml:"rabbitmq,omitempty"`
+	// NATS is the address of a subject: nats://host:4222/subject.
+	NATS Secret `yaml:"nats,omitempty"`
+	// Redis is the address of a stream: redis://host:6379/0?stream=NAME.
+	Redis Secret `yaml:"redis,omitempty"`
+	// SQS is the URL of a queue.
+	SQS Secret `yaml:"sqs,omitempty"`
+	// SNS is the ARN of a topic.
+	SNS Secret `yaml:"sns,omitempty"`
+	// Kinesis is the ARN of a stream.
+	Kinesis Secret `yaml:"kinesis,omitempty"`
+	// EventBridge is the ARN of an event bus.
 	EventBridge Secret `yaml:"eventbridge,omitempty"`
-	PubSub      Secret `yaml:"pubsub,omitempty"`
-	ServiceBus  Secret `yaml:"servicebus,omitempty"`
-	Webhook     Secret `yaml:"webhook,omitempty"`
+	// PubSub is the name of a topic: projects/PROJECT/topics/TOPIC.
+	PubSub Secret `yaml:"pubsub,omitempty"`
+	// ServiceBus is the URL of a queue or a topic.
+	ServiceBus Secret `yaml:"servicebus,omitempty"`
+	// Webhook is the URL to which events are posted.
+	Webhook Secret `yaml:"webhook,omitempty"`
 
 	// Topic is a text with CEL expressions in braces, "orders.{data.country}". Default: what the address names.
 	Topic string `yaml:"topic,omitempty"`

@@ -28,9 +28,12 @@ type Keys struct {
 
 // Personal describes the data of one kind of subject in a table.
 type Personal struct {
-	ID      string   `yaml:"id"`               // the column that names the subject
-	Prefix  string   `yaml:"prefix,omitempty"` // of the column's text, before the subject's id
-	Columns []string `yaml:"columns"`          // that are personal
+	// ID is the column that names the subject. Required.
+	ID string `yaml:"id"`
+	// Prefix is what precedes the subject's id in the text of that column. Default none.
+	Prefix string `yaml:"prefix,omitempty"`
+	// Columns lists the personal columns. Required.
+	Columns []string `yaml:"columns"`
 	// Shared is true if an id means the same person in all schemas. Default false: each schema that a pattern matches
 	// has subjects of its own.
 	Shared bool `yaml:"shared,omitempty"`

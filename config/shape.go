@@ -16,6 +16,9 @@ var shapeNames = map[yaml.Kind]string{
 // hasShape reports whether a node is of the kind that its type is read from. If not, it reports the problem and empties
 // the node, because the decoder's message would name Go types.
 func (p *parser) hasShape(n *yaml.Node, t reflect.Type, path string) bool {
+	if t == reflect.TypeFor[Secret]() {
+		t = reflect.TypeFor[string]() // a list or a mapping would be read as no secret at all
+	}
 	_, custom := reflect.New(t).Interface().(yaml.Unmarshaler)
 	if custom || t.Kind() == reflect.Interface || n.Kind == yaml.AliasNode || n.ShortTag() == "!!null" {
 		return true
