@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"os"
 	"path"
@@ -66,19 +67,27 @@ var yamlTitles = []struct{ pattern, kind string }{
 	{`/type\.yaml$`, "contract"},
 }
 
+// yamlExamples returns the YAML blocks of a page. The files of an example are valid until the next one.
+func yamlExamples(page *pagetest.Page) iter.Seq2[pagetest.Block, yamlExample] {
+	return func(yield func(pagetest.Block, yamlExample) bool) {
+		files := map[string]string{}
+		for _, b := range page.Blocks {
+			e := yamlExample{name: cmp.Or(b.Title, untitled), text: b.Text, whole: b.Title != "" && !b.Append, files: files}
+			if b.Append {
+				e.text = files[b.Title] + b.Text
+			}
+			if b.Title != "" {
+				files[b.Title] = e.text
+			}
+			if (b.Language == "yaml" || b.Language == "yml") && !yield(b, e) {
+				return
+			}
+		}
+	}
+}
+
 func yamlProblems(page *pagetest.Page) (problems []error) {
-	files := map[string]string{}
-	for _, b := range page.Blocks {
-		e := yamlExample{name: cmp.Or(b.Title, untitled), text: b.Text, whole: b.Title != "" && !b.Append, files: files}
-		if b.Append {
-			e.text = files[b.Title] + b.Text
-		}
-		if b.Title != "" {
-			files[b.Title] = e.text
-		}
-		if b.Language != "yaml" && b.Language != "yml" {
-			continue
-		}
+	for b, e := range yamlExamples(page) {
 		kind := yamlKind(b)
 		err := fmt.Errorf("unknown kind; write as= with one of %v", slices.Sorted(maps.Keys(yamlKinds)))
 		if parse := yamlKinds[kind]; parse != nil {
@@ -114,8 +123,12 @@ func parserOf[T any](parse func(file string, data []byte) (T, error)) func(yamlE
 }
 
 func parseFields(e yamlExample) error {
-	e.text = "view: example\nfrom: public.example\ncache: {}\nfields:\n  " + strings.ReplaceAll(e.text, "\n", "\n  ")
+	e.text = viewOfFields(e.text)
 	return parserOf(views.Parse)(e)
+}
+
+func viewOfFields(text string) string {
+	return "view: example\nfrom: public.example\ncache: {}\nfields:\n  " + strings.ReplaceAll(text, "\n", "\n  ")
 }
 
 // parseProcessTests writes the files of the page, because the parser reads the definition that the tests name. A block
@@ -148,7 +161,12 @@ var (
 
 func parseConfig(e yamlExample) error {
 	text := fileReference.ReplaceAllString(e.text, "$${FILE_$1}")
-	_, err := config.Parse(e.name, []byte(text), func(name string) (string, bool) { return exampleValue(name), true })
+	_, err := config.Parse(e.name, []byte(text), func(name string) (string, bool) {
+		if strings.Contains(text, "${"+name+":-") {
+			return "", false
+		}
+		return exampleValue(name), true
+	})
 	var problems config.Problems
 	if e.whole || !errors.As(err, &problems) {
 		return err
@@ -163,6 +181,7 @@ func parseConfig(e yamlExample) error {
 // exampleValue returns a value for a variable of the environment that fits its name.
 func exampleValue(name string) string {
 	for _, v := range []struct{ pattern, value string }{
+		{`^LANTERNIST_ENV$`, "production"},
 		{`SHA256`, fmt.Sprintf("%x", sha256.Sum256([]byte(name)))},
 		{`SECRET|TOKEN|PASSWORD|KEY`, "c2VjcmV0LXNlY3JldC1zZWNyZXQtc2VjcmV0LXNlY3I="},
 		{`DATABASE|POSTGRES`, "postgres://localhost/shop"},

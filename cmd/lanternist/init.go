@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/demo"
+	"github.com/lanternist/lanternist/internal/cli/editorschema"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -22,7 +23,7 @@ type initCmd struct {
 	URL    string   `required:"" env:"DATABASE_URL" help:"URL of the database. It is not stored: the configuration refers to the environment variable." placeholder:"URL"`
 	Tables []string `help:"Tables to capture, or all of a schema: schema.*. Default: public.*; of more than 20 tables, only those that a few central views need."`
 	Views  []string `help:"Write views of only these tables, and capture the tables that they need." placeholder:"TABLE"`
-	Dir    string   `default:"." help:"Where to write lanternist.yaml and views/."`
+	Dir    string   `default:"." help:"Where to write lanternist.yaml, views/ and the schemas for editors."`
 	Force  bool     `help:"Overwrite existing files."`
 
 	Elasticsearch string `help:"The Elasticsearch for search views. Default: the variable ELASTICSEARCH_URL, or else Postgres holds these views." placeholder:"URL"`
@@ -46,10 +47,16 @@ func (c *initCmd) Run(a *app) error {
 	starters := c.guess(found)
 	listen := demo.FreeAddress(a.ctx, defaultListen)
 	files := map[string][]byte{"lanternist.yaml": c.configuration(found, listen)}
+	kinds := map[editorschema.Kind][]string{editorschema.Config: {filepath.Join(c.Dir, "lanternist.yaml")}}
 	for _, s := range starters {
-		files[filepath.Join("views", s.Name+".yaml")] = s.Text
+		name := filepath.Join("views", s.Name+".yaml")
+		files[name] = s.Text
+		kinds[editorschema.View] = append(kinds[editorschema.View], filepath.Join(c.Dir, name))
 	}
 	if err := c.write(files); err != nil {
+		return err
+	}
+	if _, err := editorschema.Install(c.Dir, kinds); err != nil {
 		return err
 	}
 	c.report(a.stdout, found, starters)

@@ -38,6 +38,7 @@ type commands struct {
 	Demo    demoCmd    `cmd:"" group:"Set up and remove" help:"Run a shop with live traffic on local services. With --once, check all documents and exit."`
 	Init    initCmd    `cmd:"" group:"Set up and remove" help:"Read a database's tables and write a first configuration."`
 	Config  configCmd  `cmd:"" group:"Set up and remove" help:"Print the configuration with all defaults. Secrets are masked."`
+	Editors editorsCmd `cmd:"" group:"Set up and remove" help:"Write the JSON Schemas for editors, and add the comment that names one to configuration, views and processes."`
 	Version versionCmd `cmd:"" group:"Set up and remove" help:"Print the version."`
 	Remove  removeCmd  `cmd:"" group:"Set up and remove" help:"Remove everything that Lanternist has in the database, in Elasticsearch, in Redis and on disk."`
 

@@ -2,16 +2,15 @@
 package viewfile
 
 import (
-	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/atomicfile"
 	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/views"
 )
@@ -36,7 +35,7 @@ func Save(cfg *config.Config, defs []*views.Definition, view, text string, repla
 	if i := slices.IndexFunc(defs, func(d *views.Definition) bool { return d.File == file && d.Name != view }); i >= 0 {
 		return "", Refuse("%s declares view %s, which would be lost; edit that file yourself", shown, defs[i].Name)
 	}
-	return shown, replaceFile(file, text)
+	return shown, atomicfile.Write(file, text)
 }
 
 func hasRules(def *views.Definition) bool { return len(def.Rules()) > 0 }
@@ -58,24 +57,6 @@ func newViewFile(cfg *config.Config, view string) (string, error) {
 		}
 	}
 	return "", Refuse("views.files has no pattern that a new file would match; add one such as views/*.yaml")
-}
-
-// replaceFile writes a file so that readers see either its old or its new text. It keeps the file's permissions.
-func replaceFile(file, text string) error {
-	mode := fs.FileMode(0o644)
-	if info, err := os.Stat(file); err == nil {
-		mode = info.Mode().Perm()
-	}
-	f, err := os.CreateTemp(filepath.Dir(file), ".saving-")
-	if err != nil {
-		return err
-	}
-	defer os.Remove(f.Name())
-	_, err = f.WriteString(text)
-	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), file)
 }
 
 // Refuse returns the error for a view that is not saved.

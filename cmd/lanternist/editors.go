@@ -1,0 +1,47 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/cli/editorschema"
+)
+
+type editorsCmd struct {
+	configFlag
+}
+
+// filesProblem matches a problem with the settings that name the files of views and processes.
+var filesProblem = regexp.MustCompile(`^(views|events\.processes)\b`)
+
+// Run writes the JSON Schemas, and names them in the project's files. Of the configuration, only the names of these
+// files must be valid.
+func (c *editorsCmd) Run(a *app) error {
+	cfg, err := config.LoadWithoutSecrets(c.File)
+	if cfg == nil {
+		return badInput(err)
+	}
+	problems, _ := errors.AsType[config.Problems](err)
+	if problems = slices.DeleteFunc(problems, func(p config.Problem) bool { return !filesProblem.MatchString(p.Text) }); len(problems) > 0 {
+		return badInput(problems)
+	}
+	viewFiles, viewsErr := cfg.ViewFiles()
+	processFiles, processesErr := cfg.ProcessFiles()
+	if err := errors.Join(viewsErr, processesErr); err != nil {
+		return badInput(err)
+	}
+	changed, err := editorschema.Install(cfg.Dir, map[editorschema.Kind][]string{
+		editorschema.Config: {c.File}, editorschema.View: viewFiles, editorschema.Process: processFiles,
+	})
+	for _, file := range changed {
+		fmt.Fprintln(a.stdout, "Wrote", escape.Line(file))
+	}
+	if len(changed) == 0 && err == nil {
+		fmt.Fprintln(a.stdout, "The schemas are up to date, and every file names one.")
+	}
+	return err
+}
