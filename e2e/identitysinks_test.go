@@ -149,14 +149,14 @@ func TestFaultIndexReplacedByAForeignOne(t *testing.T) {
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "index-replaced", Area: "Sinks", Heavy: true, Fault: "Somebody deletes the live index and creates one of the alias' name, as a client does that writes to it.",
 		Promise: "The projector stops, names the index, and prints the command; nothing is written into it, and nothing of it is deleted by us.",
-		Answer:  "`curl -X DELETE` of that index, then `lanternist rebuild VIEW`, as printed"})
+		Answer:  "another `elasticsearch.prefix`, or `lanternist rebuild VIEW` once the name is free, as printed"})
 	w := newWard(t, options{})
 	w.begin()
 	alias := w.searchPrefix + "parcels"
 	w.raw(http.MethodDelete, "/"+w.index(), nil)
 	w.raw(http.MethodPut, "/"+alias, map[string]any{})
 	hint := w.stopped("parcels.search", "there is an index named "+alias)
-	if !strings.Contains(hint, "curl -X DELETE "+w.search+"/"+alias) {
+	if !strings.Contains(hint, "elasticsearch.prefix") {
 		t.Errorf("the hint is %q", hint)
 	}
 	w.raw(http.MethodDelete, "/"+alias, nil)

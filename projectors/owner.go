@@ -28,6 +28,10 @@ func (p *projector) deployment() string {
 // ErrForeign in the chain of an error means that the live generation belongs to another deployment.
 var ErrForeign = errors.New("another deployment writes this view in the same place")
 
+// ErrNameTaken in the chain of an error means that another program has an index, a table or a key with a name that the
+// view needs.
+var ErrNameTaken = errors.New("the name is taken")
+
 // separatingSettings has, by sink, the setting that keeps two deployments apart.
 var separatingSettings = map[string]string{"search": "elasticsearch.prefix", "cache": "redis.prefix", "postgres": "postgres.schema"}
 
@@ -40,6 +44,9 @@ func Owned(live Info, view, sink string, deployments []string) error {
 	}
 	hint := fmt.Sprintf("give one of the two another %s and start it again, or, when the other is gone for good: lanternist rebuild %s",
 		cmp.Or(separatingSettings[sink], "prefix"), view)
+	if sink == "postgres" {
+		hint = "if a dump has brought the view here, stop the daemon and run: lanternist remove --copies; otherwise " + hint
+	}
 	return Fatalf(hint, "generation %d, made %s, belongs to deployment %s, this is %s: %w",
 		live.Number, live.Created.Format(time.RFC3339), live.Deployment, deployments[0], ErrForeign)
 }

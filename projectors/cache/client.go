@@ -74,7 +74,7 @@ func classify(operation string, err error) error {
 	case redis.HasErrorPrefix(err, "Protocol error: invalid bulk length"), redis.HasErrorPrefix(err, "string exceeds maximum allowed size"):
 		return projectors.Permanentf("%s: more than Redis takes in one value (proto-max-bulk-len): %w", operation, err)
 	case redis.HasErrorPrefix(err, "WRONGTYPE"):
-		return projectors.Fatalf("another program uses keys with this prefix: choose another redis.prefix", "%s: %w", operation, err)
+		return errTaken(fmt.Errorf("%s: %w", operation, err))
 	case redis.HasErrorPrefix(err, "unknown command"):
 		return projectors.Fatalf("use Redis 6 or later, or a compatible server", "%s: %w", operation, err)
 	case redis.HasErrorPrefix(err, "MOVED"), redis.HasErrorPrefix(err, "CROSSSLOT"):
@@ -85,6 +85,11 @@ func classify(operation string, err error) error {
 		return projectors.Unanswered(err)
 	}
 	return err
+}
+
+// errTaken returns the error for a key of a view that has a value of another program.
+func errTaken(cause error) error {
+	return projectors.Fatalf("another program uses keys with this prefix: choose another redis.prefix", "%w: %w", projectors.ErrNameTaken, cause)
 }
 
 // answered reports whether an error is an answer of Redis, or was derived from one.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -57,9 +58,16 @@ func (s *Store) removeUnrecorded(ctx context.Context) error {
 	return s.unlink(ctx, s.key+"g")
 }
 
-// unlink removes all keys that begin with prefix, a page at a time.
+// ofGeneration matches what follows the view's part in the key of a generation.
+var ofGeneration = regexp.MustCompile(`^g\d+:`)
+
+// unlink removes all keys of generations that begin with prefix, a page at a time.
 func (s *Store) unlink(ctx context.Context, prefix string) error {
 	return s.scan(ctx, prefix, func(node redis.Cmdable, keys []string) error {
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !ofGeneration.MatchString(strings.TrimPrefix(key, s.key)) })
+		if len(keys) == 0 {
+			return nil
+		}
 		if s.term.Load() == 0 {
 			return node.Unlink(ctx, keys...).Err()
 		}

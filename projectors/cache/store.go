@@ -86,11 +86,10 @@ const recordFormat = 1
 func decodeRecord(number int, text string) (record, error) {
 	var r record
 	if err := json.Unmarshal([]byte(text), &r); err != nil {
-		return r, projectors.Fatalf("another program uses keys with this prefix: choose another redis.prefix",
-			"generation %d: record %q: %w", number, text, err)
+		return r, errTaken(fmt.Errorf("generation %d: record %q: %w", number, text, err))
 	}
 	if r.Format != recordFormat {
-		return r, projectors.Fatalf("run the version that wrote it, or delete the keys of the view so that it is built anew",
+		return r, projectors.Fatalf("run the version that wrote it, or choose another redis.prefix",
 			"generation %d: format %d, this version reads %d", number, r.Format, recordFormat)
 	}
 	return r, nil
@@ -124,11 +123,14 @@ func (s *Store) Generations(ctx context.Context) ([]projectors.Info, error) {
 	if err != nil && !errors.Is(err, redis.Nil) {
 		return nil, s.classify("list generations", err)
 	}
+	if _, _, err := splitPointer(live.Val()); err != nil && live.Err() == nil {
+		return nil, s.classify("list generations", errTaken(fmt.Errorf("key %s does not name a generation", s.liveKey())))
+	}
 	infos := make([]projectors.Info, 0, len(records.Val()))
 	for field, text := range records.Val() {
 		number, err := strconv.Atoi(field)
 		if err != nil {
-			return nil, s.classify("list generations", fmt.Errorf("number %q", field))
+			return nil, s.classify("list generations", errTaken(fmt.Errorf("key %s has the field %q", s.generationsKey(), field)))
 		}
 		r, err := decodeRecord(number, text)
 		if err != nil {

@@ -14,4 +14,11 @@
 //   - Each write increments a counter in its own transaction. A server that has fewer writes than this process has seen
 //     acknowledged has lost documents, as after a failover to an asynchronous standby. Then writes return
 //     projectors.ErrLost, and reads are refused until the documents are complete again.
+//
+// # Copies
+//
+// By its deployment's name, a generation from a dump looks like one that another deployment writes here. So each stored
+// checkpoint has the optional member "home", which identifies the database in which it was saved. Earlier releases
+// ignore it, and remove it when they save. A deployment's generations are copies only if one has another home, and none
+// has this one. No daemon removes a copy, because the dump may be a restore in which its deployment will continue.
 package postgres

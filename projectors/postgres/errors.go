@@ -42,7 +42,7 @@ const (
 	hintRebuild     = "run: lanternist rebuild VIEW"
 	hintStatement   = "undo changes of the tables and SQL views in postgres.schema, or correct the view; then run: lanternist rebuild VIEW"
 	hintInUse       = "drop the objects that depend on it"
-	hintWrongObject = "rename the table or SQL view that has the view's name, or choose another postgres.schema"
+	hintWrongObject = "choose another postgres.schema, or rename the table or SQL view that has the name"
 )
 
 // code returns the SQLSTATE of an error; "" when the server did not answer.

@@ -209,7 +209,7 @@ func (g *generation) SaveCheckpoint(ctx context.Context, cp projectors.Checkpoin
 	// The server must have every acknowledged write. The session that runs the statement may be the first one of a
 	// server that has taken over.
 	c := g.store.client
-	done, err := c.pool.Exec(ctx, `UPDATE `+c.table(generationsTable)+` SET checkpoint = $1 WHERE identity = $2 AND view = $3
+	done, err := c.pool.Exec(ctx, `UPDATE `+c.table(generationsTable)+` SET checkpoint = `+withHome("$1")+` WHERE identity = $2 AND view = $3
 		AND NOT EXISTS (SELECT FROM `+c.table(writersTable)+` AS w WHERE w.identity = $2 AND w.writes < ($4::bigint[])[w.slot + 1])`+g.whileTermHolds(),
 		string(text), g.identity, g.store.view, g.acknowledged())
 	if isMissing(err) || err == nil && done.RowsAffected() == 0 {

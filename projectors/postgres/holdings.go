@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -38,17 +39,57 @@ func (c *Client) Holdings(ctx context.Context) (holdings []Holding, err error) {
 		if err := json.Unmarshal(text, &info); err != nil {
 			return err
 		}
-		if len(holdings) == 0 || holdings[len(holdings)-1].View != view {
-			holdings = append(holdings, Holding{View: view})
-		}
-		last := &holdings[len(holdings)-1]
-		last.Generations = append(last.Generations, info)
+		holdings = appendGeneration(holdings, view, info)
 		return nil
 	})
 	if err != nil {
 		return nil, fmt.Errorf("list views: %w", classify(err))
 	}
 	return holdings, nil
+}
+
+// appendGeneration adds a generation to holdings that are ordered by view.
+func appendGeneration(holdings []Holding, view string, info projectors.Info) []Holding {
+	if len(holdings) == 0 || holdings[len(holdings)-1].View != view {
+		holdings = append(holdings, Holding{View: view})
+	}
+	last := &holdings[len(holdings)-1]
+	last.Generations = append(last.Generations, info)
+	return holdings
+}
+
+// Holds reports whether a generation is among the holdings.
+func Holds(holdings []Holding, view string, number int) bool {
+	return slices.ContainsFunc(holdings, func(h Holding) bool {
+		return h.View == view && slices.ContainsFunc(h.Generations, func(g projectors.Info) bool { return g.Number == number })
+	})
+}
+
+// DeleteGeneration deletes one generation of a view, even the live one, which leaves the SQL view without rows. The SQL
+// view is dropped with the last generation, unless other objects depend on it.
+func (c *Client) DeleteGeneration(ctx context.Context, view string, number int) error {
+	s, table := c.Store(named(view)), tableName(view, number)
+	err := s.exclusively(ctx, dropWait, []string{view, table}, func(tx *pgx.Conn) error {
+		if err := s.detachSQLView(ctx, tx, []string{table}); err != nil {
+			return err
+		}
+		if err := s.remove(ctx, tx, number); err != nil {
+			return err
+		}
+		if left, err := s.records(ctx, tx); err != nil || len(left) > 0 {
+			return err
+		}
+		present, err := s.readSQLView(ctx, tx)
+		if err == nil && !present.foreign && len(present.dependents) == 0 {
+			_, err = tx.Exec(ctx, `DROP VIEW IF EXISTS `+c.table(view))
+		}
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("delete generation %d of %s: %w", number, view, err)
+	}
+	c.closed(view, number)
+	return nil
 }
 
 // DropSchema removes the schema after its last view was removed. It fails if the schema has other objects.

@@ -12,10 +12,13 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// Maintain repairs the SQL view of the live generation, and keeps its dictionary current. It does nothing if owned
-// returns an error for the generation.
+// Maintain repairs the SQL view of the live generation, and keeps its home and its dictionary current. It does nothing
+// if owned returns an error for the generation.
 func (s *Store) Maintain(ctx context.Context, owned func(live projectors.Info) error) error {
 	repairErr := s.repairSQLView(ctx, owned)
+	if err := s.recordHome(ctx, owned); err != nil {
+		repairErr = errors.Join(repairErr, fmt.Errorf("record the home of %s: %w", s.view, classify(err)))
+	}
 	if err := s.keepDictionary(ctx, owned); err != nil {
 		if code(err) != "" && !isMissing(err) { // the runner reports a server that is down, and a lost generation
 			s.client.log.Warn("dictionary not filled; ranking and corrections use the old one", "view", s.view, "error", err)

@@ -8,8 +8,6 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/lanternist/lanternist/projectors"
 )
 
 // The SQL view shows the live generation under the view's name. Users grant rights on it and build on it, so it is
@@ -30,7 +28,7 @@ func (s *Store) show(ctx context.Context, tx *pgx.Conn, r *record, repair bool) 
 		return nil, err
 	}
 	if present.foreign {
-		return nil, projectors.Fatalf(hintWrongObject, "%s.%s exists and was not made by Lanternist", s.client.cfg.Schema, s.view)
+		return nil, s.errTaken(s.view)
 	}
 	fields := s.shownFields(r)
 	remembered, err := s.rememberedColumns(ctx, tx)

@@ -185,6 +185,9 @@ func (s *Store) Create(ctx context.Context, info projectors.Info) (projectors.Ge
 // makeRoom removes the generation with a number, and the tables whose rows in _generations were deleted, as by a
 // TRUNCATE of all tables of the database. The SQL view may still read one of them.
 func (s *Store) makeRoom(ctx context.Context, tx *pgx.Conn, number int) error {
+	if err := s.checkTableNames(ctx, tx); err != nil {
+		return err
+	}
 	strays, err := s.tables(ctx, tx)
 	if err != nil {
 		return err
@@ -268,7 +271,15 @@ func (s *Store) remove(ctx context.Context, tx *pgx.Conn, number int) error {
 
 // tables returns the names of the view's tables that exist, whether _generations has their rows or not.
 func (s *Store) tables(ctx context.Context, from querier) ([]string, error) {
-	rows, err := from.Query(ctx, `SELECT relname::text FROM pg_class WHERE relnamespace = to_regnamespace($1) AND relkind = 'r'`,
+	return s.numberedTables(ctx, from, holdsDocuments)
+}
+
+// holdsDocuments is the condition that tells the table c of a generation from one of another program.
+const holdsDocuments = `EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attname = '_doc')`
+
+// numberedTables returns the tables that are named like those of the view's generations, and meet a condition.
+func (s *Store) numberedTables(ctx context.Context, from querier, condition string) ([]string, error) {
+	rows, err := from.Query(ctx, `SELECT relname::text FROM pg_class c WHERE relnamespace = to_regnamespace($1) AND relkind = 'r' AND `+condition,
 		quote(s.client.cfg.Schema))
 	if err != nil {
 		return nil, err

@@ -82,15 +82,20 @@ func (s *Store) aliasIsOurs(listed map[string]indexState) error {
 		switch {
 		case !behind && index != s.names.alias, s.names.owns(index):
 		case index == s.names.alias:
-			return projectors.Fatalf(fmt.Sprintf("delete or rename that index, which something else has made: curl -X DELETE %s/%s ; then: lanternist rebuild %s", s.client.shown(), index, s.view),
-				"there is an index named %s, where the view's alias is to be", index)
+			return projectors.Fatalf(fmt.Sprintf("%s; if the name becomes free instead: lanternist rebuild %s", s.client.otherPrefix(), s.view),
+				"%w: there is an index named %s, where the view's alias is to be", projectors.ErrNameTaken, index)
 		default:
-			return projectors.Fatalf(fmt.Sprintf(`take the alias from it: curl -X POST %s/_aliases -H 'Content-Type: application/json' -d '{"actions":[{"remove":{"index":%q,"alias":%q}}]}' ; then: lanternist rebuild %s`,
-				s.client.shown(), index, s.names.alias, s.view),
-				"alias %s points to index %s, which is not one of view %s", s.names.alias, index, s.view)
+			return projectors.Fatalf(fmt.Sprintf(`%s; or, if the alias was moved there by mistake: curl -X POST %s/_aliases -H 'Content-Type: application/json' -d '{"actions":[{"remove":{"index":%q,"alias":%q}}]}' ; then: lanternist rebuild %s`,
+				s.client.otherPrefix(), s.client.shown(), index, s.names.alias, s.view),
+				"%w: alias %s points to index %s, which is not one of view %s", projectors.ErrNameTaken, s.names.alias, index, s.view)
 		}
 	}
 	return nil
+}
+
+// otherPrefix returns the hint for a name that another program uses.
+func (c *Client) otherPrefix() string {
+	return fmt.Sprintf("set another elasticsearch.prefix, such as %slanternist-, and start the daemon with it", c.cfg.Prefix)
 }
 
 // shown returns the address of a node without credentials, for a command that a person runs.

@@ -96,7 +96,7 @@ func (s *Store) fenceOnce(ctx context.Context, term uint64) (done bool, err erro
 func (s *Store) storedTerms(listed map[string]indexState, term uint64) (stored []uint64, err error) {
 	index, ok := listed[s.names.terms]
 	if m := index.Mappings.Meta.Lanternist; ok && (m == nil || m.Format != termsFormat) {
-		return nil, projectors.Fatalf("run the version that wrote it, or delete the index",
+		return nil, projectors.Fatalf("run the version that wrote it, or "+s.client.otherPrefix(),
 			"index %s was not made by this version of Lanternist, which reads format %d", s.names.terms, termsFormat)
 	}
 	for alias := range index.Aliases {

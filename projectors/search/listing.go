@@ -110,8 +110,8 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 			continue
 		}
 		if m := state.Mappings.Meta.Lanternist; m == nil || m.View != s.view || m.Format != metaFormat {
-			return nil, projectors.Fatalf("delete or rename the index, or use another prefix",
-				"index %s was not made by this version of Lanternist for view %s", name, s.view)
+			return nil, projectors.Fatalf(s.client.otherPrefix(),
+				"%w: index %s was not made by this version of Lanternist for view %s", projectors.ErrNameTaken, name, s.view)
 		}
 		about := state.Mappings.Meta.Lanternist
 		s.saw(name, about.Hash)

@@ -130,8 +130,10 @@ func TestIndexWithTheAliasNameIsFatal(t *testing.T) {
 	created(t, s, 1)
 	raw(t, c, http.MethodPut, "/"+s.names.alias, object{}, nil)
 	err := s.Promote(t.Context(), 1)
-	if projectors.Class(err) != projectors.Fatal || !strings.Contains(projectors.Hint(err), "curl -X DELETE") {
-		t.Errorf("%v is %s with hint %q, want fatal and how to delete the index", err, projectors.Class(err), projectors.Hint(err))
+	hint := projectors.Hint(err)
+	if !errors.Is(err, projectors.ErrNameTaken) || projectors.Class(err) != projectors.Fatal ||
+		!strings.Contains(hint, "elasticsearch.prefix") || strings.Contains(strings.ToLower(hint), "delete") {
+		t.Errorf("%v is %s with hint %q, want fatal and another prefix", err, projectors.Class(err), hint)
 	}
 }
 

@@ -1,0 +1,26 @@
+package postgres
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/storetest"
+)
+
+func TestUsersTableIsNotDropped(t *testing.T) {
+	db := devstack.Postgres(t)
+	s := storeIn(t, db, storetest.View(t))
+	table := s.client.table(tableName(s.view, 2024))
+	db.Exec("CREATE SCHEMA "+s.client.Schema(), "CREATE TABLE "+table+" AS SELECT 'theirs' AS name")
+	if _, err := s.Create(t.Context(), projectors.Info{Number: 1}); !errors.Is(err, projectors.ErrNameTaken) {
+		t.Errorf("create: %v", err)
+	}
+	if err := s.Drop(t.Context()); err != nil {
+		t.Error(err)
+	}
+	if got := ask(t, s.client.pool, "SELECT name FROM "+table); got != "theirs" {
+		t.Errorf("the table has %q", got)
+	}
+}
