@@ -48,7 +48,7 @@ func TestRemove(t *testing.T) {
 	}
 	w.write("lanternist.yaml", text)
 	for range 2 { // the second time there is nothing left
-		w.removal(0, "Nothing of this deployment is left", "--yes")
+		w.removal(0, `what is listed under "Kept"`, "--yes")
 	}
 	w.onlyNeighbour()
 	if left, err := os.ReadDir(w.data("")); err != nil || len(left) > 0 {

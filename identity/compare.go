@@ -247,13 +247,19 @@ func (f *Facts) source() Findings {
 	return f.reading()
 }
 
+// DropCopiedState is the advice for a state in Postgres that may have been copied with the source.
+const DropCopiedState = "if a dump has brought journal.schema into a staging database, drop that schema there, and run: lanternist remove --copies"
+
 func (f *Facts) otherSource(code Code, was string) Finding {
-	now := f.Source
+	now, copied := f.Source, ""
+	if f.Journal.WithControl && !f.Journal.Shared {
+		copied = " (" + DropCopiedState + ")"
+	}
 	return Finding{Code: code, Gap: true, Anew: true,
 		What: fmt.Sprintf("the source is system %s, database %s (OID %d), but journal and mirror belong to %s: it was replaced, or restored from a dump",
 			now.SystemID, now.Database, now.DatabaseOID, was),
-		Next: "set source.url to the former source; for a staging copy, start with an empty state, and its own slot and sinks; " +
-			"or, if this source is to replace the other: " + AcceptCommand + "   (begins a new journal and loads all tables)"}
+		Next: "set source.url to the former source; for a staging copy, start with an empty state, and its own slot and sinks" + copied +
+			"; or, if this source is to replace the other: " + AcceptCommand + "   (begins a new journal and loads all tables)"}
 }
 
 // history compares system, database and timeline.

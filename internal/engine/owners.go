@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"sync"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
@@ -14,12 +17,14 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
 	"github.com/lanternist/lanternist/projectors"
+	"github.com/lanternist/lanternist/projectors/postgres"
 	"github.com/lanternist/lanternist/views"
 )
 
-// CheckOwners returns a problem for each view whose name another deployment uses in one of its sinks. It leaves out
-// the projectors for which follows returns true, and sinks that do not answer, which other checks report.
-func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View, follows func(projector string) bool) (problems []kind.Problem) {
+// CheckOwners returns a problem for each view whose name another deployment or program uses in one of its sinks, and
+// one for the copies that a dump has brought. It does not compare the owners of projectors for which follows returns
+// true. It leaves out sinks that do not answer, which other checks report.
+func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View, follows func(projector string) bool) []kind.Problem {
 	if cfg.Postgres != nil && cfg.Postgres.URL.IsZero() || cfg.Redis != nil && cfg.Redis.URL.IsZero() ||
 		cfg.Elasticsearch != nil && cfg.Elasticsearch.URL.IsZero() {
 		return nil // a problem of the configuration
@@ -29,32 +34,93 @@ func CheckOwners(ctx context.Context, cfg *config.Config, compiled []*views.View
 	if open.Open(cfg, Quiet) != nil {
 		return nil
 	}
-	var names []string
-	failed := map[string]bool{} // by sink
-	for _, v := range compiled {
-		for _, sink := range open.Names().Of(v) {
-			if failed[sink] {
-				continue
-			}
-			infos, err := open.Find(sink).Store(v).Generations(ctx)
-			failed[sink] = err != nil
-			live, ok := sinks.LiveGeneration(infos)
-			if err != nil || !ok || follows(v.Name()+"."+sink) {
-				continue
-			}
-			if names == nil {
-				if names, err = deploymentNames(ctx, cfg); err != nil {
-					return []kind.Problem{{Where: "views", What: "the owners of the views in the sinks were not checked: " + err.Error(), Warning: true}}
-				}
-			}
-			if err := projectors.Owned(live, v.Name(), sink, names); err != nil {
-				problems = append(problems, kind.Problem{
-					Where: "views", What: fmt.Sprintf("view %s in %s: %v", v.Name(), sinks.Titles[sink], err), Fix: projectors.Hint(err),
-				})
-			}
+	c := ownerCheck{follows: follows, names: sync.OnceValues(func() ([]string, error) { return deploymentNames(ctx, cfg) })}
+	for _, sink := range open.List() {
+		held := slices.DeleteFunc(slices.Clone(compiled), func(v *views.View) bool { return !slices.Contains(open.Names().Of(v), sink.Name) })
+		var copies []postgres.Holding
+		var err error
+		if sink.Name == sinks.Postgres {
+			copies, err = c.copies(ctx, open.Postgres())
+		}
+		if err == nil {
+			err = c.checkSink(ctx, sink, held, copies)
+		}
+		if err != nil {
+			return append(c.problems, kind.Problem{Where: "views", What: "the owners of the views in the sinks were not checked: " + err.Error(), Warning: true})
 		}
 	}
-	return problems
+	return c.problems
+}
+
+// ownerCheck collects the problems of CheckOwners.
+type ownerCheck struct {
+	follows  func(projector string) bool
+	names    func() ([]string, error) // of the deployment
+	problems []kind.Problem
+}
+
+func (c *ownerCheck) copies(ctx context.Context, client *postgres.Client) ([]postgres.Holding, error) {
+	if exists, err := client.Exists(ctx); err != nil || !exists {
+		return nil, nil //nolint:nilerr // another check reports the sink
+	}
+	names, err := c.names()
+	if err != nil {
+		return nil, err
+	}
+	return client.Copies(ctx, names)
+}
+
+// checkSink adds the problems of the views that a sink holds, and that of its copies.
+func (c *ownerCheck) checkSink(ctx context.Context, sink *sinks.OpenSink, held []*views.View, copies []postgres.Holding) error {
+	stopped := false // by a copy
+	for _, v := range held {
+		store := sink.Store(v)
+		infos, problem := store.Generations(ctx)
+		if tables, ok := store.(*postgres.Store); ok && problem == nil {
+			problem = tables.CheckNames(ctx)
+		}
+		if problem != nil && !errors.Is(problem, projectors.ErrNameTaken) {
+			break
+		}
+		switch live, ok := sinks.LiveGeneration(infos); {
+		case problem != nil, !ok, c.follows(v.Name() + "." + sink.Name):
+		case postgres.Holds(copies, v.Name(), live.Number):
+			stopped = true
+		default:
+			names, err := c.names()
+			if err != nil {
+				return err
+			}
+			problem = projectors.Owned(live, v.Name(), sink.Name, names)
+		}
+		if problem != nil {
+			c.problems = append(c.problems, kind.Problem{
+				Where: "views", What: fmt.Sprintf("view %s in %s: %v", v.Name(), sinks.Titles[sink.Name], problem), Fix: projectors.Hint(problem),
+			})
+		}
+	}
+	if len(copies) > 0 {
+		c.problems = append(c.problems, copiesProblem(copies, stopped))
+	}
+	return nil
+}
+
+// copiesProblem describes the copies. It is a warning unless one of them stops a view.
+func copiesProblem(copies []postgres.Holding, stopped bool) kind.Problem {
+	var names, owners []string
+	for _, h := range copies {
+		names = append(names, h.View)
+		for _, g := range h.Generations {
+			owners = append(owners, g.Deployment)
+		}
+	}
+	slices.Sort(owners)
+	return kind.Problem{
+		Where: "postgres", Code: "views-copied", Warning: !stopped,
+		What: fmt.Sprintf("postgres.schema has a copy of documents that deployment %s has written in another database, in the views %s",
+			strings.Join(slices.Compact(owners), ", "), strings.Join(names, ", ")),
+		Fix: "unless that deployment is to continue here, run this while the daemon is stopped: lanternist remove --copies",
+	}
 }
 
 // deploymentNames returns the name that the deployment of a configuration has now. Its earlier names follow, unless a

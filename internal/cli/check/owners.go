@@ -15,8 +15,8 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// checkOwners finds views whose names another deployment uses in a sink. A running daemon knows the earlier names of
-// its deployment, so the generations that it has accepted are not compared.
+// checkOwners finds views whose names are in use in a sink, and copies from a dump. A running daemon knows the earlier
+// names of its deployment, so the generations that it has accepted are not compared.
 func checkOwners(ctx context.Context, cfg *config.Config, compiled []*views.View) []kind.Problem {
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()

@@ -2,6 +2,7 @@ package check
 
 import (
 	"context"
+	"errors"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine/kind"
@@ -70,7 +71,7 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 // indexWarnings names the mapped fields that live indices lack. Maintain only reads, because these stores write nothing.
 func indexWarnings(ctx context.Context, stores []*search.Store) (problems []kind.Problem) {
 	for _, s := range stores {
-		if err := s.Maintain(ctx, nil); err != nil {
+		if err := s.Maintain(ctx, nil); err != nil && !errors.Is(err, projectors.ErrNameTaken) { // see checkOwners
 			problems = append(problems, searchProblem("elasticsearch", err))
 		}
 		for _, warning := range s.Warnings() {

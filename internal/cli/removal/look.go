@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/internal/engine/stores"
+	"github.com/lanternist/lanternist/projectors/postgres"
 )
 
 // timeout is the longest time for one removal. A large set of Redis keys takes longest.
@@ -28,6 +29,7 @@ const timeout = 10 * time.Minute
 type Options struct {
 	Archive    bool // remove the journal's archive, too
 	KeepSchema bool // keep the SQL schema lanternist
+	Copies     bool // remove only what a dump has brought from other deployments
 }
 
 // removal removes one thing.
@@ -50,6 +52,8 @@ type Remover struct {
 	names     []string         // of the deployment in the sinks; empty if neither Postgres nor a record has them
 	views     []string         // of the configuration and of the record
 	journalID string           // "" if there is no journal
+
+	confirmedCopies []postgres.Holding // as of the first removal of one
 
 	removals []removal
 	kept     []string // with the reason
@@ -101,6 +105,9 @@ func (r *Remover) look(ctx context.Context) error {
 	if err := r.openRecord(ctx); err != nil {
 		return err
 	}
+	if r.Copies {
+		return r.lookCopies(ctx)
+	}
 	if err := r.lookSource(ctx); err != nil {
 		return err
 	}
@@ -138,7 +145,8 @@ func (r *Remover) openRecord(ctx context.Context) (err error) {
 	if r.stored, err = r.existingControl(ctx); errors.Is(err, control.ErrLocked) {
 		return errRunning(r.controlPlace() + " is in use")
 	}
-	if err != nil && stores.HasBackend(r.cfg) { // a node may be running, and the journal would stay
+	// A node may be running, and the journal would stay. Without the record, own generations could pass for copies.
+	if err != nil && (stores.HasBackend(r.cfg) || r.Copies) {
 		return &refusedError{err.Error()}
 	}
 	if err != nil {
@@ -204,9 +212,12 @@ func (r *Remover) ownRecord() error {
 }
 
 func (r *Remover) foreign(configured string) error {
-	s := r.record.Source
+	s, copied := r.record.Source, ""
+	if r.cfg.Journal.InPostgres() {
+		copied = "; " + identity.DropCopiedState
+	}
 	return badinput.Mark(&refusedError{fmt.Sprintf("%s belongs to slot %s of database %s (system %s), and the configuration names %s; "+
-		"use the configuration of that deployment, or correct source.url and source.slot", r.controlPlace(), r.record.Slot.Name, s.Database, s.SystemID, configured)})
+		"use the configuration of that deployment, or correct source.url and source.slot", r.controlPlace(), r.record.Slot.Name, s.Database, s.SystemID, configured) + copied})
 }
 
 // controlPlace returns the place of the control store, for messages.
@@ -243,6 +254,19 @@ func (r *Remover) Print(w io.Writer) {
 			fmt.Fprintf(w, "  %s\n", text)
 		}
 	}
+}
+
+// Conclusion returns the sentence that ends a complete removal.
+func (r *Remover) Conclusion() string {
+	switch {
+	case r.Copies && r.IsEmpty():
+		return "No copy was found in schema " + r.cfg.Postgres.Schema + "."
+	case r.Copies:
+		return "The copies are removed. Next: lanternist run"
+	case len(r.kept) > 0:
+		return `The deployment is removed. The configuration, the view files and what is listed under "Kept" are left.`
+	}
+	return "Nothing of this deployment is left, except the configuration and the view files."
 }
 
 // Run removes as much as possible. The control store is removed last, and only if nothing else is left, because the

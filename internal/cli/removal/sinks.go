@@ -13,7 +13,6 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
-	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
 )
@@ -139,34 +138,6 @@ func (r *Remover) lookKeys(h cache.Holding) (others []string) {
 		return r.sinks.Redis().DeleteGenerations(ctx, h.View, ours)
 	})
 	return others
-}
-
-// lookViews finds the deployment's views in Postgres.
-func (r *Remover) lookViews(ctx context.Context) error {
-	client, schema := r.sinks.Postgres(), r.cfg.Postgres.Schema
-	if exists, err := client.Exists(ctx); err != nil || !exists {
-		return err
-	}
-	if len(r.names) == 0 {
-		return errNameless
-	}
-	holdings, err := client.Holdings(ctx)
-	if err != nil {
-		return err
-	}
-	var others []string
-	for _, h := range holdings {
-		foreign := func(i projectors.Info) bool { return !r.owns(i.Deployment, i.Epoch, h.View) }
-		if i := slices.IndexFunc(h.Generations, foreign); i >= 0 {
-			others = append(others, schema+"."+h.View+" of "+deploymentText(h.Generations[i].Deployment))
-			continue
-		}
-		r.remove("Postgres", "view "+schema+"."+h.View+" with its tables", func(ctx context.Context) error { return client.Drop(ctx, h.View) })
-	}
-	if r.keepOthers("views in Postgres", others); len(others) == 0 {
-		r.remove("Postgres", "schema "+schema, client.DropSchema)
-	}
-	return nil
 }
 
 // othersShown is the largest number of things of other deployments that are printed.

@@ -59,7 +59,7 @@ func (r *Remover) recognizeSource(ctx context.Context, conn *pgx.Conn) error {
 	if err := conn.QueryRow(ctx, "SELECT system_identifier::text, current_database()::text FROM pg_control_system()").Scan(&now.SystemID, &now.Database); err != nil {
 		return fmt.Errorf("read the system identifier: %w", err)
 	}
-	if r.record != nil && r.source.SystemID != now.SystemID {
+	if r.record != nil && (r.source.SystemID != now.SystemID || r.source.Database != now.Database) {
 		return r.foreign(fmt.Sprintf("database %s of system %s", now.Database, now.SystemID))
 	}
 	r.source = now
