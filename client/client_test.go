@@ -114,7 +114,7 @@ func TestPathOfTheURL(t *testing.T) {
 func TestErrors(t *testing.T) {
 	for status, want := range map[int]error{404: ErrNotFound, 409: ErrConflict, 410: ErrGone, 503: ErrUnavailable, 504: ErrStale} {
 		c, _ := daemon(t, answer{status, map[string]string{"Retry-After": "3"},
-			`{"status": 1, "detail": "no", "wanted": "0/2", "reached": "0/1", "errors": [{"location": "query.after", "message": "bad"}]}`})
+			`{"status": 1, "code": 7, "detail": "no", "wanted": "0/2", "reached": "0/1", "errors": [{"location": "query.after", "message": "bad"}]}`})
 		_, err := c.Get(t.Context(), "orders", "1")
 		problem, ok := errors.AsType[*Error](err)
 		if !ok || !errors.Is(err, want) || problem.Status != status || problem.Wanted != "0/2" || problem.Reached != "0/1" || problem.RetryAfter != 3*time.Second {

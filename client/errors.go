@@ -22,7 +22,7 @@ var (
 	ErrGone = errors.New("the token, cursor or offset is no longer valid")
 	// ErrConflict: the token's transaction was rolled back, or a stream is not at the expected version.
 	ErrConflict = errors.New("conflict")
-	// ErrNotFound: there is no such document, as of the token, or no such view.
+	// ErrNotFound: there is no such document, as of the token, or no such view. Error.Code says which.
 	ErrNotFound = errors.New("not found")
 	// ErrUnavailable: the daemon, or what it reads from, cannot answer now. Ask again after Error.RetryAfter.
 	ErrUnavailable = errors.New("cannot be answered now")
@@ -43,6 +43,9 @@ type Error struct {
 	RetryAfter time.Duration // when it is worth asking again; 0 when the daemon does not say
 	// CurrentVersion is the version of a stream, if an append expected another one.
 	CurrentVersion int64
+	// Code is the kind of the error, such as "view_paused"; docs/reference/errors.md lists all. It is "" if the answer
+	// has none, such as that of a proxy.
+	Code string
 }
 
 // Error returns the daemon's message with the HTTP status.
@@ -77,12 +80,14 @@ func problemOf(text []byte) *Error {
 		Status                  int
 		Detail, Wanted, Reached string
 		CurrentVersion          int64 `json:"current_version"`
+		Code                    any   // a proxy may send a number
 		Errors                  []struct{ Location, Message string }
 	}
 	if json.Unmarshal(text, &p) != nil {
 		return &Error{}
 	}
 	e := &Error{Status: p.Status, Detail: p.Detail, Wanted: p.Wanted, Reached: p.Reached, CurrentVersion: p.CurrentVersion}
+	e.Code, _ = p.Code.(string)
 	for _, problem := range p.Errors {
 		e.Detail += fmt.Sprintf("; %s: %s", problem.Location, problem.Message)
 	}

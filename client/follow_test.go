@@ -68,13 +68,13 @@ func TestFollowEnds(t *testing.T) {
 func TestAppend(t *testing.T) {
 	c, a := daemon(t,
 		answer{200, map[string]string{"Lanternist-Position": "0/20@1-1"}, `{"stream": "order-42", "first_version": 2, "version": 3, "event_ids": ["x", "y"]}`},
-		answer{409, nil, `{"status": 409, "detail": "is at version 3", "stream": "order-42", "current_version": 3}`})
+		answer{409, nil, `{"status": 409, "detail": "is at version 3", "code": "version_conflict", "stream": "order-42", "current_version": 3}`})
 	got, err := c.Append(t.Context(), "order-42", 1, NewEvent{Type: "order.placed", Data: []byte(`{"total": 5}`)}, NewEvent{Type: "order.paid"})
 	if err != nil || got.First != 2 || got.Version != 3 || len(got.IDs) != 2 || got.Position != "0/20@1-1" {
 		t.Errorf("appended %+v, error %v", got, err)
 	}
 	_, err = c.Append(t.Context(), "order-42", NoStream, NewEvent{Type: "order.placed"})
-	if problem, ok := errors.AsType[*Error](err); !ok || !errors.Is(err, ErrConflict) || problem.CurrentVersion != 3 {
+	if problem, ok := errors.AsType[*Error](err); !ok || !errors.Is(err, ErrConflict) || problem.CurrentVersion != 3 || problem.Code != "version_conflict" {
 		t.Errorf("error %v", err)
 	}
 	a.want(`POST /v1/streams/order-42 {"expected_version":1,"events":[{"type":"order.placed","data":{"total":5}},{"type":"order.paid"}]}`,

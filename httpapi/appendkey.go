@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"net/http"
 	"strings"
 
 	"github.com/lanternist/lanternist/eventstore"
@@ -29,7 +28,7 @@ func (s *eventStoreRoutes) permitAppends(ctx context.Context, appends []eventsto
 		for i := range a.Events {
 			var err error
 			if a.Events[i].Metadata, err = withKey(a.Events[i].Metadata, p.Name); err != nil {
-				return problem(http.StatusUnprocessableEntity, "event %d for stream %s: %v", i+1, a.Stream, err)
+				return problem(codeInvalidRequest, "event %d for stream %s: %v", i+1, a.Stream, err)
 			}
 		}
 	}

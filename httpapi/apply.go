@@ -126,35 +126,35 @@ func (s *changeRoutes) registerApply(api huma.API) {
 
 func (s *changeRoutes) getDeployment(context.Context, *struct{}) (*deploymentOutput, error) {
 	if s.changes == nil {
-		return nil, problem(http.StatusNotImplemented, "this server does not support changes of its configuration")
+		return nil, problem(codeNotConfigured, "this server does not support changes of its configuration")
 	}
 	return &deploymentOutput{Body: s.changes.Deployed()}, nil
 }
 
 func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOutput, error) {
 	if s.changes == nil {
-		return nil, problem(http.StatusNotImplemented, "this server does not support changes of its configuration")
+		return nil, problem(codeNotConfigured, "this server does not support changes of its configuration")
 	}
 	body, err := s.apply(ctx, plan.Options{KeepData: in.KeepData, AllowMissing: in.AllowMissing, DeleteBacklogs: in.DeleteBacklog}, in.DryRun)
 	var refused *RefusedError
 	switch {
 	case errors.Is(err, errNoBacklog):
-		return nil, problem(http.StatusUnprocessableEntity, "nothing was changed: %v", err)
+		return nil, problem(codeInvalidRequest, "nothing was changed: %v", err)
 	case errors.As(err, &refused):
 		noun := "problems"
 		if len(refused.Problems) == 1 {
 			noun = "problem"
 		}
-		p := problem(http.StatusUnprocessableEntity, "nothing was changed: the configuration has %d %s", len(refused.Problems), noun)
+		p := problem(codeInvalidConfiguration, "nothing was changed: the configuration has %d %s", len(refused.Problems), noun)
 		for _, text := range refused.Problems {
 			p.Errors = append(p.Errors, &huma.ErrorDetail{Location: "configuration", Message: text})
 		}
 		return nil, p
 	case errors.Is(err, errServerStops):
-		return nil, problem(http.StatusConflict, "nothing was changed: %v", err)
+		return nil, problem(codeConflict, "nothing was changed: %v", err)
 	case err != nil:
 		s.log.Error("configuration not read", "error", err)
-		return nil, problem(http.StatusServiceUnavailable, "nothing was changed: %v", err).retryAfter(time.Second)
+		return nil, problem(codeUnavailable, "nothing was changed: %v", err).retryAfter(time.Second)
 	case in.DryRun:
 		return &applyOutput{Status: http.StatusOK, Body: *body}, nil
 	}
@@ -164,7 +164,7 @@ func (s *changeRoutes) startApply(ctx context.Context, in *applyInput) (*applyOu
 func (s *changeRoutes) getApply(context.Context, *struct{}) (*applyOutput, error) {
 	j := s.jobs.get(kindApply, applySubject)
 	if j == nil {
-		return nil, problem(http.StatusNotFound, "no change was applied since the daemon was started")
+		return nil, problem(codeJobNotFound, "no change was applied since the daemon was started")
 	}
 	return &applyOutput{Status: http.StatusOK, Body: applyState(j)}, nil
 }

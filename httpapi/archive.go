@@ -69,5 +69,5 @@ func (s *Server) registerArchive(api huma.API) {
 }
 
 func errNoArchive() *Problem {
-	return problem(http.StatusNotImplemented, "the daemon was started without an archive")
+	return problem(codeNotConfigured, "the daemon was started without an archive")
 }

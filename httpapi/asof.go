@@ -79,14 +79,14 @@ func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*asofOutput,
 		return nil, err
 	}
 	if s.asof == nil {
-		return nil, problem(http.StatusNotImplemented, "this server cannot make views as of moments")
+		return nil, problem(codeNotConfigured, "this server cannot make views as of moments")
 	}
 	moment, err := asof.ParseMoment(in.At)
 	if err != nil {
 		return nil, badQuery("at", in.At, "%v", err)
 	}
 	if s.views.get(in.Into) != nil {
-		return nil, problem(http.StatusConflict, "there is a view %s already", in.Into)
+		return nil, problem(codeViewExists, "there is a view %s already", in.Into)
 	}
 	plan, err := s.asof.Plan(ctx, v.Definition, moment, in.Into)
 	if err != nil {
@@ -94,7 +94,7 @@ func (s *asofRoutes) startAsOf(ctx context.Context, in *asofInput) (*asofOutput,
 	}
 	j, started := s.jobs.start(s.asofPlan(plan))
 	if !started {
-		return nil, problem(http.StatusConflict, "another view as of a moment is being made of view %s; see /v1/views/%s/asof", v.name(), v.name())
+		return nil, problem(codeJobRunning, "another view as of a moment is being made of view %s; see /v1/views/%s/asof", v.name(), v.name())
 	}
 	return &asofOutput{Location: "/v1/views/" + v.name() + "/asof", Body: asofState(j)}, nil
 }
@@ -143,29 +143,29 @@ func (s *asofRoutes) getAsOf(_ context.Context, in *ViewInput) (*asofOutput, err
 	}
 	j := s.jobs.get(kindAsOf, v.name())
 	if j == nil {
-		return nil, problem(http.StatusNotFound, "no view as of a moment was made of view %s since the daemon was started", v.name())
+		return nil, problem(codeJobNotFound, "no view as of a moment was made of view %s since the daemon was started", v.name())
 	}
 	return &asofOutput{Body: asofState(j)}, nil
 }
 
 func (s *asofRoutes) dropAsOf(ctx context.Context, in *ViewInput) (*dropOutput, error) {
 	if s.asof == nil {
-		return nil, problem(http.StatusNotImplemented, "this server has no views as of moments")
+		return nil, problem(codeNotConfigured, "this server has no views as of moments")
 	}
 	if v := s.views.get(in.View); v != nil && v.frozen() == nil {
-		return nil, problem(http.StatusConflict, "view %s is declared in the configuration and follows the source; only views as of a moment can be dropped", in.View)
+		return nil, problem(codeConflict, "view %s is declared in the configuration and follows the source; only views as of a moment can be dropped", in.View)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.MaxWait)
 	defer cancel()
 	err := s.asof.Drop(ctx, in.View, func() { s.views.drop(in.View) })
 	switch {
 	case errors.Is(err, asof.ErrUnknown):
-		return nil, problem(http.StatusNotFound, "%v", err)
+		return nil, problem(codeViewNotFound, "%v", err)
 	case errors.Is(err, asof.ErrBusy):
-		return nil, problem(http.StatusConflict, "%v; try again when that has ended", err).retryAfter(time.Second)
+		return nil, problem(codeJobRunning, "%v; try again when that has ended", err).retryAfter(time.Second)
 	case err != nil:
 		s.log.Warn("view as of a moment not removed", "view", in.View, "error", err)
-		return nil, problem(http.StatusServiceUnavailable, "view %s is no longer served, but its documents could not be removed from the sinks; "+
+		return nil, problem(codeUnavailable, "view %s is no longer served, but its documents could not be removed from the sinks; "+
 			"try again, or they are removed at the next start", in.View).retryAfter(time.Second)
 	}
 	out := &dropOutput{}
@@ -177,14 +177,14 @@ func (s *asofRoutes) dropAsOf(ctx context.Context, in *ViewInput) (*dropOutput, 
 func (s *asofRoutes) asofProblem(ctx context.Context, in *asofInput, err error) error {
 	switch {
 	case ctx.Err() != nil:
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	case errors.Is(err, asof.ErrUnavailable):
-		return problem(http.StatusGone, "%v", err)
+		return problem(codeHistoryUnavailable, "%v", err)
 	case errors.Is(err, asof.ErrFuture):
 		return badQuery("at", in.At, "%v", err)
 	case errors.Is(err, asof.ErrName):
-		return problem(http.StatusConflict, "%v", err)
+		return problem(codeConflict, "%v", err)
 	}
 	s.log.Warn("view as of a moment not planned", "view", in.View, "at", in.At, "error", err)
-	return problem(http.StatusServiceUnavailable, "journal or archive cannot be read now; see the log").retryAfter(time.Second)
+	return problem(codeUnavailable, "journal or archive cannot be read now; see the log").retryAfter(time.Second)
 }

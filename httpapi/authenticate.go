@@ -72,13 +72,13 @@ func (c *Config) unauthenticated(err error) *Problem {
 	var p *Problem
 	switch refusal, refused := errors.AsType[*access.Refusal](err); {
 	case refused:
-		p, challenge = problem(http.StatusUnauthorized, "%s", refusal.Reason), challenge+`, error="invalid_token"`
+		p, challenge = problem(codeUnauthenticated, "%s", refusal.Reason), challenge+`, error="invalid_token"`
 	case !errors.Is(err, errNoCredential):
-		return problem(http.StatusServiceUnavailable, "the credential cannot be checked now").retryAfter(time.Second).notRun(NotAdmitted)
+		return problem(codeCredentialUnchecked, "the credential cannot be checked now").retryAfter(time.Second).notRun(NotAdmitted)
 	case c.Access == nil:
-		p = problem(http.StatusUnauthorized, `send "Authorization: Bearer" and the token of the configuration`)
+		p = problem(codeUnauthenticated, `send "Authorization: Bearer" and the token of the configuration`)
 	default:
-		p = problem(http.StatusUnauthorized, `send "Authorization: Bearer" and a key or a JWT`)
+		p = problem(codeUnauthenticated, `send "Authorization: Bearer" and a key or a JWT`)
 	}
 	p.headers.Set("WWW-Authenticate", challenge)
 	p.headers.Set("Connection", "close")

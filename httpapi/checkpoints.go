@@ -77,7 +77,7 @@ func (s *Server) registerCheckpoints(api huma.API) {
 		func(context.Context, *struct{}) (*checkpointOutput, error) {
 			j := s.jobs.get(kindCheckpoint, mirrorSubject)
 			if j == nil {
-				return nil, problem(http.StatusNotFound, "no checkpoint was requested since the daemon was started")
+				return nil, problem(codeJobNotFound, "no checkpoint was requested since the daemon was started")
 			}
 			return &checkpointOutput{Body: checkpointState(j)}, nil
 		})
@@ -90,7 +90,7 @@ func checkpointState(j *job) checkpointBody {
 }
 
 func noArchive() *Problem {
-	return problem(http.StatusNotImplemented, "no archive is configured, so mirror checkpoints cannot be stored; add: archive: {url: file://data/archive}")
+	return problem(codeNotConfigured, "no archive is configured, so mirror checkpoints cannot be stored; add: archive: {url: file://data/archive}")
 }
 
 func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*checkpointsOutput, error) {
@@ -102,7 +102,7 @@ func (s *Server) listCheckpoints(ctx context.Context, _ *struct{}) (*checkpoints
 	list, err := s.keeper.List(ctx)
 	if err != nil {
 		s.log.Warn("mirror checkpoints not listed", "error", err)
-		return nil, problem(http.StatusServiceUnavailable, "the archive cannot be read now; see the log").retryAfter(time.Second)
+		return nil, problem(codeUnavailable, "the archive cannot be read now; see the log").retryAfter(time.Second)
 	}
 	out := &checkpointsOutput{Body: checkpointsBody{Checkpoints: []CheckpointStatus{}}}
 	for _, m := range list.Manifests {
@@ -130,7 +130,7 @@ func (s *Server) makeCheckpoint(context.Context, *struct{}) (*checkpointOutput, 
 		},
 	})
 	if !started {
-		return nil, problem(http.StatusConflict, "a checkpoint is being made; see /v1/mirror/checkpoints/making")
+		return nil, problem(codeJobRunning, "a checkpoint is being made; see /v1/mirror/checkpoints/making")
 	}
 	return &checkpointOutput{Body: checkpointState(j)}, nil
 }

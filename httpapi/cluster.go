@@ -74,7 +74,7 @@ func (s clusterRoutes) register(api huma.API) {
 }
 
 func noCluster() error {
-	return problem(http.StatusNotImplemented, "this daemon is not a node of a cluster: its configuration has no cluster section")
+	return problem(codeNotConfigured, "this daemon is not a node of a cluster: its configuration has no cluster section")
 }
 
 func (s clusterRoutes) getCluster(context.Context, *struct{}) (*clusterOutput, error) {
@@ -93,13 +93,13 @@ func (s clusterRoutes) stepDown(ctx context.Context, in *stepDownInput) (*stepDo
 	}
 	succession, err := s.node.StepDown(ctx, in.To, in.Adopt)
 	if refused, ok := errors.AsType[*RefusedError](err); ok {
-		return nil, problem(http.StatusConflict, "nothing was changed: %s", strings.Join(refused.Problems, "; "))
+		return nil, problem(codeConflict, "nothing was changed: %s", strings.Join(refused.Problems, "; "))
 	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		return nil, problem(http.StatusGatewayTimeout, "%v; see: lanternist status", err)
+		return nil, problem(codeTimeout, "%v; see: lanternist status", err)
 	case err != nil:
-		return nil, problem(http.StatusServiceUnavailable, "%v; see: lanternist status", err)
+		return nil, problem(codeUnavailable, "%v; see: lanternist status", err)
 	}
 	return &stepDownOutput{Body: succession}, nil
 }

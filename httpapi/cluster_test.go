@@ -39,7 +39,7 @@ func TestAppendReadsDocumentAtHolder(t *testing.T) {
 	}
 	node.answer = Answer{Status: http.StatusGatewayTimeout, Body: []byte(`{"status": 504, "detail": "too late", "reached": "0/5"}`)}
 	_, err = routes.getProjected(t.Context(), in)
-	if p, ok := errors.AsType[*Problem](err); !ok || p.Status != http.StatusGatewayTimeout || p.Detail != "too late" || p.Reached != "0/5" {
+	if p, ok := errors.AsType[*Problem](err); !ok || p.Status != http.StatusGatewayTimeout || p.Detail != "too late" || p.Reached != "0/5" || p.Code != "timeout" {
 		t.Errorf("error %+v", err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/http"
 	"net/netip"
 	"runtime"
 	"slices"
@@ -242,7 +241,7 @@ func (c *Config) token(text string) (Token, error) {
 		return Token{}, badQuery("after", text, "%v", err)
 	}
 	if token.Epoch != "" && token.Epoch != c.Epoch {
-		p := problem(http.StatusGone, "the token is of epoch %s, but the source is at epoch %s: discard the token", token.Epoch, c.Epoch)
+		p := problem(codeTokenObsolete, "the token is of epoch %s, but the source is at epoch %s: discard the token", token.Epoch, c.Epoch)
 		p.Wanted = text
 		return Token{}, p
 	}

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -150,7 +149,7 @@ func (m mirrored) Watermark() (mirror.Progress, <-chan struct{}) { return m.mirr
 
 // pausedProblem returns the problem of a request that has waited in vain for a paused view.
 func pausedProblem(view, reason string) *Problem {
-	p := problem(http.StatusGatewayTimeout, "view %s is paused, and has not reached the position in time", view)
+	p := problem(codeViewPaused, "view %s is paused, and has not reached the position in time", view)
 	p.public = p.Detail
 	p.Detail += ": " + reason + "; see: lanternist status"
 	return p

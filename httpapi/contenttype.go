@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"mime"
-	"net/http"
 	"strings"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -23,7 +22,7 @@ func requireJSON(ctx huma.Context, next func(huma.Context)) {
 		return
 	}
 	_, w := humago.Unwrap(ctx)
-	p := problem(http.StatusUnsupportedMediaType, "the Content-Type of the body is %.64s, but the body must be JSON; send the header Content-Type: application/json", said)
+	p := problem(codeUnsupportedMediaType, "the Content-Type of the body is %.64s, but the body must be JSON; send the header Content-Type: application/json", said)
 	p.Errors = []*huma.ErrorDetail{{Location: "header.Content-Type", Value: said, Message: "want application/json"}}
 	writeProblem(w, p)
 }

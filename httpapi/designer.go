@@ -114,7 +114,7 @@ func (s *designRoutes) register(api huma.API) {
 }
 
 func noDesigner() error {
-	return problem(http.StatusNotImplemented, "this server does not support designing views")
+	return problem(codeNotConfigured, "this server does not support designing views")
 }
 
 // compile compiles the text of one view. The error is a *Problem if ctx has ended, else it has the mistakes.
@@ -126,9 +126,9 @@ func (s *designRoutes) compile(ctx context.Context, text string) (v *views.View,
 	}
 	switch {
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return nil, problem(http.StatusGatewayTimeout, "the definition was not compiled within %v; simplify its merge functions", s.timeout)
+		return nil, problem(codeTimeout, "the definition was not compiled within %v; simplify its merge functions", s.timeout)
 	case ctx.Err() != nil:
-		return nil, problem(statusClientGone, "the client has gone")
+		return nil, problem(codeClientGone, "the client has gone")
 	}
 	return v, err
 }
@@ -166,7 +166,7 @@ func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveVi
 		return nil, noDesigner()
 	}
 	if !s.designer.Editable() {
-		return nil, problem(http.StatusForbidden, "views cannot be saved through the API; write the file yourself, or set views.editable: true and restart")
+		return nil, problem(codeForbidden, "views cannot be saved through the API; write the file yourself, or set views.editable: true and restart")
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)
 	defer cancel()
@@ -175,14 +175,14 @@ func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveVi
 		return nil, stopped
 	}
 	if err != nil {
-		p := problem(http.StatusUnprocessableEntity, "nothing was saved: the definition has problems")
+		p := problem(codeInvalidConfiguration, "nothing was saved: the definition has problems")
 		for _, one := range definitionProblems(err) {
 			p.Errors = append(p.Errors, &huma.ErrorDetail{Location: "body.yaml", Message: one.String()})
 		}
 		return nil, p
 	}
 	if v.Name() != in.View {
-		return nil, problem(http.StatusUnprocessableEntity, "nothing was saved: the definition declares view %q, but the path names %q", v.Name(), in.View)
+		return nil, problem(codeInvalidRequest, "nothing was saved: the definition declares view %q, but the path names %q", v.Name(), in.View)
 	}
 	var file string
 	if saver, ok := s.designer.(contextSaver); ok {
@@ -193,12 +193,12 @@ func (s *designRoutes) saveView(ctx context.Context, in *saveViewInput) (*saveVi
 	_, refused := errors.AsType[*RefusedError](err)
 	switch {
 	case errors.Is(err, fs.ErrExist):
-		return nil, problem(http.StatusConflict, `nothing was saved: view %s exists; choose another name, or send "replace": true`, v.Name())
+		return nil, problem(codeViewExists, `nothing was saved: view %s exists; choose another name, or send "replace": true`, v.Name())
 	case refused:
-		return nil, problem(http.StatusUnprocessableEntity, "nothing was saved: %v", err)
+		return nil, problem(codeInvalidRequest, "nothing was saved: %v", err)
 	case err != nil:
 		s.log.Error("view not saved", "view", v.Name(), "error", err)
-		return nil, problem(http.StatusInternalServerError, "nothing was saved: %v", err)
+		return nil, problem(codeInternalError, "nothing was saved: %v", err)
 	}
 	s.log.Info("view saved", "view", v.Name(), "file", file)
 	return &saveViewOutput{Body: savedView{File: file}}, nil

@@ -16,8 +16,8 @@
 //     token, except for /healthz and /readyz.
 //   - Every route has an entry in routeNeeds. With Config.Access, the gate checks it before anything is looked up.
 //
-// Errors are problem documents (RFC 9457). The API reads, starts work on the data that Lanternist keeps, and appends
-// events to the source if it has an event store.
+// Errors are problem documents (RFC 9457) with a code from codes.go. The API reads, starts work on the data that
+// Lanternist keeps, and appends events to the source if it has an event store.
 //
 // Documents and their positions come from package projectors and its subpackages cache, search and postgres.
 package httpapi

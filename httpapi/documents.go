@@ -137,7 +137,7 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 	}
 	doc := got.docs[0]
 	if doc.Body == nil {
-		missing := problem(http.StatusNotFound, "view %s has no document %q", r.name(), in.ID).at(got.pos)
+		missing := problem(codeDocumentNotFound, "view %s has no document %q", r.name(), in.ID).at(got.pos)
 		if r.view.Definition.NeedsExactIDs() {
 			missing.Detail += "; its ids are compared by their exact text, so an equal value in another spelling finds nothing"
 		}
@@ -249,7 +249,7 @@ func (s *documentRoutes) refuseParked(ctx context.Context, v *View, p Projector,
 	if doc.Body != nil {
 		older = ". Without a token, an older version is returned"
 	}
-	return problem(http.StatusServiceUnavailable, "the newest version of document %q of view %s could not be composed or stored, and is a dead letter; "+
+	return problem(codeDocumentFailed, "the newest version of document %q of view %s could not be composed or stored, and is a dead letter; "+
 		"see: lanternist deadletters list --view %s%s", id, v.name(), v.name(), older).at(pos)
 }
 
@@ -262,7 +262,7 @@ func (s *documentRoutes) isParked(ctx context.Context, v *View, p Projector, id 
 			s.log.Error("dead letters not read", "error", err)
 			why = "see the log"
 		}
-		return false, problem(http.StatusServiceUnavailable, "it is not known whether the newest version of document %q of view %s is a dead letter; %s", id, v.name(), why).
+		return false, problem(codeUnavailable, "it is not known whether the newest version of document %q of view %s is a dead letter; %s", id, v.name(), why).
 			at(pos).retryAfter(time.Second)
 	}
 	return ok && parked > doc.Version, nil
@@ -296,9 +296,9 @@ func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupIn
 	switch {
 	case r.view.Cache != nil:
 	case r.restricted():
-		return nil, problem(http.StatusNotFound, "view %s has no lookups", r.name())
+		return nil, problem(codeReadNotSupported, "view %s has no lookups", r.name())
 	default:
-		return nil, problem(http.StatusNotFound, "view %s is not in the cache: it has no lookups; use /v1/views/%s/search", r.name(), r.name())
+		return nil, problem(codeReadNotSupported, "view %s is not in the cache: it has no lookups; use /v1/views/%s/search", r.name(), r.name())
 	}
 	lookup, values, err := lookupOf(r.view.Definition, r.lookups(), in.query, fixedParameters)
 	if err != nil {
@@ -387,7 +387,7 @@ func lookupOf(v *views.View, declared []views.Lookup, query url.Values, fixed []
 
 // convertValues converts the value of each field of a lookup to the form that documents have.
 func convertValues(v *views.View, l views.Lookup, parts []string) error {
-	p := problem(http.StatusUnprocessableEntity, "validation failed")
+	p := problem(codeInvalidRequest, "validation failed")
 	for i, name := range l.Fields {
 		t := lookupType(v, name)
 		text, err := lookupValue(t, parts[i])
@@ -407,7 +407,7 @@ func convertValues(v *views.View, l views.Lookup, parts []string) error {
 
 // noLookup returns the problem of fields that match no lookup. It names each field that no lookup has.
 func noLookup(declared []views.Lookup, fields map[string]string, fixed []string) *Problem {
-	p := problem(http.StatusUnprocessableEntity, "the view has no lookup by %s; %s", listOf(fields), lookupsOf(declared))
+	p := problem(codeInvalidRequest, "the view has no lookup by %s; %s", listOf(fields), lookupsOf(declared))
 	names := slices.Clone(fixed)
 	for _, l := range declared {
 		names = append(names, l.Fields...)

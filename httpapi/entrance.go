@@ -138,14 +138,14 @@ func (e *Entrance) routes() http.Handler {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("GET "+readyPath, func(w http.ResponseWriter, r *http.Request) {
 		if purpose := r.URL.Query().Get("for"); purpose != "" && purpose != readyForReads && purpose != readyForTakeover {
-			writeProblem(w, problem(http.StatusUnprocessableEntity, "the parameter for must be %s, %s, or absent", readyForReads, readyForTakeover))
+			writeProblem(w, problem(codeInvalidRequest, "the parameter for must be %s, %s, or absent", readyForReads, readyForTakeover))
 			return
 		}
 		reason := ""
 		if !e.gate.cfg.authenticates() { // else this page needs no credential, and the reason may name users
 			reason = ": " + *e.reason.Load()
 		}
-		writeProblem(w, problem(http.StatusServiceUnavailable, "not ready: the daemon is starting%s", reason))
+		writeProblem(w, problem(codeNotReady, "not ready: the daemon is starting%s", reason))
 	})
 	console.Register(mux, e.gate.cfg.authenticates())
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
@@ -153,7 +153,7 @@ func (e *Entrance) routes() http.Handler {
 		if e.gate.cfg.allows(r.Context(), access.Monitor) {
 			reason = ": " + *e.reason.Load()
 		}
-		writeProblem(w, problem(http.StatusServiceUnavailable, "the daemon is starting%s", reason).retryAfter(time.Second).notRun(NotRun))
+		writeProblem(w, problem(codeUnavailable, "the daemon is starting%s", reason).retryAfter(time.Second).notRun(NotRun))
 	})
 	return mux
 }

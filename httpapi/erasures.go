@@ -81,7 +81,7 @@ type erasureDetail struct {
 
 func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*erasureOutput, error) {
 	if s.erasures == nil {
-		return nil, problem(http.StatusNotImplemented, "the configuration has no privacy section, which declares what is personal; see docs/operation/privacy.md")
+		return nil, problem(codeNotConfigured, "the configuration has no privacy section, which declares what is personal; see docs/operation/privacy.md")
 	}
 	detail := erasureDetail{who: privacy.Subject{Kind: in.Kind, ID: in.ID}, dryRun: in.DryRun}
 	if err := s.erasures.Check(ctx, detail.who); errors.Is(err, privacy.ErrUnknownKind) {
@@ -106,7 +106,7 @@ func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*er
 		},
 	})
 	if !started {
-		return nil, problem(http.StatusConflict, "%v; see /v1/erasures", erasure.ErrBusy).retryAfter(time.Second)
+		return nil, problem(codeJobRunning, "%v; see /v1/erasures", erasure.ErrBusy).retryAfter(time.Second)
 	}
 	return &erasureOutput{Location: "/v1/erasures", Body: erasureState(j)}, nil
 }
@@ -114,7 +114,7 @@ func (s *erasureRoutes) startErasure(ctx context.Context, in *erasureInput) (*er
 func (s *erasureRoutes) getErasure(context.Context, *struct{}) (*erasureOutput, error) {
 	j := s.jobs.get(kindErasure, erasureSubjects)
 	if j == nil {
-		return nil, problem(http.StatusNotFound, "no erasure was requested since the daemon was started")
+		return nil, problem(codeJobNotFound, "no erasure was requested since the daemon was started")
 	}
 	return &erasureOutput{Body: erasureState(j)}, nil
 }

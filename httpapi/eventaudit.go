@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"net/http"
 	"slices"
 	"time"
 
@@ -37,7 +36,7 @@ func (s *eventRoutes) auditedEvents(ctx context.Context, in *eventsInput, feed *
 	defer cancel()
 	written := s.audit.Projector.Status()
 	if written.Offset == 0 {
-		return nil, problem(http.StatusServiceUnavailable, "the position of the audit index is not known yet: %s is %s", written.Projector, written.State).retryAfter(time.Second)
+		return nil, problem(codeUnavailable, "the position of the audit index is not known yet: %s is %s", written.Projector, written.State).retryAfter(time.Second)
 	}
 	q := audit.Query{Filter: feed.filter, Upto: written.Offset, Since: asTime(in.From), Limit: limit}
 	past, err := s.auditEnd(ctx, in, &q)
@@ -94,15 +93,15 @@ func (s *eventRoutes) auditProblem(ctx context.Context, err error) error {
 	open, refused := errors.AsType[*projectors.OpenError](err)
 	switch {
 	case refused:
-		return problem(http.StatusServiceUnavailable, "the audit index has not answered since %s", open.Since.UTC().Format(time.RFC3339)).retryAfter(open.RetryAfter)
+		return problem(codeSinkUnavailable, "the audit index has not answered since %s", open.Since.UTC().Format(time.RFC3339)).retryAfter(open.RetryAfter)
 	case errors.Is(ctx.Err(), context.Canceled):
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(http.StatusGatewayTimeout, "the audit index did not answer in time").retryAfter(time.Second)
+		return problem(codeTimeout, "the audit index did not answer in time").retryAfter(time.Second)
 	case projectors.Class(err) == projectors.Transient:
 		s.log.Debug("audit index not read", "error", err)
-		return problem(http.StatusServiceUnavailable, "the audit index cannot be read now").retryAfter(time.Second)
+		return problem(codeSinkUnavailable, "the audit index cannot be read now").retryAfter(time.Second)
 	}
 	s.log.Error("audit index not read", "error", err, "hint", projectors.Hint(err))
-	return problem(http.StatusInternalServerError, "the audit index cannot be read; see the log")
+	return problem(codeInternalError, "the audit index cannot be read; see the log")
 }

@@ -62,7 +62,7 @@ func (s *eventRoutes) eventChain(ctx context.Context, in *eventChainInput) (*eve
 	case s.eventStreams <- struct{}{}: // it reads the journal like a stream
 		defer func() { <-s.eventStreams }()
 	default:
-		return nil, problem(http.StatusServiceUnavailable, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
+		return nil, problem(codeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()

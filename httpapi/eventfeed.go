@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -37,7 +36,7 @@ func (s *eventRoutes) feed(ctx context.Context, in *EventsFilter) (*feed, error)
 		cloud:      strings.Contains(in.Accept, cloudEvents),
 	}
 	if err := f.filter.Validate(); err != nil {
-		return nil, problem(http.StatusUnprocessableEntity, "%v", err)
+		return nil, problem(codeInvalidRequest, "%v", err)
 	}
 	var err error
 	inspects := s.cfg.allows(ctx, access.Inspect) // else no answer may suggest tables, types or other consumers

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -109,5 +108,5 @@ func (s *eventRoutes) findProblem(ctx context.Context, what string, after event.
 	if !isNotFound(err) {
 		return s.replayProblem(ctx, "from", strconv.FormatUint(uint64(after), 10), err)
 	}
-	return problem(http.StatusNotFound, "there is no event with %s in the journal after %d; if it is older, set from= to where the search must begin", what, after)
+	return problem(codeNotFound, "there is no event with %s in the journal after %d; if it is older, set from= to where the search must begin", what, after)
 }

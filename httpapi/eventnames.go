@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -55,7 +54,7 @@ func (s *eventRoutes) checkNames(ctx context.Context, f *domain.Filter) (notes [
 	if s.schemas == nil {
 		return nil, nil
 	}
-	p := problem(http.StatusUnprocessableEntity, "validation failed")
+	p := problem(codeInvalidRequest, "validation failed")
 	for _, names := range []struct {
 		parameter, what string
 		given           []string

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"io"
 	"log/slog"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -318,20 +317,20 @@ func (s *eventRoutes) journalProblem(ctx context.Context, from string, err error
 	trimmed, isTrimmed := errors.AsType[*journal.TrimmedError](err)
 	switch {
 	case isTrimmed:
-		return problem(http.StatusGone, "the events after %s are no longer retained; the oldest are those after %d",
+		return problem(codeHistoryUnavailable, "the events after %s are no longer retained; the oldest are those after %d",
 			from, event.NewOffset(trimmed.First, 0)-1)
 	case errors.Is(err, journal.ErrCorrupt):
 		s.log.Error("journal is damaged", "from", from, "error", err)
-		return problem(http.StatusInternalServerError, "%v; see: lanternist journal verify", err)
+		return problem(codeInternalError, "%v; see: lanternist journal verify", err)
 	case errors.Is(err, journal.ErrArchiveAway):
-		return problem(http.StatusServiceUnavailable, "the events of %s are no longer in the journal: %v", from, err).retryAfter(10 * time.Second)
+		return problem(codeUnavailable, "the events of %s are no longer in the journal: %v", from, err).retryAfter(10 * time.Second)
 	case errors.Is(err, journal.ErrBehind):
 		return badQuery("from", from, "the journal ends at %d", s.journal.Head().Offset)
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(http.StatusGatewayTimeout, "the journal did not answer in time").retryAfter(time.Second)
+		return problem(codeTimeout, "the journal did not answer in time").retryAfter(time.Second)
 	case ctx.Err() != nil:
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	}
 	s.log.Error("events not read", "from", from, "error", err)
-	return problem(http.StatusInternalServerError, "the journal cannot be read; see the log")
+	return problem(codeInternalError, "the journal cannot be read; see the log")
 }

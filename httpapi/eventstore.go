@@ -150,7 +150,7 @@ func (s *eventStoreRoutes) appendEvents(ctx context.Context, in *appendInput) (*
 	if err != nil {
 		why, ok := errors.AsType[*Problem](err)
 		if !ok {
-			why = problem(http.StatusInternalServerError, "the document cannot be read; see the log")
+			why = problem(codeInternalError, "the document cannot be read; see the log")
 			s.log.Error("document not read after an append", "view", in.Project, "id", in.ID, "error", err)
 		}
 		out.Status, out.Body.Problem = http.StatusAccepted, why
@@ -254,7 +254,7 @@ func (s *eventStoreRoutes) keepContracts(appends []eventstore.Append) error {
 		}
 	}
 	if len(broken) > 0 {
-		return problem(http.StatusUnprocessableEntity, "%v", errors.Join(broken...))
+		return problem(codeContractViolated, "%v", errors.Join(broken...))
 	}
 	return nil
 }
@@ -291,7 +291,7 @@ func (s *eventStoreRoutes) readStream(ctx context.Context, in *streamInput) (*st
 }
 
 func errNoStore() error {
-	return problem(http.StatusNotImplemented, "no event store is configured; set events.store.url, and see: lanternist migrations status")
+	return problem(codeNotConfigured, "no event store is configured; set events.store.url, and see: lanternist migrations status")
 }
 
 // storeProblem returns the problem of an append or a read that failed.
@@ -299,19 +299,19 @@ func (s *eventStoreRoutes) storeProblem(ctx context.Context, err error) error {
 	conflict, isConflict := errors.AsType[*eventstore.ConflictError](err)
 	switch {
 	case isConflict:
-		p := problem(http.StatusConflict, "%v", conflict)
+		p := problem(codeVersionConflict, "%v", conflict)
 		p.Stream, p.CurrentVersion = conflict.Stream, &conflict.Current
 		return p
 	case errors.Is(err, eventstore.ErrStored), errors.Is(err, eventstore.ErrInvalid):
-		return problem(http.StatusUnprocessableEntity, "%v", err)
+		return problem(codeInvalidRequest, "%v", err)
 	case errors.Is(err, eventstore.ErrNotInstalled):
 		s.log.Error("event store not usable", "error", err)
-		return problem(http.StatusNotImplemented, "%v", eventstore.ErrNotInstalled)
+		return problem(codeNotConfigured, "%v", eventstore.ErrNotInstalled)
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(http.StatusGatewayTimeout, "the event store did not answer in time; an append may be stored: repeat it with the same event ids").retryAfter(time.Second)
+		return problem(codeTimeout, "the event store did not answer in time; an append may be stored: repeat it with the same event ids").retryAfter(time.Second)
 	case ctx.Err() != nil:
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	}
 	s.log.Error("event store did not answer", "error", err)
-	return problem(http.StatusServiceUnavailable, "the event store cannot be reached; an append may be stored: repeat it with the same event ids").retryAfter(time.Second)
+	return problem(codeUnavailable, "the event store cannot be reached; an append may be stored: repeat it with the same event ids").retryAfter(time.Second)
 }

@@ -60,7 +60,7 @@ func TestStreams(t *testing.T) {
 		t.Errorf("token %+v, %v", token, err)
 	}
 
-	conflict := w.post("/v1/streams/order-42", `{"expected_version": 0, "events": [{"type": "order.placed"}]}`).want(t, 409).problem(t)
+	conflict := w.post("/v1/streams/order-42", `{"expected_version": 0, "events": [{"type": "order.placed"}]}`).want(t, 409).code(t, "version_conflict").problem(t)
 	if conflict.CurrentVersion == nil || *conflict.CurrentVersion != 2 || conflict.Stream != "order-42" {
 		t.Errorf("%+v", conflict)
 	}
@@ -173,7 +173,7 @@ func TestAppendKeepsContracts(t *testing.T) {
 	t.Cleanup(pool.Close)
 	w := newDeclaredWorld(t, domain.Config{Contracts: types}, func(_ *Config, parts *Parts) { parts.EventStore = eventstore.New(pool) })
 	const kept = `{"type": "order.placed", "data": {"order_id": 1, "customer_id": 2, "total": 3.5}}`
-	refused := w.post("/v1/streams/order-1", `{"events": [`+kept+`, {"type": "order.placed", "data": {"order_id": "1"}}, {"type": "order.placed", "type_version": 9}]}`).want(t, 422).problem(t)
+	refused := w.post("/v1/streams/order-1", `{"events": [`+kept+`, {"type": "order.placed", "data": {"order_id": "1"}}, {"type": "order.placed", "type_version": 9}]}`).want(t, 422).code(t, "contract_violated").problem(t)
 	for _, want := range []string{"event 2 for stream order-1: data breaks the contract", "event 3 for stream order-1: version 9 of order.placed is not declared"} {
 		if !strings.Contains(refused.Detail, want) {
 			t.Errorf("%s does not say %q", refused.Detail, want)
@@ -185,7 +185,7 @@ func TestAppendKeepsContracts(t *testing.T) {
 func TestNoEventStore(t *testing.T) {
 	w := newWorld(t, nil)
 	for _, r := range []reply{w.get("/v1/streams/order-1"), w.post("/v1/streams/order-1", `{"events": [{"type": "a"}]}`)} {
-		if p := r.want(t, 501).problem(t); !strings.Contains(p.Detail, "events.store.url") {
+		if p := r.want(t, 501).code(t, "not_configured").problem(t); !strings.Contains(p.Detail, "events.store.url") {
 			t.Errorf("%+v", p)
 		}
 	}

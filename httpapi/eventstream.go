@@ -47,7 +47,7 @@ func (s *eventRoutes) streamEvents(ctx context.Context, in *eventStreamInput) (*
 	select {
 	case s.eventStreams <- struct{}{}:
 	default:
-		return nil, problem(http.StatusServiceUnavailable, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
+		return nil, problem(codeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
 	}
 	return &huma.StreamResponse{Body: func(out huma.Context) {
 		defer func() { <-s.eventStreams }()

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/danielgtaylor/huma/v2"
 
@@ -43,7 +42,7 @@ func (s *schemaRoutes) registerEventTypes(api huma.API) {
 
 func (s *schemaRoutes) eventTypes() ([]listing.Entry, error) {
 	if s.schemas == nil {
-		return nil, problem(http.StatusNotImplemented, "this server does not provide event types")
+		return nil, problem(codeNotConfigured, "this server does not provide event types")
 	}
 	return s.schemas.EventTypes()
 }

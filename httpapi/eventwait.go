@@ -93,7 +93,7 @@ func (s *eventRoutes) waitForEvent(ctx context.Context, in *eventWaitInput) (*ev
 	}
 	refused := s.wait.refusal(ctx, p.Status(), err)
 	if refused == nil {
-		refused = problem(http.StatusGatewayTimeout, "projector %s is at offset %d, and has not reached event %s at %s in time",
+		refused = problem(codeTokenNotReached, "projector %s is at offset %d, and has not reached event %s at %s in time",
 			in.Projector, uint64(progress.Offset), found.ID, found.Place)
 	}
 	refused.Wanted, refused.Reached = s.cfg.tokenAt(found.Transaction.LSN), reached
@@ -107,7 +107,7 @@ func (s *eventRoutes) awaitEvent(ctx context.Context, in *eventWaitInput, until 
 		want.filter.Types = []string{in.Type}
 	}
 	if (in.EventID == "") == (in.CorrelationID == "") {
-		return found, problem(http.StatusUnprocessableEntity, "want either event_id or correlation_id")
+		return found, problem(codeInvalidRequest, "want either event_id or correlation_id")
 	}
 	if err := want.filter.Validate(); err != nil {
 		return found, badQuery("type", in.Type, "%v", err)
@@ -119,7 +119,7 @@ func (s *eventRoutes) awaitEvent(ctx context.Context, in *eventWaitInput, until 
 	case s.eventStreams <- struct{}{}: // it reads the journal like a stream
 		defer func() { <-s.eventStreams }()
 	default:
-		return found, problem(http.StatusServiceUnavailable, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
+		return found, problem(codeOverloaded, "%d streams of events are open already", s.cfg.MaxStreams).retryAfter(time.Second)
 	}
 	span := stream.Span{Last: stream.Forever}
 	if in.From != "" {
@@ -134,9 +134,9 @@ func (s *eventRoutes) awaitEvent(ctx context.Context, in *eventWaitInput, until 
 	case err == nil:
 		return found, nil
 	case s.ending.Err() != nil:
-		return found, problem(http.StatusServiceUnavailable, "%v", errEnding).retryAfter(time.Second)
+		return found, problem(codeUnavailable, "%v", errEnding).retryAfter(time.Second)
 	case errors.Is(err, errNotYet):
-		return found, problem(http.StatusGatewayTimeout, "the event has not come in time; the journal was read from %d to %d",
+		return found, problem(codeTimeout, "the event has not come in time; the journal was read from %d to %d",
 			uint64(span.After), uint64(s.journal.Head().Offset)).retryAfter(time.Second)
 	case in.EventID != "":
 		return found, s.findProblem(ctx, "id "+in.EventID, span.After, err)

@@ -62,7 +62,7 @@ func (r *existingRoutes) find(name string) (*existing.Sender, error) {
 		}
 		names = append(names, s.Consumer())
 	}
-	return nil, problem(http.StatusNotFound, "there is no relay or queue %q in events.consumers%s", name, suggest.Hint(name, names))
+	return nil, problem(codeNotFound, "there is no relay or queue %q in events.consumers%s", name, suggest.Hint(name, names))
 }
 
 func (r *existingRoutes) send(ctx context.Context, in *sendExistingInput) (*sendExistingOutput, error) {
@@ -84,7 +84,7 @@ func (r *existingRoutes) get(_ context.Context, in *ConsumerInput) (*existingRow
 	}
 	status, requested := s.Status()
 	if !requested {
-		return nil, problem(http.StatusNotFound, "existing rows were never requested for %s", in.Consumer)
+		return nil, problem(codeJobNotFound, "existing rows were never requested for %s", in.Consumer)
 	}
 	return &existingRowsOutput{Body: existingRowsBody(status)}, nil
 }
@@ -104,14 +104,14 @@ func (r *existingRoutes) problem(consumer string, err error) error {
 	_, refused := errors.AsType[*existing.RefusedError](err)
 	switch {
 	case refused:
-		return problem(http.StatusUnprocessableEntity, "%s: %v", consumer, err)
+		return problem(codeInvalidRequest, "%s: %v", consumer, err)
 	case errors.Is(err, existing.ErrClosed):
-		return problem(http.StatusNotFound, "%s: %v", consumer, err)
+		return problem(codeNotFound, "%s: %v", consumer, err)
 	case errors.Is(err, existing.ErrRunning):
-		return problem(http.StatusConflict, "%v to %s; wait for the end, or run: lanternist existing-rows cancel %s", err, consumer, consumer)
+		return problem(codeJobRunning, "%v to %s; wait for the end, or run: lanternist existing-rows cancel %s", err, consumer, consumer)
 	case errors.Is(err, existing.ErrNotRunning):
-		return problem(http.StatusConflict, "%v to %s", err, consumer)
+		return problem(codeConflict, "%v to %s", err, consumer)
 	}
 	r.log.Warn("request for existing rows not stored", "consumer", consumer, "error", err)
-	return problem(http.StatusServiceUnavailable, "the control store did not store the request; see the daemon's log, and try again")
+	return problem(codeUnavailable, "the control store did not store the request; see the daemon's log, and try again")
 }

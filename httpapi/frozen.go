@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -131,13 +130,13 @@ func (f *Frozen) Replay(context.Context, projectors.ReplayRange, func(projectors
 
 // refusal returns the problem of a request that only a view that follows the source can serve.
 func (f *Frozen) refusal(what string) *Problem {
-	return problem(http.StatusConflict, "view %s shows view %s as of %s, and cannot be %s; make another one under a new name with: lanternist rebuild %s --as-of %s --into NAME",
+	return problem(codeViewFrozen, "view %s shows view %s as of %s, and cannot be %s; make another one under a new name with: lanternist rebuild %s --as-of %s --into NAME",
 		f.record.Name, f.record.View, f.record.At, what, f.record.View, f.record.At)
 }
 
 // tooOld returns the problem of a request that asks for more than the view will ever reflect.
 func (f *Frozen) tooOld(pos position, wanted string) *Problem {
-	p := problem(http.StatusConflict, "view %s shows view %s as of %s, and will never reflect %s; read view %s instead", f.record.Name, f.record.View, f.record.At, wanted, f.record.View)
+	p := problem(codeViewFrozen, "view %s shows view %s as of %s, and will never reflect %s; read view %s instead", f.record.Name, f.record.View, f.record.At, wanted, f.record.View)
 	p.Wanted, p.Reached = wanted, pos.token()
 	return p.at(pos)
 }

@@ -39,12 +39,12 @@ func (g *gate) guard(next http.Handler) http.Handler {
 	return g.withoutPrefix(g.count(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		permitted := pages.permit(w, r)
 		if err := pages.protection.Check(r); err != nil {
-			writeProblem(w, problem(http.StatusForbidden, "%v; if the page is your application's, list its origin in http.cors", err))
+			writeProblem(w, problem(codeOriginNotAllowed, "%v; if the page is your application's, list its origin in http.cors", err))
 			return
 		}
 		if !g.cfg.authenticates() && !isLoopback(hostOf(r.Host)) {
 			// A web page whose host name was made to point to this machine could read everything.
-			writeProblem(w, problem(http.StatusMisdirectedRequest, "this server only accepts requests for %s; set http.token to reach it by another name", g.cfg.Listen))
+			writeProblem(w, problem(codeHostNotAllowed, "this server only accepts requests for %s; set http.token to reach it by another name", g.cfg.Listen))
 			return
 		}
 		if g.cfg.isToken(credentialOf(r)) { // also if the request is refused below
@@ -58,7 +58,7 @@ func (g *gate) guard(next http.Handler) http.Handler {
 		case inFlight <- struct{}{}:
 			defer func() { <-inFlight }()
 		default:
-			writeProblem(w, problem(http.StatusServiceUnavailable, "%d requests are in flight already", g.cfg.MaxRequests).retryAfter(time.Second))
+			writeProblem(w, problem(codeOverloaded, "%d requests are in flight already", g.cfg.MaxRequests).retryAfter(time.Second))
 			return
 		}
 		next.ServeHTTP(w, r)
@@ -99,7 +99,7 @@ func (g *gate) boundBody(next http.Handler) http.Handler {
 			case appending <- struct{}{}:
 				defer func() { <-appending }()
 			default:
-				writeProblem(w, problem(http.StatusServiceUnavailable, "%d appends are in flight already", maxAppends).retryAfter(time.Second))
+				writeProblem(w, problem(codeOverloaded, "%d appends are in flight already", maxAppends).retryAfter(time.Second))
 				return
 			}
 		}
@@ -164,7 +164,7 @@ func (g *gate) panicked(w *statusRecorder, r *http.Request, cause any) {
 	}
 	g.log.Error("request failed", "method", r.Method, "path", r.URL.Path, "panic", cause, "stack", string(debug.Stack()))
 	if !w.written {
-		writeProblem(w, problem(http.StatusInternalServerError, "the request failed; see the log"))
+		writeProblem(w, problem(codeInternalError, "the request failed; see the log"))
 	}
 }
 

@@ -24,7 +24,7 @@ func newHandlerGroup(ctx context.Context) *handlerGroup {
 func (g *handlerGroup) track(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !g.running.TryRLock() {
-			writeProblem(w, problem(http.StatusServiceUnavailable, "the daemon is stopping").retryAfter(time.Second))
+			writeProblem(w, problem(codeUnavailable, "the daemon is stopping").retryAfter(time.Second))
 			return
 		}
 		defer g.running.RUnlock()

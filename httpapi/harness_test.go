@@ -329,6 +329,18 @@ func (r reply) want(t *testing.T, status int) reply {
 	if status >= 400 && r.Header.Get("Content-Type") != "application/problem+json" {
 		t.Errorf("%s: a problem of type %q", r.Request.URL, r.Header.Get("Content-Type"))
 	}
+	if status >= 400 && len(r.body) > 0 && !slices.Contains(errorCodes, errorCode{r.problem(t).Code, status}) {
+		t.Errorf("%s: the code does not belong to the status: %s", r.Request.URL, r.body)
+	}
+	return r
+}
+
+// code checks the code of an error.
+func (r reply) code(t *testing.T, want string) reply {
+	t.Helper()
+	if got := r.problem(t).Code; got != want {
+		t.Errorf("%s: the code is %q, want %q: %s", r.Request.URL, got, want, r.body)
+	}
 	return r
 }
 

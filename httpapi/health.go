@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 	"slices"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -65,9 +64,9 @@ func (s *Server) registerHealth(api huma.API) {
 		}
 		if len(reasons) > 0 {
 			if !s.cfg.allows(ctx, access.Monitor) { // they name views
-				return nil, problem(http.StatusServiceUnavailable, "not ready; a key with the scope monitor gets the reasons")
+				return nil, problem(codeNotReady, "not ready; a key with the scope monitor gets the reasons")
 			}
-			return nil, problem(http.StatusServiceUnavailable, "not ready: %v", reasons)
+			return nil, problem(codeNotReady, "not ready: %v", reasons)
 		}
 		return s.healthOf(ctx, "ready"), nil
 	})

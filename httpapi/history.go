@@ -148,9 +148,9 @@ func (s *documentRoutes) documentAsOf(ctx context.Context, r *viewReader, h *his
 	}
 	switch {
 	case past.Failure != "":
-		return nil, problem(http.StatusConflict, "as of %s document %q of view %s could not be composed, and no sink had it: %s", m, in.ID, v.name(), past.Failure).at(pos)
+		return nil, problem(codeConflict, "as of %s document %q of view %s could not be composed, and no sink had it: %s", m, in.ID, v.name(), past.Failure).at(pos)
 	case past.Body == nil:
-		return nil, problem(http.StatusNotFound, "as of %s view %s had no document %q", m, v.name(), in.ID).at(pos)
+		return nil, problem(codeDocumentNotFound, "as of %s view %s had no document %q", m, v.name(), in.ID).at(pos)
 	}
 	out := &getOutput{
 		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(document{Version: past.Offset, Definition: v.Definition.Hash()}),
@@ -223,7 +223,7 @@ func (s *documentRoutes) unknownDocument(ctx context.Context, v *View, id, end s
 	if absent := errors.Is(readErr, query.ErrNotFound) && lettersErr == nil && !parked; !absent {
 		return nil
 	}
-	return problem(http.StatusNotFound, "view %s has no document %q, and no earlier version of it is known: %s", v.name(), id, end)
+	return problem(codeDocumentNotFound, "view %s has no document %q, and no earlier version of it is known: %s", v.name(), id, end)
 }
 
 func (s *documentRoutes) documentChange(c *history.Change, document bool) DocumentChange {
@@ -273,7 +273,7 @@ func (s *documentRoutes) compareStates(ctx context.Context, r *viewReader, h *hi
 	}
 	for _, past := range []*history.Past{was, is} {
 		if past.Failure != "" {
-			return nil, problem(http.StatusConflict, "document %q of view %s could not be composed at %s, and no sink had it: %s", in.ID, v.name(), past.LSN, past.Failure)
+			return nil, problem(codeConflict, "document %q of view %s could not be composed at %s, and no sink had it: %s", in.ID, v.name(), past.LSN, past.Failure)
 		}
 	}
 	out := &diffOutput{Body: DocumentDiff{View: v.name(), ID: in.ID, Was: orNull(was.Body), Is: orNull(is.Body)}}
@@ -314,18 +314,18 @@ func (s *documentRoutes) historyProblem(ctx context.Context, r *viewReader, id, 
 	v, err := r.view, r.concealPast(err)
 	switch {
 	case ctx.Err() != nil:
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	case errors.Is(err, history.ErrBusy):
-		return problem(http.StatusServiceUnavailable, "%v", err).retryAfter(5 * time.Second)
+		return problem(codeOverloaded, "%v", err).retryAfter(5 * time.Second)
 	case errors.Is(err, history.ErrID) && r.restricted():
-		return problem(http.StatusNotFound, "view %s has no document %q", v.name(), id)
+		return problem(codeDocumentNotFound, "view %s has no document %q", v.name(), id)
 	case errors.Is(err, history.ErrID):
-		return problem(http.StatusNotFound, "view %s has no document with such an id: %v", v.name(), err)
+		return problem(codeDocumentNotFound, "view %s has no document with such an id: %v", v.name(), err)
 	case errors.Is(err, asof.ErrUnavailable), errors.Is(err, history.ErrTooFar):
-		return problem(http.StatusGone, "%v", err)
+		return problem(codeHistoryUnavailable, "%v", err)
 	case errors.Is(err, asof.ErrFuture), errors.Is(err, history.ErrOrder):
 		return badQuery(name, value, "%v", err)
 	}
 	s.log.Warn("earlier document not read", "view", v.name(), name, value, "error", err)
-	return problem(http.StatusServiceUnavailable, "journal or archive cannot be read now; see the log").retryAfter(time.Second)
+	return problem(codeUnavailable, "journal or archive cannot be read now; see the log").retryAfter(time.Second)
 }

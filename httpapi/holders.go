@@ -41,7 +41,7 @@ func incomplete(missing []string) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	return problem(http.StatusServiceUnavailable, "%s", strings.Join(missing, "; ")).retryAfter(time.Second)
+	return problem(codeUnavailable, "%s", strings.Join(missing, "; ")).retryAfter(time.Second)
 }
 
 // clusterStatus returns Status with the projectors, jobs and dead letters of the other nodes.
@@ -107,7 +107,7 @@ func (s *documentRoutes) getProjected(ctx context.Context, in *getInput) (*getOu
 		return nil, answer.Err
 	}
 	if answer.Status != http.StatusOK {
-		refused := problem(answer.Status, "")
+		refused := problem(generalCode(answer.Status), "") // a node of an earlier release sends no code
 		if err := json.Unmarshal(answer.Body, refused); err != nil {
 			return nil, fmt.Errorf("answer %d of the view's holder: %w", answer.Status, err)
 		}

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -78,7 +77,7 @@ func (s *letterRoutes) letterChanges(ctx context.Context, in *changesInput) (*ch
 		case <-s.ending.Done():
 			return out, nil
 		case <-ctx.Done():
-			return nil, problem(statusClientGone, "the client has gone")
+			return nil, problem(codeClientGone, "the client has gone")
 		}
 	}
 }
@@ -92,9 +91,7 @@ func (s *letterRoutes) changesAfter(text string) (after uint64, known bool, err 
 	life, number, ok := strings.Cut(text, "-")
 	after, numberErr := strconv.ParseUint(number, 10, 64)
 	if _, lifeErr := strconv.ParseInt(life, 10, 64); !ok || numberErr != nil || lifeErr != nil {
-		p := badQuery("after", text, "want the value of next in the previous answer")
-		p.Status = http.StatusUnprocessableEntity
-		return 0, false, p
+		return 0, false, badQuery("after", text, "want the value of next in the previous answer")
 	}
 	if life != strconv.FormatInt(s.started.UnixMicro(), 10) {
 		return 0, false, nil // whatever this daemon has seen is new to the client

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
 	"time"
 
 	"github.com/lanternist/lanternist/deadletter"
@@ -61,13 +60,13 @@ func (s *letterRoutes) choose(ctx context.Context, in *chooseInput) (letterSelec
 	f := in.filter()
 	f.ID = in.ID
 	if err := f.Validate(); err != nil {
-		return f, problem(http.StatusUnprocessableEntity, "%v; see: lanternist deadletters list", err)
+		return f, problem(codeInvalidRequest, "%v; see: lanternist deadletters list", err)
 	}
 	switch {
 	case f.All() && !in.All:
-		return f, problem(http.StatusUnprocessableEntity, "say which dead letters: an id, a filter, or all=true; see: lanternist deadletters list")
+		return f, problem(codeInvalidRequest, "say which dead letters: an id, a filter, or all=true; see: lanternist deadletters list")
 	case !f.All() && in.All:
-		return f, problem(http.StatusUnprocessableEntity, "all=true and a filter exclude each other; leave one of them out")
+		return f, problem(codeInvalidRequest, "all=true and a filter exclude each other; leave one of them out")
 	case f.ID != "":
 		return f, s.chooseOne(ctx, f.Filter)
 	}
@@ -83,18 +82,18 @@ func (s *letterRoutes) chooseOne(ctx context.Context, f deadletter.Filter) error
 	case !ok:
 		return noLetter(f.ID)
 	case f.Projector != "" && f.Projector != l.Projector:
-		return problem(http.StatusUnprocessableEntity, "dead letter %s belongs to projector %s, not to %s; see: lanternist deadletters show %s", f.ID, l.Projector, f.Projector, f.ID)
+		return problem(codeInvalidRequest, "dead letter %s belongs to projector %s, not to %s; see: lanternist deadletters show %s", f.ID, l.Projector, f.Projector, f.ID)
 	case f.View != "" && f.View != l.View:
-		return problem(http.StatusUnprocessableEntity, "dead letter %s belongs to view %q, not to %s; see: lanternist deadletters show %s", f.ID, l.View, f.View, f.ID)
+		return problem(codeInvalidRequest, "dead letter %s belongs to view %q, not to %s; see: lanternist deadletters show %s", f.ID, l.View, f.View, f.ID)
 	}
 	return nil
 }
 
 func noLetter(id string) error {
-	return problem(http.StatusNotFound, "there is no dead letter %q: it was resolved or discarded, or never was; see: lanternist deadletters list", id)
+	return problem(codeNotFound, "there is no dead letter %q: it was resolved or discarded, or never was; see: lanternist deadletters list", id)
 }
 
 func (s *letterRoutes) lettersProblem(err error) error {
 	s.log.Error("dead letters not read", "error", err)
-	return problem(http.StatusInternalServerError, "the dead letters cannot be read: %v; nothing was changed", err)
+	return problem(codeInternalError, "the dead letters cannot be read: %v; nothing was changed", err)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"log/slog"
-	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -81,7 +80,7 @@ func (s *letterRoutes) listLetters(ctx context.Context, in *lettersInput) (*lett
 	filter := in.filter()
 	filter.After, filter.Limit = in.Cursor, limit+1
 	if err := filter.Validate(); err != nil {
-		return nil, problem(http.StatusUnprocessableEntity, "%v", err)
+		return nil, problem(codeInvalidRequest, "%v", err)
 	}
 	err = filter.list(ctx, s.letters, func(l deadletter.Letter) error {
 		if len(out.Body.Letters) == limit {

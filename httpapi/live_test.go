@@ -121,9 +121,9 @@ func TestLiveFailuresAreConcealed(t *testing.T) {
 	t.Parallel()
 	w := newLiveWorld(t, followedInMemory)
 	w.served.Cache.Documents.(*documents).get = func(string) (query.Document, error) { return query.Document{}, errors.New(marker) }
-	wantSame(t, "a failed sink", w.ask(http.MethodGet, "member", "/1").want(t, 503).problem(t).Detail, "view tickets cannot be read now")
+	wantSame(t, "a failed sink", w.ask(http.MethodGet, "member", "/1").want(t, 503).code(t, "unavailable").problem(t).Detail, "view tickets cannot be read now")
 	w.status.Generation, w.status.Error = 0, marker
-	wantSame(t, "a failed build", w.ask(http.MethodGet, "member", "/1").want(t, 503).problem(t).Detail, "view tickets cannot be read now")
+	wantSame(t, "a failed build", w.ask(http.MethodGet, "member", "/1").want(t, 503).code(t, "unavailable").problem(t).Detail, "view tickets cannot be read now")
 	if got := w.ask(http.MethodGet, "admin", "/1").want(t, 503); !strings.Contains(string(got.body), marker) {
 		t.Errorf("an operator gets %s", got.body)
 	}

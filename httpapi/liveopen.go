@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -115,31 +114,31 @@ func (s *liveRoutes) notBegun(ctx context.Context, q *liveQuery, err error) erro
 		}
 		return sinkProblem(ctx, s.log, q.reader.view, q.projector, err)
 	}
-	return problem(http.StatusGatewayTimeout, "the first result of view %s was not read in time: the view is behind, or its sink is slow", q.view).
+	return problem(codeTimeout, "the first result of view %s was not read in time: the view is behind, or its sink is slow", q.view).
 		retryAfter(time.Second)
 }
 
 // hubEnd returns the reason and the problem for an error of package live, and nil for any other error.
 func (s *liveRoutes) hubEnd(q *liveQuery, err error) (reason string, _ *Problem) {
-	unavailable := func(why error) *Problem {
-		return problem(http.StatusServiceUnavailable, "%v", why).retryAfter(time.Second)
+	unavailable := func(code errorCode, why error) *Problem {
+		return problem(code, "%v", why).retryAfter(time.Second)
 	}
 	switch {
 	case errors.Is(err, live.ErrTooLarge):
-		return endTooLarge, problem(http.StatusUnprocessableEntity, "%v; narrow it with a lookup or filter=", live.ErrTooLarge)
+		return endTooLarge, problem(codeResultTooLarge, "%v; narrow it with a lookup or filter=", live.ErrTooLarge)
 	case errors.Is(err, live.ErrTooBroad):
-		return endOverload, problem(http.StatusTooManyRequests, "%v; add a condition such as status:paid", live.ErrTooBroad).retryAfter(retrySpread)
+		return endOverload, problem(codeLiveQueryTooBroad, "%v; add a condition such as status:paid", live.ErrTooBroad).retryAfter(retrySpread)
 	case errors.Is(err, live.ErrBacklog):
-		return endSlow, unavailable(err)
+		return endSlow, unavailable(codeUnavailable, err)
 	case errors.Is(err, live.ErrMemory):
-		return endMemory, unavailable(fmt.Errorf("%w; see http.live_memory", err))
+		return endMemory, unavailable(codeOverloaded, fmt.Errorf("%w; see http.live_memory", err))
 	case errors.Is(err, live.ErrOverrun), errors.Is(err, live.ErrTooMany):
-		return endOverload, unavailable(err)
+		return endOverload, unavailable(codeOverloaded, err)
 	case errors.Is(err, live.ErrInterrupted):
 		s.log.Debug("live query interrupted", "view", q.view, "error", err) // it may name hosts
-		return endView, unavailable(fmt.Errorf("view %s cannot be followed now; see: lanternist status", q.view))
+		return endView, unavailable(codeUnavailable, fmt.Errorf("view %s cannot be followed now; see: lanternist status", q.view))
 	case errors.Is(err, live.ErrClosed):
-		return endStopping, unavailable(errEnding)
+		return endStopping, unavailable(codeUnavailable, errEnding)
 	}
 	return endError, nil
 }

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"crypto/rand"
-	"net/http"
 	"sync"
 	"time"
 
@@ -152,12 +151,12 @@ func (l *livePlaces) take(p *access.Principal, bytes int) (liveCaller, *Problem)
 	caller, most := liveCaller{p.Issuer, p.Name}, p.Limits.Live
 	for most > 0 && l.callers[caller] != nil && l.callers[caller].taken >= most {
 		if !l.evict(l.callers[caller].idle) {
-			return caller, problem(http.StatusTooManyRequests, "the caller has %d live queries and tickets already; close one", most).retryAfter(ticketGrace)
+			return caller, problem(codeTooManyLiveQueries, "the caller has %d live queries and tickets already; close one", most).retryAfter(ticketGrace)
 		}
 	}
 	for l.taken >= l.most || l.bytes+bytes > ticketBytesMax {
 		if !l.evict(l.idle) {
-			return caller, problem(http.StatusServiceUnavailable, "the server has reached its limit of live queries and tickets").retryAfter(ticketGrace)
+			return caller, problem(codeOverloaded, "the server has reached its limit of live queries and tickets").retryAfter(ticketGrace)
 		}
 	}
 	if l.callers[caller] == nil {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 
@@ -58,7 +57,7 @@ type liveQuery struct {
 // newLiveQuery checks a request. Its error is a Problem, or wraps query.ErrBadQuery.
 func newLiveQuery(r *viewReader, request *liveRequest) (*liveQuery, error) {
 	if r.view.frozen() != nil {
-		return nil, problem(http.StatusUnprocessableEntity, "view %s is as of a moment and never changes; read it without a live query", r.name())
+		return nil, problem(codeInvalidRequest, "view %s is as of a moment and never changes; read it without a live query", r.name())
 	}
 	q := &liveQuery{liveRequest: request, reader: r}
 	given, err := url.ParseQuery(request.query)
@@ -78,7 +77,7 @@ func newLiveQuery(r *viewReader, request *liveRequest) (*liveQuery, error) {
 func (q *liveQuery) follow(p Projector) error {
 	var ok bool
 	if q.projector, ok = p.(liveProjector); !ok {
-		return problem(http.StatusServiceUnavailable, "view %s does not run in this process, and cannot be followed here", q.view)
+		return problem(codeUnavailable, "view %s does not run in this process, and cannot be followed here", q.view)
 	}
 	q.definition = q.projector.Definition().View
 	return nil

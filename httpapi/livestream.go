@@ -194,7 +194,7 @@ func (st *liveStream) endOf(err error) *liveEnd {
 		p = nil
 	case endError:
 		st.routes.log.Error("live query failed", "view", st.request.view, "error", err)
-		p = problem(http.StatusInternalServerError, "the live query has failed; see the log")
+		p = problem(codeInternalError, "the live query has failed; see the log")
 	}
 	return &liveEnd{reason: reason, problem: p}
 }

@@ -95,7 +95,7 @@ func (r *lockRoutes) get(ctx context.Context, in *LockPath) (locks.Lock, error) 
 func (r *lockRoutes) take(ctx context.Context, in *takeLockInput) (locks.Lock, error) {
 	lease, err := duration.Parse(in.Body.Lease)
 	if err != nil || lease < lockLeaseMin || lease > lockLeaseMax {
-		return locks.Lock{}, problem(http.StatusUnprocessableEntity, "lease is %q; want a duration from 1s to 365d, such as 10m", in.Body.Lease)
+		return locks.Lock{}, problem(codeInvalidRequest, "lease is %q; want a duration from 1s to 365d, such as 10m", in.Body.Lease)
 	}
 	l, err := r.locks.Take(ctx, in.Subject, in.Body.Owner, lease, in.Body.Reason)
 	return l, lockProblem(err)
@@ -105,10 +105,10 @@ func (r *lockRoutes) take(ctx context.Context, in *takeLockInput) (locks.Lock, e
 func lockProblem(err error) error {
 	if held, ok := errors.AsType[*locks.HeldError](err); ok {
 		wait := min(time.Until(held.ExpiresAt), 10*time.Second) // most locks are released long before they expire
-		return &lockConflict{problem(http.StatusConflict, "%v", held).retryAfter(wait), held.Lock}
+		return &lockConflict{problem(codeLockHeld, "%v", held).retryAfter(wait), held.Lock}
 	}
 	if errors.Is(err, locks.ErrFree) {
-		return problem(http.StatusNotFound, "%v", err)
+		return problem(codeNotFound, "%v", err)
 	}
 	return err
 }

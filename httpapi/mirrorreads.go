@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/http"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -145,7 +144,7 @@ func (r *mirrorRead) read(ctx, waiting context.Context) (readResult, error) {
 		got.docs = pending.docs
 		return got, pending.err
 	case <-ctx.Done():
-		return got, problem(statusClientGone, "the client has gone")
+		return got, problem(codeClientGone, "the client has gone")
 	}
 }
 
@@ -281,7 +280,7 @@ func (r *mirrorRead) notComposed(err error) error {
 		outcome = outcomeTooLarge
 	case errors.Is(err, views.ErrEvaluate):
 		r.attempts.WithLabelValues(outcomeFailed).Inc()
-		return problem(http.StatusServiceUnavailable, "a requested document of view %s cannot be composed, and becomes a dead letter; "+
+		return problem(codeDocumentFailed, "a requested document of view %s cannot be composed, and becomes a dead letter; "+
 			"see: lanternist deadletters list --view %s", view, view)
 	}
 	r.attempts.WithLabelValues(outcome).Inc()

@@ -43,7 +43,7 @@ func (n need) check(p *access.Principal, r *http.Request) ([]access.Scope, *Prob
 	case p.Restricted():
 		return nil, forbiddenToUsers()
 	case r.Pattern == NodesPath:
-		return nil, problem(http.StatusForbidden, "this route is only for the nodes of the cluster")
+		return nil, problem(codeForbidden, "this route is only for the nodes of the cluster")
 	}
 	return nil, forbidden(p, strings.Join(slices.DeleteFunc(lacking, func(text string) bool { return text == needsClaims }), " or "))
 }
@@ -134,11 +134,11 @@ func describeScopes(all []access.Scope, r *http.Request) string {
 
 // forbidden returns the problem of a key that lacks a scope.
 func forbidden(p *access.Principal, needed string) *Problem {
-	return problem(http.StatusForbidden, "this request needs the scope %.300s; add it to access.keys.%s.scopes", needed, p.Name)
+	return problem(codeMissingScope, "this request needs the scope %.300s; add it to access.keys.%s.scopes", needed, p.Name)
 }
 
 func forbiddenToUsers() *Problem {
-	return problem(http.StatusForbidden, "a caller with claims can only read the documents of views")
+	return problem(codeForbidden, "a caller with claims can only read the documents of views")
 }
 
 // allows reports whether the caller has a scope. Without Config.Access, every caller has all.

@@ -76,11 +76,16 @@ func describeSuccess(op *huma.Operation, status int, description string) {
 	op.Responses[strconv.Itoa(status)] = &answer
 }
 
-// describeProblems adds the optional members of Problem and lockConflict to the schema of errors, which huma derives
+// describeProblems adds the members of Problem and lockConflict to the schema of errors, which huma derives
 // from its own type.
 func describeProblems(registry huma.Registry) {
 	described := registry.Map()["ErrorModel"]
 	maps.Copy(described.Properties, registry.Schema(reflect.TypeFor[Problem](), false, "Problem").Properties)
+	described.Required = append(described.Required, "code")
+	code := described.Properties["code"]
+	for _, c := range errorCodes {
+		code.Enum = append(code.Enum, c.name)
+	}
 	for name, member := range registry.Schema(reflect.TypeFor[locks.Lock](), false, "").Properties {
 		ofLock := *member
 		ofLock.Description = strings.TrimSpace("Of the other owner's lock, after a conflict. " + member.Description)

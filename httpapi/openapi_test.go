@@ -77,7 +77,7 @@ func (heldLocks) Take(_ context.Context, subject, _ string, _ time.Duration, _ s
 
 func TestLockConflictIsDescribed(t *testing.T) {
 	w := newWorld(t, func(_ *Config, parts *Parts) { parts.Locks = heldLocks{} })
-	if got := into[locks.Lock](t, w.send(http.MethodPut, "/v1/locks/x", `{"owner":"al"}`).want(t, 409)); got.Owner != "bo" {
+	if got := into[locks.Lock](t, w.send(http.MethodPut, "/v1/locks/x", `{"owner":"al"}`).want(t, 409).code(t, "lock_held")); got.Owner != "bo" {
 		t.Errorf("the conflict has %+v", got)
 	}
 }

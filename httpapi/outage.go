@@ -44,11 +44,11 @@ func (r outageRoutes) register(api huma.API) {
 	accept.Method = http.MethodPost
 	huma.Register(api, accept, func(ctx context.Context, _ *struct{}) (*acceptedGapOutput, error) {
 		if r.outages == nil {
-			return nil, problem(http.StatusNotImplemented, "this server does not read a source")
+			return nil, problem(codeNotConfigured, "this server does not read a source")
 		}
 		gap, err := r.outages.AcceptGap(ctx)
 		if err != nil {
-			return nil, problem(http.StatusConflict, "the gap is not accepted: %v", err)
+			return nil, problem(codeConflict, "the gap is not accepted: %v", err)
 		}
 		return &acceptedGapOutput{Body: gap}, nil
 	})

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/lanternist/lanternist/deadletter"
@@ -42,7 +41,7 @@ func (r *viewReader) lettersProblem(err error) error {
 	if err == nil {
 		return nil
 	}
-	return problem(http.StatusServiceUnavailable, "it is not known which documents of view %s are dead letters", r.name()).retryAfter(time.Second)
+	return problem(codeUnavailable, "it is not known which documents of view %s are dead letters", r.name()).retryAfter(time.Second)
 }
 
 // markOutdated marks the outdated ones among the n entries of a list. It returns the number of the projector's dead

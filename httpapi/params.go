@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
@@ -107,7 +106,7 @@ func readQuery(registry huma.Registry) func(ctx huma.Context, next func(huma.Con
 		}
 		q.missing()
 		if len(q.problems) > 0 {
-			p := problem(http.StatusUnprocessableEntity, "validation failed")
+			p := problem(codeInvalidRequest, "validation failed")
 			p.Errors = q.problems
 			writeProblem(w, p)
 			return

@@ -16,7 +16,7 @@ func TestProblemOfAParkedDocumentWithoutAnOlderVersion(t *testing.T) {
 	w.docs.get = func(string) (query.Document, error) { return query.Document{}, query.ErrNotFound }
 	w.cache.advance(0x100, 99)
 	must(t, w.letters.Park(t.Context(), deadletter.Letter{Projector: "orders.cache", View: "orders", DocumentID: "42", Offset: 90, Reason: "expression failed"}))
-	p := w.get("/v1/views/orders/42?after=0/100").want(t, 503).problem(t)
+	p := w.get("/v1/views/orders/42?after=0/100").want(t, 503).code(t, "document_failed").problem(t)
 	if !strings.Contains(p.Detail, "is a dead letter") || strings.Contains(p.Detail, "refused by the sink") || strings.Contains(p.Detail, "older") {
 		t.Error(p.Detail)
 	}

@@ -102,7 +102,7 @@ func admitLive(limiter *limit.Limiter, p *access.Principal) *Problem {
 
 // overLimit rounds the time up, because an earlier request would be refused again.
 func overLimit(retryAfter time.Duration) *Problem {
-	return problem(http.StatusTooManyRequests, "the caller has exceeded its limit of requests").
+	return problem(codeRateLimited, "the caller has exceeded its limit of requests").
 		retryAfter((retryAfter + time.Second - 1).Truncate(time.Second))
 }
 

@@ -96,9 +96,10 @@ func (p *Port) Close() error {
 	return nil
 }
 
-// Refuse answers with a problem. If retryAfter is not 0, the client is asked to try again after that time.
+// Refuse answers with a problem that has the general code of its status. If retryAfter is not 0, the client is asked
+// to try again after that time.
 func Refuse(w http.ResponseWriter, status int, retryAfter time.Duration, detail string) {
-	p := problem(status, "%s", detail)
+	p := problem(generalCode(status), "%s", detail)
 	if retryAfter > 0 {
 		p = p.retryAfter(retryAfter)
 	}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -95,7 +94,7 @@ func (s *designRoutes) preview(ctx context.Context, in *previewInput) (*previewO
 	case s.previews <- struct{}{}:
 		defer func() { <-s.previews }()
 	default:
-		return nil, problem(http.StatusServiceUnavailable, "%d previews run already", maxPreviews).retryAfter(time.Second)
+		return nil, problem(codeOverloaded, "%d previews run already", maxPreviews).retryAfter(time.Second)
 	}
 	body := previewBody{Problems: []definitionProblem{}, Documents: []previewDocument{}}
 	ctx, cancel := context.WithTimeout(ctx, s.timeout)

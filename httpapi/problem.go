@@ -16,9 +16,10 @@ import (
 	"github.com/lanternist/lanternist/projectors/cache"
 )
 
-// Problem is the body of an error: RFC 9457, with more members for clients that wait.
+// Problem is the body of an error: RFC 9457, with a code, and more members for clients that wait.
 type Problem struct {
 	huma.ErrorModel
+	Code    string `json:"code" doc:"The kind of the error. Later releases may add codes: handle an unknown one by its status."`
 	Wanted  string `json:"wanted,omitempty" doc:"The position that the answer had to reflect."`
 	Reached string `json:"reached,omitempty" doc:"The position that the view has reached."`
 	// Stream and CurrentVersion are only set for a conflict.
@@ -49,16 +50,25 @@ func (p *Problem) notRun(value string) *Problem {
 // GetHeaders implements huma.HeadersError.
 func (p *Problem) GetHeaders() http.Header { return p.headers }
 
-func problem(status int, format string, args ...any) *Problem {
+func problem(code errorCode, format string, args ...any) *Problem {
 	return &Problem{
-		ErrorModel: huma.ErrorModel{Status: status, Title: http.StatusText(status), Detail: fmt.Sprintf(format, args...)},
+		ErrorModel: huma.ErrorModel{Status: code.status, Title: http.StatusText(code.status), Detail: fmt.Sprintf(format, args...)},
+		Code:       code.name,
 		headers:    http.Header{},
 	}
 }
 
+// addCode is a huma.Transformer. It gives a code to the errors that huma makes itself, such as those of invalid bodies.
+func addCode(_ huma.Context, _ string, body any) (any, error) {
+	if model, ok := body.(*huma.ErrorModel); ok {
+		return &Problem{ErrorModel: *model, Code: generalCode(model.Status).name}, nil
+	}
+	return body, nil
+}
+
 // badQuery returns the problem of one query parameter.
 func badQuery(name string, value any, format string, args ...any) *Problem {
-	p := problem(http.StatusUnprocessableEntity, "validation failed")
+	p := problem(codeInvalidRequest, "validation failed")
 	p.Errors = []*huma.ErrorDetail{{Location: "query." + name, Value: value, Message: fmt.Sprintf(format, args...)}}
 	return p
 }
@@ -91,45 +101,45 @@ func sinkProblem(ctx context.Context, log *slog.Logger, v *View, p Projector, er
 	switch {
 	case refused:
 		log.Debug("sink not read: its circuit is open", "view", v.name(), "error", err)
-		return problem(http.StatusServiceUnavailable, "the sink of view %s has not answered since %s", v.name(), open.Since.UTC().Format(time.RFC3339)).
+		return problem(codeSinkUnavailable, "the sink of view %s has not answered since %s", v.name(), open.Since.UTC().Format(time.RFC3339)).
 			retryAfter(open.RetryAfter).passesWithin(reconnectPatience)
 	case errors.Is(err, projectors.ErrForeign):
-		return problem(http.StatusServiceUnavailable, "view %s cannot be read: %v; %s", v.name(), projectors.ErrForeign, projectors.Hint(err))
+		return problem(codeViewFailed, "view %s cannot be read: %v; %s", v.name(), projectors.ErrForeign, projectors.Hint(err))
 	case errors.Is(err, cache.ErrEvicts):
 		p.Recheck()
-		return problem(http.StatusServiceUnavailable, "view %s cannot be read: Redis %v; %s", v.name(), cache.ErrEvicts, projectors.Hint(err)).
+		return problem(codeViewFailed, "view %s cannot be read: Redis %v; %s", v.name(), cache.ErrEvicts, projectors.Hint(err)).
 			retryAfter(5 * time.Second)
 	case frozen && (errors.Is(err, query.ErrUnavailable) || errors.Is(err, query.ErrNotReady)):
-		return problem(http.StatusServiceUnavailable, "the sink has lost view %s; a view as of a moment is not made again automatically; "+
+		return problem(codeViewFailed, "the sink has lost view %s; a view as of a moment is not made again automatically; "+
 			"remove it with: lanternist rebuild --drop %s", v.name(), v.name())
 	case errors.Is(err, query.ErrBadQuery):
-		return problem(http.StatusUnprocessableEntity, "%v", err)
+		return problem(codeInvalidRequest, "%v", err)
 	case errors.Is(err, query.ErrCursorExpired):
-		return problem(http.StatusGone, "the cursor has expired: begin with the first page")
+		return problem(codeCursorExpired, "the cursor has expired: begin with the first page")
 	case errors.Is(err, query.ErrUnavailable), errors.Is(err, query.ErrNotReady):
 		p.Recheck()
 		return notBuilt(v, p)
 	case errors.Is(err, query.ErrNoLookup):
-		return problem(http.StatusServiceUnavailable, "view %s is being rebuilt with this lookup", v.name()).retryAfter(5 * time.Second)
+		return problem(codeViewBuilding, "view %s is being rebuilt with this lookup", v.name()).retryAfter(5 * time.Second)
 	case ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.DeadlineExceeded):
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	case errors.Is(err, context.DeadlineExceeded):
 		log.Debug("sink did not answer in time", "view", v.name(), "error", err)
-		return problem(http.StatusGatewayTimeout, "the sink of view %s did not answer in time", v.name()).retryAfter(time.Second)
+		return problem(codeTimeout, "the sink of view %s did not answer in time", v.name()).retryAfter(time.Second)
 	case projectors.Class(err) == projectors.Transient:
 		log.Debug("read failed", "view", v.name(), "error", err)
-		return problem(http.StatusServiceUnavailable, "the sink of view %s cannot be read now", v.name()).retryAfter(time.Second).
+		return problem(codeSinkUnavailable, "the sink of view %s cannot be read now", v.name()).retryAfter(time.Second).
 			passesWithin(reconnectPatience)
 	}
 	log.Error("read failed", "view", v.name(), "error", err, "hint", projectors.Hint(err))
-	return problem(http.StatusInternalServerError, "the sink of view %s cannot be read; see the log", v.name())
+	return problem(codeInternalError, "the sink of view %s cannot be read; see the log", v.name())
 }
 
 // notBuilt answers readers of a view that has no documents yet. It states the reason when the view cannot be built.
 func notBuilt(v *View, p Projector) *Problem {
 	status := p.Status()
 	if status.Error == "" || status.Generation != 0 && status.State != projectors.StateStopped {
-		building := problem(http.StatusServiceUnavailable, "view %s is being built", v.name()).retryAfter(time.Second)
+		building := problem(codeViewBuilding, "view %s is being built", v.name()).retryAfter(time.Second)
 		if status.Generation != 0 && status.State != projectors.StateBuilding {
 			return building.passesWithin(reopenPatience)
 		}
@@ -139,5 +149,5 @@ func notBuilt(v *View, p Projector) *Problem {
 	if status.Hint != "" {
 		reason += "; " + status.Hint
 	}
-	return problem(http.StatusServiceUnavailable, "view %s cannot be built: %s", v.name(), reason).retryAfter(5 * time.Second)
+	return problem(codeViewFailed, "view %s cannot be built: %s", v.name(), reason).retryAfter(5 * time.Second)
 }

@@ -89,7 +89,7 @@ func (r *processRoutes) registerPause(g *sqlRoutes, kind, path string) {
 func (r *processRoutes) purge(ctx context.Context, in *purgeInstancesInput) (PurgedInstances, error) {
 	older, err := duration.Parse(in.Body.Older)
 	if err != nil {
-		return PurgedInstances{}, problem(http.StatusUnprocessableEntity, "older: %v", err)
+		return PurgedInstances{}, problem(codeInvalidRequest, "older: %v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second) // less than the command waits for an answer
 	defer cancel()

@@ -86,7 +86,7 @@ func (r *queueRoutes) find(ctx context.Context, name string) (*queue.Queue, erro
 	if !r.cfg.allows(ctx, access.Inspect) {
 		names = nil
 	}
-	return nil, problem(http.StatusNotFound, "there is no queue %q%s; a consumer in events.consumers becomes one with queue: {}",
+	return nil, problem(codeNotFound, "there is no queue %q%s; a consumer in events.consumers becomes one with queue: {}",
 		name, suggest.Hint(name, names))
 }
 
@@ -138,12 +138,12 @@ func (r *queueRoutes) await(ctx context.Context, q *queue.Queue, deadline time.T
 func (r *queueRoutes) problem(ctx context.Context, q *queue.Queue, err error) *Problem {
 	switch {
 	case errors.Is(err, errBusy):
-		return problem(http.StatusServiceUnavailable, "%d requests are waiting already", r.cfg.MaxWaiters).retryAfter(time.Second)
+		return problem(codeOverloaded, "%d requests are waiting already", r.cfg.MaxWaiters).retryAfter(time.Second)
 	case errors.Is(err, queue.ErrClosed):
-		return problem(http.StatusNotFound, "there is no queue %q any more: it was removed from events.consumers", q.Name())
+		return problem(codeNotFound, "there is no queue %q any more: it was removed from events.consumers", q.Name())
 	case ctx.Err() != nil:
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	}
 	r.log.Warn("queue request failed", "error", err)
-	return problem(http.StatusServiceUnavailable, "queue %s cannot use its stores now; see the log", q.Name()).retryAfter(time.Second)
+	return problem(codeUnavailable, "queue %s cannot use its stores now; see the log", q.Name()).retryAfter(time.Second)
 }

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -98,7 +97,7 @@ func leaseTime(location, text string, least time.Duration) (time.Duration, error
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < least || d > queue.MaxLease {
-		p := problem(http.StatusUnprocessableEntity, "validation failed")
+		p := problem(codeInvalidRequest, "validation failed")
 		message := fmt.Sprintf("want a duration from %v to %.0fh, such as 30s", least, queue.MaxLease.Hours())
 		p.Errors = []*huma.ErrorDetail{{Location: location, Value: text, Message: message}}
 		return 0, p

@@ -41,7 +41,7 @@ func NewReader(cfg Config, find func(name string) *View, log *slog.Logger) (http
 func (w *waiter) reachCheckpointed(p Checkpointed, waits bool) (position, error) {
 	pos, written, ok := p.Checkpoint()
 	if !ok || waits {
-		return position{}, problem(http.StatusServiceUnavailable, "view %s runs on another node", p.Status().View).retryAfter(time.Second)
+		return position{}, problem(codeUnavailable, "view %s runs on another node", p.Status().View).retryAfter(time.Second)
 	}
 	return position{lsn: pos.LSN, epoch: w.cfg.Epoch, offset: pos.Offset, at: pos.Time, written: written}, nil
 }

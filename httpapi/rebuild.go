@@ -120,7 +120,7 @@ func (s *viewRoutes) startChange(in *promoteInput, kind change) (*rebuildOutput,
 	}
 	j, started := s.jobs.start(kind.plan(v.name(), targets, in.AllowMissing))
 	if !started {
-		return nil, problem(http.StatusConflict, "view %s is being rebuilt or rolled back; see /v1/views/%s/rebuild and /rollback", v.name(), v.name())
+		return nil, problem(codeJobRunning, "view %s is being rebuilt or rolled back; see /v1/views/%s/rebuild and /rollback", v.name(), v.name())
 	}
 	return &rebuildOutput{Location: "/v1/views/" + v.name() + "/" + string(kind), Body: rebuildState(j, targets)}, nil
 }
@@ -132,7 +132,7 @@ func (s *viewRoutes) getChange(in *ViewInput, kind change) (*rebuildOutput, erro
 	}
 	j := s.jobs.get(string(kind), v.name())
 	if j == nil {
-		return nil, problem(http.StatusNotFound, "no %s of view %s was started since the daemon was started", kind, v.name())
+		return nil, problem(codeJobNotFound, "no %s of view %s was started since the daemon was started", kind, v.name())
 	}
 	return &rebuildOutput{Body: rebuildState(j, v.projectors())}, nil
 }

@@ -116,7 +116,7 @@ func (s *letterRoutes) startRedrive(ctx context.Context, in *chooseInput) (*lett
 	}
 	refused := slices.IndexFunc(work.Projectors, func(p projectorsWork) bool { return p.Refusal != "" })
 	if refused >= 0 && len(work.Projectors) == 1 && !in.DryRun {
-		return nil, problem(http.StatusConflict, "nothing was tried: %s", work.Projectors[refused].Refusal)
+		return nil, problem(codeConflict, "nothing was tried: %s", work.Projectors[refused].Refusal)
 	}
 	if in.DryRun {
 		return &lettersWorkOutput{Status: http.StatusOK, Body: *work}, nil
@@ -137,7 +137,7 @@ func (s *letterRoutes) startDiscard(ctx context.Context, in *chooseInput) (*lett
 		return &lettersWorkOutput{Status: http.StatusOK, Body: *work}, nil
 	}
 	if refused := slices.IndexFunc(work.Projectors, func(p projectorsWork) bool { return p.Refusal != "" }); refused >= 0 {
-		return nil, problem(http.StatusConflict, "nothing was discarded: %s", work.Projectors[refused].Refusal)
+		return nil, problem(codeConflict, "nothing was discarded: %s", work.Projectors[refused].Refusal)
 	}
 	return s.startLetters(*work, discardPath, func(ctx context.Context, j *job) error { return s.discard(ctx, j, f) })
 }
@@ -147,7 +147,7 @@ func (s *letterRoutes) startLetters(work lettersWork, path string, run func(cont
 		kind: work.Kind, subject: lettersSubject, besides: []string{kindRedrive, kindDiscard}, unit: "letters", detail: work, run: run,
 	})
 	if !started {
-		return nil, problem(http.StatusConflict, "dead letters are being redriven or discarded already; see %s and %s", redrivePath, discardPath)
+		return nil, problem(codeJobRunning, "dead letters are being redriven or discarded already; see %s and %s", redrivePath, discardPath)
 	}
 	return &lettersWorkOutput{Status: http.StatusAccepted, Location: path, Body: lettersState(j)}, nil
 }
@@ -155,7 +155,7 @@ func (s *letterRoutes) startLetters(work lettersWork, path string, run func(cont
 func (s *letterRoutes) getLetterWork(kind string) (*lettersWorkOutput, error) {
 	j := s.jobs.get(kind, lettersSubject)
 	if j == nil {
-		return nil, problem(http.StatusNotFound, "no %s was started since the daemon was started", kind)
+		return nil, problem(codeJobNotFound, "no %s was started since the daemon was started", kind)
 	}
 	return &lettersWorkOutput{Status: http.StatusOK, Body: lettersState(j)}, nil
 }
@@ -192,7 +192,7 @@ func (s *letterRoutes) planLetters(ctx context.Context, kind string, f letterSel
 		return nil, s.lettersProblem(err)
 	}
 	if work.Letters == 0 && !f.All() {
-		return nil, problem(http.StatusNotFound, "no dead letter matches the filter; see: lanternist deadletters list")
+		return nil, problem(codeNotFound, "no dead letter matches the filter; see: lanternist deadletters list")
 	}
 	return work, nil
 }

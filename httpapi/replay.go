@@ -72,7 +72,7 @@ func (s *eventRoutes) startReplay(ctx context.Context, in *replayInput) (*replay
 	}
 	j, started := s.jobs.start(replayPlan(in.Projector, p, what))
 	if !started {
-		return nil, problem(http.StatusConflict, "a replay through %s is under way; see %s", in.Projector, replayPath(in.Projector))
+		return nil, problem(codeJobRunning, "a replay through %s is under way; see %s", in.Projector, replayPath(in.Projector))
 	}
 	return &replayOutput{Location: replayPath(in.Projector), Body: replayState(j)}, nil
 }
@@ -85,7 +85,7 @@ func (s *eventRoutes) getReplay(_ context.Context, in *ProjectorInput) (*replayO
 	}
 	j := s.jobs.get(kindReplay, in.Projector)
 	if j == nil {
-		return nil, problem(http.StatusNotFound, "no replay through %s was started since the daemon was started", in.Projector)
+		return nil, problem(codeJobNotFound, "no replay through %s was started since the daemon was started", in.Projector)
 	}
 	return &replayOutput{Body: replayState(j)}, nil
 }
@@ -164,9 +164,9 @@ func (s *eventRoutes) replayProblem(ctx context.Context, name, value string, err
 	case err != nil:
 		return s.journalProblem(ctx, value, err)
 	case !found:
-		return problem(http.StatusGone, "the events of %s are no longer retained; the journal has no events%s", value, hole)
+		return problem(codeHistoryUnavailable, "the events of %s are no longer retained; the journal has no events%s", value, hole)
 	}
-	return problem(http.StatusGone, "the events of %s are no longer retained; the oldest event: %s%s", value, oldest, hole)
+	return problem(codeHistoryUnavailable, "the events of %s are no longer retained; the oldest event: %s%s", value, oldest, hole)
 }
 
 const kindReplay = "replay"

@@ -190,7 +190,7 @@ func TestReplayOfTrimmedRange(t *testing.T) {
 	for _, query := range []string{
 		"from=0", fmt.Sprintf("from=%d", oldest.Offset-1), "from=0/1000", "from=2026-11-20T23:05:12Z", fmt.Sprintf("from=%d&to=0/1000", oldest.Offset),
 	} {
-		p := w.do(http.MethodPost, replayed+"?"+query).want(t, 410).problem(t)
+		p := w.do(http.MethodPost, replayed+"?"+query).want(t, 410).code(t, "history_unavailable").problem(t)
 		for _, want := range []string{fmt.Sprint(uint64(oldest.Offset)), oldest.CommitLSN.String(), oldest.CommitTime.UTC().Format(time.RFC3339)} {
 			if !strings.Contains(p.Detail, want) {
 				t.Errorf("%s: %q does not name %s", query, p.Detail, want)

@@ -56,7 +56,7 @@ func (s *viewRoutes) checkRollback(in *rollbackInput) error {
 	for sink, p := range v.projectors() {
 		if ruled, ok := p.(ruledProjector); ok && (in.Sink == "" || in.Sink == sink) {
 			if err := ruled.CheckRollback(); err != nil {
-				return problem(http.StatusConflict, "%v", err)
+				return problem(codeConflict, "%v", err)
 			}
 		}
 	}

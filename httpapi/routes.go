@@ -87,6 +87,7 @@ func apiConfig(cfg *Config) huma.Config {
 	conf.Info.License = &huma.License{Name: "Apache-2.0", Identifier: "Apache-2.0"}
 	conf.DocsPath, conf.SchemasPath = "", ""
 	conf.OnAddOperation = append(conf.OnAddOperation, describeAnswers)
+	conf.Transformers = append(conf.Transformers, addCode)
 	conf.CreateHooks = nil // no $schema in bodies
 	if cfg.Prefix != "" {
 		conf.Servers = []*huma.Server{{URL: cfg.Prefix}}
@@ -117,11 +118,11 @@ func notFound(mux *http.ServeMux) http.HandlerFunc {
 			}
 		}
 		if len(allowed) == 0 {
-			writeProblem(w, problem(http.StatusNotFound, "there is nothing at %s; see /openapi.json", r.URL.Path))
+			writeProblem(w, problem(codeRouteNotFound, "there is nothing at %s; see /openapi.json", r.URL.Path))
 			return
 		}
 		list := strings.Join(allowed, ", ")
-		p := problem(http.StatusMethodNotAllowed, "%s takes %s, and not %s", r.URL.Path, list, r.Method)
+		p := problem(codeMethodNotAllowed, "%s takes %s, and not %s", r.URL.Path, list, r.Method)
 		p.headers.Set("Allow", list)
 		writeProblem(w, p)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net/http"
 	"strconv"
 	"time"
 
@@ -99,9 +98,9 @@ func (s *documentRoutes) rowProblem(ctx context.Context, r *viewReader, in *getI
 		return s.wait.problem(ctx, r.projector(), goal{}, pos, err)
 	}
 	if shown == 0 {
-		return problem(http.StatusGatewayTimeout, "view %s has had no document %q with a version of its row in time", r.name(), in.ID).at(pos).retryAfter(time.Second)
+		return problem(codeTokenNotReached, "view %s has had no document %q with a version of its row in time", r.name(), in.ID).at(pos).retryAfter(time.Second)
 	}
-	return problem(http.StatusGatewayTimeout, "document %q of view %s has not reached version %d of its row in time; it shows %d", in.ID, r.name(), in.MinRow, shown).
+	return problem(codeTokenNotReached, "document %q of view %s has not reached version %d of its row in time; it shows %d", in.ID, r.name(), in.MinRow, shown).
 		at(pos).retryAfter(time.Second)
 }
 

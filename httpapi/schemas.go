@@ -80,7 +80,7 @@ func (s *schemaRoutes) registerSchemas(api huma.API) {
 	huma.Register(api, get("list-schemas", "/v1/schemas", "schemas", "List the captured tables with the versions of their definitions", 501),
 		func(context.Context, *struct{}) (*schemasOutput, error) {
 			if s.schemas == nil {
-				return nil, problem(http.StatusNotImplemented, "this server does not provide the definitions of tables")
+				return nil, problem(codeNotConfigured, "this server does not provide the definitions of tables")
 			}
 			out := &schemasOutput{}
 			out.Body.Tables = s.schemas.TableSchemas()
@@ -101,7 +101,7 @@ func (s *schemaRoutes) registerSchemas(api huma.API) {
 		out := &acknowledgeOutput{}
 		// This continues after the client has disconnected, because views may have to be rebuilt.
 		if out.Body.Projectors, err = s.schemas.Acknowledge(context.WithoutCancel(ctx), t.Table); err != nil {
-			return nil, problem(http.StatusConflict, "%v", err)
+			return nil, problem(codeConflict, "%v", err)
 		}
 		if out.Body.Projectors == nil {
 			out.Body.Projectors = []string{}
@@ -112,7 +112,7 @@ func (s *schemaRoutes) registerSchemas(api huma.API) {
 
 func (s *schemaRoutes) tableSchema(name string) (TableSchema, error) {
 	if s.schemas == nil {
-		return TableSchema{}, problem(http.StatusNotImplemented, "this server does not provide the definitions of tables")
+		return TableSchema{}, problem(codeNotConfigured, "this server does not provide the definitions of tables")
 	}
 	var names []string
 	for _, t := range s.schemas.TableSchemas() {
@@ -121,5 +121,5 @@ func (s *schemaRoutes) tableSchema(name string) (TableSchema, error) {
 		}
 		names = append(names, t.Table)
 	}
-	return TableSchema{}, problem(http.StatusNotFound, "table %q is not captured; there are %q", name, names)
+	return TableSchema{}, problem(codeNotFound, "table %q is not captured; there are %q", name, names)
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"log/slog"
-	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -152,7 +151,7 @@ func (s *searchRoutes) cursorPosition(ctx context.Context, sink *SearchSink, sco
 		}
 	}
 	if max(lsn, floor.LSN) > pos.lsn || floor.Offset > pos.offset {
-		return pos, problem(http.StatusConflict, "the pages of this cursor reflect %s: begin with the first page to see %s", pos.lsn, in.After)
+		return pos, problem(codeCursorOutdated, "the pages of this cursor reflect %s: begin with the first page to see %s", pos.lsn, in.After)
 	}
 	return pos, nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -121,7 +120,7 @@ func (s *servedViews) noView(name string, shown func(view string) bool) *Problem
 			names = append(names, v.name())
 		}
 	}
-	return problem(http.StatusNotFound, "there is no view %q; there are %q", name, names)
+	return problem(codeViewNotFound, "there is no view %q; there are %q", name, names)
 }
 
 // following returns a view that follows the source. It refuses a view as of a moment, because that cannot be what:
@@ -172,7 +171,7 @@ func (s *servedViews) projector(name string) (Replayer, error) {
 		}
 	}
 	slices.Sort(names)
-	return nil, problem(http.StatusNotFound, "there is no projector %q; there are %q", name, slices.Compact(names))
+	return nil, problem(codeNotFound, "there is no projector %q; there are %q", name, slices.Compact(names))
 }
 
 // statuses returns the states of all projectors, ordered by name.

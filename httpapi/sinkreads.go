@@ -55,7 +55,7 @@ func (s *sinkReads) start(read sinkRead, pos position) *pendingRead {
 		defer func() {
 			if cause := recover(); cause != nil { // as in a handler, it must not end the daemon
 				s.log.Error("read of a sink panicked", "panic", cause, "stack", string(debug.Stack()))
-				p.err = problem(http.StatusInternalServerError, "the sink cannot be read; see the log")
+				p.err = problem(codeInternalError, "the sink cannot be read; see the log")
 			}
 			<-s.places
 			if !sinkFailed(p.err) {

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"log/slog"
-	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -82,12 +81,12 @@ func (s *sourceRoutes) getSources(ctx context.Context, in *sourcesInput) (*sourc
 		return nil, err
 	}
 	if v.frozen() != nil {
-		return nil, problem(http.StatusConflict, "view %s shows an earlier moment, whose rows are not kept", v.name())
+		return nil, problem(codeViewFrozen, "view %s shows an earlier moment, whose rows are not kept", v.name())
 	}
 	in.ID = v.Definition.StoredID(in.ID)
 	key, err := v.Definition.Key(in.ID)
 	if err != nil {
-		return nil, problem(http.StatusNotFound, "%v", err)
+		return nil, problem(codeDocumentNotFound, "%v", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
 	defer cancel()
@@ -161,7 +160,7 @@ func isDocumentError(err error) bool {
 func withSnapshot(ctx context.Context, m *mirror.Mirror, v *views.View, read func(*mirror.Snapshot) error) error {
 	for _, table := range v.Schemas() {
 		if !m.Loaded(table.OID) {
-			return problem(http.StatusServiceUnavailable, "%s is being loaded", table.QualifiedName()).retryAfter(time.Second)
+			return problem(codeViewBuilding, "%s is being loaded", table.QualifiedName()).retryAfter(time.Second)
 		}
 	}
 	snapshot, err := m.Snapshot(ctx)
@@ -178,12 +177,12 @@ func mirrorProblem(log *slog.Logger, err error) error {
 	}
 	switch {
 	case errors.Is(err, context.Canceled):
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(http.StatusGatewayTimeout, "the documents were not composed in time; ask for fewer, or try again")
+		return problem(codeTimeout, "the documents were not composed in time; ask for fewer, or try again")
 	case errors.Is(err, mirror.ErrNoIndex), errors.Is(err, views.ErrIncomplete):
-		return problem(http.StatusServiceUnavailable, "the view is being built").retryAfter(time.Second)
+		return problem(codeViewBuilding, "the view is being built").retryAfter(time.Second)
 	}
 	log.Error("mirror not read", "error", err)
-	return problem(http.StatusInternalServerError, "the mirror cannot be read; see the log")
+	return problem(codeInternalError, "the mirror cannot be read; see the log")
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -52,7 +51,7 @@ var notMigrated = []string{"3F000", "42P01", "42883", "42501"}
 // do runs a handler and converts its error to a problem. Unknown errors are only logged, because they may name hosts.
 func (g *sqlRoutes) do(ctx context.Context, handle func(context.Context) error) error {
 	if g.disabled != "" {
-		return problem(http.StatusNotImplemented, "%s", g.disabled)
+		return problem(codeNotConfigured, "%s", g.disabled)
 	}
 	ctx, cancel := context.WithTimeout(ctx, g.timeout)
 	defer cancel()
@@ -63,22 +62,22 @@ func (g *sqlRoutes) do(ctx context.Context, handle func(context.Context) error) 
 	pg, fromDatabase := errors.AsType[*pgconn.PgError](err)
 	switch {
 	case errors.Is(err, executor.ErrNotFound):
-		return problem(http.StatusNotFound, "%v", err)
+		return problem(codeNotFound, "%v", err)
 	case errors.Is(err, executor.ErrRefused):
-		return problem(http.StatusConflict, "%v", err)
+		return problem(codeConflict, "%v", err)
 	case errors.Is(err, inspect.ErrBuilding):
-		return problem(http.StatusServiceUnavailable, "%v", err).retryAfter(time.Second)
+		return problem(codeUnavailable, "%v", err).retryAfter(time.Second)
 	case errors.Is(err, executor.ErrInvalid), errors.Is(err, eventstore.ErrStored), errors.Is(err, eventstore.ErrInvalid):
-		return problem(http.StatusUnprocessableEntity, "%v", err)
+		return problem(codeInvalidRequest, "%v", err)
 	case fromDatabase && strings.HasPrefix(pg.Code, "22"):
-		return problem(http.StatusUnprocessableEntity, "%s", pg.Message)
+		return problem(codeInvalidRequest, "%s", pg.Message)
 	case errors.Is(err, eventstore.ErrNotInstalled), fromDatabase && slices.Contains(notMigrated, pg.Code):
-		return problem(http.StatusNotImplemented, "the source lacks a migration or a privilege for %s; run: lanternist migrations apply", g.tag)
+		return problem(codeNotConfigured, "the source lacks a migration or a privilege for %s; run: lanternist migrations apply", g.tag)
 	case errors.Is(err, context.DeadlineExceeded):
-		return problem(http.StatusGatewayTimeout, "the source did not answer in time").retryAfter(time.Second)
+		return problem(codeTimeout, "the source did not answer in time").retryAfter(time.Second)
 	case ctx.Err() != nil:
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	}
 	g.log.Error("request failed", "resource", g.tag, "error", err)
-	return problem(http.StatusServiceUnavailable, "%s cannot be used now; see the log", g.tag).retryAfter(time.Second)
+	return problem(codeUnavailable, "%s cannot be used now; see the log", g.tag).retryAfter(time.Second)
 }

@@ -115,7 +115,7 @@ func (f *statusFeed) open(context.Context, *struct{}) (*huma.StreamResponse, err
 	select {
 	case s.eventStreams <- struct{}{}:
 	default:
-		return nil, problem(http.StatusServiceUnavailable, "%d streams are open already", s.cfg.MaxStreams).retryAfter(time.Second)
+		return nil, problem(codeOverloaded, "%d streams are open already", s.cfg.MaxStreams).retryAfter(time.Second)
 	}
 	return &huma.StreamResponse{Body: func(out huma.Context) {
 		defer func() { <-s.eventStreams }()

@@ -83,7 +83,7 @@ func TestMinRowVersion(t *testing.T) {
 	if reads != 2 {
 		t.Errorf("%d reads of a document that was new enough, want 2", reads)
 	}
-	p := w.get("/v1/views/counted/1?min_row_version=4&wait=1ms").want(t, 504).problem(t)
+	p := w.get("/v1/views/counted/1?min_row_version=4&wait=1ms").want(t, 504).code(t, "token_not_reached").problem(t)
 	if !strings.Contains(p.Detail, "version 4") || !strings.Contains(p.Detail, "shows 3") {
 		t.Errorf("the problem does not name the versions: %s", p.Detail)
 	}

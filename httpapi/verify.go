@@ -55,12 +55,12 @@ func (s *viewRoutes) startVerify(_ context.Context, in *verifyInput) (*verifyOut
 		return nil, err
 	}
 	if s.verify == nil {
-		return nil, problem(http.StatusNotImplemented, "this server cannot compare documents")
+		return nil, problem(codeNotConfigured, "this server cannot compare documents")
 	}
 	o := verify.Options{Against: verify.Against(in.Against), Sample: in.Sample, Seed: in.Seed, Repair: in.Repair, Rate: in.Rate}
 	j, started := s.jobs.start(s.verifyPlan(v.name(), o))
 	if !started {
-		return nil, problem(http.StatusConflict, "view %s is being verified; see /v1/views/%s/verify", v.name(), v.name())
+		return nil, problem(codeJobRunning, "view %s is being verified; see /v1/views/%s/verify", v.name(), v.name())
 	}
 	return &verifyOutput{Location: "/v1/views/" + v.name() + "/verify", Body: verifyState(j)}, nil
 }
@@ -94,7 +94,7 @@ func (s *viewRoutes) verification(in *ViewInput) (*job, error) {
 	}
 	j := s.jobs.get(kindVerify, v.name())
 	if j == nil {
-		return nil, problem(http.StatusNotFound, "view %s was not verified since the daemon was started", v.name())
+		return nil, problem(codeJobNotFound, "view %s was not verified since the daemon was started", v.name())
 	}
 	return j, nil
 }

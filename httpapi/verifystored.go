@@ -89,10 +89,10 @@ func (s *storedRoutes) open(ctx context.Context, name string) (v *View, c verify
 		return nil, c, err
 	}
 	if s.comparison == nil {
-		return nil, c, problem(http.StatusNotImplemented, "this server cannot compare documents")
+		return nil, c, problem(codeNotConfigured, "this server cannot compare documents")
 	}
 	if c, err = s.comparison(v.name()); err != nil {
-		return nil, c, problem(http.StatusNotFound, "%v", err)
+		return nil, c, problem(codeViewNotFound, "%v", err)
 	}
 	return v, c, nil
 }
@@ -108,7 +108,7 @@ func (s *storedRoutes) openSink(ctx context.Context, name, sink string) (*View, 
 			return v, found, nil
 		}
 	}
-	return nil, verify.Sink{}, problem(http.StatusNotFound, "view %s is not in the %s sink", name, sink)
+	return nil, verify.Sink{}, problem(codeReadNotSupported, "view %s is not in the %s sink", name, sink)
 }
 
 func (s *storedRoutes) describe(ctx context.Context, in *describeInput) (*describeOutput, error) {
@@ -118,7 +118,7 @@ func (s *storedRoutes) describe(ctx context.Context, in *describeInput) (*descri
 	}
 	d, err := c.Describe()
 	if err != nil {
-		return nil, problem(http.StatusConflict, "%v", err)
+		return nil, problem(codeConflict, "%v", err)
 	}
 	wait, err := s.cfg.waitTime(in.Wait)
 	if err != nil {
@@ -128,7 +128,7 @@ func (s *storedRoutes) describe(ctx context.Context, in *describeInput) (*descri
 	for i, sink := range d.Sinks {
 		p := v.projectors()[sink.Name]
 		if p == nil {
-			return nil, problem(http.StatusServiceUnavailable, "view %s is being built", v.name()).retryAfter(time.Second)
+			return nil, problem(codeViewBuilding, "view %s is being built", v.name()).retryAfter(time.Second)
 		}
 		left := Freshness{After: in.After, Wait: max(0, time.Until(end)).String()}
 		if _, err := s.wait.reach(ctx, p, readScope{}, left, 0); err != nil {
@@ -163,7 +163,7 @@ func (s *storedRoutes) listIDs(ctx context.Context, in *storedIDsInput) (*huma.S
 		return nil, err
 	}
 	if !tryToSend(s.lists) {
-		return nil, problem(http.StatusServiceUnavailable, "%d lists of ids are being sent already", maxIDLists).retryAfter(time.Second)
+		return nil, problem(codeOverloaded, "%d lists of ids are being sent already", maxIDLists).retryAfter(time.Second)
 	}
 	return &huma.StreamResponse{Body: func(out huma.Context) {
 		defer func() { <-s.lists }()
@@ -208,7 +208,7 @@ func (s *storedRoutes) sendIDs(ctx context.Context, w *sseWriter, sink verify.Si
 	}
 	if err := <-listed; err != nil {
 		s.log.Warn("ids not listed", "sink", sink.Name, "error", err)
-		return w.sendProblem(problem(http.StatusServiceUnavailable, "the ids cannot be listed; see the daemon's log"))
+		return w.sendProblem(problem(codeUnavailable, "the ids cannot be listed; see the daemon's log"))
 	}
 	w.buf = append(w.buf, "event: end\ndata: {}\n\n"...)
 	return w.flush()

@@ -2,8 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"net/http"
-	"slices"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -36,17 +34,11 @@ const (
 
 // unavailable returns a 503 whose reason every caller may see.
 func (r *viewReader) unavailable(reason string) *Problem {
-	p := problem(http.StatusServiceUnavailable, "view %s cannot be read now: %s", r.name(), reason).retryAfter(time.Second)
+	p := problem(codeViewWithheld, "view %s cannot be read now: %s", r.name(), reason).retryAfter(time.Second)
 	if reason == reasonUnknown {
 		return p.passesWithin(reopenPatience)
 	}
 	return p
-}
-
-// isPublic reports whether a problem is one of unavailable.
-func (r *viewReader) isPublic(p *Problem) bool {
-	reasons := []string{reasonMisfit, reasonStale, reasonUnknown, reasonTenant}
-	return slices.ContainsFunc(reasons, func(reason string) bool { return p.Detail == r.unavailable(reason).Detail })
 }
 
 // readGuarded runs a read of a projector's sink. For a restricted caller it returns a Problem unless the rule can be applied

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -73,7 +72,7 @@ func TestGuardedReads(t *testing.T) {
 	}{
 		"healthy":            {healthy, healthy, ""},
 		"promoted meanwhile": {healthy, movingProjector{live: others[0]}, reasonMisfit},
-		"promoted elsewhere": {healthy, movingProjector{live: own, replaced: problem(http.StatusServiceUnavailable, "moved")}, "cannot be read"},
+		"promoted elsewhere": {healthy, movingProjector{live: own, replaced: problem(codeUnavailable, "moved")}, "cannot be read"},
 		"replaced meanwhile": {movingProjector{live: others[0], current: time.Now()}, healthy, reasonMisfit},
 		"sink not asked":     {movingProjector{current: time.Now()}, healthy, reasonUnknown},
 		"holder never heard": {movingProjector{live: own}, healthy, reasonStale},

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"net/http"
 
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/history"
@@ -16,18 +15,18 @@ import (
 func (r *viewReader) past(ctx context.Context, id string, service *history.Service) (*history.Service, error) {
 	switch f := r.view.frozen(); {
 	case r.restricted() && !r.grant.History() && !sabotage.Off(sabotage.RuleHistory):
-		return nil, problem(http.StatusForbidden, "the caller's rule for view %s lacks history: true, so it grants no earlier states", r.name())
+		return nil, problem(codeForbidden, "the caller's rule for view %s lacks history: true, so it grants no earlier states", r.name())
 	case f != nil:
 		return nil, f.refusal("read as of another moment")
 	case service == nil:
-		return nil, problem(http.StatusNotImplemented, "this server cannot read documents as of earlier moments")
+		return nil, problem(codeNotConfigured, "this server cannot read documents as of earlier moments")
 	}
 	gone, err := r.goneTenants(r.projector())
 	if err != nil {
 		return nil, err
 	}
 	if gone.has(id) {
-		return nil, problem(http.StatusNotFound, "view %s has no document %q", r.name(), id)
+		return nil, problem(codeDocumentNotFound, "view %s has no document %q", r.name(), id)
 	}
 	if err := r.checkMirror(ctx); err != nil {
 		return nil, err

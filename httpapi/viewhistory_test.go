@@ -296,9 +296,9 @@ func TestRestrictedPastHasFixedTexts(t *testing.T) {
 		page := into[DocumentHistory](t, w.as("member", "/1/history").want(t, 200))
 		wantSame(t, "the end", page.End+"; "+page.EndSummary, "older changes are not known; Older changes are not known.")
 		for path, want := range map[string]string{
-			"/1?as_of=0/101":                 `"status":410,"detail":"that moment is not available"}`,
-			"/1/diff?from=0/101":             `"status":410,"detail":"that moment is not available"}`,
-			"/1?as_of=0/401@1-1":             `"status":410,"detail":"that moment is not available"}`,
+			"/1?as_of=0/101":                 `"status":410,"detail":"that moment is not available","code":"history_unavailable"}`,
+			"/1/diff?from=0/101":             `"status":410,"detail":"that moment is not available","code":"history_unavailable"}`,
+			"/1?as_of=0/401@1-1":             `"status":410,"detail":"that moment is not available","code":"history_unavailable"}`,
 			"/1?as_of=2999-01-01T00:00:00Z":  `"message":"that moment has not been reached"`,
 			"/1/history?from=0/401&to=0/101": `"message":"the range ends before it begins"`,
 		} {

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"net/http"
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -74,7 +73,7 @@ func (r *viewReader) fillPage(read func(after string, limit int) (query.Page, er
 		for _, doc := range batch.Documents {
 			if doc.Body = r.admit(doc.Body); doc.Body == nil || gone.has(doc.ID) {
 				if skipped++; skipped > lookupSkippedMax {
-					return query.Page{}, problem(http.StatusUnprocessableEntity, "the lookup is too broad; use one with more fields")
+					return query.Page{}, problem(codeResultTooLarge, "the lookup is too broad; use one with more fields")
 				}
 				continue
 			}

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -38,7 +37,7 @@ func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error
 	case p.Restricted():
 		return s.openRestricted(p, name)
 	case !p.Has(access.Read.Of(name)):
-		return nil, problem(http.StatusForbidden, "the key lacks the scope %q", access.Read.Of(name))
+		return nil, problem(codeMissingScope, "the key lacks the scope %q", access.Read.Of(name))
 	}
 	v := s.get(name)
 	if v == nil {
@@ -53,7 +52,7 @@ func (s *servedViews) openRestricted(p *access.Principal, name string) (*viewRea
 	grant, policy := s.grant(p, v)
 	switch {
 	case grant == nil:
-		return nil, problem(http.StatusNotFound, "there is no view %q", name)
+		return nil, problem(codeViewNotFound, "there is no view %q", name)
 	case v.frozen() != nil && !sabotage.Off(sabotage.RuleWhole):
 		return nil, notForRestricted("read a view as of a moment")
 	}
@@ -109,7 +108,7 @@ func (s *servedViews) refuseRestricted(ctx context.Context, what string) error {
 }
 
 func notForRestricted(what string) *Problem {
-	return problem(http.StatusForbidden, "a caller with claims cannot %s", what)
+	return problem(codeForbidden, "a caller with claims cannot %s", what)
 }
 
 // caller returns the principal of ctx. A request without one has bypassed the gate, and gets a Problem.
@@ -121,7 +120,7 @@ func (s *servedViews) caller(ctx context.Context) (*access.Principal, error) {
 		return &access.Principal{Scopes: []access.Scope{access.Admin}}, nil
 	}
 	s.log.Error("read without a principal refused")
-	return nil, problem(http.StatusInternalServerError, "the caller is not known; see the log")
+	return nil, problem(codeInternalError, "the caller is not known; see the log")
 }
 
 // keepPrivate is the middleware of the operations that restricted callers may use. It keeps caches from giving their

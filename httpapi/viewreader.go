@@ -160,7 +160,7 @@ func (r *viewReader) etag(doc document) string {
 }
 
 // conceal gives the failures of a restricted caller fixed texts. The usual ones name projectors and nodes, and may
-// quote rows. Problems of the request itself stay as they are.
+// quote rows. Problems of the request itself stay as they are. A code is hidden with its text.
 func (r *viewReader) conceal(err error) error {
 	if err == nil || !r.restricted() || sabotage.Off(sabotage.RuleErrors) {
 		return err
@@ -168,14 +168,17 @@ func (r *viewReader) conceal(err error) error {
 	p, ok := errors.AsType[*Problem](err)
 	if !ok {
 		r.log.Error("read failed", "view", r.name(), "error", err)
-		p = problem(http.StatusInternalServerError, "")
+		p = problem(codeInternalError, "")
 	}
 	fixed := *p
+	if p.Code != codeTokenNotReached.name { // the position in such an answer shows the same
+		fixed.Code = generalCode(p.Status).name
+	}
 	switch {
-	case p.Status < http.StatusInternalServerError, r.isPublic(p):
+	case p.Status < http.StatusInternalServerError, p.Code == codeViewWithheld.name:
 		return p
 	case p.public != "":
-		fixed.Detail = p.public
+		fixed.Detail, fixed.Code = p.public, p.Code
 	case p.Status == http.StatusServiceUnavailable:
 		fixed.Detail = fmt.Sprintf("view %s cannot be read now", r.name())
 	case p.Status == http.StatusGatewayTimeout:

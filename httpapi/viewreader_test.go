@@ -239,7 +239,7 @@ func TestViewsOfACaller(t *testing.T) {
 		{"member", "orders", `there is no view "orders"`}, {"member", "absent", `there is no view "absent"`}, {"nobody", "tickets", `there is no view "tickets"`},
 		{"reader", "removed", `there is no view "removed"; there are ["tickets"]`},
 	} {
-		wantSame(t, c[0], w.as(c[0], "/v1/views/"+c[1]+"/1").want(t, 404).problem(t).Detail, c[2])
+		wantSame(t, c[0], w.as(c[0], "/v1/views/"+c[1]+"/1").want(t, 404).code(t, "view_not_found").problem(t).Detail, c[2])
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"net/http"
 	"slices"
 	"time"
 
@@ -15,7 +14,7 @@ import (
 // searchSink returns the sink that answers searches. Its error is a Problem.
 func (r *viewReader) searchSink() (*SearchSink, error) {
 	if r.view.Search == nil {
-		return nil, problem(http.StatusNotFound, "view %s has no search section", r.name())
+		return nil, problem(codeReadNotSupported, "view %s has no search section", r.name())
 	}
 	return r.view.Search, nil
 }
@@ -43,10 +42,10 @@ func (r *viewReader) search(ctx context.Context, q searchbox.Request, box search
 	switch {
 	case errors.Is(err, query.ErrNotPrepared):
 		r.log.Debug("restricted search refused until the view is rebuilt", "view", r.name(), "rule", r.grant.Rule())
-		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be read now", r.name()).retryAfter(5 * time.Second)
+		return nil, problem(codeUnavailable, "view %s cannot be read now", r.name()).retryAfter(5 * time.Second)
 	case errors.Is(err, searchbox.ErrNoVector), errors.Is(err, query.ErrOtherEmbedding):
 		r.log.Debug("search by meaning refused", "view", r.name(), "error", err)
-		return nil, problem(http.StatusServiceUnavailable, "view %s cannot be searched by meaning now, because its embedder gave no vector for the text in time; "+
+		return nil, problem(codeEmbedderUnavailable, "view %s cannot be searched by meaning now, because its embedder gave no vector for the text in time; "+
 			"a first page with meaning below 1 falls back to words", r.name()).retryAfter(time.Second)
 	case err != nil:
 		return nil, sinkProblem(ctx, r.log, r.view, sink.Projector, err)
@@ -102,7 +101,7 @@ func (r *viewReader) admitHits(hits []query.Hit) error {
 		hit := &hits[i]
 		if hit.Source = r.admit(hit.Source); hit.Source == nil {
 			r.log.Error("search refused: it found a document that the rule forbids", "view", r.name(), "rule", r.grant.Rule(), "id", hit.ID)
-			return problem(http.StatusInternalServerError, "view %s cannot be read", r.name())
+			return problem(codeInternalError, "view %s cannot be read", r.name())
 		}
 		maps.DeleteFunc(hit.Highlight, func(path string, _ []string) bool { return hidden(path) })
 		hit.Ignored = slices.DeleteFunc(hit.Ignored, hidden)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"strings"
 	"time"
 
@@ -252,16 +251,16 @@ func (w *waiter) problem(ctx context.Context, p Projector, want goal, pos positi
 	case len(status.Paused) > 0:
 		refused = pausedProblem(status.View, strings.Join(status.Paused, "; "))
 	case held.Hold != "" && !held.Early && w.source.Stats().HeldBy == "":
-		refused = problem(http.StatusGatewayTimeout, late+": %s", status.View, held.Hold)
+		refused = problem(codeTokenNotReached, late+": %s", status.View, held.Hold)
 	case tenant != "":
-		refused = problem(http.StatusGatewayTimeout, late+": the documents of tenant %s are being written", status.View, tenant)
+		refused = problem(codeTokenNotReached, late+": the documents of tenant %s are being written", status.View, tenant)
 	case want.lsn > pos.lsn || want.offset <= pos.offset:
-		refused = problem(http.StatusGatewayTimeout, late, status.View)
+		refused = problem(codeTokenNotReached, late, status.View)
 		if slots := w.source.Stats().HeldBy; slots != "" {
 			refused.Detail += ": Postgres holds changes back until the standby at slot " + slots + " has them"
 		}
 	default:
-		refused = problem(http.StatusGatewayTimeout, "view %s has not reached version %d in time", status.View, want.offset)
+		refused = problem(codeTokenNotReached, "view %s has not reached version %d in time", status.View, want.offset)
 	}
 	if want.lsn > 0 {
 		refused.Wanted = w.cfg.tokenAt(want.lsn)
@@ -274,17 +273,17 @@ func (w *waiter) problem(ctx context.Context, p Projector, want goal, pos positi
 func (w *waiter) refusal(ctx context.Context, status projectors.Status, err error) *Problem {
 	switch {
 	case errors.Is(err, errBusy):
-		return problem(http.StatusServiceUnavailable, "%d requests are waiting already", w.cfg.MaxWaiters)
+		return problem(codeOverloaded, "%d requests are waiting already", w.cfg.MaxWaiters)
 	case errors.Is(err, errReplaced):
-		changed := problem(http.StatusServiceUnavailable, "view %s has changed during the request", status.View)
+		changed := problem(codeUnavailable, "view %s has changed during the request", status.View)
 		changed.replaced = true
 		return changed
 	case errors.Is(err, errEnding):
-		return problem(http.StatusServiceUnavailable, "the daemon is stopping, or is about to open its stores again")
+		return problem(codeUnavailable, "the daemon is stopping, or is about to open its stores again")
 	case ctx.Err() != nil && !errors.Is(err, context.DeadlineExceeded):
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	case status.State == projectors.StateStopped:
-		return problem(http.StatusServiceUnavailable, "projector %s has stopped", status.Projector)
+		return problem(codeViewFailed, "projector %s has stopped", status.Projector)
 	}
 	return nil
 }
@@ -305,11 +304,11 @@ func (w *waiter) resolve(ctx context.Context, p Projector, token Token) (pglogre
 			return 0, badQuery("after", token.String(), "transaction %d is not known here; use a position", token.XID)
 		case err != nil:
 			w.log.Debug("transaction not resolved", "xid", token.XID, "error", err)
-			return 0, problem(http.StatusServiceUnavailable, "the source cannot be asked about transaction %d now", token.XID).retryAfter(time.Second)
+			return 0, problem(codeUnavailable, "the source cannot be asked about transaction %d now", token.XID).retryAfter(time.Second)
 		case outcome == Committed:
 			return lsn, nil
 		case outcome == Aborted:
-			gone := problem(http.StatusConflict, "transaction %d was rolled back: there is nothing to wait for", token.XID)
+			gone := problem(codeTransactionRolledBack, "transaction %d was rolled back: there is nothing to wait for", token.XID)
 			gone.Wanted = token.String()
 			return 0, gone
 		case outcome == Unborn:
@@ -324,11 +323,11 @@ func (w *waiter) resolve(ctx context.Context, p Projector, token Token) (pglogre
 // unfinished returns the problem of a transaction that did not end in time.
 func (w *waiter) unfinished(ctx context.Context, p Projector, token Token) error {
 	if !errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
-		return problem(statusClientGone, "the client has gone")
+		return problem(codeClientGone, "the client has gone")
 	}
 	progress, _ := p.Watermark()
 	pos := w.position(p, readScope{}, progress)
-	late := problem(http.StatusGatewayTimeout, "transaction %d has not ended in time", token.XID)
+	late := problem(codeTokenNotReached, "transaction %d has not ended in time", token.XID)
 	late.Wanted, late.Reached = token.String(), pos.token()
 	return late.at(pos).retryAfter(time.Second)
 }

@@ -89,7 +89,7 @@ func TestTokenOfAnotherEpoch(t *testing.T) {
 	w.cache.advance(0x20, 9)
 	for _, after := range []string{"0/1@7301234567890123456-2", "0/1@1-1", "xid:1@1-1"} {
 		for _, path := range []string{"/v1/views/orders/1?after=", "/v1/views/orders?customer_id=1&after=", "/v1/views/orders/search?after="} {
-			p := w.get(path+after).want(t, 410).problem(t)
+			p := w.get(path+after).want(t, 410).code(t, "token_obsolete").problem(t)
 			if !strings.Contains(p.Detail, epoch) {
 				t.Errorf("the problem does not name the source's epoch: %s", p.Detail)
 			}
@@ -223,7 +223,7 @@ func TestTransactionTokens(t *testing.T) {
 	}
 	get(1, 200).header(t, "Lanternist-Position", "0/20@"+epoch)
 	get(2, 504)
-	if p := get(3, 409).problem(t); !strings.Contains(p.Detail, "rolled back") {
+	if p := get(3, 409).code(t, "transaction_rolled_back").problem(t); !strings.Contains(p.Detail, "rolled back") {
 		t.Errorf("got %+v", p)
 	}
 	get(4, 200)

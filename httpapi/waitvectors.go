@@ -24,7 +24,7 @@ func (p byVectors) Watermark() (mirror.Progress, <-chan struct{}) { return p.Vec
 func (w *waiter) reachVectors(ctx context.Context, p Projector, scope readScope, f Freshness) error {
 	keeper, ok := p.(vectorProjector)
 	if !ok {
-		return problem(http.StatusUnprocessableEntity, "vectors=wait: the vectors of this view do not follow the source; leave it out")
+		return problem(codeInvalidRequest, "vectors=wait: the vectors of this view do not follow the source; leave it out")
 	}
 	_, err := w.reach(ctx, byVectors{keeper}, scope, f, 0)
 	if late, ok := errors.AsType[*Problem](err); ok && late.Status == http.StatusGatewayTimeout {

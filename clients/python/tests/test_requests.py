@@ -101,6 +101,13 @@ class AnswerTest(Scripted):
                 self.client(answer(b"<p>" * 999, status=status, Location="/elsewhere")).view("orders").search()
             self.assertLess(len(str(caught.exception)), 300)
 
+    def test_an_error_has_the_code_of_its_problem(self) -> None:
+        self.script += [problem(404, code="view_not_found"), problem(404), problem(404, code=7)]
+        for code in ("view_not_found", None, None):
+            with self.assertRaises(lanternist.NotFoundError) as caught:
+                self.client().view("orders").get(1)
+            self.assertEqual(caught.exception.code, code)
+
     def test_errors_can_be_pickled(self) -> None:
         error = pickle.loads(pickle.dumps(lanternist.StaleError(504, "late", reached="0/1")))
         self.assertEqual((type(error), str(error), error.reached), (lanternist.StaleError, "late (504)", "0/1"))

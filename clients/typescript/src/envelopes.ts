@@ -138,6 +138,8 @@ export interface Problem {
   status?: number;
   detail?: string;
   instance?: string;
+  /** The kind of the error, such as "view_paused". */
+  code?: string;
   errors?: ProblemDetail[];
   /** The token that the answer had to reflect. */
   wanted?: string;

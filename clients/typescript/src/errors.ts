@@ -16,6 +16,8 @@ export class ProblemError extends LanternistError {
   override name = "ProblemError";
   /** The HTTP status. */
   readonly status: number;
+  /** The kind of the error, such as "view_paused". An answer of a proxy may have none. */
+  readonly code: string | undefined;
   readonly detail: string;
   /** The wrong parameters of a 422. */
   readonly errors: ProblemDetail[];
@@ -33,6 +35,7 @@ export class ProblemError extends LanternistError {
     const errors: ProblemDetail[] = Array.isArray(problem.errors) ? problem.errors.filter((e) => isObject(e)) : [];
     super(`${[detail, ...errors.map((e) => `${e.location ?? "request"}: ${e.message ?? "is wrong"}`)].join("; ")} (${status})`);
     this.status = status;
+    this.code = typeof problem.code === "string" ? problem.code : undefined;
     this.detail = detail;
     this.errors = errors;
     this.wanted = problem.wanted;

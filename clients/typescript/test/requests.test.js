@@ -139,3 +139,9 @@ test("answers that are not from the daemon", async () => {
     await assert.rejects(scripted([new Response(body, { status: 502 })]).orders.get(1), (e) => e instanceof ProblemError && e.status === 502);
   }
 });
+
+test("an error has the code of its problem", async () => {
+  for (const [sent, code] of [["view_not_found", "view_not_found"], [undefined, undefined], [7, undefined]]) {
+    await assert.rejects(scripted([problem(404, { code: sent })]).orders.get(1), { status: 404, code });
+  }
+});

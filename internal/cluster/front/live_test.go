@@ -111,7 +111,7 @@ func TestLiveQueryIsServedByTheHolder(t *testing.T) {
 		}
 		return nil
 	})
-	wantBatch(t, streams[1], `"status":401`)
+	wantBatch(t, streams[1], `"code":"unauthenticated"`)
 	leader.send("GET "+strings.TrimPrefix(target, "/outer"), sentBy(accesstest.None)...).want(t, 401, "removed")
 	w.give("leader", orders)
 	wantBatch(t, streams[0], "end")

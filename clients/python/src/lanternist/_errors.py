@@ -29,6 +29,7 @@ class ProblemError(LanternistError):
 
     Attributes:
         status: The HTTP status.
+        code: The kind of the error, such as "view_paused". An answer of a proxy may have none.
         detail: What is wrong.
         errors: Each wrong parameter.
         retry_after: The seconds after which the request may be repeated, if the answer names them.
@@ -41,6 +42,7 @@ class ProblemError(LanternistError):
         status: int,
         detail: str,
         *,
+        code: str | None = None,
         errors: Sequence[ErrorDetail] = (),
         retry_after: float | None = None,
         wanted: str | None = None,
@@ -48,6 +50,7 @@ class ProblemError(LanternistError):
     ) -> None:
         super().__init__(status, detail)  # pickle passes these to __init__ again
         self.status = status
+        self.code = code
         self.detail = detail
         self.errors = errors
         self.retry_after = retry_after
@@ -110,10 +113,11 @@ _CLASSES: Mapping[int, type[ProblemError]] = {
 
 def problem_error(status: int, problem: Mapping[str, Any], retry_after: float | None = None) -> ProblemError:
     """Return the exception of a problem document."""
-    errors = problem.get("errors")
+    code, errors = problem.get("code"), problem.get("errors")
     return _CLASSES.get(status, ProblemError)(
         status,
         str(problem.get("detail") or problem.get("title") or "the request has failed"),
+        code=code if isinstance(code, str) else None,
         errors=[e for e in errors if isinstance(e, dict)] if isinstance(errors, list) else [],  # type: ignore[misc]
         retry_after=retry_after,
         wanted=problem.get("wanted"),
