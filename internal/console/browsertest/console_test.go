@@ -14,18 +14,19 @@ func TestConsole(t *testing.T) {
 		t.Skip("needs real services; run without -short")
 	}
 	program := findChromium(t)
-	d := deployWith(t, shop.Size{Customers: 80, Products: 60, Orders: 200}, furnitureTable, map[string]string{"showroom": showroomView})
+	d := deployWith(t, shop.Size{Customers: 80, Products: 60, Orders: 200}, furnitureTable+";"+articlesTable,
+		map[string]string{"showroom": showroomView, "articles": articlesView, "labels": labelsView})
 	browser := startChromium(t, program)
 	for _, screen := range []struct {
 		name string
 		task func(*user)
 	}{
 		{"checks", findDefects}, {"token", requireToken}, {"scopes", hideScreens}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
-		{"search", searchOrders}, {"search by text", searchShowroom},
+		{"search", searchOrders}, {"search by text", searchShowroom}, {"search in long texts", searchArticles},
 		{"events", followEvents}, {"schemas", compareSchemas}, {"relays", sendAgain},
 		{"processes", resumeInstance}, {"designer", designView}, {"designer API", refuseDefinitions},
 		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups},
-		{"pipeline", findOutage}, {"paused view", resumeView},
+		{"pipeline", findOutage}, {"paused view", resumeView}, {"dropped column", dropColumn},
 	} {
 		t.Run(screen.name, func(t *testing.T) {
 			u := &user{t, d, browser}

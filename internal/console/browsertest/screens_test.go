@@ -31,13 +31,13 @@ func findOutage(u *user) {
 	u.cancel(100, 100)
 	u.see(".problem", "relay.warehouse is retrying since", "503")
 	u.await(`/peak [1-9]/.test(document.querySelector(".chart.events").ariaLabel)`)
-	u.activate("Pause")
-	u.see("header", "paused")
+	u.activate("Freeze page")
+	u.see("header", "frozen")
 	u.answer.Store(http.StatusOK)
 	u.inspect("pipeline")
 	u.see(".problem", "relay.warehouse")
 	before := u.requests.Load()
-	u.activate("Resume")
+	u.activate("Unfreeze page")
 	u.await(`!document.querySelector(".problem.bad")`)
 	if n := u.requests.Load() - before; n != 1 {
 		u.Errorf("the screen has made %d requests; TestCostOfPipelineScreen assumes one stream", n)
@@ -85,6 +85,17 @@ func verifyView(u *user) {
 	if got := u.read(`import("./format.js").then((f) => [f.measure(1, "steps"), f.measure(1, "batches"), f.measure(2, "rows")].join())`); got != "1 step,1 batch,2 rows" {
 		u.Errorf("the units of jobs read %q", got)
 	}
+	u.resize(360, 740)
+	u.await(`(() => { // lines are wrapped, and each continues to the right of its first word
+		const wrapped = [...document.querySelectorAll(".listing span")].flatMap(({ firstChild: text }) => {
+			const range = new Range();
+			range.setStart(text, text.data.search(/[^ ]/));
+			range.setEnd(text, text.length);
+			const [first, ...rest] = range.getClientRects();
+			return rest.filter((part) => part.top > first.top).map((part) => part.left - first.left);
+		});
+		return wrapped.length > 0 && wrapped.every((indent) => indent > 0);
+	})()`)
 	u.inspect("views")
 }
 
@@ -129,7 +140,7 @@ func searchOrders(u *user) {
 	u.fill("Words", "fragile")
 	u.fill("Sort", "-total")
 	u.press("Enter")
-	u.await(`document.querySelectorAll("tbody tr").length === 8`)
+	u.await(`document.querySelectorAll("tbody tr:not(.below)").length === 8`)
 	u.see("td", markup)
 	u.see("mark", "fragile")
 	u.activate("Columns")
@@ -197,10 +208,30 @@ func resumeView(u *user) {
 	u.activate("Review the table")
 	u.see("h2", "public.shipments")
 	u.see("pre", "shipped_at")
+	u.see(".problem code", "lanternist schemas ack public.shipments")
+	u.miss("`")
+	u.see("button.primary", "Resume the paused views")
 	u.activate("Resume the paused views")
 	u.confirm("Resume the paused views?", "Resume")
 	u.see(".outcome", "shipment_tracking.postgres")
 	u.await(`!document.querySelector(".problem")`)
+}
+
+// dropColumn pauses a view in a way that only an edit of its file ends.
+func dropColumn(u *user) {
+	u.commit(`ALTER TABLE articles DROP COLUMN slug`)
+	u.commit(`UPDATE articles SET title = 'New' WHERE id = 1`)
+	u.open("views/articles/1", "articles / 1")
+	u.see(".badge", "postgres: paused")
+	u.see(".empty", "while the view is paused")
+	u.miss("--as-of")
+	u.screenshot("document-paused", 1280)
+	u.activate("Review the table")
+	u.see("td", "articles.postgres")
+	u.see(".problem code", "lanternist apply")
+	u.await(`!document.querySelector("main button.primary")`)
+	u.screenshot("schemas-paused", 1280)
+	u.expectRefusal(http.StatusGone)
 }
 
 func sendAgain(u *user) {

@@ -1,6 +1,9 @@
 package browsertest
 
-import "fmt"
+import (
+	"fmt"
+	"net/http"
+)
 
 const furnitureTable = `CREATE TABLE showroom (id int PRIMARY KEY, name text, description text, maker text, colour text, price numeric(8, 2));
 	INSERT INTO showroom VALUES
@@ -55,4 +58,37 @@ func searchShowroom(u *user) {
 	u.see(`.list [aria-current="true"]`, "Nordic", "brown")
 	u.activate("Clear the chosen values")
 	shows("5")
+}
+
+const articlesTable = `CREATE TABLE articles (id int PRIMARY KEY, title text, slug text, url text, body text, live boolean, tags text[]);
+	INSERT INTO articles SELECT n, 'Notes from the bakery, part ' || n, 'notes-from-the-bakery-part-' || n, '/home/blog/notes-from-the-bakery-part-' || n,
+		repeat('The dough rests overnight, and the bread is baked early in the morning. ', 20), true, ARRAY['baking', 'week ' || n % 3]
+	FROM generate_series(1, 12) n`
+
+const articlesView = `view: articles
+from: public.articles
+fields: {title: , slug: , url: , body: , live: , tags: }
+search: {}
+`
+
+// labelsView has a list that cannot be counted.
+const labelsView = `view: labels
+from: public.articles
+fields: {tags: {as: none}}
+search: {}
+`
+
+// searchArticles searches documents that have a long text beside long words, and tags beside a constant.
+func searchArticles(u *user) {
+	u.resize(1360, 850)
+	u.open("search/articles?q=bread", "Search")
+	u.see(".below mark", "bread")
+	u.await(`[...document.querySelectorAll(".with-aside .stack h2")].map((h) => h.textContent).join() === "tags"`)
+	u.screenshot("search-long", 1360)
+	u.await(`document.querySelectorAll(".below")[3].getBoundingClientRect().bottom < innerHeight`)
+	u.activate("week 1")
+	u.see("h2", "4 documents")
+	u.open("search/labels", "Search")
+	u.see("h2", "12 documents")
+	u.expectRefusal(http.StatusUnprocessableEntity)
 }

@@ -35,7 +35,7 @@ function parse(text) {
 
 function errorOf(problem) {
   const lines = [problem.detail, ...(problem.errors ?? []).map((one) => one.message)];
-  return Object.assign(new Error(lines.join("\n")), { status: problem.status });
+  return Object.assign(new Error(lines.join("\n")), { status: problem.status, code: problem.code });
 }
 
 async function send(method, path, { body, signal, secret = token.get() }) {
@@ -57,7 +57,7 @@ async function send(method, path, { body, signal, secret = token.get() }) {
 }
 
 /**
- * Returns the body of an answer. An error has the problem's text and its status.
+ * Returns the body of an answer. An error has the problem's text, status and code.
  * @param {{body?: object, signal?: AbortSignal, secret?: string}} options
  */
 export async function request(method, path, options = {}) {

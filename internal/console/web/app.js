@@ -42,10 +42,10 @@ const ratesKept = 600;
 function App({ needsToken }) {
   const secret = useWindow("token", token.get);
   const hidden = useWindow("visibilitychange", () => document.hidden);
-  const [paused, setPaused] = useState(false);
+  const [frozen, setFrozen] = useState(false);
   if (needsToken && !secret) return html`<${SignIn} />`;
-  const live = !paused && !hidden;
-  return html`<${Live.Provider} value=${live}><${Frame} ...${{ live, paused, setPaused }} /><//>`;
+  const live = !frozen && !hidden;
+  return html`<${Live.Provider} value=${live}><${Frame} ...${{ live, frozen, setFrozen }} /><//>`;
 }
 
 function useStatus(live) {
@@ -58,7 +58,7 @@ function useStatus(live) {
   return { ...state, error: useStream(live, () => "/v1/status/stream", receive) };
 }
 
-function Frame({ live, paused, setPaused }) {
+function Frame({ live, frozen, setFrozen }) {
   const { segments, params } = useWindow("hashchange", currentRoute);
   const caller = useResource("/v1/whoami", { version: 0 });
   const has = scopesOf(caller.data);
@@ -79,8 +79,8 @@ function Frame({ live, paused, setPaused }) {
   }, [address]);
   const [tone, word] = error
     ? ["bad", "offline"]
-    : paused
-      ? ["warn", "paused"]
+    : frozen
+      ? ["warn", "frozen"]
       : connected
         ? ["good", "live"]
         : ["plain", "connecting"];
@@ -90,7 +90,7 @@ function Frame({ live, paused, setPaused }) {
       <header class="top">
         <${Finder} menu=${entries} views=${views ?? []} />
         <${Badge} tone=${tone}>${word}<//>
-        <button onClick=${() => setPaused(!paused)}>${paused ? "Resume" : "Pause"}</button>
+        <button onClick=${() => setFrozen(!frozen)}>${frozen ? "Unfreeze page" : "Freeze page"}</button>
       </header>
       <main tabindex="-1" ref=${main}>
         <${Failure} error=${error ?? listing.error}>${received && `This page shows the state of ${clock(received)}.`}<//>

@@ -29,10 +29,21 @@ export const Name = ({ of }) => of.split(/(?<=[._])/).map((part, i) => (i ? [htm
 
 export const Empty = ({ children }) => html`<p class="empty">${children}</p>`;
 
-export const Notes = ({ notes = [] }) => notes.map((note) => html`<p class="notice warn">${note}</p>`);
+/** A message of the daemon. What it has between backticks is shown as code. */
+export const Message = ({ text }) =>
+  text.split(/`([^`\n]+)`/).map((part, i) => (i % 2 ? html`<code>${part}</code>` : part));
+
+/** Indented text, such as YAML. The rest of a line that is too long is indented further than its beginning. */
+export function Listing({ text = "" }) {
+  const line = (one) => html`<span style=${{ "--indent": `${one.search(/[^ ]|$/) + 4}ch` }}>${one}</span>`;
+  return html`<pre class="listing">${text.split(/(?<=\n)/).map(line)}</pre>`;
+}
+
+export const Notes = ({ notes = [] }) =>
+  notes.map((note) => html`<p class="notice warn"><${Message} text=${note} /></p>`);
 
 export function Failure({ error, children }) {
-  return error && html`<p class="notice bad" role="alert">${error.message} ${children}</p>`;
+  return error && html`<p class="notice bad" role="alert"><${Message} text=${error.message} /> ${children}</p>`;
 }
 
 /** Shows a result of useResource. Its child is a function of the data. */
@@ -51,24 +62,25 @@ export function Outcome({ of: { busy, message, error } }) {
 }
 
 /**
- * A table, which becomes a list of labelled values on a phone.
+ * A table, which becomes a list of labelled values on a phone. What `below` returns for a row gets the whole width.
  * @param {{columns: {title: string, cell: Function, numeric?: boolean}[], rows: any[], keyOf?: Function,
- *   empty?: string}} props
+ *   below?: Function, empty?: string}} props
  */
-export function Table({ columns, rows, keyOf, empty }) {
+export function Table({ columns, rows, keyOf, below, empty }) {
   if (!rows.length) return html`<${Empty}>${empty}<//>`;
   const align = (column) => (column.numeric ? "numeric" : "");
+  const linesOf = (row) => {
+    const [key, more] = [keyOf?.(row), below?.(row)];
+    const cells = columns.map((c) => html`<td data-title=${c.title} class=${align(c)}>${c.cell(row)}</td>`);
+    return [
+      html`<tr key=${key}>${cells}</tr>`,
+      more && html`<tr key=${key && `${key}\0`} class="below"><td colspan=${columns.length}>${more}</td></tr>`,
+    ].filter(Boolean);
+  };
   return html`
     <div class="table"><table>
       <thead><tr>${columns.map((c) => html`<th scope="col" class=${align(c)}>${c.title}</th>`)}</tr></thead>
-      <tbody>
-        ${rows.map(
-          (row) => html`
-          <tr key=${keyOf?.(row)}>
-            ${columns.map((c) => html`<td data-title=${c.title} class=${align(c)}>${c.cell(row)}</td>`)}
-          </tr>`,
-        )}
-      </tbody>
+      <tbody>${rows.flatMap(linesOf)}</tbody>
     </table></div>`;
 }
 

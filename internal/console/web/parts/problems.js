@@ -3,6 +3,7 @@ import { html } from "../lib/preact-htm.min.js";
 import { ago, clock, count } from "../format.js";
 import { link } from "../route.js";
 import { cli, Command } from "./commands.js";
+import { Message } from "./layout.js";
 
 /**
  * @typedef {{what: string, since?: string, why?: string, hint?: string, command?: string, open?: string[],
@@ -84,8 +85,8 @@ export function Problems({ of }) {
         <p><strong>${what}</strong>${since && ` since ${clock(since)} (${ago(since)})`}</p>
         ${open && html`<a class="button small" href=${open[1]}>${open[0]}</a>`}
       </div>
-      ${why && html`<code>${why}</code>`}
-      ${hint && html`<p>${hint}</p>`}
+      ${why && html`<p><${Message} text=${why} /></p>`}
+      ${hint && html`<p><${Message} text=${hint} /></p>`}
       ${command && html`<${Command} text=${command} />`}
     </div>`,
   );

@@ -6,7 +6,7 @@ import { link } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
 import { draftOf, mostJoined, nameOf, shapeOf, suggestedName, tableOf, withName, yamlOf } from "../parts/draft.js";
-import { Card, Field, Loaded, Notes, Outcome, Page, Select } from "../parts/layout.js";
+import { Card, Field, Listing, Loaded, Message, Notes, Outcome, Page, Select } from "../parts/layout.js";
 import { Picker } from "../parts/picker.js";
 import { Jobs } from "../parts/progress.js";
 import { Tree } from "../parts/values.js";
@@ -85,7 +85,7 @@ function Editor({ tables, sections, editable, notes, views, initial }) {
           </fieldset>
         <//>
         <${Card} title="YAML" aside=${download}>
-          <textarea aria-label="YAML" rows="20" spellcheck=${false} value=${yaml}
+          <textarea aria-label="YAML" rows="20" wrap="off" spellcheck=${false} value=${yaml}
             onInput=${(event) => setState({ draft, yaml: event.target.value, typed: true })} />
         <//>
       </div>
@@ -130,7 +130,8 @@ function Preview({ result, shape, choose }) {
   const [turn, setTurn] = useState(0);
   const shown = result.data?.documents[turn % result.data.documents.length];
   const content = ({ problems, notes, personal, check }) => {
-    if (problems.length) return problems.map((problem) => html`<p class="notice bad">${problemText(problem)}</p>`);
+    if (problems.length)
+      return problems.map((problem) => html`<p class="notice bad"><${Message} text=${problemText(problem)} /></p>`);
     return html`
       <${Checked} ...${check} />
       <${Notes} notes=${notes} />
@@ -155,7 +156,7 @@ async function save(yaml, views) {
   const body = { yaml, limit: 1, check: true, plan: true };
   const { view, problems, documents, check, plan } = await request("POST", "/v1/preview", { body });
   if (problems.length) throw new Error(problems.map(problemText).join("\n"));
-  const effects = html`<pre>${plan}</pre><${Checked} ...${check} />`;
+  const effects = html`<${Listing} text=${plan} /><${Checked} ...${check} />`;
   const deployed = views.some((other) => other.name === view);
   const file = await write(view, yaml, effects, deployed);
   if (!file) return;

@@ -5,23 +5,25 @@ import { useResource, useScopes } from "../hooks.js";
 import { link } from "../route.js";
 import { cli, Commands, curl } from "../parts/commands.js";
 import { Badge, Card, Empty, Loaded, Notes, Page } from "../parts/layout.js";
+import { Problems, projectorProblems } from "../parts/problems.js";
 import { Timeline } from "../parts/timeline.js";
 import { isPersonal, Tree, Value } from "../parts/values.js";
 
 const panes = ["Document", "Source rows", "History"];
-const tones = { same: "good", behind: "busy", newer: "busy" };
+const tones = { same: "good", behind: "busy", newer: "busy", paused: "warn" };
 const fieldsShown = 8; // of one change
 
 const rowID = (row) => JSON.stringify([row.table, row.key]);
 
 /** A document beside the rows that it is composed from, and the changes that led to it. */
-export function Document({ args: [name, id], params, views }) {
+export function Document({ args: [name, id], params, views, status }) {
+  const paused = status?.projectors.filter((p) => p.view === name && p.paused) ?? [];
   const view = views.find((v) => v.name === name);
   const at = path`/v1/views/${name}/${id}`;
   const inspects = useScopes()("inspect");
   const lead = view?.as_of ? "This view shows an earlier moment, whose rows are not kept." : "Its rows need the scope inspect.";
   return html`
-    <${view?.as_of || !inspects ? Alone : Current} ...${{ name, id, at, lead }} moment=${params.get("at")} personal=${view?.personal} />
+    <${view?.as_of || !inspects ? Alone : Current} ...${{ name, id, at, lead, paused }} moment=${params.get("at")} personal=${view?.personal} />
     <${Commands} of=${[cli("history", name, id), curl(at + query({ as_of: params.get("at") })), curl(`${at}/sources`)]} />`;
 }
 
@@ -37,7 +39,7 @@ function Stored({ at, personal }) {
   return html`<${Loaded} from=${stored}>${(value) => html`<${Tree} value=${value} personal=${personal} />`}<//>`;
 }
 
-function Current({ name, id, at, moment, personal }) {
+function Current({ name, id, at, moment, personal, paused }) {
   const sources = useResource(`${at}/sources`, { every: 1000 });
   const [pane, setPane] = useState(0);
   const [selected, select] = useState({});
@@ -46,10 +48,10 @@ function Current({ name, id, at, moment, personal }) {
     document.querySelector(selected.row ? ".tree .marked" : ".source.marked")?.scrollIntoView({ block: "nearest" });
   }, [selected]);
   const href = (position) => link(["views", name, id], { at: position });
-  const badges = sources.data?.sinks.map(
-    (s) =>
-      html`<${Badge} tone=${tones[s.state] ?? "bad"}>${s.sink}: ${s.state === "parked" ? "dead letter" : s.state}<//>`,
-  );
+  const badges = sources.data?.sinks.map(({ sink, state }) => {
+    const word = state === "parked" ? "dead letter" : paused.some((p) => p.sink === sink) ? "paused" : state;
+    return html`<${Badge} tone=${tones[word] ?? "bad"}>${sink}: ${word}<//>`;
+  });
   const parked = ({ sink, document }) => html`
     <p class="notice bad">
       The newest version is a dead letter. Readers of ${sink} get ${document ? "an older one" : "no document"}.${" "}
@@ -73,10 +75,13 @@ function Current({ name, id, at, moment, personal }) {
       <${Card} title="Source rows" aside="${data.more ? "first " : ""}${count(data.rows.length, "row")}, as of now">
         <div class="scroll">${data.rows.map((row) => html`<${Source} ...${{ row, selected, select }} />`)}</div>
       <//>
-      <${Card} title="History"><${History} ...${{ at, href, personal }} version=${JSON.stringify(data.document ?? null)} /><//>
+      <${Card} title="History">
+        <${History} ...${{ at, href, personal }} paused=${paused.length > 0} version=${JSON.stringify([data.document, paused.length])} />
+      <//>
     </div>`;
   return html`
     <${Page} title="${name} / ${id}" lead="Select a field to see its row, or a row to see its fields." actions=${badges}>
+      <${Problems} of=${paused.flatMap(projectorProblems)} />
       <${Loaded} from=${sources}>${content}<//>
     <//>`;
 }
@@ -118,9 +123,11 @@ function Source({ row, selected: { field, row: chosen }, select }) {
     </div>`;
 }
 
-function History({ at, href, personal, version }) {
+function History({ at, href, personal, paused, version }) {
   const [cursor, setCursor] = useState();
   const history = useResource(`${at}/history${query({ limit: 20, cursor })}`, { version, every: 1000 });
+  if (paused && history.error?.code === "history_unavailable")
+    return html`<${Empty}>The history cannot be read while the view is paused.<//>`;
   const difference = ({ path, was, is }) => html`
     <li>
       <span class="name">${path}</span>

@@ -85,12 +85,20 @@ function TableSchema({ table, params, status }) {
       .filter((p) => p.paused)
       .flatMap(projectorProblems)
       .map((p) => ({ ...p, open: null }))} />
-    ${table.paused && html`<div><button class="primary" onClick=${() => action.run(resume)}>Resume the paused views</button></div>`}
+    ${table.paused && html`<${Resume} paused=${projectors.filter((p) => p.paused)} run=${() => action.run(resume)} />`}
     <${Outcome} of=${action} />
     <${Versions} name=${table.table} versions=${versions} params=${params} />
     <${Card} title="Views">
       <${Loaded} from=${deployment}>${() => html`<${Table} columns=${columns} rows=${projectors} empty="No view uses this table." />`}<//>
     <//>`;
+}
+
+/** Offers `schemas ack` only if the daemon advises it. It is the main button if it ends every reason of the pauses. */
+function Resume({ paused, run }) {
+  const advises = (text) => text?.includes("lanternist schemas ack");
+  if (!paused.some((p) => [...p.paused, p.hint].some(advises))) return null;
+  const suffices = paused.every((p) => p.paused.every(advises));
+  return html`<div><button class=${suffices ? "primary" : ""} onClick=${run}>Resume the paused views</button></div>`;
 }
 
 /** Yields the path and a description of each field of a JSON Schema. */

@@ -1,4 +1,4 @@
-import { html } from "../lib/preact-htm.min.js";
+import { html, useEffect, useState } from "../lib/preact-htm.min.js";
 import { path, query } from "../api.js";
 import { clip, clock, count, number, plain, within } from "../format.js";
 import { useResource, useScopes } from "../hooks.js";
@@ -9,6 +9,9 @@ import { Highlight, isPersonal, Masked, Value } from "../parts/values.js";
 
 const pageSize = 20;
 const largestPage = 1000;
+const cellLength = 48; // characters
+const shortLength = 20; // of a value that is never cut
+const facetsTried = 5;
 const noField = "."; // stands for an empty choice in the address; no field has this path
 
 /** Searches the documents of one view. */
@@ -38,31 +41,53 @@ function valueAt(value, [name, ...rest]) {
     : valueAt(value?.[name], rest);
 }
 
-function columnsOf(view, fields, hits) {
-  const marked = (hit, path) =>
-    html`<${Masked} when=${isPersonal(path, view.personal)}><${Highlight} fragments=${hit.highlight[path]} /><//>`;
+/** Returns the fields that are likely to make good facets: keywords and lists of texts. Booleans come last. */
+function likelyFacets(fields) {
+  const listsTexts = ({ type, many }) => /^(text|citext|character)/.test(type) && (many || type.endsWith("[]"));
+  const rank = (f) => (f.type === "boolean" ? fields.length : 0) + f.path.split(".").length;
+  return fields.filter((f) => f.keyword || listsTexts(f)).sort((a, b) => rank(a) - rank(b));
+}
+
+const marked = (view, hit, path) =>
+  html`<${Masked} when=${isPersonal(path, view.personal)}><${Highlight} fragments=${hit.highlight[path]} /><//>`;
+
+const fitsCell = (fragments) => fragments?.join("").replace(/<\/?em>/g, "").length <= cellLength;
+
+/** Returns the matches of a hit that its cells do not show. */
+function excerptsOf(view, fields, hit) {
+  const shown = (path) => fields.some((f) => f.path === path) && fitsCell(hit.highlight[path]);
+  const paths = Object.keys(hit.highlight ?? {}).filter((path) => !shown(path));
+  const excerpt = (path) => html`<p><span class="name">${path}</span>${marked(view, hit, path)}</p>`;
+  return paths.length > 0 && paths.map(excerpt);
+}
+
+/** Returns the class of a cell's value. Long values share the width that short ones leave. */
+function widthOf(text, numeric) {
+  if (!numeric && text.length > shortLength) return "long";
+  return /\s/.test(text) ? "" : "word";
+}
+
+const isNumeric = (type) => /int$|^(integer|numeric|double|real)/.test(type);
+
+function columnsOf(view, fields) {
   const column = ({ path, type }) => ({
     title: clip(path, 20),
-    numeric: /int$|^(integer|numeric|double|real)/.test(type),
+    numeric: isNumeric(type),
     cell: (hit) => {
-      if (hit.highlight?.[path]) return marked(hit, path);
       const found = valueAt(hit.document, path.split("."));
       const value = Array.isArray(found) ? found.map(plain).join(", ") : found;
       const masked = isPersonal(path, view.personal);
       if (type === "timestamp with time zone" && Date.parse(value) && !masked)
         return html`<time>${clock(value)}</time>`;
-      return html`<span class=${/\s/.test(plain(value)) ? "" : "word"}><${Value} bare value=${value} limit=${48} masked=${masked} /></span>`;
+      const content = fitsCell(hit.highlight?.[path])
+        ? marked(view, hit, path)
+        : html`<${Value} bare value=${value} limit=${cellLength} masked=${masked} />`;
+      return html`<span class=${widthOf(plain(value ?? null), isNumeric(type))}>${content}</span>`;
     },
   });
-  const elsewhere = (hit) => Object.keys(hit.highlight ?? {}).filter((path) => !fields.some((f) => f.path === path));
-  const matches = {
-    title: "Also found in",
-    cell: (hit) => elsewhere(hit).map((path) => html`<p><span class="name">${path}</span>${marked(hit, path)}</p>`),
-  };
   return [
     { title: "Document", cell: (hit) => html`<a href=${link(["views", view.name, hit.id])}>${hit.id || '""'}</a>` },
     ...fields.map(column),
-    ...(hits.some((hit) => elsewhere(hit).length) ? [matches] : []),
   ];
 }
 
@@ -91,7 +116,9 @@ function Results({ view, params }) {
   const chosen = (paths, offered, usual) => (paths.length ? offered.filter((f) => paths.includes(f.path)) : usual);
   const scalars = scalarsOf(view);
   const columns = chosen(kept.columns, plainFields, scalars.filter((f) => !/(^|\.)id$/.test(f.path)).slice(0, 5));
-  const facets = chosen(kept.facets, countable, scalars.filter((f) => f.keyword && countable.includes(f)).slice(0, 3));
+  const [listsRefused, setListsRefused] = useState(false); // a list may be indexed for full text only
+  const likely = likelyFacets(countable).filter((f) => !listsRefused || (f.keyword && scalars.includes(f)));
+  const facets = chosen(kept.facets, countable, likely.slice(0, facetsTried));
   const picks = picksOf(kept.pick, countable);
   const picked = [...picks.keys()];
   const search = {
@@ -104,6 +131,9 @@ function Results({ view, params }) {
   // Each refresh would open a cursor and push those of applications out, so the screen reads one growing page.
   const at = path`/v1/views/${view.name}/search` + query({ ...search, size, single_page: true });
   const result = useResource(at, { every: 10000, keep: true });
+  useEffect(() => {
+    if (!kept.facets.length && result.error?.message.includes("facets: ")) setListsRefused(true);
+  }, [result.error]);
   const href = (changes) => link(["search", view.name], { ...asked, ...kept, ...changes });
   const toggle = (pick) =>
     href({ pick: kept.pick.includes(pick) ? kept.pick.filter((other) => other !== pick) : [...kept.pick, pick] });
@@ -114,8 +144,8 @@ function Results({ view, params }) {
     <${Notes} notes=${notesOf(data)} />
     <div class="columns ${useful(data).length ? "with-aside" : ""}">
       <${Card} title="${data.exact ? "" : "More than "}${count(data.total, "document")}" aside="${data.took_ms} ms">
-        <${Table} columns=${columnsOf(view, columns, data.documents)} rows=${data.documents} keyOf=${(hit) => hit.id}
-          empty="Nothing matches." />
+        <${Table} columns=${columnsOf(view, columns)} rows=${data.documents} keyOf=${(hit) => hit.id}
+          below=${(hit) => excerptsOf(view, columns, hit)} empty="Nothing matches." />
         ${
           size < Math.min(data.total, largestPage) &&
           html`
@@ -152,8 +182,8 @@ function Chooser({ title, offered, chosen, choose }) {
     </details>`;
 }
 
-/** Reports whether documents share a value of a facet. That of a unique field is of no use. */
-const groups = (facet) => facet.values?.some(({ count }) => count > 1);
+/** Reports whether a facet divides the documents into groups. One with a single value, or only unique ones, does not. */
+const groups = ({ values }) => values?.length > 1 && values.some(({ count }) => count > 1);
 
 const quoted = (text) => (/^\w[\w.-]*$/.test(text) ? text : `"${text.replace(/["\\]/g, "\\$&")}"`);
 

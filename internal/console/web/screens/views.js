@@ -5,7 +5,7 @@ import { useAction, useResource, useScopes } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { cli, Commands, Copy, curl } from "../parts/commands.js";
 import { confirm } from "../parts/confirm.js";
-import { Badge, Card, Choices, Empty, Facts, Field, Outcome, Page, Table } from "../parts/layout.js";
+import { Badge, Card, Choices, Empty, Facts, Field, Listing, Outcome, Page, Table } from "../parts/layout.js";
 import { letterProblem, Problems, projectorProblems } from "../parts/problems.js";
 import { Jobs, lag, State } from "../parts/progress.js";
 
@@ -96,7 +96,7 @@ function View({ view, view: { name }, status = noStatus }) {
         )}
         ${!view.as_of && html`<div class="row">${permitted.map(button)}</div>`}
       </div>
-      <${Card} title="Definition" aside=${edit}><pre>${view.yaml}</pre><//>
+      <${Card} title="Definition" aside=${edit}><${Listing} text=${view.yaml} /><//>
     </div>
     <${Commands} of=${[cli("verify", name, "--full", "--repair"), curl(path`/v1/views/${name}/generations`)]} />`;
 }
