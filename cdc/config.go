@@ -52,6 +52,8 @@ type Config struct {
 
 	// CreateSlot lets Setup create the slot when it does not exist. Default in DefaultConfig: true.
 	CreateSlot bool `yaml:"create_slot"`
+	// Temporary makes the slot that Setup creates a temporary one. The Reader needs the same value. Default: none.
+	Temporary *TemporarySlot `yaml:"-" json:"-"`
 	// CreatePublication lets Setup create the publication and add tables to it. Default in DefaultConfig: true.
 	CreatePublication bool `yaml:"create_publication"`
 

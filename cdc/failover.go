@@ -12,9 +12,12 @@ import (
 // versionFailover is the first version whose standbys keep copies of logical slots.
 const versionFailover = 170000
 
-// createStreamSlot creates the slot that the stream is read from. If the server supports it, the slot survives a
-// failover.
+// createStreamSlot creates the slot that the stream is read from. If the server supports it, a permanent slot
+// survives a failover.
 func createStreamSlot(ctx context.Context, cfg Config, conn *pgconn.PgConn, version int) (newSlot, error) {
+	if cfg.Temporary != nil {
+		return cfg.Temporary.create(ctx, cfg)
+	}
 	if version < versionFailover {
 		return createSlot(ctx, cfg, conn, cfg.Slot, pglogrepl.CreateReplicationSlotOptions{
 			Mode: pglogrepl.LogicalReplication, SnapshotAction: "NOEXPORT_SNAPSHOT",

@@ -39,7 +39,7 @@ func (r *Reader) follow(ctx context.Context) error {
 		return err
 	}
 	defer closeConn(catalog.PgConn())
-	conn, wire, err := connectReplication(opening, r.cfg)
+	conn, wire, err := connectStream(opening, r.cfg)
 	if err != nil {
 		return err
 	}

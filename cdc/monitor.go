@@ -43,7 +43,8 @@ var errOtherServer = errors.New("the URL now leads to another server than that o
 //
 // A connection counts as a synchronous standby if synchronous_standby_names matches it and its last status had a flush
 // position. So a position is confirmed on the stream only after a later query has shown that the setting does not
-// match. While it matches, the stream is closed from time to time, and the slot is advanced with SQL.
+// match. While it matches, the stream is closed from time to time, and the slot is advanced with SQL. A
+// temporary slot would end with its stream, so it stays where it is.
 type monitor struct {
 	*Reader
 	conn        *pgx.Conn // nil before the first query
@@ -121,7 +122,7 @@ func (m *monitor) check(ctx context.Context) error {
 	m.memory.matched = matched
 	if !matched {
 		m.feedback.permit(position)
-	} else if m.Stats().HeldBy == "" && advanceDue(o, position, time.Since(m.memory.advanced)) {
+	} else if m.cfg.Temporary == nil && m.Stats().HeldBy == "" && advanceDue(o, position, time.Since(m.memory.advanced)) {
 		return errAdvance
 	}
 	if m.memory.fallenBack.over(o, time.Now()) {

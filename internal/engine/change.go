@@ -151,6 +151,9 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	if cfg == nil {
 		return nil, problems
 	}
+	if n.options.Derive != nil {
+		n.options.Derive(cfg)
+	}
 	now := n.state.get()
 	adopted := adoptSettings(now, cfg)
 	running := n.stores.Sinks.InForce(adopted)

@@ -120,6 +120,7 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 	if d.source, err = capture.OpenSource(ctx, d.cfg, d.Stores, d.state, d.log); err != nil {
 		return err
 	}
+	d.source.Temporary = d.options.slot
 	if d.options.serving {
 		if err := d.source.AllowOutage(ctx, d.options.again); err != nil {
 			return err

@@ -28,6 +28,10 @@ type Options struct {
 	// Adopt makes a node of a cluster replace the stored tables, views and settings by those of its files. It is refused
 	// while another node leads.
 	Adopt bool
+	// Derive changes each configuration that an apply has read, as the caller has changed the first one. It may be nil.
+	Derive func(*config.Config)
+
+	slot *cdc.TemporarySlot // set by ServeTemporary
 
 	leader    *leadership      // set for the leader of a cluster
 	access    *callers.Control // of the process; if it is nil, a deployment makes its own

@@ -43,6 +43,8 @@ type Source struct {
 	// StartedOver means that this start has begun the journal with a gap, because all earlier state was removed.
 	// OpenJournal sets it.
 	StartedOver bool
+	// Temporary makes the slot a temporary one. It is set before SetUp, and may be nil.
+	Temporary *cdc.TemporarySlot
 
 	cfg      *config.Config
 	log      *slog.Logger
@@ -95,6 +97,7 @@ func SourceConfig(c *config.Config) cdc.Config {
 func (s *Source) Config() cdc.Config {
 	source := SourceConfig(s.cfg)
 	source.Tables, source.Columns, source.TakeSlot = s.deployed.CapturedNames(), s.columns, s.confirm
+	source.Temporary = s.Temporary
 	return source
 }
 
