@@ -29,6 +29,7 @@ const (
 
 // commands has the order of the help and of docs/reference/commands.md.
 type commands struct {
+	Dev    devCmd    `cmd:"" group:"Daily work" help:"Run the configuration with temporary state, and apply files when they are saved. For development and tests."`
 	Check  checkCmd  `cmd:"" group:"Daily work" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
 	Run    runCmd    `cmd:"" group:"Daily work" help:"Run the daemon."`
 	Apply  applyCmd  `cmd:"" group:"Daily work" help:"Apply a changed configuration (tables, views, consumers, processes and access) to the running daemon."`

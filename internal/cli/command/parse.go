@@ -27,6 +27,12 @@ func (c *Command) Parse(words []string) (*Command, error) {
 	return p.at, p.complete()
 }
 
+// Wrapper is a command whose argument is the command line of another program.
+type Wrapper interface {
+	// Wrap gets the first argument and all later words as they are, also those with commas or the form of flags.
+	Wrap(words []string)
+}
+
 type parser struct {
 	at        *Command
 	words     []string // not read yet
@@ -81,6 +87,11 @@ func (p *parser) word(word string) error {
 	}
 	f := p.at.Arguments[p.arguments]
 	p.arguments++
+	if wrapper, ok := p.at.Value().(Wrapper); ok {
+		wrapper.Wrap(append([]string{word}, p.words...))
+		p.words = nil
+		return nil
+	}
 	if err := f.read(word); err != nil {
 		return fmt.Errorf("<%s>: %w", f.Name, err)
 	}

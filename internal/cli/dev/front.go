@@ -1,0 +1,111 @@
+package dev
+
+import (
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"sync/atomic"
+	"time"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
+)
+
+// requestWait limits how long a request waits for a session that is starting.
+const requestWait = 30 * time.Second
+
+// address is where a front listens. The files are empty without TLS.
+type address struct{ listen, certFile, keyFile string }
+
+// front keeps the port of a run, and forwards requests to the present session, which authenticates them.
+type front struct {
+	address address
+	url     string
+	server  *http.Server // nil before listen
+	served  chan error
+
+	session atomic.Pointer[httputil.ReverseProxy] // nil while no session answers
+	failing atomic.Bool                           // the last start has failed, so requests do not wait
+}
+
+// listen replaces the listener.
+func (f *front) listen(ctx context.Context, a address) error {
+	if err := f.close(); err != nil {
+		return err
+	}
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", a.listen)
+	if err != nil {
+		return fmt.Errorf("http.listen: %w", err)
+	}
+	scheme := "http://"
+	if a.certFile != "" {
+		pair, err := tls.LoadX509KeyPair(a.certFile, a.keyFile)
+		if err != nil {
+			return errors.Join(fmt.Errorf("http.tls_cert: %w", err), listener.Close())
+		}
+		scheme, listener = "https://", tls.NewListener(listener, &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12})
+	}
+	f.url, f.served = scheme+listener.Addr().String(), make(chan error, 1)
+	f.server = &http.Server{Handler: f, ReadHeaderTimeout: requestWait, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug)}
+	go func() { f.served <- f.server.Serve(listener) }()
+	return nil
+}
+
+func (f *front) close() error {
+	if f.server == nil {
+		return nil
+	}
+	err := f.server.Close()
+	if served := <-f.served; !errors.Is(served, http.ErrServerClosed) {
+		err = errors.Join(err, served)
+	}
+	f.server, f.address = nil, address{}
+	return err
+}
+
+// forward sends requests to a session until stop is called. They keep their Host header, which the session checks.
+func (f *front) forward(to net.Addr) (stop func()) {
+	transport := &http.Transport{DisableCompression: true, IdleConnTimeout: time.Second} // shorter than the session's
+	f.session.Store(&httputil.ReverseProxy{
+		Rewrite: func(r *httputil.ProxyRequest) {
+			r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "http", to.String(), r.In.URL.RawQuery
+		},
+		Transport: transport, ErrorLog: f.server.ErrorLog,
+		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { writeNotReady(w) },
+	})
+	f.failing.Store(false)
+	return func() {
+		f.session.Store(nil)
+		transport.CloseIdleConnections()
+	}
+}
+
+func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	for end := time.Now().Add(requestWait); ; {
+		if session := f.session.Load(); session != nil {
+			session.ServeHTTP(w, r)
+			return
+		}
+		if f.failing.Load() || time.Now().After(end) || delay.For(r.Context(), pollInterval) != nil {
+			writeNotReady(w)
+			return
+		}
+	}
+}
+
+// writeNotReady omits the reason, because the caller is not authenticated.
+func writeNotReady(w http.ResponseWriter) {
+	const status = http.StatusServiceUnavailable
+	w.Header().Set("Content-Type", "application/problem+json")
+	w.Header().Set("Retry-After", "1")
+	w.WriteHeader(status)
+	_ = json.NewEncoder(w).Encode(map[string]any{ // the client may have disconnected
+		"status": status, "title": http.StatusText(status), "code": "unavailable",
+		"detail": "lanternist dev is not ready; its output has the reason",
+	})
+}

@@ -1,0 +1,170 @@
+package dev
+
+import (
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+func TestSavedFiles(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	p.save("lanternist.yaml", settings+"mirorr: {}\n")
+	r := p.start("dev")
+	r.prints(`lanternist.yaml:5: .*"mirror"`)
+	p.save("lanternist.yaml", settings)
+	r.ready().serves("item/1", `{"name":"lamp"}`)
+
+	p.save("views/item.yaml", view("item", "name: , color: "))
+	r.prints(`Not applied:\n.*item.yaml:4: .*color`)
+	r.serves("item/1", `{"name":"lamp"}`)
+	p.db.Exec("ALTER TABLE items ADD color text DEFAULT 'red'")
+	r.serves("item/1", `{"name":"lamp","color":"red"}`)
+
+	p.save("views/stock.yaml", view("stock", "qty: "))
+	r.prints(`Applied .*add view stock`)
+	r.serves("stock/1", `{"qty":"3"}`)
+	p.must(os.Remove(filepath.Join(p.dir, "views/item.yaml")))
+	r.serves("item/1", `"status":404`)
+
+	p.save("lanternist.yaml", strings.Replace(settings, `:0"`, `:0", token: "${TMPDIR}"`, 1))
+	r.serves("stock/1", `"status":401`)
+	r.stop(os.Interrupt, 0)
+	p.awaitLeftovers(0)
+}
+
+func TestResets(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	p.save("views/item.yaml", view("item", "qty: "))
+	r := p.start("dev").ready()
+	p.db.Exec("ALTER TABLE items ALTER qty TYPE int USING qty::int")
+	r.serves("item/1", `{"qty":3}`)
+	p.db.Exec("TRUNCATE items")
+	r.serves("item/1", `"status":404`)
+
+	p.db.Exec("DROP SCHEMA public CASCADE", "CREATE SCHEMA public")
+	r.serves("item/1", "lanternist dev is not ready")
+	p.db.Exec(itemsTable)
+	r.serves("item/1", `{"qty":"3"}`)
+
+	p.db.Exec("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE database = current_database()", "UPDATE items SET qty = '4'")
+	r.prints("Starting over: the replication connection was lost")
+	r.serves("item/1", `{"qty":"4"}`)
+
+	server, err := url.Parse(p.db.URL())
+	p.must(err)
+	server.Path = "/postgres"
+	name := p.db.Name()
+	p.expect(0, "DROP DATABASE", "dev", "--pause", "--", "psql", server.String(), "-v", "ON_ERROR_STOP=1",
+		"-c", "DROP DATABASE "+name, "-c", "CREATE DATABASE "+name, "-c", `\c `+name, "-c", itemsTable)
+	r.serves("item/1", `{"qty":"3"}`)
+	r.stop(syscall.SIGHUP, 0)
+	p.awaitLeftovers(0)
+}
+
+func TestKilledRuns(t *testing.T) {
+	t.Parallel()
+	p, cache := newProject(t), devstack.Redis(t)
+	withRedis := settings + fmt.Sprintf("redis: {url: %q, prefix: %q}\n", cache.URL(), cache.Prefix())
+	p.save("lanternist.yaml", withRedis)
+	p.save("views/item.yaml", view("item", "name: ")+"search: {}\n")
+	p.start("dev").ready().stop(syscall.SIGKILL, -1)
+	p.awaitLeftovers(0)
+
+	// This run is as on another machine, so only its advisory lock protects it.
+	elsewhere := *p
+	elsewhere.tmp = t.TempDir()
+	living := elsewhere.start("dev").ready()
+
+	// Without its configuration, nothing cleans up after this run.
+	p.save("other.yaml", withRedis)
+	killed := p.start("dev", "-c", "other.yaml").ready()
+	p.must(os.Remove(filepath.Join(p.dir, "other.yaml")))
+	killed.stop(syscall.SIGKILL, -1)
+	p.awaitLeftovers(6) // two publications, two schemas, the slot of one and the folder of the other
+	p.expect(0, "", "dev", "--", "true")
+	p.awaitLeftovers(3)
+
+	p.db.Exec("UPDATE items SET name = 'desk'")
+	living.serves("item/1", "desk")
+	living.stop(syscall.SIGTERM, 0)
+	if strings.Contains(living.output(), "Starting over") {
+		t.Error("another run has disturbed a living one")
+	}
+	options, err := redis.ParseURL(cache.URL())
+	p.must(err)
+	client := redis.NewClient(options)
+	defer client.Close()
+	if keys, err := client.Keys(t.Context(), cache.Prefix()+"*").Result(); err != nil || len(keys) > 0 {
+		t.Errorf("left in Redis: %q, %v", keys, err)
+	}
+}
+
+func TestBesideDaemon(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	ports, err := devstack.FreePorts(1)
+	p.must(err)
+	p.save("lanternist.yaml", strings.NewReplacer(":0", fmt.Sprint(":", ports[0]), "tables:", "slot: "+p.db.Name()+", tables:").Replace(settings))
+	daemon := p.start("run").ready()
+	daemon.serves("item/1", "lamp")
+	p.save("views/item.yaml", view("item", "qty: "))
+	r := p.start("dev").ready()
+	r.serves("item/1", `{"qty":"3"}`)
+	r.stop(os.Interrupt, 0)
+	p.db.Exec("UPDATE items SET name = 'desk'")
+	daemon.serves("item/1", `{"name":"desk"}`)
+	daemon.stop(os.Interrupt, 0)
+
+	p.start("dev").ready()
+	p.expect(1, "another deployment", "status")
+	p.must(os.RemoveAll(filepath.Join(p.dir, "data")))
+	p.expect(0, "item.postgres", "status")
+}
+
+func TestCommand(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	p.expect(7, "input\na,b --help\n"+`{"name":"lamp"}`,
+		"dev", "--", "sh", "-c", `cat; echo "$@"; curl -s $LANTERNIST_URL/v1/views/item/1; exit 7`, "sh", "a,b", "--help")
+	r := p.start("dev", "--", "sh", "-c", "echo $LANTERNIST_URL; exec sleep 600").ready()
+	r.stop(os.Interrupt, 130)
+
+	p.expect(2, `"./absent" cannot be run`, "dev", "--", "./absent")
+	p.expect(2, "--pause needs a command", "dev", "--pause")
+	p.save("views/item.yaml", view("item", "nmae: "))
+	p.expect(2, "item.yaml:4:", "dev", "--", "true")
+	if left := p.leftovers(); len(left) > 0 {
+		t.Errorf("left: %q", left)
+	}
+}
+
+// BenchmarkSave measures the time from saving a view to reading its new document.
+func BenchmarkSave(b *testing.B) {
+	r := newProject(b).start("dev").ready()
+	for i := 0; b.Loop(); i++ {
+		field := fmt.Sprint("name", i)
+		r.save("views/item.yaml", view("item", field+": {column: name}")+"search: {}\n")
+		r.serves("item/1", field)
+	}
+}
+
+// BenchmarkStart measures the time until a command has the URL, for which the fixtures of the clients wait.
+func BenchmarkStart(b *testing.B) {
+	p := newProject(b)
+	for b.Loop() {
+		r := p.start("dev", "--", "sh", "-c", "echo $LANTERNIST_URL").ready()
+		b.StopTimer()
+		p.must(r.wait())
+		b.StartTimer()
+	}
+}
