@@ -5,8 +5,6 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/lanternist/lanternist/plan"
 )
 
 // catalogQuery returns a text that changes with the application's tables, columns and keys, but not with TRUNCATE. It
@@ -22,13 +20,9 @@ const catalogQuery = `
 	 WHERE c.relkind IN ('r', 'p') AND n.nspname !~ '^(pg_|lanternist_|information_schema$)'`
 
 // readCatalog runs catalogQuery.
-func readCatalog(ctx context.Context, conn *pgx.Conn, captured []plan.Table) (stamp string, dropped bool, err error) {
+func readCatalog(ctx context.Context, conn *pgx.Conn, oids []uint32) (stamp string, dropped bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	var oids []uint32
-	for _, t := range captured {
-		oids = append(oids, t.OID)
-	}
 	if err := conn.QueryRow(ctx, catalogQuery, oids).Scan(&stamp, &dropped); err != nil {
 		return "", false, fmt.Errorf("read the tables of the source: %w", err)
 	}

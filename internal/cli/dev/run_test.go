@@ -148,6 +148,29 @@ func TestCommand(t *testing.T) {
 	}
 }
 
+func TestProcesses(t *testing.T) {
+	t.Parallel()
+	p := newProject(t)
+	p.save("lanternist.yaml", strings.Replace(settings, "public.*", "public.*, lanternist.events", 1)+
+		`events: {store: {url: "${DATABASE_URL}"}, processes: [mark.yaml]}`+"\narchive: {url: file://data/archive}\n")
+	const process = "process: mark\nstart: item.seen\nkey: data.id\nsteps:\n  - mark: {sql: {function: public.mark, with: {sign: key}}, undo: none}\n"
+	p.save("mark.yaml", process)
+	p.db.Exec("CREATE FUNCTION mark(sign text) RETURNS void LANGUAGE sql AS 'UPDATE public.items SET name = name || sign'")
+	p.expect(0, "", "migrations", "apply")
+	p.expect(0, "Off: processes", "dev", "--", "true")
+	for i, want := range []string{`"lamp0"`, `"lamp01"`} { // the second run repeats no step of the first
+		r := p.start("dev", "--processes").ready()
+		p.db.Exec(fmt.Sprintf(`SELECT lanternist.append('item-%d', 0, '[{"type": "item.seen", "data": {"id": %[1]d}}]')`, i))
+		r.serves("item/1", want)
+		p.save("mark.yaml", process+fmt.Sprintf("completed: {emit: {item.marked%d: {id: key}}}\n", i))
+		r.prints(`Applied .*process\.mark`)
+		r.stop(os.Interrupt, 0)
+	}
+	if _, err := os.Stat(filepath.Join(p.dir, "data")); !os.IsNotExist(err) {
+		t.Errorf("the configured folders were used: %v", err)
+	}
+}
+
 // BenchmarkSave measures the time from saving a view to reading its new document.
 func BenchmarkSave(b *testing.B) {
 	r := newProject(b).start("dev").ready()

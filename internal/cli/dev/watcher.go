@@ -24,6 +24,7 @@ type watcher struct {
 	*session
 	daemon *engine.Daemon
 
+	captured     []uint32   // all tables of the session, sorted; the daemon forgets dropped ones
 	applying     *plan.Plan // whose result is not printed yet; may be nil
 	refused      bool       // the files have problems
 	migrated     bool       // the tables have changed during the session
@@ -34,12 +35,16 @@ type watcher struct {
 // watch returns why the session must end.
 func (w *watcher) watch(ctx context.Context) error {
 	api := w.daemon.API()
-	w.checked = time.Now()
 	for {
 		status := api.Status()
 		if failed := failedViews(status); failed != nil && w.commandWaits() {
 			return failed
 		} else if !w.ready && (status.Ready || failed != nil) && status.Source.Connected && api.Address() != nil {
+			if failed == nil {
+				if err := w.awaitObjects(ctx); err != nil {
+					return err
+				}
+			}
 			defer w.front.forward(api.Address())()
 			w.announce(status, failed)
 		}
@@ -51,6 +56,24 @@ func (w *watcher) watch(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// awaitObjects waits until consumers and processes are deployed, because they ignore earlier events. The status does
+// not show that, but an apply waits for it.
+func (w *watcher) awaitObjects(ctx context.Context) error {
+	if len(w.user.Events.Consumers) == 0 && !w.options.Processes {
+		return nil
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, serverTimeout, fmt.Errorf("consumers and processes have not started within %v", serverTimeout))
+	defer cancel()
+	change, err := w.daemon.Prepare(ctx, plan.Options{})
+	if err != nil {
+		return err
+	}
+	if err := change.Begin(ctx); err != nil {
+		return err
+	}
+	return change.Run(ctx, func([]httpapi.Step) {})
 }
 
 // failedViews returns an error for each view that does not become ready by itself.
@@ -119,7 +142,16 @@ func (w *watcher) poll(ctx context.Context, status httpapi.Status) error {
 	if time.Since(w.checked) < catalogInterval {
 		return nil
 	}
-	stamp, dropped, err := readCatalog(ctx, w.conn, w.daemon.Deployed().Tables)
+	return w.checkCatalog(ctx, status)
+}
+
+func (w *watcher) checkCatalog(ctx context.Context, status httpapi.Status) error {
+	for _, t := range w.daemon.Deployed().Tables {
+		if i, found := slices.BinarySearch(w.captured, t.OID); !found {
+			w.captured = slices.Insert(w.captured, i, t.OID)
+		}
+	}
+	stamp, dropped, err := readCatalog(ctx, w.conn, w.captured)
 	w.checked = time.Now()
 	if err != nil {
 		return err
