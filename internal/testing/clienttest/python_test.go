@@ -21,16 +21,7 @@ const (
 // TestPython checks the Python client in a copy of its folder, and builds a wheel. It installs the wheel into a new
 // virtual environment, in which it runs the programs of testdata/python and the manual's page.
 func TestPython(t *testing.T) {
-	requirements := readFile(t, pythonClient+"/requirements-dev.txt")
-	pins := slices.DeleteFunc(strings.Split(requirements, "\n"), func(line string) bool { return line == "" || line[0] == '#' })
-	tools := devstack.Virtualenv(t, "python-client", pins...)
-	source := t.TempDir()
-	for _, name := range []string{"pyproject.toml", "README.md", "requirements-dev.txt"} {
-		writeFile(t, filepath.Join(source, name), readFile(t, filepath.Join(pythonClient, name)))
-	}
-	for _, name := range []string{"src", "tests"} {
-		copyFolder(t, filepath.Join(pythonClient, name), filepath.Join(source, name))
-	}
+	tools, source := copyPython(t)
 	python := installWheel(t, tools, source)
 	programs := filepath.Join(source, "programs")
 	copyFolder(t, "testdata/python", programs)
@@ -55,8 +46,24 @@ func TestPython(t *testing.T) {
 	t.Run("manual", func(t *testing.T) { runPythonPage(t, python) })
 }
 
-// installWheel builds the package, and returns the Python of a new environment with the wheel and its dependencies.
-func installWheel(t *testing.T, tools, source string) string {
+// copyPython returns a Python with the tools of the client, and a copy of its folder.
+func copyPython(t *testing.T) (tools, source string) {
+	t.Helper()
+	requirements := readFile(t, pythonClient+"/requirements-dev.txt")
+	pins := slices.DeleteFunc(strings.Split(requirements, "\n"), func(line string) bool { return line == "" || line[0] == '#' })
+	tools = devstack.Virtualenv(t, "python-client", pins...)
+	source = t.TempDir()
+	for _, name := range []string{"pyproject.toml", "README.md", "requirements-dev.txt"} {
+		writeFile(t, filepath.Join(source, name), readFile(t, filepath.Join(pythonClient, name)))
+	}
+	for _, name := range []string{"src", "tests"} {
+		copyFolder(t, filepath.Join(pythonClient, name), filepath.Join(source, name))
+	}
+	return tools, source
+}
+
+// installWheel builds the package, and returns the Python of a new environment with the wheel and other packages.
+func installWheel(t *testing.T, tools, source string, others ...string) string {
 	t.Helper()
 	dir := t.TempDir()
 	run(t, source, nil, tools, "-m", "flit_core.wheel", "--outdir", dir)
@@ -66,7 +73,8 @@ func installWheel(t *testing.T, tools, source string) string {
 	}
 	python := filepath.Join(dir, "venv", "bin", "python")
 	run(t, dir, nil, tools, "-m", "venv", "--without-pip", "venv")
-	run(t, source, nil, tools, "-m", "pip", "--python", python, "install", "-q", "--no-compile", "-c", "requirements-dev.txt", wheels[0])
+	install := []string{tools, "-m", "pip", "--python", python, "install", "-q", "--no-compile", "-c", "requirements-dev.txt", wheels[0]}
+	run(t, source, nil, append(install, others...)...)
 	return python
 }
 

@@ -13,17 +13,7 @@ import (
 func TestTypeScript(t *testing.T) {
 	d := deploy(t)
 	source, app := copyTypeScript(t), t.TempDir()
-	npm := func(t *testing.T, dir string, arguments ...string) string {
-		t.Helper()
-		quiet := []string{"npm_config_audit=false", "npm_config_fund=false", "npm_config_update_notifier=false", "npm_config_prefer_offline=true"}
-		return run(t, dir, quiet, slices.Concat([]string{"npm"}, arguments)...)
-	}
-	npm(t, source, "ci", "--include=dev", "--ignore-scripts")
-	npm(t, source, "pack") // compiles with the strict settings
-	packed, err := filepath.Glob(filepath.Join(source, "*.tgz"))
-	if err != nil || len(packed) != 1 {
-		t.Fatalf("npm pack has written %q, %v", packed, err)
-	}
+	packed := packTypeScript(t, source)
 
 	t.Run("lint and unit tests", func(t *testing.T) {
 		t.Parallel()
@@ -33,7 +23,7 @@ func TestTypeScript(t *testing.T) {
 	t.Run("application", func(t *testing.T) {
 		t.Parallel()
 		copyFolder(t, "testdata/typescript", app)
-		npm(t, app, "install", "--offline", packed[0])
+		npm(t, app, "install", "--offline", packed)
 		d.db.Exec(readFile(t, "testdata/typescript/kinds.sql"))
 		writeFile(t, filepath.Join(d.dir, "views", "kinds.yaml"), readFile(t, "testdata/typescript/kinds.yaml"))
 		d.run(t, d.dir, d.binary, "apply", "--wait")
@@ -47,14 +37,28 @@ func TestTypeScript(t *testing.T) {
 	})
 }
 
+func npm(t *testing.T, dir string, arguments ...string) string {
+	t.Helper()
+	quiet := []string{"npm_config_audit=false", "npm_config_fund=false", "npm_config_update_notifier=false", "npm_config_prefer_offline=true"}
+	return run(t, dir, quiet, slices.Concat([]string{"npm"}, arguments)...)
+}
+
+// packTypeScript builds the package in a copy of its folder, and returns its file.
+func packTypeScript(t *testing.T, source string) string {
+	t.Helper()
+	npm(t, source, "ci", "--include=dev", "--ignore-scripts")
+	npm(t, source, "pack") // compiles with the strict settings
+	packed, err := filepath.Glob(filepath.Join(source, "*.tgz"))
+	if err != nil || len(packed) != 1 {
+		t.Fatalf("npm pack has written %q, %v", packed, err)
+	}
+	return packed[0]
+}
+
 // manualProgram returns the example of docs/reading/typescript.md, with the types of this deployment.
 func manualProgram(t *testing.T) string {
 	t.Helper()
-	_, rest, _ := strings.Cut(readFile(t, "../../../docs/reading/typescript.md"), "```ts title=\"shop.mts\"\n")
-	program, _, found := strings.Cut(rest, "```")
-	if !found {
-		t.Fatal("docs/reading/typescript.md lacks the block shop.mts")
-	}
+	program := fileOfPage(t, "docs/reading/typescript.md", "shop.mts")
 	return strings.Replace(program, "./views.js", "./customer.js", 1)
 }
 
