@@ -21,7 +21,7 @@ RACE_SKIP  := ^Test(CrashAtEveryStep(OfChanged.*|BetweenRandomTargets)|CrashAtEv
 MEASURED := receive,raw-redis,raw-bulk,load-redis,load-elasticsearch,journal,redis,elasticsearch,postgres,load-postgres,raw-postgres
 MEASURED := $(MEASURED),live-elasticsearch,live-postgres,live-redis,wait,recovery,joined,rebuild,debezium,pgsync
 
-.PHONY: help build test test-full programs e2e-binary examples short race race-core race-compile vet lint fuzz engines engines-table values relays bench performance idle-cost relevance demo verify release clean
+.PHONY: help build test test-full programs e2e-binary examples fixtures short race race-core race-compile vet lint fuzz engines engines-table values relays bench performance idle-cost relevance demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -46,6 +46,9 @@ e2e-binary: ## build the daemon with fault points, for the end-to-end tests
 examples: e2e-binary ## run the examples of the manual; PAGE names pages, UPDATE=1 writes the real outputs into them
 	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_PAGES='$(PAGE)' \
 		$(GO) test ./docs -count=1 -timeout=20m -run '^Test(YAML)?Examples$$' $(if $(UPDATE),-update)
+
+fixtures: e2e-binary ## the clients' fixtures in a Django and a Vitest project; needs PyPI and npm
+	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_FIXTURES=1 $(GO) test ./internal/testing/clienttest -count=1 -timeout=20m -v -run '^TestFixtures$$'
 
 short: ## the tests that need no service
 	$(GO) test -short ./...
