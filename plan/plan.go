@@ -42,6 +42,8 @@ type Plan struct {
 	Kept []string `json:"kept,omitempty"`
 	// Warnings are about effects that the configuration may not intend, such as an SQL view that is dropped.
 	Warnings []string `json:"warnings,omitempty"`
+	// Files is a hash of the files that the daemon has read. Only the plans of a daemon have it.
+	Files string `json:"files,omitempty" doc:"A hash of the files of configuration, views, folds and processes that the daemon has read."`
 }
 
 // TableChange is a table that is captured from now on, or no longer.

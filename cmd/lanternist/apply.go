@@ -22,12 +22,13 @@ import (
 
 type applyCmd struct {
 	configFlag
-	DryRun        bool     `help:"Only print what would be done."`
-	KeepData      bool     `help:"Keep the documents of removed views in the sinks, and the positions of removed processes."`
-	DeleteBacklog []string `placeholder:"NAME" help:"Delete the undelivered messages and the position of a removed relay or queue, such as queue.work."`
-	AllowMissing  bool     `help:"Switch readers to a changed view even if documents that they see now are dead letters in it."`
-	Wait          bool     `help:"Wait for the end. The exit code is the result."`
-	JSON          bool     `help:"Print as JSON."`
+	DryRun        bool          `help:"Only print what would be done."`
+	KeepData      bool          `help:"Keep the documents of removed views in the sinks, and the positions of removed processes."`
+	DeleteBacklog []string      `placeholder:"NAME" help:"Delete the undelivered messages and the position of a removed relay or queue, such as queue.work."`
+	AllowMissing  bool          `help:"Switch readers to a changed view even if documents that they see now are dead letters in it."`
+	AwaitFiles    time.Duration `placeholder:"DURATION" help:"First wait this long for the daemon to have the same files as this command, as after a change of a ConfigMap."`
+	Wait          bool          `help:"Wait for the end. The exit code is the result."`
+	JSON          bool          `help:"Print as JSON."`
 }
 
 // applyAnswer is the API's description of an applied configuration.
@@ -53,6 +54,11 @@ func (c *applyCmd) Run(a *app) error {
 	}
 	for _, p := range cfg.Overlooked() {
 		fmt.Fprintf(a.stderr, "warning: %v\n", p)
+	}
+	if c.AwaitFiles != 0 {
+		if err := c.awaitFiles(a, client); err != nil {
+			return err
+		}
 	}
 	answer, err := c.start(a.ctx, cfg, client)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
@@ -36,6 +37,7 @@ type target struct {
 	config  *config.Config       // for state.config
 	objects []deployedObject
 	files   *nodeFiles // of the node that was asked; nil without a cluster
+	hash    string     // shared.FilesHash; in a cluster, of that node
 
 	warnings []string // about keys, rules and sensitive columns
 }
@@ -77,6 +79,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 		return nil, err
 	}
 	p := plan.New(n.Deployed(), t.wanted, o)
+	p.Files = t.hash
 	if problems := n.options.access.Exposures(p.Views, t.defs); len(problems) > 0 {
 		return nil, &httpapi.RefusedError{Problems: problems}
 	}
@@ -213,9 +216,16 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	for _, s := range hidden {
 		restart = append(restart, plan.SettingChange{Name: s.Name, Deployed: s.Value, Configured: s.Value})
 	}
+	var hash string
+	if files != nil {
+		hash = files.Hash
+	} else {
+		hash, err = shared.FilesHash(cfg)
+		add(err)
+	}
 	return &target{
 		names: source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged, renewed: running.RenewedLogins(cfg),
-		restart: append(restart, n.host.rules.ChangedFiles(running)...), config: adopted, objects: objects, files: files,
+		restart: append(restart, n.host.rules.ChangedFiles(running)...), config: adopted, objects: objects, files: files, hash: hash,
 		warnings: slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry),
 			follow.Warnings(compiled)),
 	}, problems

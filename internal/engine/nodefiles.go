@@ -24,6 +24,7 @@ import (
 type nodeFiles struct {
 	shared.Config
 	File string `json:"file"` // the absolute path of the configuration
+	Hash string `json:"hash"` // shared.FilesHash; empty from earlier releases
 }
 
 func readNodeFiles(cfg *config.Config) (*nodeFiles, error) {
@@ -32,7 +33,12 @@ func readNodeFiles(cfg *config.Config) (*nodeFiles, error) {
 	f.Target, errs[0] = shared.TargetOf(cfg)
 	f.Digest, errs[1] = shared.DigestOf(cfg)
 	f.File, errs[2] = filepath.Abs(cfg.File)
-	return f, errors.Join(errs[:]...)
+	if err := errors.Join(errs[:]...); err != nil {
+		return nil, err
+	}
+	var err error
+	f.Hash, err = shared.FilesHash(cfg)
+	return f, err
 }
 
 // handlePeers registers the routes between nodes.

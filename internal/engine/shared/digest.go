@@ -99,6 +99,16 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 	return d, nil
 }
 
+// FilesHash returns a hash of the texts that apply reads: the configuration, and its views, folds and processes. It
+// depends neither on the paths of these files nor on the environment.
+func FilesHash(cfg *config.Config) (string, error) {
+	views, viewsErr := cfg.ViewFiles()
+	folds, foldsErr := cfg.FoldFiles()
+	processes, processesErr := cfg.ProcessFiles()
+	hashes, err := hashFiles(slices.Concat([]string{cfg.File}, views, folds, processes), errors.Join(viewsErr, foldsErr, processesErr))
+	return hashLines(hashes), err
+}
+
 // Sum returns one hash of all sections, or "" for a nil digest.
 func (d Digest) Sum() string {
 	if d == nil {
