@@ -4,77 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
-
-// resource has the fields of all kinds that the tests read.
-type resource struct {
-	Kind       string
-	Metadata   struct{ Name string }
-	Data       map[string]string
-	StringData map[string]string `yaml:"stringData"`
-	Spec       struct {
-		Replicas int
-		Template struct {
-			Spec struct{ Containers []container }
-		}
-	}
-}
-
-type container struct {
-	Args []string
-	Env  []struct {
-		Name, Value string
-		ValueFrom   struct {
-			SecretKeyRef struct{ Name, Key string } `yaml:"secretKeyRef"`
-			FieldRef     struct {
-				FieldPath string `yaml:"fieldPath"`
-			} `yaml:"fieldRef"`
-		} `yaml:"valueFrom"`
-	}
-	Ports []struct {
-		Name          string
-		ContainerPort int `yaml:"containerPort"`
-	}
-	VolumeMounts []struct {
-		Name      string
-		MountPath string `yaml:"mountPath"`
-	} `yaml:"volumeMounts"`
-	Startup   probe `yaml:"startupProbe"`
-	Liveness  probe `yaml:"livenessProbe"`
-	Readiness probe `yaml:"readinessProbe"`
-}
-
-type probe struct {
-	HTTPGet struct{ Path, Port string } `yaml:"httpGet"`
-}
-
-// resources returns the resources of a file by kind.
-func resources(t *testing.T, file string) map[string]resource {
-	t.Helper()
-	all := map[string]resource{}
-	for decoder := yaml.NewDecoder(strings.NewReader(read(t, file))); ; {
-		var r resource
-		err := decoder.Decode(&r)
-		if errors.Is(err, io.EOF) {
-			return all
-		}
-		must(t, err)
-		all[r.Kind] = r
-	}
-}
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -83,73 +22,78 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// pod runs the manifest's container as a process. The mount paths become temporary directories.
+// pod runs a container of the chart as a process. The mount paths become temporary directories.
 type pod struct {
 	container
 	t        *testing.T
 	name     string
 	binary   string
-	secret   resource
-	files    map[string]string // the data of the ConfigMap
+	secret   map[string]string
 	mounts   map[string]string // directories by volume name
 	address  string
-	local    []string // pairs of a text of the manifest and its replacement
-	versions int      // of the ConfigMap, so far
+	versions int // of the ConfigMap, so far
 }
 
-// newPods returns the pods of the StatefulSet. They share the Secret and the ConfigMap.
-func newPods(t *testing.T) (pods []*pod) {
+const (
+	stateDir = "/var/lib/lanternist"
+	firstPod = "lanternist-0.lanternist-pods.shop.svc:8080"
+)
+
+// podIP is the address of all pods. They differ in their ports.
+const podIP = "127.0.0.1"
+
+// newPods returns the pods of the StatefulSet. They share the Secret.
+func newPods(t *testing.T, all map[string]resource, secret map[string]string) (pods []*pod) {
 	t.Helper()
-	all, program := resources(t, manifestFile), devstack.Binary(t)
-	set := all["StatefulSet"]
-	for i := range set.Spec.Replicas {
+	set, program := all["StatefulSet"], devstack.Binary(t)
+	ports, err := devstack.FreePorts(set.Spec.Replicas)
+	must(t, err)
+	for i, port := range ports {
 		p := &pod{
-			container: set.Spec.Template.Spec.Containers[0], name: fmt.Sprint(set.Metadata.Name, "-", i),
-			t: t, binary: program, secret: all["Secret"], files: all["ConfigMap"].Data, mounts: map[string]string{},
+			container: set.container(), name: fmt.Sprint(set.Metadata.Name, "-", i), address: fmt.Sprint(podIP, ":", port),
+			t: t, binary: program, secret: secret,
 		}
-		for _, mount := range p.VolumeMounts {
-			p.mounts[mount.Name] = t.TempDir()
-			p.local = append(p.local, mount.MountPath, p.mounts[mount.Name])
-		}
-		p.mountConfigMap()
+		p.mountVolumes(all)
 		pods = append(pods, p)
 	}
 	return pods
 }
 
-// podIP is the address of all pods. They differ in their ports.
-const podIP = "127.0.0.1"
-
-// listenLocally replaces the addresses in the ConfigMap with a free port of the loopback interface.
-func (p *pod) listenLocally() {
-	p.t.Helper()
-	listener, err := new(net.ListenConfig).Listen(p.t.Context(), "tcp", podIP+":0")
-	must(p.t, err)
-	p.address = listener.Addr().String()
-	must(p.t, listener.Close())
-	port, free := ":"+strconv.Itoa(p.Ports[0].ContainerPort), strings.TrimPrefix(p.address, podIP)
-	pairs := []string{"listen: 0.0.0.0" + port, "listen: " + p.address, "address: http://${POD_IP}" + port, "address: http://${POD_IP}" + free}
-	for _, needed := range []string{pairs[0], pairs[2]} {
-		if !strings.Contains(p.files["lanternist.yaml"], needed) {
-			p.t.Fatalf("the configuration lacks %q, so probes or other pods do not reach the daemon", needed)
-		}
-	}
-	p.local = append(p.local, pairs...)
-	p.mountConfigMap()
+// job returns the pod of the chart's Job. In it, the DNS name of the first pod leads to p.
+func (p *pod) job(all map[string]resource) *pod {
+	job := &pod{container: all["Job"].container(), t: p.t, name: "job", binary: p.binary, secret: p.secret, address: p.address}
+	job.mountVolumes(all)
+	return job
 }
 
-func (p *pod) localized(text string) string { return strings.NewReplacer(p.local...).Replace(text) }
+func (p *pod) mountVolumes(all map[string]resource) {
+	p.mounts = map[string]string{}
+	for _, mount := range p.VolumeMounts {
+		p.mounts[mount.Name] = p.t.TempDir()
+	}
+	p.mountConfigMap(all)
+}
+
+// localized replaces the mount paths in a text with their directories.
+func (p *pod) localized(text string) string {
+	var pairs []string
+	for _, mount := range p.VolumeMounts {
+		pairs = append(pairs, mount.MountPath, p.mounts[mount.Name])
+	}
+	return strings.NewReplacer(pairs...).Replace(text)
+}
 
 // mountConfigMap writes the files as the kubelet does. Each is a link into ..data, which is a link to the directory of
 // the current version. The directory of the previous version is removed.
-func (p *pod) mountConfigMap() {
+func (p *pod) mountConfigMap(all map[string]resource) {
 	p.t.Helper()
 	in := func(names ...string) string { return filepath.Join(p.mounts["config"], filepath.Join(names...)) }
 	previous, current := fmt.Sprint("..version_", p.versions), fmt.Sprint("..version_", p.versions+1)
 	p.versions++
 	must(p.t, os.Mkdir(in(current), 0o755))
-	for name, text := range p.files {
-		must(p.t, os.WriteFile(in(current, name), []byte(p.localized(text)), 0o444))
+	for name, text := range all["ConfigMap"].Data {
+		text = strings.ReplaceAll(text, stateDir, "${STATE}") // the texts of all pods stay equal
+		must(p.t, os.WriteFile(in(current, name), []byte(text), 0o444))
 		if err := os.Symlink(filepath.Join("..data", name), in(name)); !errors.Is(err, os.ErrExist) {
 			must(p.t, err)
 		}
@@ -159,18 +103,24 @@ func (p *pod) mountConfigMap() {
 	must(p.t, os.RemoveAll(in(previous)))
 }
 
-// command returns the program with the container's environment. TMPDIR does not exist, because the root file system of
-// the container is read-only.
-func (p *pod) command(c container, args ...string) *exec.Cmd {
+// command returns the program with the container's environment. All addresses become that of the pod.
+func (p *pod) command(args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(p.t.Context(), p.binary, args...)
-	cmd.Dir, cmd.Env = p.mounts["state"], []string{"TMPDIR=" + filepath.Join(p.mounts["config"], "missing")}
-	for _, variable := range c.Env {
-		value := p.localized(variable.Value)
-		if ref := variable.ValueFrom.SecretKeyRef; ref.Name == p.secret.Metadata.Name {
-			value = p.secret.StringData[ref.Key]
-		}
+	cmd.Dir, cmd.Env = p.mounts["state"], []string{p.localized("TMPDIR=/tmp"), p.localized("STATE=" + stateDir)}
+	if name := p.EnvFrom[0].SecretRef.Name; name != "lanternist" {
+		p.t.Fatalf("there is no Secret %q", name)
+	}
+	for name, value := range p.secret {
+		cmd.Env = append(cmd.Env, name+"="+value)
+	}
+	addresses := strings.NewReplacer("0.0.0.0:8080", p.address, "$(POD_IP):8080", p.address, firstPod, p.address)
+	for _, variable := range p.Env {
+		value := addresses.Replace(p.localized(variable.Value))
 		if path := variable.ValueFrom.FieldRef.FieldPath; path != "" {
 			value = map[string]string{"metadata.name": p.name, "status.podIP": podIP}[path]
+		}
+		if strings.HasSuffix(value, ":8080") {
+			p.t.Fatalf("%s has the unknown address %s", variable.Name, value)
 		}
 		cmd.Env = append(cmd.Env, variable.Name+"="+value)
 	}
@@ -178,9 +128,9 @@ func (p *pod) command(c container, args ...string) *exec.Cmd {
 }
 
 // run runs a command to its end, and expects an exit code and a part of its output.
-func (p *pod) run(c container, code int, part string, args ...string) {
+func (p *pod) run(code int, part string, args ...string) {
 	p.t.Helper()
-	cmd := p.command(c, args...)
+	cmd := p.command(args...)
 	if out, err := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != code || !strings.Contains(string(out), part) {
 		p.t.Fatalf("lanternist %v: %v\n%s\nwant exit code %d and %q", args, err, out, code, part)
 	}
@@ -189,7 +139,7 @@ func (p *pod) run(c container, code int, part string, args ...string) {
 // start starts the daemon. The result stops it as the kubelet does.
 func (p *pod) start() (stop func()) {
 	p.t.Helper()
-	cmd := p.command(p.container, p.Args...)
+	cmd := p.command(p.Args...)
 	cmd.Stderr = p.t.Output()
 	must(p.t, cmd.Start())
 	p.t.Cleanup(func() { _ = cmd.Wait() }) // after a failure, the end of the test's context has killed it

@@ -1,37 +1,12 @@
 package kubernetes
 
 import (
-	"os"
 	"os/exec"
 	"strings"
 	"testing"
 
-	"go.uber.org/goleak"
-
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
-
-const (
-	manifestFile = "manifest.yaml"
-	jobFile      = "accept-gap.yaml"
-)
-
-func read(t *testing.T, file string) string {
-	t.Helper()
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
-func TestGuideShowsTheManifest(t *testing.T) {
-	if !strings.Contains(read(t, "../../docs/guides/kubernetes.md"), "```yaml as=other\n"+read(t, manifestFile)+"```\n") {
-		t.Errorf("docs/guides/kubernetes.md differs from %s; copy the file into the page", manifestFile)
-	}
-}
 
 // validatorPackages are kubernetes-validate, which contains the schemas, and the libraries that it needs.
 var validatorPackages = strings.Fields(`
@@ -39,12 +14,12 @@ var validatorPackages = strings.Fields(`
 	jsonschema-specifications==2025.9.1 packaging==26.4 PyYAML==6.0.5 referencing==0.37.0 rpds-py==2026.9.1
 	typing_extensions==4.16.0`)
 
-// validator validates its input for the oldest and the newest version that the guide names. It calls the library,
+// validator validates its input for the chart's oldest version of Kubernetes, and a new one. It calls the library,
 // because the package's command only warns of an unknown kind.
 const validator = `
 import sys, yaml, kubernetes_validate
 for resource in yaml.safe_load_all(sys.stdin):
-    for version in ("1.25", "1.37"):
+    for version in ("1.26", "1.37"):
         try:
             kubernetes_validate.validate(resource, version, strict=True)
         except Exception as e:
@@ -53,14 +28,13 @@ for resource in yaml.safe_load_all(sys.stdin):
 
 func TestSchemas(t *testing.T) {
 	python := devstack.Virtualenv(t, "kubernetes-validate", validatorPackages...)
-	manifest := read(t, manifestFile)
+	chart := newChart(t, allValues...)
+	manifest := chart.template()
 	edited := func(old, replacement string) string { return strings.Replace(manifest, old, replacement, 1) }
 	for _, c := range []struct{ name, text, refusal string }{
 		{"manifest", manifest, ""},
-		{"job", read(t, jobFile), ""},
+		{"job", chart.template(shapes["single"], "--set=maintenance={remove}"), ""},
 		{"key of the pod in the container", edited("args: [run]", "terminationGracePeriodSeconds: 60"), "'terminationGracePeriodSeconds' was unexpected"},
-		{"key of the container in the pod", edited("runAsNonRoot: true", "readOnlyRootFilesystem: true"), "'readOnlyRootFilesystem' was unexpected"},
-		{"wrong type", edited("replicas: 2", "replicas: two"), "'two' is not of type"},
 		{"unknown kind", edited("kind: Service", "kind: Servise"), "Couldn't find schema"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

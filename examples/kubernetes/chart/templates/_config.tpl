@@ -1,0 +1,45 @@
+{{/* The user's configuration, with the paths and addresses of a pod. Its text is the same in all pods and Jobs. */}}
+{{- define "lanternist.config" }}
+  {{- /* Helm would read `no` as false, and round long numbers. A temporary suffix makes them strings. */}}
+  {{- $c := regexReplaceAll `(?i)[\s\[{,](y|n|yes|no|on|off|-?\d[\d.]*)\b` .Values.config "${0}__verbatim__" | fromYaml }}
+  {{- range list "journal" "mirror" "control" "http" }}
+    {{- $_ := set $c . (get $c . | default dict) }}
+  {{- end }}
+  {{- $_ := set $c.http "listen" "${DAEMON_ADDRESS}" }}
+  {{- $_ := set $c.http "token" ($c.http.token | default "${LANTERNIST_TOKEN}") }}
+  {{- $_ := set $c.mirror "dir" "/var/lib/lanternist/mirror" }}
+  {{- $_ := set $c.control "dir" "/var/lib/lanternist/control" }}
+  {{- with ($c.privacy).keys }}
+    {{- $_ := set . "dir" "/var/lib/lanternist/keys" }}
+  {{- end }}
+  {{- if .Values.cluster }}
+    {{- $_ := set $c.journal "url" ($c.journal.url | default ($c.source).url) }}
+    {{- $_ := set $c "cluster" (merge (dict "node" "${POD_NAME}") ($c.cluster | default dict) (dict "address" "${POD_URL}")) }}
+  {{- end }}
+  {{- if $c.journal.url }}
+    {{- $_ := unset $c.journal "dir" }}
+  {{- else }}
+    {{- $_ := set $c.journal "dir" "/var/lib/lanternist/journal" }}
+  {{- end }}
+  {{- if .Values.views }}
+    {{- $_ := set $c "views" (set (ternary $c.views dict (kindIs "map" $c.views)) "files" (list "*.view.yaml")) }}
+  {{- end }}
+  {{- toYaml $c | replace "__verbatim__" "" }}
+{{- end }}
+
+{{/*
+A hash of what restarts the pods when it changes. Views never do. A cluster restarts only for settings in which nodes
+may differ: if all its nodes started with other shared settings, none could lead.
+*/}}
+{{- define "lanternist.restartHash" }}
+  {{- $c := include "lanternist.config" . | fromYaml }}
+  {{- if .Values.cluster }}
+    {{- pick $c "http" "log" "mirror" "snapshot" "telemetry" "deadletters" | toJson | sha256sum }}
+  {{- else }}
+    {{- list $c .Values.files | toJson | sha256sum }}
+  {{- end }}
+{{- end }}
+
+{{- define "lanternist.scheme" }}
+  {{- if ((fromYaml .Values.config).http).tls_cert }}HTTPS{{ else }}HTTP{{ end }}
+{{- end }}

@@ -1,0 +1,33 @@
+{{- if and .Values.apply.enabled (int .Values.replicas) (not .Values.maintenance) }}
+{{- $name := include "lanternist.name" . }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-apply
+  {{- include "lanternist.metadata" . | nindent 2 }}
+  annotations:
+    helm.sh/hook: post-upgrade,post-rollback
+    helm.sh/hook-delete-policy: before-hook-creation
+spec:
+  backoffLimit: 3   # a restart of the daemon interrupts the command
+  podFailurePolicy:
+    rules:
+      - action: FailJob
+        onExitCodes: {operator: In, values: [2]}   # a mistake in the files
+        onPodConditions: []   # the schema of Kubernetes 1.26 requires the key
+  ttlSecondsAfterFinished: 86400
+  template:
+    metadata:
+      labels: {{ merge (include "lanternist.instance" . | fromYaml) .Values.podLabels | toJson }}
+    spec:
+      restartPolicy: Never
+      {{- include "lanternist.pod" . | nindent 6 }}
+        - {name: state, emptyDir: {}}
+      containers:
+        - args: [apply, --await-files={{ .Values.apply.awaitFiles }}{{ if .Values.apply.wait }}, --wait{{ end }}]
+          {{- /* All requests go to one pod, because the others may still have the old files. */}}
+          {{- include "lanternist.container" (list . (print $name "-0." (include "lanternist.domain" .))) | nindent 10 }}
+          resources:
+            requests: {cpu: 50m, memory: 128Mi}
+            limits: {cpu: 500m, memory: 256Mi}
+{{- end }}

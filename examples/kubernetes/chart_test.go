@@ -1,0 +1,104 @@
+package kubernetes
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+func TestValuesAreUsed(t *testing.T) {
+	c, digest := newChart(t, allValues...), "sha256:"+strings.Repeat("a", 64)
+	c.edit(configFile, "views:", "http: {tls_cert: a.crt, tls_key: a.key}\nviews:")
+	manifest := c.template("--set=image.digest=" + digest)
+	contains(t, manifest, regexp.MustCompile(`my-\w+`).FindAllString(strings.Join(allValues, " "), -1)...)
+	contains(t, manifest, "/lanternist@"+digest, "scheme: HTTPS", "https://$(POD_NAME).lanternist-pods.shop.svc:8080")
+}
+
+func TestMistakesAreRefused(t *testing.T) {
+	c := newChart(t)
+	for values, parts := range map[string][]string{
+		"replicas=2":                      {"secret: name", "config: source.url", "cluster: set", "image.tag: set"},
+		"replcas=2,apply.wait=maybe":      {"replcas", "/apply/wait"},
+		"config=lanternist.yaml":          {"pass the file's text"},
+		"config=views: [a.yaml]":          {"--set-file views.NAME"},
+		"views.a/b=text":                  {"a/b"},
+		`files.lanternist\.yaml=anything`: {"files: rename"},
+	} {
+		out, err := c.try("template", c.path, "--kube-version=1.26.0", "--set="+values)
+		if err == nil {
+			t.Errorf("%s is accepted", values)
+		}
+		contains(t, out, parts...)
+	}
+}
+
+func TestWhichChangesRestartPods(t *testing.T) {
+	for shape, flag := range shapes {
+		c := newChart(t, flag)
+		before := c.render()["StatefulSet"]
+		for _, change := range []struct {
+			file, old, replacement string
+			restarts               bool
+		}{
+			{viewFile, "{name: }", "{country: }", false},
+			{configFile, "views:", queue + "views:", shape == "single"},
+			{configFile, "views:", "log: {level: debug}\nviews:", true},
+		} {
+			c.edit(change.file, change.old, change.replacement)
+			after := c.render()["StatefulSet"]
+			if reflect.DeepEqual(before, after) == change.restarts {
+				t.Errorf("%s, %q: want a restart: %t", shape, change.replacement, change.restarts)
+			}
+			before = after
+		}
+	}
+}
+
+// Helm reads YAML 1.1, and all numbers as floats.
+func TestSettingsKeepTheirValues(t *testing.T) {
+	const section = `access: {on: [NO,y, "no", 9007199254740993, 1.0, -2, "007", 1.5s, 2030-06-30, "a\nb, no 1", {}, null]}`
+	c := newChart(t)
+	c.edit(configFile, "views:", section+"\nviews:")
+	var got, want struct{ Access any }
+	must(t, yaml.Unmarshal([]byte(section), &want))
+	must(t, yaml.Unmarshal([]byte(c.render()["ConfigMap"].Data[configFile]), &got))
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %#v, want %#v", got, want)
+	}
+}
+
+func TestFilesOfInitPassTheParser(t *testing.T) {
+	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	loadSample(t, db)
+	for name, value := range map[string]string{
+		"DATABASE_URL": db.URL(), "LANTERNIST_TOKEN": "token-of-the-test",
+		"DAEMON_ADDRESS": firstPod, "POD_NAME": "lanternist-0", "POD_URL": "http://" + firstPod,
+	} {
+		t.Setenv(name, value)
+	}
+	c := newChart(t)
+	if out, err := exec.Command(devstack.Binary(t), "init", "--force", "--dir", c.dir, "--tables=orders").CombinedOutput(); err != nil {
+		t.Fatalf("init: %v\n%s", err, out)
+	}
+	for shape, flag := range shapes {
+		dir := t.TempDir()
+		for name, text := range c.render(flag)["ConfigMap"].Data {
+			must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+		}
+		cfg, err := config.Load(filepath.Join(dir, configFile))
+		must(t, err)
+		views, err := cfg.ViewFiles()
+		if len(views) != 1 || (cfg.Cluster != nil) != (shape == "cluster") || cfg.Mirror.Dir != stateDir+"/mirror" {
+			t.Errorf("%s: views %v (%v), cluster %v, mirror %v", shape, views, err, cfg.Cluster, cfg.Mirror)
+		}
+	}
+}

@@ -1,0 +1,123 @@
+package devstack
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+const (
+	helmVersion       = "4.2.0"
+	kubernetesVersion = "1.34.3"
+)
+
+// Helm returns the path of the program helm, from conda-forge.
+func Helm(t testing.TB) string {
+	t.Helper()
+	return forTest(t, "helm", func(ctx context.Context, h *host, c *cache) (string, error) {
+		dir, err := condaPackage(ctx, h, c, "kubernetes-helm", helmVersion)
+		return filepath.Join(dir, "bin", "helm"), err
+	})
+}
+
+// APIServer is the API server of Kubernetes on loopback. It has no controllers and no nodes, so it runs no pods.
+type APIServer struct {
+	URL    string
+	CAFile string
+	Token  string // of an administrator
+}
+
+// Kubernetes starts an API server and its etcd for one test.
+func Kubernetes(t testing.TB) *APIServer {
+	t.Helper()
+	return forTest(t, "kube-apiserver", newAPIServer)
+}
+
+func newAPIServer(ctx context.Context, h *host, c *cache) (*APIServer, error) {
+	installed, err := condaPackage(ctx, h, c, "kubernetes-server", kubernetesVersion)
+	if err != nil {
+		return nil, err
+	}
+	etcd, err := newEtcd(ctx, h, c)
+	if err != nil {
+		return nil, err
+	}
+	dir, err := h.subdir("kubernetes")
+	if err != nil {
+		return nil, err
+	}
+	s := &APIServer{CAFile: filepath.Join(dir, "apiserver.crt"), Token: rand.Text()}
+	if err := os.WriteFile(filepath.Join(dir, "tokens.csv"), []byte(s.Token+",test,test,system:masters\n"), 0o644); err != nil {
+		return nil, err
+	}
+	_, err = startDaemon(ctx, h, daemonSpec{
+		name:  "kube-apiserver",
+		ports: 1,
+		command: func(ports []int) *exec.Cmd {
+			s.URL = "https://" + loopback(ports[0])
+			// The server makes its own certificate and key. It publishes no endpoint, because that cannot be on loopback.
+			cmd := exec.Command(filepath.Join(installed, "bin", "kube-apiserver"), "--etcd-servers="+etcd.url(),
+				"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port="+strconv.Itoa(ports[0]),
+				"--endpoint-reconciler-type=none", "--cert-dir=.", "--token-auth-file=tokens.csv", "--authorization-mode=RBAC",
+				"--service-account-issuer="+s.URL, "--service-account-key-file=apiserver.key",
+				"--service-account-signing-key-file=apiserver.key", "--service-cluster-ip-range=192.0.2.0/24")
+			cmd.Dir, cmd.Env = dir, serviceEnv(dir)
+			return cmd
+		},
+		ready: func(ctx context.Context, _ []int, _ int) error {
+			_, err := s.Call(ctx, http.MethodGet, "/readyz", "")
+			return err
+		},
+		url:         func([]int) string { return s.URL },
+		stopSignal:  syscall.SIGTERM,
+		endSignal:   syscall.SIGKILL,
+		deathSignal: syscall.SIGKILL,
+		readyWithin: 3 * time.Minute,
+		stopWithin:  10 * time.Second,
+	})
+	return s, err
+}
+
+// Call sends a request with a body in JSON, and returns the answer. The body of a PATCH is a merge patch.
+func (s *APIServer) Call(ctx context.Context, method, path, body string) (string, error) {
+	certificate, err := os.ReadFile(s.CAFile)
+	if err != nil {
+		return "", err
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(certificate) {
+		return "", errors.New(s.CAFile + " has no certificate")
+	}
+	req, err := http.NewRequestWithContext(ctx, method, s.URL+path, strings.NewReader(body))
+	if err != nil {
+		return "", err
+	}
+	req.Header.Set("Authorization", "Bearer "+s.Token)
+	if method == http.MethodPatch {
+		req.Header.Set("Content-Type", "application/merge-patch+json")
+	}
+	transport := http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}
+	res, err := transport.RoundTrip(req)
+	if err != nil {
+		return "", err
+	}
+	defer res.Body.Close()
+	text, err := io.ReadAll(res.Body)
+	if err == nil && res.StatusCode >= http.StatusMultipleChoices {
+		err = fmt.Errorf("%s %s: %s: %s", method, path, res.Status, text)
+	}
+	return string(text), err
+}
