@@ -1,15 +1,20 @@
 # syntax=docker/dockerfile:1
+# `make release` writes an image with the same user, paths and command, without Docker.
 FROM golang:1.26-bookworm AS build
 WORKDIR /src
 COPY go.mod go.sum ./
 RUN --mount=type=cache,target=/go/pkg/mod go mod download
 COPY . .
-ARG VERSION=dev
+# Empty: the version in internal/base/buildversion/VERSION.
+ARG VERSION=
 RUN --mount=type=cache,target=/go/pkg/mod --mount=type=cache,target=/root/.cache/go-build \
     CGO_ENABLED=0 go build -trimpath -ldflags "-s -w -X main.version=${VERSION}" -o /lanternist ./cmd/lanternist
+RUN mkdir /state
 
 FROM gcr.io/distroless/static-debian12:nonroot
 COPY --from=build /lanternist /lanternist
+COPY --from=build --chown=65532:65532 /state /var/lib/lanternist
+USER 65532:65532
 WORKDIR /var/lib/lanternist
 VOLUME /var/lib/lanternist
 EXPOSE 8080

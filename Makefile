@@ -114,8 +114,15 @@ demo: ## the demo: real services, live traffic
 verify: ## the demo that checks itself and exits
 	$(GO) run ./cmd/lanternist demo --once
 
-release: ## archives, Debian packages, module lists and checksums in build/release
-	$(GO) run ./internal/tools/release
+release: ## programs, images, chart, clients and checksums in build/release; takes PLATFORMS=linux/amd64 and CLIENTS=false
+	$(GO) run ./internal/tools/release $(if $(PLATFORMS),-targets '$(PLATFORMS)') $(if $(CLIENTS),-clients=$(CLIENTS))
+
+.PHONY: release-test
+release-test: ARCH = $(shell $(GO) env GOARCH)
+release-test: ## build a release, run its image, and install its chart and clients; needs Linux, root and buildah
+	$(MAKE) --no-print-directory release PLATFORMS=linux/$(ARCH)
+	LANTERNIST_RELEASE=$(abspath build/release) LANTERNIST_E2E_BINARY=$(abspath build/release/bin/linux-$(ARCH)/lanternist) \
+		LANTERNIST_REQUIRE_SERVICES=1 $(GO) test -count=1 -timeout=30m ./internal/tools/release ./examples/kubernetes
 
 clean: ## remove what was built
 	rm -f lanternist

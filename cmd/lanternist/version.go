@@ -4,15 +4,16 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+
+	"github.com/lanternist/lanternist/internal/base/buildversion"
 )
 
-// version is the version of the release or of the commit that the binary was built from: "v1.2.3". The linker may set
-// it. A build without a version has "dev".
-var version = "dev"
+// version is the version of this program, such as "1.2.3". The linker may set it.
+var version string
 
 func init() {
-	if info, ok := debug.ReadBuildInfo(); ok && version == "dev" && info.Main.Version != "" && info.Main.Version != "(devel)" {
-		version = info.Main.Version
+	if version == "" {
+		version = buildversion.Current()
 	}
 }
 

@@ -21,9 +21,9 @@ func Command(ctx context.Context, pkg, file string, flags ...string) *exec.Cmd {
 	return cmd
 }
 
-// Release is Command with the flags of a release. It ignores GOFLAGS and never uses cgo.
+// Release is Command with the flags of a release, which flags can override. It ignores GOFLAGS and never uses cgo.
 func Release(ctx context.Context, pkg, file string, flags ...string) *exec.Cmd {
-	cmd := Command(ctx, pkg, file, slices.Concat(flags, []string{"-trimpath", "-ldflags=-s -w"})...)
+	cmd := Command(ctx, pkg, file, slices.Concat([]string{"-trimpath", "-ldflags=-s -w"}, flags)...)
 	cmd.Env = append(cmd.Env, "GOFLAGS=", "CGO_ENABLED=0")
 	return cmd
 }

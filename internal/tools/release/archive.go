@@ -15,18 +15,26 @@ type entry struct {
 	mode    int64
 	content []byte
 	link    string // target of a symbolic link
+	owner   int    // user and group
 }
 
 // pack returns a compressed tar archive. Its bytes depend only on the entries and the time.
 func pack(entries []entry, at time.Time) ([]byte, error) {
-	var out bytes.Buffer
-	compressed, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
+	archive, err := tarOf(entries, at)
 	if err != nil {
 		return nil, err
 	}
-	archive := tar.NewWriter(compressed)
+	return compress(archive)
+}
+
+func tarOf(entries []entry, at time.Time) ([]byte, error) {
+	var out bytes.Buffer
+	archive := tar.NewWriter(&out)
 	for _, e := range entries {
-		header := &tar.Header{Name: e.name, Mode: e.mode, Size: int64(len(e.content)), ModTime: at, Uname: "root", Gname: "root", Format: tar.FormatGNU, Typeflag: tar.TypeReg}
+		header := &tar.Header{Name: e.name, Mode: e.mode, Size: int64(len(e.content)), ModTime: at, Uid: e.owner, Gid: e.owner, Format: tar.FormatGNU, Typeflag: tar.TypeReg}
+		if e.owner == 0 {
+			header.Uname, header.Gname = "root", "root"
+		}
 		switch {
 		case e.link != "":
 			header.Typeflag, header.Linkname = tar.TypeSymlink, e.link
@@ -40,13 +48,18 @@ func pack(entries []entry, at time.Time) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if err := archive.Close(); err != nil {
+	err := archive.Close()
+	return out.Bytes(), err
+}
+
+func compress(content []byte) ([]byte, error) {
+	var out bytes.Buffer
+	compressed := gzip.NewWriter(&out)
+	if _, err := compressed.Write(content); err != nil {
 		return nil, err
 	}
-	if err := compressed.Close(); err != nil {
-		return nil, err
-	}
-	return out.Bytes(), nil
+	err := compressed.Close()
+	return out.Bytes(), err
 }
 
 // texts are the files of the repository that every package contains.

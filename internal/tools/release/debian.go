@@ -62,7 +62,7 @@ func (p *product) debian(arch string, program []byte) (string, error) {
 		}
 	}
 	// With "~", dpkg sorts a pre-release before its release.
-	version := strings.ReplaceAll(strings.TrimPrefix(p.version, "v"), "-", "~")
+	version := strings.ReplaceAll(p.version, "-", "~")
 	about := []entry{
 		{name: "./", mode: 0o755},
 		{name: "./control", mode: 0o644, content: fmt.Appendf(nil, control, version, arch, size/1024)},

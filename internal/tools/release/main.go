@@ -1,5 +1,9 @@
-// Command release builds the files that users install: archives for Linux and macOS, Debian packages, a list of the
-// modules in the program, and checksums. The same commit and version of Go give the same bytes.
+// Command release builds the files that users install: archives for Linux and macOS, Debian packages, container images,
+// the Helm chart, the packages of the clients, a list of the modules in the program, and checksums. All have the
+// version of package buildversion. The same commit and the same versions of Go, npm and Python give the same bytes.
+//
+// It writes image and chart itself, because both are only tar archives. So it needs no container engine, no base image
+// and no Helm. `make release-test` gives the results to buildah, Helm, npm and pip.
 package main
 
 import (
@@ -14,7 +18,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,44 +27,53 @@ import (
 //go:embed files
 var files embed.FS
 
+// platforms are those for which a release can be built.
+var platforms = []string{"linux/amd64", "linux/arm64", "darwin/amd64", "darwin/arm64"}
+
 // product has the properties of one build.
 type product struct {
-	version string    // "v1.2.3", or a pseudo-version between releases
+	version string // "1.2.3", or a pre-release between releases
+	commit  string
 	time    time.Time // time of the commit; all files have it
 	out     string
 }
 
 func main() {
 	out := flag.String("out", "build/release", "folder for the results")
-	targets := flag.String("targets", "linux/amd64,linux/arm64,darwin/amd64,darwin/arm64", "platforms, separated by commas")
+	targets := flag.String("targets", strings.Join(platforms, ","), "platforms, separated by commas")
+	clients := flag.Bool("clients", true, "build the packages of the clients, with npm and python3")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, *out, strings.Split(*targets, ",")); err != nil {
+	if err := run(ctx, *out, strings.Split(*targets, ","), *clients); err != nil {
 		fmt.Fprintln(os.Stderr, "release:", err)
 		os.Exit(1) //nolint:forbidigo // this is a main
 	}
 }
 
-func run(ctx context.Context, out string, targets []string) error {
+func run(ctx context.Context, out string, targets []string, clients bool) error {
+	p, err := describeCheckout(ctx)
+	if err := errors.Join(err, checkRequest(targets, clients)); err != nil {
+		return err
+	}
+	p.out = out
 	if err := os.MkdirAll(out, 0o755); err != nil {
 		return err
 	}
-	seconds, err := output(ctx, "git", "log", "-1", "--format=%ct")
-	if err != nil {
-		return err
+	packers := []func(context.Context) (string, error){p.chart}
+	if clients {
+		packers = append(packers, p.npmPackage, p.wheel)
 	}
-	committed, err := strconv.ParseInt(seconds, 10, 64)
-	if err != nil {
-		return fmt.Errorf("time of the commit: %w", err)
-	}
-	p := &product{time: time.Unix(committed, 0).UTC(), out: out}
 	var names []string
-	for _, target := range targets {
-		goos, arch, ok := strings.Cut(target, "/")
-		if !ok {
-			return fmt.Errorf("target %q: want a system and an architecture, such as linux/amd64", target)
+	for _, packer := range packers {
+		name, err := packer(ctx)
+		if err != nil {
+			return err
 		}
+		names = append(names, name)
+	}
+	for _, target := range targets {
+		goos, arch, _ := strings.Cut(target, "/")
 		made, err := p.build(ctx, goos, arch)
 		if err != nil {
 			return fmt.Errorf("%s: %w", target, err)
@@ -71,20 +83,31 @@ func run(ctx context.Context, out string, targets []string) error {
 	return p.checksums(names)
 }
 
+// checkRequest returns all problems that can be found before the first compilation.
+func checkRequest(targets []string, clients bool) error {
+	var problems []error
+	for _, target := range targets {
+		if !slices.Contains(platforms, target) {
+			problems = append(problems, fmt.Errorf("unknown platform %q; choose from %s", target, strings.Join(platforms, ",")))
+		}
+	}
+	for _, program := range []string{"npm", "python3"} {
+		if _, err := exec.LookPath(program); err != nil && clients {
+			problems = append(problems, fmt.Errorf("the clients need %s; install it, or run: make release CLIENTS=false", program))
+		}
+	}
+	return errors.Join(problems...)
+}
+
 // build compiles the program for a platform and packs it. It returns the names of the created files.
 func (p *product) build(ctx context.Context, goos, arch string) ([]string, error) {
 	binary := filepath.Join(p.out, "bin", goos+"-"+arch, "lanternist")
-	cmd := gobuild.Release(ctx, "./cmd/lanternist", binary, "-buildvcs=true")
+	cmd := gobuild.Release(ctx, "./cmd/lanternist", binary, "-buildvcs=true", "-ldflags=-s -w -X main.version="+p.version)
 	cmd.Env = append(cmd.Env, "GOOS="+goos, "GOARCH="+arch)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	if err := cmd.Run(); err != nil {
 		return nil, fmt.Errorf("build: %w", err)
 	}
-	modules, err := readModules(binary)
-	if err != nil {
-		return nil, err
-	}
-	p.version = modules.version
 	program, err := os.ReadFile(binary)
 	if err != nil {
 		return nil, err
@@ -93,7 +116,7 @@ func (p *product) build(ctx context.Context, goos, arch string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	list, err := p.moduleList(goos, arch, modules)
+	list, err := p.moduleList(goos, arch, binary)
 	if err != nil {
 		return nil, err
 	}
@@ -103,14 +126,18 @@ func (p *product) build(ctx context.Context, goos, arch string) ([]string, error
 		if err != nil {
 			return nil, err
 		}
-		made = append(made, deb)
+		image, err := p.image(arch, program)
+		if err != nil {
+			return nil, err
+		}
+		made = append(made, deb, image)
 	}
 	return made, nil
 }
 
 // name returns the name of a file without its extension.
 func (p *product) name(goos, arch string) string {
-	return "lanternist-" + strings.TrimPrefix(p.version, "v") + "-" + goos + "-" + arch
+	return "lanternist-" + p.version + "-" + goos + "-" + arch
 }
 
 func (p *product) write(name string, content []byte) (string, error) {
@@ -133,10 +160,13 @@ func (p *product) checksums(names []string) error {
 	return err
 }
 
-func output(ctx context.Context, name string, args ...string) (string, error) {
-	out, err := exec.CommandContext(ctx, name, args...).Output()
+// output runs a program in a folder, and returns what it has printed.
+func output(ctx context.Context, dir, name string, args ...string) (string, error) {
+	cmd := exec.CommandContext(ctx, name, args...)
+	cmd.Dir = dir
+	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
-		err = fmt.Errorf("%s: %w: %s", name, err, exit.Stderr)
+		err = fmt.Errorf("%s: %w\n%s%s", strings.Join(cmd.Args, " "), err, out, exit.Stderr)
 	}
 	return strings.TrimSpace(string(out)), err
 }

@@ -8,25 +8,6 @@ import (
 	"time"
 )
 
-// modules are the version and the build information of a program.
-type modules struct {
-	version string
-	info    *buildinfo.BuildInfo
-}
-
-// readModules reads the build information that the compiler has written into the program.
-func readModules(binary string) (*modules, error) {
-	info, err := buildinfo.ReadFile(binary)
-	if err != nil {
-		return nil, fmt.Errorf("read the modules of the program: %w", err)
-	}
-	version := info.Main.Version
-	if version == "" || version == "(devel)" {
-		return nil, fmt.Errorf("the program has no version: build it from a clone with its history, where git is installed")
-	}
-	return &modules{strings.ReplaceAll(version, "+dirty", "-dirty"), info}, nil
-}
-
 // component is a module in a CycloneDX document.
 type component struct {
 	Type    string `json:"type"`
@@ -42,7 +23,11 @@ func moduleComponent(kind, name, version string) component {
 }
 
 // moduleList writes the software bill of materials, in the format CycloneDX 1.5.
-func (p *product) moduleList(goos, arch string, m *modules) (string, error) {
+func (p *product) moduleList(goos, arch, binary string) (string, error) {
+	info, err := buildinfo.ReadFile(binary)
+	if err != nil {
+		return "", fmt.Errorf("read the modules of the program: %w", err)
+	}
 	document := struct {
 		Format     string         `json:"bomFormat"`
 		Spec       string         `json:"specVersion"`
@@ -50,10 +35,10 @@ func (p *product) moduleList(goos, arch string, m *modules) (string, error) {
 		Metadata   map[string]any `json:"metadata"`
 		Components []component    `json:"components"`
 	}{Format: "CycloneDX", Spec: "1.5", Version: 1, Metadata: map[string]any{
-		"timestamp": p.time.Format(time.RFC3339), "component": moduleComponent("application", m.info.Main.Path, p.version),
+		"timestamp": p.time.Format(time.RFC3339), "component": moduleComponent("application", info.Main.Path, "v"+p.version),
 	}}
-	document.Components = append(document.Components, moduleComponent("library", "stdlib", strings.TrimPrefix(m.info.GoVersion, "go")))
-	for _, d := range m.info.Deps {
+	document.Components = append(document.Components, moduleComponent("library", "stdlib", strings.TrimPrefix(info.GoVersion, "go")))
+	for _, d := range info.Deps {
 		if d.Replace != nil {
 			d = d.Replace
 		}

@@ -17,7 +17,7 @@ import (
 func testProduct(t *testing.T) *product {
 	t.Helper()
 	t.Chdir("../../..") // the texts are those of the repository
-	return &product{version: "v1.2.3-0.20260102030405-abcdef123456", time: time.Unix(1_700_000_000, 0).UTC(), out: t.TempDir()}
+	return &product{version: "1.2.3-dev.20260102030405.gabcdef123456", time: time.Unix(1_700_000_000, 0).UTC(), out: t.TempDir()}
 }
 
 func TestPackagesAreReproducible(t *testing.T) {
@@ -25,6 +25,8 @@ func TestPackagesAreReproducible(t *testing.T) {
 	for _, make := range []func() (string, error){
 		func() (string, error) { return p.archive("linux", "amd64", []byte("program")) },
 		func() (string, error) { return p.debian("amd64", []byte("program")) },
+		func() (string, error) { return p.image("amd64", []byte("program")) },
+		func() (string, error) { return p.chart(t.Context()) },
 	} {
 		var first []byte
 		for range 2 {
@@ -87,7 +89,7 @@ func TestDebianPackage(t *testing.T) {
 		t.Fatal(err)
 	}
 	for args, want := range map[string]string{
-		"--field":    "Version: 1.2.3~0.20260102030405~abcdef123456",
+		"--field":    "Version: 1.2.3~dev.20260102030405.gabcdef123456",
 		"--contents": "./etc/lanternist/data -> /var/lib/lanternist",
 	} {
 		out, err := exec.Command(dpkg, args, filepath.Join(p.out, name)).CombinedOutput()
