@@ -33,7 +33,7 @@ var allValues = []string{
 	"--set=env[0].name=A,env[0].value=my-value,volumes[0].name=tls,volumes[0].secret.secretName=my-tls",
 	"--set=volumeMounts[0].name=tls,volumeMounts[0].mountPath=/my-path,nodeSelector.pool=my-pool,tolerations[0].key=my-taint",
 	"--set=podLabels.a=my-label,podAnnotations.a=my-note,service.annotations.a=my-service,files.a=my-file",
-	"--set=affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].topologyKey=my-zone",
+	`--set-json=affinity={"podAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "my-zone", "labelSelector": {}}]}}`,
 }
 
 // filesOf returns the files that a page of the manual writes.

@@ -132,10 +132,9 @@ func background(t *testing.T, cmd *exec.Cmd) (log func() string) {
 	cmd.Stderr = file
 	must(t, cmd.Start())
 	t.Cleanup(func() {
-		signaled := cmd.Process.Signal(syscall.SIGTERM)
-		if err := cmd.Wait(); signaled != nil || err != nil || t.Failed() {
-			t.Errorf("signal: %v, exit: %v, log:\n%s", signaled, err, log())
-		}
+		must(t, cmd.Process.Signal(syscall.SIGTERM))
+		ended := cmd.Wait() // buildah kills the container, and reports that as an error
+		t.Logf("%v, after:\n%s", ended, log())
 	})
 	return log
 }
