@@ -30,6 +30,9 @@ func TestMistakesAreRefused(t *testing.T) {
 		"replcas=2,apply.wait=maybe":      {"replcas", "/apply/wait"},
 		"config=lanternist.yaml":          {"pass the file's text"},
 		"config=views: [a.yaml]":          {"--set-file views.NAME"},
+		"config=environments: {live: {}}": {"one of: live"},
+		"environment=live":                {"has no environments"},
+		"environment=live,config=log: {level: warn}\nenvironments: {live: {log: {level: }}}": {"log.level has no value"},
 		"views.a/b=text":                  {"a/b"},
 		`files.lanternist\.yaml=anything`: {"files: rename"},
 	} {
@@ -76,26 +79,63 @@ func TestSettingsKeepTheirValues(t *testing.T) {
 	}
 }
 
-func TestFilesOfInitPassTheParser(t *testing.T) {
-	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
-	loadSample(t, db)
+// load parses the configuration among some files, in the environment of a pod.
+func load(t *testing.T, files map[string]string) *config.Config {
+	t.Helper()
 	for name, value := range map[string]string{
-		"DATABASE_URL": db.URL(), "LANTERNIST_TOKEN": "token-of-the-test",
-		"DAEMON_ADDRESS": firstPod, "POD_NAME": "lanternist-0", "POD_URL": "http://" + firstPod,
+		"LANTERNIST_TOKEN": "token-of-the-test", "DAEMON_ADDRESS": firstPod, "POD_NAME": "lanternist-0", "POD_URL": "http://" + firstPod,
 	} {
 		t.Setenv(name, value)
 	}
+	dir := t.TempDir()
+	for name, text := range files {
+		must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
+	}
+	cfg, err := config.Load(filepath.Join(dir, configFile))
+	must(t, err)
+	return cfg
+}
+
+func TestEnvironmentIsMergedAsByTheDaemon(t *testing.T) {
+	const text = `
+source: {url: "${DATABASE_URL}", tables: [public.a, public.b], create: true, slot: "${SLOT:-shop}"}
+postgres: {url: "${DATABASE_URL}"}
+views: {files: [a.yaml], auto_rebuild: false}
+environments:
+  development: {log: {level: debug}}
+  production: &deployed
+    source: {tables: [public.c], create: false}
+    journal: {url: "postgres://127.0.0.1/state"}
+    http: {listen: "0.0.0.0:9000", token: "${LANTERNIST_TOKEN}"}
+    cluster: {}
+    views: ["*.view.yaml"]
+  staging: *deployed
+`
+	t.Setenv("DATABASE_URL", "postgres://127.0.0.1/shop")
+	t.Setenv("LANTERNIST_ENV", "staging")
+	c := newChart(t, "--set=environment=staging")
+	must(t, os.WriteFile(filepath.Join(c.dir, configFile), []byte(text), 0o644))
+	want := load(t, map[string]string{configFile: text})
+	want.Mirror.Dir, want.Control.Dir, want.HTTP.Listen = stateDir+"/mirror", stateDir+"/control", firstPod
+	want.Cluster.Node, want.Cluster.Address = "lanternist-0", "http://"+firstPod
+	wanted, err := want.Settings()
+	must(t, err)
+	got, err := load(t, c.render()["ConfigMap"].Data).Settings()
+	if err != nil || !reflect.DeepEqual(got, wanted) {
+		t.Errorf("got %v (%v)\nwant %v", got, err, wanted)
+	}
+}
+
+func TestFilesOfInitPassTheParser(t *testing.T) {
+	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
+	loadSample(t, db)
+	t.Setenv("DATABASE_URL", db.URL())
 	c := newChart(t)
 	if out, err := exec.Command(devstack.Binary(t), "init", "--force", "--dir", c.dir, "--tables=orders").CombinedOutput(); err != nil {
 		t.Fatalf("init: %v\n%s", err, out)
 	}
 	for shape, flag := range shapes {
-		dir := t.TempDir()
-		for name, text := range c.render(flag)["ConfigMap"].Data {
-			must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644))
-		}
-		cfg, err := config.Load(filepath.Join(dir, configFile))
-		must(t, err)
+		cfg := load(t, c.render(flag)["ConfigMap"].Data)
 		views, err := cfg.ViewFiles()
 		if len(views) != 1 || (cfg.Cluster != nil) != (shape == "cluster") || cfg.Mirror.Dir != stateDir+"/mirror" {
 			t.Errorf("%s: views %v (%v), cluster %v, mirror %v", shape, views, err, cfg.Cluster, cfg.Mirror)

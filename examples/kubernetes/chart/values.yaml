@@ -12,6 +12,8 @@ secret: ""
 # The text of lanternist.yaml: --set-file config=lanternist.yaml. Required.
 # The chart replaces the folders, http.listen, cluster.node and the pattern of the views.
 config: ""
+# Selects one of its environments, in place of LANTERNIST_ENV. Required if it has that section.
+environment: ""
 # The texts of the view files, by name: --set-file views.orders=views/orders.yaml
 views: {}
 # The texts of other files beside lanternist.yaml, by file name: processes, folds, rules and CAs.

@@ -1,7 +1,6 @@
 {{/* The user's configuration, with the paths and addresses of a pod. Its text is the same in all pods and Jobs. */}}
 {{- define "lanternist.config" }}
-  {{- /* Helm would read `no` as false, and round long numbers. A temporary suffix makes them strings. */}}
-  {{- $c := regexReplaceAll `(?i)[\s\[{,](y|n|yes|no|on|off|-?\d[\d.]*)\b` .Values.config "${0}__verbatim__" | fromYaml }}
+  {{- $c := include "lanternist.settings" . | fromYaml }}
   {{- range list "journal" "mirror" "control" "http" }}
     {{- $_ := set $c . (get $c . | default dict) }}
   {{- end }}
@@ -22,7 +21,7 @@
     {{- $_ := set $c.journal "dir" "/var/lib/lanternist/journal" }}
   {{- end }}
   {{- if .Values.views }}
-    {{- $_ := set $c "views" (set (ternary $c.views dict (kindIs "map" $c.views)) "files" (list "*.view.yaml")) }}
+    {{- $_ := set $c "views" (set ($c.views | default dict) "files" (list "*.view.yaml")) }}
   {{- end }}
   {{- toYaml $c | replace "__verbatim__" "" }}
 {{- end }}
@@ -41,5 +40,5 @@ may differ: if all its nodes started with other shared settings, none could lead
 {{- end }}
 
 {{- define "lanternist.scheme" }}
-  {{- if ((fromYaml .Values.config).http).tls_cert }}HTTPS{{ else }}HTTP{{ end }}
+  {{- if ((include "lanternist.settings" . | fromYaml).http).tls_cert }}HTTPS{{ else }}HTTP{{ end }}
 {{- end }}

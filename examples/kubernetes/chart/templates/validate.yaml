@@ -1,6 +1,12 @@
 {{- /* Reports the mistakes that values.schema.json cannot explain. It renders nothing. */}}
 {{- $problems := list }}
-{{- $config := fromYaml .Values.config }}
+{{- $config := include "lanternist.settings" . | fromYaml }}
+{{- $environments := (fromYaml .Values.config).environments | default dict | keys | sortAlpha }}
+{{- if and $environments (not (has .Values.environment $environments)) }}
+  {{- $problems = append $problems (print "environment: set it to one of: " (join ", " $environments)) }}
+{{- else if and .Values.environment (not $environments) }}
+  {{- $problems = append $problems "environment: remove it, because the configuration has no environments" }}
+{{- end }}
 {{- if not .Values.secret }}
   {{- $problems = append $problems "secret: name the Secret that has DATABASE_URL and LANTERNIST_TOKEN" }}
 {{- end }}
@@ -9,7 +15,7 @@
 {{- else if not ($config.source).url }}
   {{- $problems = append $problems "config: source.url is missing; pass your configuration: --set-file config=lanternist.yaml" }}
 {{- end }}
-{{- if and $config.views (not (or .Values.views .Values.files .Values.volumeMounts)) }}
+{{- if and ($config.views).files (not (or .Values.views .Values.files .Values.volumeMounts)) }}
   {{- $problems = append $problems "views: the configuration names view files; pass each: --set-file views.NAME=views/NAME.yaml" }}
 {{- end }}
 {{- if and (not .Values.cluster) (or (gt (int .Values.replicas) 1) (hasKey $config "cluster")) }}
