@@ -80,11 +80,11 @@ func TestSlotThatIsOlderThanItsPublication(t *testing.T) {
 	check() // nothing was written in between
 
 	s.Exec(`SELECT pg_drop_replication_slot('`+s.cfg.Slot+`')`, `DROP PUBLICATION lanternist`, createSlot, `INSERT INTO t VALUES (2, 'a')`)
-	const problem = "slot-before-publication a slot must be created after its publication"
+	const problem = "slot-before-publication the server cannot read past them"
 	check(problem)
 	s.Exec(publish)
 	fix := problemOf(t, check(problem), "slot-before-publication").Fix
-	if err := s.runUntilItEnds(cdc.Start{}); err == nil || !strings.Contains(err.Error(), "must be created after") || !strings.Contains(err.Error(), fix) {
+	if err := s.runUntilItEnds(cdc.Start{}); err == nil || !strings.Contains(err.Error(), "cannot read past them") || !strings.Contains(err.Error(), fix) {
 		t.Errorf("Run = %v", err)
 	}
 

@@ -75,12 +75,14 @@ func LacksPublication(err error, cfg Config) bool {
 }
 
 func slotOrderProblem(cfg Config) string {
-	return fmt.Sprintf("replication slot %s has changes from a time when publication %s did not exist, and the server cannot read past them: "+
-		"a slot must be created after its publication", cfg.Slot, cfg.Publication)
+	return fmt.Sprintf("replication slot %s has changes from a time when publication %s did not exist, and the server cannot read past them",
+		cfg.Slot, cfg.Publication)
 }
 
 func slotOrderFix(cfg Config) string {
-	fix := fmt.Sprintf("SELECT pg_drop_replication_slot(%s); -- if another program needs this slot, choose another source.slot instead", quoteLiteral(cfg.Slot))
+	fix := "-- if the publication was created again, as by pg_restore --clean, run only: lanternist source accept-gap\n" +
+		"-- otherwise the slot was created before the publication, and must be replaced:\n"
+	fix += fmt.Sprintf("SELECT pg_drop_replication_slot(%s); -- if another program needs this slot, choose another source.slot instead", quoteLiteral(cfg.Slot))
 	if !cfg.CreateSlot {
 		fix += fmt.Sprintf("\nSELECT pg_create_logical_replication_slot(%s, 'pgoutput'); -- once the publication exists", quoteLiteral(cfg.Slot))
 	}

@@ -29,7 +29,7 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []kind.Prob
 	report, err := capture.Examine(ctx, cfg)
 	switch {
 	case errors.Is(err, control.ErrLocked):
-		return append(problems, outageProblems(ctx, cfg)...)
+		return withFindings(problems, outageProblems(ctx, cfg)...)
 	case cfg.Journal.InPostgres() && (errors.Is(err, stores.ErrNothingStored) || errors.Is(err, journal.ErrUnreachable)):
 		return problems // see checkState
 	case err != nil && len(problems) > 0:
@@ -38,21 +38,25 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []kind.Prob
 		return append(problems, kind.Problem{Where: "identity", What: err.Error(), Warning: true})
 	}
 	for _, f := range report.Findings {
-		if strings.HasPrefix(string(f.Code), "slot-") {
-			problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return slices.Contains(capture.AboutIdentity, p.Code) })
-		}
-		if strings.HasPrefix(string(f.Code), "publication-") && !f.Heals {
-			problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return p.Code == "slot-before-publication" })
-		}
-		if f.Code == identity.SlotInUse {
-			problems = slices.DeleteFunc(problems, func(p kind.Problem) bool { return p.Code == "slot-active" })
-		}
-		problems = append(problems, kind.Problem{Where: "identity", What: string(f.Code) + ": " + f.What, Fix: f.Next, Warning: f.Heals, Code: string(f.Code)})
+		problems = withFindings(problems, kind.Problem{Where: "identity", What: string(f.Code) + ": " + f.What, Fix: f.Next, Warning: f.Heals, Code: string(f.Code)})
 	}
 	if report.Pending {
 		problems = append(problems, kind.Problem{Where: "identity", What: "a gap was accepted and is not finished", Fix: "lanternist run", Warning: true})
 	}
 	return problems
+}
+
+// withFindings adds problems of the identity. It removes those of the source that have the same cause, because their
+// fixes are meant for a first start.
+func withFindings(problems []kind.Problem, findings ...kind.Problem) []kind.Problem {
+	for _, f := range findings {
+		problems = slices.DeleteFunc(problems, func(p kind.Problem) bool {
+			return strings.HasPrefix(f.Code, "slot-") && slices.Contains(capture.AboutIdentity, p.Code) ||
+				strings.HasPrefix(f.Code, "publication-") && !f.Warning && p.Code == "slot-before-publication" ||
+				f.Code == string(identity.SlotInUse) && p.Code == "slot-active"
+		})
+	}
+	return append(problems, findings...)
 }
 
 // outageProblems returns why a running daemon does not read the source. An outage that needs no person is a warning.
