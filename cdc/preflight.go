@@ -89,6 +89,19 @@ func (r *Report) warn(code, what, fix string) {
 // If only a pattern of Config.Tables includes a table that cannot be captured, the table is left out, with a warning.
 // Tables in used are not left out; their names have the form of Config.Tables.
 func Preflight(ctx context.Context, cfg Config, used ...string) (*Report, error) {
+	p := &preflight{}
+	return p.run(ctx, cfg, used, p.server, p.role, p.replication, p.tables, p.publication, p.slot, p.retention, p.failover)
+}
+
+// PreflightSchema is like Preflight, but checks only the definitions of the tables. The result does not depend on the
+// settings of the server or the privileges of the role.
+func PreflightSchema(ctx context.Context, cfg Config, used ...string) (*Report, error) {
+	p := &preflight{schemaOnly: true}
+	return p.run(ctx, cfg, used, p.role, p.tables, p.keysCaptured)
+}
+
+// run connects to the source, and runs some parts of the check.
+func (p *preflight) run(ctx context.Context, cfg Config, used []string, checks ...func(context.Context) error) (*Report, error) {
 	cfg = cfg.withDefaults()
 	report := &Report{Source: Source{Slot: cfg.Slot}}
 	if err := cfg.Validate(); err != nil {
@@ -106,13 +119,11 @@ func Preflight(ctx context.Context, cfg Config, used ...string) (*Report, error)
 		return report, nil
 	}
 	defer closeConn(conn.PgConn())
-	p := preflight{Report: report, cfg: cfg, conn: conn}
+	p.Report, p.cfg, p.conn = report, cfg, conn
 	if p.used, err = parseTables(used); err != nil {
 		return nil, fmt.Errorf("preflight: %w", err)
 	}
-	for _, check := range []func(context.Context) error{
-		p.server, p.role, p.replication, p.tables, p.publication, p.slot, p.retention, p.failover,
-	} {
+	for _, check := range checks {
 		if err := check(ctx); err != nil {
 			return nil, fmt.Errorf("preflight: %w", err)
 		}
@@ -140,6 +151,8 @@ type preflight struct {
 	*Report
 	cfg  Config
 	conn *pgx.Conn
+
+	schemaOnly bool // the role is not that of the daemon, so its privileges do not count
 
 	version   int
 	provider  provider

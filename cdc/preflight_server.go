@@ -191,7 +191,7 @@ func (p *preflight) role(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("read role: %w", err)
 	}
-	if !p.mayRepl {
+	if !p.mayRepl && !p.schemaOnly {
 		p.block("role-replication", fmt.Sprintf("role %q may not replicate", p.user),
 			p.provider.permitReplication(p.user))
 	}

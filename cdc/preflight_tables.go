@@ -53,7 +53,7 @@ func (p *preflight) tables(ctx context.Context) error {
 	if err := p.unloggedPartitions(ctx); err != nil {
 		return err
 	}
-	if err := p.inheritingTables(ctx); err != nil {
+	if err := p.inheritingTables(ctx); err != nil || p.schemaOnly {
 		return err
 	}
 	return p.rights(ctx)
@@ -80,8 +80,12 @@ const omittedShown = 10
 
 // omit leaves out the tables that cannot be captured and that only patterns in names include.
 func (p *preflight) omit(ctx context.Context, names []tableName) (err error) {
-	if p.omitted, err = omissions(ctx, p.conn, p.cfg, p.found.onlyByPattern(names)); err != nil || len(p.omitted) == 0 {
+	if p.omitted, err = omissions(ctx, p.conn, p.cfg, p.found.onlyByPattern(names)); err != nil {
 		return err
+	}
+	p.omitted = slices.DeleteFunc(p.omitted, func(o omission) bool { return p.schemaOnly && o.ofRole })
+	if len(p.omitted) == 0 {
+		return nil
 	}
 	what, fix := []string{"tables that only a pattern of source.tables includes are left out:"}, []string{}
 	for _, o := range p.omitted[:min(omittedShown, len(p.omitted))] {

@@ -21,6 +21,8 @@ type omission struct {
 	table catalogRelation
 	what  string // why
 	fix   string // SQL
+
+	ofRole bool // a role with more privileges could capture it
 }
 
 // selectTables resolves names and patterns. A pattern leaves out the tables that cannot be captured, unless they are
@@ -94,7 +96,7 @@ func omissions(ctx context.Context, conn *pgx.Conn, cfg Config, tables catalogRe
 			fix = publicationSQL(cfg.Publication, p, catalogRelations{r}) + ";"
 		}
 		if what != "" {
-			omitted = append(omitted, omission{r, what, fix})
+			omitted = append(omitted, omission{r, what, fix, keyless[r.oid] == "" && identities[r.oid] == nil})
 		}
 	}
 	return omitted, nil

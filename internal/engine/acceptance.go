@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -240,7 +241,7 @@ func (c *compiler) compileNow(v *views.View, defs []*views.Definition, tables ta
 	}
 	compiled, err := c.compileViews(withPrecedents(c.state.get(), c.stores.Registry, defs[i]), tables.of(tables.names))
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(tables.catalog(true).Dropped(v, c.stores.Registry), err)
 	}
 	return c.state.update(func(next *state) { next.setUnfit(compiled) }).keepServed(compiled)[0], nil
 }

@@ -22,6 +22,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/schemas"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -63,9 +64,13 @@ func (n *Daemon) Deployed() *plan.Deployment {
 	}
 	deployed.Settings, _ = kind.Settings(inForce) // it has succeeded before
 	deployed.Access, deployed.Searches = n.options.access.Describe(), n.options.access.DescribeSearches()
-	deployed.Names = follow.Remember(now.wantedViews(), now.tables.follows, n.stores.Registry).WithPersonal(n.cfg.Privacy, n.stores.Registry).
-		WithOutboxes(n.cfg, n.stores.Registry).Text()
+	deployed.Names = memoryOf(n.cfg, now, n.stores.Registry).Text()
 	return deployed
+}
+
+// memoryOf returns what commands need to read the files as the daemon does.
+func memoryOf(cfg *config.Config, now *state, registry *schemas.Registry) follow.Memory {
+	return follow.Remember(now.wantedViews(), now.tables.follows, registry).WithPersonal(cfg.Privacy, registry).WithOutboxes(cfg, registry)
 }
 
 // Prepare implements httpapi.Changes.

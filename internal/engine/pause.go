@@ -130,17 +130,22 @@ func (ps *pauser) updateOne(r *runner) {
 		warnings = append(warnings, ps.shorten(deployed.ahead.Warning()))
 	}
 	r.differences.Store(&warnings)
-	reasons, open := ps.conflicts(v)
-	if why := now.refusalOf(v); why != "" && !open {
-		reasons, open = strings.Split(why, "\n"), true
-	} else if why != "" && deployed.checked == now.tables.definitions(v) {
-		reasons = follow.StillBlocking(reasons, why)
-	}
-	if len(reasons) > 0 {
-		r.Pause(reasons, follow.PauseHint(reasons, open && !now.tables.catalog(true).OnlyTablesBlock(v), now.refusalOf(v) != ""))
+	if reasons, hint := ps.pauseOf(v, now); len(reasons) > 0 {
+		r.Pause(reasons, hint)
 	} else {
 		r.Resume()
 	}
+}
+
+// pauseOf returns why a view is paused, and what a person can do. It returns no reasons if the view continues.
+func (ps *pauser) pauseOf(v *views.View, now *state) (reasons []string, hint string) {
+	reasons, open := ps.conflicts(v)
+	if why := now.refusalOf(v); why != "" && !open {
+		reasons, open = strings.Split(why, "\n"), true
+	} else if why != "" && now.view(v.Name()).checked == now.tables.definitions(v) {
+		reasons = follow.StillBlocking(reasons, why)
+	}
+	return reasons, follow.PauseHint(reasons, open && !now.tables.catalog(true).OnlyTablesBlock(v), now.refusalOf(v) != "")
 }
 
 // onDefinition is called with each new definition before a row of it is stored. Views that do not fit it are then

@@ -82,7 +82,6 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 		}
 		compiled, err := r.compiler.compileNow(v.wanted, defs, now.tables)
 		if err != nil {
-			err = cmp.Or(now.tables.catalog(true).Dropped(v.wanted, r.stores.Registry), err)
 			served := v.projectors[0].view()
 			r.state.setChecked(served, now.tables, r.pauses.shorten(err.Error()))
 			errs = append(errs, r.pauses.explainConflicts(served, err))

@@ -11,10 +11,20 @@ import (
 
 // Exposures returns a problem for each rule that begins to show a field while the field is changed or removed. Rules
 // apply at once, so end users would read the field's earlier values until the rebuild ends.
-func (a *Control) Exposures(changes []plan.ViewChange, defs []*views.Definition) (problems []string) {
+func (a *Control) Exposures(changes []plan.ViewChange, defs []*views.Definition) []string {
+	return exposures(func(view string) []views.Rule { return a.RulesOf(view).Declared() }, changes, defs)
+}
+
+// ExposuresAfter is like Control.Exposures while the rules of earlier definitions are in force.
+func ExposuresAfter(earlier []*views.Definition, changes []plan.ViewChange, defs []*views.Definition) []string {
+	rules := declaredRules(earlier)
+	return exposures(func(view string) []views.Rule { return rules[view] }, changes, defs)
+}
+
+func exposures(rulesOf func(view string) []views.Rule, changes []plan.ViewChange, defs []*views.Definition) (problems []string) {
 	next := declaredRules(defs)
 	for _, change := range changes {
-		inForce := a.RulesOf(change.View).Declared()
+		inForce := rulesOf(change.View)
 		for _, rule := range next[change.View] {
 			var before views.Rule // shows nothing
 			if i := slices.IndexFunc(inForce, func(r views.Rule) bool { return r.Name == rule.Name }); i >= 0 {

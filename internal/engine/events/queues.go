@@ -100,17 +100,26 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 	}, nil
 }
 
+// CheckRoutes checks the rules of all relays and queues. It opens no target.
+func CheckRoutes(cfg *config.Config) []kind.Problem {
+	return append(checkRoutes(cfg, "relays", slices.Sorted(slices.Values(relayNames(cfg)))), checkQueues(cfg)...)
+}
+
 // checkQueues checks the rules of all queues.
-func checkQueues(cfg *config.Config) (problems []kind.Problem) {
-	for _, projector := range queueNames(cfg) {
-		name := strings.TrimPrefix(projector, queue.Prefix)
+func checkQueues(cfg *config.Config) []kind.Problem {
+	return checkRoutes(cfg, "queues", queueNames(cfg))
+}
+
+func checkRoutes(cfg *config.Config, where string, names []string) (problems []kind.Problem) {
+	for _, projector := range names {
+		_, name, _ := strings.Cut(projector, ".")
 		c := cfg.Events.Consumers[name]
 		route, err := consumerRoute(name, &c)
 		for _, one := range kind.Flatten(err) {
-			problems = append(problems, kind.Problem{Where: "queues", What: one.Error()})
+			problems = append(problems, kind.Problem{Where: where, What: one.Error()})
 		}
 		if err == nil {
-			problems = append(problems, impossibleRules("queues", name, &c, route)...)
+			problems = append(problems, impossibleRules(where, name, &c, route)...)
 		}
 	}
 	return problems

@@ -54,6 +54,15 @@ func checkProcesses(ctx context.Context, cfg *config.Config) (problems []kind.Pr
 	return append(problems, checkProcessTypes(cfg, x.Processes(), x.Processes())...)
 }
 
+// CheckDefinitions is the part of the check of processes that needs no event store.
+func CheckDefinitions(cfg *config.Config) (problems []kind.Problem) {
+	all, _ := events.DeclaredProcesses(cfg) // events.DeclaredFolds reports the error
+	for _, p := range all {
+		problems = append(problems, definitionWarnings(p)...)
+	}
+	return append(problems, checkProcessTypes(cfg, all, all)...)
+}
+
 // checkFunctions returns a problem for each function that a process cannot call.
 func checkFunctions(ctx context.Context, x *executor.Executor, p *process.Process) (problems []kind.Problem) {
 	for _, use := range p.Uses() {
