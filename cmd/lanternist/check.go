@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -15,18 +16,27 @@ type checkCmd struct {
 	configFlag
 	JSON bool `help:"Print as JSON."`
 	SQL  bool `name:"sql" help:"Print only the SQL that gives a role the least privileges it needs. Everything else goes to stderr."`
+
+	SchemaOnly bool   `help:"Check only the files and the tables, as in CI. It needs no replication, sink, daemon or secret."`
+	Save       string `placeholder:"FILE" help:"With --schema-only: store the tables and views in this file, before a migration."`
+	Before     string `placeholder:"FILE" help:"With --schema-only: compare with the file of --save, and say which views continue, are rebuilt or pause."`
 }
 
 // Run runs all checks, also after one has failed, and prints every problem.
 func (c *checkCmd) Run(a *app) error {
-	r := check.Run(a.ctx, c.File, c.SQL)
+	r, err := c.report(a.ctx)
 	if a.ctx.Err() != nil {
 		return context.Cause(a.ctx)
+	}
+	if err != nil {
+		return err
 	}
 	if c.JSON {
 		if err := output.JSON(a.stdout, r); err != nil {
 			return err
 		}
+	} else if c.SchemaOnly {
+		printSchemaReport(a.stdout, r)
 	} else {
 		out := a.stdout
 		if c.SQL {
@@ -43,11 +53,35 @@ func (c *checkCmd) Run(a *app) error {
 	return nil
 }
 
+// report runs the checks that the flags select.
+func (c *checkCmd) report(ctx context.Context) (*check.Report, error) {
+	switch {
+	case !c.SchemaOnly && (c.Save != "" || c.Before != ""):
+		return nil, badInput(errors.New("--save and --before need --schema-only"))
+	case !c.SchemaOnly:
+		return check.Run(ctx, c.File, c.SQL), nil
+	case c.SQL:
+		return nil, badInput(errors.New("--sql cannot be used with --schema-only, which does not check privileges"))
+	case c.Save != "" && c.Before != "":
+		return nil, badInput(errors.New("--save cannot be used with --before: run --save before the migration, and --before after it"))
+	case c.Save != "":
+		return check.Save(ctx, c.File, c.Save), nil
+	case c.Before != "":
+		return check.Predict(ctx, c.File, c.Before), nil
+	}
+	return check.Schema(ctx, c.File), nil
+}
+
 // printReport prints the plan, which may be long, before the problems. The last line is the verdict.
 func printReport(out io.Writer, r *check.Report) {
 	if r.Plan != nil {
 		fmt.Fprintf(out, "%s\n\n%s\n", r.Heading(), r.Plan.Text())
 	}
+	printFindings(out, r, " Next: "+r.NextStep())
+}
+
+// printFindings prints the notes, the problems and the verdict.
+func printFindings(out io.Writer, r *check.Report, next string) {
 	for _, n := range r.Notes {
 		fmt.Fprintf(out, "Note: %s\n   %s\n\n", indent(n.What), indent(n.Fix))
 	}
@@ -55,11 +89,11 @@ func printReport(out io.Writer, r *check.Report) {
 		printProblems(out, r.Problems)
 		fmt.Fprintln(out)
 	}
-	fmt.Fprintln(out, verdict(r))
+	fmt.Fprintln(out, verdict(r, next))
 }
 
-// verdict returns the numbers of problems and warnings, and the next step.
-func verdict(r *check.Report) string {
+// verdict returns the numbers of problems and warnings. next is appended if there is no problem.
+func verdict(r *check.Report, next string) string {
 	problems, warnings := 0, 0
 	for _, p := range r.Problems {
 		if p.Warning {
@@ -71,16 +105,15 @@ func verdict(r *check.Report) string {
 	if r.Plan != nil {
 		warnings += len(r.Plan.Warnings)
 	}
-	next := r.NextStep()
 	switch {
 	case problems > 0 && warnings > 0:
 		return fmt.Sprintf("Found %s and %s. Next: correct the above, and check again", output.Count(problems, "problem", "problems"), output.Count(warnings, "warning", "warnings"))
 	case problems > 0:
 		return fmt.Sprintf("Found %s. Next: correct the above, and check again", output.Count(problems, "problem", "problems"))
 	case warnings > 0:
-		return fmt.Sprintf("Found no problem, but %s. Next: %s", output.Count(warnings, "warning", "warnings"), next)
+		return fmt.Sprintf("Found no problem, but %s.%s", output.Count(warnings, "warning", "warnings"), next)
 	}
-	return "Nothing is wrong. Next: " + next
+	return "Nothing is wrong." + next
 }
 
 func printProblems(out io.Writer, problems []kind.Problem) {

@@ -24,3 +24,17 @@ func TestCheckEndsWithItsVerdict(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckRefusesFlagsThatConflict(t *testing.T) {
+	for flags, want := range map[string]string{
+		"--save a":                          "need --schema-only",
+		"--before a":                        "need --schema-only",
+		"--schema-only --sql":               "--sql cannot",
+		"--schema-only --save a --before b": "--save cannot",
+	} {
+		var out strings.Builder
+		if code := realMain(strings.Fields("check "+flags), &out, &out); code != exitBadInput || !strings.Contains(out.String(), want) {
+			t.Errorf("%s: exit code %d: %s", flags, code, out.String())
+		}
+	}
+}

@@ -5,16 +5,12 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"time"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/internal/engine"
-	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/kind"
-	"github.com/lanternist/lanternist/internal/engine/processes"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -23,35 +19,19 @@ import (
 // check examines configuration, views, source and sinks. It returns the tables that it found and, if the configuration
 // names a source, what it found there.
 func check(ctx context.Context, file string, daemon *daemonQuery) (problems, notes []kind.Problem, catalog []*row.Schema, source *examinedSource) {
-	add := func(where string, err error) {
-		for _, one := range kind.Flatten(err) {
-			problems = append(problems, kind.Problem{Where: where, What: one.Error()})
-		}
-	}
 	cfg, err := config.Load(file)
-	add("configuration", err)
 	if cfg == nil {
-		return problems, nil, nil, nil
+		return problemsOf("configuration", err), nil, nil, nil
 	}
-	for _, p := range cfg.Overlooked() {
-		problems = append(problems, kind.Problem{Where: "configuration", What: p.Error(), Warning: true})
-	}
-	defs, err := engine.ParseViews(cfg)
-	add("views", err)
-	if !slices.ContainsFunc(problems, func(p kind.Problem) bool { return !p.Warning }) { // otherwise keys or views may be missing
-		for _, warning := range callers.Warnings(cfg, defs, time.Now()) {
-			problems = append(problems, kind.Problem{Where: "access", What: warning, Warning: true})
-		}
-	}
-	add("contracts", events.CheckContracts(cfg))
-	add("consumers", checkConsumers(cfg))
+	defs, problems := checkFiles(cfg, err)
+	report := &cdc.Report{}
 	problems = append(problems, engine.CheckServices(ctx, cfg)...)
 	problems = append(problems, checkProcessChanges(ctx, cfg, daemon)...)
 	if !cfg.Source.URL.IsZero() {
 		source = &examinedSource{cfg: cfg}
 		var some []kind.Problem
 		some, notes, source.report = checkSource(ctx, cfg, daemon, events.UsedTables(cfg, defs))
-		catalog = source.report.Tables
+		report, catalog = source.report, source.report.Tables
 		problems, notes = slices.Concat(problems, some, checkStandbys(ctx, cfg)), append(notes, gapNotes(cfg)...)
 		problems = checkIdentity(ctx, cfg, problems)
 		if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Where == "identity" }) {
@@ -60,37 +40,12 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 		problems = append(problems, checkChangedExclusions(ctx, cfg, daemon)...)
 		problems = append(problems, events.CheckStore(ctx, cfg)...)
 	}
-	types, err := events.LoadContracts(cfg)
-	if err != nil {
-		types = nil // CheckContracts has reported it
-	}
-	current, renames := currentOutboxes(ctx, cfg, daemon, catalog)
-	problems = append(problems, renames...)
-	add("events", events.Check(current, types, catalog))
-	declared, err := events.DeclaredFolds(cfg, types, catalog)
-	problems = append(problems, foldProblems(cfg, err)...)
-	problems = append(problems, events.Warnings(cfg, catalog)...)
-	if len(catalog) > 0 {
-		usable := slices.Concat(catalog, folds.Definitions(declared))
-		personal := daemon.memory(ctx, cfg).Personal
-		add("privacy", engine.CheckPrivacy(cfg, usable, personal))
-		problems = append(problems, engine.SensitiveColumns(cfg, catalog, personal)...)
-		problems = append(problems, events.CheckNames(cfg, types, catalog)...)
-		problems = append(problems, events.ClearFolds(cfg, declared)...)
-		problems = append(problems, processes.CheckTables(cfg, usable)...)
-		compiled, err := engine.CompileViews(cfg, daemon.memory(ctx, cfg).Apply(defs, cfg.Source.Follows()), usable)
-		add("views", err)
-		if err == nil {
-			add("projectors", engine.CheckOverrides(cfg, compiled))
-			problems = append(problems, checkIndexed(cfg, compiled)...)
-			problems = append(problems, viewWarnings(compiled)...)
-			problems = append(problems, viewDifferences(compiled, usable)...)
-			problems = append(problems, inheritanceWarnings(compiled, source.report)...)
-			notes = slices.Concat(notes, scanNotes(compiled), inexactNotes(compiled, cfg.Elasticsearch != nil))
-			problems = append(problems, checkSearch(ctx, cfg, compiled)...)
-			problems = append(problems, checkVectors(ctx, cfg, compiled)...)
-			problems = append(problems, checkOwners(ctx, cfg, compiled)...)
-		}
+	fit := checkFit(ctx, cfg, daemon, defs, report)
+	problems, notes = append(problems, fit.problems...), append(notes, fit.notes...)
+	if compiled := fit.compiled; fit.compiles {
+		problems = append(problems, checkSearch(ctx, cfg, compiled)...)
+		problems = append(problems, checkVectors(ctx, cfg, compiled)...)
+		problems = append(problems, checkOwners(ctx, cfg, compiled)...)
 	}
 	problems = withState(problems, checkState(ctx, cfg))
 	problems = append(problems, checkArchive(ctx, cfg)...)
@@ -98,10 +53,13 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 	return append(problems, checkSinks(ctx, cfg)...), notes, catalog, source
 }
 
-func lookAtSource(ctx context.Context, source cdc.Config, used []string) (problems, notes []kind.Problem, report *cdc.Report) {
+// preflight is cdc.Preflight or cdc.PreflightSchema.
+type preflight func(context.Context, cdc.Config, ...string) (*cdc.Report, error)
+
+func lookAtSource(ctx context.Context, look preflight, source cdc.Config, used []string) (problems, notes []kind.Problem, report *cdc.Report) {
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	report, err := cdc.Preflight(ctx, source, used...)
+	report, err := look(ctx, source, used...)
 	if err != nil {
 		return []kind.Problem{{Where: "source", What: err.Error()}}, nil, &cdc.Report{}
 	}

@@ -26,6 +26,9 @@ type Report struct {
 	Plan     *plan.Plan     `json:"plan,omitempty"`          // absent if a problem must be solved first
 	Against  string         `json:"compared_with,omitempty"` // what the plan is compared with
 	SQL      string         `json:"sql,omitempty"`           // with --sql
+
+	Views []engine.Prediction `json:"views,omitzero"`  // with --before
+	Saved string              `json:"saved,omitempty"` // the file that --save has written
 }
 
 // Values of Report.Against.

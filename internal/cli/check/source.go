@@ -25,7 +25,7 @@ func checkSource(ctx context.Context, cfg *config.Config, daemon *daemonQuery, u
 	// This comes first, because lookAtSource adds to the memory what the entries match.
 	excluded, excludedNotes, err := checkExclusions(limited, cfg, daemon, source, running)
 
-	problems, notes, report = lookAtSource(ctx, source, used)
+	problems, notes, report = lookAtSource(ctx, cdc.Preflight, source, used)
 	if err != nil && len(report.Tables) > 0 { // else the problems explain it
 		excluded = append(excluded, kind.Problem{Where: "source", What: err.Error()})
 	}

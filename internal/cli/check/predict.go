@@ -1,0 +1,84 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/engine"
+	"github.com/lanternist/lanternist/internal/engine/follow"
+	"github.com/lanternist/lanternist/internal/engine/kind"
+)
+
+// Predict is like Schema, for a daemon that runs with what Save has stored. The report says what that daemon does with
+// each view after the migration, and when the present files are applied.
+func Predict(ctx context.Context, file, before string) *Report {
+	c := newSchemaCheck(file)
+	saved, err := readSaved(before)
+	if err != nil {
+		c.add([]kind.Problem{{Where: "--before", What: err.Error(), Fix: saveAgain}})
+	}
+	if err != nil || !c.valid {
+		return c.Report
+	}
+	forecast, err := c.migrate(ctx, saved)
+	if err != nil {
+		c.add(problemsOf("--before", fmt.Errorf("%s: %w", before, err)))
+		c.checkTables(ctx, follow.Memory{})
+		return c.Report
+	}
+	tables := c.checkTables(ctx, forecast.Memory())
+	c.Views, err = forecast.Apply(ctx, c.defs, c.source.Tables, tables)
+	c.add(problemsOf("--before", err), forecast.Caveats())
+	for _, p := range c.Views {
+		c.add(judge(p))
+	}
+	return c.Report
+}
+
+// migrate returns the forecast of a daemon that has seen the source change from the saved tables to the present ones.
+func (c *schemaCheck) migrate(ctx context.Context, saved *savedSchema) (*engine.Forecast, error) {
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+	defer cancel()
+	conn, err := cdc.Connect(ctx, c.source)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close(context.WithoutCancel(ctx))
+	now, err := readDatabase(ctx, conn)
+	if err != nil {
+		return nil, err
+	}
+	if err := now.checkMigratedFrom(saved.Database); err != nil {
+		return nil, fmt.Errorf("%w, so renames cannot be recognized; %s", err, saveAgain)
+	}
+	if c.source.Columns, err = cdc.ReadColumnMemory(saved.Withheld); err != nil {
+		return nil, err
+	}
+	forecast := engine.NewForecast(c.cfg, saved.Baseline)
+	return forecast, forecast.Migrate(ctx, conn, c.source.Columns)
+}
+
+// judge returns a problem if a change breaks a view. A pause is only a warning if it is intended: the change also has
+// the file that ends it, or source.schema_change asks for it.
+func judge(p engine.Prediction) []kind.Problem {
+	problem := func(what, fix string, warning bool) []kind.Problem {
+		return []kind.Problem{{Where: "migration", What: "view " + p.View + " " + what, Fix: fix, Warning: warning}}
+	}
+	pauses := p.Migration.Is(engine.ViewPauses)
+	fails := p.Apply.Is(engine.ViewPauses) || p.Apply.Is(engine.ViewRefused)
+	switch {
+	case pauses && !fails && p.Edited:
+		return problem("pauses between the migration and `lanternist apply`", "apply directly after the migration; until then reads with a token wait", true)
+	case pauses && len(p.Migration.Tenants) > 0:
+		return problem("pauses for the tenants "+strings.Join(p.Migration.Tenants, ", "), p.Migration.Fix, false)
+	case pauses:
+		return problem("pauses", p.Migration.Fix, p.Migration.Halted && !fails)
+	case fails:
+		return problem("does not run with the present files", p.Apply.Fix, false)
+	case p.Migration.Is(engine.ViewUnknown):
+		return problem("did not fit the saved tables, so nothing is predicted for it", p.Migration.Fix, true)
+	}
+	return nil
+}
