@@ -7,7 +7,7 @@ FAULTS_ENV  = LANTERNIST_SIZE=full LANTERNIST_FAULTS=all LANTERNIST_FAULTS_FOR=$
 FAULTS_PLAN = $(FAULTS_ENV) $(TESTRUN) -strict -record $(FAULTS)/tests.jsonl .ci/faults.plan
 FAULTS_TEST = $(FAULTS_ENV) LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 0 -v
 
-.PHONY: faults faults-lane faults-one faults-random faults-race faults-report migrations wagtail year year-table
+.PHONY: faults faults-lane faults-one faults-random faults-race faults-report migrations predictions wagtail year year-table
 
 faults: programs e2e-binary ## cause every fault, heavy ones too, and write the results to build/faults/report.md
 	rm -rf $(FAULTS)
@@ -43,6 +43,12 @@ migrations: e2e-binary ## run COUNT (default 1000) generated sequences of migrat
 		LANTERNIST_MIGRATIONS_REDUCE=$(or $(REDUCE),2m) LANTERNIST_MIGRATIONS_DIR=$(abspath build/migrations) \
 		LANTERNIST_E2E_BINARY=$(E2E_BINARY) \
 		$(GO) test -count=1 -timeout 0 -v -parallel $(or $(AT_ONCE),4) -run '^TestMigrations$$' ./e2e
+
+predictions: e2e-binary ## compare check --schema-only with the daemon, for COUNT (default 100) sequences of migrations from SEED
+	$(foreach name,SEED KINDS SEQUENCE SEARCH,LANTERNIST_MIGRATIONS_$(name)='$($(name))') \
+		LANTERNIST_MIGRATIONS_COUNT=$(or $(COUNT),100) LANTERNIST_MIGRATIONS_PATIENCE=$(or $(PATIENCE),20s) \
+		LANTERNIST_E2E_BINARY=$(E2E_BINARY) \
+		$(GO) test -count=1 -timeout 0 -v -parallel $(or $(AT_ONCE),4) -run '^TestPredictions$$' ./e2e
 
 wagtail: e2e-binary ## upgrade Wagtail from 2.16 beside a daemon, under reads and writes; needs python3 and PyPI
 	LANTERNIST_WAGTAIL=1 LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) test -count=1 -timeout 1h -v -run '^TestWagtail$$' ./e2e

@@ -259,7 +259,9 @@ func (r *migrationRun) settled(v migrationgen.View, probes []migrationProbe) err
 // viewProjector is the status of a view in one sink.
 type viewProjector struct {
 	Projector, View, State, Error, Hint string
-	Parked                              int
+	Parked, Generation                  int
+	Paused, Warnings                    []string
+	Build                               *struct{}
 }
 
 // projectorsOf returns the projectors of a view. It fails if the daemon lists none.

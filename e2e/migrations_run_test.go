@@ -26,6 +26,7 @@ type migrationRun struct {
 	t        *testing.T
 	sequence migrationgen.Sequence
 	counts   *migrationCounts
+	mode     string // source.schema_change
 	patience time.Duration
 	in, user *installation // with the credentials of an operator and of an end user
 	sections string        // of the configuration, except source
@@ -50,7 +51,7 @@ func newMigrationRun(t *testing.T, s migrationgen.Sequence, counts *migrationCou
 	in.environment = append(os.Environ(), "DATABASE_URL="+db.URL(), "REDIS_URL="+cache.URL(), "TOKEN="+in.credential)
 	r := &migrationRun{
 		t: t, sequence: s, counts: counts, patience: migrationDuration(t, "PATIENCE", "2m"), in: in, user: in.of(t),
-		source: db.Conn(t.Context()), receiver: &migrationReceiver{}, ids: map[string][]string{},
+		source: db.Conn(t.Context()), receiver: &migrationReceiver{}, ids: map[string][]string{}, mode: "follow",
 	}
 	r.user.credential = access.NewKey()
 	hook := httptest.NewServer(r.receiver)
@@ -94,9 +95,9 @@ func (r *migrationRun) writeFiles(f migrationgen.Files) {
   slot: %s
   tables: [%s]
   exclude_columns: [%s]
-  schema_change: follow
+  schema_change: %s
   schema_check: %s
-%s`, r.in.database.Name(), strings.Join(f.Tables, ", "), strings.Join(f.Excluded, ", "), interval, r.sections))
+%s`, r.in.database.Name(), strings.Join(f.Tables, ", "), strings.Join(f.Excluded, ", "), r.mode, interval, r.sections))
 	for name, text := range f.Views {
 		r.in.put(name, text)
 	}

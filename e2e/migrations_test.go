@@ -45,7 +45,7 @@ func TestMigrations(t *testing.T) {
 			"sequences of migrations with %d transactions; %d reads with a token equalled SQL, and %d were errors; %d pauses",
 			counts.commits.Load(), counts.answers.Load(), counts.refusals.Load(), counts.pauses.Load()))
 	})
-	run := func(name string, s migrationgen.Sequence) {
+	eachSequence(t, "testdata/migrations.txt", defaultMigrationCount, func(name string, s migrationgen.Sequence) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			t.Log(s)
@@ -53,14 +53,19 @@ func TestMigrations(t *testing.T) {
 				result.reduce(t).report(t, name)
 			}
 		})
-	}
+	})
+}
+
+// eachSequence calls run with the sequences that the variables select. By default these are those of a file, and
+// defaultCount generated ones.
+func eachSequence(t *testing.T, file, defaultCount string, run func(name string, s migrationgen.Sequence)) {
 	stored, count := migrationSetting("SEQUENCE", ""), migrationSetting("COUNT", "")
 	if stored != "" {
 		count = "0"
 	} else if count == "" {
-		text, err := os.ReadFile("testdata/migrations.txt")
+		text, err := os.ReadFile(file)
 		check(t, err)
-		stored, count = string(text), defaultMigrationCount
+		stored, count = string(text), defaultCount
 	}
 	for i, line := range strings.Split(stored, "\n") {
 		if line != "" && !strings.HasPrefix(line, "#") {

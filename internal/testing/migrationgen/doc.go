@@ -1,5 +1,5 @@
 // Package migrationgen generates sequences of schema migrations, for tests of `source.schema_change: follow` whose
-// oracle is Postgres. TestMigrations in e2e runs them on a daemon.
+// oracle is Postgres. TestMigrations in e2e runs them on a daemon. TestPredictions runs their [Sequence.Changes].
 //
 // The tables and views are fixed, so the role of each column is known. A [Sequence] chooses some views, and steps that
 // migrate their tables, write rows, or disturb the daemon. Its [Script] has the SQL, and for each moment the queries
