@@ -44,6 +44,9 @@ migrations: e2e-binary ## run COUNT (default 1000) generated sequences of migrat
 		LANTERNIST_E2E_BINARY=$(E2E_BINARY) \
 		$(GO) test -count=1 -timeout 0 -v -parallel $(or $(AT_ONCE),4) -run '^TestMigrations$$' ./e2e
 
+# Most migrations let views continue. A step that KINDS names again is drawn more often.
+DESTRUCTIVE = drop-column,retype-column,rename-column,change-key,drop-id,drop-table,rename-table
+predictions: KINDS ?= all,$(DESTRUCTIVE),$(DESTRUCTIVE),$(DESTRUCTIVE)
 predictions: e2e-binary ## compare check --schema-only with the daemon, for COUNT (default 100) sequences of migrations from SEED
 	$(foreach name,SEED KINDS SEQUENCE SEARCH,LANTERNIST_MIGRATIONS_$(name)='$($(name))') \
 		LANTERNIST_MIGRATIONS_COUNT=$(or $(COUNT),100) LANTERNIST_MIGRATIONS_PATIENCE=$(or $(PATIENCE),20s) \
