@@ -29,6 +29,7 @@ type settings struct {
 	snapshot *mirror.Snapshot
 	reads    *Reads   // where to note what is read; or nil
 	preview  *Preview // reads the rows of joins in place of the mirror's indexes; or nil
+	find     Finder   // reads all rows in place of the snapshot; or nil
 	scans    bool     // summaries are neither used nor requested
 	cheap    bool     // expressions fail beyond cheapCostLimit
 

@@ -4,7 +4,7 @@
 // tables), aggregates and merges of joined rows, and fields and a filter in CEL. Parse reads definitions, Compile
 // checks them against the tables and reports every problem at once. A View then answers two questions, both from a
 // snapshot of the mirror and never from the source: which root rows does a change affect (Affected), and what is the
-// document of a root row (Composer).
+// document of a root row (Composer). Direct composes the same documents from rows that its caller finds.
 //
 // Invariants: a document equals its definition evaluated at the snapshot's one point in commit order; it depends
 // on nothing but the rows of View.Tables. When a document differs between two points, the events between them

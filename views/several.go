@@ -89,12 +89,21 @@ func (c *Composer) fetchDistinct(o *object, sought [][]byte) error {
 	order := c.current.join.keyOrder()
 	slices.SortFunc(keys, func(a, b []byte) int { return compareKeys(order, a, b) })
 	for _, key := range keys {
-		c.reading = o
-		if _, err := c.snapshot.Visit(o.schema.OID, key, c.visit); err != nil {
+		if err := c.fetchByKey(o, key); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// fetchByKey passes the row of o with an encoded primary key to onRow.
+func (c *Composer) fetchByKey(o *object, key []byte) error {
+	c.reading = o
+	if c.find != nil {
+		return c.find(primaryIndex(o.schema), key, c.visit)
+	}
+	_, err := c.snapshot.Visit(o.schema.OID, key, c.visit)
+	return err
 }
 
 // compareKeys orders two encoded primary keys by their values.
@@ -119,9 +128,12 @@ func (c *Composer) seekRows(o *object, values []byte, visit func([]byte, mirror.
 		c.reads.add(o, values)
 	}
 	var err error
-	if c.preview != nil {
+	switch {
+	case c.find != nil:
+		err = c.find(o.down.index, values, visit)
+	case c.preview != nil:
 		err = c.preview.read(o, values, visit)
-	} else {
+	default:
 		err = readAccess(c.snapshot, &o.down, values, visit)
 	}
 	if err != nil && !errors.Is(err, ErrEvaluate) && !errors.Is(err, ErrTooLarge) {

@@ -100,6 +100,11 @@ func compileWithSource(ctx context.Context, cfg *config.Config, defs ...*views.D
 	if err != nil {
 		return nil, badInput(fmt.Errorf("read the tables of the source: %w; see: lanternist check", err))
 	}
+	return compileWithTables(ctx, cfg, memory, tables, defs...)
+}
+
+// compileWithTables compiles views with some tables of the source, and with those of folds.
+func compileWithTables(ctx context.Context, cfg *config.Config, memory follow.Memory, tables []*row.Schema, defs ...*views.Definition) ([]*views.View, error) {
 	contracts, err := events.LoadContracts(cfg)
 	if err != nil {
 		return nil, badInput(err)
