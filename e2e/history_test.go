@@ -35,7 +35,7 @@ func TestDocumentWas(t *testing.T) {
 		wants []string
 	}{
 		{[]string{"history", "order_summary", "4"}, 0, []string{
-			"updated by orders.updated", `note  null → "soon"`, "updated by customers.updated", `customer.name  "Ada" → "Ada L."`, "nothing older can be told"}},
+			"updated by orders.updated", `note  null → "soon"`, "updated by customers.updated", `customer.name  "Ada" → "Ada L."`, "lder changes"}},
 		{[]string{"history", "order_summary", "4", "--limit", "1"}, 0, []string{`"soon"`, "--limit 5"}},
 		{[]string{"history", "order_summary", "4", "--from", before, "--json"}, 0, []string{`"path": "customer.name"`, `"document": {`}},
 		{[]string{"diff", "order_summary", "4", "--from", before}, 0, []string{`customer.name  "Ada" → "Ada L."`, `note           null → "soon"`}},

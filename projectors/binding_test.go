@@ -153,3 +153,17 @@ func TestPauseDuringARepair(t *testing.T) {
 		wantDocuments(t, sink, s.documents(view))
 	}
 }
+
+func TestRollbackAfterAMigrationNamesItsFix(t *testing.T) {
+	defs, err := views.Parse("stored", []byte("{view: v, from: orders, fields: [note, weight], cache: {}}"))
+	check(t, err)
+	d := definitions{projector: &projector{cfg: Config{Compile: func(context.Context, Info) (Definition, error) {
+		_, err := views.Compile(defs, schemaList{ordersAgain})
+		return Definition{}, err
+	}}}}
+	_, err = d.compile(t.Context(), Info{Definition: defs[0].Source()})
+	const want = `cannot be continued, because its definition no longer fits the tables (column "note" is not in public.orders); undo the migration first`
+	if got := refusedDefinition(err.Error()); got != want {
+		t.Errorf("got %s", got)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -156,6 +157,10 @@ func (d *definitions) definitionOf(ctx context.Context, info Info) (*definition,
 var errReplacedTable = errors.New("a table or a column that it was built from has been replaced by another one of the same name, " +
 	"or the rules of Unicode or of a time zone that it uses have changed")
 
+var errChangedTables = errors.New("its definition no longer fits the tables")
+
+var errOtherMeaning = errors.New("a migration or an upgrade has changed the documents that its definition gives")
+
 var errOtherRules = errors.New("it compares values by other rules: a collation or the type of a column has changed, or Lanternist has")
 
 func (d *definitions) compile(ctx context.Context, info Info) (*definition, error) {
@@ -166,13 +171,17 @@ func (d *definitions) compile(ctx context.Context, info Info) (*definition, erro
 		return nil, fmt.Errorf("another definition of the view built it")
 	}
 	made, err := d.cfg.Compile(ctx, info)
+	if problems, ok := errors.AsType[views.Problems](err); ok {
+		what, _, _ := strings.Cut(problems[0].Text, "; ") // its advice is for a file
+		return nil, fmt.Errorf("%w (%s)", errChangedTables, what)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("the definition that built it cannot be compiled any more: %w", err)
 	}
 	def := define(made)
 	switch {
 	case def.hash != info.Hash:
-		return nil, fmt.Errorf("the definition that built it means something else today: a table that it uses has changed, or Lanternist has")
+		return nil, errOtherMeaning
 	case !views.SameRules(def.binding, info.Binding):
 		return nil, errOtherRules
 	case !def.built(info):

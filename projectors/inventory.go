@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -161,11 +162,14 @@ func (gs *generationSet) refusal(info Info, cp Checkpoint) error {
 
 // refusedDefinition explains that a generation cannot be continued because of its definition.
 func refusedDefinition(reason string) string {
-	if reason == errReplacedTable.Error() || reason == errOtherRules.Error() { // no edit of the file helps
-		return "cannot be continued, because " + reason
+	text := "cannot be continued, because " + cmp.Or(reason, "its definition has not been read yet")
+	switch {
+	case reason == errReplacedTable.Error() || reason == errOtherRules.Error(): // no edit of the file helps
+		return text
+	case strings.HasPrefix(reason, errChangedTables.Error()):
+		return text + "; undo the migration first"
 	}
-	return "was built by another definition of the view, and cannot go on by it (" + cmp.Or(reason, "it was not looked at") +
-		"): to have that again, put the old definition back into the view's file, by which the view is then built"
+	return text + "; put the old definition into the view's file, and run `lanternist apply`"
 }
 
 // generationStatuses lists the generations in ascending order of number. It does no I/O.

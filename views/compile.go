@@ -89,6 +89,7 @@ func (c *compiler) view() *View {
 	}
 	schema := c.table(c.def.from)
 	if schema == nil {
+		c.def.eachJoinedTable(c.checkTable)
 		return v
 	}
 	if c.def.group != nil {
@@ -245,13 +246,16 @@ func (c *compiler) table(w word) *row.Schema {
 			names = append(names, s.QualifiedName())
 		}
 	}
-	hint := ""
+	hint := "; correct the name, or add the table to source.tables"
 	if near, ok := tablename.Nearest(name, names); ok {
-		hint = fmt.Sprintf("; did you mean %q?", near)
+		hint = fmt.Sprintf("; did you mean %q? If not, add it to source.tables", near)
 	}
 	c.failf(w.line, "table %q is not among the captured tables%s", w.text, hint)
 	return nil
 }
+
+// checkTable reports the problems of a table whose join cannot be compiled, because its parent's table is missing.
+func (c *compiler) checkTable(w word) { c.table(w) }
 
 // column finds a column of an object's table, or reports that there is none and returns -1.
 func (c *compiler) column(o *object, w word) int {

@@ -25,6 +25,7 @@ func (c *compiler) joinField(o *object, def *fieldDef) *field {
 	}
 	schema := c.table(d.table)
 	if schema == nil {
+		eachJoinedTable(d.fields, c.checkTable)
 		return nil
 	}
 	target := c.object(schema, from, path)

@@ -19,3 +19,25 @@ func TestTableOfAnotherSchemaIsSuggested(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestAllMissingTablesAreReported(t *testing.T) {
+	defs, err := Parse("v.yaml", []byte(`view: v
+from: posts
+fields:
+  author:
+    one: authors
+    on: {id: id}
+    fields:
+      teams: {many: teams, through: members, on: {id: id}, to: {id: id}, value: id}
+search: {}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for captured, missing := range map[string]int{"other": 4, "posts": 3} {
+		_, err = Compile(defs, []*row.Schema{table(1, 101, captured, "*id int")})
+		if err == nil || strings.Count(err.Error(), "add the table to source.tables") != missing || !strings.Contains(err.Error(), `v.yaml:8: table "members"`) {
+			t.Errorf("with %s: got %v, want %d tables", captured, err, missing)
+		}
+	}
+}

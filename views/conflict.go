@@ -76,7 +76,8 @@ func (c *conflicts) table(o *object, now *row.Schema) {
 	if len(now.Key) == 0 {
 		c.open.Addf(file, o.line, "table %s no longer has a primary key, or a replica identity index in its place", was)
 	} else if !sameKeyColumns(o.schema, now) {
-		c.open.Addf(file, o.line, "the key of %s was %v and is now %v", was, keyColumns(o.schema), keyColumns(now))
+		c.open.Addf(file, o.line, "the key of %s was %v and is now %v: `lanternist schemas ack %s` builds the view with that",
+			was, keyColumns(o.schema), keyColumns(now), now.QualifiedName())
 	}
 	for i := range o.slots {
 		c.column(o, &o.slots[i], now)
@@ -87,12 +88,15 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	file, line, table := c.view.file, cmp.Or(s.line, o.line), o.schema.QualifiedName()
 	at, presence := now.Place(&s.column)
 	named := now.Column(s.name)
+	onlyKey := s.line == 0 && slices.Contains(keyColumns(o.schema), s.name) // the file does not name it
 	switch {
 	case presence == row.NotYet && !s.isDropped():
 		return // the column is newer than this definition
 	case at < 0 && named < 0 && unsent(now, s.name) != "":
 		c.open.Addf(file, line, "column %q of %s %s", s.name, table, unsent(now, s.name))
 		return
+	case at < 0 && named < 0 && onlyKey:
+		return // the conflict of the key has the fix
 	case at < 0 && named < 0:
 		c.open.Addf(file, line, "column %q of %s no longer exists%s", s.name, table, suggest.Hint(s.name, columnNames(now)))
 		return
@@ -101,6 +105,9 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 		at = named
 	case now.Columns[at].Name != s.name && named >= 0:
 		c.open.Addf(file, line, "column %q of %s is now %q, and another column has its name: `lanternist schemas ack %s` builds the view from that one",
+			s.name, table, now.Columns[at].Name, now.QualifiedName())
+	case now.Columns[at].Name != s.name && onlyKey:
+		c.open.Addf(file, line, "key column %q of %s is now %q: `lanternist schemas ack %s` continues with that",
 			s.name, table, now.Columns[at].Name, now.QualifiedName())
 	case now.Columns[at].Name != s.name:
 		c.open.Addf(file, line, "column %q of %s was renamed; did you mean %q?", s.name, table, now.Columns[at].Name)

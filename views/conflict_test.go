@@ -139,3 +139,29 @@ func TestContinues(t *testing.T) {
 		}
 	}
 }
+
+func TestConflictsOfAKeyThatTheFileDoesNotName(t *testing.T) {
+	likes := func(columns ...row.Column) *row.Schema {
+		return &row.Schema{OID: 1, Namespace: "public", Name: "likes", Width: 2, Key: []int{0}, Columns: columns}
+	}
+	column := func(number int16, name string) row.Column {
+		return row.Column{Name: name, Number: number, Type: textType}
+	}
+	defs, err := Parse("v.yaml", []byte("{view: v, from: likes, fields: [post], cache: {}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	list, err := Compile(defs, []*row.Schema{likes(column(1, "id"), column(2, "post"))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, now := range map[string]*row.Schema{
+		"the key of public.likes was [id] and is now [post]": likes(column(2, "post")),
+		`key column "id" of public.likes is now "number"`:    likes(column(1, "number"), column(2, "post")),
+	} {
+		open := list[0].Conflicts(map[uint32]*row.Schema{1: now}).Open
+		if len(open) != 1 || !strings.HasPrefix(open[0].Text, want+": `lanternist schemas ack public.likes`") {
+			t.Errorf("got %v, want only %s", open, want)
+		}
+	}
+}

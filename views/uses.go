@@ -21,24 +21,34 @@ func (d *Definition) Uses() []string {
 			names = append(names, name)
 		}
 	}
-	var walk func([]*fieldDef)
-	walk = func(fields []*fieldDef) {
-		for _, f := range fields {
-			if f.join != nil {
-				add(f.join.table)
-				add(f.join.through)
-				walk(f.join.fields)
-			}
-		}
-	}
 	add(d.from)
-	if d.group != nil {
-		walk(d.group.fields)
-	}
-	walk(d.fields)
+	d.eachJoinedTable(add)
 	for _, b := range d.union {
 		add(b.def.from)
-		walk(b.def.fields)
+		b.def.eachJoinedTable(add)
 	}
 	return names
+}
+
+// eachJoinedTable visits the tables of the definition's joins, without those of its branches.
+func (d *Definition) eachJoinedTable(visit func(table word)) {
+	if d.group != nil {
+		eachJoinedTable(d.group.fields, visit)
+	}
+	eachJoinedTable(d.fields, visit)
+}
+
+// eachJoinedTable visits the tables of the joins among fields, at any depth.
+func eachJoinedTable(fields []*fieldDef, visit func(table word)) {
+	for _, f := range fields {
+		if f.join == nil {
+			continue
+		}
+		for _, w := range []word{f.join.table, f.join.through} {
+			if w.text != "" {
+				visit(w)
+			}
+		}
+		eachJoinedTable(f.join.fields, visit)
+	}
 }

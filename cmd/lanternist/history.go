@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -87,8 +88,11 @@ func (c *historyCmd) print(w io.Writer, h *httpapi.DocumentHistory) {
 	switch {
 	case h.Cursor != "":
 		fmt.Fprintf(w, "\nthere may be older changes; see: lanternist history %s %s --limit %d\n", c.View, c.ID, 5*c.Limit)
+	case h.End != "" && len(h.Changes) == 0:
+		fmt.Fprint(w, escape.Sprintf("No change of this document was found. %s\n", cmp.Or(h.EndSummary, h.End)))
+		fmt.Fprintln(w, "If the document does not exist, `lanternist preview` with the same view and id says why.")
 	case h.End != "":
-		fmt.Fprint(w, escape.Sprintf("\nnothing older can be told: %s\n", h.End))
+		fmt.Fprint(w, escape.Sprintf("\n%s\n", cmp.Or(h.EndSummary, h.End)))
 	case len(h.Changes) == 0:
 		fmt.Fprintln(w, "it has not changed")
 	}

@@ -105,10 +105,16 @@ func (c *initCmd) choose(ctx context.Context, conn *pgx.Conn, found *starterSour
 	if err != nil {
 		return err
 	}
+	kinds, err := otherKinds(ctx, conn)
+	if err != nil {
+		return err
+	}
 	var problems []error
 	for _, s := range tables {
 		why := ""
 		switch {
+		case kinds[s.OID] != "":
+			why = "it is " + kinds[s.OID] + ", and Postgres sends only the changes of its own tables; name the tables that it reads"
 		case len(s.Key) == 0:
 			why = "it has no primary key"
 		case refused[s.OID] != "":

@@ -79,7 +79,7 @@ func TestBuildThatWasAskedForOutlastsARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	r, v = c.open(swapped)
-	if reasons, open := r.pauses.conflicts(v); !v.Same(before) || open || !strings.Contains(strings.Join(reasons, ""), "is being built") {
+	if reasons, open := r.pauses.conflicts(v); !v.Same(before) || open || !strings.Contains(strings.Join(reasons, ""), "continues when they are loaded") {
 		t.Errorf("paused for %q, open: %t; want the view to be built", reasons, open)
 	}
 	r, v = c.open(c.orders("id", "status_old", "note", "status"))

@@ -43,7 +43,7 @@ func (ps *pauser) conflictsWith(v *views.View, now *state, known follow.Catalog)
 	}
 	asked := len(reasons) > 0 && now.isAsked(v)
 	if asked {
-		reasons = []string{"tables have changed; the view is being built from what is there now, as a person has asked for"}
+		reasons = []string{"a change of its tables was accepted; the view continues when they are loaded and its new generation is built"}
 	}
 	open = len(reasons) > 0 && !asked || len(problems) > 0
 	reasons = append(reasons, problems...)

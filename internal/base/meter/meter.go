@@ -13,6 +13,7 @@ import (
 const (
 	memory   = 15 * time.Second       // the age at which the weight of an observation is 1/e
 	shortest = 200 * time.Millisecond // shortest time between two observations; earlier ones are added to the next
+	stalled  = 30 * time.Second       // without progress for this long, the remaining time is unknown
 )
 
 // Meter measures one piece of work. The zero value is ready. It is not safe for concurrent use.
@@ -26,6 +27,7 @@ type Meter struct {
 	weight  float64   // sum of the weights
 	gap     time.Duration
 	moved   time.Time // when the last observation counted for the rate
+	grown   time.Time // when done last grew
 }
 
 // Reading is the progress of work at one moment.
@@ -44,6 +46,9 @@ func (m *Meter) Observe(done, total int64) {
 	now := time.Now()
 	if !m.begun || done < m.done {
 		*m = Meter{begun: true, at: now, counted: done, moved: now}
+	}
+	if done > m.done {
+		m.grown = now
 	}
 	m.done, m.total = done, max(total, 0)
 	gap := now.Sub(m.at)
@@ -74,7 +79,7 @@ func (m *Meter) Read() Reading {
 	}
 	r.Percent = math.Min(100, float64(m.done)*100/float64(m.total))
 	left := math.Max(0, float64(m.total-m.done))
-	if seconds := left / r.Rate; left == 0 || seconds < longest.Seconds() {
+	if seconds := left / r.Rate; left == 0 || seconds < longest.Seconds() && time.Since(m.grown) < stalled {
 		if left == 0 {
 			seconds = 0
 		}

@@ -100,6 +100,24 @@ func TestPaceChanges(t *testing.T) {
 	})
 }
 
+func TestStalledWorkHasNoRemainingTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var m Meter
+		m.Observe(0, 1000)
+		for range stalled/time.Second + 1 {
+			wait(time.Second)
+			m.Observe(100, 1000)
+		}
+		if r := m.Read(); r.Left != nil {
+			t.Errorf("%g seconds left, although nothing is done", seconds(r))
+		}
+		wait(time.Second)
+		if m.Observe(200, 1000); m.Read().Left == nil {
+			t.Error("no remaining time after the work has continued")
+		}
+	})
+}
+
 // Another phase begins at 0 and has its own rate.
 func TestBeginAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 // Nearest returns the table that is most similar to name, and whether one is similar enough to be offered. The name and
 // the tables are written schema.table. A table of the same name in another schema comes first, then a similar name in
 // the same schema, then a similar name in another schema. The schema does not count towards the similarity, because all
-// names that begin with "public." would be similar.
+// names that begin with "public." would be similar. Nor do the words that both names begin with.
 func Nearest(name string, tables []string) (string, bool) {
 	schema, table, _ := strings.Cut(name, ".")
 	var namesakes, neighbours, others []string
@@ -20,6 +20,7 @@ func Nearest(name string, tables []string) (string, bool) {
 		case t == name:
 		case n == table:
 			namesakes = append(namesakes, s)
+		case !similarAfterPrefix(table, n):
 		case s == schema:
 			neighbours = append(neighbours, n)
 		case owners[n] == "":
@@ -37,4 +38,18 @@ func Nearest(name string, tables []string) (string, bool) {
 	}
 	near, ok := suggest.Nearest(table, others)
 	return owners[near], ok
+}
+
+// similarAfterPrefix reports whether two names are similar without their common first words, such as the name of a
+// Django application.
+func similarAfterPrefix(a, b string) bool {
+	for {
+		wordA, restA, moreA := strings.Cut(a, "_")
+		wordB, restB, moreB := strings.Cut(b, "_")
+		if !moreA || !moreB || wordA != wordB {
+			_, ok := suggest.Nearest(a, []string{b})
+			return ok
+		}
+		a, b = restA, restB
+	}
 }

@@ -23,3 +23,15 @@ func TestNearest(t *testing.T) {
 		}
 	}
 }
+
+func TestNearestIgnoresACommonPrefix(t *testing.T) {
+	tables := []string{"public.wagtailcore_collection"}
+	if got, ok := tablename.Nearest("public.wagtailcore_pagerevision", tables); ok {
+		t.Errorf("offered %s", got)
+	}
+	for _, name := range []string{"public.wagtailcore_pagerevision", "public.wagtialcore_revision"} {
+		if got, _ := tablename.Nearest(name, append(tables, "public.wagtailcore_revision")); got != "public.wagtailcore_revision" {
+			t.Errorf("Nearest(%q) = %q", name, got)
+		}
+	}
+}

@@ -1,0 +1,33 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+)
+
+func TestHistoryWithoutChanges(t *testing.T) {
+	var out strings.Builder
+	new(historyCmd).print(&out, &httpapi.DocumentHistory{End: "what the table was then is not known", EndSummary: "Older changes are not known."})
+	got := out.String()
+	if !strings.HasPrefix(got, "No change of this document was found. Older changes are not known.\n") || !strings.Contains(got, "lanternist preview") {
+		t.Errorf("got:\n%s", got)
+	}
+}
+
+func TestInitNamesTheKindOfARelation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("needs real services; run without -short")
+	}
+	db := devstack.Postgres(t)
+	t.Setenv("DATABASE_URL", db.URL())
+	db.Exec(`CREATE TABLE t (id int PRIMARY KEY); CREATE MATERIALIZED VIEW mv AS TABLE t; CREATE VIEW v AS TABLE t`)
+	code, _, stderr := lanternist("init", "--dir", t.TempDir(), "--views", "mv,v")
+	for _, want := range []string{"public.mv cannot have a view: it is a materialized view", "public.v cannot have a view: it is an SQL view"} {
+		if code != exitBadInput || !strings.Contains(stderr, want) {
+			t.Errorf("exit code %d: %s; want %s", code, stderr, want)
+		}
+	}
+}
