@@ -177,7 +177,8 @@ func (s *documentRoutes) listChanges(ctx context.Context, r *viewReader, h *hist
 		return nil, s.historyProblem(ctx, r, in.ID, "to", in.To, err)
 	}
 	if len(page.Changes) == 0 && page.Next == 0 && span == (history.Range{Limit: span.Limit}) && !r.restricted() {
-		if err := s.unknownDocument(ctx, v, in.ID, page.End); err != nil {
+		end := "its row does not exist, or a where excludes it; `lanternist preview` says which. " + page.EndSummary
+		if err := s.unknownDocument(ctx, v, in.ID, end); err != nil {
 			return nil, err
 		}
 	}

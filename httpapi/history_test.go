@@ -39,7 +39,9 @@ func TestHistoryOfNothing(t *testing.T) {
 		}
 		return query.Document{}, query.ErrNotFound
 	}
-	w.get("/v1/views/orders/nonsense/history").want(t, 404)
+	if got := string(w.get("/v1/views/orders/nonsense/history").want(t, 404).body); !strings.Contains(got, "or a where excludes it") {
+		t.Errorf("no likely cause: %s", got)
+	}
 	w.get("/v1/views/orders/8/history").want(t, 200)
 	w.get("/v1/views/orders/7/history").want(t, 200) // it was deleted
 }

@@ -90,7 +90,6 @@ func (c *historyCmd) print(w io.Writer, h *httpapi.DocumentHistory) {
 		fmt.Fprintf(w, "\nthere may be older changes; see: lanternist history %s %s --limit %d\n", c.View, c.ID, 5*c.Limit)
 	case h.End != "" && len(h.Changes) == 0:
 		fmt.Fprint(w, escape.Sprintf("No change of this document was found. %s\n", cmp.Or(h.EndSummary, h.End)))
-		fmt.Fprintln(w, "If the document does not exist, `lanternist preview` with the same view and id says why.")
 	case h.End != "":
 		fmt.Fprint(w, escape.Sprintf("\n%s\n", cmp.Or(h.EndSummary, h.End)))
 	case len(h.Changes) == 0:

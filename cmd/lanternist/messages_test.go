@@ -11,8 +11,7 @@ import (
 func TestHistoryWithoutChanges(t *testing.T) {
 	var out strings.Builder
 	new(historyCmd).print(&out, &httpapi.DocumentHistory{End: "what the table was then is not known", EndSummary: "Older changes are not known."})
-	got := out.String()
-	if !strings.HasPrefix(got, "No change of this document was found. Older changes are not known.\n") || !strings.Contains(got, "lanternist preview") {
+	if got := out.String(); got != "No change of this document was found. Older changes are not known.\n" {
 		t.Errorf("got:\n%s", got)
 	}
 }
