@@ -20,7 +20,7 @@ const (
 
 // groupPages has the pages that explain each group of commands.
 var groupPages = map[string]string{
-	"Daily work":                               "[development](../guides/development.md), [tests](../guides/testing.md), [running](../operation/running.md), [changing views](../views/changing-views.md), [monitoring](../operation/monitoring.md), [TypeScript](../reading/typescript.md), [Python](../reading/python.md)",
+	"Daily work":                               "[development](../guides/development.md), [tests](../guides/testing.md), [preview](../views/preview.md), [running](../operation/running.md), [changing views](../views/changing-views.md), [monitoring](../operation/monitoring.md), [TypeScript](../reading/typescript.md), [Python](../reading/python.md)",
 	"Set up and remove":                        "[tutorial](../start/tutorial.md), [init](../start/init.md), [configuration](configuration.md)",
 	"Control access":                           "[keys](../guides/keys.md), [end users](../guides/end-users.md), [access rules](../access/rules.md)",
 	"Rebuild and repair views":                 "[changing views](../views/changing-views.md), [verify and replay](../operation/verify-and-replay.md), [dead letters](../operation/dead-letters.md)",

@@ -29,12 +29,13 @@ const (
 
 // commands has the order of the help and of docs/reference/commands.md.
 type commands struct {
-	Dev    devCmd    `cmd:"" group:"Daily work" help:"Run the configuration with temporary state, and apply files when they are saved. For development and tests."`
-	Check  checkCmd  `cmd:"" group:"Daily work" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
-	Run    runCmd    `cmd:"" group:"Daily work" help:"Run the daemon."`
-	Apply  applyCmd  `cmd:"" group:"Daily work" help:"Apply a changed configuration (tables, views, consumers, processes and access) to the running daemon."`
-	Status statusCmd `cmd:"" group:"Daily work" help:"Show state, position and lag of each projector."`
-	Types  typesCmd  `cmd:"" group:"Daily work" help:"Print the types of documents for the TypeScript or Python client. It reads the files, and the types of columns from the source."`
+	Dev     devCmd     `cmd:"" group:"Daily work" help:"Run the configuration with temporary state, and apply files when they are saved. For development and tests."`
+	Preview previewCmd `cmd:"" group:"Daily work" help:"Print documents of a view from the files and the source, or why one is missing. It needs only SELECT."`
+	Check   checkCmd   `cmd:"" group:"Daily work" help:"List all problems of configuration, database and sinks with their fixes, and what would change."`
+	Run     runCmd     `cmd:"" group:"Daily work" help:"Run the daemon."`
+	Apply   applyCmd   `cmd:"" group:"Daily work" help:"Apply a changed configuration (tables, views, consumers, processes and access) to the running daemon."`
+	Status  statusCmd  `cmd:"" group:"Daily work" help:"Show state, position and lag of each projector."`
+	Types   typesCmd   `cmd:"" group:"Daily work" help:"Print the types of documents for the TypeScript or Python client. It reads the files, and the types of columns from the source."`
 
 	Demo    demoCmd    `cmd:"" group:"Set up and remove" help:"Run a shop with live traffic on local services. With --once, check all documents and exit."`
 	Init    initCmd    `cmd:"" group:"Set up and remove" help:"Read a database's tables and write a first configuration."`
