@@ -106,10 +106,7 @@ func (c *conflicts) column(o *object, s *slot, now *row.Schema) {
 	case now.Columns[at].Name != s.name && named >= 0:
 		c.open.Addf(file, line, "column %q of %s is now %q, and another column has its name: `lanternist schemas ack %s` builds the view from that one",
 			s.name, table, now.Columns[at].Name, now.QualifiedName())
-	case now.Columns[at].Name != s.name && onlyKey:
-		c.open.Addf(file, line, "key column %q of %s is now %q: `lanternist schemas ack %s` continues with that",
-			s.name, table, now.Columns[at].Name, now.QualifiedName())
-	case now.Columns[at].Name != s.name:
+	case now.Columns[at].Name != s.name && !onlyKey:
 		c.open.Addf(file, line, "column %q of %s was renamed; did you mean %q?", s.name, table, now.Columns[at].Name)
 	}
 	if t := &now.Columns[at].Type; !sameMeaning(&s.typ, t) {

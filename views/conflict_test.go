@@ -155,13 +155,11 @@ func TestConflictsOfAKeyThatTheFileDoesNotName(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, now := range map[string]*row.Schema{
-		"the key of public.likes was [id] and is now [post]": likes(column(2, "post")),
-		`key column "id" of public.likes is now "number"`:    likes(column(1, "number"), column(2, "post")),
-	} {
-		open := list[0].Conflicts(map[uint32]*row.Schema{1: now}).Open
-		if len(open) != 1 || !strings.HasPrefix(open[0].Text, want+": `lanternist schemas ack public.likes`") {
-			t.Errorf("got %v, want only %s", open, want)
-		}
+	const want = "the key of public.likes was [id] and is now [post]: `lanternist schemas ack public.likes`"
+	if open := list[0].Conflicts(map[uint32]*row.Schema{1: likes(column(2, "post"))}).Open; len(open) != 1 || !strings.HasPrefix(open[0].Text, want) {
+		t.Errorf("dropped: got %v, want only %s", open, want)
+	}
+	if all := list[0].Conflicts(map[uint32]*row.Schema{1: likes(column(1, "number"), column(2, "post"))}).All(); len(all) > 0 {
+		t.Errorf("renamed: %v", all)
 	}
 }
