@@ -3,7 +3,6 @@ package dev
 import (
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -13,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/delay"
 )
 
@@ -100,12 +100,5 @@ func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // writeNotReady omits the reason, because the caller is not authenticated.
 func writeNotReady(w http.ResponseWriter) {
-	const status = http.StatusServiceUnavailable
-	w.Header().Set("Content-Type", "application/problem+json")
-	w.Header().Set("Retry-After", "1")
-	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(map[string]any{ // the client may have disconnected
-		"status": status, "title": http.StatusText(status), "code": "unavailable",
-		"detail": "lanternist dev is not ready; its output has the reason",
-	})
+	httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, "lanternist dev is not ready; its output has the reason")
 }
