@@ -16,18 +16,10 @@ var (
 	yamlKey  = regexp.MustCompile(`\w+:`)
 )
 
-// otherLayout has the pages that the tests of this file leave out.
-var otherLayout = []string{
-	"index.md",
-	"guides/kubernetes.md", "operation/console.md", "reading/api.md", "reference/commands.md",
-	"reference/configuration.md", "reference/errors.md", "reference/routes.md", "start/init.md",
-	"start/installation.md", "views/preview.md",
-}
-
 // TestPagesEndWithNext finds pages that lead neither to a further page nor to the index.
 func TestPagesEndWithNext(t *testing.T) {
 	for _, page := range manualPages(t) {
-		if !slices.Contains(otherLayout, page) && !nextList.MatchString(prose(t, page)) {
+		if page != "index.md" && !nextList.MatchString(prose(t, page)) {
 			t.Errorf(`%s must end with "## Next", one to six items, and "- [All pages](../index.md)"`, page)
 		}
 	}
@@ -38,7 +30,7 @@ func TestSetupIsFolded(t *testing.T) {
 	for _, page := range manualPages(t) {
 		folder := filepath.Dir(page)
 		teachesSetup := folder == "start" || folder == "guides" || page == "operation/running.md"
-		if teachesSetup || slices.Contains(otherLayout, page) {
+		if teachesSetup {
 			continue
 		}
 		text, err := os.ReadFile(page)

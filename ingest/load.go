@@ -61,7 +61,7 @@ func (c LoadConfig) withDefaults() LoadConfig {
 const askAgain = 10 * time.Second
 
 // Loader copies tables that the mirror does not have yet into it, while the stream continues; see "First load" in
-// DECISIONS.md. It runs as long as the stream, and tables can be added and removed. They are independent: a table that
+// DESIGN.md. It runs as long as the stream, and tables can be added and removed. They are independent: a table that
 // cannot be read is retried after a while, and the others are completed.
 type Loader struct {
 	cfg      LoadConfig
