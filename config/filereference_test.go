@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -48,5 +49,21 @@ func TestRelativeFileReference(t *testing.T) {
 				t.Errorf("warnings: %v", got)
 			}
 		})
+	}
+}
+
+func TestByteOrderMarkIsNamed(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("marked", []byte("\ufeffredis://h"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	const want = "marked begins with a byte-order mark"
+	env := func(string) (string, bool) { return "postgres://h/db", true }
+	cfg, err := Parse("a.yaml", []byte(minimal+"http: {token: '${file:marked}'}\n"), env)
+	if err != nil || !strings.Contains(cfg.Overlooked().Error(), want) || cfg.HTTP.Token.Reveal() != "\ufeffredis://h" {
+		t.Errorf("a token: %v, with the warnings %v", err, cfg.Overlooked())
+	}
+	if _, err := Parse("a.yaml", []byte(minimal+"redis: {url: '${file:marked}'}\n"), env); !strings.Contains(fmt.Sprint(err), want) {
+		t.Errorf("a URL: %v", err)
 	}
 }

@@ -30,7 +30,7 @@ func (c *Config) files(setting string, patterns []string) ([]string, error) {
 	var files []string
 	var problems Problems
 	for _, pattern := range patterns {
-		found, err := filepath.Glob(c.Path(pattern))
+		found, err := c.glob(pattern)
 		switch {
 		case err != nil:
 			problems = append(problems, c.Problem(setting, fmt.Sprintf("pattern %q: %v", pattern, err)))
@@ -50,9 +50,23 @@ func (c *Config) files(setting string, patterns []string) ([]string, error) {
 	return slices.Compact(files), nil
 }
 
+// glob returns the files that match a pattern. It leaves out the locks of Emacs and the attribute files of macOS,
+// unless the pattern asks for hidden files.
+func (c *Config) glob(pattern string) ([]string, error) {
+	found, err := filepath.Glob(c.Path(pattern))
+	if strings.HasPrefix(filepath.Base(pattern), ".") {
+		return found, err
+	}
+	return slices.DeleteFunc(found, func(file string) bool {
+		name := filepath.Base(file)
+		return strings.HasPrefix(name, ".#") || strings.HasPrefix(name, "._")
+	}), err
+}
+
 // Overlooked returns a problem for each file that no pattern matches only because it ends in .yml and not in .yaml, or
 // the other way round. What such a file declares does not exist for the daemon, which would delete the documents of its
-// views. It also returns one for each file of a ${file:PATH} reference that a file in the working directory hides.
+// views. It also returns one for each file of a ${file:PATH} reference that a file in the working directory hides,
+// or that has a byte-order mark.
 func (c *Config) Overlooked() Problems {
 	problems := slices.Clone(c.shadowed)
 	for _, s := range []struct {
@@ -83,7 +97,7 @@ func (c *Config) otherEnding(pattern string) []string {
 	var found []string
 	for _, endings := range [][2]string{{".yaml", ".yml"}, {".yml", ".yaml"}} {
 		if stem, ok := strings.CutSuffix(pattern, endings[0]); ok {
-			found, _ = filepath.Glob(c.Path(stem + endings[1])) // the only error is that of the pattern itself
+			found, _ = c.glob(stem + endings[1]) // the only error is that of the pattern itself
 		}
 	}
 	return found

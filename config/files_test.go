@@ -42,3 +42,18 @@ func TestOtherEndings(t *testing.T) {
 		t.Errorf("no file matches, and the message is %v", err)
 	}
 }
+
+func TestFilesOfOtherProgramsAreLeftOut(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, name := range []string{"a.yaml", ".b.yaml", ".#a.yaml", "._a.yaml"} {
+		if err := os.WriteFile(name, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for pattern, want := range map[string]string{"*.yaml": ".b.yaml a.yaml", "._a.yaml": "._a.yaml"} {
+		files, err := (&Config{Dir: "."}).files("views", []string{pattern})
+		if got := strings.Join(files, " "); got != want || err != nil {
+			t.Errorf("%s matches %s, %v; want %s", pattern, got, err, want)
+		}
+	}
+}

@@ -228,6 +228,9 @@ func fieldsOf(t reflect.Type) map[string]reflect.Type {
 }
 
 func didYouMean(word, path string, fields map[string]reflect.Type) string {
+	if word == "<<" {
+		return "; merge keys are not supported: write an alias for each section, as in redis: *cache"
+	}
 	names := make([]string, 0, len(fields))
 	for name := range fields {
 		names = append(names, name)

@@ -140,7 +140,23 @@ func (p *parser) fileValue(file string, line int, path string) string {
 	} else if err != nil && !p.mayBeUnknown(path) {
 		p.add(line, "%s: %v", path, err)
 	}
+	p.checkByteOrderMark(data, file, line, path)
 	return string(data)
+}
+
+// checkByteOrderMark refuses a mark in a URL, and warns of it elsewhere. Removing it would change a key that is in use.
+func (p *parser) checkByteOrderMark(data []byte, file string, line int, path string) {
+	begins := func(mark string) bool { return bytes.HasPrefix(data, []byte(mark)) }
+	if !slices.ContainsFunc([]string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}, begins) {
+		return
+	}
+	text := fmt.Sprintf("%s: %s begins with a byte-order mark, which is part of the value; "+
+		"unless that value is in use, save the file as UTF-8 without a mark", path, file)
+	if isURL(path) {
+		p.add(line, "%s", text)
+	} else {
+		p.shadowed = append(p.shadowed, Problem{File: p.file, Line: line, Text: text})
+	}
 }
 
 // referencedPath returns the file of a reference. A relative path starts at the configuration's directory. However, a

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -92,7 +93,7 @@ func readSaved(file string) (*savedSchema, error) {
 		return nil, fmt.Errorf("%s is larger than %d MiB", file, savedBytesMax>>20)
 	}
 	s := &savedSchema{}
-	switch err = json.Unmarshal(text, s); {
+	switch err = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), s); {
 	case s.Format > savedFormat:
 		return nil, fmt.Errorf("%s has format %d, and this release reads format %d", file, s.Format, savedFormat)
 	case err == nil && s.Format != savedFormat:

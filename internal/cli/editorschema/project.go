@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/internal/base/atomicfile"
+	"github.com/lanternist/lanternist/internal/base/badinput"
 )
 
 // folder has the schemas of a project. It is hidden, so that it is not taken for the folder of an event type.
@@ -47,7 +48,7 @@ func (k Kind) write(dir string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if old, err := os.ReadFile(k.file(dir)); err == nil && bytes.Equal(old, schema) {
+	if old, err := os.ReadFile(k.file(dir)); err == nil && bytes.Equal(bytes.ReplaceAll(old, []byte("\r\n"), []byte("\n")), schema) {
 		return false, nil
 	}
 	if err := os.MkdirAll(filepath.Join(dir, folder), 0o755); err != nil {
@@ -74,7 +75,7 @@ func addComment(file, schema string) (bool, error) {
 		return false, err
 	}
 	if !utf8.Valid(old) {
-		return false, errors.New("the file is not in UTF-8; save it in that encoding")
+		return false, badinput.Mark(errors.New("the file is not in UTF-8; save it in that encoding"))
 	}
 	text := withComment(old, "# yaml-language-server: $schema="+(&url.URL{Path: filepath.ToSlash(relative)}).EscapedPath())
 	if bytes.Equal(text, old) {
