@@ -18,8 +18,8 @@ type checkCmd struct {
 	SQL  bool `name:"sql" help:"Print only the SQL that gives a role the least privileges it needs. Everything else goes to stderr."`
 
 	SchemaOnly bool   `help:"Check only the files and the tables, as in CI. It needs no replication, sink, daemon or secret."`
-	Save       string `placeholder:"FILE" help:"With --schema-only: store the tables and views in this file, before a migration."`
-	Before     string `placeholder:"FILE" help:"With --schema-only: compare with the file of --save, and say which views continue, are rebuilt or pause."`
+	Save       string `nonempty:"" placeholder:"FILE" help:"With --schema-only: store the tables and views in this file, before a migration."`
+	Before     string `nonempty:"" placeholder:"FILE" help:"With --schema-only: compare with the file of --save, and say which views continue, are rebuilt or pause."`
 }
 
 // Run runs all checks, also after one has failed, and prints every problem.

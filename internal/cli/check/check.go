@@ -33,9 +33,14 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 		some, notes, source.report = checkSource(ctx, cfg, daemon, events.UsedTables(cfg, defs))
 		report, catalog = source.report, source.report.Tables
 		problems, notes = slices.Concat(problems, some, checkStandbys(ctx, cfg)), append(notes, gapNotes(cfg)...)
-		problems = checkIdentity(ctx, cfg, problems)
-		if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Where == "identity" }) {
-			problems = append(problems, checkStartOver(ctx, cfg)...)
+		if namesDeployment(err) {
+			problems = checkIdentity(ctx, cfg, problems)
+			if len(catalog) > 0 && !slices.ContainsFunc(problems, func(p kind.Problem) bool { return p.Where == "identity" }) {
+				problems = append(problems, checkStartOver(ctx, cfg)...)
+			}
+		}
+		if len(catalog) > 0 {
+			problems = append(problems, checkDevSchemas(ctx, cfg)...)
 		}
 		problems = append(problems, checkChangedExclusions(ctx, cfg, daemon)...)
 		problems = append(problems, events.CheckStore(ctx, cfg)...)

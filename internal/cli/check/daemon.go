@@ -2,9 +2,11 @@ package check
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/cli/dev"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/kind"
@@ -36,7 +38,12 @@ func (q *daemonQuery) ask(ctx context.Context, cfg *config.Config) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
 	defer cancel()
-	return client.Get(ctx, "/v1/deployment", nil, &q.deployed)
+	err = client.Get(ctx, "/v1/deployment", nil, &q.deployed)
+	if slices.ContainsFunc(q.deployed.Settings, func(s plan.Setting) bool { return s.Name == "source.slot" && dev.IsName(s.Value) }) {
+		q.deployed = plan.Deployment{} // a check is for `lanternist run`, which shares no state with `lanternist dev`
+		return remote.ErrNoDaemon
+	}
+	return err
 }
 
 // exclusions returns the entries of source.exclude_columns with which the daemon was started, and whether it answers.

@@ -3,6 +3,7 @@ package check
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -44,6 +45,16 @@ func checkIdentity(ctx context.Context, cfg *config.Config, problems []kind.Prob
 		problems = append(problems, kind.Problem{Where: "identity", What: "a gap was accepted and is not finished", Fix: "lanternist run", Warning: true})
 	}
 	return problems
+}
+
+// deploymentSetting matches a problem with a setting that names the slot, the publication or a store.
+var deploymentSetting = regexp.MustCompile(`^(source\.(slot|publication)|(journal|mirror|control)\.(dir|url|schema))\b`)
+
+// namesDeployment reports whether these settings were read, given the error of config.Load. Otherwise their defaults
+// would look like a lost slot or store.
+func namesDeployment(loading error) bool {
+	problems, _ := errors.AsType[config.Problems](loading)
+	return !slices.ContainsFunc(problems, func(p config.Problem) bool { return deploymentSetting.MatchString(p.Text) })
 }
 
 // withFindings adds problems of the identity. It removes those of the source that have the same cause, because their

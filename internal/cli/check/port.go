@@ -9,6 +9,7 @@ import (
 	"syscall"
 
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/cli/dev"
 	"github.com/lanternist/lanternist/internal/cli/remote"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/engine/stores"
@@ -26,7 +27,11 @@ func checkDaemon(ctx context.Context, cfg *config.Config, problems []kind.Proble
 	}
 	var it remote.DaemonIdentity
 	if client.Send(ctx, http.MethodGet, "/v1/status", &it) == nil {
-		if other, ok := errors.AsType[*remote.OtherDaemonError](client.Compare(ctx, it)); ok {
+		if dev.IsName(it.Place().Slot) {
+			problems = append(problems, kind.Problem{
+				Where: "http", What: cfg.HTTP.Listen + " is in use by `lanternist dev`", Fix: "stop it before `lanternist run`", Warning: true,
+			})
+		} else if other, ok := errors.AsType[*remote.OtherDaemonError](client.Compare(ctx, it)); ok {
 			problems = append(problems, portProblem(cfg, "the daemon of another deployment: "+other.Theirs))
 		} else {
 			running = running || it.Place().Slot == cfg.Source.Slot

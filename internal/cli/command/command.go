@@ -12,6 +12,7 @@
 //	env                  a variable that replaces the default
 //	placeholder          stands for the value in the help
 //	required, optional   flags are optional and arguments are required, unless these say otherwise
+//	nonempty             an empty word is refused, as it comes from an unset variable of the shell
 //	enum                 the only values, with commas
 //	xor                  at most one flag with the same word can be given
 //	type:"path"          a file: ~/ is the home folder, and the path becomes absolute
@@ -51,6 +52,7 @@ type Field struct {
 	fallback    string // the default
 	env         string
 	required    bool
+	nonempty    bool
 	path        bool
 	enum        []string
 	xor         string
@@ -93,10 +95,11 @@ func (c *Command) addField(f reflect.StructField, value reflect.Value) {
 	_, isArgument := f.Tag.Lookup("arg")
 	_, optional := f.Tag.Lookup("optional")
 	_, required := f.Tag.Lookup("required")
+	_, nonempty := f.Tag.Lookup("nonempty")
 	field := &Field{
 		Name: nameOf(f), Help: f.Tag.Get("help"), Short: f.Tag.Get("short"), value: value, placeholder: f.Tag.Get("placeholder"),
 		fallback: f.Tag.Get("default"), env: f.Tag.Get("env"), required: required || isArgument && !optional, path: f.Tag.Get("type") == "path",
-		xor: f.Tag.Get("xor"),
+		xor: f.Tag.Get("xor"), nonempty: nonempty,
 	}
 	if enum := f.Tag.Get("enum"); enum != "" {
 		field.enum = strings.Split(enum, ",")

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -103,6 +104,9 @@ func (f *Field) reset() error {
 
 // read reads a value from the command line.
 func (f *Field) read(text string) error {
+	if f.nonempty && text == "" {
+		return errors.New("the value is empty")
+	}
 	if !f.given {
 		f.value.SetZero() // a list replaces its default
 	}

@@ -14,6 +14,18 @@ import (
 	"github.com/lanternist/lanternist/internal/base/badinput"
 )
 
+// The variables by which a command finds its run.
+const (
+	urlVariable  = "LANTERNIST_URL"
+	nameVariable = "LANTERNIST_SCHEMA"
+)
+
+// Surrounding returns the run whose command has started this process, if there is one.
+func Surrounding() (name, url string, ok bool) {
+	name, url = os.Getenv(nameVariable), os.Getenv(urlVariable)
+	return name, url, IsName(name) && url != ""
+}
+
 // RunCommand runs a command beside a daemon on a free port, and returns the command's exit code. A problem before the
 // views are ready is bad input. Once the command runs, it gets the signals, and ctx has no effect.
 func RunCommand(ctx context.Context, o Options, words []string) (code int, err error) {

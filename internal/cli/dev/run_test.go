@@ -123,12 +123,20 @@ func TestBesideDaemon(t *testing.T) {
 	r.stop(os.Interrupt, 0)
 	p.db.Exec("UPDATE items SET name = 'desk'")
 	daemon.serves("item/1", `{"name":"desk"}`)
+	p.expect(0, "/lanternist_dev_", "dev", "--", p.binary, "status", "--json")
 	daemon.stop(os.Interrupt, 0)
+	p.save("unset.yaml", strings.Replace(settings, "tables:", `slot: "${UNSET_SLOT}", tables:`, 1))
+	p.expect(2, "Found 1 problem", "check", "-c", "unset.yaml")
+	p.expect(2, "--before: the value is empty", "check", "--schema-only", "--before", "")
 
 	p.start("dev").ready()
 	p.expect(1, "another deployment", "status")
 	p.must(os.RemoveAll(filepath.Join(p.dir, "data")))
 	p.expect(0, "item.postgres", "status")
+	p.expect(0, "is in use by `lanternist dev`", "check")
+	p.expect(0, "no daemon has run yet", "check", "--json")
+	p.db.Exec("CREATE SCHEMA " + newName())
+	p.expect(0, "from a dump or from a killed run", "check")
 }
 
 func TestCommand(t *testing.T) {

@@ -99,7 +99,7 @@ func (w *watcher) announce(status httpapi.Status, failed error) {
 	w.warnOfOverlooked()
 	switch {
 	case w.commandWaits():
-		env := []string{"LANTERNIST_URL=" + w.front.url, "LANTERNIST_SCHEMA=" + w.name}
+		env := []string{urlVariable + "=" + w.front.url, nameVariable + "=" + w.name}
 		if token := w.user.HTTP.Token; !token.IsZero() {
 			env = append(env, "LANTERNIST_TOKEN="+token.Reveal())
 		}

@@ -20,6 +20,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/cli/dev"
 	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
@@ -33,9 +34,10 @@ type Client struct {
 	Base       string
 	credential credential
 
-	recognized bool  // the daemon that answers belongs to the configuration
-	answered   bool  // that daemon has answered a request
-	problems   error // of the configuration; reported if no daemon answers
+	recognized bool   // the daemon that answers belongs to the configuration
+	answered   bool   // that daemon has answered a request
+	problems   error  // of the configuration; reported if no daemon answers
+	devRun     string // the name of the run of "lanternist dev" that has started this command, or ""
 }
 
 // ClientTimeout is the longest time for one answer.
@@ -83,6 +85,10 @@ func Connect(file string) (*config.Config, *Client, error) {
 		return nil, nil, badinput.Mark(err)
 	}
 	client.problems = problems
+	if name, base, ok := dev.Surrounding(); ok {
+		// With answered, the command does not open the configured stores after the run has ended.
+		client.devRun, client.Base, client.answered = name, base, true
+	}
 	return cfg, client, nil
 }
 

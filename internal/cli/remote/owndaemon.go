@@ -61,14 +61,14 @@ func (e *OtherDaemonError) Error() string {
 func (e *OtherDaemonError) Unwrap() error { return ErrNoDaemon }
 
 // Recognize returns an *OtherDaemonError if the daemon that answers does not belong to the configuration. Properties
-// that cannot be compared count as equal. The daemon of "lanternist dev" belongs to a configuration without stored
-// state: otherwise a command such as erase could be meant for that state.
+// that cannot be compared count as equal. The daemon of "lanternist dev" serves its own command, and a configuration
+// without stored state: otherwise a command such as erase could be meant for that state.
 func (c *Client) Recognize(ctx context.Context) error {
 	var it DaemonIdentity
 	if err := c.Send(ctx, http.MethodGet, "/v1/status", &it); err != nil {
 		return nil //nolint:nilerr // the request that follows has the same problem, and names it
 	}
-	if slot := it.Place().Slot; dev.IsName(slot) && c.cfg.Journal.URL.IsZero() && LocalJournal(ctx, c.cfg) == "" {
+	if slot := it.Place().Slot; dev.IsName(slot) && (slot == c.devRun || c.cfg.Journal.URL.IsZero() && LocalJournal(ctx, c.cfg) == "") {
 		it.Deployment = strings.TrimSuffix(it.Deployment, slot) + c.cfg.Source.Slot
 	}
 	return c.Compare(ctx, it)
