@@ -3,10 +3,10 @@ package dev
 import (
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"slices"
 	"strings"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/lanternist/lanternist/config"
 )
@@ -51,8 +51,9 @@ func (w *fileWatch) namedStamp() string {
 		return ""
 	}
 	var stamp strings.Builder
-	for _, pattern := range slices.Concat(c.Views.Files, c.Events.Rules, c.Events.Folds, c.Events.Processes) {
-		files, _ := filepath.Glob(c.Path(pattern)) // the daemon reports a malformed pattern
+	for _, list := range []func() ([]string, error){c.ViewFiles, c.RuleFiles, c.FoldFiles, c.ProcessFiles} {
+		files, err := list()
+		fmt.Fprintln(&stamp, err)
 		for _, file := range files {
 			stamp.WriteString(fileStamp(file))
 		}
@@ -77,9 +78,9 @@ func contractsStamp(c *config.Config) string {
 
 // fileStamp returns a text that changes with a file.
 func fileStamp(file string) string {
-	info, err := os.Stat(file)
-	if err != nil {
-		return err.Error()
+	var info unix.Stat_t
+	if err := unix.Stat(file, &info); err != nil {
+		return fmt.Sprintln(file, err)
 	}
-	return fmt.Sprintln(file, info.Size(), info.Mode(), info.ModTime().UnixNano())
+	return fmt.Sprintln(file, info.Size, info.Ino, info.Mtim, info.Ctim) // a copy may preserve Mtim, but not Ctim
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -38,7 +39,11 @@ func foldersOf(cfg *config.Config) (folders, error) {
 	if stat, ok := info.Sys().(*syscall.Stat_t); !ok || int(stat.Uid) != os.Geteuid() {
 		return folders{}, fmt.Errorf("%s belongs to another user; remove it, or set TMPDIR to another folder", root)
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s:%d/%s", source.Host, source.Port, source.Database))
+	host := strings.ToLower(source.Host)
+	if filepath.IsAbs(host) || net.ParseIP(host).IsLoopback() {
+		host = "localhost"
+	}
+	sum := sha256.Sum256(fmt.Appendf(nil, "%s:%d/%s", host, source.Port, source.Database))
 	return folders{root, fmt.Sprintf("%x", sum[:8])}, nil
 }
 

@@ -29,8 +29,8 @@ type front struct {
 	server  *http.Server // nil before listen
 	served  chan error
 
-	session atomic.Pointer[httputil.ReverseProxy] // nil while no session answers
-	failing atomic.Bool                           // the last start has failed, so requests do not wait
+	session  atomic.Pointer[httputil.ReverseProxy] // nil while no session answers
+	failures atomic.Int64                          // counts the starts that have failed
 }
 
 // listen replaces the listener.
@@ -78,7 +78,6 @@ func (f *front) forward(to net.Addr) (stop func()) {
 		Transport: transport, ErrorLog: f.server.ErrorLog,
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { writeNotReady(w) },
 	})
-	f.failing.Store(false)
 	return func() {
 		f.session.Store(nil)
 		transport.CloseIdleConnections()
@@ -86,12 +85,14 @@ func (f *front) forward(to net.Addr) (stop func()) {
 }
 
 func (f *front) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// The start that is under way may have begun before a mistake was corrected, so a request also waits for the next.
+	last := f.failures.Load() + 2
 	for end := time.Now().Add(requestWait); ; {
 		if session := f.session.Load(); session != nil {
 			session.ServeHTTP(w, r)
 			return
 		}
-		if f.failing.Load() || time.Now().After(end) || delay.For(r.Context(), pollInterval) != nil {
+		if f.failures.Load() >= last || time.Now().After(end) || delay.For(r.Context(), pollInterval) != nil {
 			writeNotReady(w)
 			return
 		}

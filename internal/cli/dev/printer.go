@@ -72,6 +72,10 @@ func (h warningHandler) Handle(_ context.Context, r slog.Record) error {
 			text += "; " + a.Key + ": " + value
 		}
 	}
-	h.out.print(escape.Line(text))
+	lines := strings.Split(text, "\n")
+	for i := range lines {
+		lines[i] = escape.Line(lines[i])
+	}
+	h.out.print(strings.Join(lines, "\n  "))
 	return nil
 }

@@ -157,16 +157,19 @@ func (r *program) ready() *program {
 // serves waits until the answer for a document contains a text.
 func (r *program) serves(document, want string) {
 	r.Helper()
-	devstack.Eventually(r, within, func() error {
-		answer, err := http.Get(r.url + "/v1/views/" + document)
-		r.must(err) // the port is never closed
-		defer answer.Body.Close()
-		body, err := io.ReadAll(answer.Body)
-		if err == nil && !strings.Contains(string(body), want) {
-			return fmt.Errorf("%s is %s, want %s", document, body, want)
-		}
-		return err
-	})
+	devstack.Eventually(r, within, func() error { return r.answers(document, want) })
+}
+
+// answers returns an error unless the answer for a document contains a text.
+func (r *program) answers(document, want string) error {
+	answer, err := http.Get(r.url + "/v1/views/" + document)
+	r.must(err) // the port is never closed
+	defer answer.Body.Close()
+	body, err := io.ReadAll(answer.Body)
+	if err == nil && !strings.Contains(string(body), want) {
+		return fmt.Errorf("%s is %s, want %s", document, body, want)
+	}
+	return err
 }
 
 func (r *program) stop(s os.Signal, code int) {

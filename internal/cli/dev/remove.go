@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
@@ -22,9 +23,10 @@ const serverTimeout = 15 * time.Second
 
 // remove removes what a run has in the sinks and the source. cfg is a result of withName. The publication is dropped
 // even if a sink is away, because only it can affect the application.
-func remove(ctx context.Context, cfg *config.Config) error {
+func remove(ctx context.Context, cfg *config.Config, out *printer) error {
+	removeViews := func(ctx context.Context, cfg *config.Config) error { return removeSchema(ctx, cfg, out) }
 	var errs []error
-	for _, step := range []func(context.Context, *config.Config) error{removeIndexes, removeKeys, removeSchema, removePublication} {
+	for _, step := range []func(context.Context, *config.Config) error{removeIndexes, removeKeys, removeViews, removePublication} {
 		limited, cancel := context.WithTimeout(ctx, serverTimeout)
 		errs = append(errs, step(limited, cfg))
 		cancel()
@@ -69,11 +71,28 @@ func removeKeys(ctx context.Context, cfg *config.Config) error {
 	return errors.Join(err, client.Close())
 }
 
-func removeSchema(ctx context.Context, cfg *config.Config) error {
+// readersQuery returns the SQL views in other schemas that read a relation of the schema $1.
+const readersQuery = `
+SELECT ARRAY(SELECT DISTINCT reader.oid::regclass::text
+  FROM pg_class own
+  JOIN pg_depend d ON d.refclassid = 'pg_class'::regclass AND d.refobjid = own.oid AND d.classid = 'pg_rewrite'::regclass
+  JOIN pg_rewrite r ON r.oid = d.objid
+  JOIN pg_class reader ON reader.oid = r.ev_class AND reader.relnamespace <> own.relnamespace
+ WHERE own.relnamespace = to_regnamespace($1) ORDER BY 1)`
+
+// removeSchema prints the user's SQL views that are dropped with the schema.
+func removeSchema(ctx context.Context, cfg *config.Config, out *printer) error {
 	if cfg.Postgres == nil {
 		return nil
 	}
 	return ifDatabaseExists(ctx, cfg.Postgres.URL, func(conn *pgx.Conn) error {
+		var readers []string
+		if err := conn.QueryRow(ctx, readersQuery, cfg.Postgres.Schema).Scan(&readers); err != nil {
+			return err
+		}
+		if len(readers) > 0 {
+			out.print(escape.Line(listed("Dropping the SQL views that read the temporary schema, and all that depend on them", readers)))
+		}
 		_, err := conn.Exec(ctx, "DROP SCHEMA IF EXISTS "+pgx.Identifier{cfg.Postgres.Schema}.Sanitize()+" CASCADE")
 		return err
 	})

@@ -3,6 +3,7 @@ package dev
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"os"
@@ -71,7 +72,11 @@ func (r *run) run(ctx context.Context) (err error) {
 	} else {
 		defer cancel() //nolint:errcheck // it fails only if the shell has ended already
 	}
-	defer func() { err = errors.Join(err, r.front.close(), r.unremoved) }()
+	defer func() {
+		if err = errors.Join(err, r.front.close()); r.unremoved != nil {
+			err = errors.Join(err, fmt.Errorf("%w\nthe next run removes what is left, and so does: lanternist dev --clean", r.unremoved))
+		}
+	}()
 	for ctx.Err() == nil {
 		s := &session{run: r}
 		switch err := s.open(ctx); {
@@ -88,7 +93,7 @@ func (r *run) run(ctx context.Context) (err error) {
 		case s.ready:
 			r.out.problem("Starting over", err)
 		default:
-			r.front.failing.Store(true)
+			r.front.failures.Add(1)
 			r.out.problem("Waiting until this is corrected", err)
 			r.awaitRetry(ctx)
 		}

@@ -54,7 +54,7 @@ func TestResets(t *testing.T) {
 	p.db.Exec("DROP SCHEMA public CASCADE", "CREATE SCHEMA public")
 	r.serves("item/1", "lanternist dev is not ready")
 	p.db.Exec(itemsTable)
-	r.serves("item/1", `{"qty":"3"}`)
+	p.must(r.answers("item/1", `{"qty":"3"}`))
 
 	p.db.Exec("SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE database = current_database()", "UPDATE items SET qty = '4'")
 	r.prints("Starting over: the replication connection was lost")
@@ -64,7 +64,9 @@ func TestResets(t *testing.T) {
 	p.must(err)
 	server.Path = "/postgres"
 	name := p.db.Name()
-	p.expect(0, "DROP DATABASE", "dev", "--pause", "--", "psql", server.String(), "-v", "ON_ERROR_STOP=1",
+	p.save("url", strings.Replace(p.db.URL(), "127.0.0.1", "localhost", 1))
+	p.save("localhost.yaml", strings.ReplaceAll(settings, "DATABASE_URL", "file:url"))
+	p.expect(0, "DROP DATABASE", "dev", "-c", "localhost.yaml", "--pause", "--", "psql", server.String(), "-v", "ON_ERROR_STOP=1",
 		"-c", "DROP DATABASE "+name, "-c", "CREATE DATABASE "+name, "-c", `\c `+name, "-c", itemsTable)
 	r.serves("item/1", `{"qty":"3"}`)
 	r.stop(syscall.SIGHUP, 0)
@@ -146,6 +148,16 @@ func TestCommand(t *testing.T) {
 		"dev", "--", "sh", "-c", `cat; echo "$@"; curl -s $LANTERNIST_URL/v1/views/item/1; exit 7`, "sh", "a,b", "--help")
 	r := p.start("dev", "--", "sh", "-c", "echo $LANTERNIST_URL; exec sleep 600").ready()
 	r.stop(os.Interrupt, 130)
+
+	p.expect(0, "all that depend on them (mine)", "dev", "--", "sh", "-c", `psql "$DATABASE_URL" -c "CREATE VIEW mine AS TABLE $LANTERNIST_SCHEMA.item"`)
+
+	open := p.db.Conn(t.Context())
+	_, err := open.Exec(t.Context(), "BEGIN; INSERT INTO items VALUES (2)")
+	p.must(err)
+	r = p.start("dev", "--", "true")
+	r.prints("slot is not created yet")
+	p.must(open.Close(t.Context()))
+	p.must(r.wait())
 
 	p.expect(2, `"./absent" cannot be run`, "dev", "--", "./absent")
 	p.expect(2, "--pause needs a command", "dev", "--pause")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -59,7 +60,7 @@ func (s *session) open(ctx context.Context) (err error) {
 		return errors.Join(err, os.Remove(dir))
 	}
 	err = s.serve(ctx, cfg, dir)
-	if s.unremoved = remove(context.WithoutCancel(ctx), cfg); s.unremoved == nil {
+	if s.unremoved = remove(context.WithoutCancel(ctx), cfg, s.out); s.unremoved == nil {
 		s.unremoved = os.RemoveAll(dir) // otherwise it leads a later sweep to the rest
 	}
 	return err
@@ -80,11 +81,11 @@ func (s *session) prepare(ctx context.Context, cfg *config.Config) (err error) {
 		return err
 	}
 	if s.unremoved != nil {
-		if s.unremoved = remove(ctx, cfg); s.unremoved != nil {
+		if s.unremoved = remove(ctx, cfg, s.out); s.unremoved != nil {
 			return s.unremoved
 		}
 	}
-	if _, err := sweep(ctx, s.conn, s.user, s.folders); err != nil {
+	if _, err := sweep(ctx, s.conn, s.user, s.folders, s.out); err != nil {
 		s.out.problem("Leftovers of an earlier run were not removed", err)
 	}
 	stamp, _, err := readCatalog(ctx, s.conn, nil)
@@ -115,6 +116,11 @@ func (s *session) serve(ctx context.Context, cfg *config.Config, dir string) err
 		derived, _ := derive(c, s.name, dir, s.options)
 		*c = *derived
 	}}
+	ctx = cdc.WithWaitReport(ctx, func(reason string) {
+		if reason != "" {
+			s.out.print("The replication slot is not created yet: " + escape.Line(reason))
+		}
+	})
 	return engine.ServeTemporary(ctx, cfg, log, o, func(ctx context.Context, n *engine.Daemon) error {
 		if err := (&watcher{session: s, daemon: n}).watch(ctx); ctx.Err() == nil {
 			return err

@@ -35,7 +35,7 @@ func Clean(ctx context.Context, o Options) error {
 		return err
 	}
 	defer capture.CloseQuietly(conn)
-	removed, err := sweep(ctx, conn, cfg, f)
+	removed, err := sweep(ctx, conn, cfg, f, &printer{to: o.Output})
 	fmt.Fprintf(o.Output, "Removed the leftovers of %s.\n", output.Count(removed, "run", "runs"))
 	return err
 }
@@ -59,7 +59,7 @@ func cleanAfterKill(ctx context.Context, file string) (cancel func() error, err 
 }
 
 // sweep removes the leftovers of runs that have ended, and returns the number of these runs.
-func sweep(ctx context.Context, conn *pgx.Conn, user *config.Config, f folders) (removed int, err error) {
+func sweep(ctx context.Context, conn *pgx.Conn, user *config.Config, f folders, out *printer) (removed int, err error) {
 	rows, err := conn.Query(ctx, `SELECT pubname::text FROM pg_publication WHERE pubname ~ $1 AND pg_has_role(pubowner, 'USAGE')`, namePattern.String())
 	if err != nil {
 		return 0, fmt.Errorf("list publications: %w", err)
@@ -80,7 +80,7 @@ func sweep(ctx context.Context, conn *pgx.Conn, user *config.Config, f folders) 
 	var errs []error
 	for name, dirs := range left {
 		if IsName(name) && !used[name] {
-			ended, err := removeIfEnded(ctx, conn, withName(user, name))
+			ended, err := removeIfEnded(ctx, conn, withName(user, name), out)
 			if errs = append(errs, err); !ended || err != nil {
 				continue
 			}
@@ -95,7 +95,7 @@ func sweep(ctx context.Context, conn *pgx.Conn, user *config.Config, f folders) 
 
 // removeIfEnded removes what a run has on servers, unless its lock is held. The lock counts in every database, because
 // a copy of a database has the publications of the original.
-func removeIfEnded(ctx context.Context, conn *pgx.Conn, cfg *config.Config) (ended bool, err error) {
+func removeIfEnded(ctx context.Context, conn *pgx.Conn, cfg *config.Config, out *printer) (ended bool, err error) {
 	key := lockKey(cfg.Source.Slot)
 	err = conn.QueryRow(ctx, `
 		SELECT CASE WHEN EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND classid = $1::int::oid AND objid = $2::int::oid)
@@ -103,7 +103,7 @@ func removeIfEnded(ctx context.Context, conn *pgx.Conn, cfg *config.Config) (end
 	if err != nil || !ended {
 		return false, err
 	}
-	err = remove(ctx, cfg)
+	err = remove(ctx, cfg, out)
 	_, unlocking := conn.Exec(ctx, `SELECT pg_advisory_unlock($1, $2)`, lockClass, key)
 	return true, errors.Join(err, unlocking)
 }

@@ -1,6 +1,8 @@
 """Fixtures for pytest. To use them, add "lanternist.testing.pytest" to pytest_plugins in conftest.py."""
 
+import os
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
@@ -9,9 +11,11 @@ from . import Daemon, Options, start
 
 
 @pytest.fixture(scope="session")
-def lanternist_options() -> Options:
+def lanternist_options(pytestconfig: pytest.Config) -> Options:
     """Return how the daemon is started. Override it, also to start the daemon after a fixture that creates tables."""
-    return Options()
+    if os.environ.get("LANTERNIST_CONFIG") or Path("lanternist.yaml").exists():
+        return Options()
+    return Options(args=["--config", str(pytestconfig.rootpath / "lanternist.yaml")])
 
 
 @pytest.fixture(scope="session")
