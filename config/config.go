@@ -66,7 +66,7 @@ type Config struct {
 	File string `yaml:"-"`
 
 	lines    map[string]int // of the file: dotted path of a key → its line
-	shadowed Problems       // referenced files that are not read, because the working directory has others of their names
+	warnings Problems       // about referenced files; see Overlooked
 }
 
 // Source is the Postgres database that is read.

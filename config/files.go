@@ -68,7 +68,7 @@ func (c *Config) glob(pattern string) ([]string, error) {
 // views. It also returns one for each file of a ${file:PATH} reference that a file in the working directory hides,
 // or that has a byte-order mark.
 func (c *Config) Overlooked() Problems {
-	problems := slices.Clone(c.shadowed)
+	problems := slices.Clone(c.warnings)
 	for _, s := range []struct {
 		setting  string
 		patterns []string

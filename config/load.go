@@ -77,7 +77,7 @@ func (p *parser) parse(data []byte) (*Config, error) {
 	if root != nil {
 		c = &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines}
 		p.decode(root, c)
-		c.shadowed = p.shadowed
+		c.warnings = p.warnings
 		c.SetDefaults()
 		p.refuseEmptyReferences(c)
 		p.validateKnown(c)
@@ -129,7 +129,7 @@ type parser struct {
 	refused  map[string]bool // paths of values that have a problem and are left empty
 	running  bool            // env is that of a running daemon
 	problems Problems
-	shadowed Problems // see Config.shadowed
+	warnings Problems // see Config.warnings
 	empty    []emptyReference
 	needs    needs
 	omitted  []string // settings that were left out because their values are unknown

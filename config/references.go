@@ -155,7 +155,7 @@ func (p *parser) checkByteOrderMark(data []byte, file string, line int, path str
 	if isURL(path) {
 		p.add(line, "%s", text)
 	} else {
-		p.shadowed = append(p.shadowed, Problem{File: p.file, Line: line, Text: text})
+		p.warnings = append(p.warnings, Problem{File: p.file, Line: line, Text: text})
 	}
 }
 
@@ -180,7 +180,7 @@ func (p *parser) readReferenced(file string, line int, path string) ([]byte, err
 	}
 	beside := filepath.Join(filepath.Dir(p.file), file)
 	if hidden, err := os.ReadFile(beside); err == nil && !bytes.Equal(data, hidden) {
-		p.shadowed = append(p.shadowed, Problem{File: p.file, Line: line, Text: fmt.Sprintf(
+		p.warnings = append(p.warnings, Problem{File: p.file, Line: line, Text: fmt.Sprintf(
 			"%s: %s is not read, because the working directory has another %s; write an absolute path, or remove one of the files", path, beside, file)})
 	}
 	return data, nil
