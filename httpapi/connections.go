@@ -9,6 +9,11 @@ import (
 	"sync"
 )
 
+// Listen opens a listener as a Server does, for a proxy that answers in its place.
+func Listen(ctx context.Context, cfg Config, log *slog.Logger) (net.Listener, error) {
+	return cfg.listen(ctx, log)
+}
+
 // listen opens the listener, unless there is one, and adds the bound on connections and TLS.
 func (c *Config) listen(ctx context.Context, log *slog.Logger) (net.Listener, error) {
 	var conf *tls.Config

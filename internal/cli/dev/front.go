@@ -2,9 +2,7 @@ package dev
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"net/http"
@@ -14,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/cloud/outgoing"
 )
 
 // requestWait limits how long a request waits for a session that is starting.
@@ -34,21 +33,17 @@ type front struct {
 }
 
 // listen replaces the listener.
-func (f *front) listen(ctx context.Context, a address) error {
+func (f *front) listen(ctx context.Context, a address, log *slog.Logger) error {
 	if err := f.close(); err != nil {
 		return err
 	}
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", a.listen)
+	listener, err := httpapi.Listen(ctx, httpapi.Config{Listen: a.listen, TLSCert: a.certFile, TLSKey: a.keyFile}, log)
 	if err != nil {
-		return fmt.Errorf("http.listen: %w", err)
+		return err
 	}
 	scheme := "http://"
 	if a.certFile != "" {
-		pair, err := tls.LoadX509KeyPair(a.certFile, a.keyFile)
-		if err != nil {
-			return errors.Join(fmt.Errorf("http.tls_cert: %w", err), listener.Close())
-		}
-		scheme, listener = "https://", tls.NewListener(listener, &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12})
+		scheme = "https://"
 	}
 	f.url, f.served = scheme+listener.Addr().String(), make(chan error, 1)
 	f.server = &http.Server{Handler: f, ReadHeaderTimeout: requestWait, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelDebug)}
@@ -70,7 +65,7 @@ func (f *front) close() error {
 
 // forward sends requests to a session until stop is called. They keep their Host header, which the session checks.
 func (f *front) forward(to net.Addr) (stop func()) {
-	transport := &http.Transport{DisableCompression: true, IdleConnTimeout: time.Second} // shorter than the session's
+	transport := outgoing.Options{NoProxy: true, NoCompression: true, IdleTimeout: time.Second}.Transport() // shorter than the session's
 	f.session.Store(&httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "http", to.String(), r.In.URL.RawQuery

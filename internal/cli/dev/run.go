@@ -131,10 +131,11 @@ func (r *run) listen(ctx context.Context, user *config.Config) error {
 	if wanted == r.front.address {
 		return nil
 	}
-	err := r.front.listen(ctx, wanted)
+	log := slog.New(warningHandler{out: r.out})
+	err := r.front.listen(ctx, wanted, log)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		r.out.print(wanted.listen + " is in use, so this run takes a free port.")
-		err = r.front.listen(ctx, address{anyPort, wanted.certFile, wanted.keyFile})
+		err = r.front.listen(ctx, address{anyPort, wanted.certFile, wanted.keyFile}, log)
 	}
 	if err == nil {
 		r.front.address = wanted
