@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -12,6 +13,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 func TestSavedFiles(t *testing.T) {
@@ -108,6 +110,26 @@ func TestKilledRuns(t *testing.T) {
 	defer client.Close()
 	if keys, err := client.Keys(t.Context(), cache.Prefix()+"*").Result(); err != nil || len(keys) > 0 {
 		t.Errorf("left in Redis: %q, %v", keys, err)
+	}
+}
+
+func TestIndexesAreRemoved(t *testing.T) {
+	testsize.SkipUnlessFull(t)
+	p, search := newProject(t), devstack.Elasticsearch(t)
+	p.save("lanternist.yaml", settings+fmt.Sprintf("elasticsearch: {url: %q, prefix: %q}\n", search.URL(), search.Prefix()))
+	p.save("views/item.yaml", view("item", "name: ")+"search: {}\n")
+	indexes := func() string {
+		list, err := exec.CommandContext(t.Context(), "curl", "-fs", search.URL()+"/_cat/indices/"+search.Prefix()+"*?expand_wildcards=all").Output()
+		p.must(err)
+		return string(list)
+	}
+	r := p.start("dev").ready()
+	r.serves("item/search?q=lamp", `"total":1`)
+	during := indexes()
+	r.stop(syscall.SIGKILL, -1)
+	p.awaitLeftovers(0)
+	if after := indexes(); !strings.Contains(during, "lanternist_dev_") || after != "" {
+		t.Errorf("indexes during the run: %q; after it: %q", during, after)
 	}
 }
 
