@@ -66,13 +66,29 @@ func (f *front) close() error {
 // forward sends requests to a session until stop is called. They keep their Host header, which the session checks.
 func (f *front) forward(to net.Addr) (stop func()) {
 	transport := outgoing.Options{NoProxy: true, NoCompression: true, IdleTimeout: time.Second}.Transport() // shorter than the session's
-	f.session.Store(&httputil.ReverseProxy{
+	var proxy *httputil.ReverseProxy
+	// A read that the end of the session has interrupted is repeated in the next one.
+	interrupted := func(r *http.Request) bool { return r.Method == http.MethodGet && f.session.Load() != proxy }
+	proxy = &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.URL.Host, r.Out.URL.RawQuery = "http", to.String(), r.In.URL.RawQuery
 		},
 		Transport: transport, ErrorLog: f.server.ErrorLog,
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { writeNotReady(w) },
-	})
+		ModifyResponse: func(answer *http.Response) error {
+			if answer.StatusCode == http.StatusServiceUnavailable && interrupted(answer.Request) {
+				return http.ErrServerClosed
+			}
+			return nil
+		},
+		ErrorHandler: func(w http.ResponseWriter, r *http.Request, _ error) {
+			if interrupted(r) {
+				f.ServeHTTP(w, r)
+			} else {
+				writeNotReady(w)
+			}
+		},
+	}
+	f.session.Store(proxy)
 	return func() {
 		f.session.Store(nil)
 		transport.CloseIdleConnections()
