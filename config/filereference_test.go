@@ -63,7 +63,7 @@ func TestByteOrderMarkIsNamed(t *testing.T) {
 	if err != nil || !strings.Contains(cfg.Overlooked().Error(), want) || cfg.HTTP.Token.Reveal() != "\ufeffredis://h" {
 		t.Errorf("a token: %v, with the warnings %v", err, cfg.Overlooked())
 	}
-	if _, err := Parse("a.yaml", []byte(minimal+"redis: {url: '${file:marked}'}\n"), env); !strings.Contains(fmt.Sprint(err), want) {
+	if _, err := Parse("a.yaml", []byte(minimal+"redis: {url: '${file:marked}'}\n"), env); !strings.Contains(fmt.Sprint(err), want) || strings.Contains(err.Error(), "\n") {
 		t.Errorf("a URL: %v", err)
 	}
 }

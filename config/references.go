@@ -140,23 +140,27 @@ func (p *parser) fileValue(file string, line int, path string) string {
 	} else if err != nil && !p.mayBeUnknown(path) {
 		p.add(line, "%s: %v", path, err)
 	}
-	p.checkByteOrderMark(data, file, line, path)
+	if p.refuseByteOrderMark(data, file, line, path) {
+		return ""
+	}
 	return string(data)
 }
 
-// checkByteOrderMark refuses a mark in a URL, and warns of it elsewhere. Removing it would change a key that is in use.
-func (p *parser) checkByteOrderMark(data []byte, file string, line int, path string) {
+// refuseByteOrderMark reports whether it has refused a mark, as it does in a URL. Elsewhere it only warns, because
+// removing the mark would change a key that is in use.
+func (p *parser) refuseByteOrderMark(data []byte, file string, line int, path string) bool {
 	begins := func(mark string) bool { return bytes.HasPrefix(data, []byte(mark)) }
 	if !slices.ContainsFunc([]string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}, begins) {
-		return
+		return false
 	}
 	text := fmt.Sprintf("%s: %s begins with a byte-order mark, which is part of the value; "+
 		"unless that value is in use, save the file as UTF-8 without a mark", path, file)
 	if isURL(path) {
 		p.add(line, "%s", text)
-	} else {
-		p.warnings = append(p.warnings, Problem{File: p.file, Line: line, Text: text})
+		return true
 	}
+	p.warnings = append(p.warnings, Problem{File: p.file, Line: line, Text: text})
+	return false
 }
 
 // referencedPath returns the file of a reference. A relative path starts at the configuration's directory. However, a

@@ -24,7 +24,7 @@ type previewCmd struct {
 	configFlag
 	View  string `arg:"" help:"The view."`
 	ID    string `arg:"" optional:"" nonempty:"" help:"The document's id. Default: the first documents."`
-	Limit int    `default:"10" help:"Print at most this many documents." placeholder:"N"`
+	Limit int    `default:"10" help:"Print at most this many documents."`
 	JSON  bool   `help:"Print as JSON, with the reason for each missing document."`
 }
 
