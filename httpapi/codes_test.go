@@ -25,7 +25,7 @@ func TestCodesAreDocumented(t *testing.T) {
 		Components struct {
 			Schemas struct {
 				ErrorModel struct {
-					Properties struct{ Code struct{ Enum []string } }
+					Properties struct{ Code struct{ Examples []string } }
 				}
 			}
 		}
@@ -35,7 +35,7 @@ func TestCodesAreDocumented(t *testing.T) {
 			t.Errorf("docs/reference/errors.md has the status %q for %s, want %d", got, code.name, code.status)
 		}
 		delete(documented, code.name)
-		if !slices.Contains(api.Components.Schemas.ErrorModel.Properties.Code.Enum, code.name) {
+		if !slices.Contains(api.Components.Schemas.ErrorModel.Properties.Code.Examples, code.name) {
 			t.Errorf("/openapi.json lacks %s", code.name)
 		}
 	}

@@ -81,10 +81,10 @@ func describeSuccess(op *huma.Operation, status int, description string) {
 func describeProblems(registry huma.Registry) {
 	described := registry.Map()["ErrorModel"]
 	maps.Copy(described.Properties, registry.Schema(reflect.TypeFor[Problem](), false, "Problem").Properties)
-	described.Required = append(described.Required, "code")
+	// The code is neither required nor an enum: a node of an earlier release sends none, and a later one has more.
 	code := described.Properties["code"]
 	for _, c := range errorCodes {
-		code.Enum = append(code.Enum, c.name)
+		code.Examples = append(code.Examples, c.name)
 	}
 	for name, member := range registry.Schema(reflect.TypeFor[locks.Lock](), false, "").Properties {
 		ofLock := *member
