@@ -221,8 +221,8 @@ func TestAppendWaitsForAnActiveReader(t *testing.T) {
 	blocked := func() {
 		t.Helper()
 		devstack.Eventually(t, time.Minute, func() error {
-			if s := j.Stats(t.Context()); s.Blocked != "orders → search" {
-				return errors.New("not blocked yet")
+			if s := j.Stats(t.Context()); s.Blocked != "orders → search" || !strings.Contains(said.String(), "level=ERROR") {
+				return errors.New("not blocked yet, or that is not logged yet")
 			}
 			return nil
 		})
