@@ -20,15 +20,15 @@ func newCode(name string, status int) errorCode {
 
 // The general code of each status. These come first, because generalCode takes the first code with a status.
 var (
-	codeMalformedBody        = newCode("malformed_body", http.StatusBadRequest)
+	_                        = newCode("malformed_body", http.StatusBadRequest)
 	codeUnauthenticated      = newCode("unauthenticated", http.StatusUnauthorized)
 	codeForbidden            = newCode("forbidden", http.StatusForbidden)
 	codeNotFound             = newCode("not_found", http.StatusNotFound)
 	codeMethodNotAllowed     = newCode("method_not_allowed", http.StatusMethodNotAllowed)
-	codeBodyTimeout          = newCode("body_timeout", http.StatusRequestTimeout)
+	_                        = newCode("body_timeout", http.StatusRequestTimeout)
 	codeConflict             = newCode("conflict", http.StatusConflict)
 	codeHistoryUnavailable   = newCode("history_unavailable", http.StatusGone)
-	codeBodyTooLarge         = newCode("body_too_large", http.StatusRequestEntityTooLarge)
+	_                        = newCode("body_too_large", http.StatusRequestEntityTooLarge)
 	codeUnsupportedMediaType = newCode("unsupported_media_type", http.StatusUnsupportedMediaType)
 	codeHostNotAllowed       = newCode("host_not_allowed", http.StatusMisdirectedRequest)
 	codeInvalidRequest       = newCode("invalid_request", http.StatusUnprocessableEntity)
@@ -36,7 +36,7 @@ var (
 	codeClientGone           = newCode("client_gone", statusClientGone)
 	codeInternalError        = newCode("internal_error", http.StatusInternalServerError)
 	codeNotConfigured        = newCode("not_configured", http.StatusNotImplemented)
-	codeOutcomeUnknown       = newCode("outcome_unknown", http.StatusBadGateway)
+	_                        = newCode("outcome_unknown", http.StatusBadGateway)
 	codeUnavailable          = newCode("unavailable", http.StatusServiceUnavailable)
 	codeTimeout              = newCode("timeout", http.StatusGatewayTimeout)
 )

@@ -25,7 +25,7 @@ func (c *devCmd) Run(a *app) (err error) {
 	if c.Verbose {
 		o.Logger = a.logger
 	}
-	code := exitOK
+	var code int
 	switch {
 	case (c.Pause || c.Clean) && (c.Relays || c.Processes || c.Verbose):
 		return badInput(errors.New("--pause and --clean start no daemon; remove --relays, --processes and --verbose"))

@@ -183,7 +183,7 @@ func TestCommand(t *testing.T) {
 
 	p.expect(2, `"./absent" cannot be run`, "dev", "--", "./absent")
 	p.expect(2, "--pause needs a command", "dev", "--pause")
-	p.save("views/item.yaml", view("item", "nmae: "))
+	p.save("views/item.yaml", view("item", "nope: "))
 	p.expect(2, "item.yaml:4:", "dev", "--", "true")
 	if left := p.leftovers(); len(left) > 0 {
 		t.Errorf("left: %q", left)

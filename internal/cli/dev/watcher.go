@@ -190,7 +190,7 @@ func (w *watcher) apply(ctx context.Context, saved bool) error {
 		w.applying = p
 	}
 	w.refused = err != nil
-	return nil
+	return nil //nolint:nilerr // the problem was printed, and the session continues
 }
 
 // plan returns what the files change, or an outdatedError if that needs a new session.

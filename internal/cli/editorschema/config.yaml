@@ -16,7 +16,7 @@ definitions:
       - string
       - "null"
   bool:
-    pattern: ^\s*([Tt]rue|TRUE|[Ff]alse|FALSE|[Yy](es)?|YES|[Nn]o?|NO|[Oo]n|ON|[Oo]ff|OFF)?\s*$|\$\{.+\}
+    pattern: ^\s*(true|True|TRUE|false|False|FALSE|[Yy](es)?|YES|[Nn]o?|NO|[Oo]n|ON|[Oo]ff|OFF)?\s*$|\$\{.+\}
     patternErrorMessage: Write true or false.
     type:
       - boolean

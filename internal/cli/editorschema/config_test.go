@@ -33,7 +33,7 @@ reference: {type: [string, "null"], pattern: '^$|\$\{.+\}', patternErrorMessage:
 int: {type: [integer, string, "null"], pattern: '^\s*[-+]?[0-9_]*\s*$|\$\{.+\}', patternErrorMessage: Write a whole number.}
 bool:
   type: [boolean, string, "null"]
-  pattern: '^\s*([Tt]rue|TRUE|[Ff]alse|FALSE|[Yy](es)?|YES|[Nn]o?|NO|[Oo]n|ON|[Oo]ff|OFF)?\s*$|\$\{.+\}'
+  pattern: '^\s*(true|True|TRUE|false|False|FALSE|[Yy](es)?|YES|[Nn]o?|NO|[Oo]n|ON|[Oo]ff|OFF)?\s*$|\$\{.+\}'
   patternErrorMessage: Write true or false.
 Duration: {anyOf: [{$ref: "#/definitions/duration"}, {$ref: "#/definitions/reference"}, {type: integer, minimum: 0, maximum: 0}]}
 Size:
