@@ -1,4 +1,3 @@
-/// <reference types="node" />
 // A temporary daemon for tests in Node. index.ts does not import this module, so browsers never load it.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
