@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/base/buildversion"
 )
 
 // releasedAnswer is the answer of an installation to one question.
@@ -65,6 +67,9 @@ func (was releasedAnswer) compare(t *testing.T, is releasedAnswer) {
 	}
 	isDocument := strings.HasPrefix(was.Ask, "/v1/views/") && was.Version != ""
 	differences := jsonDifferences("", decodeExact(t, was.Body), decodeExact(t, is.Body), isDocument)
+	if was.Ask == "/v1/asyncapi.json" { // it has the version of the program
+		differences = slices.DeleteFunc(differences, func(d string) bool { return strings.HasPrefix(d, ".info.version is "+buildversion.Current()) })
+	}
 	if isDocument && len(differences) == 0 {
 		differences = []string{"the members come in another order, or numbers are written in another way"}
 	}
