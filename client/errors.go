@@ -22,7 +22,7 @@ var (
 	ErrGone = errors.New("the token, cursor or offset is no longer valid")
 	// ErrConflict: the token's transaction was rolled back, or a stream is not at the expected version.
 	ErrConflict = errors.New("conflict")
-	// ErrNotFound: there is no such document, as of the token, or no such view. Error.Code says which.
+	// ErrNotFound: there is no such document, as of the token, or no such view. Error.Code distinguishes them.
 	ErrNotFound = errors.New("not found")
 	// ErrUnavailable: the daemon, or what it reads from, cannot answer now. Ask again after Error.RetryAfter.
 	ErrUnavailable = errors.New("cannot be answered now")

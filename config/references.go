@@ -70,7 +70,7 @@ func (v valuePart) hasLiteralDefault() bool {
 }
 
 // ownSecret matches the secrets with which Lanternist authenticates callers, signs or encrypts. Any value works there,
-// so nobody would notice that a default is in force.
+// so a default in force would cause no error.
 var ownSecret = regexp.MustCompile(`^(http\.token|privacy\.keys\.key|(access\.issuers\.[^.]+|deadletters\.alert|events\.consumers\..+\.to)\.secret)$`)
 
 // partsOf returns the parts of the value at path, with defaults applied. literal means that it is written without

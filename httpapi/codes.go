@@ -77,7 +77,7 @@ var (
 	codeViewPaused            = newCode("view_paused", http.StatusGatewayTimeout)
 )
 
-// generalCode returns the code of an error of which only the status is known. A status that the API does not use gets
+// generalCode returns the code for an error that has only a status. A status that the API does not use gets
 // the name of its class.
 func generalCode(status int) errorCode {
 	for _, code := range errorCodes {

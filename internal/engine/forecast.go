@@ -84,7 +84,7 @@ func (f *Forecast) start(ctx context.Context) (err error) {
 	return nil
 }
 
-// Memory returns what the daemon tells commands after the migration.
+// Memory returns the names that the daemon gives to commands after the migration.
 func (f *Forecast) Memory() follow.Memory { return memoryOf(f.cfg, f.state.get(), f.stores.Registry) }
 
 // Apply applies the next configuration, with its views and the tables that names match. It returns the predictions of

@@ -11,7 +11,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 )
 
-// Predict is like Schema, for a daemon that runs with what Save has stored. The report says what that daemon does with
+// Predict is like Schema, for a daemon that runs with what Save has stored. It predicts what that daemon does with
 // each view after the migration, and when the present files are applied.
 func Predict(ctx context.Context, file, before string) *Report {
 	c := newSchemaCheck(file)

@@ -51,7 +51,7 @@ func (c *schemaCheck) add(lists ...[]kind.Problem) {
 }
 
 // checkTables checks the tables, and compares the files with them. It returns the tables that views can use. If there
-// are none, a problem says why.
+// are none, it adds a problem with the reason.
 func (c *schemaCheck) checkTables(ctx context.Context, memory follow.Memory) []*row.Schema {
 	if c.cfg == nil || c.cfg.Source.URL.IsZero() {
 		return nil
