@@ -12,6 +12,7 @@ type searchBody struct {
 	Total       int64         `json:"total" doc:"How many documents match."`
 	Exact       bool          `json:"exact" doc:"Whether total is exact. If not, at least so many documents match."`
 	Matched     string        `json:"matched,omitempty" enum:"all,some,hybrid" doc:"With text: the documents have all words, are the best with some of them, or are the best by words and meaning."`
+	Corrected   string        `json:"corrected,omitempty" doc:"The text with its corrections. It has only corrections that a document of this page shows."`
 	RankingCut  bool          `json:"ranking_cut,omitempty" doc:"Only 10,000 of the matches were ranked, and the pages have only those. exact_total ranks all."`
 	Pending     *int64        `json:"pending,omitempty" doc:"With meaning: how many documents of the view wait for their vector."`
 	Documents   []searchHit   `json:"documents"`
@@ -67,7 +68,7 @@ type rangeCount struct {
 func searchAnswer(a *searchbox.Answer, near *query.Near) searchBody {
 	body := searchBody{
 		Total: a.Total, Exact: a.Exact, Matched: string(a.Matched), RankingCut: a.RankingCut, Pending: a.Pending,
-		Notes: a.Notes, TookMs: a.Took.Milliseconds(), Documents: make([]searchHit, len(a.Hits)),
+		Corrected: a.Corrected, Notes: a.Notes, TookMs: a.Took.Milliseconds(), Documents: make([]searchHit, len(a.Hits)),
 	}
 	for i, h := range a.Hits {
 		body.Documents[i] = searchHit{

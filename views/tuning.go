@@ -19,6 +19,8 @@ type Tuning struct {
 	Synonyms [][]string
 	// SharedStatistics lets the searches of end users depend on the documents of others.
 	SharedStatistics bool
+	// Boost is the path of the number that multiplies the scores of typed texts, unless a search names another; "" is none.
+	Boost string
 	// MinSimilarity is the least cosine similarity of a document that is found by meaning; 0 is no limit.
 	MinSimilarity float64
 }

@@ -51,6 +51,11 @@ type Query struct {
 	Numbered bool
 	Offset   int
 
+	// In has the fields in which Text or Typed is looked for. Default: all searched fields.
+	In []string
+	// Boost is a number outside lists. The score is multiplied by ln(2 + its value). Default: "", none.
+	Boost string
+
 	// The API sets the following for the steps of a search for typed text. They need a text section.
 
 	// Typed replaces Text.

@@ -52,6 +52,8 @@ type Answer struct {
 	*query.Result
 	Matched Matched // "" without typed text
 	Pending *int64  // documents that wait for their vector; nil unless Share is above 0
+	// Corrected is the text with those corrections that a hit of this page shows, or "" if there are none.
+	Corrected string
 	// EmbedderError is why the answer uses words alone, or nil.
 	EmbedderError error
 

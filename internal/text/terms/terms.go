@@ -17,11 +17,19 @@ import (
 
 // Settings is the part of a text section that decides what is stored. Generations store it as JSON.
 type Settings struct {
+	// Format is the number of the rules by which the generation stores its tokens. 0 stands for 1.
+	Format int `json:"format,omitempty"`
 	// Language has a stemmer. If it is "", a term equals its spelling.
 	Language string `json:"language,omitempty"`
 	// Fields are in descending order of their weights, so that a long text cannot use up the positions of a title.
 	Fields []Field `json:"fields"`
 }
+
+// Format is Settings.Format of new generations.
+const Format = 2
+
+// IsFirstFormat reports whether the generation has the tokens of format 1.
+func (s *Settings) IsFirstFormat() bool { return s.Format < 2 }
 
 // Field is a searched field.
 type Field struct {
