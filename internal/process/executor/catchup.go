@@ -61,6 +61,9 @@ func (d *Decider) Timeline(ctx context.Context) (timeline string, err error) {
 // Recover handles the inputs that the event store has recorded since a time, for a journal that lacks some of them.
 // Inputs that were handled before have no effect. Events of rules, outboxes and messages cannot be recovered.
 func (d *Decider) Recover(ctx context.Context, since time.Time) error {
+	if err := d.x.awaitWriters(ctx, func() (bool, error) { return false, nil }); err != nil {
+		return err
+	}
 	until, err := d.x.databaseTime(ctx)
 	if err != nil {
 		return err

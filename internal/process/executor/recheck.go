@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -32,7 +33,7 @@ func (d *Decider) Recheck(ctx context.Context, events []event.Envelope, doubted 
 			ids = append(ids, events[n].ID)
 		}
 	}
-	recorded, err := d.x.recordedAt(ctx, ids)
+	recorded, err := d.x.awaitRecorded(ctx, ids)
 	if err != nil {
 		return nil, fmt.Errorf("look up inputs in the event store: %w", err)
 	}
@@ -50,6 +51,20 @@ func (d *Decider) Recheck(ctx context.Context, events []event.Envelope, doubted 
 		kept = append(kept, e)
 	}
 	return kept, nil
+}
+
+// awaitRecorded is recordedAt for events whose commits may not be visible yet.
+func (x *Executor) awaitRecorded(ctx context.Context, ids []string) (recorded map[string]time.Time, err error) {
+	complete := false
+	err = x.awaitWriters(ctx, func() (_ bool, err error) {
+		recorded, err = x.recordedAt(ctx, ids)
+		complete = !slices.ContainsFunc(ids, func(id string) bool { return recorded[id].IsZero() })
+		return complete, err
+	})
+	if err != nil || complete {
+		return recorded, err
+	}
+	return x.recordedAt(ctx, ids)
 }
 
 // recordedAt returns the times of those events that the event store has, by ID.
