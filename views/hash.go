@@ -57,7 +57,7 @@ func (h hasher) view(v *View, def *Definition) string {
 		h.json("postgres", v.postgres)
 	}
 	if v.text != nil {
-		h.json("text", v.text)
+		h.json("text", v.text.InFirstFormat()) // a new format of terms starts no rebuild
 	}
 	if v.embedding != nil {
 		h.json("embedding", v.embedding)

@@ -25,7 +25,7 @@ type weightDef struct {
 	weight int
 }
 
-// Text returns how the words of documents are analyzed; nil if the view has no text section.
+// Text returns how the words of documents are analyzed in a new generation; nil if the view has no text section.
 func (v *View) Text() *terms.Settings { return v.text }
 
 // textSection reads the text section. Empty means defaults.
@@ -90,7 +90,7 @@ func (c *compiler) text(def *textDef) {
 	if own := c.def.postgres; own != nil && own.language != "" {
 		c.failf(def.line, "text and postgres.language both decide how words are found; move the language to text.language")
 	}
-	settings := &terms.Settings{Language: def.language}
+	settings := &terms.Settings{Format: terms.Format, Language: def.language}
 	for _, w := range def.fields {
 		if c.searchable(w.path) {
 			settings.Fields = append(settings.Fields, terms.Field{Path: w.path.text, Weight: w.weight})

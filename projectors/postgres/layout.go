@@ -21,6 +21,8 @@ const (
 	rankedFormat = 4
 	// keyedFormat is rankedFormat with fields that are compared as in SQL; see keys.go.
 	keyedFormat = 5
+	// secondTermsFormat is keyedFormat with a text section whose terms have format 2.
+	secondTermsFormat = 6
 )
 
 // layout is the shape of a generation's table.
@@ -54,7 +56,7 @@ type layout struct {
 	// VectorSchema is the schema of pgvector, if there are vectors.
 	VectorSchema string `json:"vector_schema,omitempty"`
 
-	// Labels has the labels of the enums with column.SQL, by path. Only format 5 has it.
+	// Labels has the labels of the enums with column.SQL, by path. Formats 1 to 4 have none.
 	Labels map[string][]string `json:"labels,omitempty"`
 
 	definition string // hash of the view that the layout was derived from; "" for a stored layout
@@ -89,6 +91,9 @@ func layoutOf(view View) layout {
 	l.addKeys()
 	l.addIndexes(indexes)
 	l.addKeyIndexes()
+	if l.Text != nil && !l.Text.IsFirstFormat() {
+		l.Format = secondTermsFormat
+	}
 	l.HasPacked = slices.ContainsFunc(l.Columns, func(c column) bool { return c.Packed || c.Nest != "" })
 	l.HasLong = slices.ContainsFunc(l.fieldIndexes(), func(x fieldIndex) bool { return x.limited })
 	return l
@@ -132,9 +137,9 @@ func (r *record) findStem() (err error) {
 
 // checkFormat returns an error if this version cannot read the generation.
 func (r *record) checkFormat(view string) error {
-	if r.Format < firstFormat || r.Format > keyedFormat {
+	if r.Format < firstFormat || r.Format > secondTermsFormat {
 		return projectors.Fatalf(hintRebuild, "generation %d of %s has format %d, and this version reads formats %d to %d",
-			r.Number, view, r.Format, firstFormat, keyedFormat)
+			r.Number, view, r.Format, firstFormat, secondTermsFormat)
 	}
 	return nil
 }

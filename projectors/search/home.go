@@ -1,6 +1,7 @@
 package search
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -28,7 +29,7 @@ type sharedState struct {
 	hashes  map[string]string // of definitions, by index
 	live    *Store            // of the live index; nil when it is not known
 	asked   int               // visibility.moves when live was set
-	towards string            // hash of the definition that is being promoted
+	towards *Store            // of the index that is being promoted
 }
 
 func newHome(visible *visibility) *sharedState {
@@ -47,16 +48,19 @@ func (s *Store) Redefined(view *views.View) *Store {
 // known registers the store under the hash of its definition.
 func (s *Store) known(hash string) {
 	s.hash = hash
+	if s.firstTerms != nil {
+		s.firstTerms.hash, s.firstTerms.sharedState = hash, s.sharedState
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stores[hash] = s
 }
 
-// alone reports whether the view has had only one definition.
-func (h *sharedState) alone() bool {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return len(h.stores) < 2
+// alone reports whether the view has had only one definition, whose indices have only one format.
+func (s *Store) alone() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.stores) < 2 && s.terms == nil
 }
 
 // of returns the store of a definition; nil if the definition is not known.
@@ -84,7 +88,7 @@ func (h *sharedState) definition(index string) string {
 func (h *sharedState) begin(s *Store, index string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.towards = s.hash
+	h.towards = s
 	h.visible.move(index)
 }
 
@@ -100,14 +104,14 @@ func (h *sharedState) end(s *Store, err error) {
 }
 
 // reader returns the store that searches must use now, and the number of moves for which this is valid. While the alias
-// is being moved to an index with another definition, it waits.
+// is being moved to an index with another definition or format, it waits.
 func (h *sharedState) reader(ctx context.Context, s *Store) (*Store, int, error) {
 	for {
 		h.mu.Lock()
 		moves, settled := h.visible.state()
-		live, alone := h.live, len(h.stores) < 2
+		live, alone := h.live, len(h.stores) < 2 && s.terms == nil
 		known := live != nil && h.asked == moves
-		if settled != nil && live != nil && live.hash == h.towards {
+		if settled != nil && live != nil && live.hash == h.towards.hash && live.format() == h.towards.format() {
 			known, settled = true, nil // from one index of the definition to another
 		}
 		h.mu.Unlock()
@@ -141,9 +145,8 @@ func (h *sharedState) ask(ctx context.Context, s *Store, moves int) error {
 		if _, ok := state.Aliases[s.names.alias]; !ok {
 			continue
 		}
-		if owner := h.of(state.Mappings.Meta.Lanternist.Hash); owner != nil {
-			live = owner
-		}
+		about := state.Mappings.Meta.Lanternist
+		live = cmp.Or(h.of(about.Hash), s).inFormat(about.Format)
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -157,10 +160,10 @@ func (h *sharedState) ask(ctx context.Context, s *Store, moves int) error {
 func (h *sharedState) ofCursor(s *Store, text string) (*Store, error) {
 	c, err := readCursor(text)
 	if err != nil || c.Definition == "" || c.Definition == s.hash {
-		return s, nil //nolint:nilerr // decodeCursor reports the error
+		return s.inFormat(c.Format), nil //nolint:nilerr // decodeCursor reports the error
 	}
 	if owner := h.of(c.Definition); owner != nil {
-		return owner, nil
+		return owner.inFormat(c.Format), nil
 	}
 	return nil, fmt.Errorf("%w: the view's definition has changed", ErrCursorExpired)
 }

@@ -12,9 +12,6 @@ import (
 	"github.com/lanternist/lanternist/projectors"
 )
 
-// metaFormat is the format version of an index's _meta and of the checkpoint document.
-const metaFormat = 1
-
 // meta describes an index, in its _meta.
 type meta struct {
 	Format int    `json:"format"`
@@ -109,7 +106,7 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 		if !s.names.owns(name) {
 			continue
 		}
-		if m := state.Mappings.Meta.Lanternist; m == nil || m.View != s.view || m.Format != metaFormat {
+		if m := state.Mappings.Meta.Lanternist; m == nil || m.View != s.view || m.Format < metaFormat || m.Format > secondTermsFormat {
 			return nil, projectors.Fatalf(s.client.otherPrefix(),
 				"%w: index %s was not made by this version of Lanternist for view %s", projectors.ErrNameTaken, name, s.view)
 		}
@@ -117,6 +114,7 @@ func (s *Store) own(listed map[string]indexState) (map[string]indexState, error)
 		s.saw(name, about.Hash)
 		if _, live := state.Aliases[s.names.alias]; live {
 			s.client.origins.Store(about.Hash, about.origin())
+			s.sawLiveFormat(about.Format)
 		}
 		states[name] = state
 	}

@@ -39,7 +39,7 @@ func (s *Store) Relabel(ctx context.Context, earlier projectors.Store, info proj
 	}
 	s.saw(g.names.index, s.hash)
 	if other, ok := earlier.(*Store); ok {
-		s.succeed(other)
+		s.succeed(other, about.Format)
 	}
 	return nil
 }
@@ -61,8 +61,9 @@ func (s *Store) storeMeta(ctx context.Context, g *Generation, about meta) error 
 	return nil
 }
 
-// succeed makes the store answer the searches and cursors of an earlier one with the same mapping.
-func (s *Store) succeed(earlier *Store) {
+// succeed makes the store answer the searches and cursors of an earlier one with the same mapping. format is that of the
+// live index.
+func (s *Store) succeed(earlier *Store, format int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for hash, other := range s.stores {
@@ -70,7 +71,7 @@ func (s *Store) succeed(earlier *Store) {
 			s.stores[hash] = s
 		}
 	}
-	s.live, s.asked = s, s.visible.moves()
+	s.live, s.asked = s.inFormat(format), s.visible.moves()
 }
 
 // origin returns the hash in the name of the index's idField.

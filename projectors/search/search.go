@@ -102,7 +102,7 @@ func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("search %s: %w", s.view, readError(err))
 	}
-	return s.page(ctx, p, body, cursor{PIT: pit, Query: p.fingerprint(), Definition: s.hash, Orders: p.orderings()})
+	return s.page(ctx, p, body, cursor{PIT: pit, Query: p.fingerprint(), Definition: s.hash, Format: s.format(), Orders: p.orderings()})
 }
 
 // nextPage continues from the query's cursor.

@@ -33,6 +33,8 @@ type Store struct {
 	storesIDs bool         // documents have idMember
 	terms     *termsWriter // nil without a text section
 	keys      *keysWriter  // nil if no field has keys
+	// firstTerms is the store of the definition's indices whose terms have format 1. It is nil without a text section.
+	firstTerms *Store
 
 	hash string // of the definition; "" if it is unknown
 	*sharedState
@@ -129,7 +131,7 @@ func (s *Store) Open(ctx context.Context, number int) (projectors.Generation, er
 	if err != nil {
 		return nil, err
 	}
-	g := s.generation(number)
+	g := s.inFormat(state.Mappings.Meta.Lanternist.Format).generation(number)
 	if _, ok := state.Aliases[g.names.writer]; !ok { // a cluster has replaced it, or a snapshot came without
 		if err := s.change(ctx, addAlias(g.names.index, g.names.writer, true)); err != nil {
 			return nil, fmt.Errorf("open %s: %w", g.names.index, classify(err))
@@ -224,12 +226,14 @@ func (s *Store) Promote(ctx context.Context, number int) error {
 	faultpoint.Hit("search", "promote", "refreshed")
 	s.promoting.Lock()
 	defer s.promoting.Unlock()
-	s.begin(s, g.names.index)
+	about := state.Mappings.Meta.Lanternist
+	reader := s.inFormat(about.Format)
+	s.begin(reader, g.names.index)
 	err = s.moveAliases(ctx, states, g.names.index)
-	if about := state.Mappings.Meta.Lanternist; err == nil {
+	if err == nil {
 		s.client.origins.Store(about.Hash, about.origin())
 	}
-	s.end(s, err)
+	s.end(reader, err)
 	if isKind(err, "invalid_alias_name_exception") { // an index of that name was created after the view's indices were listed
 		if listed, listErr := s.list(ctx); listErr == nil {
 			err = cmp.Or(s.aliasIsOurs(listed), err)

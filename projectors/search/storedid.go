@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -23,8 +24,17 @@ const (
 
 // defined returns the store of a compiled view. Its caller registers it with known.
 func defined(c *Client, view *views.View) *Store {
+	s := definedWith(c, view, view.Text())
+	if view.Text() != nil {
+		s.firstTerms = definedWith(c, view, view.Text().InFirstFormat())
+	}
+	return s
+}
+
+// definedWith returns the store of a view whose indices have the terms of text, which may be nil.
+func definedWith(c *Client, view *views.View, text *terms.Settings) *Store {
 	s := newStore(c, view.Name(), view.Fields(), view.Search())
-	if s.keys = newKeysWriter(s.fields); !view.Prepared() && view.Text() == nil && s.keys == nil {
+	if s.keys = newKeysWriter(s.fields); !view.Prepared() && text == nil && s.keys == nil {
 		return s
 	}
 	own := properties{"id": idMapping(view.Hash())}
@@ -32,8 +42,8 @@ func defined(c *Client, view *views.View) *Store {
 	if view.Prepared() {
 		s.ruled = view
 	}
-	if view.Text() != nil {
-		s.terms, s.fields.Text, s.fields.Embedding = newTermsWriter(view), view.Text(), view.Embedding()
+	if text != nil {
+		s.terms, s.fields.Text, s.fields.Embedding = newTermsWriter(view, text), text, view.Embedding()
 		own["search"] = s.terms.mapping()
 	}
 	if s.keys != nil {

@@ -36,8 +36,8 @@ type termsWriter struct {
 	readers   sync.Pool
 }
 
-func newTermsWriter(view *views.View) *termsWriter {
-	w := &termsWriter{settings: view.Text(), embedding: view.Embedding(), perField: view.Prepared()}
+func newTermsWriter(view *views.View, settings *terms.Settings) *termsWriter {
+	w := &termsWriter{settings: settings, embedding: view.Embedding(), perField: view.Prepared()}
 	w.readers.New = func() any { return &termsReader{Reader: terms.NewReader(w.settings), seen: map[*terms.Forms]bool{}} }
 	return w
 }

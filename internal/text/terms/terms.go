@@ -31,6 +31,13 @@ const Format = 2
 // IsFirstFormat reports whether the generation has the tokens of format 1.
 func (s *Settings) IsFirstFormat() bool { return s.Format < 2 }
 
+// InFirstFormat returns the settings as a generation of format 1 has them.
+func (s *Settings) InFirstFormat() *Settings {
+	first := *s
+	first.Format = 0
+	return &first
+}
+
 // Field is a searched field.
 type Field struct {
 	Path   string `json:"path"`
@@ -74,6 +81,7 @@ type Word struct {
 
 // Analyzer finds the words of texts in one language. It is safe for concurrent use.
 type Analyzer struct {
+	first    bool // Settings.IsFirstFormat
 	language string
 	stem     func(word string) string // nil without a language
 }
@@ -81,11 +89,14 @@ type Analyzer struct {
 // Analyzer returns the analyzer of the settings' language.
 func (s *Settings) Analyzer() Analyzer {
 	stemmer, _ := stem.For(s.Language) // views and sinks refuse an unknown language
-	return Analyzer{language: s.Language, stem: stemmer}
+	return Analyzer{first: s.IsFirstFormat(), language: s.Language, stem: stemmer}
 }
 
 // Language returns Settings.Language.
 func (a Analyzer) Language() string { return a.language }
+
+// IsFirstFormat returns Settings.IsFirstFormat.
+func (a Analyzer) IsFirstFormat() bool { return a.first }
 
 // Words returns the words of a text, from left to right.
 func (a Analyzer) Words(text string) iter.Seq[Word] {

@@ -13,7 +13,13 @@ import (
 // Synonyms has groups of words and phrases that mean the same. It is safe for concurrent use.
 type Synonyms struct {
 	groups [][]string
-	tables sync.Map // of *synonymTable, by language
+	tables sync.Map // of *synonymTable, by tableKey
+}
+
+// tableKey identifies the rules of an analyzer.
+type tableKey struct {
+	language    string
+	firstFormat bool
 }
 
 // NewSynonyms returns the synonyms of a view.
@@ -31,9 +37,10 @@ func (s *Synonyms) in(analyzer terms.Analyzer) *synonymTable {
 	if s == nil {
 		return &synonymTable{}
 	}
-	table, known := s.tables.Load(analyzer.Language())
+	key := tableKey{analyzer.Language(), analyzer.IsFirstFormat()}
+	table, known := s.tables.Load(key)
 	if !known {
-		table, _ = s.tables.LoadOrStore(analyzer.Language(), newSynonymTable(s.groups, analyzer))
+		table, _ = s.tables.LoadOrStore(key, newSynonymTable(s.groups, analyzer))
 	}
 	return table.(*synonymTable)
 }

@@ -1,0 +1,34 @@
+package search
+
+// Formats of an index: its _meta, its checkpoint document and its tokens. An index keeps its format, and is read and
+// written by it, until the view is rebuilt.
+const (
+	metaFormat = 1
+	// secondTermsFormat is that of new indices with a text section. Their terms have format 2.
+	secondTermsFormat = 2
+)
+
+// format returns the format of the store's indices.
+func (s *Store) format() int {
+	if s.fields.Text == nil || s.fields.Text.IsFirstFormat() {
+		return metaFormat
+	}
+	return secondTermsFormat
+}
+
+// inFormat returns the store of the same definition that writes and searches the indices of a format.
+func (s *Store) inFormat(format int) *Store {
+	if s.firstTerms != nil && format < secondTermsFormat {
+		return s.firstTerms
+	}
+	return s
+}
+
+// sawLiveFormat makes the next search ask for the live index if another process has promoted one of another format.
+func (h *sharedState) sawLiveFormat(format int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.live != nil && h.live.format() != format {
+		h.live = nil
+	}
+}
