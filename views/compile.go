@@ -141,6 +141,9 @@ func (c *compiler) sections() {
 	if c.def.embedding != nil {
 		c.embedding(c.def.embedding)
 	}
+	for _, a := range c.def.alphabets {
+		c.alphabetical(a)
+	}
 	c.comparedFields()
 	c.rules()
 }

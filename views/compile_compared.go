@@ -27,7 +27,7 @@ func (c *compiler) comparedFields() {
 	eachLeaf(c.made.fields, func(f *Field) {
 		f.Rounded = c.def.sqlValues && isRounded(f.Type.Element(), c.made.indexedAs(f))
 		spec := c.made.specOf(f)
-		if spec == nil {
+		if spec == nil || slices.ContainsFunc(c.def.alphabets, func(a alphabetDef) bool { return a.path.text == f.Path }) {
 			return
 		}
 		comparer := spec.Comparer()
@@ -37,12 +37,18 @@ func (c *compiler) comparedFields() {
 			}
 			return
 		}
-		if f.SQL = spec; comparer.HasKeys() {
-			c.dependsOn("keys of " + f.Path + " " + comparer.Rules())
-		}
+		c.compareBy(f, spec)
 	})
 	if len(unlike) > 0 {
 		c.unlikeSQL(cmp.Or(lineOf(c.def.fields, unlike[0]), c.def.Line), "filters and sorts compare the bytes of %s", strings.Join(unlike, ", "))
+	}
+}
+
+// compareBy makes searches compare a field as spec says.
+func (c *compiler) compareBy(f *Field, spec *fieldvalue.Spec) {
+	f.SQL = spec
+	if comparer := spec.Comparer(); comparer.HasKeys() {
+		c.dependsOn("keys of " + f.Path + " " + comparer.Rules())
 	}
 }
 

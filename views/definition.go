@@ -28,6 +28,7 @@ type Definition struct {
 	text      *textDef      // may be nil
 	embedding *embeddingDef // may be nil
 	tuning    Tuning
+	alphabets []alphabetDef // sorted by path
 
 	group   *groupDef   // nil unless the view has group_by
 	union   []branchDef // if there are branches, from, fields and where are empty

@@ -44,6 +44,9 @@ func (h hasher) view(v *View, def *Definition) string {
 	if def.sqlValues {
 		h.add("values", valuesSQL)
 	}
+	for _, a := range def.alphabets {
+		h.add("alphabetical", a.path.text, a.collation.Locale)
+	}
 	if def.search != nil {
 		h.json("search", def.search.options)
 	}

@@ -41,6 +41,9 @@ func outlineOf(v *View, def *Definition) []Line {
 	if def.sqlValues {
 		o.add("values", valuesSQL)
 	}
+	for _, a := range def.alphabets {
+		o.add("alphabetical."+a.path.text, a.collation.Locale)
+	}
 	if def.search != nil {
 		o.search(def.search.options)
 	}

@@ -52,7 +52,7 @@ func (p *parser) fail(n *yaml.Node, format string, args ...any) {
 
 var viewKeys = []string{
 	"view", "from", "fields", "where", "version", "group_by", "rows", "union", "schemas", "search", "cache", "postgres",
-	"access", "text", "embedding", "values",
+	"access", "text", "embedding", "values", "alphabetical",
 }
 
 // view reads one view.
@@ -74,6 +74,8 @@ func (p *parser) view(n *yaml.Node) *Definition {
 			def.versionField = p.text(value, "version")
 		case "values":
 			def.sqlValues = p.values(value)
+		case "alphabetical":
+			def.alphabets = p.alphabets(value)
 		case "union":
 			def.union = p.union(value)
 		case "schemas":

@@ -120,8 +120,12 @@ func (g *guesser) view(name string, s *row.Schema) []byte {
 	g.line(0, "fields:")
 	taken := map[string]bool{}
 	var found []string // columns by which documents can be looked up
+	var shown []row.Column
 	for i, c := range s.Columns {
-		if g.column(atRoot, s, i, taken) && taken[c.Name] && g.pointsAway(s, c.Name) {
+		if !g.column(atRoot, s, i, taken) || !taken[c.Name] {
+			continue
+		}
+		if shown = append(shown, c); g.pointsAway(s, c.Name) {
 			found = append(found, yamlWord(c.Name))
 		}
 	}
@@ -133,6 +137,7 @@ func (g *guesser) view(name string, s *row.Schema) []byte {
 		g.many(s, fk, best, taken)
 	}
 	g.line(0, "# where: \"row.%s != null\"      # CEL: only rows for which it is true have a document", s.Columns[s.Key[0]].Name)
+	g.alphabetical(shown)
 	g.engines(found)
 	return []byte(g.out.String())
 }

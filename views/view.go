@@ -104,6 +104,7 @@ type Field struct {
 	Children []Field  // of a joined object, or of each object in the list; empty for scalars
 
 	// SQL is set in a searched view with "values: sql", for a field whose values the engines would compare as texts.
+	// It is also set for a field of the section alphabetical.
 	SQL *fieldvalue.Spec
 	// Rounded is set in such a view for a number that Elasticsearch rounds to a double, or a time that it cuts to
 	// milliseconds.

@@ -10,6 +10,7 @@ fields:
   # products: {many: public.products, on: {category_id: id}, limit: 100, fields: {id: , sku: , name: , weight: , code: }}      # may be long: public.products has a view of its own
   # categories: {many: public.categories, on: {parent_id: id}, limit: 100, fields: {id: , name: }}      # may be long: public.categories has a view of its own
 # where: "row.id != null"      # CEL: only rows for which it is true have a document
+alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
 cache: {lookups: [parent_id]}      # into Postgres, found by id and by these
 ---
@@ -25,6 +26,7 @@ fields:
   vip:
   # orders: {many: public.orders, on: {customer_id: id}, limit: 100, fields: {id: , status: , total: , created_at: , tags: }}      # may be long: public.orders has a view of its own
 # where: "row.id != null"      # CEL: only rows for which it is true have a document
+alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
 cache: {}      # into Postgres, found by id
 ---
@@ -82,6 +84,7 @@ fields:
   category: {one: public.categories, on: {id: category_id}, fields: {id: , name: , parent_id: }}
   # order_items: {many: public.order_items, on: {product_id: id}, limit: 100, fields: {order_id: , line_no: , qty: , price: , discount: }}      # personal data
 # where: "row.id != null"      # CEL: only rows for which it is true have a document
+alphabetical: {name: en}      # searches sort by this language's alphabet, and not by bytes
 search: {}      # into Postgres, found by words and filters
 cache: {lookups: [category_id]}      # into Postgres, found by id and by these
 ---

@@ -12,6 +12,11 @@ definitions:
       fields: &fields {$ref: "#/definitions/fields", description: The fields of the document. A name without a value is the column of that name.}
       where: &where {$ref: "#/definitions/text", description: A CEL condition over row and doc. Other rows have no document.}
       values: {enum: [sql], description: "With sql, values are compared and sorted as in Postgres."}
+      alphabetical:
+        description: "Fields that searches sort by the alphabet of a language, each with its code, as in {name: sv}."
+        type: object
+        minProperties: 1
+        additionalProperties: {$ref: "#/definitions/text"}
       version: {$ref: "#/definitions/text", description: A field whose integer column holds the version of the row.}
       group_by:
         description: Makes one document for each group of rows. A key is a column, or a name with a key form such as "day(created_at)".

@@ -1,0 +1,81 @@
+package views
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
+	"github.com/lanternist/lanternist/row"
+)
+
+// alphabetDef is one entry of the section alphabetical: searches order a field by the alphabet of a language.
+type alphabetDef struct {
+	path      word
+	collation row.Collation
+}
+
+// alphabets reads the section alphabetical. It sorts the entries, because their order has no effect.
+func (p *parser) alphabets(n *yaml.Node) (list []alphabetDef) {
+	if n.Kind != yaml.MappingNode || len(n.Content) == 0 {
+		p.fail(n, "alphabetical must map fields to the codes of languages, as in {name: en}")
+		return nil
+	}
+	p.Pairs(n, "alphabetical", nil, func(key, value *yaml.Node) {
+		code := p.text(value, "alphabetical: the language of "+quoteName(key.Value)).text
+		collation := row.Collation{Locale: code, ICU: true}
+		if _, err := sqlvalue.OrderOf(&row.Type{Class: row.String, Collation: collation}); err != nil {
+			p.fail(value, "alphabetical: %v; write the code of a language, such as en, de or sv", err)
+			return
+		}
+		list = append(list, alphabetDef{word{key.Value, key.Line}, collation})
+	})
+	slices.SortFunc(list, func(a, b alphabetDef) int { return strings.Compare(a.path.text, b.path.text) })
+	return list
+}
+
+// alphabetical sets Field.SQL for an entry. It never changes which values are equal, because access rules depend on that.
+func (c *compiler) alphabetical(def alphabetDef) {
+	path, line := def.path.text, def.path.line
+	if !c.def.searched() {
+		c.failf(line, "alphabetical: %q cannot be sorted in a view that cannot be searched; add search: {}, or remove it", path)
+		return
+	}
+	f := c.scalarField("alphabetical", def.path)
+	if f == nil {
+		return
+	}
+	t, spec := f.Type.Element(), c.made.specOf(f)
+	switch equality, err := sqlvalue.EqualityOf(t); {
+	case t.Collation.Nondeterministic:
+		c.failf(line, "alphabetical: %q has a nondeterministic collation; leave it out, and `values: sql` sorts by that collation", path)
+	case t.Class != row.String || err != nil || f.isDuration:
+		c.failf(line, "alphabetical: %q is no text; convert it with cel and string(…), or leave it out", path)
+	case spec == nil || spec.NoKeys:
+		c.failf(line, `alphabetical: %q is not indexed as a whole text; remove its "as" or its mapping, or leave it out`, path)
+	case equality != sqlvalue.Same && !c.def.sqlValues:
+		c.failf(line, "alphabetical: %q is of the type %s, which needs `values: sql` in the view", path, t.Name)
+	default:
+		spec.Type.Collation = def.collation
+		c.compareBy(f, spec)
+	}
+}
+
+// titleColumn matches the words of a column that people expect in alphabetical order.
+var titleColumn = regexp.MustCompile(`\b(name|title)$`)
+
+// alphabetical writes the section for the names and titles among a table's fields that Postgres sorts by their bytes.
+func (g *guesser) alphabetical(columns []row.Column) {
+	var entries []string
+	for _, c := range columns {
+		order, err := sqlvalue.OrderOf(&c.Type)
+		if err == nil && order == (sqlvalue.Order{}) && c.Type.Class == row.String && titleColumn.MatchString(spacedWords(c.Name)) {
+			entries = append(entries, yamlWord(c.Name)+": en")
+		}
+	}
+	if len(entries) > 0 {
+		g.line(0, "alphabetical: {%s}      # searches sort by this language's alphabet, and not by bytes", strings.Join(entries, ", "))
+	}
+}
