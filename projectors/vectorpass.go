@@ -1,6 +1,7 @@
 package projectors
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -139,18 +140,34 @@ func (f *follower) embedBeforePromotion(ctx context.Context) error {
 	return nil
 }
 
-// run visits each pending document once, and makes searches see the results. It repeats every step that fails.
+// run gives each pending document its vector or a dead letter. It repeats every step that fails.
 func (p *vectorPass) run(ctx context.Context) error {
 	if err := p.repeat(ctx, p.expectModel); err != nil {
 		return err
 	}
+	var failed error // of p.wait, which must not be repeated
+	err := p.repeat(ctx, func() error {
+		if failed = p.sweep(ctx); errors.Is(failed, embedder.ErrPostponed) {
+			return failed
+		}
+		return nil
+	})
+	return cmp.Or(err, failed)
+}
+
+// sweep visits each pending document once, and makes searches see the results. If the embedder postpones texts, it
+// returns that error after the last page, so that they do not delay the others.
+func (p *vectorPass) sweep(ctx context.Context) (postponed error) {
 	for after, more := "", true; more; {
 		var ids []string
 		err := p.repeat(ctx, func() (err error) {
 			if ids, err = p.holder.Pending(ctx, after, passPage); err != nil {
 				return fmt.Errorf("list pending documents: %w", err)
 			}
-			return p.page(ctx, ids)
+			if err = p.page(ctx, ids); errors.Is(err, embedder.ErrPostponed) {
+				postponed, err = err, nil
+			}
+			return err
 		})
 		if err != nil {
 			return err
@@ -159,13 +176,17 @@ func (p *vectorPass) run(ctx context.Context) error {
 			after = ids[len(ids)-1]
 		}
 	}
-	return p.repeat(ctx, func() error { return p.holder.ShowWrites(ctx) })
+	return cmp.Or(p.repeat(ctx, func() error { return p.holder.ShowWrites(ctx) }), postponed)
 }
 
 // repeat calls do until it succeeds. Status shows its error, but the state of the runner does not change.
 func (p *vectorPass) repeat(ctx context.Context, do func() error) error {
 	state, waits := &p.set.vectors, backoff.New(p.set.cfg.Backoff)
-	defer state.setFailure(p, nil)
+	defer func() {
+		if waits.Attempts() > 0 { // otherwise the failure is that of an enclosing call
+			state.setFailure(p, nil)
+		}
+	}()
 	for {
 		err := do()
 		switch {
@@ -195,7 +216,7 @@ func (p *vectorPass) expectModel() error {
 	return err
 }
 
-// page gives some pending documents their vectors.
+// page gives some pending documents their vectors. If the embedder fails, it still writes those that have a result.
 func (p *vectorPass) page(ctx context.Context, pending []string) error {
 	if len(pending) == 0 {
 		return nil
@@ -205,9 +226,12 @@ func (p *vectorPass) page(ctx context.Context, pending []string) error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	fresh, err := p.results(ctx, ids, texts)
-	if err != nil {
-		return err
+	fresh, failure := p.results(ctx, ids, texts)
+	if failure != nil {
+		ids = slices.DeleteFunc(ids, func(id string) bool { return fresh[id].Values == nil && fresh[id].Refusal == nil })
+	}
+	if len(ids) == 0 {
+		return failure
 	}
 	faultpoint.Hit(p.set.cfg.Name, "vectors", "embedded")
 	p.done += int64(len(ids))
@@ -215,7 +239,7 @@ func (p *vectorPass) page(ctx context.Context, pending []string) error {
 		return fmt.Errorf("write %d documents with their vectors: %w", len(ids), err)
 	}
 	faultpoint.Hit(p.set.cfg.Name, "vectors", "written")
-	return nil
+	return failure
 }
 
 // compose returns the present texts of some documents. It leaves out dead letters and stale tenants.
@@ -258,6 +282,7 @@ func (p *vectorPass) compose(ctx context.Context, pending []string) (ids, texts 
 }
 
 // results returns a vector or a refusal for each text, by id. It embeds only the texts that the store lacks.
+// With an error of the embedder, it may return some results.
 func (p *vectorPass) results(ctx context.Context, ids, texts []string) (map[string]freshVector, error) {
 	done, err := p.Store.TakeTurn(ctx, p.space) // the runner of another sink may need the same texts
 	if err != nil {
@@ -282,7 +307,7 @@ func (p *vectorPass) results(ctx context.Context, ids, texts []string) (map[stri
 		return fresh, nil
 	}
 	results, err := p.embed(ctx, missing)
-	if err != nil {
+	if results == nil {
 		return nil, err
 	}
 	for i, id := range ids {
@@ -290,7 +315,7 @@ func (p *vectorPass) results(ctx context.Context, ids, texts []string) (map[stri
 			fresh[id] = freshVector{results[at], fresh[id].digest}
 		}
 	}
-	return fresh, nil
+	return fresh, err
 }
 
 // embed calls the embedder. The store remembers the vectors, also those that came before an error.

@@ -178,6 +178,23 @@ func TestRefusedTextKeepsItsDocument(t *testing.T) {
 	}
 }
 
+func TestPostponedTextDelaysNoOther(t *testing.T) {
+	s := newVectorSource(t, plainOrderView+embeddingSection("one", "{status}"))
+	s.embedder.RefuseWith(http.StatusServiceUnavailable, func(text string) bool { return text == "fatal" })
+	token := s.commit(append(ordersWith(insert, passPage+5, "new"), update(orders, "1", "1", "fatal"))...)
+	s.reach(s.r, token)
+	eventually(t, "the vectors of both pages", func() bool { return s.without() == 1 })
+	s.reach(s.r, s.commit(update(orders, "0", "1", "later")))
+	eventually(t, "the vector of a later text", func() bool { return s.without() == 1 })
+	if mark, _ := s.r.VectorWatermark(); mark.LSN >= token || len(lettersOf(t, s.source, s.r)) > 0 {
+		t.Fatal("the text is no longer pending")
+	}
+	eventually(t, "the error in the status", func() bool { return strings.Contains(s.r.Status().Vectors.Error, "answered 503") })
+	if s.awaitVectors(s.commit(update(orders, "1", "1", "harmless"))); s.without() > 0 {
+		t.Error("the changed text has no vector")
+	}
+}
+
 func TestOtherModelIsPromotedWithItsVectors(t *testing.T) {
 	s := newVectorSource(t, plainOrderView+embeddingSection("one", "{status}"))
 	s.awaitVectors(s.commit(ordersWith(insert, passPage+5, "new")...))

@@ -67,6 +67,7 @@ type Server struct {
 	status     int
 	retryAfter string
 	refused    func(text string) bool
+	refusal    int // the status for refused texts
 	model      string
 	held       chan struct{} // nil unless requests are held
 }
@@ -116,7 +117,14 @@ func (s *Server) Fail(status int, retryAfter string) {
 }
 
 // Refuse makes the server answer a whole request with 500 if it has such a text, as llama.cpp does.
-func (s *Server) Refuse(refused func(text string) bool) { s.change(func() { s.refused = refused }) }
+func (s *Server) Refuse(refused func(text string) bool) {
+	s.RefuseWith(http.StatusInternalServerError, refused)
+}
+
+// RefuseWith is Refuse with another status.
+func (s *Server) RefuseWith(status int, refused func(text string) bool) {
+	s.change(func() { s.refusal, s.refused = status, refused })
+}
 
 // Swap makes the server use this model, whichever a request names.
 func (s *Server) Swap(model string) { s.change(func() { s.model = model }) }
@@ -182,7 +190,7 @@ func (s *Server) admit(w http.ResponseWriter, r *http.Request, texts []string) (
 		}
 		refuse(w, s.status, "the test has stopped the embedder")
 	case s.refused != nil && slices.ContainsFunc(texts, s.refused):
-		refuse(w, http.StatusInternalServerError, "the input is too large to process")
+		refuse(w, s.refusal, "the input is too large to process")
 	default:
 		s.texts = append(s.texts, slices.DeleteFunc(slices.Clone(texts), func(text string) bool { return text == embedding.Probe })...)
 		return s.model, true

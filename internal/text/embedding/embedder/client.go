@@ -2,6 +2,7 @@ package embedder
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,7 +11,6 @@ import (
 	"math"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -35,37 +35,39 @@ const (
 // errBusy is wrapped by the error of a request that the service has asked to send later.
 var errBusy = errors.New("it is busy")
 
-// passingError is an answer, such as 503, that does not show that a text is too long.
-type passingError string
+// passingError is a failure that usually does not depend on the request: 408, a status above 500, or no whole answer.
+type passingError struct{ error }
 
-func (e passingError) Error() string { return string(e) }
+func (e passingError) Unwrap() error { return e.error }
+
+func isPassing(err error) bool { return errors.As(err, new(passingError)) }
+
+// invalidError is the answer 400 or 422.
+type invalidError struct{ error }
 
 // client sends the requests of one embedder. It is safe for concurrent use.
 type client struct {
-	name   string
-	cfg    Config
-	http   *http.Client
-	limits *limits
-	// shortened has the sized models that return the wanted length only if a request names it. Others get no
-	// dimensions, which some services refuse.
-	shortened sync.Map
-}
-
-type sized struct {
-	model      string
-	dimensions int
+	name      string
+	cfg       Config
+	http      *http.Client
+	limits    *limits
+	size      *batchSize
+	abandoned chan struct{} // has a value for each open request that no search waits for
+	dialects  sync.Map      // of dialect, by sized
 }
 
 func newClient(name string, cfg Config) *client {
 	options := outgoing.Options{ConnectTimeout: requestTimeout, IdleConnections: 16, IdleTimeout: time.Minute}
-	return &client{name: name, cfg: cfg, http: options.ClientTrusting(cfg.CAFile), limits: newLimits(cfg)}
+	return &client{
+		name: name, cfg: cfg, http: options.ClientTrusting(cfg.CAFile), limits: newLimits(cfg),
+		size: &batchSize{configured: cfg.Batch, size: cfg.Batch}, abandoned: make(chan struct{}, abandonedMax),
+	}
 }
 
 type request struct {
-	Model      string   `json:"model"`
-	Input      []string `json:"input"`
-	Encoding   string   `json:"encoding_format"`
-	Dimensions int      `json:"dimensions,omitempty"`
+	Model string   `json:"model"`
+	Input []string `json:"input"`
+	dialect
 }
 
 // lengthError means that a vector has another length than the configured one.
@@ -77,31 +79,36 @@ func (e *lengthError) Error() string {
 
 // embed returns the vectors of some texts, in their order.
 func (c caller) embed(ctx context.Context, texts []string) ([][]float32, error) {
-	s := c.settings
-	body, key := request{Model: s.Model, Input: texts, Encoding: "float"}, sized{s.Model, s.Dimensions}
-	if _, ok := c.shortened.Load(key); ok {
-		body.Dimensions = s.Dimensions
-	}
-	vectors, err := c.send(ctx, body)
-	if wrong, ok := errors.AsType[*lengthError](err); ok && wrong.got > wrong.want && body.Dimensions == 0 {
-		body.Dimensions = s.Dimensions
-		if shorter, again := c.send(ctx, body); again == nil { // otherwise the first error explains more
-			c.shortened.Store(key, true)
-			return shorter, nil
-		}
-	}
+	vectors, err := c.negotiate(ctx, texts)
 	if err != nil {
 		return nil, fmt.Errorf("embedder %s: %w", c.name, err)
 	}
 	return vectors, nil
 }
 
+// send repeats a request once after a passing failure, because a balancer then chooses another replica.
 func (c caller) send(ctx context.Context, body request) ([][]float32, error) {
+	vectors, err := c.sendOnce(ctx, body)
+	if isPassing(err) && !c.once && ctx.Err() == nil && !errors.Is(err, context.DeadlineExceeded) {
+		return c.sendOnce(ctx, body)
+	}
+	return vectors, err
+}
+
+func (c caller) sendOnce(ctx context.Context, body request) ([][]float32, error) {
 	leave, err := c.limits.enter(ctx, c.query)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
+	if c.query {
+		return c.exchangeDetached(ctx, body)
+	}
+	return c.exchange(ctx, body)
+}
+
+// exchange sends a request, and reads its answer.
+func (c caller) exchange(ctx context.Context, body request) ([][]float32, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	var login outgoing.Login
@@ -111,7 +118,7 @@ func (c caller) send(ctx context.Context, body request) ([][]float32, error) {
 		return c.post(ctx, login.URL(c.cfg.URL, c.secrets.URL), key, body)
 	})
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
-		err = withURL.Err
+		err = passingError{withURL.Err}
 	}
 	if err != nil {
 		return nil, err
@@ -121,9 +128,9 @@ func (c caller) send(ctx context.Context, body request) ([][]float32, error) {
 	answer, err := io.ReadAll(io.LimitReader(response.Body, int64(limit)+1))
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("read its answer: %w", err)
+		return nil, passingError{fmt.Errorf("read its answer: %w", err)}
 	case response.StatusCode != http.StatusOK:
-		quote := !c.cfg.Personal || slices.Equal(body.Input, []string{embedding.Probe})
+		quote := !c.cfg.Personal || isProbe(body.Input)
 		return nil, login.Explain(c.failure(response, messageOf(answer, key), quote))
 	case len(answer) > limit:
 		return nil, fmt.Errorf("its answer has more than %d bytes", limit)
@@ -169,7 +176,10 @@ func (c *client) failure(response *http.Response, message string, quote bool) er
 		return fmt.Errorf("%w: %s", errBusy, text)
 	}
 	if status == http.StatusRequestTimeout || status > http.StatusInternalServerError {
-		return passingError(text)
+		return passingError{errors.New(text)}
+	}
+	if status == http.StatusBadRequest || status == http.StatusUnprocessableEntity {
+		return invalidError{errors.New(text)}
 	}
 	return errors.New(text)
 }
@@ -180,20 +190,31 @@ func messageOf(answer []byte, key string) string {
 	var body struct {
 		Error   any    `json:"error"`
 		Message string `json:"message"`
+		Detail  any    `json:"detail"`
 	}
 	if json.Unmarshal(answer, &body) != nil {
 		return ""
 	}
-	if object, ok := body.Error.(map[string]any); ok {
-		body.Error = object["message"]
-	}
-	if text, ok := body.Error.(string); ok {
-		body.Message = text
-	}
+	body.Message = cmp.Or(textOf(body.Error), body.Message, textOf(body.Detail))
 	if key != "" {
 		body.Message = strings.ReplaceAll(body.Message, key, "****")
 	}
 	return embedding.Cut(strings.Join(strings.Fields(body.Message), " "), messageBytes)
+}
+
+// textOf returns the message in a member of an answer: a text, an object with one, or the first of a list.
+func textOf(member any) string {
+	switch member := member.(type) {
+	case string:
+		return member
+	case map[string]any:
+		return cmp.Or(textOf(member["message"]), textOf(member["msg"]))
+	case []any:
+		if len(member) > 0 {
+			return textOf(member[0])
+		}
+	}
+	return ""
 }
 
 // parseVectors reads and checks the vectors of an answer.

@@ -66,7 +66,7 @@ func TestOverloadShortensNoText(t *testing.T) {
 	}))
 	defer server.Close()
 	results, err := setOf(&Config{URL: server.URL}).Documents(t.Context(), settings, []string{strings.Repeat("long ", 200)})
-	if err != nil || results[0].Refusal == nil {
+	if !errors.Is(err, ErrPostponed) || results[0].Refusal != nil || results[0].Values != nil {
 		t.Errorf("got %+v, %v", results, err)
 	}
 }
@@ -183,7 +183,7 @@ func TestAnswers(t *testing.T) {
 func TestOddServices(t *testing.T) {
 	mux := http.NewServeMux()
 	mux.HandleFunc("/long/embeddings", func(w http.ResponseWriter, r *http.Request) {
-		body := request{Dimensions: 64}
+		body := request{dialect: dialect{Dimensions: 64}}
 		json.NewDecoder(r.Body).Decode(&body)
 		fmt.Fprintf(w, `{"data":[{"embedding":%s}]}`, embedding.AppendValues(nil, embedtest.Vector(body.Input[0], body.Dimensions)))
 	})

@@ -2,12 +2,14 @@ package embedder
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"math"
 	"sync"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/base/lru"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 )
 
@@ -23,13 +25,14 @@ const (
 // ErrChanged is wrapped by errors while a service computes other vectors than before.
 var ErrChanged = errors.New("the model has changed")
 
-// model has the results of the probes for one embedding hash.
+// model has the results of the probes, and the suspects, for one embedding hash.
 type model struct {
 	mu        sync.Mutex
-	reference []float32 // the probe's first vector; nil before it is known
-	client    *client   // that sent the last probe
-	probed    time.Time // when a probe was last answered
-	changed   error     // nil unless the last probe differed
+	reference []float32                              // the probe's first vector; nil before it is known
+	client    *client                                // that sent the last probe
+	probed    time.Time                              // when a probe was last answered
+	changed   error                                  // nil unless the last probe differed
+	suspects  *lru.Cache[[sha256.Size]byte, suspect] // by the hash of the text
 }
 
 // Expect sets the vector that the probe had when the stored vectors were computed.

@@ -1,8 +1,8 @@
 // Package embedder calls the services that compute vectors, in OpenAI's format.
 //
 // Services differ in how they report errors, and some ignore the name of the model. So the package sends a fixed text,
-// the probe. If the probe works after a request has failed, a text of that request is at fault. If the probe's vector
-// changes, the service has another model.
+// the probe. If the probe works after a request was refused, a text of that request is at fault. If the probe's vector
+// changes, the service has another model. A failure such as 503 needs more evidence; see suspect.
 //
 // Invariants:
 //   - Every returned vector has the configured number of finite values, which are not all zero.
@@ -75,6 +75,7 @@ type caller struct {
 	model    *model
 	settings *embedding.Settings
 	query    bool // its requests come first
+	once     bool // a failed request is not repeated
 }
 
 func (s *Set) caller(settings *embedding.Settings, query bool) (caller, error) {
@@ -94,7 +95,7 @@ func (s *Set) caller(settings *embedding.Settings, query bool) (caller, error) {
 		}
 		s.clients[name] = newClient(name, cfg)
 	}
-	return caller{s.clients[name], secrets, m, settings, query}, nil
+	return caller{client: s.clients[name], secrets: secrets, model: m, settings: settings, query: query}, nil
 }
 
 func (s *Set) model(settings *embedding.Settings) *model {
@@ -102,12 +103,12 @@ func (s *Set) model(settings *embedding.Settings) *model {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.models[hash] == nil {
-		s.models[hash] = &model{}
+		s.models[hash] = &model{suspects: lru.New[[sha256.Size]byte, suspect](suspectsMax)}
 	}
 	return s.models[hash]
 }
 
-// Query returns the vector of a searched text, which the caller must not change. It makes one attempt, and none while
+// Query returns the vector of a searched text, which the caller must not change. It sends no request while
 // the model is known to have changed.
 func (s *Set) Query(ctx context.Context, settings *embedding.Settings, text string) ([]float32, error) {
 	c, err := s.caller(settings, true)
