@@ -8,7 +8,8 @@ import (
 )
 
 const (
-	fragmentsMax       = 5 // of a field
+	fragmentsMax       = 5   // of a field
+	wholeCharactersMax = 100 // of a text that is never cut
 	fragmentBytes      = 100
 	fragmentBytesSlack = 20        // that a fragment may be longer, so that it ends with a word
 	textBytesMax       = 1_000_000 // of a text that is read
@@ -47,10 +48,14 @@ type Span struct{ From, To int }
 func fragmentsOf(text string, matches []Span, most int) []string {
 	found := withoutOverlaps(matches)
 	var fragments []string
+	whole := len(found) > 0 && utf8.RuneCountInString(text) <= wholeCharactersMax
 	shown := 0 // where the fragment before ends
 	for len(found) > 0 && len(fragments) < most {
 		from := max(shown, wordStart(text, max(0, found[0].From-fragmentBytes/4)))
 		end := wordEnd(text, max(found[0].To, min(len(text), from+fragmentBytes)))
+		if whole {
+			from, end = 0, len(text)
+		}
 		var b strings.Builder
 		at := from
 		for len(found) > 0 && found[0].To <= end {
@@ -82,8 +87,8 @@ func withoutOverlaps(matches []Span) (joined []Span) {
 
 // wordStart moves a place back to white space, if there is some nearby.
 func wordStart(text string, at int) int {
-	for i := at; i > 0 && i > at-fragmentBytesSlack; i-- {
-		if text[i-1] == ' ' || text[i-1] == '\n' {
+	for i := at; i > at-fragmentBytesSlack; i-- {
+		if i == 0 || text[i-1] == ' ' || text[i-1] == '\n' {
 			return i
 		}
 	}
@@ -95,8 +100,8 @@ func wordStart(text string, at int) int {
 
 // wordEnd moves a place forward to white space, if there is some nearby.
 func wordEnd(text string, at int) int {
-	for i := at; i < len(text) && i < at+fragmentBytesSlack; i++ {
-		if text[i] == ' ' || text[i] == '\n' {
+	for i := at; i < at+fragmentBytesSlack; i++ {
+		if i == len(text) || text[i] == ' ' || text[i] == '\n' {
 			return i
 		}
 	}
