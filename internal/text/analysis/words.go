@@ -64,6 +64,12 @@ func IsUnspaced(word string) bool {
 	return first&unspaced != 0
 }
 
+// IsIdeograph reports whether a word is a character of Chinese or hiragana.
+func IsIdeograph(word string) bool {
+	first, _ := classAt(word, 0)
+	return first&ideograph != 0
+}
+
 // firstUnits returns the longest beginning of a text that has at most n UTF-16 code units.
 func firstUnits(text string, n int) string {
 	for at, r := range text {

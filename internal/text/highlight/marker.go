@@ -1,7 +1,6 @@
 package highlight
 
 import (
-	"iter"
 	"slices"
 	"strings"
 
@@ -36,12 +35,16 @@ func (m *Marker) Mark(document []byte) map[string][]string {
 }
 
 func (m *Marker) spans(text string) (found []Span) {
-	for _, words := range []iter.Seq[terms.Word]{m.analyzer.Words(text), m.analyzer.Joined(text)} {
-		for word := range words {
-			if m.matches(word) || slices.ContainsFunc(m.analyzer.Pieces(word.Spelling), m.matches) {
-				found = append(found, Span{word.From, word.To})
-			}
+	mark := func(word terms.Word, variants []terms.Word) {
+		if m.matches(word) || slices.ContainsFunc(append(variants, m.analyzer.Pieces(word.Spelling)...), m.matches) {
+			found = append(found, Span{word.From, word.To})
 		}
+	}
+	for word := range m.analyzer.Words(text) {
+		mark(word, m.analyzer.Variants(text[word.From:word.To]).Words(word.Spelling))
+	}
+	for word := range m.analyzer.Joined(text) {
+		mark(word, nil)
 	}
 	slices.SortStableFunc(found, func(a, b Span) int { return a.From - b.From })
 	return found

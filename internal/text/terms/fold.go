@@ -28,7 +28,7 @@ func fold(word string) string {
 	losesMarks := false
 	for _, r := range norm.NFKD.String(word) {
 		switch {
-		case unicode.In(r, unicode.Cf, unicode.Z, unicode.Variation_Selector):
+		case isInvisible(r):
 		case unicode.Is(unicode.Mn, r):
 			if !losesMarks {
 				kept.WriteRune(r)
@@ -47,6 +47,10 @@ func fold(word string) string {
 		}
 	}
 	return strings.TrimLeft(plain.String(), SpellingMark+WeightMark)
+}
+
+func isInvisible(r rune) bool {
+	return unicode.In(r, unicode.Cf, unicode.Z, unicode.Variation_Selector)
 }
 
 func isASCII(word string) bool {

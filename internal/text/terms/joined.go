@@ -62,17 +62,57 @@ func isJoinable(r rune) bool {
 	return unicode.IsDigit(r) || unicode.In(r, unicode.Latin, unicode.Greek, unicode.Cyrillic, unicode.Inherited)
 }
 
-// Joined returns the joined forms of the compounds in a text, from left to right.
+// joiner finds the joined forms of a text. Format 1 has only those of compounds.
+type joiner struct {
+	analyzer Analyzer
+	text     string
+	stored   bool // the forms are for an index
+	compound compound
+	serial   serial
+	forms    []analysis.Word
+}
+
+// add enters the next word of the text.
+func (j *joiner) add(word analysis.Word) {
+	if j.keep(j.compound.add(j.text, word)); j.analyzer.first {
+		return
+	}
+	j.keep(j.serial.add(j.text, word))
+	j.keep(withSigns(j.text, word))
+	form := word
+	if form.Text = ungrouped(word.Text); form.Text != "" {
+		j.keep(form, true)
+	}
+	if form.Text = j.analyzer.withoutApostrophes(word.Text); form.Text != "" {
+		j.keep(form, !j.stored || nameWithApostrophe.MatchString(j.text[word.From:word.To]))
+	}
+}
+
+func (j *joiner) keep(form analysis.Word, ok bool) {
+	if ok {
+		j.forms = append(j.forms, form)
+	}
+}
+
+// end returns the forms after the last word.
+func (j *joiner) end() []analysis.Word {
+	j.keep(j.compound.end())
+	j.keep(j.serial.end())
+	return j.forms
+}
+
+// Joined returns the joined forms of a text: its compounds, long numbers and names without their punctuation, and its
+// words with their signs.
 func (a Analyzer) Joined(text string) iter.Seq[Word] {
 	return func(yield func(Word) bool) {
-		var c compound
-		for word := range split(text) {
-			if ended, ok := c.add(text, word); ok && !a.visit(ended, yield) {
+		j := joiner{analyzer: a, text: text}
+		for word := range a.split(text) {
+			j.add(word)
+		}
+		for _, form := range j.end() {
+			if !a.visit(form, yield) {
 				return
 			}
-		}
-		if ended, ok := c.end(); ok {
-			a.visit(ended, yield)
 		}
 	}
 }

@@ -10,9 +10,12 @@ var piece = regexp.MustCompile(`\d[\d.,]*|\D+`)
 // piecesMax keeps hashes from being split.
 const piecesMax = 4
 
-// Pieces returns the numbers and the other parts of a spelling such as "250ml", or nil if it is not split.
+// Pieces returns the numbers and the other parts of a spelling such as "250ml", or nil if it is not split. The only
+// piece of "c++" is its letter.
 func (a Analyzer) Pieces(spelling string) (words []Word) {
-	const digits = "0123456789"
+	if isSignedLetter(spelling) {
+		return []Word{{Spelling: spelling[:1], Term: a.Term(spelling[:1])}}
+	}
 	if !strings.ContainsAny(spelling, digits) || strings.Trim(spelling, digits) == "" {
 		return nil
 	}

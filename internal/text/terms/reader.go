@@ -14,7 +14,8 @@ type Forms struct {
 	Spelled  string // SpellingMark and the spelling
 	Weighted string // WeightMark and the spelling
 
-	pieces []*Forms // see Analyzer.Pieces
+	pieces   []*Forms // see Analyzer.Pieces
+	variants []*Forms // see Analyzer.Variants
 }
 
 func formsOf(w Word) *Forms {
@@ -25,6 +26,8 @@ func formsOf(w Word) *Forms {
 type Value struct {
 	Field int // index of Settings.Fields
 	Words []*Forms
+	// Derived is set if Words has other forms of the words in the last value without it, such as their pieces.
+	Derived bool
 }
 
 // Reader finds the words of documents. It is not safe for concurrent use.
@@ -55,49 +58,63 @@ func (r *Reader) Read(document []byte) []Value {
 	return r.values
 }
 
-// add enters the words of a text. The characters of its pairs become a second value. So do the pieces of
-// each word, and each joined form.
+// add enters the words of a text as one value, and then the values that are derived from them.
 func (r *Reader) add(field int, text string) {
 	from := len(r.words)
-	var characters, joined []string
-	var c compound
-	for word := range split(text) {
-		r.addWord(word.Text)
+	var characters []string
+	var pairs []*Forms
+	var before Word
+	j := joiner{analyzer: r.analyzer, text: text, stored: true}
+	for word := range r.analyzer.split(text) {
+		j.add(word)
+		forms := r.addWord(word.Text)
+		if forms == nil {
+			continue
+		}
 		if pair := analysis.Characters(word.Text); len(pair) > 1 {
 			characters = append(characters, pair...)
 		}
-		if ended, ok := c.add(text, word); ok {
-			joined = append(joined, ended.Text)
+		now := Word{Spelling: forms.Spelled[len(SpellingMark):], From: word.From, To: word.To}
+		if pair := r.analyzer.Pair(before, now); pair != "" { // it adds no spelling
+			pairs = append(pairs, &Forms{Term: pair, Spelled: forms.Spelled, Weighted: forms.Weighted})
+		}
+		before = now
+	}
+	own := r.words[from:]
+	if len(own) > 0 {
+		r.values = append(r.values, Value{Field: field, Words: own})
+	}
+	for _, forms := range own {
+		r.derive(field, forms.pieces)
+		for i := range forms.variants {
+			r.derive(field, forms.variants[i:i+1])
 		}
 	}
-	if ended, ok := c.end(); ok {
-		joined = append(joined, ended.Text)
-	}
-	r.endValue(field, from)
-	for _, forms := range r.words[from:] {
-		if len(forms.pieces) > 0 {
-			r.values = append(r.values, Value{Field: field, Words: forms.pieces})
-		}
-	}
-	from = len(r.words)
-	for _, character := range slices.Compact(characters) {
-		r.addWord(character)
-	}
-	r.endValue(field, from)
-	for _, form := range joined {
-		from = len(r.words)
-		r.addWord(form)
-		r.endValue(field, from)
+	r.derive(field, pairs)
+	r.deriveFrom(field, slices.Compact(characters)...)
+	for _, form := range j.end() {
+		r.deriveFrom(field, form.Text)
 	}
 }
 
-func (r *Reader) endValue(field, from int) {
-	if from < len(r.words) {
-		r.values = append(r.values, Value{Field: field, Words: r.words[from:]})
+// derive adds a derived value, unless it is empty.
+func (r *Reader) derive(field int, words []*Forms) {
+	if len(words) > 0 {
+		r.values = append(r.values, Value{Field: field, Words: words, Derived: true})
 	}
 }
 
-func (r *Reader) addWord(word string) {
+// deriveFrom is derive for words in lower case.
+func (r *Reader) deriveFrom(field int, words ...string) {
+	from := len(r.words)
+	for _, word := range words {
+		r.addWord(word)
+	}
+	r.derive(field, r.words[from:])
+}
+
+// addWord enters a word and returns its forms, or nil if it has no spelling.
+func (r *Reader) addWord(word string) *Forms {
 	forms, known := r.known[word]
 	if !known {
 		if len(r.known) == knownMax {
@@ -109,10 +126,14 @@ func (r *Reader) addWord(word string) {
 			for _, piece := range r.analyzer.Pieces(spelling) {
 				forms.pieces = append(forms.pieces, formsOf(piece))
 			}
+			for _, variant := range r.analyzer.Variants(word).Words(spelling) {
+				forms.variants = append(forms.variants, formsOf(variant))
+			}
 		}
 		r.known[word] = forms
 	}
 	if forms != nil {
 		r.words = append(r.words, forms)
 	}
+	return forms
 }

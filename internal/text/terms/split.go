@@ -8,8 +8,8 @@ import (
 )
 
 // split is analysis.Paired, but also splits a word such as "Dr.Martens" at its full stops, colons and underscores. A
-// number such as 3.14 stays whole.
-func split(text string) iter.Seq[analysis.Word] {
+// number such as 3.14 stays whole, and so does "C++".
+func (a Analyzer) split(text string) iter.Seq[analysis.Word] {
 	return func(yield func(analysis.Word) bool) {
 		for word := range analysis.Paired(text) {
 			from := word.From
@@ -24,6 +24,9 @@ func split(text string) iter.Seq[analysis.Word] {
 			}
 			if from > word.From {
 				word.Text, word.From = strings.ToLower(text[from:word.To]), from
+			}
+			if signed, ok := withSigns(text, word); ok && !a.first && isSignedLetter(signed.Text) {
+				word = signed
 			}
 			if word.Text != "" && !yield(word) {
 				return

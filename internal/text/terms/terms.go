@@ -10,6 +10,7 @@ import (
 	"iter"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/internal/text/stem"
@@ -36,6 +37,11 @@ func (s *Settings) InFirstFormat() *Settings {
 	first := *s
 	first.Format = 0
 	return &first
+}
+
+// FirstFormatWarning returns the warning about a view whose live generation has format 1.
+func FirstFormatWarning(view string) string {
+	return "an earlier version has indexed the words; for better search results, run: lanternist rebuild " + view
 }
 
 // Field is a searched field.
@@ -101,7 +107,7 @@ func (a Analyzer) IsFirstFormat() bool { return a.first }
 // Words returns the words of a text, from left to right.
 func (a Analyzer) Words(text string) iter.Seq[Word] {
 	return func(yield func(Word) bool) {
-		for word := range split(text) {
+		for word := range a.split(text) {
 			if !a.visit(word, yield) {
 				return
 			}
@@ -136,5 +142,8 @@ func (a Analyzer) spelling(word string) string {
 	if analysis.IsUnspaced(word) {
 		return word
 	}
-	return shorten(stem.TrimApostrophes(a.language, fold(word)))
+	if word = fold(word); !a.first {
+		word = strings.ReplaceAll(word, ",", ".") // only a number has a comma
+	}
+	return shorten(stem.TrimApostrophes(a.language, word))
 }

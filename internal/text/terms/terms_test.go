@@ -87,16 +87,51 @@ func TestReaderOrdersValuesByField(t *testing.T) {
 	}
 }
 
+// Each row has a text, and its terms in format 1 and in format 2. A bar precedes each derived value.
+func TestStoredTerms(t *testing.T) {
+	for _, c := range [][4]string{
+		{"", "0-8044-2957-X 3-4", "0 8044 2957 x 3 4|2957x", "0 8044 2957 x 3 4|2957x|080442957x"},
+		{"", "1,5 10,000 0,750", "1,5 10,000 0,750", "1.5 10.000 0.750|10000"},
+		{"", "C++11 F# S9+ a+b", "c 11 f s9 a b|s 9", "c++ 11 f# s9 a b|c|f|s 9|s9+"},
+		{"", "Levi’s we'll", "levi's we'll", "levi's we'll|levis"},
+		{"", "手机壳 ねこ", "手 机 壳 ね こ", "手 机 壳 ね こ|手机 机壳 ねこ"},
+		{"", "닭과", "닭과", "닭과|ㄷㅏㄹㄱㄱㅗㅏ"},
+		{"english", "Women's", "women", "women"},
+		{"french", "L'Oreal d'une", "oreal une", "oreal une|loreal"},
+		{"french", "pâté", "pat", "pat|pât|pâté"},
+		{"german", "Türen", "tur", "tur|tuer|türen"},
+		{"hungarian", "házból", "hazbol", "hazbol|haz|ház|házból"},
+		{"swedish", "Sa\u030angen", "sang", "sang|sång"},
+	} {
+		for i, want := range c[2:] {
+			var values []string
+			for n, value := range NewReader(&Settings{Format: i + 1, Language: c[0], Fields: []Field{{"a", 1}}}).Read([]byte(`{"a":"` + c[1] + `"}`)) {
+				var list []string
+				for _, forms := range value.Words {
+					list = append(list, forms.Term)
+				}
+				if values = append(values, strings.Join(list, " ")); value.Derived != (n > 0) {
+					t.Errorf("%q: value %d is derived: %t", c[1], n, value.Derived)
+				}
+			}
+			if got := strings.Join(values, "|"); got != want {
+				t.Errorf("%q in format %d: got %q, want %q", c[1], i+1, got, want)
+			}
+		}
+	}
+}
+
 // FuzzWords checks what the engines rely on: a token is one short text that cannot be taken for a marked one.
 func FuzzWords(f *testing.F) {
-	for _, text := range []string{"ﷺ ™ ½ ¨a a\u200db", strings.Repeat("é", 300), strings.Repeat("ﷺ", 100), "a\xffb \x00", "'s ’ l' ゛"} {
+	for _, text := range []string{"ﷺ ™ ½ ¨a a\u200db", strings.Repeat("é", 300), strings.Repeat("ﷺ", 100), "a\xffb \x00", "'s ’ l' ゛", "c#\ufe0f\u20e3 a+++++ 1-ไทย 1,000 ʼ ʼʼs ï ŉ", strings.Repeat("뷁", 99)} {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		a := (&Settings{Language: "french"}).Analyzer()
+		a := (&Settings{Format: Format, Language: "french"}).Analyzer()
 		words := slices.AppendSeq(slices.Collect(a.Words(text)), a.Joined(text))
 		for _, word := range words {
 			words = append(words, a.Pieces(word.Spelling)...)
+			words = append(words, a.Variants(text[word.From:word.To]).Words(word.Spelling)...)
 		}
 		for _, word := range words {
 			for _, token := range []string{word.Spelling, word.Term} {

@@ -1,0 +1,106 @@
+package terms
+
+import (
+	"slices"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/lanternist/lanternist/internal/text/analysis"
+	"github.com/lanternist/lanternist/internal/text/stem"
+)
+
+// Variants has the tokens that keep what the spelling of a word loses. Format 1 has none.
+type Variants struct {
+	// Same has the words that stand for the word: with the stem that its accents lead to, and with "ue" for "ü".
+	Same []Word
+	// Accented has terms with the accents of the word. They rank "Sång" before "Säng".
+	Accented []string
+	// Keys is the spelling of a Korean word as it is typed, or "".
+	Keys string
+}
+
+// digraphs has the letters that people write as two if their keyboard lacks them.
+var digraphs = map[string]*strings.Replacer{
+	"danish":    strings.NewReplacer("å", "aa", "ø", "oe"),
+	"german":    strings.NewReplacer("ä", "ae", "ö", "oe", "ü", "ue"),
+	"norwegian": strings.NewReplacer("å", "aa", "ø", "oe"),
+}
+
+// Variants returns the variants of a word, which is given as it is written.
+func (a Analyzer) Variants(written string) (v Variants) {
+	if a.first || isASCII(written) || analysis.IsUnspaced(written) {
+		return v
+	}
+	written = strings.ToLower(written)
+	spelling, accented := a.spelling(written), shorten(stem.TrimApostrophes(a.language, keepAccents(written)))
+	if v.Keys = keystrokes(spelling); spelling == "" || !hasAccents(accented) {
+		return v
+	}
+	root := a.stemOf(accented)
+	if term := shorten(fold(root)); term != a.Term(spelling) && term != "" {
+		v.Same = append(v.Same, Word{Spelling: spelling, Term: term})
+	}
+	if letters := digraphs[a.language]; letters != nil {
+		if other := a.spelling(letters.Replace(accented)); other != spelling {
+			v.Same = append(v.Same, Word{Spelling: other, Term: a.Term(other)})
+		}
+	}
+	if hasAccents(root) {
+		v.Accented = append(v.Accented, root)
+	}
+	if hasAccents(strings.TrimPrefix(accented, root)) { // "pâté" has the stem of "pâte"
+		v.Accented = append(v.Accented, accented)
+	}
+	return v
+}
+
+// Words returns all variants of the word with a spelling, as they are stored.
+func (v Variants) Words(spelling string) []Word {
+	words := slices.Clone(v.Same)
+	for _, term := range v.Accented {
+		words = append(words, Word{Spelling: spelling, Term: term})
+	}
+	if v.Keys != "" {
+		words = append(words, Word{Spelling: v.Keys, Term: v.Keys})
+	}
+	return words
+}
+
+// The French stemmer of Postgres is newer than ours. It reads a diaeresis as a consonant before its vowel.
+var (
+	openDiaeresis  = strings.NewReplacer("ë", "He", "ï", "Hi")
+	closeDiaeresis = strings.NewReplacer("He", "ë", "Hi", "ï", "H", "")
+)
+
+// stemOf returns the stem of a word with its accents.
+func (a Analyzer) stemOf(word string) string {
+	switch {
+	case a.stem == nil:
+		return word
+	case a.language == "french":
+		return closeDiaeresis.Replace(a.stem(openDiaeresis.Replace(word)))
+	}
+	return a.stem(word)
+}
+
+// keepAccents is like fold, but keeps the marks and the special letters.
+func keepAccents(word string) string {
+	return strings.TrimLeft(strings.Map(func(r rune) rune {
+		switch {
+		case isInvisible(r):
+			return -1
+		case plainLetters[r] == "'":
+			return '\''
+		case r == 'ș': // the Romanian stemmer knows these two only with a cedilla
+			return 'ş'
+		case r == 'ț':
+			return 'ţ'
+		case r == 'ς':
+			return 'σ'
+		}
+		return r
+	}, strings.ToLower(norm.NFKC.String(word))), SpellingMark+WeightMark)
+}
+
+func hasAccents(word string) bool { return fold(word) != word }
