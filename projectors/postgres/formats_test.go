@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
@@ -40,5 +41,24 @@ func TestFormatsWithoutDictionary(t *testing.T) {
 		case format == fieldWordsFormat && (err != nil || result.Stats[0].Sum != 9.5 || result.Hits[0].ID != "2"):
 			t.Errorf("format %d answers a restricted search with %+v, %v", format, result, err)
 		}
+	}
+}
+
+func TestFirstFormatOfTerms(t *testing.T) {
+	dump, err := os.ReadFile("testdata/format4.sql")
+	if err != nil {
+		t.Fatal(err)
+	}
+	db := devstack.Postgres(t)
+	db.Exec(string(dump))
+	searchboxtest.RunFirstFormat(t, func(t *testing.T, view *views.View) storetest.Engine {
+		s := testClient(t, func(cfg *Config) { cfg.URL = db.URL() }).Store(view)
+		return storetest.Engine{Store: s, Searcher: s.Searcher()}
+	})
+	// Earlier versions refuse a format above 5.
+	var formats string
+	err = db.Conn(t.Context()).QueryRow(t.Context(), `SELECT string_agg(layout->>'format', ' ' ORDER BY number) FROM lanternist_views._generations`).Scan(&formats)
+	if err != nil || formats != "4 6" {
+		t.Errorf("the generations have the formats %q, %v", formats, err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -70,12 +71,16 @@ func (s *Store) repairSQLView(ctx context.Context, owned func(live projectors.In
 	return nil
 }
 
-// Warnings returns what is wrong with the SQL view, as of the last call of Promote or Maintain. It does no I/O.
-func (s *Store) Warnings() []string {
+// Warnings returns what is wrong with the SQL view, as of the last call of Promote or Maintain. It also names terms of
+// an earlier format. It does no I/O.
+func (s *Store) Warnings() (warnings []string) {
 	if list := s.warnings.Load(); list != nil {
-		return slices.Clone(*list)
+		warnings = slices.Clone(*list)
 	}
-	return nil
+	if r := s.live.Load(); r != nil && r.Text != nil && r.Text.IsFirstFormat() {
+		warnings = append(warnings, terms.FirstFormatWarning(s.view))
+	}
+	return warnings
 }
 
 // showAndWarn calls show and publishes its warnings. The caller has the lock of the SQL view, so that no older warnings

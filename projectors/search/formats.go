@@ -1,5 +1,11 @@
 package search
 
+import (
+	"context"
+
+	"github.com/lanternist/lanternist/internal/text/terms"
+)
+
 // Formats of an index: its _meta, its checkpoint document and its tokens. An index keeps its format, and is read and
 // written by it, until the view is rebuilt.
 const (
@@ -31,4 +37,22 @@ func (h *sharedState) sawLiveFormat(format int) {
 	if h.live != nil && h.live.format() != format {
 		h.live = nil
 	}
+}
+
+// findLiveFormat asks for the live index, unless its format is known or does not matter.
+func (s *Store) findLiveFormat(ctx context.Context) (err error) {
+	if s.terms != nil {
+		_, _, err = s.reader(ctx, s)
+	}
+	return err
+}
+
+// formatWarnings advises a rebuild if the live index is known to have terms of format 1.
+func (s *Store) formatWarnings() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.live == nil || s.live.terms == nil || s.live.format() != metaFormat {
+		return nil
+	}
+	return []string{terms.FirstFormatWarning(s.view)}
 }

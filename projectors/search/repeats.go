@@ -85,7 +85,7 @@ func (r *repeats) putBack(d deletions) {
 // versions, so a document that was written again stays. It also finds the Warnings.
 func (s *Store) Maintain(ctx context.Context, _ func(live projectors.Info) error) error {
 	_, err := s.unindexedPaths(ctx)
-	return errors.Join(err, s.repeatDeletions(ctx, time.Now()))
+	return errors.Join(err, s.repeatDeletions(ctx, time.Now()), s.findLiveFormat(ctx))
 }
 
 func (s *Store) repeatDeletions(ctx context.Context, now time.Time) error {

@@ -44,14 +44,14 @@ func (s *Store) unindexedPaths(ctx context.Context) ([]string, error) {
 }
 
 // Warnings names the mapped fields that the live index lacks, as far as Maintain or a search has found them. It also
-// names the aliases of users that are not on that index. It does no I/O.
+// names the aliases of users that are not on that index, and terms of an earlier format. It does no I/O.
 func (s *Store) Warnings() (warnings []string) {
 	if known := s.unindexed.Load(); known != nil && known.moves == s.visible.moves() {
 		for _, path := range known.paths {
 			warnings = append(warnings, s.notIndexed(path))
 		}
 	}
-	return append(warnings, s.aliasWarnings()...)
+	return slices.Concat(warnings, s.aliasWarnings(), s.formatWarnings())
 }
 
 func (s *Store) notIndexed(path string) string {
