@@ -25,7 +25,7 @@ func (c *Client) Check(ctx context.Context) error {
 		return classify(err)
 	}
 	if !mayCreate {
-		hint := SchemaSQL(c.cfg.Schema, role) + " -- as a superuser, in the database of postgres.url"
+		hint := SchemaSQL(c.cfg.Schema, role) + asSuperuser
 		return projectors.Fatalf(hint, "the user may not create tables in schema %s", c.cfg.Schema)
 	}
 	if err := c.checkEncoding(ctx, c.pool); err != nil {

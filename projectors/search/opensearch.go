@@ -74,16 +74,19 @@ func (c *Client) recognize(ctx context.Context) (*product, error) {
 	return p, err
 }
 
+// serverInfo is the answer to GET /.
+type serverInfo struct {
+	Tagline string `json:"tagline"`
+	Version struct {
+		Distribution string `json:"distribution"`
+		Number       string `json:"number"`
+		Lucene       string `json:"lucene_version"`
+	} `json:"version"`
+}
+
 // openSearchOf reads the answer to GET /, and returns an error unless it is from OpenSearch 2 or later.
 func openSearchOf(answer []byte) (*product, error) {
-	var about struct {
-		Tagline string `json:"tagline"`
-		Version struct {
-			Distribution string `json:"distribution"`
-			Number       string `json:"number"`
-			Lucene       string `json:"lucene_version"`
-		} `json:"version"`
-	}
+	var about serverInfo
 	if json.Unmarshal(answer, &about) != nil {
 		return nil, errNotElasticsearch
 	}

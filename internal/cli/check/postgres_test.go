@@ -14,8 +14,7 @@ import (
 )
 
 func TestEmbeddingNeedsPgvector(t *testing.T) {
-	view := storetest.Compile(t, "{view: t, from: public.t, fields: {name: }, search: {}, text: {}, embedding: {embedder: e, model: m, dimensions: 2, document: '{name}'}}",
-		&row.Schema{OID: 102, Namespace: "public", Name: "t", Key: []int{0}, Identity: 'd', Columns: []row.Column{storetest.Column("name", "text", row.String)}})
+	view := embeddedView(t, 2)
 	for _, db := range []*devstack.Database{devstack.Postgres(t), devstack.Postgres(t, devstack.WithVectors())} {
 		cfg := &config.Config{Postgres: &config.Postgres{URL: config.NewSecret(db.URL()), Schema: "views", Connections: 1}}
 		problems := checkVectors(t.Context(), cfg, []*views.View{view})

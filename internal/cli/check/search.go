@@ -12,7 +12,7 @@ import (
 	"github.com/lanternist/lanternist/views"
 )
 
-// checkSearch asks Elasticsearch whether the user has the necessary privileges, and whether it would create the index
+// checkSearch asks Elasticsearch for its version, for the user's privileges, and whether it would create the index
 // of each view. If the server does not answer, it returns nothing, because checkSinks reports that.
 func checkSearch(ctx context.Context, cfg *config.Config, compiled []*views.View) []kind.Problem {
 	if cfg.Elasticsearch == nil || cfg.Elasticsearch.URL.IsZero() {
@@ -41,6 +41,10 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 			stores = append(stores, client.Store(v))
 		}
 	}
+	var problems []kind.Problem
+	for _, err := range kind.Flatten(client.CheckVersion(ctx, stores)) {
+		problems = append(problems, searchProblem("elasticsearch", err))
+	}
 	audit := ""
 	if cfg.Events.Audit != nil {
 		audit = client.Index(cfg.Events.Audit.Index) + "-2*"
@@ -51,9 +55,9 @@ func searchProblems(ctx context.Context, cfg *config.Config, client *search.Clie
 	}
 	mayCheck, err := checkRights(ctx, stores, audit)
 	if err != nil {
-		return []kind.Problem{searchProblem("elasticsearch", err)}
+		return append(problems, searchProblem("elasticsearch", err))
 	}
-	problems := indexWarnings(ctx, stores)
+	problems = append(problems, indexWarnings(ctx, stores)...)
 	if !mayCheck {
 		return append(problems, kind.Problem{
 			Where: "elasticsearch", What: "the search sections of the views were not checked, because the user may not simulate an index",

@@ -15,8 +15,9 @@ import (
 
 // examinedSource is what a check has found in the source of a configuration.
 type examinedSource struct {
-	cfg    *config.Config
-	report *cdc.Report
+	cfg      *config.Config
+	report   *cdc.Report
+	pgvector bool // a view needs it
 }
 
 // sql returns the script that prepares the source's database for the roles of the configuration.
@@ -25,6 +26,9 @@ func (s *examinedSource) sql(ctx context.Context) string {
 	if views := s.cfg.Postgres; views != nil && !views.URL.IsZero() {
 		if role, ok := roleOf(ctx, s.cfg, views.URL); ok {
 			script += "-- The schema of the views, for the role in postgres.url.\n" + postgres.SchemaSQL(views.Schema, role) + "\n"
+			if s.pgvector {
+				script += pgvectorSQL(ctx, s.cfg, role)
+			}
 		}
 	}
 	if state := s.cfg.Journal; state.InPostgres() {

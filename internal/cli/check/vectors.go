@@ -15,10 +15,7 @@ import (
 // checkVectors asks Postgres for pgvector, if it is to have a view with an embedding section. If the server does not
 // answer, it returns nothing, because checkSinks reports that.
 func checkVectors(ctx context.Context, cfg *config.Config, compiled []*views.View) []kind.Problem {
-	needs := func(v *views.View) bool {
-		return v.Embedding() != nil && slices.Contains(sinks.Configured(cfg).Of(v), sinks.Postgres)
-	}
-	if !slices.ContainsFunc(compiled, needs) || cfg.Postgres.URL.IsZero() {
+	if !needsPgvector(cfg, nil, compiled) || cfg.Postgres.URL.IsZero() {
 		return nil
 	}
 	client, err := sinks.PostgresClient(cfg, nil, engine.Quiet)
@@ -34,4 +31,29 @@ func checkVectors(ctx context.Context, cfg *config.Config, compiled []*views.Vie
 		return []kind.Problem{searchProblem("postgres", err)}
 	}
 	return nil
+}
+
+// needsPgvector reports whether Postgres is to have a view with an embedding section. The definitions count too,
+// because no view is compiled until the source can be read.
+func needsPgvector(cfg *config.Config, defs []*views.Definition, compiled []*views.View) bool {
+	for _, def := range defs {
+		if name, _ := def.Embedder(); name != "" && cfg.Elasticsearch == nil {
+			return true
+		}
+	}
+	return slices.ContainsFunc(compiled, func(v *views.View) bool {
+		return v.Embedding() != nil && slices.Contains(sinks.Configured(cfg).Of(v), sinks.Postgres)
+	})
+}
+
+// pgvectorSQL returns the part of the script that lets the role in postgres.url use pgvector.
+func pgvectorSQL(ctx context.Context, cfg *config.Config, role string) string {
+	client, err := sinks.PostgresClient(cfg, nil, engine.Quiet)
+	if err != nil {
+		return "" // checkSinks makes the same client
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, kind.CheckTimeout)
+	defer cancel()
+	return "-- pgvector, for the views with an embedding section.\n" + client.VectorSQL(ctx, role) + "\n"
 }
