@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"math/big"
 	"net/netip"
@@ -232,22 +233,27 @@ type modelDocument struct {
 
 // matches reports whether a request finds a document.
 func (m engineModel) matches(s *generatedSchema, q *generatedRequest, doc modelDocument) bool {
-	var together []modelFilter // one element of a nested list must meet them all
-	for _, f := range q.filters {
-		if m.holds(f, doc.body, f.leaf.path) == f.Not {
-			return false
-		}
-		if s.nested && f.leaf.inItems && !f.Not {
-			together = append(together, f)
-		}
-	}
-	items, _ := doc.body[s.itemsName].([]any)
-	if len(together) > 0 && !slices.ContainsFunc(items, func(item any) bool {
-		return !slices.ContainsFunc(together, func(f modelFilter) bool { return !m.holds(f, item, f.leaf.path[1:]) })
-	}) {
+	if slices.ContainsFunc(q.filters, func(f modelFilter) bool { return m.holds(f, doc.body, f.leaf.path) == f.Not }) {
 		return false
 	}
-	return q.text.matches == nil || q.text.matches(m.searched(s, doc))
+	_, ok := m.withSelectedItems(s, q, doc)
+	return ok && (q.text.matches == nil || q.text.matches(m.searched(s, doc)))
+}
+
+// withSelectedItems returns a document with only those elements of a nested list that meet all conditions on it which
+// are not negated. It reports false if the conditions leave none.
+func (m engineModel) withSelectedItems(s *generatedSchema, q *generatedRequest, doc modelDocument) (modelDocument, bool) {
+	together := slices.DeleteFunc(slices.Clone(q.filters), func(f modelFilter) bool { return !s.nested || !f.leaf.inItems || f.Not })
+	if len(together) == 0 {
+		return doc, true
+	}
+	items, _ := doc.body[s.itemsName].([]any)
+	items = slices.DeleteFunc(slices.Clone(items), func(item any) bool {
+		return slices.ContainsFunc(together, func(f modelFilter) bool { return !m.holds(f, item, f.leaf.path[1:]) })
+	})
+	doc.body = maps.Clone(doc.body)
+	doc.body[s.itemsName] = items
+	return doc, len(items) > 0
 }
 
 // searched returns the values of a document that q searches.

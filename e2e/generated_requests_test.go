@@ -240,13 +240,17 @@ func (in *installation) searchPages(view, token string, parameters url.Values) (
 func (m engineModel) judge(s *generatedSchema, docs []modelDocument, q *generatedRequest, got *searchResult) error {
 	ids := got.ids()
 	matching := func(q generatedRequest) []modelDocument {
-		return slices.DeleteFunc(slices.Clone(docs), func(doc modelDocument) bool {
+		kept := slices.DeleteFunc(slices.Clone(docs), func(doc modelDocument) bool {
 			asked := q
 			if m.mayMiss(s, q.text.text, doc) {
 				asked.text.matches = func([]searchedValue) bool { return slices.Contains(ids, doc.id) }
 			}
 			return !m.matches(s, &asked, doc)
 		})
+		for i, doc := range kept {
+			kept[i], _ = m.withSelectedItems(s, &q, doc)
+		}
+		return kept
 	}
 	found := matching(*q)
 	counted := func(l leaf) []modelDocument {

@@ -207,6 +207,8 @@ func (q *queryReader) parameter(name string) {
 	case len(kept) == 0:
 	case exploded:
 		q.read[name] = kept
+	case schema.Format == "filter":
+		q.read.Set(name, query.JoinFilters(kept))
 	default:
 		q.read.Set(name, strings.Join(kept, format.join))
 	}

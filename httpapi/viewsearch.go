@@ -78,19 +78,16 @@ func (r *viewReader) restriction() *query.Restriction {
 // withStoredForms returns a copy of filters after addStoredForms. It skips hidden fields, because an error would show
 // their type.
 func (r *viewReader) withStoredForms(filters []query.Filter) ([]query.Filter, error) {
-	converted := slices.Clone(filters)
-	for i, f := range filters {
-		if r.restricted() && !r.grant.Visible(f.Field) {
-			converted[i].Values = nil
-		}
-	}
+	visible := func(path string) bool { return !r.restricted() || r.grant.Visible(path) }
+	filters = query.ChooseReading(filters, func(path string) bool { return visible(path) && fieldAt(r.view.Definition.Fields(), path) != nil })
+	converted := slices.DeleteFunc(query.Leaves(filters...), func(f query.Filter) bool { return !visible(f.Field) })
 	err := addStoredForms(r.view.Definition, converted)
-	for i, f := range filters {
-		if converted[i].Values == nil {
-			converted[i] = f
+	return query.MapLeaves(filters, func(f query.Filter) query.Filter {
+		if visible(f.Field) {
+			f, converted = converted[0], converted[1:]
 		}
-	}
-	return converted, err
+		return f
+	}), err
 }
 
 // admitHits removes the hidden parts of hits. Each engine reads a document from the same snapshot as its index entries.

@@ -12,29 +12,39 @@ type Op uint8
 
 // The operators. Eq and In are one: any of the values.
 const (
-	In     Op = iota // path:a,b     the field has any of the values
-	Gt               // path>a
-	Gte              // path>=a
-	Lt               // path<a
-	Lte              // path<=a
-	Exists           // path:*       the field has a value
-	Prefix           // path:a*      the field's text begins with the value
+	In      Op = iota // path:a,b     the field has any of the values
+	Gt                // path>a
+	Gte               // path>=a
+	Lt                // path<a
+	Lte               // path<=a
+	Exists            // path:*       the field has a value
+	Prefix            // path:a*      the field's text begins with the value
+	Group             // (a b | c)    one of the alternatives holds
+	Element           // path{a b}    one element of a nested list meets one of the alternatives
 )
 
 // opText has the text of each operator in an expression.
 var opText = map[Op]string{In: ":", Gt: ">", Gte: ">=", Lt: "<", Lte: "<=", Exists: ":", Prefix: ":"}
 
-// Filter is one condition on one field.
+// Filter is one condition on one field, or a group of filters.
 type Filter struct {
 	Field  string // path in the document: "customer.country"
 	Op     Op
 	Values []string // In: one or more; Exists: none; others: one. As text: 42, 99.5, true, 2026-01-31, 2026-01-31T12:00:00Z, now-7d
 	Not    bool     // the condition must not hold
+	// Alternatives are those of Group and Element. One holds if all its filters do. Their paths begin at the document,
+	// also in an Element.
+	Alternatives [][]Filter
+
+	// See plainreading.go.
+	plain   []Filter // the other reading of a group
+	mistake error    // why the bracket in Field begins no group
 }
 
 // Limits of a filter expression.
 const (
-	FiltersMax         = 64
+	FiltersMax         = 64 // of Leaves
+	groupDepthMax      = 4
 	FilterValuesMax    = 1024
 	FilterBytesMax     = 16 << 10
 	filterSpecial      = `,"*\`
@@ -44,11 +54,15 @@ const (
 // ParseFilters reads a filter expression, such as
 //
 //	status:paid,shipped total>=100 -customer.country:NO placed_at<2026-01-01 note:* sku:AB*
+//	(ends_at>now | -ends_at:*) attrs{key:fit value:slim}
 //
 // In the grammar, white space separates conditions, all of which must hold. White space is also allowed around an
 // operator and a comma:
 //
-//	expression = { condition }
+//	expression = { term }
+//	term       = condition | [ "-" ] group
+//	group      = "(" choice ")" | path "{" choice "}"  paths in braces begin at an element of the list
+//	choice     = term { term } { "|" term { term } }
 //	condition  = [ "-" ] path operator values          "-": must not hold
 //	path       = characters up to an operator | quoted
 //	operator   = ":" | "=" | ">" | ">=" | "<" | "<="   ":" and "=" are the same
@@ -57,6 +71,8 @@ const (
 //	           | value { "," value }                   any of them (":" only), else one value
 //	value      = characters except white space , " *   | quoted
 //	quoted     = `"` { character | `\"` | `\\` } `"`
+//
+// In a group, a path or a value also ends at one of ( ) { } |. For these outside groups, see plainreading.go.
 //
 // A condition in the syntax of another language, such as status==paid or status:'paid', is refused and not read as
 // text; see mistakes.go. A quoted value can be any text. The error wraps ErrBadQuery, and names the character at which
@@ -69,16 +85,9 @@ func ParseFilters(expression string) ([]Filter, error) {
 		return nil, fmt.Errorf("%w: filter is not UTF-8", ErrBadQuery)
 	}
 	p := filterParser{text: expression}
-	var filters []Filter
-	for p.skipSpace(); p.at < len(p.text); p.skipSpace() {
-		if len(filters) == FiltersMax {
-			return nil, fmt.Errorf("%w: filter has more than %d conditions", ErrBadQuery, FiltersMax)
-		}
-		f, err := p.condition()
-		if err != nil {
-			return nil, fmt.Errorf("%w: filter: at character %d: %w", ErrBadQuery, utf8.RuneCountInString(p.text[:p.at])+1, err)
-		}
-		filters = append(filters, f)
+	filters, err := p.expression()
+	if err != nil {
+		return plainOrError(expression, err)
 	}
 	return filters, nil
 }
@@ -90,6 +99,22 @@ type filterParser struct {
 	start int    // of the condition that is being read
 	begin int    // of the value that was read last
 	last  string // the condition that was read last
+
+	plain  bool   // no bracket begins a group
+	depth  int    // open groups
+	prefix string // of the paths in the open braces: "attrs."
+	leaves int    // conditions so far
+}
+
+func (p *filterParser) expression() (filters []Filter, err error) {
+	for p.skipSpace(); p.at < len(p.text); p.skipSpace() {
+		f, err := p.term()
+		if err != nil {
+			return nil, fmt.Errorf("at character %d: %w", utf8.RuneCountInString(p.text[:p.at])+1, err)
+		}
+		filters = append(filters, f)
+	}
+	return filters, nil
 }
 
 func isSpace(c byte) bool { return c == ' ' || c == '\t' || c == '\n' || c == '\r' }
@@ -200,7 +225,7 @@ func (p *filterParser) skipToValue() error {
 
 // end checks that the condition ends here.
 func (p *filterParser) end() error {
-	if p.at == len(p.text) || isSpace(p.text[p.at]) {
+	if p.atEnd() {
 		return nil
 	}
 	if number := decimalComma.FindStringSubmatch(p.text[p.begin:]); number != nil {
@@ -222,9 +247,7 @@ func (p *filterParser) path() (string, error) {
 		return p.quoted()
 	}
 	from := p.at
-	for p.at < len(p.text) && !isSpace(p.text[p.at]) && !strings.ContainsRune(filterPathSpecials, rune(p.text[p.at])) {
-		p.at++
-	}
+	p.skipWord(filterPathSpecials)
 	if p.at == from {
 		return "", fmt.Errorf("want a field")
 	}
@@ -243,9 +266,7 @@ func (p *filterParser) value() (string, error) {
 	if err := p.wrongValue(); err != nil {
 		return "", err
 	}
-	for p.at < len(p.text) && !isSpace(p.text[p.at]) && !strings.ContainsRune(filterSpecial, rune(p.text[p.at])) {
-		p.at++
-	}
+	p.skipWord(filterSpecial)
 	if p.at == p.begin {
 		return "", fmt.Errorf(`want a value (for an empty one write "")`)
 	}
@@ -275,27 +296,36 @@ func (p *filterParser) quoted() (string, error) {
 // String writes the filter so that ParseFilters reads it again.
 func (f Filter) String() string {
 	var b strings.Builder
+	f.write(&b, "")
+	return b.String()
+}
+
+// write writes the filter without the prefix of its paths.
+func (f Filter) write(b *strings.Builder, prefix string) {
 	if f.Not {
 		b.WriteByte('-')
 	}
-	writeWord(&b, f.Field, filterPathSpecials+"0123456789") // 12:30 may be the rest of a time
+	if f.IsGroup() {
+		f.writeGroup(b, prefix)
+		return
+	}
+	writeWord(b, strings.TrimPrefix(f.Field, prefix), filterPathSpecials+"0123456789") // 12:30 may be the rest of a time
 	b.WriteString(opText[f.Op])
 	for i, v := range f.Values {
 		if i > 0 {
 			b.WriteByte(',')
 		}
-		writeWord(&b, v, filterSpecial)
+		writeWord(b, v, filterSpecial)
 	}
 	if f.Op == Exists || f.Op == Prefix {
 		b.WriteByte('*')
 	}
-	return b.String()
 }
 
 // writeWord writes a word without quotes if it is read the same way, else with quotes.
 func writeWord(b *strings.Builder, word, specials string) {
 	// The API trims all white space of Unicode from a parameter.
-	if word != "" && !strings.ContainsFunc(word, unicode.IsSpace) && !strings.ContainsAny(word, specials+"-=<>!:;&|"+otherQuoteMarks) {
+	if word != "" && !strings.ContainsFunc(word, unicode.IsSpace) && !strings.ContainsAny(word, specials+"-=<>!:;&"+groupSpecials+otherQuoteMarks) {
 		b.WriteString(word)
 		return
 	}

@@ -131,7 +131,7 @@ func TestConditionsOfOtherLanguages(t *testing.T) {
 
 // FuzzParseFilters checks that what is read can be written and read again.
 func FuzzParseFilters(f *testing.F) {
-	for _, seed := range []string{"a:b,c -d>=1", `"x y":"q\"\\",* z:p*`, "a:*", `-"-a"<"=b"`, "a=-1"} {
+	for _, seed := range []string{"a:b,c -d>=1", `"x y":"q\"\\",* z:p*`, "a:*", `-"-a"<"=b"`, "a=-1", "-(a:1 b:* | v{c:x* (d<1|e>2)})", "(a:1"} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, expression string) {
@@ -147,7 +147,7 @@ func FuzzParseFilters(f *testing.F) {
 		if errors.Is(err, ErrBadQuery) && len(strings.Join(texts, " ")) > FilterBytesMax {
 			return
 		}
-		if err != nil || !reflect.DeepEqual(filters, again) {
+		if err != nil || !reflect.DeepEqual(exported(filters), exported(again)) {
 			t.Errorf("%q became %q: %+v, %v", expression, texts, again, err)
 		}
 	})

@@ -18,7 +18,7 @@ var (
 	// endsInDate matches a condition whose value is a date, perhaps with a time.
 	endsInDate = regexp.MustCompile(`[:=<>](\d{4}-\d\d-\d\d)(T[\d:.]+)?$`)
 	// decimalComma matches a number with a decimal comma.
-	decimalComma = regexp.MustCompile(`^(-?\d+),(\d+)(?:\s|$)`)
+	decimalComma = regexp.MustCompile(`^(-?\d+),(\d+)(?:[\s)}|]|$)`)
 	// wrongOperators matches operators of other languages. "::" may begin an IPv6 address.
 	wrongOperators = regexp.MustCompile(`^(!=+|!:|<>|=!=?|===?|=>|=<|:[=<>]=?|:!=?|::[^:])`)
 )
@@ -45,7 +45,7 @@ func (p *filterParser) wrongOperator(f Filter) error {
 	if strings.HasPrefix(operator, "::") {
 		operator = "::"
 	}
-	rest := strings.TrimLeft(p.text[from+len(operator):], " \t\r\n")
+	rest := strings.TrimLeft(p.rest(from+len(operator)), " \t\r\n")
 	value := unquote(firstWord(rest))
 	not, right := f.Not, ":"
 	switch operator {
@@ -67,20 +67,43 @@ func (p *filterParser) noOperator(word string) error {
 	case "AND", "&&", "&", ";", ",":
 		return fmt.Errorf("leave out %q: conditions are separated by a space, and all must hold", word)
 	case "OR", "||", "|":
-		return fmt.Errorf("there is no %q between conditions: several values of one field are written status:paid,shipped", word)
+		if p.depth > 0 {
+			return fmt.Errorf("write | in place of %q", word)
+		}
+		return fmt.Errorf("unexpected %q: alternatives are written in parentheses, as in (status:paid | total>100), "+
+			"and several values of one field as status:paid,shipped", word)
+	case ")", "}":
+		return fmt.Errorf("%q closes no group: leave it out", word)
 	case "NOT", "!":
 		return fmt.Errorf("there is no %q: a condition that must not hold begins with a minus, as in -status:paid", word)
 	}
+	if strings.HasPrefix(strings.TrimSpace(p.text[p.at:]), "{") {
+		return fmt.Errorf("braces follow their list without a space: write %s{…}", word)
+	}
 	message := fmt.Sprintf("want an operator (: = > >= < <=) after %q", word)
-	if before, value, ok := strings.Cut(p.last, ":"); ok && !strings.ContainsAny(value, "\"*,") && value != "" {
+	if p.depth > 0 && strings.HasSuffix(strings.TrimSpace(p.text[:p.start]), "|") {
+		message += "; several values of one field are written status:paid,shipped"
+	} else if before, value, ok := strings.Cut(p.last, ":"); ok && !strings.ContainsAny(value, "\"*,") && value != "" {
 		message += fmt.Sprintf("; a value that has spaces is quoted: %s:\"%s %s\"", before, strings.TrimSpace(value), word)
 	}
 	return fmt.Errorf("%s", message)
 }
 
+// rest returns the text from a position. In a group, it ends with the alternative, unless a quote comes first.
+func (p *filterParser) rest(from int) string {
+	rest := p.text[from:]
+	if end := strings.IndexAny(rest, `)}|"`); p.depth > 0 && end >= 0 && rest[end] != '"' {
+		return rest[:end]
+	}
+	return rest
+}
+
 // wrongValue finds a value in other quotes than ", and a condition that is joined to the value before it.
 func (p *filterParser) wrongValue() error {
-	rest := p.text[p.at:]
+	if p.depth > 0 && (p.next() == '(' || p.next() == '{') {
+		return p.end()
+	}
+	rest := p.rest(p.at)
 	if inner, ok := otherQuotes(rest); ok {
 		return fmt.Errorf("%.64s is in other quotes than \": write %s%s", rest, p.text[p.start:p.at], word(inner))
 	}
@@ -88,6 +111,9 @@ func (p *filterParser) wrongValue() error {
 		return nil // a URL may have all that follows
 	}
 	if parts := joinedCondition.FindStringSubmatch(rest); parts != nil {
+		if parts[2][0] == '|' {
+			return fmt.Errorf("alternatives are written in parentheses: write (%s%s | %s), or quote the value", p.text[p.start:p.at], parts[1], parts[3])
+		}
 		return fmt.Errorf("conditions are separated by a space, not by %q: write %s%s %s, or quote the value", parts[2], p.text[p.start:p.at], parts[1], parts[3])
 	}
 	first, _, _ := strings.Cut(firstWord(rest), ",") // the next value may be quoted
@@ -141,7 +167,7 @@ func unquote(word string) string { return strings.Trim(word, `"`) }
 
 // word returns a value as the language writes it.
 func word(value string) string {
-	if value != "" && !strings.ContainsAny(value, filterSpecial+" \t\r\n;&|") {
+	if value != "" && !strings.ContainsAny(value, filterSpecial+" \t\r\n;&"+groupSpecials) {
 		return value
 	}
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(value) + `"`

@@ -16,7 +16,7 @@ type Plan struct {
 	Fields *Catalog // those that the reader may use
 	// Granted has the conditions of Query.Restriction, with only the values that their fields can hold.
 	Granted []PlannedFilter
-	Filters []PlannedFilter
+	Filters []PlannedFilter // engines translate Conditions
 	Sorts   []PlannedSort
 	// Facets, Stats and Ranges are in the order of the lists of Query.
 	Facets, Stats, Ranges []*Field
@@ -32,7 +32,9 @@ type Plan struct {
 // PlannedFilter is a filter with its field, and with its values in their usual form.
 type PlannedFilter struct {
 	Filter
-	On *Field
+	On *Field // nil for a group
+	// Planned has the alternatives of a group.
+	Planned [][]PlannedFilter
 	// Keys is set if Values are keys, which are compared with those of the field's values.
 	Keys *fieldvalue.Comparer
 }
@@ -49,12 +51,12 @@ type PlannedSort struct {
 	Ordering string   // see fieldvalue.Comparer.Ordering
 }
 
-// Normalized returns the query with the filters and the conditions of the plan.
+// Normalized returns the query with the filters and the conditions of the plan. The values in groups stay as written.
 func (p *Plan) Normalized() Query {
 	q := p.Query
-	q.Filters = slices.Clone(q.Filters)
-	for i, planned := range p.Filters {
-		q.Filters[i] = planned.Filter
+	q.Filters = nil
+	for _, planned := range p.Filters {
+		q.Filters = append(q.Filters, planned.Filter)
 	}
 	if q.Restriction != nil {
 		q.Restriction = new(*q.Restriction)
@@ -106,21 +108,10 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 	}
 	limit(&p.Query.FacetSize, "facet size", facetSizeDefault, facetSizeMax)
 	problems = slices.Concat(problems, p.planWindow(), p.planWords())
-	if len(q.Filters) > FiltersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
+	if len(Leaves(q.Filters...)) > FiltersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
 		add("at most %d filters, %d sort fields and %d facets are used", FiltersMax, sortsMax, facetsMax)
 	}
-	for _, f := range q.Filters {
-		planned, err := c.planFilter(f)
-		if err == nil {
-			p.Notes = append(p.Notes, c.notes(&planned)...)
-			err = planned.compareAsSQL()
-		}
-		if err != nil {
-			add("filter: %v", err)
-		}
-		p.Filters = append(p.Filters, planned)
-	}
-	problems = append(problems, p.planOrder()...)
+	problems = slices.Concat(problems, p.planFilters(), p.planOrder())
 	for _, name := range q.Facets {
 		f, err := c.documentField(name, "counted")
 		if err != nil {

@@ -11,6 +11,7 @@ type Query struct {
 	// -word must not occur, | is or (Elasticsearch's simple_query_string). Default: everything matches.
 	Text string
 	// Filters must all hold. Those on fields of the same nested list must hold for one and the same element of it.
+	// Facets, Ranges and Sort see only such elements; see elements.go.
 	Filters []Filter
 	// Sort orders the hits. Default: relevance when there is Text, else the order of the index.
 	Sort []Sort

@@ -12,8 +12,8 @@ import (
 //
 // Such a search opens no point in time. Its order ends with the id, and each page shows the documents as they are now.
 type Restriction struct {
-	// Conditions select the documents. Each has the operator In. They do not count towards the limits of Query.Filters,
-	// and may name hidden fields.
+	// Conditions select the documents. Each has the operator In, or is a Group of such conditions; none is negated. They
+	// do not count towards the limits of Query.Filters, and may name hidden fields.
 	Conditions []Filter
 	// Visible reports whether the query may use the whole value at a path. Any other field is unknown to it.
 	Visible func(path string) bool
@@ -56,6 +56,17 @@ func (c *Catalog) planConditions(conditions []Filter) ([]PlannedFilter, error) {
 	}
 	planned := make([]PlannedFilter, len(conditions))
 	for i, condition := range conditions {
+		if condition.Op == Group && !condition.Not {
+			planned[i].Filter = condition
+			for _, all := range condition.Alternatives {
+				inner, err := c.planConditions(all)
+				if err != nil {
+					return nil, err
+				}
+				planned[i].Planned = append(planned[i].Planned, inner)
+			}
+			continue
+		}
 		f := c.Fields[condition.Field]
 		if f == nil || f.Exact == "" || f.Nest != "" || f.Kind != KindString && f.Kind != KindInteger && f.Kind != KindBool {
 			return nil, ErrNotPrepared

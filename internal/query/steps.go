@@ -123,6 +123,9 @@ func (q *Query) Fingerprint() string {
 	fmt.Fprintf(&b, "%q\n", strings.TrimSpace(q.Text))
 	for _, f := range q.Filters {
 		fmt.Fprintf(&b, "%q %d %t %q\n", f.Field, f.Op, f.Not, f.Values)
+		if f.IsGroup() {
+			fmt.Fprintf(&b, "%q\n", f.Alternatives)
+		}
 	}
 	for _, s := range q.Sort {
 		fmt.Fprintf(&b, "%q %t\n", s.Field, s.Descending)

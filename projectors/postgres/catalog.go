@@ -50,6 +50,9 @@ func (l *layout) catalog(unindexed []string) *query.Catalog {
 		types = append(types, query.FieldType{Path: path, Type: asNone})
 	}
 	fields := query.CatalogOf(types)
+	for _, f := range fields.Fields {
+		f.Nest = l.Columns[f.Origin].Nest
+	}
 	fields.Text, fields.Embedding = l.Text, l.Embedding
 	return fields
 }
@@ -120,7 +123,7 @@ func namedPaths(asked *query.Query) []string {
 	if asked.Near != nil {
 		named = append(named, asked.Near.Field)
 	}
-	for _, f := range asked.Filters {
+	for _, f := range query.Leaves(asked.Filters...) {
 		named = append(named, f.Field)
 	}
 	for _, s := range asked.Sort {

@@ -52,6 +52,9 @@ type column struct {
 	Key int `json:"key,omitempty"`
 	// KeyRules is set in a column of keys. It identifies how they were computed.
 	KeyRules string `json:"key_rules,omitempty"`
+
+	// selection is set in a copy of the column, for a search that reads only some elements of its nested list.
+	selection *selection
 }
 
 // Types of fields that are not one scalar.

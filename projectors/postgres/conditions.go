@@ -13,14 +13,18 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// condition is one filter on a column.
+// condition is one filter on a column, or a group.
 type condition struct {
 	query.Filter
-	column *column
+	column       *column       // nil for a group
+	alternatives [][]condition // of a group
 }
 
 // sql returns the condition on the table t.
 func (c *condition) sql(s *statement, r *record, now time.Time) (string, error) {
+	if c.IsGroup() {
+		return c.groupSQL(s, r, now)
+	}
 	text, err := c.holds(s, now)
 	if err != nil {
 		return "", err
@@ -34,10 +38,7 @@ func (c *condition) sql(s *statement, r *record, now time.Time) (string, error) 
 			text = "(" + text + ") OR " + omitted
 		}
 	}
-	if c.Not {
-		return "(" + text + ") IS NOT TRUE", nil
-	}
-	return "(" + text + ")", nil
+	return c.signed(text), nil
 }
 
 // holds returns the condition on the values that the column has.

@@ -25,6 +25,9 @@ func (c *column) many() bool { return c.List || c.Packed }
 
 // each returns a FROM item with the column's values in the row t, and the expression of one value.
 func (c *column) each(s *statement) (from, value string) {
+	if c.selection != nil {
+		return c.selection.each(s, c)
+	}
 	if c.Packed {
 		return c.eachPacked(s, "t._packed")
 	}

@@ -32,6 +32,7 @@ func TestFirstFormat(t *testing.T) {
 		"": "1 2 3", "q=red": "1 2", `q="red lamp"`: "2", "q=nl": "1", "filter=id>1.5": "2 3", "filter=total>2": "1 3", "sort=-total": "3 1 2", "facets=paid": "true=2 false=1",
 		"filter=items.sku:S1 items.qty:2": "2", "filter=items.sku>Z items.qty:2": "1", "filter=status:*": "1 2 3", "filter=status:new\x00": "",
 		"filter=status:on*": "3", `filter=status:"` + long + `"`: "3", "filter=-status>o": "1",
+		"filter=(items{sku:S1 qty:2} | id:3)": "2 3", "filter=items{-sku:S1 qty:2}": "1", "q=red&filter=items.sku>Z&facets=items.qty": "2=1",
 	})
 	const released = "eyJwZyI6WyIyMDI2LTAxLTAxIDEyOjAwOjAwKzAwIiwiMSJdLCJxIjoic3N4eGYxR1l5djN6TXh1KyIsInQiOjMsImUiOnRydWV9"
 	result, err := l.Searcher().Search(t.Context(), query.Query{Sort: []query.Sort{{Field: "placed_at"}}, Cursor: released})

@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,52 +11,83 @@ import (
 // element. Columns have the values of all elements together. So such conditions are also compared with each element, in
 // the rows that the columns leave. The elements are in _packed; format 1 has them only in the document.
 
-// sameElement returns a condition for each nested list that has several.
-func (q *request) sameElement(st *statement, r *record) ([]string, error) {
-	together := map[string][]*condition{}
-	for i := range q.conditions {
-		if c := &q.conditions[i]; c.column.Nest != "" && !c.Not {
-			together[c.column.Nest] = append(together[c.column.Nest], c)
-		}
+// inAnyElement returns the condition that an element meets a pair of braces.
+func (c *condition) inAnyElement(st *statement, r *record, now time.Time) (string, error) {
+	candidates, err := c.byColumns(st, r, now)
+	if err != nil {
+		return "", err
 	}
-	var list []string
-	for _, nest := range slices.Sorted(maps.Keys(together)) {
-		conditions := together[nest]
-		if len(conditions) < 2 {
-			continue
-		}
-		text, err := inOneElement(st, r, conditions, q.now)
-		if err != nil {
-			return nil, err
-		}
-		list = append(list, text)
+	found, _, err := c.matchingElements(st, r, now)
+	text := candidates + " AND EXISTS (SELECT FROM " + found.sql() + ")"
+	if r.HasPacked && c.acceptsEmpty() {
+		text += " OR " + hasEmptyElement(st, c.Field)
 	}
-	return list, nil
+	return text, err
 }
 
-// inOneElement returns the condition that one element of a nested list meets all conditions.
-func inOneElement(st *statement, r *record, conditions []*condition, now time.Time) (string, error) {
-	nest := conditions[0].column.Nest
-	var all, element string
+// byColumns returns a condition on columns that holds if an element meets a group. It can use indexes.
+func (c *condition) byColumns(st *statement, r *record, now time.Time) (string, error) {
+	return c.join(func(inner *condition) (string, error) {
+		switch {
+		case inner.Not:
+			return "true", nil
+		case inner.IsGroup():
+			return inner.byColumns(st, r, now)
+		}
+		return inner.sql(st, r, now)
+	})
+}
+
+// matchingElements returns the elements of the row t that meet a pair of braces, and the name of one.
+func (c *condition) matchingElements(st *statement, r *record, now time.Time) (found matches, element string, err error) {
 	if r.HasPacked {
-		all, element = fmt.Sprintf("pg_catalog.jsonb_array_elements(t._packed -> %s) AS n(v)", st.arg(elementsKey(nest))), "n.v"
+		found, element = matches{fmt.Sprintf("pg_catalog.jsonb_array_elements(t._packed -> %s) AS n(v)", st.arg(elementsKey(c.Field))), "true"}, "n.v"
 	} else {
-		all, element = elements(st, "t._doc", "n", nest)
+		found, element = objectsAt(st, "t._doc", c.Field)
 	}
-	list := make([]string, len(conditions))
-	for i, c := range conditions {
-		var from, value string
-		if r.HasPacked {
-			from, value = c.column.eachPacked(st, element)
-		} else {
-			from, value = c.column.eachInDocument(st, element, strings.TrimPrefix(c.column.Path, nest+"."))
-		}
-		var err error
-		if list[i], err = c.compareAny(st, from, value, now); err != nil {
-			return "", err
-		}
+	text, err := c.inElement(st, r, element, now)
+	found.where += " AND " + text
+	return found, element, err
+}
+
+// inElement returns the condition on one element, without Not.
+func (c *condition) inElement(st *statement, r *record, element string, now time.Time) (string, error) {
+	if !c.IsGroup() {
+		from, value := c.column.eachInElement(st, r, element)
+		return c.compareAny(st, from, value, now)
 	}
-	return fmt.Sprintf("EXISTS (SELECT FROM %s WHERE %s)", all, strings.Join(list, " AND ")), nil
+	return c.join(func(inner *condition) (string, error) {
+		text, err := inner.inElement(st, r, element, now)
+		return inner.signed(text), err
+	})
+}
+
+// acceptsEmpty reports whether an element without values meets the condition, without Not.
+func (c *condition) acceptsEmpty() bool {
+	return slices.ContainsFunc(c.alternatives, func(all []condition) bool {
+		return !slices.ContainsFunc(all, func(inner condition) bool { return inner.acceptsEmpty() == inner.Not })
+	})
+}
+
+// hasEmptyElement returns the condition that a list has an element without values, which _packed leaves out. Escapes
+// such as \u0000 are replaced, because Postgres reads no member of a document that has one.
+func hasEmptyElement(st *statement, nest string) string {
+	all, _ := objectsAt(st, `pg_catalog.replace(t._doc::text, E'\\u', E'\\n')::json`, nest)
+	return fmt.Sprintf("(SELECT pg_catalog.count(*) FROM %s) > COALESCE(pg_catalog.jsonb_array_length(t._packed -> %s), 0)", all.sql(), st.arg(elementsKey(nest)))
+}
+
+// objectsAt returns the objects at a path of a document, and the name of one.
+func objectsAt(st *statement, document, path string) (all matches, object string) {
+	from, object := elements(st, document, "n", path)
+	return matches{from, "pg_catalog.json_typeof(" + object + ") = 'object'"}, object
+}
+
+// eachInElement is column.each for one of matchingElements.
+func (c *column) eachInElement(st *statement, r *record, element string) (from, value string) {
+	if r.HasPacked {
+		return c.eachPacked(st, element)
+	}
+	return c.eachInDocument(st, element, strings.TrimPrefix(c.Path, c.Nest+"."))
 }
 
 // eachInDocument is column.each for the values at a path below a part of the document.

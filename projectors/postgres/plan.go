@@ -31,9 +31,7 @@ func (r *record) plan(asked query.Query, current *layout, now time.Time) (*reque
 	if p.Place != nil {
 		q.place = r.columnOf(p.Place)
 	}
-	for _, f := range p.Filters {
-		q.conditions = append(q.conditions, condition{Filter: f.Filter, column: r.compared(r.columnOf(f.On), f.Keys != nil)})
-	}
+	q.conditions = r.conditionsOf(p.Conditions())
 	if err := q.translateText(r, p); err != nil {
 		return nil, err
 	}
@@ -41,6 +39,9 @@ func (r *record) plan(asked query.Query, current *layout, now time.Time) (*reque
 		return nil, err
 	}
 	q.translateSorts(r, p)
+	if err := q.selectElements(r, p); err != nil {
+		return nil, err
+	}
 	if asked.Cursor != "" {
 		return q, q.decodeCursor(asked.Cursor)
 	}

@@ -26,19 +26,15 @@ func (r *record) searchedColumns(restriction *query.Restriction) (indexes []int,
 	return indexes, all
 }
 
-// restrict adds the conditions of the query's restriction, if it has one. None is on a nested list, so sameElement
-// never combines one with a filter.
+// restrict adds the conditions of the query's restriction, if it has one.
 func (q *request) restrict(r *record, granted []query.PlannedFilter) error {
 	restriction := q.query.Restriction
 	if restriction == nil {
 		return nil
 	}
-	for _, f := range granted {
-		c := r.columnOf(f.On)
-		if c.Nest != "" || c.Narrow || c.As == asFlattened {
-			return query.ErrNotPrepared
-		}
-		q.granted = append(q.granted, condition{Filter: f.Filter, column: r.compared(c, f.Keys != nil)})
+	q.granted = r.conditionsOf(granted)
+	if anyColumn(q.granted, func(c *column) bool { return c.Narrow || c.As == asFlattened }) {
+		return query.ErrNotPrepared
 	}
 	q.conditions = slices.Concat(q.granted, q.conditions)
 	_, all := r.searchedColumns(restriction)

@@ -118,7 +118,7 @@ func (m matches) first(n int) matches {
 // their index. For a few rows of a frequent word it would read the table, even if the text as a whole matches none.
 func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (matches, error) {
 	base := c.documents(r)
-	if q.text != nil && !slices.ContainsFunc(q.conditions, func(c condition) bool { return c.column.Indexed || isTimeType(c.column.Type) }) {
+	if q.text != nil && !anyColumn(q.conditions, func(c *column) bool { return c.Indexed || isTimeType(c.Type) }) {
 		base = c.undivided(r) // the index of words has all rows
 	}
 	list := []string{base.where}
@@ -141,18 +141,14 @@ func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (m
 	if err != nil {
 		return base, err
 	}
-	same, err := q.sameElement(st, r)
-	if err != nil {
-		return base, fmt.Errorf("%w: filter: %w", query.ErrBadQuery, err)
-	}
-	base.where = strings.Join(slices.Concat(list, filters, same), " AND ")
+	base.where = strings.Join(slices.Concat(list, filters), " AND ")
 	return base, nil
 }
 
 // visible returns the documents that the reader may see.
 func (q *request) visible(st *statement, c *Client, r *record) (matches, error) {
 	base := c.undivided(r)
-	if slices.ContainsFunc(q.granted, func(c condition) bool { return c.column.Indexed }) {
+	if anyColumn(q.granted, func(c *column) bool { return c.Indexed }) {
 		base = c.documents(r)
 	}
 	granted, err := q.conditionsSQL(st, r, q.granted)
@@ -182,11 +178,7 @@ func (q *request) used() []string {
 		if c == nil {
 			continue
 		}
-		name := "t._packed"
-		if !c.Packed {
-			name = "t." + quote(c.Name)
-		}
-		if !slices.Contains(list, name) {
+		if name := c.source(); !slices.Contains(list, name) {
 			list = append(list, name)
 		}
 	}

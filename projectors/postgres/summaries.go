@@ -24,11 +24,12 @@ func (q *request) summaryParts(st *statement, base matches) (parts []string, err
 		add("pg_catalog.count(*)", values, finiteValues(st, c, base))
 	}
 	for i, c := range q.ranges {
-		counts, err := q.rangeCounts(st, c, q.query.Ranges[i].Bounds)
+		rows, from, value := rangeValues(st, c, base)
+		counts, err := q.rangeCounts(st, c, from, value, q.query.Ranges[i].Bounds)
 		if err != nil {
 			return nil, fmt.Errorf("%w: ranges: %w", query.ErrBadQuery, err)
 		}
-		add("0", strings.Join(counts, ", "), base.sql())
+		add("0", strings.Join(counts, ", "), rows.sql())
 	}
 	return parts, nil
 }
@@ -39,7 +40,7 @@ func facetSQL(st *statement, c *column, base matches) string {
 		return fmt.Sprintf("SELECT %s AS value, pg_catalog.count(*) AS n FROM %s GROUP BY 1", c.ordered("t."+quote(c.Name)), base.sql())
 	}
 	from, value := c.each(st)
-	if c.Type != sqlText { // the texts of the elements are distinct, but 1.0 is 1
+	if c.Type != sqlText || c.selection != nil { // the texts of a whole list are distinct, but 1.0 is 1
 		from, value = fmt.Sprintf("LATERAL (SELECT DISTINCT %s FROM %s) AS u(v)", c.ordered(value), from), "u.v"
 	}
 	return fmt.Sprintf("SELECT %s AS value, pg_catalog.count(*) AS n FROM %s, %s WHERE %s GROUP BY 1", value, base.from, from, base.where)
@@ -54,12 +55,21 @@ func finiteValues(st *statement, c *column, base matches) string {
 	return fmt.Sprintf("(SELECT %s FROM %s) AS s (v) WHERE %s", sortKey{column: c}.expression(st), base.sql(), condition)
 }
 
-// rangeCounts returns an aggregate for each range. The bounds are compared as those of filters are.
-func (q *request) rangeCounts(st *statement, c *column, bounds []string) (counts []string, err error) {
-	from, value := "", "t."+quote(c.Name)
-	if c.many() {
-		from, value = c.each(st)
+// rangeValues returns the rows whose ranges are counted, and column.each for one of them. from is "" for a single value.
+func rangeValues(st *statement, c *column, base matches) (rows matches, from, value string) {
+	if !c.many() {
+		return base, "", "t." + quote(c.Name)
 	}
+	if from, value = c.each(st); c.selection == nil {
+		return base, from, value
+	}
+	// OFFSET makes Postgres select the elements once, and not for each range.
+	lists := fmt.Sprintf("(SELECT ARRAY(SELECT %s FROM %s) FROM %s OFFSET 0) AS s (list)", value, from, base.sql())
+	return matches{lists, "true"}, "pg_catalog.unnest(s.list) AS e(v)", "e.v"
+}
+
+// rangeCounts returns an aggregate for each range. The bounds are compared as those of filters are.
+func (q *request) rangeCounts(st *statement, c *column, from, value string, bounds []string) (counts []string, err error) {
 	for i := range len(bounds) + 1 {
 		var between []string
 		for j, op := range []query.Op{query.Gte, query.Lt} {

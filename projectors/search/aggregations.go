@@ -17,14 +17,26 @@ func (p *plan) addAggregations(body object) {
 	if !p.Query.HasSummaries() {
 		return
 	}
-	all := p.facetsBody()
+	all := object{}
+	for i, f := range p.Facets {
+		all[facetName(i)] = p.facetBody(f, object{})
+	}
 	for i, f := range p.Stats {
 		all[statsName(i)] = object{"stats": object{"field": f.Exact}}
 	}
 	for i, f := range p.Ranges {
-		all[rangesName(i)] = object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds)}}
+		all[rangesName(i)] = p.ofSelected(f, object{"filters": object{"filters": rangeClauses(f, p.Query.Ranges[i].Bounds)}})
 	}
 	body["aggs"] = all
+}
+
+// facetBody returns the aggregation of a facet. terms has further options of it.
+func (p *plan) facetBody(f *query.Field, terms object) object {
+	terms["field"], terms["size"] = f.Exact, p.Query.FacetSize
+	if p.Selection(f.Nest) != nil {
+		terms["size"], terms["order"] = selectedValuesMax, []object{{"documents": "desc"}, {"_key": "asc"}}
+	}
+	return p.ofSelected(f, object{"terms": terms})
 }
 
 // rangeClauses returns a query for each range. The aggregation "range" would compare large integers as doubles.
@@ -59,7 +71,7 @@ func (a *searchAnswer) readSummaries(p *plan, r *Result) error {
 		r.Stats = append(r.Stats, Stats{Field: name, Count: agg.Count, Min: float64(agg.Min), Max: float64(agg.Max), Sum: float64(agg.Sum)})
 	}
 	for i, asked := range p.Query.Ranges {
-		counts := a.Facets[rangesName(i)].counts()
+		counts := a.Facets[rangesName(i)].unwrapped().counts()
 		if len(counts) != len(asked.Bounds)+1 {
 			return fmt.Errorf("search answer has %d ranges of %s", len(counts), asked.Field)
 		}

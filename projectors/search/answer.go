@@ -47,8 +47,13 @@ type answerFacet struct {
 		Key   json.RawMessage `json:"key"`
 		Text  *string         `json:"key_as_string"`
 		Count int64           `json:"doc_count"`
+		// Documents and Inner answer plan.ofSelected.
+		Documents struct {
+			Count int64 `json:"doc_count"`
+		} `json:"documents"`
 	} `json:"buckets"`
-	Other int64 `json:"sum_other_doc_count"`
+	Inner *answerFacet `json:"inner"`
+	Other int64        `json:"sum_other_doc_count"`
 	// ErrorBound is 0 if the counts are exact.
 	ErrorBound int64 `json:"doc_count_error_upper_bound"`
 
@@ -84,14 +89,18 @@ func (a *searchAnswer) result(p *plan) (*Result, error) {
 		if !ok {
 			return nil, fmt.Errorf("search answer has no facet %s", f.Path)
 		}
-		r.Facets = append(r.Facets, agg.facet(p.Query.Facets[i], f.Kind))
+		r.Facets = append(r.Facets, agg.unwrapped().facet(p.Query.Facets[i], f.Kind, p.Query.FacetSize))
 	}
 	return r, a.readSummaries(p, r)
 }
 
-func (a answerFacet) facet(name string, k query.Kind) Facet {
-	facet := Facet{Field: name, Other: a.Other, Buckets: make([]Bucket, len(a.Buckets))}
+func (a answerFacet) facet(name string, k query.Kind, size int) Facet {
+	facet := Facet{Field: name, Other: a.Other, Buckets: make([]Bucket, min(size, len(a.Buckets)))}
 	for i, b := range a.Buckets {
+		if i >= size {
+			facet.Other += b.Count
+			continue
+		}
 		bucket := Bucket{Value: b.Key, Count: b.Count}
 		switch {
 		case k == query.KindBool && b.Text != nil:

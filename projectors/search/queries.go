@@ -1,6 +1,9 @@
 package search
 
 import (
+	"fmt"
+	"slices"
+
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/terms"
@@ -12,7 +15,7 @@ import (
 type (
 	// Query is what a reader asks of the live generation.
 	Query = query.Query
-	// Filter is one condition on one field.
+	// Filter is one condition on one field, or a group of filters.
 	Filter = query.Filter
 	// Op is how a filter compares.
 	Op = query.Op
@@ -48,13 +51,15 @@ type (
 
 // The operators of filters.
 const (
-	In     = query.In
-	Gt     = query.Gt
-	Gte    = query.Gte
-	Lt     = query.Lt
-	Lte    = query.Lte
-	Exists = query.Exists
-	Prefix = query.Prefix
+	In      = query.In
+	Gt      = query.Gt
+	Gte     = query.Gte
+	Lt      = query.Lt
+	Lte     = query.Lte
+	Exists  = query.Exists
+	Prefix  = query.Prefix
+	Group   = query.Group
+	Element = query.Element
 )
 
 const (
@@ -110,11 +115,14 @@ func (f *Fields) WithSections(text *terms.Settings, vectors *embedding.Settings)
 
 // Check returns the query with defaults for what it leaves out, or an error that lists all its problems and wraps
 // ErrBadQuery. The conditions of its Restriction keep only the values that their fields can hold; the error is
-// ErrNotPrepared if a field cannot be compared.
+// ErrNotPrepared if a field cannot be compared. It refuses groups, so each filter of the result is on one field.
 func (f *Fields) Check(q Query) (Query, error) {
 	p, err := f.catalog.Plan(q)
 	if err != nil {
 		return q, err
+	}
+	if slices.ContainsFunc(slices.Concat(p.Filters, p.Granted), query.PlannedFilter.IsGroup) {
+		return q, fmt.Errorf("%w: filter: the sink of this view has no groups; write conditions that must all hold", ErrBadQuery)
 	}
 	return p.Normalized(), nil
 }

@@ -22,4 +22,7 @@ func TestCheckReturnsTheNormalizedQuery(t *testing.T) {
 	if _, err := fields.Check(Query{Facets: []string{"missing"}}); !errors.Is(err, ErrBadQuery) {
 		t.Errorf("an unknown field: %v", err)
 	}
+	if _, err := fields.Check(Query{Filters: []Filter{{Op: Group, Not: true, Alternatives: [][]Filter{q.Filters}}}}); !errors.Is(err, ErrBadQuery) {
+		t.Errorf("a group: %v", err)
+	}
 }

@@ -1,8 +1,6 @@
 package search
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -61,30 +59,11 @@ func textClause(fields []string, text *textquery.Node) object {
 	}}
 }
 
-// filterClauses returns the conditions that must hold and those that must not. Positive conditions on the same nested
-// list are combined, so that one element must meet them all.
+// filterClauses returns the conditions that must hold and those that must not.
 func (p *plan) filterClauses() (must, not []object) {
-	must, not = []object{}, []object{}
+	must, not = allClauses(p.Conditions(), false)
 	if near := p.Query.Near; near != nil && near.Within > 0 {
 		must = append(must, withinClause(near))
-	}
-	together := map[string][]object{}
-	for _, f := range p.Filters {
-		clause, nest := filterClause(&f), f.On.Nest
-		if f.Keys != nil {
-			nest = "" // see checkNestedKeys
-		}
-		switch {
-		case f.Not:
-			not = append(not, nestedClause(nest, clause))
-		case nest == "":
-			must = append(must, clause)
-		default:
-			together[nest] = append(together[nest], clause)
-		}
-	}
-	for _, nest := range slices.Sorted(maps.Keys(together)) {
-		must = append(must, nestedClause(nest, object{"bool": object{"filter": together[nest]}}))
 	}
 	return must, not
 }
@@ -98,6 +77,9 @@ func nestedClause(nest string, clause object) object {
 
 // filterClause returns the condition without its nesting.
 func filterClause(f *query.PlannedFilter) object {
+	if f.Op == query.Group {
+		return groupClause(f, false)
+	}
 	if f.Op == Exists {
 		return operatorClause(f)
 	}
@@ -191,9 +173,9 @@ func (p *plan) sortBody() []any {
 		if s.ByKey || s.Labels != nil {
 			field = keyField(s.On)
 		}
-		keys = append(keys, object{field: order})
+		keys = append(keys, object{field: p.bySelected(s.On, order)})
 		if s.On.Kind == query.KindInteger {
-			keys = append(keys, object{s.On.Exact: missingAfterExtreme(s.Descending)})
+			keys = append(keys, object{s.On.Exact: p.bySelected(s.On, missingAfterExtreme(s.Descending))})
 		}
 	}
 	if len(keys) == 0 && (strings.TrimSpace(p.Query.Text) != "" || p.Query.Typed != nil) {
@@ -234,15 +216,6 @@ func missingAfterExtreme(descending bool) object {
 		return object{"order": "asc", "mode": "max", "missing": "_last"}
 	}
 	return object{"order": "desc", "mode": "min", "missing": "_last"}
-}
-
-// facetsBody returns the aggregations clause, with one entry for each facet, named by its position.
-func (p *plan) facetsBody() object {
-	body := object{}
-	for i, f := range p.Facets {
-		body[facetName(i)] = object{"terms": object{"field": f.Exact, "size": p.Query.FacetSize}}
-	}
-	return body
 }
 
 // highlightBody returns the highlight clause, which marks matches of the text. Text after highlightOffsetMax is not

@@ -103,7 +103,7 @@ func (s *Store) searchWithExactFacets(ctx context.Context, p *plan, body object)
 	}
 	facets, _ := body["aggs"].(object)
 	for i, f := range p.Facets {
-		facets[facetName(i)] = object{"terms": object{"field": f.Exact, "size": p.Query.FacetSize, "shard_size": exactShardSize}}
+		facets[facetName(i)] = p.facetBody(f, object{"shard_size": exactShardSize})
 	}
 	if answer, err = s.searchRestricted(ctx, body); err != nil {
 		return nil, err
@@ -117,7 +117,7 @@ func (s *Store) searchWithExactFacets(ctx context.Context, p *plan, body object)
 // inexactFacet returns the position of the first facet whose counts may be wrong, or -1.
 func (a *searchAnswer) inexactFacet(p *plan) int {
 	for i := range p.Facets {
-		if a.Facets[facetName(i)].ErrorBound != 0 {
+		if a.Facets[facetName(i)].unwrapped().ErrorBound != 0 {
 			return i
 		}
 	}

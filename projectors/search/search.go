@@ -70,7 +70,7 @@ func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
 	}
 	inexact := func(f query.PlannedFilter) bool { return !s.ruled.FiltersExactly(f.Field) }
 	switch q := &p.Query; {
-	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(p.Granted, inexact)):
+	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(query.PlannedLeaves(p.Granted...), inexact)):
 		return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
 	case q.Nearest != nil:
 		return s.nearest(ctx, p)

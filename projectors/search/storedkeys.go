@@ -2,7 +2,6 @@ package search
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 
@@ -104,21 +103,6 @@ func (w *keysWriter) appendMember(dst []byte, d *views.Document, enums ranks) []
 		}
 	}
 	return append(dst, memberEnd+","...)
-}
-
-// checkNestedKeys refuses a condition on keys that must hold for the same element of a nested list as another condition.
-// Keys belong to the document, and not to the elements.
-func (p *plan) checkNestedKeys() error {
-	for i, f := range p.Filters {
-		if f.Keys == nil || f.Not || f.On.Nest == "" {
-			continue
-		}
-		if slices.ContainsFunc(slices.Concat(p.Filters[:i], p.Filters[i+1:]), func(other query.PlannedFilter) bool { return !other.Not && other.On.Nest == f.On.Nest }) {
-			return fmt.Errorf("%w: filter: Elasticsearch cannot compare %q as in SQL together with another condition on the nested list %q; "+
-				"leave out one of them, or add a field with cel for the filter", ErrBadQuery, f.Field, f.On.Nest)
-		}
-	}
-	return nil
 }
 
 // orderings identifies the orders that the sort values of a cursor belong to. It is "" if they are those of the engine.

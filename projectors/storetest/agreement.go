@@ -38,11 +38,14 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 	for _, c := range o.columns {
 		paths = append(paths, c.name)
 	}
-	compared := 0
+	compared, groups := 0, e.hasGroups(t)
 	for range o.rounds {
 		filters := make([]query.Filter, pick(o.random, []int{1, 1, 1, 2, 3}))
 		for i := range filters {
 			filters[i] = o.condition(pick(o.random, paths))
+		}
+		if groups && len(filters) > 1 && o.random.IntN(2) == 0 {
+			filters = []query.Filter{{Op: query.Group, Not: o.random.IntN(3) == 0, Alternatives: [][]query.Filter{filters[:1], filters[1:]}}}
 		}
 		f, err := filter.Compile(o.view, engine, filters, nil)
 		if errors.Is(err, query.ErrBadQuery) {
@@ -50,12 +53,24 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 		}
 		must(t, err)
 		compared++
-		o.wantSelected(t, filters, filters[0].Field, f.Matches, e.found(t, filters))
+		o.wantSelected(t, filters, query.Leaves(filters...)[0].Field, f.Matches, e.found(t, filters))
 		o.wantEqualities(t, filters, f)
 	}
 	if compared < o.rounds/2 {
 		t.Errorf("only %d of %d filters were accepted", compared, o.rounds)
 	}
+}
+
+// hasGroups reports whether the engine accepts groups in filters. One that uses search.Fields refuses them.
+func (e Engine) hasGroups(t *testing.T) bool {
+	filters, err := query.ParseFilters("(word:a | word:b)")
+	must(t, err)
+	if _, err = e.Searcher.Search(t.Context(), query.Query{Filters: filters, NoHits: true}); errors.Is(err, query.ErrBadQuery) {
+		t.Logf("groups are not compared: %v", err)
+		return false
+	}
+	must(t, err)
+	return true
 }
 
 // dropUnindexedYears leaves out the documents with a year BC if the server indexes none, as OpenSearch 3 does. A Filter

@@ -53,7 +53,12 @@ func (s *shop) hiddenWords(t *testing.T) {
 // hiddenNames checks that a hidden field gets the error of an unknown one, and that no error names another.
 func (s *shop) hiddenNames(t *testing.T) {
 	for _, name := range []string{"secret", "secre", "tenant", "email", "items.supplier", "attributes", "attributes.color", "raw", "raw.a", "_ignored"} {
-		for _, q := range []query.Query{{Filters: []query.Filter{{Field: name, Op: query.Exists}}}, {Sort: []query.Sort{{Field: name}}}, {Facets: []string{name}}} {
+		exists := []query.Filter{{Field: name, Op: query.Exists}}
+		group := query.Filter{Op: query.Group, Not: true, Alternatives: [][]query.Filter{exists}}
+		if list, _, ok := strings.Cut(name, "."); ok {
+			group.Op, group.Field = query.Element, list
+		}
+		for _, q := range []query.Query{{Filters: exists}, {Filters: []query.Filter{group}}, {Sort: []query.Sort{{Field: name}}}, {Facets: []string{name}}} {
 			_, err := s.page(t, q)
 			_, rest, unknown := strings.Cut(fmt.Sprint(err), fmt.Sprintf("the view has no field %q", name))
 			hidden := func(path string) bool { return strings.Contains(rest, path) }

@@ -9,18 +9,13 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// sameField reports whether two names have the same values. A text has its exact value beside it.
-func sameField(a, b string) bool {
-	return strings.TrimSuffix(a, ".keyword") == strings.TrimSuffix(b, ".keyword")
-}
-
 // summariesOf returns a request for the summaries of one field, without the filters on it.
 func (r Request) summariesOf(field string) Request {
-	other := func(name string) bool { return !sameField(name, field) }
+	other := func(name string) bool { return !query.SameField(name, field) }
 	r.Facets = slices.DeleteFunc(slices.Clone(r.Facets), other)
 	r.Stats = slices.DeleteFunc(slices.Clone(r.Stats), other)
 	r.Ranges = slices.DeleteFunc(slices.Clone(r.Ranges), func(x query.Ranges) bool { return other(x.Field) })
-	r.Filters = slices.DeleteFunc(slices.Clone(r.Filters), func(f query.Filter) bool { return !other(f.Field) })
+	r.Filters = query.WithoutOwn(r.Filters, field)
 	r.NoHits, r.Cursor, r.Sort, r.Numbered, r.Offset, r.ExactTotal = true, "", nil, false, 0, false
 	return r
 }
@@ -46,16 +41,16 @@ func (r Request) checkOwnFilters() error {
 func (b *Box) ignoreOwnFilters(ctx context.Context, r Request, answer *Answer) error {
 	for i, field := range r.IgnoreOwnFilter {
 		own := r.summariesOf(field)
-		if len(own.Filters) == len(r.Filters) || slices.ContainsFunc(r.IgnoreOwnFilter[:i], func(name string) bool { return sameField(name, field) }) {
+		if len(query.Leaves(own.Filters...)) == len(query.Leaves(r.Filters...)) || slices.ContainsFunc(r.IgnoreOwnFilter[:i], func(name string) bool { return query.SameField(name, field) }) {
 			continue
 		}
 		wider, err := b.widen(ctx, own, answer)
 		if err != nil {
 			return err
 		}
-		replace(answer.Facets, wider.Facets, func(f query.Facet) bool { return sameField(f.Field, field) })
-		replace(answer.Stats, wider.Stats, func(s query.Stats) bool { return sameField(s.Field, field) })
-		replace(answer.Ranges, wider.Ranges, func(c query.RangeCounts) bool { return sameField(c.Field, field) })
+		replace(answer.Facets, wider.Facets, func(f query.Facet) bool { return query.SameField(f.Field, field) })
+		replace(answer.Stats, wider.Stats, func(s query.Stats) bool { return query.SameField(s.Field, field) })
+		replace(answer.Ranges, wider.Ranges, func(c query.RangeCounts) bool { return query.SameField(c.Field, field) })
 	}
 	return nil
 }

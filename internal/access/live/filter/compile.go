@@ -27,10 +27,14 @@ func Compile(view *views.View, engine Engine, filters []query.Filter, visible fu
 	fields := catalogOf(view, visible)
 	var problems []string
 	var accepted []query.Filter
-	for _, f := range filters {
-		if reason := fields.refusal(f); reason != "" {
-			problems = append(problems, fmt.Sprintf("filter: a live query cannot use %q, because %s", f.Field, reason))
-		} else {
+	for _, f := range query.ChooseReading(filters, func(path string) bool { return fields.find(path) != nil }) {
+		before := len(problems)
+		for _, leaf := range query.Leaves(f) {
+			if reason := fields.refusal(leaf); reason != "" {
+				problems = append(problems, fmt.Sprintf("filter: a live query cannot use %q, because %s", leaf.Field, reason))
+			}
+		}
+		if len(problems) == before {
 			accepted = append(accepted, f)
 		}
 	}
@@ -42,15 +46,28 @@ func Compile(view *views.View, engine Engine, filters []query.Filter, visible fu
 		return nil, err
 	}
 	compiled := &Filter{}
-	for _, f := range checked.Filters {
-		if err := compiled.add(fields.find(f.Field), engine, f); err != nil {
-			problems = append(problems, fmt.Sprintf("filter: %q: %v", f.Field, err))
-		}
-	}
-	if len(problems) > 0 {
+	if problems = append(problems, compiled.addAll(fields, engine, checked.Filters)...); len(problems) > 0 {
 		return nil, fmt.Errorf("%w: %s", query.ErrBadQuery, strings.Join(problems, "; "))
 	}
 	return compiled, nil
+}
+
+// addAll appends checked filters, and returns their problems. They have no braces, because no field is in a nested list.
+func (f *Filter) addAll(fields catalog, engine Engine, filters []query.PlannedFilter) (problems []string) {
+	for _, planned := range filters {
+		if planned.IsGroup() {
+			group := condition{not: planned.Not}
+			for _, all := range planned.Planned {
+				alternative := &Filter{} // its equalities do not hold for every match
+				problems = append(problems, alternative.addAll(fields, engine, all)...)
+				group.alternatives = append(group.alternatives, alternative)
+			}
+			f.conditions = append(f.conditions, group)
+		} else if err := f.add(fields.find(planned.Field), engine, planned); err != nil {
+			problems = append(problems, fmt.Sprintf("filter: %q: %v", planned.Field, err))
+		}
+	}
+	return problems
 }
 
 // add appends a condition that package query has checked.

@@ -21,11 +21,21 @@ type Filter struct {
 	equalities []Equality
 }
 
-// condition holds if one value at a path passes a test. With not, it holds if none does.
+// condition holds if one value at a path passes a test. With not, it holds if none does. A group has
+// alternatives in place of a path and a test.
 type condition struct {
-	path string
-	not  bool
-	test test
+	path         string
+	not          bool
+	test         test
+	alternatives []*Filter
+}
+
+// holds evaluates the condition without not.
+func (c *condition) holds(document []byte) bool {
+	if c.test == nil {
+		return slices.ContainsFunc(c.alternatives, func(f *Filter) bool { return f.Matches(document) })
+	}
+	return jsonscan.Any(document, c.path, func(value []byte) bool { return c.test(jsonscan.Text(value)) })
 }
 
 // test gets a value of a document, without quotation marks.
@@ -44,8 +54,7 @@ func (f *Filter) Matches(document []byte) bool {
 		return true
 	}
 	for i := range f.conditions {
-		c := &f.conditions[i]
-		if jsonscan.Any(document, c.path, func(value []byte) bool { return c.test(jsonscan.Text(value)) }) == c.not {
+		if c := &f.conditions[i]; c.holds(document) == c.not {
 			return false
 		}
 	}
