@@ -77,6 +77,6 @@ func (r *viewReader) withholdHits(ctx context.Context, p Projector, result *sear
 			current = append(current, hit)
 		}
 	}
-	result.Hits = current
+	result.SetHits(current)
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/text/typed"
 )
 
 // Hit is one document found.
@@ -50,6 +51,6 @@ type Result struct {
 	// RankingCut reports that only a part of the matches was ranked. The pages then have only that part.
 	RankingCut bool
 
-	Corrections map[string]string // of the step typed.Correct
-	Vectors     *Vectors          // see Query.Meaning
+	Reading typed.Reading // of the step typed.Correct
+	Vectors *Vectors      // see Query.Meaning
 }

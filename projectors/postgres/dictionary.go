@@ -96,7 +96,7 @@ func (c *Client) countWords(r *record, counted string) string {
 	if r.Text != nil {
 		counts = "NOT starts_with(w.word, " + literal(terms.WeightMark) + ")"
 		kept = fmt.Sprintf("CASE WHEN starts_with(w.word, %s) THEN octet_length(w.word) >= %d AND w.word !~ '[0-9]' ELSE count(*) > 1 END",
-			literal(terms.SpellingMark), len(terms.SpellingMark)+typed.OneMistakeLetters-1)
+			literal(terms.SpellingMark), len(terms.SpellingMark)+typed.TypoLettersMin-1)
 	}
 	return fmt.Sprintf(`SET LOCAL work_mem = '32MB';
 INSERT INTO %[1]s SELECT '%[5]s', coalesce(sum(writes), 0) FROM %[6]s WHERE identity = %[7]s;

@@ -81,8 +81,8 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Resu
 	case q.query.Nearest != nil:
 		return q.nearest(ctx, c, r)
 	case q.query.Step() == typed.Correct:
-		found, err := q.query.Typed.Correct(ctx, r.Text.Analyzer(), visibleWords{c, r, q})
-		return &query.Result{Corrections: found}, err
+		found, err := q.query.Typed.Read(ctx, q.text.scope, visibleWords{c, r, q})
+		return &query.Result{Reading: found}, err
 	}
 	if err := q.loadStatistics(ctx, c, r); err != nil {
 		return nil, err

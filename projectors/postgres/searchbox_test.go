@@ -165,7 +165,7 @@ func TestRankingIsCutAndSaysSo(t *testing.T) {
 		}
 	}
 	some := p.find(query.Query{Typed: &typed.Input{Text: "rare lamp"}})
-	if some.Matched != searchbox.Some || some.Total != query.ListSize || some.Hits[0].ID != fmt.Sprint(rankedMax+51) {
+	if some.Matched != searchbox.Some || some.Total != totalMax || some.Hits[0].ID != fmt.Sprint(rankedMax+51) {
 		t.Errorf("a rare word beside a frequent one: %s, %d documents, the best is %s", some.Matched, some.Total, some.Hits[0].ID)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 
@@ -21,56 +22,49 @@ type visibleWords struct {
 	*request
 }
 
-// confirmedMax is how many candidates of a typo are looked for in the documents.
-const confirmedMax = 8
-
-func (v visibleWords) Has(ctx context.Context, nodes []*match.Node) ([]bool, error) {
+// Count uses MATERIALIZED, or Postgres would expect early matches, and read the whole table for a word that no document
+// has.
+func (v visibleWords) Count(ctx context.Context, nodes []*match.Node, limit int64) ([]int64, error) {
 	queries := make([]string, len(nodes))
 	for i, n := range nodes {
 		queries[i] = tsquery(n, v.text.scope.Marks())
 	}
-	return v.exist(ctx, queries)
-}
-
-// exist reports for each tsquery whether a visible document matches it. Without MATERIALIZED, Postgres would expect an
-// early match, and read the whole table for a word that no document has.
-func (v visibleWords) exist(ctx context.Context, queries []string) ([]bool, error) {
 	var st statement
 	visible, err := v.visible(&st, v.client, v.record)
 	if err != nil {
 		return nil, err
 	}
-	sql := fmt.Sprintf(`SELECT EXISTS (WITH m AS MATERIALIZED (SELECT FROM %s AND t.%s @@ w.query) SELECT FROM m)
-FROM pg_catalog.unnest(%s) WITH ORDINALITY AS w (query, n) ORDER BY w.n`, visible.sql(), v.text.vector, st.list(queries, "tsquery"))
+	sql := fmt.Sprintf(`SELECT (WITH m AS MATERIALIZED (SELECT FROM %s AND t.%s @@ w.query) SELECT count(*) FROM (SELECT FROM m LIMIT %d) AS counted)
+FROM pg_catalog.unnest(%s) WITH ORDINALITY AS w (query, n) ORDER BY w.n`, visible.sql(), v.text.vector, limit, st.list(queries, "tsquery"))
 	rows, err := v.client.pool.Query(ctx, sql, st.args...)
 	if err != nil {
 		return nil, err
 	}
-	return pgx.CollectRows(rows, pgx.RowTo[bool])
+	return pgx.CollectRows(rows, pgx.RowTo[int64])
 }
 
-// Candidates selects the spellings with the first letter and nearly the length of a typo, and with few letters that it
+// Candidates selects the spellings with a beginning and nearly the length of a typo, and with few letters that it
 // lacks. It counts bytes, because the database may have another encoding than its texts; see encoding.go.
 func (v visibleWords) Candidates(ctx context.Context, typos []typed.Typo) ([][]typed.Candidate, error) {
-	var st statement
-	var spellings, firsts, slack []string
+	var spellings, rights, slack, incomplete []string
 	for _, typo := range typos {
-		spellings, firsts = append(spellings, terms.SpellingMark+typo.Spelling), append(firsts, terms.SpellingMark+typo.First())
-		slack = append(slack, strconv.Itoa(typo.Mistakes*len(typo.First())))
+		spellings, rights = append(spellings, terms.SpellingMark+typo.Spelling), append(rights, terms.SpellingMark+typo.Right())
+		_, letterBytes := utf8.DecodeRuneInString(typo.Spelling)
+		slack, incomplete = append(slack, strconv.Itoa(typo.Mistakes*letterBytes)), append(incomplete, strconv.FormatBool(typo.Incomplete))
 	}
-	with, source := "", v.client.dictionary(v.record)
-	if v.text.scope.Private {
-		visible, err := v.visibleSpellings(&st, firsts)
-		if err != nil {
-			return nil, err
-		}
-		with, source = "WITH visible AS MATERIALIZED ("+visible+")\n", "visible"
+	var st statement
+	source, err := v.spellings(&st, beginningsOf(typos))
+	if err != nil {
+		return nil, err
 	}
-	rows, err := v.client.pool.Query(ctx, with+fmt.Sprintf(`SELECT w.n, d.word, d.documents
-FROM ROWS FROM (unnest(%s), unnest(%s), unnest(%s)) WITH ORDINALITY AS w (spelling, first, slack, n), LATERAL (
-  SELECT word, documents FROM %s WHERE word >= w.first AND word < w.first || %s AND abs(octet_length(word) - octet_length(w.spelling)) <= 3 * w.slack
-    AND length(translate(word, w.spelling, '')) <= w.slack OFFSET 0) AS d`,
-		st.list(spellings, sqlText), st.list(firsts, sqlText), st.list(slack, sqlInteger), source, st.arg("\U0010FFFF")), st.args...)
+	sql := fmt.Sprintf(`WITH d AS MATERIALIZED (%s)
+SELECT w.n, d.word, d.documents
+FROM ROWS FROM (unnest(%s), unnest(%s), unnest(%s), unnest(%s)) WITH ORDINALITY AS w (spelling, beginning, slack, incomplete, n) JOIN d
+  ON starts_with(d.word, w.beginning) AND CASE
+    WHEN w.incomplete THEN length(translate(left(d.word, length(w.spelling) - w.slack), w.spelling, '')) <= w.slack
+    WHEN abs(octet_length(d.word) - octet_length(w.spelling)) <= 3 * w.slack THEN length(translate(d.word, w.spelling, '')) <= w.slack END`,
+		source, st.list(spellings, sqlText), st.list(rights, sqlText), st.list(slack, sqlInteger), st.list(incomplete, "boolean"))
+	rows, err := v.client.pool.Query(ctx, sql, st.args...)
 	if err != nil {
 		return nil, err
 	}
@@ -82,57 +76,52 @@ FROM ROWS FROM (unnest(%s), unnest(%s), unnest(%s)) WITH ORDINALITY AS w (spelli
 		candidates[n-1] = append(candidates[n-1], c)
 		return nil
 	})
-	if err != nil || v.text.scope.Private {
-		return candidates, err
-	}
-	return v.confirm(ctx, typos, candidates)
+	return candidates, err
 }
 
-// visibleSpellings returns a query that has the columns of a dictionary. It reads the visible documents and fields,
-// because whether the dictionary has a new word already depends on the documents of others.
-func (v visibleWords) visibleSpellings(st *statement, firsts []string) (string, error) {
+// beginningsOf returns the beginnings of typos with terms.SpellingMark. None of them begins with another.
+func beginningsOf(typos []typed.Typo) (list []string) {
+	var all []string
+	for _, typo := range typos {
+		all = append(all, typo.Beginnings...)
+	}
+	slices.Sort(all)
+	for _, beginning := range all {
+		if beginning = terms.SpellingMark + beginning; len(list) == 0 || !strings.HasPrefix(beginning, list[len(list)-1]) {
+			list = append(list, beginning)
+		}
+	}
+	return list
+}
+
+// beginningsAtOnce limits the lexemes of one index scan, whose time grows with their square.
+const beginningsAtOnce = 64
+
+// spellings returns a query with the columns of a dictionary, and at least the spellings with some beginnings. A private
+// search reads the visible documents and fields, because whether the dictionary has a new word already depends on the
+// documents of others.
+func (v visibleWords) spellings(st *statement, beginnings []string) (string, error) {
+	if !v.text.scope.Private {
+		return fmt.Sprintf(`SELECT d.* FROM unnest(%s) AS b (first), LATERAL (
+  SELECT word, documents FROM %s WHERE word >= b.first AND word < b.first || %s OFFSET 0) AS d`,
+			st.list(beginnings, sqlText), v.client.dictionary(v.record), st.arg("\U0010FFFF")), nil
+	}
 	visible, err := v.visible(st, v.client, v.record)
 	if err != nil {
 		return "", err
 	}
 	marks := v.text.scope.Marks()
-	var beginnings []string
-	for _, first := range slices.Compact(slices.Sorted(slices.Values(firsts))) {
-		for _, mark := range marks {
-			beginnings = append(beginnings, quoteLexeme(mark+first)+":*")
+	var prefixes, queries []string
+	for _, mark := range marks {
+		for _, beginning := range beginnings {
+			prefixes = append(prefixes, quoteLexeme(mark+beginning)+":*")
 		}
+	}
+	for some := range slices.Chunk(prefixes, beginningsAtOnce) {
+		queries = append(queries, strings.Join(some, " | "))
 	}
 	return fmt.Sprintf(`SELECT substr(u.lexeme, strpos(u.lexeme, %[1]s)) COLLATE "C" AS word, count(*) AS documents
-FROM (SELECT unnest(tsvector_to_array(t.%[2]s)) FROM %[3]s AND t.%[2]s @@ %[4]s) AS u (lexeme)
+FROM unnest(%[4]s) AS b (query), LATERAL (SELECT unnest(tsvector_to_array(t.%[2]s)) FROM %[3]s AND t.%[2]s @@ b.query) AS u (lexeme)
 WHERE strpos(u.lexeme, %[1]s) > 0 AND split_part(u.lexeme, %[1]s, 1) = ANY (%[5]s) GROUP BY 1`,
-		literal(terms.SpellingMark), v.text.vector, visible.sql(), once(st.typed(strings.Join(beginnings, " | "), "tsquery")), st.list(marks, sqlText)), nil
-}
-
-// confirm returns those of the best candidates that a visible document has. The dictionary may be outdated.
-func (v visibleWords) confirm(ctx context.Context, typos []typed.Typo, candidates [][]typed.Candidate) ([][]typed.Candidate, error) {
-	var queries []string
-	for i, typo := range typos {
-		best := typo.Best(candidates[i])
-		candidates[i] = best[:min(len(best), confirmedMax)]
-		for _, c := range candidates[i] {
-			queries = append(queries, quoteLexeme(terms.SpellingMark+c.Spelling))
-		}
-	}
-	if len(queries) == 0 {
-		return candidates, nil
-	}
-	found, err := v.exist(ctx, queries)
-	if err != nil {
-		return nil, err
-	}
-	confirmed := make([][]typed.Candidate, len(typos))
-	for i := range candidates {
-		for _, c := range candidates[i] {
-			if found[0] {
-				confirmed[i] = append(confirmed[i], c)
-			}
-			found = found[1:]
-		}
-	}
-	return confirmed, nil
+		literal(terms.SpellingMark), v.text.vector, visible.sql(), st.list(queries, "tsquery"), st.list(marks, sqlText)), nil
 }

@@ -3,7 +3,9 @@ package search
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/sync/errgroup"
 
@@ -22,27 +24,32 @@ type visibleWords struct {
 }
 
 const (
-	// candidateDocuments is how many documents are read for the candidates of one typo.
-	candidateDocuments = 30
-	typosAtOnce        = 4
+	// candidateDocuments is how many documents one request reads for the candidates of a typo.
+	candidateDocuments   = 30
+	candidateRequestsMax = 4 // for one typo
+	typosAtOnce          = 4
+	// patternLettersMax keeps a regular expression within the 1,000 characters that a server accepts.
+	patternLettersMax = 16
+	// selectingClausesMax is half the clauses that every server accepts.
+	selectingClausesMax = 512
 )
 
 // corrections answers the step typed.Correct.
 func (s *Store) corrections(ctx context.Context, p *plan) (*Result, error) {
-	found, err := p.Query.Typed.Correct(ctx, p.Scope.Settings.Analyzer(), visibleWords{s, p})
+	found, err := p.Query.Typed.Read(ctx, p.Scope, visibleWords{s, p})
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Corrections: found}, nil
+	return &Result{Reading: found}, nil
 }
 
-func (v visibleWords) Has(ctx context.Context, nodes []*match.Node) ([]bool, error) {
+func (v visibleWords) Count(ctx context.Context, nodes []*match.Node, limit int64) ([]int64, error) {
 	clauses := make([]object, len(nodes))
 	for i, n := range nodes {
 		clauses[i] = matchClause(n, v.plan.Scope.Marks())
 	}
 	answer, err := v.store.searchFor(ctx, v.plan, object{
-		"size": 0, "track_total_hits": false, "query": v.plan.granting(object{"bool": object{"should": clauses}}),
+		"size": 0, "track_total_hits": false, "query": v.plan.granting(v.selecting(nodes)),
 		"aggs": object{"words": object{"filters": object{"filters": clauses}}},
 	})
 	if err != nil {
@@ -52,11 +59,23 @@ func (v visibleWords) Has(ctx context.Context, nodes []*match.Node) ([]bool, err
 	if len(counts) != len(nodes) {
 		return nil, fmt.Errorf("search answer counts %d of %d words", len(counts), len(nodes))
 	}
-	found := make([]bool, len(nodes))
 	for i, n := range counts {
-		found[i] = n > 0
+		counts[i] = min(n, limit)
 	}
-	return found, nil
+	return counts, nil
+}
+
+// selecting returns the query under which nodes are counted. Elasticsearch runs it once for each node, so it is best
+// empty. OpenSearch compares each of its documents with each node.
+func (v visibleWords) selecting(nodes []*match.Node) object {
+	anyNode, marks, clauses := match.Join(match.Or, nodes...), v.plan.Scope.Marks(), 0
+	for range anyNode.Leaves() {
+		clauses += len(marks)
+	}
+	if v.store.client.product.Load() == elasticsearch || clauses > selectingClausesMax {
+		return object{"match_all": object{}}
+	}
+	return matchClause(anyNode, marks)
 }
 
 func (v visibleWords) Candidates(ctx context.Context, typos []typed.Typo) ([][]typed.Candidate, error) {
@@ -72,36 +91,88 @@ func (v visibleWords) Candidates(ctx context.Context, typos []typed.Typo) ([][]t
 	return candidates, group.Wait()
 }
 
-// candidates reads the documents with the nearest words, and counts their spellings.
-func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) ([]typed.Candidate, error) {
-	scope := v.plan.Scope
-	var clauses []object
-	for mistakes := 1; mistakes <= typo.Mistakes; mistakes++ {
-		similar := &match.Node{Kind: match.Similar, Words: []string{typo.Spelling}, Distance: mistakes}
-		clauses = append(clauses, constantScore(leafClause(similar, scope.Marks(), 1), 1))
+// candidates reads the documents with the nearest words. Each further request leaves out the words that it has found, so
+// that a frequent one does not hide the others.
+func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) (list []typed.Candidate, err error) {
+	field, marks := perFieldField, v.plan.Scope.Marks()
+	if marks[0] == "" {
+		field = spellingsField
 	}
-	answer, err := v.store.searchFor(ctx, v.plan, object{
-		"size": candidateDocuments, "track_total_hits": false, "sort": v.store.byScoreAndID(),
-		"query": v.plan.granting(object{"bool": object{"should": clauses}}),
-	})
-	if err != nil {
-		return nil, err
-	}
-	reader, documents := terms.NewReader(scope.Visible()), map[string]int64{}
-	for _, hit := range answer.Hits.Hits {
-		seen := map[string]bool{}
-		for _, value := range reader.Read(hit.Source) {
-			for _, forms := range value.Words {
-				if !seen[forms.Spelled] {
-					seen[forms.Spelled] = true
-					documents[forms.Spelled]++
+	similar, found := similarClauses(typo, field, marks), []string{}
+	for range candidateRequestsMax {
+		answer, err := v.store.searchFor(ctx, v.plan, object{
+			"size": candidateDocuments, "track_total_hits": false, "sort": v.store.byScoreAndID(),
+			"query": v.plan.granting(object{"bool": object{"should": similar, "must_not": object{"terms": object{field: found}}}}),
+		})
+		if err != nil {
+			return nil, err
+		}
+		before := len(found)
+		for spelling, n := range v.spellingsOf(answer.Hits.Hits) {
+			if strings.HasPrefix(spelling, typo.Spelling) || typo.MayMean(spelling) {
+				list = append(list, typed.Candidate{Spelling: spelling, Documents: n})
+				for _, mark := range marks {
+					found = append(found, mark+terms.SpellingMark+spelling)
 				}
 			}
 		}
-	}
-	var list []typed.Candidate
-	for spelled, n := range documents {
-		list = append(list, typed.Candidate{Spelling: strings.TrimPrefix(spelled, terms.SpellingMark), Documents: n})
+		if len(answer.Hits.Hits) < candidateDocuments || len(found) == before {
+			break
+		}
 	}
 	return list, nil
+}
+
+// spellingsOf returns how often some documents have each spelling in a visible field.
+func (v visibleWords) spellingsOf(hits []answerHit) map[string]int64 {
+	reader, counts := terms.NewReader(v.plan.Scope.Visible()), map[string]int64{}
+	for _, hit := range hits {
+		for _, value := range reader.Read(hit.Source) {
+			for _, forms := range value.Words {
+				counts[strings.TrimPrefix(forms.Spelled, terms.SpellingMark)]++
+			}
+		}
+	}
+	return counts
+}
+
+// similarClauses returns clauses that find the words which a typo may mean. Those with one mistake score highest.
+func similarClauses(typo typed.Typo, field string, marks []string) []object {
+	letters, right := []rune(typo.Spelling), utf8.RuneCountInString(typo.Right())
+	whole := func(mistakes, right int) object {
+		return leafClause(&match.Node{Kind: match.Similar, Words: []string{typo.Spelling}, Distance: mistakes}, marks, right)
+	}
+	beginning := func(length, right int) object {
+		pattern := quotePattern(letters[:right]...) + oneMistake(letters[right:min(length, len(letters))]) + "[^0-9]*"
+		clauses := make([]object, len(marks))
+		for i, mark := range marks {
+			clauses[i] = object{"regexp": object{field: object{"value": mark + terms.SpellingMark + pattern, "flags": "NONE"}}}
+		}
+		return object{"bool": object{"should": clauses}}
+	}
+	nearest := whole(1, right)
+	if typo.Incomplete {
+		nearest = beginning(patternLettersMax, right)
+	}
+	clauses := []object{constantScore(nearest, 4)}
+	if typo.Mistakes > 1 {
+		if clauses = append(clauses, constantScore(whole(2, 1), 2)); typo.Incomplete {
+			clauses = append(clauses, constantScore(beginning(typed.TwoMistakesLetters-1, 1), 1))
+		}
+	}
+	return clauses
+}
+
+// oneMistake returns a regular expression for the beginning of a text that has the letters with at most one mistake.
+func oneMistake(letters []rune) string {
+	if len(letters) < 2 {
+		return ""
+	}
+	first, second, rest := quotePattern(letters[0]), quotePattern(letters[1]), quotePattern(letters[2:]...)
+	return "(" + first + oneMistake(letters[1:]) + "|(.?" + second + "|." + first + second + "|" + second + first + ")" + rest + ")"
+}
+
+// quotePattern escapes letters for a regular expression of Lucene, in which a quotation mark is an operator, too.
+func quotePattern(letters ...rune) string {
+	return strings.ReplaceAll(regexp.QuoteMeta(string(letters)), `"`, `\"`)
 }

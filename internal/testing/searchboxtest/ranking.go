@@ -60,8 +60,11 @@ func ranking(t *testing.T, open Open) {
 	for round := range 12 {
 		asked := slices.Compact(sorted(strings.Fields(sentence(random, 1, 4) + oneOf(random, "", "", " zzz"))))
 		want, matched := bm25(all, asked, len(asked)), searchbox.All
-		if len(want) == 0 {
-			want, matched = bm25(all, asked, 1), searchbox.Some
+		known := len(slices.DeleteFunc(slices.Clone(asked), func(word string) bool { return len(bm25(all, []string{word}, 1)) == 0 }))
+		for _, needed := range []int{known, known - 1, 1} {
+			if len(want) == 0 {
+				want, matched = bm25(all, asked, max(1, needed)), searchbox.Some
+			}
 		}
 		r := text(strings.Join(asked, " "))
 		answer := s.find(t, r)

@@ -48,14 +48,14 @@ func (s *shop) forms(t *testing.T) {
 	s.wantFound(t, map[string]string{
 		"wifi": "all 21 22", "wi-fi": "all 21 22", "wif*": "all 21 22", "wi-f*": "all 21 22", "3.5 mm": "all 22", "wh1000xm5": "all 23", "wh100*": "all 23",
 		"250ml": "all 24", "tshirt": "all 25", "34": "all", "O´Reilly": "all 25", "organic": "all 27>26", "organ": "all 26>27",
-		"organic wi-fi a1 b2": "some 21 22 26 27", "a4": "all 28>29", "rtx 4070 ti": "all 30", "rtx": "all 30", "rs2548": "all 30", "250m*": "all 24",
+		"organic wi-fi a1 b2": "some 21 22", "a4": "all 28>29", "rtx 4070 ti": "all 30", "rtx": "all 30", "rs2548": "all 30", "250m*": "all 24",
 	})
 	r := text("wifi router")
 	r.Highlight = true
 	wantSame(t, "highlight", s.find(t, r).Hits[0].Highlight, map[string][]string{"name": {"<em>Wi-Fi</em> <em>router</em>"}})
 }
 
-// ownFilterKeepsTheStep checks that a chosen value is counted, although only another one has a document with all words.
+// ownFilterKeepsTheStep checks that a filter without hits leaves out no word, and that the other values are counted.
 func (s *shop) ownFilterKeepsTheStep(t *testing.T) {
 	r := filtered(t, text("lether three"), "brand:Süd")
 	r.Facets, r.IgnoreOwnFilter = []string{"brand"}, []string{"brand"}
@@ -63,7 +63,7 @@ func (s *shop) ownFilterKeepsTheStep(t *testing.T) {
 	for _, bucket := range answer.Facets[0].Buckets {
 		counts[string(bucket.Value)] = bucket.Count
 	}
-	wantSame(t, "hits and counts", []any{described(answer, ""), counts}, []any{"some 2", map[string]int64{`"Nord"`: 1, `"Süd"`: 1}})
+	wantSame(t, "hits and counts", []any{described(answer, ""), counts}, []any{"all", map[string]int64{`"Nord"`: 1}})
 }
 
 // described returns how an answer matched, and its ids: sorted, or in their order if want has a >.
@@ -92,15 +92,15 @@ func (s *shop) typedTexts(t *testing.T) {
 		// no operators
 		`"red" -sofa |`: "all 1", "lamp) OR (": "some 9>8", "!!!": "all", "\x00 \xff lamp' \\": "all 8 9",
 		// typos
-		"lether": "all 1 2", "laether couch": "all 1 2", "refrigaratr": "all 5", "keather": "all", "lmap": "all", "lethr": "all", "runnign": "all 4",
+		"lether": "all 1 2", "laether couch": "all 1 2", "refrigaratr": "all 5", "keather": "all 1 2", "lmap": "all 8 9", "lethr": "all", "runnign": "all 4",
 		"1043": "all", "lether*": "all 1 2", "couhc": "all 1 2", "setee": "all 8 9", "stoools": "all 2", "cuoches": "all 1 2",
 		// synonyms
 		"sofa": "all 1 2", "couches": "all 1 2", "red couch": "all 1", "tv": "all 5", "television set": "all 5 6", "settee": "all 8 9",
 		// prefixes
-		"runni*": "all 4", "runni": "all", "red sho*": "all 4", "red s*": "all 1 4", "red sho *": "some 1 4", "lamps*": "all 8 9", "r*": "all",
+		"runni*": "all 4", "runni": "all", "red sho*": "all 4", "red s*": "all 1 4", "red sho *": "some 1 4", "lamps*": "all 8 9", "r*": "all 1 4 5",
 		"couc*": "all 2>1", "zzz couc*": "some 2>1", "sette*": "all 8 9",
 		// some words
-		"red sofa zzz": "some 1>2>4", "lether chess": "some 1 2 6",
+		"red sofa zzz": "some 1", "lether chess": "some 1 2 6",
 	})
 	none := s.find(t, filtered(t, text("leather"), "brand:none"))
 	wantSame(t, "a word that only filtered documents have", described(none, ""), "all")

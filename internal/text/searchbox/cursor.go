@@ -9,17 +9,22 @@ import (
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/text/typed"
 )
 
-// cursor is where a page of typed text ended. Each page finds the corrections again, because a cursor that had them
-// would reveal words of documents that the filters leave out.
+// cursor is where a page of typed text ended. It has the reading of the first page, except for the corrections.
 type cursor struct {
-	Matched   Matched `json:"m"`
-	Query     []byte  `json:"q"` // fingerprint of what was asked
-	Corrected bool    `json:"c,omitempty"`
-	Inner     string  `json:"i,omitempty"` // of the engine, with All
-	Offset    int     `json:"o,omitempty"` // in the list, otherwise
+	Matched  Matched       `json:"m"`
+	Query    []byte        `json:"q"` // fingerprint of what was asked
+	Reading  typed.Reading `json:"r"`
+	Checksum uint8         `json:"s,omitempty"` // of Reading
+	Inner    string        `json:"i,omitempty"` // of the engine
+	Offset   int           `json:"o,omitempty"` // in the list of Hybrid
+	// Corrected is set only by older versions, whose cursors have no reading.
+	Corrected bool `json:"c,omitempty"`
 }
+
+var errOtherReading = fmt.Errorf("%w: the text is corrected in another way now", query.ErrCursorExpired)
 
 func (s *steps) fingerprint() []byte {
 	sum := sha256.Sum256(fmt.Append(nil, s.Fingerprint(), s.Share))
@@ -27,7 +32,7 @@ func (s *steps) fingerprint() []byte {
 }
 
 func (s *steps) encode(c cursor) string {
-	c.Query = s.fingerprint()
+	c.Query, c.Reading, c.Checksum = s.fingerprint(), s.reading, s.reading.Checksum()
 	text, _ := json.Marshal(c) // texts and numbers
 	return base64.RawURLEncoding.EncodeToString(text)
 }
@@ -42,30 +47,44 @@ func (s *steps) decode() (c cursor, err error) {
 	case err != nil || json.Unmarshal(raw, &c) != nil || !slices.Equal(c.Query, s.fingerprint()):
 		return c, fmt.Errorf("%w: cursor belongs to another query: repeat text, prefix, meaning, filter, near and sort of the first page; "+
 			"if your rights have changed, begin with the first page", query.ErrBadQuery)
-	case c.Matched == All && c.Inner != "", c.Matched == Some, c.Matched == Hybrid && s.Share > 0:
+	case c.Corrected, c.Matched == Some && !c.Reading.IsPartial():
+		return c, errOtherReading
+	case (c.Matched == All || c.Matched == Some) && c.Inner != "", c.Matched == Hybrid && s.Share > 0:
 		return c, nil
 	}
 	return c, fmt.Errorf("%w: cursor is not one that was returned here", query.ErrBadQuery)
 }
 
+// restore sets the reading of a cursor, and finds its corrections again.
+func (s *steps) restore(ctx context.Context, from cursor) error {
+	s.reading, s.corrected = from.Reading, len(from.Reading.Doubts) == 0
+	if err := s.correct(ctx); err != nil {
+		return err
+	}
+	if len(s.reading.Doubts) != len(from.Reading.Doubts) || s.reading.Checksum() != from.Checksum {
+		return errOtherReading
+	}
+	return nil
+}
+
 // nextPage continues with the step that has found the first page. It computes a list again.
 func (s *steps) nextPage(ctx context.Context) (*Answer, error) {
 	from, err := s.decode()
-	if err == nil && (from.Corrected || from.Matched == Some) {
-		err = s.correct(ctx)
+	if err == nil {
+		err = s.restore(ctx, from)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if from.Matched == All {
+	if from.Matched != Hybrid {
 		return s.allWords(ctx, from.Inner)
 	}
-	l, pending, err := s.listOf(ctx, from.Matched)
+	l, pending, err := s.mixedList(ctx)
 	if err != nil {
 		return nil, err
 	}
 	answer, err := s.pageOfList(ctx, l, from.Matched, from.Offset)
-	if err == nil && from.Matched == Hybrid {
+	if err == nil {
 		answer.Pending = &pending
 	}
 	return answer, err

@@ -18,31 +18,11 @@ type list struct {
 	rankingCut bool
 }
 
-func wordList(best *query.Result) list {
-	l := list{entries: make([]query.Ranked, len(best.Hits)), rankingCut: best.RankingCut}
-	for i, hit := range best.Hits {
-		l.entries[i] = query.Ranked{ID: hit.ID, Score: scoreOf(hit)}
-	}
-	return l
-}
-
 func scoreOf(hit query.Hit) float64 {
 	if hit.Score == nil {
 		return 0
 	}
 	return *hit.Score
-}
-
-// listOf computes the list of Some or of Hybrid. Only the latter counts the pending documents.
-func (s *steps) listOf(ctx context.Context, matched Matched) (l list, pending int64, err error) {
-	if matched == Hybrid {
-		return s.mixedList(ctx)
-	}
-	best, err := s.Engine(ctx, s.query(typed.AnyWord))
-	if err != nil {
-		return l, 0, err
-	}
-	return wordList(best), 0, nil
 }
 
 // pageOfList returns the page after offset documents of a list. Total, facets and sort refer to the list.
@@ -57,7 +37,7 @@ func (s *steps) pageOfList(ctx context.Context, l list, matched Matched, offset 
 	if end := offset + len(result.Hits); len(result.Hits) > 0 && int64(end) < result.Total && !s.SinglePage && !s.Numbered {
 		result.Cursor = s.encode(cursor{Matched: matched, Offset: end})
 	}
-	return &Answer{Result: result, Matched: matched, corrections: s.corrections, list: l.entries}, nil
+	return &Answer{Result: result, Matched: matched, list: l.entries}, nil
 }
 
 // ErrNoVector is wrapped if a search needs the vector of its text, and the embedder has not returned it in time.

@@ -61,14 +61,14 @@ func (b *Box) widen(ctx context.Context, r Request, found *Answer) (*Answer, err
 	if found.Matched != Hybrid {
 		r.Share = 0 // the embedder has not answered
 	}
-	if r.Typed == nil || found.Total == 0 {
+	if r.Typed == nil {
 		return b.find(ctx, r)
 	}
-	s := &steps{Box: b, Request: r, corrections: found.corrections, corrected: true}
-	if found.Matched == All {
+	s := &steps{Box: b, Request: r, reading: found.input.Reading, corrected: true}
+	if found.Matched != Hybrid {
 		return s.allWords(ctx, "")
 	}
-	wider, _, err := s.listOf(ctx, found.Matched)
+	wider, _, err := s.mixedList(ctx)
 	if err != nil {
 		return nil, err
 	}

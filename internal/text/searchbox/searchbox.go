@@ -1,9 +1,11 @@
 // Package searchbox answers a search with as many requests to an engine as it needs. The steps are the same for every
-// engine. For typed text they are, until one finds a document:
+// engine. For typed text they are:
 //
-//  1. the documents that have all words;
-//  2. the same with corrections of the words that no document has;
-//  3. the best documents that have any word, as a ranked list.
+//  1. the documents that have all words as typed;
+//  2. if those are few, the reading of the text: its corrections, and the words to leave out;
+//  3. if the reading changes the text, its documents.
+//
+// The reading does not depend on the filters, so a filter only removes documents from an answer.
 //
 // A search by meaning always has a ranked list, which it mixes from the best documents by words and by vectors.
 package searchbox
@@ -57,8 +59,17 @@ type Answer struct {
 	// EmbedderError is why the answer uses words alone, or nil.
 	EmbedderError error
 
-	corrections map[string]string // that were searched for
-	list        []query.Ranked    // nil with All
+	input typed.Input    // with the reading that was searched for
+	list  []query.Ranked // only with Hybrid
+}
+
+// SetHits replaces the hits, and Corrected with what they show.
+func (a *Answer) SetHits(hits []query.Hit) {
+	documents := make([][]byte, len(hits))
+	for i, hit := range hits {
+		documents[i] = hit.Source
+	}
+	a.Hits, a.Corrected = hits, a.input.Reading.Corrected(a.input, documents)
 }
 
 // Search answers a request. Its errors are those of Engine, or wrap query.ErrBadQuery or ErrNoVector.
@@ -100,65 +111,65 @@ func (b *Box) find(ctx context.Context, r Request) (*Answer, error) {
 		return &Answer{Result: result}, err
 	}
 	s := &steps{Box: b, Request: r}
+	search := s.byWords
 	if r.Cursor != "" {
-		return s.nextPage(ctx)
+		search = s.nextPage
+	} else if r.Share > 0 {
+		search = s.byMeaning
 	}
-	if r.Share > 0 {
-		return s.byMeaning(ctx)
+	answer, err := search(ctx)
+	if err != nil {
+		return nil, err
 	}
-	return s.byWords(ctx)
+	answer.input = *s.query(typed.AllWords).Typed
+	answer.SetHits(answer.Hits)
+	return answer, nil
 }
 
 // steps is a search for typed text.
 type steps struct {
 	*Box
 	Request
-	corrections map[string]string
-	corrected   bool // corrections were looked for
+	reading   typed.Reading
+	corrected bool // the reading is final
+	found     bool // see typed.Input.Found
 }
 
 // query returns the query of a step.
 func (s *steps) query(step typed.Step) query.Query {
 	q, input := s.Query, *s.Typed
-	input.Step, input.Corrections, input.Synonyms = step, s.corrections, s.Tuning.synonyms
+	input.Step, input.Reading, input.Found, input.Synonyms = step, s.reading, s.found, s.Tuning.synonyms
 	q.Typed, q.Cursor, q.Meaning = &input, "", s.Share > 0
 	return q
 }
 
-// correct finds the corrections, once.
+// correct finds the reading, once.
 func (s *steps) correct(ctx context.Context) error {
 	if s.corrected {
 		return nil
 	}
 	result, err := s.Engine(ctx, s.query(typed.Correct))
 	if err == nil {
-		s.corrections, s.corrected = result.Corrections, true
+		s.reading, s.corrected = result.Reading, true
 	}
 	return err
 }
 
-// byWords answers a first page. If a document has all words, each word exists, so no correction is looked for.
+// byWords answers a first page. With enough matches it needs one request: there are no fewer without the filters, so
+// the text is read as typed.
 func (s *steps) byWords(ctx context.Context) (*Answer, error) {
 	answer, err := s.allWords(ctx, "")
-	if err != nil || answer.Total > 0 {
+	if err != nil || s.corrected || answer.Total >= typed.EnoughMatches {
 		return answer, err
 	}
-	if !s.corrected {
-		if err := s.correct(ctx); err != nil {
-			return nil, err
-		}
-		if len(s.corrections) > 0 {
-			return s.byWords(ctx)
-		}
-	}
-	best, _, err := s.listOf(ctx, Some)
-	if err != nil || len(best.entries) == 0 {
+	s.found = answer.Total > 0
+	if err := s.correct(ctx); err != nil || s.reading.IsAsTyped() {
 		return answer, err
 	}
-	return s.pageOfList(ctx, best, Some, s.Offset)
+	return s.allWords(ctx, "")
 }
 
-// allWords returns a page of the documents with all words. inner is the engine's cursor, or "".
+// allWords returns a page of the documents that match the reading. inner is the engine's cursor, or "".
 func (s *steps) allWords(ctx context.Context, inner string) (*Answer, error) {
 	q := s.query(typed.AllWords)
 	q.Cursor = inner
@@ -166,8 +177,12 @@ func (s *steps) allWords(ctx context.Context, inner string) (*Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if result.Cursor != "" {
-		result.Cursor = s.encode(cursor{Matched: All, Corrected: len(s.corrections) > 0, Inner: result.Cursor})
+	answer := &Answer{Result: result, Matched: All}
+	if s.reading.IsPartial() {
+		answer.Matched = Some
 	}
-	return &Answer{Result: result, Matched: All, corrections: s.corrections}, nil
+	if result.Cursor != "" {
+		result.Cursor = s.encode(cursor{Matched: answer.Matched, Inner: result.Cursor})
+	}
+	return answer, nil
 }

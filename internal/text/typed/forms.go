@@ -25,19 +25,26 @@ func addForms(text string, words []word, analyzer terms.Analyzer, table *synonym
 	for i := range words {
 		w := &words[i]
 		w.forms = append(w.forms, splitForm(*w, analyzer))
-		if i > 0 && isNumberAndName(text, words[i-1].Word, w.Word) {
-			spelling := words[i-1].Spelling + w.Spelling
-			cover(terms.Word{Spelling: spelling, Term: analyzer.Term(spelling), From: words[i-1].From, To: w.To})
+		if i == 0 || !mayJoin(text, words[i-1].Word, w.Word) {
+			continue
+		}
+		left := &words[i-1]
+		spelling := left.Spelling + w.Spelling
+		switch term := analyzer.Term(spelling); {
+		case term != left.Term:
+			cover(terms.Word{Spelling: spelling, Term: term, From: left.From, To: w.To})
+		case utf8.RuneCountInString(w.Spelling) > 1: // an ending; by its term, "vitamin e" would find every vitamin
+			w.forms = append(w.forms, &match.Node{Kind: match.Prefix, Words: []string{spelling}})
 		}
 	}
 }
 
-// isNumberAndName reports whether only a space separates a digit from a letter, as in "256 GB" or "AB 1042".
-func isNumberAndName(text string, left, right terms.Word) bool {
+// mayJoin reports whether only a space separates two words that may be one, as in "tooth brush" or "256 GB". Two numbers
+// would become another one.
+func mayJoin(text string, left, right terms.Word) bool {
 	last, _ := utf8.DecodeLastRuneInString(left.Spelling)
 	first, _ := utf8.DecodeRuneInString(right.Spelling)
-	return left.To+1 == right.From && text[left.To] == ' ' &&
-		(unicode.IsDigit(last) && unicode.IsLetter(first) || unicode.IsLetter(last) && unicode.IsDigit(first))
+	return left.To+1 == right.From && text[left.To] == ' ' && (unicode.IsLetter(last) || unicode.IsLetter(first))
 }
 
 // splitForm returns the phrase of a word's pieces, or nil. The last piece of an incomplete word is treated like a last

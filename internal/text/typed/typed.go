@@ -1,5 +1,5 @@
-// Package typed turns the text that a person typed into a query: with synonyms, an incomplete last word, and
-// corrections of typos. The text has no operators.
+// Package typed turns the text that a person typed into a query: with synonyms, an incomplete last word,
+// corrections of typos, and words that are left out. The text has no operators.
 package typed
 
 import (
@@ -27,10 +27,10 @@ const shortWordsMax = 8
 // Step is what an engine is to do with a text.
 type Step uint8
 
-// The steps, in the order in which a search tries them.
+// The steps.
 const (
-	AllWords Step = iota // find the documents that have all words
-	Correct              // return only the corrections of the words that no document has
+	AllWords Step = iota // find the documents that have all words which the reading needs
+	Correct              // return only the reading
 	AnyWord              // find the best documents that have any word
 )
 
@@ -40,9 +40,10 @@ type Input struct {
 	// Prefix reports that the last word may be incomplete, unless white space follows it.
 	Prefix   bool
 	Synonyms *Synonyms // may be nil
-	// Corrections has the spellings that replace mistyped ones.
-	Corrections map[string]string
-	Step        Step
+	Reading  Reading
+	// Found reports that a document is known to match the text as typed. It saves the step Correct some work.
+	Found bool
+	Step  Step
 }
 
 // word is a word of the text.
@@ -52,17 +53,27 @@ type word struct {
 	forms      []*match.Node // other forms and completions
 }
 
-func (in *Input) words(analyzer terms.Analyzer) (list []word) {
+// typedWords returns the words without corrections and other forms.
+func (in *Input) typedWords(analyzer terms.Analyzer) (list []word) {
 	for w := range analyzer.Words(in.Text) {
-		if correction, ok := in.Corrections[w.Spelling]; ok {
-			w.Spelling, w.Term = correction, analyzer.Term(correction)
-		}
 		list = append(list, word{Word: w})
 	}
-	table := in.Synonyms.in(analyzer)
 	if last, _ := utf8.DecodeLastRuneInString(in.Text); in.Prefix && len(list) > 0 && !unicode.IsSpace(last) {
-		w := &list[len(list)-1]
-		w.incomplete, w.forms = true, table.completions(w.Word)
+		list[len(list)-1].incomplete = true
+	}
+	return list
+}
+
+func (in *Input) words(analyzer terms.Analyzer) []word {
+	list, table := in.typedWords(analyzer), in.Synonyms.in(analyzer)
+	for i := range list {
+		w := &list[i]
+		if d, ok := in.Reading.doubtAt(i); ok {
+			w.correct(d, analyzer, table)
+		}
+		if w.incomplete {
+			w.forms = append(w.forms, table.completions(w.Word)...)
+		}
 	}
 	if len(list) <= shortWordsMax {
 		addForms(in.Text, list, analyzer, table)
@@ -70,10 +81,10 @@ func (in *Input) words(analyzer terms.Analyzer) (list []word) {
 	return list
 }
 
-// node returns the condition of the word in any form. A single letter begins too many words to be a prefix.
+// node returns the condition of the word in any form.
 func (w word) node() *match.Node {
 	own := match.Term(w.Term)
-	if w.incomplete && utf8.RuneCountInString(w.Spelling) > 1 {
+	if w.isFirstLetter() || w.incomplete && utf8.RuneCountInString(w.Spelling) > 1 {
 		own = match.Beginning(w.Spelling, w.Term)
 	}
 	return match.Join(match.Or, append([]*match.Node{own}, w.forms...)...)
@@ -94,24 +105,31 @@ func (in *Input) Query(analyzer terms.Analyzer) (*match.Query, error) {
 	if len(words) > wordsMax {
 		return nil, fmt.Errorf("text has %d words, at most %d are looked for", len(words), wordsMax)
 	}
-	parts, lastWords := partsOf(words, in.Synonyms.in(analyzer))
-	size := 0
-	for leaf := range match.Join(match.Or, parts...).Leaves() {
-		size += len(leaf.Words)
+	parts, needed := partsOf(words, in.Synonyms.in(analyzer))
+	q := &match.Query{Parts: parts, Spellings: spellingsOf(words, analyzer)}
+	switch {
+	case in.Step == AnyWord:
+		q.Match = match.Join(match.Or, needed...)
+	case in.Reading.IsPartial():
+		q.Match = match.Join(match.Or, nodesOf(in.Reading.Groups, needed)...)
+		if len(words) <= keywordsMax { // no match has the other parts, unlike the frequent words of a sentence
+			q.Parts = append(partsAt(slices.Concat(in.Reading.Groups...), needed), parts[len(needed):]...)
+		}
+	default:
+		q.Match = match.Join(match.And, needed...)
 	}
-	if size > termsMax {
+	if max(sizeOf(parts...), sizeOf(q.Match)) > termsMax {
 		return nil, errTooManyTerms
 	}
-	q := &match.Query{Parts: parts, Spellings: spellingsOf(words, analyzer)}
-	switch n := len(parts); {
-	case in.Step == AnyWord:
-		q.Match = match.Join(match.Or, parts...)
-	case n > 1 && lastWords == 1 && words[len(words)-1].isFirstLetter():
-		q.Match = match.Join(match.And, parts[:n-1]...) // the hits of the earlier words stay until the next letter
-	default:
-		q.Match = match.Join(match.And, parts...)
-	}
 	return q, nil
+}
+
+// sizeOf returns the number of words in some nodes.
+func sizeOf(nodes ...*match.Node) (size int) {
+	for leaf := range match.Join(match.Or, nodes...).Leaves() {
+		size += len(leaf.Words)
+	}
+	return size
 }
 
 // spellingsOf returns match.Query.Spellings.
@@ -128,9 +146,13 @@ func spellingsOf(words []word, analyzer terms.Analyzer) map[string]string {
 
 var errTooManyTerms = errors.New("text has too many words with synonyms; shorten it")
 
-// partsOf returns a node for each word, or for each phrase that has synonyms, and the number of words in the last node.
-// It leaves out repeated words.
-func partsOf(words []word, table *synonymTable) (parts []*match.Node, lastWords int) {
+func (in *Input) parts(analyzer terms.Analyzer) (parts, needed []*match.Node) {
+	return partsOf(in.words(analyzer), in.Synonyms.in(analyzer))
+}
+
+// partsOf returns a node for each word, or for each phrase that has synonyms. It leaves out repeated words. needed lacks
+// a single letter after other words, which only counts for the score.
+func partsOf(words []word, table *synonymTable) (parts, needed []*match.Node) {
 	var seen []string
 	for len(words) > 0 {
 		n, alternatives := table.longest(words)
@@ -142,7 +164,10 @@ func partsOf(words []word, table *synonymTable) (parts []*match.Node, lastWords 
 			seen = append(seen, key)
 			parts = append(parts, match.Join(match.Or, append([]*match.Node{match.Join(match.And, own...)}, alternatives...)...))
 		}
-		words, lastWords = words[n:], n
+		if len(parts) == 1 || !words[0].isFirstLetter() {
+			needed = parts
+		}
+		words = words[n:]
 	}
-	return parts, lastWords
+	return parts, needed
 }

@@ -27,32 +27,36 @@ func show(n *match.Node) string {
 func TestQuery(t *testing.T) {
 	synonyms := NewSynonyms([][]string{{"sofa", "Couches"}, {"tv", "television set"}, {"tv", "telly"}, {"television", "broadcast"}, {"e-bike", "pedelec"}, {"hifi", "stereo"}})
 	for text, want := range map[string]string{
-		"red red lamps":   "(red & lamp)",
-		"couch":           "(couch | sofa)",
-		"tv":              "(tv | televis_set | telli)",
-		"telly":           "(telli | tv)",
-		"television sets": "((televis & set) | tv)",
-		"television":      "(televis | broadcast)",
-		"red lam*":        "(red & (lam | lam*))",
-		"red l*":          "red",
-		"red 京*":          "(red & 京)",
-		"red lam *":       "(red & lam)",
-		"sofaa":           "(sofa | couch)",
-		"wi-fi":           "((wi | wifi) & (fi | wifi))",
-		"t-shi*":          "((t | (tshi | tshi*)) & ((shi | shi*) | (tshi | tshi*)))",
-		"3.5mm":           "(3.5mm | 3.5_mm)",
-		"256 gb":          "((256 | 256gb) & (gb | 256gb))",
-		"250m*":           "((250m | 250m*) | (250_m | 250))",
-		"rtx40*":          "((rtx40 | rtx40*) | (rtx_40 | (rtx & 40*)))",
-		"a4*":             "((a4 | a4*) | a_4)",
-		"pedelec":         "(pedelec | e_bike | ebik)",
-		"hi-fi":           "((hi | (hifi | stereo)) & (fi | (hifi | stereo)))",
-		"a1b2c":           "a1b2c",
-		"red cou*":        "(red & ((cou | cou*) | sofa))",
-		"red co*":         "(red & (co | co*))",
-		"-":               "",
+		"red, red, lamps":  "(red & lamp)",
+		"couch":            "(couch | sofa)",
+		"tv":               "(tv | televis_set | telli)",
+		"telly":            "(telli | tv)",
+		"television, sets": "((televis & set) | tv)",
+		"television":       "(televis | broadcast)",
+		"red, lam*":        "(red & (lam | lam*))",
+		"red, l*":          "red",
+		"red, 京*":          "(red & 京)",
+		"red, lam *":       "(red & lam)",
+		"tooth brush":      "((tooth | toothbrush) & (brush | toothbrush))",
+		"vitamin e":        "(vitamin & e)",
+		"cook ing":         "(cook & (ing | cooking*))",
+		"3 4":              "(3 & 4)",
+		"l*":               "(l | l*)",
+		"wi-fi":            "((wi | wifi) & (fi | wifi))",
+		"t-shi*":           "((t | (tshi | tshi*)) & ((shi | shi*) | (tshi | tshi*)))",
+		"3.5mm":            "(3.5mm | 3.5_mm)",
+		"256 gb":           "((256 | 256gb) & (gb | 256gb))",
+		"250m*":            "((250m | 250m*) | (250_m | 250))",
+		"rtx40*":           "((rtx40 | rtx40*) | (rtx_40 | (rtx & 40*)))",
+		"a4*":              "((a4 | a4*) | a_4)",
+		"pedelec":          "(pedelec | e_bike | ebik)",
+		"hi-fi":            "((hi | (hifi | stereo)) & (fi | (hifi | stereo)))",
+		"a1b2c":            "a1b2c",
+		"red, cou*":        "(red & ((cou | cou*) | sofa))",
+		"red, co*":         "(red & (co | co*))",
+		"-":                "",
 	} {
-		in := Input{Synonyms: synonyms, Corrections: map[string]string{"sofaa": "sofa"}}
+		in := Input{Synonyms: synonyms}
 		in.Text, in.Prefix = strings.CutSuffix(text, "*")
 		q, err := in.Query((&terms.Settings{Language: "english"}).Analyzer())
 		if err != nil || show(q.Match) != want {
@@ -104,11 +108,24 @@ func TestTooManySynonyms(t *testing.T) {
 	}
 }
 
-func TestBestCandidates(t *testing.T) {
-	got := Typo{Spelling: "refrigorator", Mistakes: 2}.Best([]Candidate{
-		{"refrigerators", 900}, {"refrigerator", 5}, {"refrigoratro", 7}, {"defrigorator", 999}, {"refrigorator2", 999}, {"refrig", 999},
-	})
-	if want := []Candidate{{"refrigoratro", 7}, {"refrigerator", 5}, {"refrigerators", 900}}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
+// TestBeginningsLoseNoWord compares the words that a typo may mean with the distance to each word and its beginnings.
+func TestBeginningsLoseNoWord(t *testing.T) {
+	spellings := []string{""}
+	for i := 0; len(spellings[i]) < 7; i++ {
+		spellings = append(spellings, spellings[i]+"a", spellings[i]+"b", spellings[i]+"c")
+	}
+	for _, text := range []string{"abcab", "aabbc", "cbacca"} {
+		for _, incomplete := range []bool{false, true} {
+			typo, _ := typoOf(word{Word: terms.Word{Spelling: text}, incomplete: incomplete}, false, true)
+			for _, spelling := range spellings {
+				mistakes := match.Mistakes(text, spelling)
+				for n := 0; incomplete && n < len(spelling); n++ {
+					mistakes = min(mistakes, match.Mistakes(text, spelling[:n]))
+				}
+				if got := typo.MayMean(spelling); got != (mistakes == 1) {
+					t.Fatalf("%s (incomplete: %t) is %d mistakes from %s, and may mean it: %t", text, incomplete, mistakes, spelling, got)
+				}
+			}
+		}
 	}
 }

@@ -1,142 +1,163 @@
 package typed
 
 import (
-	"cmp"
-	"context"
 	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
 )
 
 // Lengths of words, in letters.
 const (
-	OneMistakeLetters  = 5
-	twoMistakesLetters = 9
+	// TypoLettersMin is the length of the shortest typo. Only an unknown word among keywords is corrected so early.
+	TypoLettersMin    = 4
+	oneMistakeLetters = 5
+	// TwoMistakesLetters is the length from which a word may have two mistakes.
+	TwoMistakesLetters = 9
 	lettersMax         = 40 // of a word that is corrected
 )
 
-// typosMax is how many words of a text are corrected.
-const typosMax = 32
-
-// Typo is a word that no document has.
+// Typo is a spelling that may be mistyped.
 type Typo struct {
 	Spelling string
 	Mistakes int // how many it may have
-
-	typed string // the spelling in the text; Spelling may be its stem
+	// Incomplete reports that it may also stand for the beginning of a word. The letters before TwoMistakesLetters then
+	// have at most one mistake.
+	Incomplete bool
+	// AnyFirst reports that the first letter may be wrong, if that is the only mistake.
+	AnyFirst bool
+	// Beginnings has all texts that the meant word can begin with, so that an index can find it.
+	Beginnings []string
 }
 
-// First returns the first letter, which must be right.
-func (t Typo) First() string {
-	_, size := utf8.DecodeRuneInString(t.Spelling)
-	return t.Spelling[:size]
-}
-
-// Candidate is a spelling that a typo may stand for.
-type Candidate struct {
-	Spelling  string
-	Documents int64 // that have it; an estimate
-}
-
-// Best returns the candidates that may correct the typo: the nearest first, and of those the most frequent.
-func (t Typo) Best(candidates []Candidate) []Candidate {
-	mistakes := map[string]int{}
-	candidates = slices.DeleteFunc(slices.Clone(candidates), func(c Candidate) bool {
-		if !strings.HasPrefix(c.Spelling, t.First()) || strings.ContainsFunc(c.Spelling, unicode.IsDigit) {
-			return true
-		}
-		mistakes[c.Spelling] = match.Mistakes(t.Spelling, c.Spelling)
-		return mistakes[c.Spelling] > t.Mistakes
-	})
-	slices.SortFunc(candidates, func(a, b Candidate) int {
-		return cmp.Or(mistakes[a.Spelling]-mistakes[b.Spelling], cmp.Compare(b.Documents, a.Documents), strings.Compare(a.Spelling, b.Spelling))
-	})
-	return candidates
-}
-
-// Index has the words of the documents and fields that a reader may see. Filters do not apply to it.
-type Index interface {
-	// Has reports for each node whether a document matches it.
-	Has(ctx context.Context, nodes []*match.Node) ([]bool, error)
-	// Candidates returns for each typo spellings that a document has. Those that are not similar are ignored.
-	Candidates(ctx context.Context, typos []Typo) ([][]Candidate, error)
-}
-
-// Correct returns the corrections for Input.Corrections. It corrects the words that neither a document nor the synonyms
-// have. An incomplete word is corrected only if no word begins with it.
-func (in *Input) Correct(ctx context.Context, analyzer terms.Analyzer, index Index) (map[string]string, error) {
-	table := in.Synonyms.in(analyzer)
-	typos, nodes := doubtful(in.words(analyzer), table)
-	if len(typos) == 0 {
-		return nil, nil
+// typoOf reports false for a word in which no letter is corrected. known reports whether a document has the word.
+func typoOf(w word, known, keywords bool) (Typo, bool) {
+	letters, bold := []rune(w.Spelling), keywords && !known
+	if len(letters) < TypoLettersMin || len(letters) < oneMistakeLetters && !bold || len(letters) > lettersMax ||
+		slices.ContainsFunc(letters, unicode.IsDigit) {
+		return Typo{}, false
 	}
-	found, err := index.Has(ctx, nodes)
-	if err != nil {
-		return nil, err
+	t := Typo{Spelling: w.Spelling, Mistakes: 1, Incomplete: w.incomplete, Beginnings: []string{string(letters[:1])}}
+	if len(letters) >= TwoMistakesLetters && !known {
+		t.Mistakes = 2
 	}
-	var unknown []Typo
-	for i, typo := range typos {
-		if !found[i] && len(unknown) < typosMax {
-			unknown = append(unknown, typo)
+	alphabet := alphabetOf(letters[0])
+	if !keywords || alphabet == "" {
+		return t, true
+	}
+	if t.Mistakes == 1 { // either the first three letters are right, or all others
+		t.Beginnings = slices.Concat([]string{string(letters[:3])}, edits(letters, 1, alphabet), edits(letters, 2, alphabet))
+	}
+	if t.AnyFirst = bold && len(letters) >= oneMistakeLetters; t.AnyFirst {
+		t.Beginnings = append(t.Beginnings, edits(letters, 0, alphabet)...)
+	}
+	return t, true
+}
+
+// alphabets has the letters of spellings in the Latin, Greek and Cyrillic scripts.
+var alphabets = []string{"abcdefghijklmnopqrstuvwxyz'", "αβγδεζηθικλμνξοπρστυφχψω", "абвгдежзийклмнопрстуфхцчшщъыьэюяіїєґўђјљњћџ'"}
+
+// alphabetOf returns the alphabet that has a letter, or "".
+func alphabetOf(letter rune) string {
+	for _, alphabet := range alphabets {
+		if strings.ContainsRune(alphabet, letter) {
+			return alphabet
 		}
 	}
-	corrections := map[string]string{}
-	if err := table.correct(ctx, index, unknown, corrections); err != nil {
-		return nil, err
-	}
-	// "chiars" is too far from "chair", but its stem is not.
-	var stems []Typo
-	for _, typo := range unknown {
-		if stem, ok := typoOf(analyzer.Term(typo.Spelling)); ok && stem.Spelling != typo.Spelling && corrections[typo.Spelling] == "" {
-			stem.typed = typo.Spelling
-			stems = append(stems, stem)
-		}
-	}
-	return corrections, table.correct(ctx, index, stems, corrections)
+	return ""
 }
 
-// correct adds the corrections of some typos. The words of the synonyms are candidates, too.
-func (t *synonymTable) correct(ctx context.Context, index Index, typos []Typo, corrections map[string]string) error {
-	if len(typos) == 0 {
+// edits returns the words that differ by a mistake at one letter, which is not the last.
+func edits(letters []rune, at int, alphabet string) []string {
+	before, letter, after := string(letters[:at]), string(letters[at]), string(letters[at+1:])
+	list := []string{before + after, before + string(letters[at+1]) + letter + string(letters[at+2:])}
+	for _, other := range alphabet {
+		list = append(list, before+string(other)+after, before+string(other)+letter+after)
+	}
+	return list
+}
+
+// Right returns the beginning that has no mistake: the first letter, or "" with AnyFirst.
+func (t Typo) Right() string {
+	if t.AnyFirst {
+		return ""
+	}
+	return firstLetter(t.Spelling)
+}
+
+func firstLetter(spelling string) string {
+	_, size := utf8.DecodeRuneInString(spelling)
+	return spelling[:size]
+}
+
+// MayMean reports whether the typo may stand for a spelling, or for its beginning.
+func (t Typo) MayMean(spelling string) bool {
+	_, ok := t.correctionTo(spelling)
+	return ok
+}
+
+// correctionTo returns the correction that finds a spelling. It reports false if the typo is too far from it.
+func (t Typo) correctionTo(spelling string) (correction, bool) {
+	begins := func(beginning string) bool { return strings.HasPrefix(spelling, beginning) }
+	if !slices.ContainsFunc(t.Beginnings, begins) || strings.ContainsFunc(spelling, unicode.IsDigit) {
+		return correction{}, false
+	}
+	best := correctionOf(t.Spelling, spelling)
+	if letters := []rune(t.Spelling); t.Incomplete {
+		if early := string(letters[:min(len(letters), TwoMistakesLetters-1)]); nearestBeginning(early, spelling).mistakes <= 1 {
+			best = nearestBeginning(t.Spelling, spelling)
+		}
+	}
+	return best, best.mistakes == 1 || best.mistakes == t.Mistakes && begins(firstLetter(t.Spelling))
+}
+
+// nearestBeginning returns the correction to a spelling, or to a beginning of it that is nearer.
+func nearestBeginning(typed, spelling string) correction {
+	best, letters, length := correctionOf(typed, spelling), []rune(spelling), utf8.RuneCountInString(typed)
+	for n := length - 2; n <= length+2 && n < len(letters); n++ {
+		if c := correctionOf(typed, string(letters[:n])); c.compareDistance(best) < 0 {
+			best, best.partial = c, true
+		}
+	}
+	return best
+}
+
+func correctionOf(typed, meant string) correction {
+	c := correction{spellings: []string{meant}, mistakes: match.Mistakes(typed, meant)}
+	if firstLetter(typed) != firstLetter(meant) {
+		c.oddness++
+	}
+	unused := []rune(meant)
+	for _, letter := range slices.Compact([]rune(typed)) {
+		if at := slices.Index(unused, letter); at >= 0 {
+			unused = slices.Delete(unused, at, at+1)
+		} else {
+			c.oddness++
+		}
+	}
+	return c
+}
+
+// splits returns the corrections that put a space into a word. They never divide a number.
+func splits(w word) (list []correction) {
+	letters := []rune(w.Spelling)
+	if len(letters) < TypoLettersMin || len(letters) > lettersMax {
 		return nil
 	}
-	candidates, err := index.Candidates(ctx, typos)
-	if err != nil {
-		return err
-	}
-	for i, typo := range typos {
-		for _, entry := range t.single {
-			candidates[i] = append(candidates[i], Candidate{Spelling: entry.Spelling})
+	for at := 1; at < len(letters); at++ {
+		if !unicode.IsLetter(letters[at-1]) && !unicode.IsLetter(letters[at]) {
+			continue
 		}
-		if best := typo.Best(candidates[i]); len(best) > 0 {
-			corrections[typo.typed] = best[0].Spelling
+		c, rest := correction{spellings: []string{string(letters[:at]), string(letters[at:])}, mistakes: 1}, len(letters)-at
+		if at == 1 || rest == 1 {
+			c.oddness++
 		}
-	}
-	return nil
-}
-
-// typoOf reports false for a spelling that is never corrected.
-func typoOf(spelling string) (Typo, bool) {
-	typo, letters := Typo{Spelling: spelling, Mistakes: 1, typed: spelling}, utf8.RuneCountInString(spelling)
-	if letters >= twoMistakesLetters {
-		typo.Mistakes = 2
-	}
-	return typo, letters >= OneMistakeLetters && letters <= lettersMax && !strings.ContainsFunc(spelling, unicode.IsDigit)
-}
-
-// doubtful returns the words that may have a mistake, and the node of each.
-func doubtful(words []word, table *synonymTable) (typos []Typo, nodes []*match.Node) {
-	for len(words) > 0 {
-		n, alternatives := table.longest(words)
-		w := words[0]
-		words = words[n:]
-		if typo, ok := typoOf(w.Spelling); ok && alternatives == nil && !slices.Contains(typos, typo) {
-			typos, nodes = append(typos, typo), append(nodes, w.node())
+		if list = append(list, c); w.incomplete && at >= 3 && rest >= 2 {
+			c.partial, c.oddness = true, 1 // no phrase ends in a prefix, so the two words may be far apart
+			list = append(list, c)
 		}
 	}
-	return typos, nodes
+	return list
 }
