@@ -26,6 +26,7 @@ type Options struct {
 	Kafka         bool
 	RabbitMQ      bool
 	Model         bool // a real embedding model; see [Model]
+	Meilisearch   bool // for comparisons of rankings
 
 	// Dir is the folder in which the stack creates its own folder. If this process is root, the user nobody must be
 	// able to reach it. Default: a folder under the system's temporary folder.
@@ -54,6 +55,7 @@ type Stack struct {
 	kafka         server
 	rabbitMQ      server
 	model         server
+	meilisearch   server
 }
 
 // Start starts the services of opts at the same time, and returns when all answer. After an error nothing is left
@@ -88,7 +90,10 @@ func Start(ctx context.Context, opts Options) (*Stack, error) {
 		wanted bool
 		into   *server
 		start  func(context.Context, *host, *cache) (*daemon, error)
-	}{{opts.Kafka, &s.kafka, newOwnKafka}, {opts.RabbitMQ, &s.rabbitMQ, newRabbitMQ}, {opts.Model, &s.model, newModel}} {
+	}{
+		{opts.Kafka, &s.kafka, newOwnKafka}, {opts.RabbitMQ, &s.rabbitMQ, newRabbitMQ},
+		{opts.Model, &s.model, newModel}, {opts.Meilisearch, &s.meilisearch, newMeilisearch},
+	} {
 		if own.wanted {
 			add(own.into, func(ctx context.Context) (server, error) { return startOwn(ctx, h, own.start) })
 		}
@@ -135,6 +140,9 @@ func (s *Stack) RabbitMQ() string { return urlOf(s.rabbitMQ) }
 
 // Model returns the base URL of the embedding model's API. It returns "" if the stack has no model.
 func (s *Stack) Model() string { return urlOf(s.model) }
+
+// Meilisearch returns the base URL of the server. It returns "" if the stack has no Meilisearch.
+func (s *Stack) Meilisearch() string { return urlOf(s.meilisearch) }
 
 // Dir returns the stack's own folder. Close removes it.
 func (s *Stack) Dir() string { return s.host.dir.path }
