@@ -105,7 +105,7 @@ idle-cost: e2e-binary ## the CPU time of Postgres beside an idle daemon; TABLES=
 	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_IDLE_TABLES='$(or $(TABLES),5000)' LANTERNIST_IDLE_STATE='$(STATE)' \
 		$(GO) test ./e2e -count=1 -timeout=1h -v -run '^TestIdleCost$$'
 
-relevance: ## the quality of each engine's ranking on the judged data set in the folder DATA; FLAGS=-h lists more
+relevance: ## the quality of each engine's ranking on the judged data set or catalogue in the folder DATA; FLAGS=-h lists more
 	$(GO) run ./internal/tools/relevance -data '$(DATA)' $(FLAGS)
 
 demo: ## the demo: real services, live traffic

@@ -20,13 +20,14 @@ const (
 	pollInterval = 500 * time.Millisecond
 	// reportInterval is the time between two lines about vectors that are still computed.
 	reportInterval = 30 * time.Second
-	// stallMax is how long a view may stay in the same unwanted state.
-	stallMax = 3 * time.Minute
+	// stallMax is how long a view may stay in the same unwanted state, such as its first load.
+	stallMax = 10 * time.Minute
 )
 
 // daemon is a running daemon.
 type daemon struct {
 	base    string // URL of the API
+	key     string // of an unrestricted caller; "" if it needs none
 	logFile string
 	cmd     *exec.Cmd
 	ended   chan struct{}
@@ -86,6 +87,7 @@ func (d *daemon) logEnd() string {
 type answer struct {
 	Documents []struct{ ID string }
 	Matched   string
+	Total     int
 	Pending   int
 	Notes     json.RawMessage
 }
@@ -96,7 +98,7 @@ func (d *daemon) await(ctx context.Context, view string, query url.Values, pendi
 	defer tick.Stop()
 	last, changed, reported := "", time.Now(), time.Now()
 	for {
-		a, err := search(ctx, d.base+"/v1/views/"+view+"/search?"+query.Encode())
+		a, err := d.search(ctx, d.key, view, query)
 		if err == nil {
 			if err = a.check(view, pending); err == nil {
 				return nil
@@ -134,19 +136,30 @@ func (a answer) check(view string, pending int) error {
 	return nil
 }
 
-func search(ctx context.Context, url string) (a answer, err error) {
-	body, err := fetch(ctx, http.MethodGet, url, nil)
+func (d *daemon) search(ctx context.Context, key, view string, query url.Values) (a answer, err error) {
+	body, err := fetch(ctx, http.MethodGet, d.base+"/v1/views/"+view+"/search?"+query.Encode(), key, nil)
 	if err == nil {
 		err = json.Unmarshal(body, &a)
 	}
 	return a, err
 }
 
-// fetch returns the body of an answer with status 200. Any other status is an error.
-func fetch(ctx context.Context, method, url string, body io.Reader) ([]byte, error) {
+// ids returns the ids of the hits.
+func (a answer) ids() (ids []string) {
+	for _, document := range a.Documents {
+		ids = append(ids, document.ID)
+	}
+	return ids
+}
+
+// fetch returns the body of an answer with status 200 or 202. Any other status is an error. The key may be empty.
+func fetch(ctx context.Context, method, url, key string, body io.Reader) ([]byte, error) {
 	req, err := http.NewRequestWithContext(ctx, method, url, body)
 	if err != nil {
 		return nil, err
+	}
+	if key != "" {
+		req.Header.Set("Authorization", "Bearer "+key)
 	}
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
@@ -157,7 +170,7 @@ func fetch(ctx context.Context, method, url string, body io.Reader) ([]byte, err
 	}
 	defer resp.Body.Close()
 	text, err := io.ReadAll(resp.Body)
-	if err == nil && resp.StatusCode != http.StatusOK {
+	if err == nil && resp.StatusCode != http.StatusOK && resp.StatusCode != http.StatusAccepted {
 		err = fmt.Errorf("%s: %s", resp.Status, text)
 	}
 	return text, err

@@ -136,7 +136,7 @@ func (e *embedder) compute(ctx context.Context, text string) (v vector, err erro
 	if err != nil {
 		return v, err
 	}
-	body, err := fetch(ctx, http.MethodPost, e.model+"/embeddings", bytes.NewReader(request))
+	body, err := fetch(ctx, http.MethodPost, e.model+"/embeddings", "", bytes.NewReader(request))
 	if err != nil {
 		return v, err
 	}

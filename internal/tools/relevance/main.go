@@ -1,4 +1,6 @@
-// Command relevance measures how well each engine ranks the documents of a judged data set:
+// Command relevance measures how well each engine ranks the documents of a judged data set or of a catalogue.
+//
+// # Judged data sets
 //
 //	make relevance DATA=folder
 //	make relevance DATA=folder FLAGS='-dev -engines postgres -words'
@@ -17,9 +19,20 @@
 //
 // Searches by meaning use the model of package devstack, which needs micromamba and Python. The model takes about
 // 20 minutes for 5,000 abstracts. Their vectors stay in devstack's cache, so later runs do not compute them again.
+//
+// # Catalogues
+//
+//	make relevance DATA=folder FLAGS='-engines postgres,meilisearch -queries 100 -details ranks.tsv'
+//	make relevance DATA=folder FLAGS='-keystrokes 1000000'
+//
+// The folder of a catalogue has one file, products.csv.gz, with the header id,name,brand,category,description,sold.
+// The first and the last column are integers. The command generates queries from the names, and prints the mean
+// reciprocal rank of each engine beside that of Meilisearch, which needs micromamba. With -keystrokes, it measures the
+// time of searches while a name is typed. docs/performance/searches.md describes both methods.
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -31,18 +44,24 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 )
 
 // The files of a data set.
 const (
 	documentsFile = "documents.csv.gz"
 	scriptFile    = "ndcg.py"
+	productsFile  = "products.csv.gz"
 )
 
-const postgres = "postgres"
+const (
+	postgres      = "postgres"
+	elasticsearch = "elasticsearch"
+	meilisearch   = "meilisearch" // only for the ranks in a catalogue
+)
 
 // engines are the names for -engines. The last three are releases of package devstack.
-var engines = []string{postgres, "elasticsearch", "opensearch-3", "elasticsearch-9", "opensearch-2"}
+var engines = []string{postgres, elasticsearch, "opensearch-3", "elasticsearch-9", "opensearch-2"}
 
 // options are the flags.
 type options struct {
@@ -51,6 +70,13 @@ type options struct {
 	engines []string
 	words   bool   // no search by meaning
 	daemon  string // a file; "": it is built
+
+	catalog    bool // the folder has a catalogue, to which the following fields apply
+	count      int  // queries of each kind, or typed names
+	boost      bool
+	details    string // a file; "": none
+	keystrokes int    // number of products; 0: ranks are measured
+	warm       time.Duration
 }
 
 func main() {
@@ -68,11 +94,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
-	results, err := measure(ctx, o, stderr)
-	if err != nil {
-		return err
-	}
-	return results.print(stdout, o)
+	return measure(ctx, o, stdout, stderr)
 }
 
 // parseOptions reads the flags. The error lists all wrong values.
@@ -82,17 +104,47 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	f.SetOutput(stderr)
 	f.StringVar(&o.data, "data", "", "folder of the data set")
 	dev := f.Bool("dev", false, "use the queries of dev.tsv instead of held.tsv")
-	names := f.String("engines", strings.Join(engines[:3], ","), "engines, separated by commas: "+strings.Join(engines, ", "))
+	names := f.String("engines", "", "engines, separated by commas: "+strings.Join(engines, ", ")+", "+meilisearch+
+		"\ndefault: the first two, with opensearch-3 for a judged data set, or meilisearch for the ranks in a catalogue")
 	f.BoolVar(&o.words, "words", false, "leave out the searches by meaning, which need a model")
 	f.StringVar(&o.daemon, "daemon", "", "binary of the daemon; default: it is built")
+	f.IntVar(&o.count, "queries", 0, "catalogue: queries of each kind (default 500), or names for -keystrokes (default 20)")
+	f.BoolVar(&o.boost, "boost", true, "catalogue: use the parameter boost; set it to false for a daemon that lacks it")
+	f.StringVar(&o.details, "details", "", "catalogue: write each query with its ranks or times to this `file`")
+	f.IntVar(&o.keystrokes, "keystrokes", 0, "catalogue: measure the time of each keystroke among this `number` of products")
+	f.DurationVar(&o.warm, "warm", 2*time.Minute, "with -keystrokes: length of the warm-up; Postgres gets a sixth of it")
 	if err := f.Parse(args); err != nil {
 		return o, err
 	}
 	if *dev {
 		o.queries = "dev.tsv"
 	}
-	o.engines = strings.Split(*names, ",")
-	return o, o.validate(f.Args())
+	_, err := os.Stat(filepath.Join(o.data, productsFile))
+	o.catalog = err == nil
+	o.words = o.words || o.catalog
+	var foreign []string // the flags of other measurements
+	var measured string
+	switch {
+	case !o.catalog:
+		o.engines = engines[:3]
+		measured, foreign = "a folder without "+productsFile, []string{"queries", "boost", "details", "keystrokes", "warm"}
+	case o.keystrokes == 0:
+		o.engines, o.count = []string{postgres, elasticsearch, meilisearch}, cmp.Or(o.count, 500)
+		measured, foreign = "the ranks in a catalogue", []string{"dev", "words", "warm"}
+	default:
+		o.engines, o.count = engines[:2], cmp.Or(o.count, 20)
+		measured, foreign = "-keystrokes", []string{"dev", "words"}
+	}
+	if *names != "" {
+		o.engines = strings.Split(*names, ",")
+	}
+	err = o.validate(f.Args())
+	f.Visit(func(given *flag.Flag) {
+		if slices.Contains(foreign, given.Name) {
+			err = errors.Join(err, fmt.Errorf("-%s does not apply to %s", given.Name, measured))
+		}
+	})
+	return o, err
 }
 
 func (o options) validate(rest []string) error {
@@ -100,9 +152,14 @@ func (o options) validate(rest []string) error {
 	if len(rest) > 0 {
 		errs = append(errs, fmt.Errorf("unexpected arguments: %s", strings.Join(rest, " ")))
 	}
+	if o.count < 0 || o.keystrokes < 0 || o.warm < 0 {
+		errs = append(errs, errors.New("-queries, -keystrokes and -warm must not be negative"))
+	}
 	for i, name := range o.engines {
 		switch {
-		case !slices.Contains(engines, name):
+		case name == meilisearch && (!o.catalog || o.keystrokes > 0):
+			errs = append(errs, errors.New("-engines: meilisearch applies only to the ranks in a catalogue"))
+		case name != meilisearch && !slices.Contains(engines, name):
 			errs = append(errs, fmt.Errorf("-engines: there is no engine %q; there are %s", name, strings.Join(engines, ", ")))
 		case slices.Contains(o.engines[:i], name):
 			errs = append(errs, fmt.Errorf("-engines: %s is named twice", name))
@@ -112,6 +169,9 @@ func (o options) validate(rest []string) error {
 	}
 	if o.data == "" {
 		return errors.Join(append(errs, errors.New("name the folder of the data set: make relevance DATA=folder"))...)
+	}
+	if o.catalog {
+		return errors.Join(errs...)
 	}
 	for _, name := range []string{documentsFile, o.queries, scriptFile} {
 		if _, err := os.Stat(filepath.Join(o.data, name)); err != nil {

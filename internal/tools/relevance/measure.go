@@ -10,46 +10,15 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/jackc/pgx/v5"
-
-	"github.com/lanternist/lanternist/internal/base/gobuild"
-	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
-// session has everything that the engines share.
-type session struct {
-	options
-	dir      string
-	server   string // URL of Postgres
-	embedder *embedder
-	modelURL string // at which embedder answers
-	progress io.Writer
-}
-
-// measure starts the services, and runs the methods on one engine after the other.
-func measure(ctx context.Context, o options, progress io.Writer) (_ results, err error) {
-	s := &session{options: o, progress: progress}
-	if s.dir, err = os.MkdirTemp("", "lanternist-relevance-"); err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(s.dir)) }()
-	if err := s.buildDaemon(ctx); err != nil {
-		return nil, err
-	}
-	stack, err := devstack.Start(ctx, devstack.Options{
-		Postgres: &devstack.PostgresOptions{Vectors: !o.words, Settings: map[string]string{"fsync": "off"}},
-		Model:    !o.words, Progress: progress,
-	})
-	if err != nil {
-		return nil, fmt.Errorf("start services: %w", err)
-	}
-	defer func() { err = errors.Join(err, stack.Close()) }()
-	s.server = stack.Postgres()
-	if !o.words {
-		if s.embedder, err = openEmbedder(stack.Model()); err != nil {
-			return nil, err
+// measureJudged runs the methods on one engine after the other. model is the URL of the embedding model.
+func (s *session) measureJudged(ctx context.Context, model string, out io.Writer) (err error) {
+	if !s.words {
+		if s.embedder, err = openEmbedder(model); err != nil {
+			return err
 		}
 		defer func() { err = errors.Join(err, s.embedder.close()) }()
 		front := httptest.NewServer(s.embedder)
@@ -57,101 +26,38 @@ func measure(ctx context.Context, o options, progress io.Writer) (_ results, err
 		s.modelURL = front.URL
 	}
 	all := results{}
-	for _, engine := range o.engines {
+	for _, engine := range s.engines {
 		if all[engine], err = s.measureEngine(ctx, engine); err != nil {
-			return nil, fmt.Errorf("%s: %w", engine, err)
+			return fmt.Errorf("%s: %w", engine, err)
 		}
 	}
-	return all, nil
+	return all.print(out, s.options)
 }
 
-func (s *session) buildDaemon(ctx context.Context) error {
-	if s.daemon != "" {
-		return nil
-	}
-	s.daemon = filepath.Join(s.dir, "lanternist")
-	build := gobuild.Command(ctx, "github.com/lanternist/lanternist/cmd/lanternist", s.daemon)
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("build the daemon: %w\n%s", err, out)
-	}
-	return nil
-}
-
-// measureEngine gives an engine its own source and daemon, and returns the result of each method by name.
-func (s *session) measureEngine(ctx context.Context, engine string) (_ map[string]result, err error) {
-	fmt.Fprintf(s.progress, "%s: loading the documents\n", engine)
-	name := strings.ReplaceAll(engine, "-", "_")
-	source, err := s.createDatabase(ctx, "source_"+name)
-	if err != nil {
-		return nil, err
-	}
-	defer source.Close(context.WithoutCancel(ctx))
-	if err := loadDocuments(ctx, source, filepath.Join(s.data, documentsFile)); err != nil {
-		return nil, fmt.Errorf("load %s: %w", documentsFile, err)
-	}
-	sink, closeSink, err := s.startSink(ctx, engine)
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, closeSink()) }()
-	config := fmt.Sprintf("source: {url: \"${SOURCE_URL}\", slot: %s, tables: [public.papers]}\n", name)
-	if engine == postgres {
-		config += "postgres: {url: \"${SINK_URL}\"}\n"
-	} else {
-		config += "elasticsearch: {url: \"${SINK_URL}\"}\n"
-	}
+// measureEngine returns the result of each method by name.
+func (s *session) measureEngine(ctx context.Context, engine string) (map[string]result, error) {
+	with := setup{table: "papers", views: map[string]string{}, fill: func(source *pgx.Conn) error {
+		return loadDocuments(ctx, source, filepath.Join(s.data, documentsFile))
+	}}
 	if !s.words {
-		config += embedders(s.modelURL)
+		with.config = embedders(s.modelURL)
 		defer s.embedder.stopped.Store(false)
 	}
-	views := map[string]string{}
 	for _, m := range s.methodsOf(engine) {
-		views[m.view] = definition(m.view, engine)
+		with.views[m.view] = definition(m.view, engine)
 	}
-	d, err := startDaemon(ctx, s.daemon, filepath.Join(s.dir, name), config, views,
-		"SOURCE_URL="+source.Config().ConnString(), "SINK_URL="+sink)
-	if err != nil {
-		return nil, err
-	}
-	defer d.stop()
 	all := map[string]result{}
-	for _, m := range s.methodsOf(engine) {
-		r, err := s.measureMethod(ctx, d, source, m)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w\n%s", m.name, err, d.logEnd())
+	return all, s.withPipeline(ctx, engine, with, func(p pipeline) error {
+		for _, m := range s.methodsOf(engine) {
+			r, err := s.measureMethod(ctx, p.daemon, p.source, m)
+			if err != nil {
+				return fmt.Errorf("%s: %w", m.name, err)
+			}
+			fmt.Fprintf(s.progress, "%s: %s: %.3f\n", engine, m.name, r.score)
+			all[m.name] = r
 		}
-		fmt.Fprintf(s.progress, "%s: %s: %.3f\n", engine, m.name, r.score)
-		all[m.name] = r
-	}
-	return all, nil
-}
-
-// startSink returns the URL of an engine, and the function that stops its server.
-func (s *session) startSink(ctx context.Context, engine string) (address string, stop func() error, err error) {
-	if engine == postgres {
-		conn, err := s.createDatabase(ctx, "views")
-		if err != nil {
-			return "", nil, err
-		}
-		defer conn.Close(context.WithoutCancel(ctx))
-		if !s.words {
-			_, err = conn.Exec(ctx, "CREATE EXTENSION vector")
-		}
-		return conn.Config().ConnString(), func() error { return nil }, err
-	}
-	// The daemon would leave its indices in a cluster that the variable names.
-	if err := os.Unsetenv("LANTERNIST_ELASTICSEARCH_URL"); err != nil {
-		return "", nil, err
-	}
-	server := &devstack.ElasticsearchOptions{}
-	if engine != "elasticsearch" {
-		server.Release = engine
-	}
-	stack, err := devstack.Start(ctx, devstack.Options{Elasticsearch: server, Progress: s.progress})
-	if err != nil {
-		return "", nil, fmt.Errorf("start the server: %w", err)
-	}
-	return stack.Elasticsearch(), stack.Close, nil
+		return nil
+	})
 }
 
 // measureMethod waits until the method's view is in the state that the method needs, and scores it.
@@ -180,24 +86,6 @@ func (s *session) measureMethod(ctx context.Context, d *daemon, source *pgx.Conn
 		return result{}, err
 	}
 	return s.score(ctx, d.base, m, pending)
-}
-
-// createDatabase creates a database and connects to it.
-func (s *session) createDatabase(ctx context.Context, name string) (*pgx.Conn, error) {
-	admin, err := pgx.Connect(ctx, s.server)
-	if err != nil {
-		return nil, err
-	}
-	defer admin.Close(context.WithoutCancel(ctx))
-	if _, err := admin.Exec(ctx, "CREATE DATABASE "+name); err != nil {
-		return nil, fmt.Errorf("create database %s: %w", name, err)
-	}
-	u, err := url.Parse(s.server)
-	if err != nil {
-		return nil, err
-	}
-	u.Path = name
-	return pgx.Connect(ctx, u.String())
 }
 
 // loadDocuments creates the table papers with the rows of a file.

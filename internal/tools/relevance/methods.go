@@ -48,10 +48,7 @@ func definition(view, engine string) string {
 		fields = "from: public.papers\nfields: {id: , title: {as: text}, abstract: {as: text}}\n"
 		text   = "text: {language: english, fields: {title: 2, abstract: 1}}\n"
 	)
-	head, sink := "view: "+view+"\n"+fields, "search: {}\n"
-	if engine == postgres {
-		sink = "postgres: {}\n"
-	}
+	head, sink := "view: "+view+"\n"+fields, sinkSection(engine)
 	switch view {
 	case viewEnglish:
 		return head + "postgres: {language: english}\n"
@@ -61,6 +58,14 @@ func definition(view, engine string) string {
 		return head + sink + text + `embedding: {embedder: model, document: "{title}\n{abstract}"}` + "\n"
 	}
 	return head + sink
+}
+
+// sinkSection returns the section that stores a view in an engine.
+func sinkSection(engine string) string {
+	if engine == postgres {
+		return "postgres: {}\n"
+	}
+	return "search: {}\n"
 }
 
 // embedders returns the section of the configuration that names the model. Small batches end before a timeout.

@@ -18,7 +18,7 @@ func (o options) score(ctx context.Context, api string, m method, pending int) (
 	var mu sync.Mutex
 	recorder := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		var a answer
-		body, err := fetch(req.Context(), http.MethodGet, api+req.URL.RequestURI(), nil)
+		body, err := fetch(req.Context(), http.MethodGet, api+req.URL.RequestURI(), "", nil)
 		if err == nil {
 			err = json.Unmarshal(body, &a)
 		}
@@ -29,13 +29,9 @@ func (o options) score(ctx context.Context, api string, m method, pending int) (
 			http.Error(w, req.URL.RawQuery+": "+err.Error(), http.StatusBadGateway)
 			return
 		}
-		var ids []string
-		for _, document := range a.Documents {
-			ids = append(ids, document.ID)
-		}
 		mu.Lock()
 		defer mu.Unlock()
-		r.hits = append(r.hits, ids)
+		r.hits = append(r.hits, a.ids())
 		w.Write(body)
 	}))
 	script := exec.CommandContext(ctx, "python3", filepath.Join(o.data, scriptFile), filepath.Join(o.data, o.queries),
