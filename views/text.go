@@ -17,6 +17,7 @@ import (
 type textDef struct {
 	line     int
 	language string
+	boost    word
 	fields   []weightDef // nil: all texts and keywords
 }
 
@@ -34,7 +35,7 @@ func (p *parser) textSection(def *Definition, key, n *yaml.Node) {
 	if yamlfile.IsNull(n) {
 		return
 	}
-	p.Pairs(n, "text", []string{"language", "fields", "synonyms", "shared_statistics"}, func(key, value *yaml.Node) {
+	p.Pairs(n, "text", []string{"language", "fields", "synonyms", "shared_statistics", "boost"}, func(key, value *yaml.Node) {
 		switch key.Value {
 		case "language":
 			def.text.language = p.language(value)
@@ -42,6 +43,12 @@ func (p *parser) textSection(def *Definition, key, n *yaml.Node) {
 			def.text.fields = p.weights(value)
 		case "synonyms":
 			def.tuning.Synonyms = p.synonyms(value)
+		case "boost":
+			if !yamlfile.IsText(value) || value.Value == "" {
+				p.fail(value, "text.boost must be the name of a number, such as sold")
+				return
+			}
+			def.text.boost, def.tuning.Boost = word{value.Value, value.Line}, value.Value
 		case "shared_statistics":
 			def.tuning.SharedStatistics = p.boolean(value, "text.shared_statistics")
 		}
@@ -105,8 +112,33 @@ func (c *compiler) text(def *textDef) {
 	for _, f := range settings.Fields {
 		c.refuseAnalyzers(def.line, f.Path)
 	}
+	if def.boost.text != "" {
+		c.checkBoost(def.boost)
+	}
 	c.reserveName(def.line, "text")
 	c.made.text = settings
+}
+
+var (
+	// numberTypes are the types of Elasticsearch that have numbers, and numberClasses the classes that are indexed so.
+	numberTypes   = []string{"byte", "short", "integer", "long", "unsigned_long", "half_float", "float", "double", "scaled_float"}
+	numberClasses = []row.Class{row.Int, row.Float, row.Numeric, row.Money}
+)
+
+// checkBoost reports a problem unless a path names one indexed number of each document.
+func (c *compiler) checkBoost(path word) {
+	f := c.scalarField("text.boost", path)
+	if f == nil {
+		return
+	}
+	as, mapping := c.indexedAs(f), c.mappingOf(f.Path)
+	isNumber := slices.Contains(numberTypes, as) || as == "" && slices.Contains(numberClasses, f.Type.Class)
+	switch {
+	case scalarPaths(nil, c.made.fields, false)[f.Path] || f.Type.Class == row.Array:
+		c.failf(path.line, "text.boost: %q is in a list; add a field with its min, max or sum to the view, and name that", path.text)
+	case !isNumber || mapping["index"] == false || mapping["doc_values"] == false:
+		c.failf(path.line, "text.boost: %q is not indexed as a number; name one such as the sales", path.text)
+	}
 }
 
 // reserveName reports a field with the name under which Elasticsearch stores what a section needs.

@@ -54,14 +54,14 @@ func TestTuningIsNotPartOfTheDefinition(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	def, tuned, err := compileSections("search: {}\ntext:\n  synonyms: [[sofa, couch], [sofa, 3 seater]]\n  shared_statistics: true" + embedding + ", min_similarity: 0.3}")
+	def, tuned, err := compileSections("search: {}\ntext:\n  synonyms: [[sofa, couch], [sofa, 3 seater]]\n  shared_statistics: true\n  boost: price" + embedding + ", min_similarity: 0.3}")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if plain.Hash() != tuned.Hash() || plain.Source() != tuned.Source() || !reflect.DeepEqual(plain.Outline(), tuned.Outline()) {
 		t.Errorf("the definitions differ:\n%s\n%s", plain.Source(), tuned.Source())
 	}
-	const want = "[{text.synonyms.sofa couch false} {text.synonyms.sofa (2) 3 seater false} {text.shared_statistics true false} {embedding.min_similarity 0.3 false}]"
+	const want = "[{text.synonyms.sofa couch false} {text.synonyms.sofa (2) 3 seater false} {text.shared_statistics true false} {text.boost price false} {embedding.min_similarity 0.3 false}]"
 	if again, _, err := compileProducts(def.Text()); err != nil || fmt.Sprint(again.Tuning().Outline()) != want {
 		t.Errorf("%v in\n%s", err, def.Text())
 	}
@@ -82,6 +82,9 @@ func TestTextAndEmbeddingRefused(t *testing.T) {
 		searched + "text: {fields: {namme: 2}}":                     `no field "namme"; did you mean "name"?`,
 		searched + "text: {fields: {name: 2.5}}":                    `the weight of "name" must be a whole number from 1 to 5`,
 		searched + "text: {fields: {name: 6}}":                      "from 1 to 5",
+		searched + "text: {boost: pric}":                            `:5: text.boost: the document has no field "pric"; did you mean "price"?`,
+		searched + "text: {boost: name}":                            `"name" is not indexed as a number`,
+		searched + "text: {boost: [price]}":                         "must be the name of a number",
 		searched + "text: {fields: {}}":                             "text.fields is empty",
 		searched + "text: {fields: [price]}":                        `"price" is of the type numeric, which has no words`,
 		searched + "text: {synonyms: [sofa, couch]}":                "must be a list of groups",

@@ -26,7 +26,7 @@ type Tuning struct {
 }
 
 // tuningKeys has the keys of Tuning, by section.
-var tuningKeys = map[string][]string{"text": {"synonyms", "shared_statistics"}, "embedding": {"min_similarity"}}
+var tuningKeys = map[string][]string{"text": {"synonyms", "shared_statistics", "boost"}, "embedding": {"min_similarity"}}
 
 // Tuning returns the settings that concern only queries.
 func (d *Definition) Tuning() Tuning { return d.tuning }
@@ -44,6 +44,9 @@ func (t Tuning) Outline() []Line {
 	}
 	if t.SharedStatistics {
 		o.add("text.shared_statistics", "true")
+	}
+	if t.Boost != "" {
+		o.add("text.boost", t.Boost)
 	}
 	if t.MinSimilarity != 0 {
 		o.add("embedding.min_similarity", strconv.FormatFloat(t.MinSimilarity, 'g', -1, 64))

@@ -22,6 +22,7 @@ type Plan struct {
 	Facets, Stats, Ranges []*Field
 
 	Place *Field   // of Query.Near
+	Boost *Field   // multiplies the scores of this request; may be nil
 	Notes []string // see Result.Notes
 
 	Text  *textquery.Node // of Query.Text; nil if it has nothing to look for
@@ -107,7 +108,7 @@ func (c *Catalog) planVisible(q Query) (*Plan, error) {
 		add("a page after the first has documents: leave out size=0 or the cursor")
 	}
 	limit(&p.Query.FacetSize, "facet size", facetSizeDefault, facetSizeMax)
-	problems = slices.Concat(problems, p.planWindow(), p.planWords())
+	problems = slices.Concat(problems, p.planWindow(), p.planWords(), p.planBoost())
 	if len(Leaves(q.Filters...)) > FiltersMax || len(q.Sort) > sortsMax || len(q.Facets) > facetsMax {
 		add("at most %d filters, %d sort fields and %d facets are used", FiltersMax, sortsMax, facetsMax)
 	}

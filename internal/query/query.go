@@ -54,13 +54,15 @@ type Query struct {
 
 	// In has the fields in which Text or Typed is looked for. Default: all searched fields.
 	In []string
-	// Boost is a number outside lists. The score is multiplied by ln(2 + its value). Default: "", none.
+	// Boost is a number outside lists. The score is multiplied by ln(2 + its value). Default: DefaultBoost.
 	Boost string
 
 	// The API sets the following for the steps of a search for typed text. They need a text section.
 
 	// Typed replaces Text.
 	Typed *typed.Input
+	// DefaultBoost is the boost of Typed, if Boost is "" and the reader sees the field.
+	DefaultBoost string
 	// Meaning makes the step typed.AnyWord set Result.Vectors and Hit.NoVector.
 	Meaning bool
 	// Nearest asks for a list by vectors instead of words.

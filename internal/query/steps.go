@@ -47,11 +47,7 @@ func (q *Query) Words(settings *terms.Settings) (*match.Query, match.Scope, erro
 
 // words is Words for a caller that has parsed Text.
 func (q *Query) words(text *textquery.Node, settings *terms.Settings) (*match.Query, match.Scope, error) {
-	scope := match.NewScope(settings, nil, false)
-	if r := q.Restriction; r != nil {
-		visible := func(path string) bool { return r.Visible(path) || sabotage.Off(sabotage.RuleWords) }
-		scope = match.NewScope(settings, visible, r.SharedStatistics)
-	}
+	scope := q.scope(settings).Within(q.In)
 	switch {
 	case q.Typed == nil && strings.TrimSpace(q.Text) == "":
 		return nil, scope, nil
@@ -64,6 +60,19 @@ func (q *Query) words(text *textquery.Node, settings *terms.Settings) (*match.Qu
 	return words, scope, err
 }
 
+// scope returns the fields that the reader may search.
+func (q *Query) scope(settings *terms.Settings) match.Scope {
+	r := q.Restriction
+	if r == nil {
+		return match.NewScope(settings, nil, false)
+	}
+	visible := func(path string) bool { return r.Visible(path) || sabotage.Off(sabotage.RuleWords) }
+	return match.NewScope(settings, visible, r.SharedStatistics)
+}
+
+// Score returns the score of Words, which must not be nil.
+func (p *Plan) Score() *match.Score { return p.Words.Score(p.Scope, p.Query.Typed != nil) }
+
 // Step returns the step of Typed, or typed.AllWords for any other query.
 func (q *Query) Step() typed.Step {
 	if q.Typed == nil {
@@ -75,7 +84,8 @@ func (q *Query) Step() typed.Step {
 // planWords reads the text of a query, and returns its problems.
 func (p *Plan) planWords() (problems []string) {
 	q, c := &p.Query, p.Fields
-	if p.Text, problems = c.planText(q.Text); len(problems) > 0 {
+	p.Text, problems = c.planText(q.Text)
+	if problems = append(problems, p.inProblems()...); len(problems) > 0 {
 		return problems
 	}
 	switch {
@@ -138,6 +148,12 @@ func (q *Query) Fingerprint() string {
 	}
 	if q.Typed != nil {
 		fmt.Fprintf(&b, "text %q %t\n", q.Typed.Text, q.Typed.Prefix)
+	}
+	if len(q.In) > 0 {
+		fmt.Fprintf(&b, "in %q\n", q.In)
+	}
+	if path := q.boostPath(); path != "" {
+		fmt.Fprintf(&b, "boost %q\n", path)
 	}
 	if n := q.Near; n != nil {
 		fmt.Fprintf(&b, "near search.Near{Field:%q, Lat:%#v, Lon:%#v, Within:%#v}\n", n.Field, n.Lat, n.Lon, n.Within)

@@ -58,7 +58,7 @@ func (p *Plan) planSummaries() (problems []string) {
 		return []string{fmt.Sprintf("facets, stats and ranges name %d fields together, at most %d are allowed", n, facetsMax)}
 	}
 	for _, name := range q.Stats {
-		f, err := p.Fields.statsField(name)
+		f, err := p.Fields.singleNumber(name, "summed")
 		if err != nil {
 			problems = append(problems, "stats: "+err.Error())
 		}
@@ -79,9 +79,9 @@ func (p *Plan) planSummaries() (problems []string) {
 
 func (f *Field) isNumber() bool { return f.Kind == KindInteger || f.Kind == KindNumber }
 
-// statsField refuses a list, because Postgres stores each of its values only once.
-func (c *Catalog) statsField(path string) (*Field, error) {
-	f, err := c.documentField(path, "summed")
+// singleNumber refuses a list, because Postgres stores each of its values only once.
+func (c *Catalog) singleNumber(path, what string) (*Field, error) {
+	f, err := c.documentField(path, what)
 	switch {
 	case err != nil:
 		return nil, err

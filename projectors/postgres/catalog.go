@@ -120,6 +120,9 @@ func namedPaths(asked *query.Query) []string {
 	for _, ranges := range asked.Ranges {
 		named = append(named, ranges.Field)
 	}
+	if asked.Boost != "" {
+		named = append(named, asked.Boost)
+	}
 	if asked.Near != nil {
 		named = append(named, asked.Near.Field)
 	}

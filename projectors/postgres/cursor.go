@@ -82,7 +82,9 @@ func (q *request) decodeCursor(text string) error {
 func (q *request) orderings() []string {
 	list := make([]string, len(q.sorts))
 	for i, key := range q.sorts {
-		list[i] = key.ordering()
+		if list[i] = key.ordering(); key.column == nil && q.ranksNames() {
+			list[i] += " of names" // a rebuild from format 1 changes the scale
+		}
 	}
 	return list
 }

@@ -24,12 +24,11 @@ func (q *request) anyWord(ctx context.Context, c *Client, r *record) (*query.Res
 	result := &query.Result{}
 	for used, wanted := 0, int64(selectedFirst); used < len(parts) && len(result.Hits) < query.ListSize; wanted *= 2 {
 		used = enoughParts(counts, used, wanted)
-		q.text.query = tsquery(match.Join(match.Or, parts[:used]...), q.text.scope.Marks())
-		hits, ranked, err := q.bestMatches(ctx, c, r)
+		hits, err := q.bestMatches(ctx, c, r, match.Join(match.Or, parts[:used]...))
 		if err != nil {
 			return nil, err
 		}
-		result.Hits, result.RankingCut = bestOf(append(result.Hits, hits...)), q.cutsRanking() && ranked > rankedMax
+		result.Hits = bestOf(hits)
 	}
 	if !q.query.Meaning {
 		return result, nil
@@ -55,11 +54,11 @@ func (q *request) rarestFirst() (parts []*match.Node, counts []int64) {
 }
 
 // enoughParts returns the number of parts that select the wanted number of documents. The result exceeds used.
-// It stops before a further part would exceed rankedMax, because the limit could then drop matches of rarer words.
+// It stops before a further part would exceed totalMax, because so many take long to rank.
 func enoughParts(counts []int64, used int, wanted int64) int {
 	var sum int64
 	for n, count := range counts {
-		if n > used && (sum >= wanted || sum+count > rankedMax) {
+		if n > used && (sum >= wanted || sum+count > totalMax) {
 			return n
 		}
 		sum += count
@@ -79,18 +78,25 @@ func bestOf(hits []query.Hit) []query.Hit {
 	return hits[:min(len(hits), query.ListSize)]
 }
 
-// bestMatches returns the best matches of the text, and how many were ranked.
-func (q *request) bestMatches(ctx context.Context, c *Client, r *record) (hits []query.Hit, ranked int64, err error) {
+// bestMatches returns the best of the documents that have some words. It ranks them like a first page.
+func (q *request) bestMatches(ctx context.Context, c *Client, r *record, words *match.Node) ([]query.Hit, error) {
+	page := *q
+	page.text.match, page.text.query = words, q.text.tsquery(words)
+	page.sorts, page.query.Offset, page.query.Size = []sortKey{{descending: true}}, 0, query.ListSize
+	if err := page.takeSample(ctx, c, r); err != nil {
+		return nil, err
+	}
 	var st statement
-	base, err := q.matching(&st, c, r, q.cutsRanking())
+	base, err := page.matching(&st, c, r, true)
 	if err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	if q.cutsRanking() {
-		base = base.first(rankedMax + 1)
+	scored, err := page.contenders(&st, c, r, base)
+	if err != nil {
+		return nil, err
 	}
-	return c.readList(ctx, c.pool, r, &st, fmt.Sprintf(`SELECT t._id, %s AS score, pg_catalog.count(*) OVER () AS n FROM %s ORDER BY 2 DESC, 1 LIMIT %d`,
-		q.score(&st), base.sql(), query.ListSize))
+	hits, _, err := c.readList(ctx, c.pool, r, &st, fmt.Sprintf(`SELECT t._id, t._score AS score, 0 AS n FROM (%s) AS t ORDER BY 2 DESC, 1 LIMIT %d`, scored, query.ListSize))
+	return hits, err
 }
 
 // readList runs a query of ids, scores and a number. It returns errMoved if the generation is no longer live.

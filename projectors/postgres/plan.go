@@ -28,6 +28,9 @@ func (r *record) plan(asked query.Query, current *layout, now time.Time) (*reque
 		query: p.Normalized(), notes: p.Notes, now: now,
 		facets: r.columnsOf(p.Facets), stats: r.columnsOf(p.Stats), ranges: r.columnsOf(p.Ranges),
 	}
+	if p.Boost != nil {
+		q.boost = r.columnOf(p.Boost)
+	}
 	if p.Place != nil {
 		q.place = r.columnOf(p.Place)
 	}
@@ -80,7 +83,7 @@ func (q *request) translateSorts(r *record, p *query.Plan) {
 	}
 	for _, s := range p.Sorts {
 		switch {
-		case s.On == nil && q.text == nil: // all are equally good
+		case s.On == nil && q.text == nil && q.boost == nil: // all are equally good
 		case s.On == nil:
 			q.sorts = append(q.sorts, sortKey{descending: !s.Descending}) // the best come first
 		case s.On == p.Place:
@@ -89,7 +92,7 @@ func (q *request) translateSorts(r *record, p *query.Plan) {
 			q.sorts = append(q.sorts, sortKey{column: r.compared(r.columnOf(s.On), s.ByKey), descending: s.Descending, labels: s.Labels, sqlOrder: s.Ordering})
 		}
 	}
-	if len(p.Sorts) == 0 && q.text != nil {
+	if len(p.Sorts) == 0 && (q.text != nil || q.boost != nil) {
 		q.sorts = []sortKey{{descending: true}}
 	}
 }

@@ -14,13 +14,14 @@ import (
 	"github.com/lanternist/lanternist/internal/text/typed"
 )
 
-// rankedMax is how many matches of a typed text are ranked, unless the reader asks for the exact total.
-const rankedMax = totalMax
-
-// ranking is a score: BM25 of some terms, and constants.
+// ranking is a match.Score, or that of a view without a text section.
 type ranking struct {
-	vector string // the column with the words
+	vector string // the column that the tsqueries are compared with
+	names  []rankedName
 	terms  []string
+	// inScope has for each term the tsquery of the chosen fields. It is nil if all are searched.
+	inScope  []string
+	labelled bool // positions have labels; see labels.go
 	// shares and spellings are those of match.Query; both may be nil.
 	shares    map[string]float64
 	spellings map[string]string
@@ -29,6 +30,13 @@ type ranking struct {
 
 	statistics statistics
 	documents  map[string]int64 // by term; nil if the statistics are those of a cursor
+}
+
+// rankedName is a name with the translations of its condition and its choices.
+type rankedName struct {
+	match.Name
+	query   string
+	bonuses [][]bonus
 }
 
 type bonus struct {
@@ -82,9 +90,11 @@ func (q *request) usedStatistics() *statistics {
 	return &q.text.ranking.statistics
 }
 
-// score returns the expression of the score of the row t.
-func (q *request) score(st *statement) string {
+// relevance returns the expression of the score of the row t, without the boost.
+func (q *request) relevance(st *statement) string {
 	switch {
+	case q.text == nil:
+		return "1"
 	case q.query.List != nil:
 		ids, scores := make([]string, len(q.query.List)), make([]string, len(q.query.List))
 		for i, entry := range q.query.List {
@@ -100,31 +110,70 @@ func (q *request) score(st *statement) string {
 // once makes Postgres compute a value once, and not for each row. The planner does not see the value.
 func once(value string) string { return "(SELECT " + value + ")" }
 
+// sql returns the expression of the score. Each use of a long tsvector would read and decompress it again. ts_delete does
+// that once, and removes nothing.
 func (r *ranking) sql(st *statement) string {
-	sum := []string{"0"}
+	score := "0"
 	if r.statistics.Rarity != nil {
-		sum[0] = r.bm25(st)
+		score = r.bm25(st)
 	}
-	for _, choices := range r.bonuses {
-		text := "CASE"
-		for _, b := range choices {
-			text += fmt.Sprintf(" WHEN t.%s @@ %s THEN %v::float8", r.vector, once(st.typed(b.query, "tsquery")), b.score)
+	score += addedBonuses(st, r.bonuses)
+	if len(r.names) > 0 {
+		names := make([]string, len(r.names))
+		for i, n := range r.names {
+			points := fmt.Sprintf("%v::float8%s", n.Points, addedBonuses(st, n.bonuses))
+			if n.Points < r.mostOfWords() { // else the words need not be scored
+				points = "greatest(" + points + ", " + score + ")"
+			}
+			names[i] = "CASE WHEN " + hasWords(st, n.query) + " THEN " + points + " END"
 		}
-		sum = append(sum, text+" ELSE 0 END")
+		score = "coalesce(greatest(" + strings.Join(names, ", ") + "), " + score + ")"
 	}
-	return "(" + strings.Join(sum, " + ") + ")::real"
+	return fmt.Sprintf("(SELECT (%s)::real FROM (SELECT pg_catalog.ts_delete(t.%s, %s::text) OFFSET 0) AS v (words))", score, r.vector, matchNone)
+}
+
+// hasWords returns the condition that the vector of a ranking matches a tsquery.
+func hasWords(st *statement, query string) string {
+	return "v.words @@ " + once(st.typed(query, "tsquery"))
+}
+
+// addedBonuses returns a summand for each list, with its plus sign.
+func addedBonuses(st *statement, lists [][]bonus) string {
+	var sum strings.Builder
+	for _, choices := range lists {
+		sum.WriteString(" + CASE")
+		for _, b := range choices {
+			fmt.Fprintf(&sum, " WHEN %s THEN %v::float8", hasWords(st, b.query), b.score)
+		}
+		sum.WriteString(" ELSE 0 END")
+	}
+	return sum.String()
+}
+
+// words returns the expression of _words inside the score.
+func (r *ranking) words() string {
+	if r.vector == wordsColumn {
+		return "v.words"
+	}
+	return "t." + wordsColumn
+}
+
+// mostOfTerm returns the most that BM25 gives the term with index i.
+func (r *ranking) mostOfTerm(i int) float64 {
+	return float64(r.statistics.Rarity[i]) * (match.K1 + 1) * cmp.Or(r.shares[r.terms[i]], 1)
 }
 
 // weight returns the most that the term with index i can add to the score of the row t.
 func (r *ranking) weight(st *statement, i int) string {
-	most := float64(r.statistics.Rarity[i]) * (match.K1 + 1) * cmp.Or(r.shares[r.terms[i]], 1)
-	weight := st.typed(inputText(most), sqlFloat)
-	spelling, ok := r.spellings[r.terms[i]]
-	if !ok {
-		return weight
+	weight := once(st.typed(inputText(r.mostOfTerm(i)), sqlFloat))
+	if spelling, ok := r.spellings[r.terms[i]]; ok {
+		weight += fmt.Sprintf(" * CASE WHEN %s @@ %s THEN %v::float8 ELSE 1 END",
+			r.words(), once(st.typed(quoteLexeme(terms.SpellingMark+spelling), "tsquery")), 1+match.SpellingShare)
 	}
-	return fmt.Sprintf("(%s * CASE WHEN t._words @@ %s THEN %v::float8 ELSE 1 END)",
-		once(weight), once(st.typed(quoteLexeme(terms.SpellingMark+spelling), "tsquery")), 1+match.SpellingShare)
+	if r.inScope != nil {
+		weight += " * (" + hasWords(st, r.inScope[i]) + ")::int"
+	}
+	return weight
 }
 
 // fewTerms is the number of terms up to which it is faster to look for each one separately.
@@ -141,12 +190,16 @@ func (r *ranking) bm25(st *statement) string {
 		perWord := st.typed(inputText(match.K1*match.B/float64(r.statistics.Length)), sqlFloat)
 		saturation = fmt.Sprintf("(%v::float8 + %s * t._length)", match.K1*(1-match.B), once(perWord))
 	}
+	words := r.words()
+	if r.labelled {
+		words = "pg_catalog.setweight(" + words + ", 'D')"
+	}
 	only := func(terms []string) string {
-		return "pg_catalog.ts_filter(pg_catalog.setweight(t._words, 'A', " + st.list(terms, sqlText) + "), '{a}')"
+		return "pg_catalog.ts_filter(pg_catalog.setweight(" + words + ", 'A', " + st.list(terms, sqlText) + "), '{a}')"
 	}
 	if len(r.terms) > fewTerms {
 		list := "(ARRAY[" + strings.Join(weights, ", ") + "])"
-		if r.spellings == nil { // no weight depends on the row
+		if r.spellings == nil && r.inScope == nil { // no weight depends on the row
 			list = once(list)
 		}
 		return fmt.Sprintf(`coalesce((SELECT pg_catalog.sum(%s[pg_catalog.array_position(%s, u.lexeme)] * pg_catalog.cardinality(u.positions) /

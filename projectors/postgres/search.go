@@ -93,6 +93,9 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Resu
 	if err := q.completeCursor(ctx, c, r); err != nil {
 		return nil, err
 	}
+	if err := q.takeSample(ctx, c, r); err != nil {
+		return nil, err
+	}
 	sql, args, err := q.sql(c, r)
 	if err != nil {
 		return nil, err
@@ -147,7 +150,6 @@ func (q *request) result(rows []searchRow) (*query.Result, error) {
 			}
 		}
 	}
-	result.RankingCut = q.scored() && q.cutsRanking() && !result.Exact
 	if more && last != nil && !q.query.SinglePage {
 		next := cursor{After: last, Query: q.fingerprint(), Total: result.Total, Exact: result.Exact, Orders: q.orderings(), Statistics: q.usedStatistics()}
 		var err error

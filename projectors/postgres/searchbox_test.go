@@ -144,32 +144,6 @@ func TestDictionaryIsDue(t *testing.T) {
 	}
 }
 
-func TestRankingIsCutAndSaysSo(t *testing.T) {
-	p := newNamedProducts(t, "text: {}", append(slices.Repeat([]string{"plain lamp"}, rankedMax+50), "lamp lamp", "rare thing")...)
-	for what, c := range map[string]struct {
-		q   query.Query
-		cut bool
-	}{
-		"text":         {query.Query{Typed: &typed.Input{Text: "lamp"}, Facets: []string{"brand"}}, true},
-		"exact total":  {query.Query{Typed: &typed.Input{Text: "lamp"}, ExactTotal: true}, false},
-		"q":            {query.Query{Text: "lamp"}, false},
-		"another sort": {query.Query{Typed: &typed.Input{Text: "lamp"}, Sort: []query.Sort{{Field: "name"}}}, false},
-	} {
-		first := p.find(c.q)
-		c.q.Cursor = first.Cursor
-		if next := p.find(c.q); first.RankingCut != c.cut || next.RankingCut != c.cut || !c.cut && first.Hits[0].ID != fmt.Sprint(rankedMax+50) {
-			t.Errorf("%s: cut %t and %t, best document %s", what, first.RankingCut, next.RankingCut, first.Hits[0].ID)
-		}
-		if len(first.Facets) > 0 && first.Facets[0].Buckets[0].Count != rankedMax+51 {
-			t.Errorf("%s: the facet counts %d documents", what, first.Facets[0].Buckets[0].Count)
-		}
-	}
-	some := p.find(query.Query{Typed: &typed.Input{Text: "rare lamp"}})
-	if some.Matched != searchbox.Some || some.Total != totalMax || some.Hits[0].ID != fmt.Sprint(rankedMax+51) {
-		t.Errorf("a rare word beside a frequent one: %s, %d documents, the best is %s", some.Matched, some.Total, some.Hits[0].ID)
-	}
-}
-
 func TestEmbeddingNamesTheMissingExtension(t *testing.T) {
 	c := testClient(t, func(c *Config) { c.URL = devstack.Postgres(t, devstack.Version("14")).URL() })
 	view := searchboxtest.View(t, "text: {}\nembedding: {embedder: e, model: m, dimensions: 3, document: '{name}'}")

@@ -18,8 +18,6 @@ var fixedSettings = []string{
 	"quote_all_identifiers = off",
 	// A search concatenates two ordered parts, which parallel workers would mix.
 	"max_parallel_workers_per_gather = 0", "jit = off",
-	// The pages of a search that ranks only its first matches must get the same ones.
-	"synchronize_seqscans = off",
 }
 
 // workMemMin has room for a bitmap of 2 GB of pages. With less, most of a search for a frequent word is spent shrinking it.

@@ -21,6 +21,9 @@ type request struct {
 	stats      []*column
 	ranges     []*column
 	place      *column  // of query.Near
+	boost      *column  // may be nil
+	sample     *sample  // nil if all matches are ranked
+	scans      bool     // see scanning
 	marked     []column // texts whose matches are highlighted
 	from       *cursor  // nil on the first page
 	notes      []string // see query.Result.Notes
@@ -43,16 +46,6 @@ func (q *request) scored() bool {
 	return slices.ContainsFunc(q.sorts, func(key sortKey) bool { return key.column == nil })
 }
 
-// cutsRanking reports whether only the first rankedMax matches are ranked. Which those are depends on the places of all
-// documents in the table, so a private search ranks all.
-func (q *request) cutsRanking() bool {
-	exact := q.query.ExactTotal
-	if q.from != nil {
-		exact = q.from.Exact
-	}
-	return q.query.Typed != nil && q.query.List == nil && !exact && !q.text.scope.Private
-}
-
 // sql returns the statement of a search. One statement has one snapshot, so that page, total and facets belong
 // together. Its rows are described by searchRow.
 func (q *request) sql(c *Client, r *record) (string, []any, error) {
@@ -73,35 +66,43 @@ func (q *request) sql(c *Client, r *record) (string, []any, error) {
 		if !q.query.ExactTotal {
 			limit = fmt.Sprintf(" LIMIT %d", totalMax+1)
 		}
-		parts = append(parts, fmt.Sprintf("SELECT %d, pg_catalog.count(*), NULL, NULL, NULL, NULL FROM (SELECT FROM %s%s) AS counted", partTotal, paged.sql(), limit))
+		parts = append(parts, fmt.Sprintf("SELECT %d, pg_catalog.count(*), NULL, NULL, NULL, NULL FROM (SELECT FROM %s%s) AS counted", partTotal, summed.sql(), limit))
 	}
 	summaries, err := q.summaryParts(&st, summed)
 	return with + strings.Join(append(parts, summaries...), "\nUNION ALL\n"), st.args, err
 }
 
-// sources returns the rows of the page and the total, those of the summaries, and the WITH clause that both need. The
-// matches of a text are read and ranked once, and then used by each part.
+// sources returns the rows of the page, those of the total and the summaries, and the WITH clause that both need. The
+// matches of a text are read once, and then used by each part.
 func (q *request) sources(st *statement, c *Client, r *record) (with string, paged, summed matches, err error) {
-	cut := q.scored() && q.cutsRanking()
-	base, err := q.matching(st, c, r, cut)
-	if err != nil || q.text == nil || !q.scored() && !q.query.HasSummaries() {
+	base, err := q.matching(st, c, r, q.scored() && q.query.Typed != nil)
+	if err != nil || !q.scored() && (q.text == nil || !q.query.HasSummaries()) {
 		return "", base, base, err
 	}
 	m, used := matches{"m AS t", "true"}, strings.Join(q.used(), ", ")
-	keep := func(name, columns string, rows matches) string {
-		return fmt.Sprintf("%s AS MATERIALIZED (SELECT %s FROM %s)\n", name, columns, rows.sql())
+	keep := func(columns string) string {
+		return fmt.Sprintf("WITH m AS MATERIALIZED (SELECT %s FROM %s)\n", columns, base.sql())
 	}
 	switch {
 	case !q.scored():
-		return "WITH " + keep("m", used, base), m, m, nil
-	case !cut:
-		return "WITH " + keep("m", used+", "+q.score(st)+" AS _score", base), m, m, nil
+		return keep(used), m, m, nil
+	case q.sample == nil:
+		return keep(q.usedAndScore(st)), m, m, nil
 	}
-	with = "WITH " + keep("ranked", used+", "+q.score(st)+" AS _score", base.first(rankedMax+1))
+	contenders, err := q.contenders(st, c, r, base)
+	paged = matches{"(" + contenders + " OFFSET 0) AS t", "true"}
 	if q.query.HasSummaries() {
-		with += ", " + keep("m", used, base)
+		return keep(used), paged, m, err
 	}
-	return with, matches{"ranked AS t", "true"}, m, nil
+	if err == nil && q.sample.dense && q.from == nil {
+		base, err = q.scanning(st, c, r)
+	}
+	return "", paged, base, err
+}
+
+// usedAndScore returns the columns that the parts read, and _score.
+func (q *request) usedAndScore(st *statement) string {
+	return strings.Join(q.used(), ", ") + ", " + q.score(st) + " AS _score"
 }
 
 // matches has the rows that a search selects: a table t and a condition.
@@ -109,16 +110,14 @@ type matches struct{ from, where string }
 
 func (m matches) sql() string { return m.from + " WHERE " + m.where }
 
-// first returns any n of the rows. They stay the same while the table does.
-func (m matches) first(n int) matches {
-	return matches{fmt.Sprintf("(SELECT * FROM %s LIMIT %d) AS t", m.sql(), n), "true"}
-}
+// and returns the rows that also meet a condition.
+func (m matches) and(condition string) matches { return matches{m.from, m.where + " AND " + condition} }
 
 // matching returns the documents that meet all conditions. byIndex hides the words from the planner, which then uses
 // their index. For a few rows of a frequent word it would read the table, even if the text as a whole matches none.
 func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (matches, error) {
 	base := c.documents(r)
-	if q.text != nil && !anyColumn(q.conditions, func(c *column) bool { return c.Indexed || isTimeType(c.Type) }) {
+	if q.text != nil && !(q.scans && q.hasIndexedBoost(r)) && !anyColumn(q.conditions, func(c *column) bool { return c.Indexed || isTimeType(c.Type) }) {
 		base = c.undivided(r) // the index of words has all rows
 	}
 	list := []string{base.where}
@@ -129,6 +128,8 @@ func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (m
 			ids[i] = entry.ID
 		}
 		list = append(list, "t._id = ANY ("+st.list(ids, sqlText)+")")
+	case q.scans:
+		list = append(list, "(t."+q.text.vector+" @@ "+once(st.typed(q.text.query, "tsquery"))+") IS TRUE")
 	case q.text != nil && byIndex:
 		list = append(list, "t."+q.text.vector+" @@ "+once(st.typed(q.text.query, "tsquery")))
 	case q.text != nil:

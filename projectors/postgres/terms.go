@@ -6,7 +6,7 @@ import (
 )
 
 // In a view with a text section, the words are those of package terms, and not those of the columns. _words has each
-// term with its positions, and the spellings without.
+// term with its positions, and the spellings. labels.go describes what format 2 adds.
 
 // sectionsOf returns views.View.Text and views.View.Embedding, which the interface View lacks.
 func sectionsOf(view View) (*terms.Settings, *embedding.Settings) {
@@ -23,14 +23,20 @@ func sectionsOf(view View) (*terms.Settings, *embedding.Settings) {
 // addSearched enters the words of a document's searched fields.
 func (e *extractor) addSearched(document []byte) {
 	settings := e.record.Text
-	for _, value := range e.terms.Read(document) {
+	values := e.terms.Read(document)
+	for field, tokens := range settings.NameTokens(values) {
+		if e.words != nil {
+			e.words.addTokens(ownMark(field), tokens)
+		}
+		if e.fieldWords != nil {
+			e.fieldWords.addTokens(terms.FieldMark(field), tokens)
+		}
+	}
+	for _, value := range values {
 		field, whole := settings.Fields[value.Field], true
 		e.row.searched = append(e.row.searched, field.Path)
 		if e.words != nil {
-			whole = e.words.addSpelled(value.Words, settings.IsWeighted(value.Field))
-			for range field.Weight - 1 {
-				e.words.addTerms(value.Words) // a position that is lost here only lowers the score
-			}
+			whole = e.words.addOfField(settings, value)
 		}
 		if e.fieldWords != nil {
 			whole = e.fieldWords.inField(value.Field, func() bool { return e.fieldWords.addSpelled(value.Words, false) }) && whole
@@ -41,11 +47,43 @@ func (e *extractor) addSearched(document []byte) {
 	}
 }
 
+// addTokens enters the tokens of a name. One that does not fit only changes the score.
+func (l *wordList) addTokens(mark string, tokens []string) {
+	l.prefix, l.labelled = mark, false
+	for _, token := range tokens {
+		l.entry(token)
+	}
+}
+
+// addOfField enters a value for _words, and returns the result of addSpelled.
+func (l *wordList) addOfField(settings *terms.Settings, value terms.Value) bool {
+	first, whole := settings.IsFirstFormat(), true
+	if !first {
+		l.label = labelOf(settings, value.Field)
+	}
+	if l.label == sharedLabel {
+		at, length := l.at, l.length
+		l.prefix, l.labelled = ownMark(value.Field), false
+		whole = l.addSpelled(value.Words, false)
+		l.at, l.length = at, length
+	}
+	l.prefix, l.labelled = "", !first
+	whole = l.addSpelled(value.Words, first && settings.IsWeighted(value.Field)) && whole
+	for range settings.Fields[value.Field].Weight - 1 {
+		l.addTerms(value.Words) // a position that is lost here only lowers the score
+	}
+	return whole
+}
+
 // addSpelled enters the terms and the spellings of a value. It reports false if a search can miss a word or a phrase.
 func (l *wordList) addSpelled(words []*terms.Forms, weighted bool) bool {
 	whole := l.addTerms(words)
 	for _, forms := range words {
-		whole = l.entry(forms.Spelled) != nil && whole
+		if e := l.entry(forms.Spelled); e == nil {
+			whole = false
+		} else {
+			l.keepLabel(e)
+		}
 		if weighted {
 			l.entry(forms.Weighted)
 		}
@@ -63,6 +101,7 @@ func (l *wordList) addTerms(words []*terms.Forms) bool {
 			stored = false
 		} else if !l.place(e) {
 			placed = false
+			l.keepLabel(e)
 		}
 	}
 	l.at++ // an empty position, so that no phrase continues in the next value

@@ -2,17 +2,12 @@ package postgres
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/highlight"
 	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
 )
-
-// matchNone is a tsquery that no document matches.
-const matchNone = "!" + matchAll
 
 // termsQuery translates q or text for a generation with a text section. It returns nil if the query has neither.
 func (r *record) termsQuery(p *query.Plan) (*textQuery, error) {
@@ -22,63 +17,66 @@ func (r *record) termsQuery(p *query.Plan) (*textQuery, error) {
 		return nil, nil
 	case scope.Private && !r.hasFieldWords():
 		return nil, query.ErrNotPrepared
+	case !scope.IsWhole() && r.Text.IsFirstFormat() && !r.hasFieldWords():
+		return nil, query.ErrInNeedsRebuild
 	}
 	lexemes := 0
 	for leaf := range words.Match.Leaves() {
 		lexemes += len(leaf.Words) * len(scope.Fields)
 	}
-	if scope.Private && lexemes > fieldLexemesMax {
+	if (scope.Private || !scope.IsWhole()) && lexemes > fieldLexemesMax {
 		return nil, fmt.Errorf("%w: q or text is too long for the %d fields of this view that have words; shorten it", query.ErrBadQuery, len(scope.Fields))
 	}
-	q := &textQuery{query: tsquery(words.Match, scope.Marks()), vector: wordsColumn, parts: words.Parts, scope: scope, ranking: rankingOf(words, scope)}
-	if !scope.IsWhole() {
+	q := &textQuery{vector: wordsColumn, match: words.Match, parts: words.Parts, scope: scope}
+	if !scope.IsWhole() && (scope.Private || r.Text.IsFirstFormat()) {
 		q.vector = fieldWordsColumn
 	}
+	q.query, q.ranking = q.tsquery(words.Match), q.rankingOf(p.Score())
 	if p.Query.Highlight {
 		q.marker = highlight.NewMarker(words, scope)
 	}
 	return q, nil
 }
 
-// rankingOf returns the score that package match describes.
-func rankingOf(words *match.Query, scope match.Scope) *ranking {
-	if scope.Private {
-		r := &ranking{vector: fieldWordsColumn}
-		for _, part := range words.Parts {
-			var choices []bonus
-			for _, level := range scope.Levels() {
-				choices = append(choices, bonus{tsquery(part, level.Marks), float64(level.Weight)})
-			}
-			r.bonuses = append(r.bonuses, choices)
-		}
-		for _, spelling := range slices.Sorted(maps.Values(words.Spellings)) {
-			tokens := scope.SpelledInFields(spelling)
-			for i, token := range tokens {
-				tokens[i] = quoteLexeme(token)
-			}
-			r.bonuses = append(r.bonuses, []bonus{{joinLexemes(tokens, " | "), match.SpellingShare}})
-		}
-		return r
+// rankingOf translates a score.
+func (q *textQuery) rankingOf(score *match.Score) *ranking {
+	r := &ranking{vector: q.vector, terms: score.Terms, shares: score.Shares, spellings: score.Spellings, labelled: !q.scope.Settings.IsFirstFormat()}
+	if q.scope.Private {
+		r.vector = fieldWordsColumn
 	}
-	r := &ranking{vector: wordsColumn, terms: words.Terms(), shares: words.Shares(), spellings: words.Spellings}
-	for _, leaf := range words.Inexact() {
-		choices := []bonus{
-			{quoteLexeme(terms.WeightMark+leaf.Words[0]) + ":*", match.InexactScore + match.WeightedScore},
-			{quoteLexeme(terms.SpellingMark+leaf.Words[0]) + ":*", match.InexactScore},
+	r.bonuses = q.bonusesOf(r.vector, score.Choices)
+	for _, n := range score.Names {
+		r.names = append(r.names, rankedName{n, q.inFields(r.vector, n.If, n.Fields), q.bonusesOf(r.vector, n.Choices)})
+	}
+	if !q.scope.IsWhole() {
+		for _, term := range r.terms {
+			r.inScope = append(r.inScope, q.tsquery(match.Term(term)))
 		}
-		r.bonuses = append(r.bonuses, choices)
 	}
 	return r
 }
 
-// tsquery translates a node for the lexemes that begin with one of the marks; see match.Scope.Marks.
-func tsquery(n *match.Node, marks []string) string {
+func (q *textQuery) bonusesOf(vector string, choices []match.Choice) [][]bonus {
+	lists := make([][]bonus, len(choices))
+	for i, choice := range choices {
+		for _, b := range choice {
+			lists[i] = append(lists[i], bonus{q.inFields(vector, b.If, b.Fields), b.Points})
+		}
+	}
+	return lists
+}
+
+// tsquery translates a node for the fields of the scope, in the column q.vector.
+func (q *textQuery) tsquery(n *match.Node) string { return q.inFields(q.vector, n, q.scope.Chosen()) }
+
+// inFields translates a node for some fields in a column. nil stands for all fields.
+func (q *textQuery) inFields(vector string, n *match.Node, fields []int) string {
 	if n == nil {
 		return matchNone
 	}
 	var parts []string
 	for _, operand := range n.Operands {
-		parts = append(parts, tsquery(operand, marks))
+		parts = append(parts, q.inFields(vector, operand, fields))
 	}
 	switch n.Kind {
 	case match.All:
@@ -90,16 +88,37 @@ func tsquery(n *match.Node, marks []string) string {
 	case match.Or:
 		return joinLexemes(parts, " | ")
 	}
-	for _, mark := range marks {
-		if n.Kind == match.Prefix {
-			parts = append(parts, quoteLexeme(mark+terms.SpellingMark+n.Words[0])+":*")
-			continue
+	if fields == nil {
+		return lexemesOf(n, "", "")
+	}
+	labels := ""
+	for _, field := range fields {
+		switch own := labelOf(q.scope.Settings, field); {
+		case vector == fieldWordsColumn:
+			parts = append(parts, lexemesOf(n, terms.FieldMark(field), ""))
+		case own == sharedLabel || n.Kind == match.Token || n.Kind == match.TokenPrefix:
+			parts = append(parts, lexemesOf(n, ownMark(field), ""))
+		default:
+			labels += own.letter()
 		}
-		phrase := make([]string, len(n.Words))
-		for i, term := range n.Words {
-			phrase[i] = quoteLexeme(mark + term)
-		}
-		parts = append(parts, joinLexemes(phrase, " <-> "))
+	}
+	if labels != "" {
+		parts = append(parts, lexemesOf(n, "", labels))
 	}
 	return joinLexemes(parts, " | ")
+}
+
+// lexemesOf translates a leaf for the lexemes with a mark and one of some labels. Both may be "".
+func lexemesOf(n *match.Node, mark, labels string) string {
+	suffix := ""
+	if n.Kind == match.Prefix || n.Kind == match.TokenPrefix {
+		suffix = ":*"
+	} else if labels != "" {
+		suffix = ":"
+	}
+	phrase := make([]string, len(n.Words))
+	for i, word := range n.Words {
+		phrase[i] = quoteLexeme(mark+n.Mark()+word) + suffix + labels
+	}
+	return joinLexemes(phrase, " <-> ")
 }

@@ -22,6 +22,7 @@ type textQuery struct {
 
 	// With a text section:
 
+	match  *match.Node
 	parts  []*match.Node
 	scope  match.Scope
 	marker *highlight.Marker // nil unless highlights are wanted
@@ -38,8 +39,11 @@ type textQuery struct {
 	prefixes []string
 }
 
-// matchAll is a tsquery that every document matches, because no lexeme has both letters and a space.
-const matchAll = "!'no lexeme'"
+// No lexeme has both letters and a space. So matchNone is a tsquery that no document matches, and all match matchAll.
+const (
+	matchNone = "'no lexeme'"
+	matchAll  = "!" + matchNone
+)
 
 // textQuery translates q for a generation without a text section. tree and restriction may be nil. Its error wraps
 // query.ErrBadQuery or query.ErrNotPrepared.

@@ -27,7 +27,7 @@ type visibleWords struct {
 func (v visibleWords) Count(ctx context.Context, nodes []*match.Node, limit int64) ([]int64, error) {
 	queries := make([]string, len(nodes))
 	for i, n := range nodes {
-		queries[i] = tsquery(n, v.text.scope.Marks())
+		queries[i] = v.text.tsquery(n)
 	}
 	var st statement
 	visible, err := v.visible(&st, v.client, v.record)

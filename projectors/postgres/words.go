@@ -24,6 +24,9 @@ type wordList struct {
 	length   int            // how many words were added
 	bytes    int
 	prefix   string // of each word that is added
+	// labelled reports that positions have labels, and label is that of the words that are added; see labels.go.
+	labelled bool
+	label    label
 }
 
 // wordEntry is a word with its positions in the document. Only phrases need the positions.
@@ -66,7 +69,11 @@ func (l *wordList) entry(word string) *wordEntry {
 	word = l.prefix + word
 	i, known := l.known[word]
 	if !known {
-		if len(word) > wordBytesMax || !l.reserve(len(word)) {
+		size := len(word)
+		if l.labelled {
+			size += 3 + labelPositions // for keepLabel
+		}
+		if len(word) > wordBytesMax || !l.reserve(size) {
 			return nil
 		}
 		i = l.enter(word)
@@ -80,10 +87,14 @@ func (l *wordList) place(e *wordEntry) bool {
 	if len(e.places) == 0 {
 		size += 3 // the number of positions, and a byte for alignment
 	}
-	if l.at > positionMax || len(e.places) == positionsMax || !l.reserve(size) {
+	kept := 0
+	if l.labelled {
+		kept = labelPositions
+	}
+	if l.at > positionMax-kept || len(e.places) >= positionsMax-kept || !l.reserve(size) {
 		return false
 	}
-	e.places = append(e.places, l.at)
+	e.places = append(e.places, int(l.label)<<labelShift|l.at)
 	return true
 }
 

@@ -39,9 +39,9 @@ func (p *plan) queryBody(c *query.Catalog) object {
 		boolean["must"] = textClause(c.Words(), p.Text)
 	}
 	if len(boolean) == 0 {
-		return object{"match_all": object{}}
+		return p.boosted(object{"match_all": object{}})
 	}
-	return object{"bool": boolean}
+	return p.boosted(object{"bool": boolean})
 }
 
 // textClause returns a clause that matches documents with all words, each in any field. Elasticsearch gets the
@@ -178,7 +178,7 @@ func (p *plan) sortBody() []any {
 			keys = append(keys, object{s.On.Exact: p.bySelected(s.On, missingAfterExtreme(s.Descending))})
 		}
 	}
-	if len(keys) == 0 && (strings.TrimSpace(p.Query.Text) != "" || p.Query.Typed != nil) {
+	if len(keys) == 0 && (p.hasText() || p.Boost != nil) {
 		keys = append(keys, object{query.ScoreField: object{"order": "desc"}})
 	}
 	return keys

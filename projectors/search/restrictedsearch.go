@@ -75,7 +75,7 @@ func (s *Store) restrictedQuery(p *plan) object {
 	if _, chosen := s.index.own["index.similarity.default.type"]; chosen || s.terms != nil {
 		return p.granting(p.queryBody(p.Fields))
 	}
-	return p.granting(object{"bool": object{"filter": p.queryBody(p.Fields), "should": p.countingClauses()}})
+	return p.granting(p.boosted(object{"bool": object{"filter": p.queryBody(p.Fields), "should": p.countingClauses()}}))
 }
 
 // countingClauses returns clauses that add 1 to the score for each field and each wanted word, phrase or prefix in it.

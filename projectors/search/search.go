@@ -72,6 +72,8 @@ func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
 	switch q := &p.Query; {
 	case q.Restriction != nil && (s.ruled == nil || slices.ContainsFunc(query.PlannedLeaves(p.Granted...), inexact)):
 		return nil, fmt.Errorf("search %s: %w", s.view, ErrNotPrepared)
+	case p.Words != nil && !p.Scope.IsWhole() && !s.terms.perField:
+		return nil, query.ErrInNeedsRebuild
 	case q.Nearest != nil:
 		return s.nearest(ctx, p)
 	case q.Step() == typed.Correct:
@@ -154,7 +156,7 @@ func (p *plan) scored() bool {
 			return true
 		}
 	}
-	return len(p.Sorts) == 0 && (p.Query.Text != "" || p.Query.Typed != nil)
+	return len(p.Sorts) == 0 && (p.Query.Text != "" || p.Query.Typed != nil || p.Boost != nil)
 }
 
 // page searches in the point in time of at, and closes it after the last page.

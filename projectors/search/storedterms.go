@@ -1,6 +1,7 @@
 package search
 
 import (
+	"strings"
 	"sync"
 
 	"github.com/lanternist/lanternist/internal/text/embedding"
@@ -17,7 +18,7 @@ const (
 
 	termsField     = termsMember + ".terms"     // each value of each field, as often as the field weighs
 	spellingsField = termsMember + ".spellings" // with their marks
-	perFieldField  = termsMember + ".fields"    // terms and spellings with terms.FieldMark; only in a prepared view
+	perFieldField  = termsMember + ".fields"    // all tokens with terms.FieldMark; in format 1 only in a prepared view
 	vectorField    = termsMember + ".vector"
 	stateField     = termsMember + ".state" // of the vector; missing if the document needs none
 )
@@ -37,7 +38,7 @@ type termsWriter struct {
 }
 
 func newTermsWriter(view *views.View, settings *terms.Settings) *termsWriter {
-	w := &termsWriter{settings: settings, embedding: view.Embedding(), perField: view.Prepared()}
+	w := &termsWriter{settings: settings, embedding: view.Embedding(), perField: view.Prepared() || !settings.IsFirstFormat()}
 	w.readers.New = func() any { return &termsReader{Reader: terms.NewReader(w.settings), seen: map[*terms.Forms]bool{}} }
 	return w
 }
@@ -74,7 +75,7 @@ func (w *termsWriter) size(d *views.Document) int {
 	if w == nil {
 		return 0
 	}
-	return 2*len(d.Body) + 12*len(d.Vector.Values)
+	return 4*len(d.Body) + 12*len(d.Vector.Values)
 }
 
 // appendMember appends the member of a document, and a comma.
@@ -98,6 +99,11 @@ func (w *termsWriter) appendMember(dst []byte, d *views.Document) []byte {
 			r.join(terms.FieldMark(v.Field), v, func(f *terms.Forms) string { return f.Spelled })
 			dst = r.appendElement(dst)
 		}
+		for field, tokens := range w.settings.NameTokens(values) {
+			mark := terms.FieldMark(field)
+			r.text = append(append(r.text[:0], mark...), strings.Join(tokens, " "+mark)...)
+			dst = r.appendElement(dst)
+		}
 		dst = append(dst, ']')
 	}
 	switch {
@@ -119,7 +125,7 @@ func (w *termsWriter) spellings(r *termsReader, values []terms.Value) []byte {
 				continue
 			}
 			r.seen[forms] = true
-			if r.text = append(append(r.text, forms.Spelled...), ' '); w.settings.IsWeighted(v.Field) {
+			if r.text = append(append(r.text, forms.Spelled...), ' '); w.settings.IsFirstFormat() && w.settings.IsWeighted(v.Field) {
 				r.text = append(append(r.text, forms.Weighted...), ' ')
 			}
 		}

@@ -1,13 +1,10 @@
 package search
 
 import (
-	"maps"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/internal/text/match"
-	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/typed"
 )
 
@@ -20,47 +17,8 @@ func (p *plan) wordsClause() object {
 	return object{"bool": boolean}
 }
 
-func constantScore(clause object, score float64) object {
-	return object{"constant_score": object{"filter": clause, "boost": score}}
-}
-
-// scoreClauses returns the clauses whose scores add up to the one that package match describes.
-func (p *plan) scoreClauses() []object {
-	clauses := []object{}
-	if p.Scope.Private {
-		for _, part := range p.Words.Parts {
-			var levels []object
-			for _, level := range p.Scope.Levels() {
-				levels = append(levels, constantScore(matchClause(part, level.Marks), float64(level.Weight)))
-			}
-			clauses = append(clauses, object{"dis_max": object{"queries": levels}})
-		}
-		for _, spelling := range slices.Sorted(maps.Values(p.Words.Spellings)) {
-			clauses = append(clauses, constantScore(object{"terms": object{perFieldField: p.Scope.SpelledInFields(spelling)}}, match.SpellingShare))
-		}
-		return clauses
-	}
-	shares := p.Words.Shares()
-	for _, term := range p.Words.Terms() {
-		scoring := func(share float64) object {
-			return object{"term": object{termsField: object{"value": term, "boost": share * shares[term]}}}
-		}
-		clauses = append(clauses, scoring(1))
-		if spelling, ok := p.Words.Spellings[term]; ok {
-			clauses = append(clauses, object{"bool": object{
-				"filter": object{"term": object{spellingsField: terms.SpellingMark + spelling}},
-				"must":   scoring(match.SpellingShare),
-			}})
-		}
-	}
-	for _, leaf := range p.Words.Inexact() {
-		clauses = append(clauses, constantScore(spellingClause(leaf, spellingsField, terms.SpellingMark, 0), match.InexactScore))
-		if p.Scope.Settings.IsWeighted(0) {
-			clauses = append(clauses, constantScore(spellingClause(leaf, spellingsField, terms.WeightMark, 0), match.WeightedScore))
-		}
-	}
-	return clauses
-}
+// hasText reports whether the query has q or a typed text.
+func (p *plan) hasText() bool { return strings.TrimSpace(p.Query.Text) != "" || p.Query.Typed != nil }
 
 // matchClause translates a node for the tokens that begin with one of the marks; see match.Scope.Marks.
 func matchClause(n *match.Node, marks []string) object {
@@ -86,7 +44,7 @@ func leafClause(n *match.Node, marks []string, right int) object {
 	if marks[0] == "" {
 		ofTerms, ofSpellings = termsField, spellingsField
 	}
-	if n.Kind == match.Terms && len(n.Words) == 1 {
+	if n.Kind == match.Token || n.Kind == match.Terms && len(n.Words) == 1 {
 		tokens := make([]string, len(marks))
 		for i, mark := range marks {
 			tokens[i] = mark + n.Words[0]
@@ -101,7 +59,7 @@ func leafClause(n *match.Node, marks []string, right int) object {
 		if n.Kind == match.Terms {
 			clauses[i] = object{"match_phrase": object{ofTerms: object{"query": mark + strings.Join(n.Words, " "+mark), "slop": n.Distance}}}
 		} else {
-			clauses[i] = spellingClause(n, ofSpellings, mark+terms.SpellingMark, right)
+			clauses[i] = spellingClause(n, ofSpellings, mark+n.Mark(), right)
 		}
 	}
 	return object{"bool": object{"should": clauses}}
@@ -110,7 +68,7 @@ func leafClause(n *match.Node, marks []string, right int) object {
 // spellingClause translates a prefix or a similar word. With constant_score, all similar words count, and not only the
 // most frequent ones.
 func spellingClause(n *match.Node, field, mark string, right int) object {
-	if n.Kind == match.Prefix {
+	if n.Kind != match.Similar {
 		return object{"prefix": object{field: mark + n.Words[0]}}
 	}
 	return object{"fuzzy": object{field: object{

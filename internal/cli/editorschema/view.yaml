@@ -85,6 +85,7 @@ definitions:
             description: Groups of words or phrases that find each other, such as [[sofa, couch]].
             type: array
             items: {type: array, minItems: 2, items: {$ref: "#/definitions/text"}}
+          boost: {$ref: "#/definitions/text", description: "A number, such as the sales, that multiplies the scores of typed texts."}
           shared_statistics: {$ref: "#/definitions/boolean", description: Gives end users the ranking of other callers.}
       embedding:
         description: The text and the model for a search by meaning.

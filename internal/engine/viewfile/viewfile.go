@@ -27,7 +27,7 @@ func Save(cfg *config.Config, defs []*views.Definition, view, text string, repla
 	case hasRules(defs[i]) && !declares(text, hasRules): // the API shows definitions without their rules
 		return "", Refuse("view %s has access rules, which would be lost; add its access section to the text, or edit the file yourself", view)
 	case callers.IsTuned(defs[i]) && !declares(text, callers.IsTuned): // and without these
-		return "", Refuse("view %s has synonyms, shared_statistics or min_similarity, which would be lost; add them to the text, or edit the file yourself", view)
+		return "", Refuse("view %s has synonyms, boost, shared_statistics or min_similarity, which would be lost; add them to the text, or edit the file yourself", view)
 	default:
 		file = defs[i].File
 	}

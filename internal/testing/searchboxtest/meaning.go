@@ -29,6 +29,7 @@ func vectors(t *testing.T, open Open) {
 	all[7].vector = seat
 	s := newShop(t, open, textSection+embeddingSection, all)
 	t.Run("documents", s.documents)
+	t.Run("boost", func(t *testing.T) { s.wantBoosted(t, meaning("leather", 0.5), all) })
 	holder := s.generation.(projectors.VectorHolder)
 	wantState := func(what, best string, pending ...string) {
 		t.Helper()

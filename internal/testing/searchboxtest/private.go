@@ -38,6 +38,7 @@ func privateRequest(random *rand.Rand, meaning bool) searchbox.Request {
 	} else if random.IntN(5) == 0 {
 		r.Typed, r.Text = nil, oneOf(random, `"red lamp"`, "lamp -red", "lan* | desk", "lanturn")
 	}
+	r.Boost, r.In = oneOf(random, "", "price"), oneOf(random, nil, nil, []string{"name"}, []string{"brand", "description"})
 	r.Sort = oneOf(random, nil, nil, []query.Sort{{Field: "price"}})
 	return r
 }

@@ -70,7 +70,7 @@ func ranking(t *testing.T, open Open) {
 		answer := s.find(t, r)
 		if len(want) > 0 {
 			wantSame(t, r.Typed.Text, []any{answer.Matched, answer.Total, len(answer.Hits)}, []any{matched, len(want), len(want)})
-			wantScores(t, r.Typed.Text, answer.Hits, want)
+			wantScores(t, r.Typed.Text, afterNames(t, all, asked, answer), want)
 		}
 		if r.Size = 25; round%2 == 0 {
 			r.Sort = []query.Sort{{Field: "price", Descending: round%4 == 0}, {Field: "_score"}}
@@ -79,6 +79,24 @@ func ranking(t *testing.T, open Open) {
 		wantSame(t, r.Typed.Text+" by cursors", idsOf(s.follow(t, r)), idsOf(answer.Hits))
 		wantSame(t, r.Typed.Text+" by numbers", idsOf(s.turn(t, r)), idsOf(answer.Hits))
 	}
+}
+
+// afterNames checks that the first hits are those whose name has all words, and returns the others.
+func afterNames(t *testing.T, all []product, words []string, answer *searchbox.Answer) []query.Hit {
+	t.Helper()
+	hits := slices.Clone(answer.Hits)
+	if answer.Matched == searchbox.Some { // a name needs only the words that were not left out
+		const leastOfName = 50
+		return slices.DeleteFunc(hits, func(hit query.Hit) bool { return *hit.Score >= leastOfName })
+	}
+	var want []string
+	for _, p := range all {
+		if !slices.ContainsFunc(words, func(word string) bool { return !slices.Contains(strings.Fields(p.Name), word) }) {
+			want = append(want, strconv.Itoa(p.ID))
+		}
+	}
+	wantSame(t, "the names with "+strings.Join(words, " "), sorted(idsOf(hits[:len(want)])), sorted(want))
+	return hits[len(want):]
 }
 
 // wantScores compares scores up to a common factor, in which the engines differ.

@@ -36,6 +36,7 @@ func Run(t *testing.T, open Open) {
 	t.Run("ranking", func(t *testing.T) { ranking(t, open) })
 	t.Run("alphabet", func(t *testing.T) { alphabet(t, open) })
 	t.Run("filters", func(t *testing.T) { filters(t, open) })
+	t.Run("names", func(t *testing.T) { names(t, open) })
 	t.Run("numbers", func(t *testing.T) { numbers(t, open) })
 	t.Run("private", func(t *testing.T) { private(t, open, "") })
 }

@@ -1,14 +1,16 @@
 // Package match has the form in which every engine gets the words of a search in a view with a text section. It is made
 // from q or from text.
 //
-// The score of a document is the sum of BM25 over the query's terms, and of constants for its prefixes. A reader that
-// must not learn about other documents gets a score without statistics; see Scope.
+// Score describes the score of a document. A reader that must not learn about other documents gets one without
+// statistics; see Scope.
 package match
 
 import (
 	"cmp"
 	"iter"
 	"slices"
+
+	"github.com/lanternist/lanternist/internal/text/terms"
 )
 
 // Kind is the kind of a node.
@@ -16,10 +18,12 @@ type Kind uint8
 
 // The kinds of nodes.
 const (
-	Terms   Kind = iota // the terms in their order; with a Distance, near each other
-	Prefix              // a spelling that begins with the one word
-	Similar             // a spelling that differs from the one word by at most Distance mistakes
-	All                 // every document
+	Terms       Kind = iota // the terms in their order; with a Distance, near each other
+	Prefix                  // a spelling that begins with the one word
+	Token                   // the one word is a token of names; only scores have it
+	TokenPrefix             // such a token that begins with the one word
+	Similar                 // a spelling that differs from the one word by at most Distance mistakes
+	All                     // every document
 	Not
 	And
 	Or
@@ -31,6 +35,7 @@ type Node struct {
 	Words    []string
 	Distance int
 	Share    float64 // of its score that each term of Words adds; 0 stands for 1
+	Weighted bool    // a Prefix or Similar looks for terms.WeightMark; only scores of format 1 have it
 	Operands []*Node // one of Not, two or more of And and Or
 }
 
@@ -78,11 +83,32 @@ func (n *Node) equals(other *Node) bool {
 	return n.Kind == other.Kind && n.Distance == other.Distance && slices.Equal(n.Words, other.Words)
 }
 
+// has reports whether one of the node's leaves equals a leaf.
+func (n *Node) has(leaf *Node) bool {
+	return !n.visit(func(own *Node) bool { return !own.equals(leaf) })
+}
+
+// size returns the number of leaves.
+func (n *Node) size() int { return len(slices.Collect(n.Leaves())) }
+
+// Mark returns what precedes the word of a leaf in its token.
+func (n *Node) Mark() string {
+	switch {
+	case n.Weighted:
+		return terms.WeightMark
+	case n.Kind == Prefix || n.Kind == Similar:
+		return terms.SpellingMark
+	}
+	return ""
+}
+
 // Query is what is searched for, and what counts for scores and highlights.
 type Query struct {
 	Match *Node
 	// Parts has one node for each wanted word or phrase, with its alternatives. None has Not or All.
 	Parts []*Node
+	// Extras is how many of the last Parts are no further words, but only add to the score.
+	Extras int
 	// Spellings has the spelling in which a term was typed. It may be nil.
 	Spellings map[string]string
 }
@@ -121,18 +147,3 @@ func (q *Query) Inexact() (leaves []*Node) {
 	}
 	return leaves
 }
-
-// Parameters of the score, the same in every engine.
-const (
-	// K1 is how soon further occurrences of a term stop counting in BM25.
-	K1 = 1.2
-	// B is how much the length of a document counts.
-	B = 0.75
-	// SpellingShare of the score of a term is added if a document has its entry of Query.Spellings. So "organic" finds
-	// "Organic tea" before "Organ stand". A score without statistics adds it as a constant.
-	SpellingShare = 0.25
-	// InexactScore is added for each leaf of Query.Inexact that a document matches.
-	InexactScore = 1
-	// WeightedScore is added, too, if a field with a higher weight matches it.
-	WeightedScore = 2
-)

@@ -1,14 +1,18 @@
 package match
 
-import "github.com/lanternist/lanternist/internal/text/terms"
+import (
+	"slices"
+
+	"github.com/lanternist/lanternist/internal/text/terms"
+)
 
 // Scope has the fields that a reader searches.
 type Scope struct {
 	Settings *terms.Settings
-	// Fields has the indexes of the visible fields, in ascending order.
+	// Fields has the indexes of the fields that the reader sees and has chosen, in ascending order.
 	Fields []int
 	// Private is set if the result must not depend on hidden documents and fields. The search then uses the tokens with
-	// terms.FieldMark. Each part of the query scores the highest weight of the fields that match it.
+	// terms.FieldMark.
 	Private bool
 }
 
@@ -25,10 +29,10 @@ func NewScope(settings *terms.Settings, visible func(path string) bool, shared b
 	return s
 }
 
-// IsWhole reports whether all searched fields are visible.
+// IsWhole reports whether the scope has all searched fields.
 func (s Scope) IsWhole() bool { return len(s.Fields) == len(s.Settings.Fields) }
 
-// Visible returns the settings without the hidden fields.
+// Visible returns the settings with only the fields of the scope.
 func (s Scope) Visible() *terms.Settings {
 	visible := &terms.Settings{Format: s.Settings.Format, Language: s.Settings.Language}
 	for _, field := range s.Fields {
@@ -37,41 +41,51 @@ func (s Scope) Visible() *terms.Settings {
 	return visible
 }
 
-// SpelledInFields returns the tokens of a spelling in the visible fields.
-func (s Scope) SpelledInFields(spelling string) []string {
-	tokens := make([]string, len(s.Fields))
-	for i, field := range s.Fields {
-		tokens[i] = terms.FieldMark(field) + terms.SpellingMark + spelling
+// Within returns the scope without the fields that paths lacks. No paths stand for all.
+func (s Scope) Within(paths []string) Scope {
+	if len(paths) > 0 {
+		s.Fields = slices.DeleteFunc(slices.Clone(s.Fields), func(field int) bool { return !slices.Contains(paths, s.Settings.Fields[field].Path) })
 	}
-	return tokens
+	return s
 }
 
-// Marks returns the beginnings of the tokens to search: one for each visible field, or "" for the tokens of all fields.
-func (s Scope) Marks() []string {
+// Chosen returns Fields, or nil if the tokens of all fields together are searched.
+func (s Scope) Chosen() []int {
 	if s.IsWhole() {
+		return nil
+	}
+	return s.Fields
+}
+
+// Marks returns MarksOf the chosen fields.
+func (s Scope) Marks() []string { return MarksOf(s.Chosen()) }
+
+// MarksOf returns the beginnings of the tokens to search: one for each field, or "" if fields is nil.
+func MarksOf(fields []int) []string {
+	if fields == nil {
 		return []string{""}
 	}
-	marks := make([]string, len(s.Fields))
-	for i, field := range s.Fields {
+	marks := make([]string, len(fields))
+	for i, field := range fields {
 		marks[i] = terms.FieldMark(field)
 	}
 	return marks
 }
 
-// Level has the visible fields of one weight.
-type Level struct {
-	Weight int
-	Marks  []string // terms.FieldMark of each
+// level has the fields of one weight.
+type level struct {
+	weight int
+	fields []int
 }
 
-// Levels returns the visible fields by weight, in descending order.
-func (s Scope) Levels() (levels []Level) {
+// levels returns the fields by weight, in descending order.
+func (s Scope) levels() (levels []level) {
 	for _, field := range s.Fields {
-		if weight := s.Settings.Fields[field].Weight; len(levels) == 0 || levels[len(levels)-1].Weight != weight {
-			levels = append(levels, Level{Weight: weight})
+		if weight := s.Settings.Fields[field].Weight; len(levels) == 0 || levels[len(levels)-1].weight != weight {
+			levels = append(levels, level{weight: weight})
 		}
 		last := &levels[len(levels)-1]
-		last.Marks = append(last.Marks, terms.FieldMark(field))
+		last.fields = append(last.fields, field)
 	}
 	return levels
 }

@@ -81,6 +81,7 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 		r.Restriction = new(*r.Restriction)
 		r.Restriction.SharedStatistics = b.Tuning.SharedStatistics
 	}
+	r.DefaultBoost = b.Tuning.Boost
 	began := time.Now()
 	answer, err := b.find(ctx, r)
 	if err == nil {

@@ -14,7 +14,7 @@ from: t
 schemas: {like: "t_*", field: tenant}
 fields: {id: {column: a, as: keyword, hidden: true}, b: {cel: row.a}}
 search:
-text: {fields: {a: 2, b: null}, synonyms: [[sofa, couch]], shared_statistics: true}
+text: {fields: {a: 2, b: null}, synonyms: [[sofa, couch]], boost: a, shared_statistics: true}
 embedding: {embedder: e, document: "{a}", query: "{text}", max_bytes: 9, model: m, dimensions: 3, min_similarity: 0.5}
 ---
 {view: a, from: t, fields: [a], search: {}, access: [{rule: a, rows: all, fields: all, history: true}]}
