@@ -27,11 +27,17 @@ type Ranked struct {
 }
 
 // Nearest asks for the documents with the most similar vectors. The score of a hit is the cosine similarity.
+// Result.Exact reports that all vectors were compared. With Query.List, only those of its documents are.
 type Nearest struct {
 	Vector []float32
 	// Embedding is the hash of the settings by which Vector was computed.
 	Embedding string
+	// ExactMax is the number of vectors up to which the engine compares all, and uses no index. At most ExactVectorsMax.
+	ExactMax int64
 }
+
+// ExactVectorsMax is how many vectors every engine can compare.
+const ExactVectorsMax = 10_000
 
 // Vectors describes the vectors of the live generation.
 type Vectors struct {

@@ -107,25 +107,36 @@ func (q *request) describeVectors(ctx context.Context, c *Client, r *record, res
 	return err
 }
 
-// nearest answers Query.Nearest. It compares all vectors that pass the filters if the index finds too few, and in a private
+// nearest answers Query.Nearest. It compares all vectors that pass the filters if the index gives too few, and in a private
 // search, which must not depend on the graph of all documents.
 func (q *request) nearest(ctx context.Context, c *Client, r *record) (*query.Result, error) {
 	var hits []query.Hit
-	private := q.text.scope.Private
+	exact := q.text.scope.Private || q.query.List != nil
 	q.text = nil
 	err := c.pool.transact(ctx, func(tx *pgx.Conn) (err error) {
-		if !private {
-			if _, err := tx.Exec(ctx, `SET LOCAL hnsw.iterative_scan = relaxed_order; SET LOCAL hnsw.ef_search = 200`); err != nil {
-				return err
-			}
-			if hits, err = q.nearestBy(ctx, tx, c, r, "%s"); err != nil || len(hits) == query.ListSize {
+		if !exact {
+			if hits, err = q.nearestByIndex(ctx, tx, c, r); err != nil || len(hits) == query.ListSize {
 				return err
 			}
 		}
+		exact = true
 		hits, err = q.nearestBy(ctx, tx, c, r, "%s + 0, t._id") // no index has this order
 		return err
 	})
-	return &query.Result{Hits: bestOf(hits)}, err
+	return &query.Result{Hits: bestOf(hits), Exact: exact}, err
+}
+
+// nearestByIndex returns no hits if the view is small enough to compare all its vectors.
+func (q *request) nearestByIndex(ctx context.Context, tx *pgx.Conn, c *Client, r *record) ([]query.Hit, error) {
+	var large bool
+	err := tx.QueryRow(ctx, fmt.Sprintf(`SELECT EXISTS (SELECT FROM %s WHERE vector IS NOT NULL OFFSET %d)`, c.vectors(r), q.query.Nearest.ExactMax)).Scan(&large)
+	if err != nil || !large {
+		return nil, err
+	}
+	if _, err := tx.Exec(ctx, `SET LOCAL hnsw.iterative_scan = relaxed_order; SET LOCAL hnsw.ef_search = 200`); err != nil {
+		return nil, err
+	}
+	return q.nearestBy(ctx, tx, c, r, "%s")
 }
 
 // nearestBy reads the list in an order, in which %s stands for the distance.

@@ -3,6 +3,7 @@ package search
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -61,15 +62,16 @@ func (s *Store) anyWord(ctx context.Context, p *plan) (*Result, error) {
 	for i, hit := range answer.Hits.Hits {
 		result.Hits[i].NoVector = !slices.Contains(hit.Fields[stateField], statePresent)
 	}
-	pending, err := s.count(ctx, p, p.granting(inState(statePending)))
+	pending, err := s.count(ctx, p, p.granting(inState(statePending)), math.MaxInt32)
 	result.Vectors = &Vectors{Settings: p.Fields.Embedding, Pending: pending}
 	return result, err
 }
 
 func inState(state string) object { return object{"term": object{stateField: state}} }
 
-func (s *Store) count(ctx context.Context, p *plan, clause object) (int64, error) {
-	answer, err := s.searchFor(ctx, p, object{"size": 0, "track_total_hits": true, "query": clause})
+// count counts documents up to a limit.
+func (s *Store) count(ctx context.Context, p *plan, clause object, limit int) (int64, error) {
+	answer, err := s.searchFor(ctx, p, object{"size": 0, "track_total_hits": limit, "query": clause})
 	if err != nil {
 		return 0, err
 	}
@@ -83,25 +85,49 @@ const (
 	// nearestCandidates is how many neighbours each shard collects in its graph.
 	nearestCandidates = 3 * ListSize
 	// exactVectorsMax is the most candidates that a server accepts. It compares every vector if fewer pass the filter.
-	exactVectorsMax = 10_000
+	exactVectorsMax = query.ExactVectorsMax
 )
 
 // nearest answers Query.Nearest. The graph of vectors has the documents of all readers, so a private search must not
 // depend on it.
 func (s *Store) nearest(ctx context.Context, p *plan) (*Result, error) {
 	filters, not := p.filterClauses()
+	if p.Query.List != nil {
+		filters = append(filters, listClause(p.Query.List))
+	}
 	selected := p.granting(object{"bool": object{"filter": append(filters, inState(statePresent)), "must_not": not}})
-	candidates := nearestCandidates
-	if p.Scope.Private {
-		n, err := s.count(ctx, p, selected)
-		if err != nil {
-			return nil, err
-		}
-		if candidates = exactVectorsMax; n > exactVectorsMax {
-			return nil, fmt.Errorf("%w: meaning: this caller can compare at most %d documents; add a filter, or set text.shared_statistics in the view",
-				ErrBadQuery, exactVectorsMax)
+	n, err := s.count(ctx, p, selected, exactVectorsMax+1)
+	switch {
+	case err != nil:
+		return nil, err
+	case p.Scope.Private && n > exactVectorsMax:
+		return nil, fmt.Errorf("%w: meaning: this caller can compare at most %d documents; add a filter, or set text.shared_statistics in the view",
+			ErrBadQuery, exactVectorsMax)
+	case !p.Scope.Private && n > p.Query.Nearest.ExactMax:
+		result, err := s.nearestAmong(ctx, p, selected, nearestCandidates)
+		if err != nil || len(result.Hits) == ListSize && !hasManyCopies(result.Hits) {
+			return result, err
 		}
 	}
+	result, err := s.nearestAmong(ctx, p, selected, exactVectorsMax)
+	if err == nil {
+		result.Exact = n <= exactVectorsMax
+	}
+	return result, err
+}
+
+// hasManyCopies reports whether half of the nearest documents repeat a score. Equal vectors then fill the candidates of
+// an index, and its search ends before it reaches nearer ones.
+func hasManyCopies(nearest []Hit) bool {
+	distinct := map[float64]bool{}
+	for _, hit := range nearest {
+		distinct[*hit.Score] = true
+	}
+	return 2*len(distinct) <= len(nearest)
+}
+
+// nearestAmong returns the best of a number of candidates that pass a filter.
+func (s *Store) nearestAmong(ctx context.Context, p *plan, selected object, candidates int) (*Result, error) {
 	body := s.listBody()
 	body["knn"] = object{"field": vectorField, "query_vector": p.Query.Nearest.Vector, "k": candidates, "num_candidates": candidates, "filter": selected}
 	answer, err := s.searchFor(ctx, p, body)

@@ -102,6 +102,7 @@ func recall(t *testing.T, open Open) {
 		all[i] = product{ID: i, Name: "thing", Price: price(strconv.Itoa(i % 100)), vector: vector()}
 	}
 	s := newShop(t, open, textSection+embeddingSection, all)
+	s.useVectorIndex()
 	for _, percent := range []int{100, 10, 1} {
 		passing := slices.DeleteFunc(slices.Clone(all), func(p product) bool { return p.ID%100 >= percent })
 		found := 0

@@ -77,15 +77,16 @@ func (s *steps) mixedList(ctx context.Context) (l list, pending int64, err error
 		if err != nil {
 			return l, 0, err
 		}
-		nearest, err := s.nearest(ctx, words.Vectors)
+		nearest, err := s.nearest(ctx, words)
 		if !errors.Is(err, query.ErrOtherEmbedding) || attempt == promotionsMax {
 			return list{entries: mix(words.Hits, nearest, s.Share), rankingCut: words.RankingCut}, words.Vectors.Pending, err
 		}
 	}
 }
 
-// nearest returns the documents whose vectors are most similar to that of the text.
-func (s *steps) nearest(ctx context.Context, vectors *query.Vectors) ([]query.Hit, error) {
+// nearest returns the documents whose vectors are most similar to that of the text. words is the list by words.
+func (s *steps) nearest(ctx context.Context, words *query.Result) ([]query.Hit, error) {
+	vectors := words.Vectors
 	if s.Embed == nil {
 		return nil, ErrNoVector
 	}
@@ -96,13 +97,36 @@ func (s *steps) nearest(ctx context.Context, vectors *query.Vectors) ([]query.Hi
 		return nil, fmt.Errorf("%w: %w", ErrNoVector, err)
 	}
 	q := s.query(typed.AllWords)
-	q.Nearest = &query.Nearest{Vector: vector, Embedding: vectors.Settings.Hash()}
+	q.Nearest = &query.Nearest{Vector: vector, Embedding: vectors.Settings.Hash(), ExactMax: query.ExactVectorsMax}
 	result, err := s.Engine(ctx, q)
+	if err == nil && !result.Exact {
+		result.Hits, err = s.alsoComparing(ctx, q, result.Hits, words.Hits)
+	}
 	if err != nil {
 		return nil, err
 	}
 	least := s.Tuning.MinSimilarity
 	return slices.DeleteFunc(result.Hits, func(hit query.Hit) bool { return least > 0 && scoreOf(hit) < least }), nil
+}
+
+// alsoComparing returns the nearest of the hits of an index and of the best documents by words. In the graph of an index,
+// equal vectors link mostly to each other. Some documents are then not reached, however many candidates are collected.
+func (s *steps) alsoComparing(ctx context.Context, q query.Query, nearest, words []query.Hit) ([]query.Hit, error) {
+	for _, hit := range words {
+		if !hit.NoVector && !slices.ContainsFunc(nearest, func(near query.Hit) bool { return near.ID == hit.ID }) {
+			q.List = append(q.List, query.Ranked{ID: hit.ID})
+		}
+	}
+	if q.List == nil {
+		return nearest, nil
+	}
+	others, err := s.Engine(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	nearest = append(nearest, others.Hits...)
+	slices.SortFunc(nearest, func(a, b query.Hit) int { return cmp.Or(cmp.Compare(scoreOf(b), scoreOf(a)), cmp.Compare(a.ID, b.ID)) })
+	return nearest[:min(len(nearest), query.ListSize)], nil
 }
 
 // leavingTime returns a context that ends a quarter earlier than ctx, so that a search by words can still follow.
