@@ -69,6 +69,8 @@ type Query struct {
 	Nearest *Nearest
 	// List, unless it is nil, has the documents that match and their scores. Typed then only decides the highlights.
 	List []Ranked
+	// Union, unless it is nil, decides in place of List which documents match. List must have its IDs.
+	Union *Union
 }
 
 // WindowMax is how many hits numbered pages reach.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"strconv"
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/query"
@@ -53,7 +52,7 @@ type statistics struct {
 
 // loadStatistics reads the statistics from the dictionary, or from the cursor.
 func (q *request) loadStatistics(ctx context.Context, c *Client, r *record) error {
-	if q.text == nil || q.query.List != nil {
+	if q.text == nil || q.query.List != nil && !q.query.HasUnlisted() {
 		return nil
 	}
 	rank := q.text.ranking
@@ -96,11 +95,7 @@ func (q *request) relevance(st *statement) string {
 	case q.text == nil:
 		return "1"
 	case q.query.List != nil:
-		ids, scores := make([]string, len(q.query.List)), make([]string, len(q.query.List))
-		for i, entry := range q.query.List {
-			ids[i], scores[i] = entry.ID, strconv.FormatFloat(entry.Score, 'f', 9, 64)
-		}
-		return fmt.Sprintf("%s[pg_catalog.array_position(%s, t._id)]", once(st.list(scores, sqlReal)), st.list(ids, sqlText))
+		return q.listScore(st)
 	case q.text.ranking == nil:
 		return fmt.Sprintf("pg_catalog.ts_rank(t.%s, %s)", q.text.vector, st.typed(q.text.query, "tsquery"))
 	}

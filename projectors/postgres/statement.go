@@ -123,11 +123,7 @@ func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (m
 	list := []string{base.where}
 	switch {
 	case q.query.List != nil:
-		ids := make([]string, len(q.query.List))
-		for i, entry := range q.query.List {
-			ids[i] = entry.ID
-		}
-		list = append(list, "t._id = ANY ("+st.list(ids, sqlText)+")")
+		list = append(list, q.listCondition(st))
 	case q.scans:
 		list = append(list, "(t."+q.text.vector+" @@ "+once(st.typed(q.text.query, "tsquery"))+") IS TRUE")
 	case q.text != nil && byIndex:

@@ -143,3 +143,14 @@ func (s *Store) nearestAmong(ctx context.Context, p *plan, selected object, cand
 	}
 	return result, nil
 }
+
+// unionClause selects and scores the documents of Query.Union.
+func (p *plan) unionClause() object {
+	either := []object{matchClause(p.Words.Match, p.Scope.Marks()), {"ids": object{"values": p.Query.Union.IDs}}}
+	score := listClause(p.Query.List)
+	if p.Query.HasUnlisted() {
+		words := object{"function_score": object{"query": p.wordsClause(), "weight": query.UnlistedWeight}}
+		score = object{"dis_max": object{"queries": []object{score, words}}}
+	}
+	return object{"bool": object{"filter": object{"bool": object{"should": either}}, "must": score}}
+}

@@ -31,6 +31,8 @@ func (p *plan) queryBody(c *query.Catalog) object {
 		boolean["must_not"] = not
 	}
 	switch {
+	case p.Query.Union != nil:
+		boolean["must"] = p.unionClause()
 	case p.Query.List != nil:
 		boolean["must"] = listClause(p.Query.List)
 	case p.Words != nil:

@@ -47,7 +47,10 @@ func copies(t *testing.T, open Open) {
 	wantSame(t, "missed in a small view, without a common word", missed(false), 0)
 	s.useVectorIndex()
 	wantSame(t, "missed in a large view, with their own texts", missed(true), 0)
-	if n := missed(false); n > searches*6/10 {
+	if !testsize.Full() { // a rate needs many searches
+		return
+	}
+	if n := missed(false); n > searches/2 {
 		t.Errorf("the index alone misses %d of %d", n, searches)
 	}
 }

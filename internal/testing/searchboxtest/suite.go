@@ -44,6 +44,7 @@ func Run(t *testing.T, open Open) {
 // RunMeaning runs the searches by meaning. The engine must support vectors.
 func RunMeaning(t *testing.T, open Open) {
 	t.Run("vectors", func(t *testing.T) { vectors(t, open) })
+	t.Run("hybrid", func(t *testing.T) { hybrid(t, open) })
 	t.Run("copies", func(t *testing.T) { copies(t, open) })
 	t.Run("recall", func(t *testing.T) { recall(t, open) })
 	t.Run("private", func(t *testing.T) { private(t, open, embeddingSection) })

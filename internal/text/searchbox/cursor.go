@@ -83,7 +83,7 @@ func (s *steps) nextPage(ctx context.Context) (*Answer, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer, err := s.pageOfList(ctx, l, from.Matched, from.Offset)
+	answer, err := s.hybridPage(ctx, l, from)
 	if err == nil {
 		answer.Pending = &pending
 	}

@@ -12,10 +12,18 @@ import (
 	"github.com/lanternist/lanternist/internal/text/typed"
 )
 
-// list has the documents of a search that has only its best matches.
+// list has the best documents by words and by vectors. Its slices are not nil.
 type list struct {
-	entries    []query.Ranked // not nil
-	rankingCut bool
+	entries []query.Ranked
+	nearest []string // the ids of those by vectors
+}
+
+func newList(words, nearest []query.Hit, share float64) list {
+	l := list{entries: mix(words, nearest, share), nearest: make([]string, len(nearest))}
+	for i, hit := range nearest {
+		l.nearest[i] = hit.ID
+	}
+	return l
 }
 
 func scoreOf(hit query.Hit) float64 {
@@ -23,21 +31,6 @@ func scoreOf(hit query.Hit) float64 {
 		return 0
 	}
 	return *hit.Score
-}
-
-// pageOfList returns the page after offset documents of a list. Total, facets and sort refer to the list.
-func (s *steps) pageOfList(ctx context.Context, l list, matched Matched, offset int) (*Answer, error) {
-	q := s.query(typed.AllWords)
-	q.List, q.Numbered, q.Offset = l.entries, true, offset
-	result, err := s.Engine(ctx, q)
-	if err != nil {
-		return nil, err
-	}
-	result.RankingCut = l.rankingCut
-	if end := offset + len(result.Hits); len(result.Hits) > 0 && int64(end) < result.Total && !s.SinglePage && !s.Numbered {
-		result.Cursor = s.encode(cursor{Matched: matched, Offset: end})
-	}
-	return &Answer{Result: result, Matched: matched, list: l.entries}, nil
 }
 
 // ErrNoVector is wrapped if a search needs the vector of its text, and the embedder has not returned it in time.
@@ -54,7 +47,7 @@ func (s *steps) byMeaning(ctx context.Context) (*Answer, error) {
 	var answer *Answer
 	switch failed := err; {
 	case err == nil:
-		answer, err = s.pageOfList(ctx, l, Hybrid, s.Offset)
+		answer, err = s.hybridPage(ctx, l, cursor{Offset: s.Offset})
 	case errors.Is(err, ErrNoVector) && s.Share < 1:
 		if answer, err = s.byWords(ctx); err == nil {
 			answer.Notes, answer.EmbedderError = append(answer.Notes, noteWordsAlone), failed
@@ -79,7 +72,7 @@ func (s *steps) mixedList(ctx context.Context) (l list, pending int64, err error
 		}
 		nearest, err := s.nearest(ctx, words)
 		if !errors.Is(err, query.ErrOtherEmbedding) || attempt == promotionsMax {
-			return list{entries: mix(words.Hits, nearest, s.Share), rankingCut: words.RankingCut}, words.Vectors.Pending, err
+			return newList(words.Hits, nearest, s.Share), words.Vectors.Pending, err
 		}
 	}
 }

@@ -72,10 +72,10 @@ func (b *Box) widen(ctx context.Context, r Request, found *Answer) (*Answer, err
 	if err != nil {
 		return nil, err
 	}
-	wider.entries = slices.Concat(wider.entries, found.list)
+	wider.entries, wider.nearest = append(wider.entries, found.list.entries...), append(wider.nearest, found.list.nearest...)
 	slices.SortFunc(wider.entries, func(a, b query.Ranked) int { return strings.Compare(a.ID, b.ID) })
 	wider.entries = slices.CompactFunc(wider.entries, func(a, b query.Ranked) bool { return a.ID == b.ID })
-	return s.pageOfList(ctx, wider, found.Matched, 0)
+	return s.hybridPage(ctx, wider, cursor{})
 }
 
 // replace sets the chosen entries of a list to the given ones, in their order.

@@ -7,7 +7,7 @@
 //
 // The reading does not depend on the filters, so a filter only removes documents from an answer.
 //
-// A search by meaning always has a ranked list, which it mixes from the best documents by words and by vectors.
+// A search by meaning adds the nearest documents. It mixes the scores of the best documents by words and by vectors.
 package searchbox
 
 import (
@@ -59,8 +59,8 @@ type Answer struct {
 	// EmbedderError is why the answer uses words alone, or nil.
 	EmbedderError error
 
-	input typed.Input    // with the reading that was searched for
-	list  []query.Ranked // only with Hybrid
+	input typed.Input // with the reading that was searched for
+	list  list        // only with Hybrid
 }
 
 // SetHits replaces the hits, and Corrected with what they show.
