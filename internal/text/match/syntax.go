@@ -68,6 +68,9 @@ func (t *translator) leaf(n *textquery.Node) (parts []*Node) {
 		default:
 			parts = append(parts, Term(word.Term))
 		}
+		for _, same := range t.analyzer.Variants(n.Text[word.From:word.To]).Same {
+			parts[i] = Join(Or, parts[i], Term(same.Term))
+		}
 	}
 	return parts
 }

@@ -77,7 +77,7 @@ func nameTokens(values []Value) (tokens []string) {
 			return []string{LongToken}
 		}
 		for i, forms := range v.Words {
-			for _, word := range slices.Compact([]string{forms.Term, forms.Spelled[len(SpellingMark):]}) {
+			for _, word := range forms.inNames() {
 				if i == 0 {
 					tokens = append(tokens, FirstToken(word))
 				} else {
@@ -91,4 +91,15 @@ func nameTokens(values []Value) (tokens []string) {
 		tokens = append(tokens, LengthToken(length))
 	}
 	return tokens
+}
+
+// inNames returns the term and the spellings of a word.
+func (f *Forms) inNames() []string {
+	words := []string{f.Term, f.Spelled[len(SpellingMark):]}
+	for _, variant := range f.variants {
+		if variant.Spelled != f.Spelled {
+			words = append(words, variant.Spelled[len(SpellingMark):])
+		}
+	}
+	return slices.Compact(words)
 }

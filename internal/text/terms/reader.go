@@ -16,6 +16,7 @@ type Forms struct {
 
 	pieces   []*Forms // see Analyzer.Pieces
 	variants []*Forms // see Analyzer.Variants
+	lastText int      // Reader.texts when the variants were last added
 }
 
 func formsOf(w Word) *Forms {
@@ -37,6 +38,7 @@ type Reader struct {
 	known    map[string]*Forms // by the word in lower case; nil for a word without a spelling
 	values   []Value
 	words    []*Forms // of all values
+	texts    int      // that were read
 }
 
 // knownMax is how many words a Reader remembers, because stemming takes longer than all other work.
@@ -84,8 +86,13 @@ func (r *Reader) add(field int, text string) {
 	if len(own) > 0 {
 		r.values = append(r.values, Value{Field: field, Words: own})
 	}
+	r.texts++
 	for _, forms := range own {
 		r.derive(field, forms.pieces)
+		if forms.lastText == r.texts { // once is enough, and Postgres has few positions
+			continue
+		}
+		forms.lastText = r.texts
 		for i := range forms.variants {
 			r.derive(field, forms.variants[i:i+1])
 		}

@@ -99,7 +99,7 @@ func TestStoredTerms(t *testing.T) {
 		{"english", "Women's", "women", "women"},
 		{"french", "L'Oreal d'une", "oreal une", "oreal une|loreal"},
 		{"french", "pâté", "pat", "pat|pât|pâté"},
-		{"german", "Türen", "tur", "tur|tuer|türen"},
+		{"german", "Türen Türen", "tur tur", "tur tur|tuer|türen"},
 		{"hungarian", "házból", "hazbol", "hazbol|haz|ház|házból"},
 		{"swedish", "Sa\u030angen", "sang", "sang|sång"},
 	} {

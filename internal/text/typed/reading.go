@@ -182,7 +182,6 @@ func (r *reader) correct(ctx context.Context, doubts []Doubt) error {
 
 // matches reports whether a document has all words of the reading so far.
 func (r *reader) matches(ctx context.Context) (bool, error) {
-	_, needed := r.in.parts(r.analyzer)
-	counts, err := r.count(ctx, match.Join(match.And, needed...))
+	counts, err := r.count(ctx, r.in.allOf(r.in.words(r.analyzer), r.analyzer))
 	return err == nil && counts[0] > 0, err
 }

@@ -61,6 +61,10 @@ type hitWord struct {
 func (h *hit) add(value string) {
 	for _, w := range slices.AppendSeq(slices.Collect(h.analyzer.Words(value)), h.analyzer.Joined(value)) {
 		h.words = append(h.words, hitWord{w, value})
+		for _, same := range h.analyzer.Variants(value[w.From:w.To]).Same {
+			same.From, same.To = w.From, w.To
+			h.words = append(h.words, hitWord{same, value})
+		}
 	}
 }
 

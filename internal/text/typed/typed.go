@@ -51,6 +51,7 @@ type word struct {
 	terms.Word
 	incomplete bool
 	forms      []*match.Node // other forms and completions
+	pairs      *match.Node   // of which an ideograph needs one; see Input.allOf
 }
 
 // typedWords returns the words without corrections and other forms.
@@ -68,6 +69,7 @@ func (in *Input) words(analyzer terms.Analyzer) []word {
 	list, table := in.typedWords(analyzer), in.Synonyms.in(analyzer)
 	for i := range list {
 		w := &list[i]
+		w.addVariants(in.Text, analyzer)
 		if d, ok := in.Reading.doubtAt(i); ok {
 			w.correct(d, analyzer, table)
 		}
@@ -84,16 +86,16 @@ func (in *Input) words(analyzer terms.Analyzer) []word {
 // node returns the condition of the word in any form.
 func (w word) node() *match.Node {
 	own := match.Term(w.Term)
-	if w.isFirstLetter() || w.incomplete && utf8.RuneCountInString(w.Spelling) > 1 {
+	if w.isFirstLetter() || w.incomplete && (utf8.RuneCountInString(w.Spelling) > 1 || w.isSyllable()) {
 		own = match.Beginning(w.Spelling, w.Term)
 	}
-	return match.Join(match.Or, append([]*match.Node{own}, w.forms...)...)
+	return match.Join(match.Or, append([]*match.Node{match.Join(match.And, own, w.pairs)}, w.forms...)...)
 }
 
 // isFirstLetter reports whether a person has only begun to type the word. An ideograph or an emoji is a whole word.
 func (w word) isFirstLetter() bool {
 	r, size := utf8.DecodeRuneInString(w.Spelling)
-	return w.incomplete && size == len(w.Spelling) && (unicode.IsLetter(r) || unicode.IsDigit(r)) && !unicode.Is(unicode.Han, r)
+	return w.incomplete && size == len(w.Spelling) && (unicode.IsLetter(r) || unicode.IsDigit(r)) && !unicode.Is(unicode.Han, r) && !w.isSyllable()
 }
 
 // Query returns the query of the text, or an error that names the limit which it exceeds.
@@ -116,11 +118,13 @@ func (in *Input) Query(analyzer terms.Analyzer) (*match.Query, error) {
 			q.Parts = append(partsAt(slices.Concat(in.Reading.Groups...), needed), parts[len(needed):]...)
 		}
 	default:
-		q.Match = match.Join(match.And, needed...)
+		q.Match = in.allOf(words, analyzer)
 	}
 	if max(sizeOf(parts...), sizeOf(q.Match)) > termsMax {
 		return nil, errTooManyTerms
 	}
+	extras := in.extras(words, analyzer)
+	q.Parts, q.Extras = slices.Concat(q.Parts, extras), len(extras)
 	return q, nil
 }
 
