@@ -9,11 +9,11 @@ import (
 	"github.com/lanternist/lanternist/internal/text/match"
 )
 
-// Numbers of documents that the rarest words of a sentence select.
+// Numbers of documents that single words select.
 const (
-	selectedMin   = 1000 // from here on, no further word is added
-	selectedLeast = 100  // below this, words of more than selectedMin documents are added
-	selectedMax   = 10_000
+	selectedMin    = 100    // below this, a frequent word is added
+	selectedEnough = 1000   // from here on, no further word of a sentence is added
+	frequentMin    = 10_000 // of a frequent word
 )
 
 // group has some parts of a text, and the number of documents with all of them.
@@ -41,13 +41,11 @@ func (r *reader) leaveOut(ctx context.Context) error {
 	sure := slices.DeleteFunc(slices.Clone(r.in.Reading.Doubts), r.isGuess)
 	switch guesses := len(r.in.Reading.Doubts) - len(sure); {
 	case err != nil || len(found) > 0:
-	case !r.isKeywords():
-		found, err = r.rarest(ctx, parts, single)
-	case guesses > 0 && guesses < len(known):
+	case r.isKeywords() && guesses > 0 && guesses < len(known):
 		r.in.Reading.Doubts = sure
 		return r.leaveOut(ctx)
 	default:
-		found = single
+		found, err = r.rarest(ctx, parts, single)
 	}
 	r.in.Reading.Groups = partsIn(found)
 	return err
@@ -79,25 +77,34 @@ func (r *reader) matching(ctx context.Context, parts []*match.Node, groups [][]i
 	return found, err
 }
 
-// rarest returns the words that select the documents of a sentence. Words such as "the" would select all, and change
-// the best ones little.
+// rarest returns the single words that select documents. A word such as "the" would select all, and change the best ones
+// little.
 func (r *reader) rarest(ctx context.Context, parts []*match.Node, single []group) ([]group, error) {
 	n, selected := 0, int64(0)
-	for ; n < len(single) && selected < selectedMin && single[n].documents < r.limit; n++ {
+	for ; n < len(single) && single[n].documents < r.limit && (selected < selectedEnough || r.isKeywords()); n++ {
 		selected += single[n].documents
 	}
 	switch {
-	case selected >= selectedLeast || n == len(single):
+	case n == len(single), selected >= selectedMin && r.limit >= selectedEnough:
 		return single[:n], nil
-	case r.limit == selectedMax:
-		return single, nil
+	case r.limit == frequentMin: // counting further would take long, and a longer word is usually rarer
+		longest := slices.MaxFunc(single[n:], func(a, b group) int { return lengthOf(parts[a.parts[0]]) - lengthOf(parts[b.parts[0]]) })
+		return append(single[:n], longest), nil
 	}
-	r.counter = counter{index: r.index, limit: selectedMax}
+	r.counter = counter{index: r.index, limit: frequentMin}
 	single, err := r.matching(ctx, parts, partsIn(single))
 	if err != nil {
 		return nil, err
 	}
 	return r.rarest(ctx, parts, single)
+}
+
+// lengthOf returns the length of a part's own word.
+func lengthOf(part *match.Node) int {
+	for part.Operands != nil {
+		part = part.Operands[0]
+	}
+	return len(part.Words[0])
 }
 
 func partsIn(groups []group) (list [][]int) {
