@@ -36,6 +36,13 @@ func TestSearchBoxInOtherEncoding(t *testing.T) {
 	searchboxtest.Run(t, openIn(devstack.Encoding("SQL_ASCII")))
 }
 
+func TestSpellingWithFirstTerms(t *testing.T) {
+	searchboxtest.RunSpelling(t, func(t *testing.T, view *views.View) storetest.Engine {
+		s := testClient(t, nil).Store(withFirstTerms{view})
+		return storetest.Engine{Store: s, Searcher: s.Searcher()}
+	})
+}
+
 func TestMeaning(t *testing.T) { searchboxtest.RunMeaning(t, openIn(devstack.WithVectors())) }
 
 // namedProducts is a live generation of products that have only names.

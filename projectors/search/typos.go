@@ -109,7 +109,7 @@ func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) (list []t
 		}
 		before := len(found)
 		for spelling, n := range v.spellingsOf(answer.Hits.Hits) {
-			if strings.HasPrefix(spelling, typo.Spelling) || typo.MayMean(spelling) {
+			if typo.IsNear(spelling) {
 				list = append(list, typed.Candidate{Spelling: spelling, Documents: n})
 				for _, mark := range marks {
 					found = append(found, mark+terms.SpellingMark+spelling)

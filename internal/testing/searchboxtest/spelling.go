@@ -1,6 +1,9 @@
 package searchboxtest
 
 import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,6 +25,7 @@ func spellingCatalogue() (all []product) {
 		1: "Refrigerator", 2: "Wireless mouse", 3: "Vanilla ice cream", 4: "Cream for ice skates", 5: "Tooth paste", 6: "Hair brush", 7: "Toothbrush",
 		8: "Red pen", 9: "Red sofa", 10: "Shoes", 11: "Milk", 12: "New Delhi", 13: "New York", 14: "USB-C adapter", 15: "USB-C keyboard", 16: "Iris bulbs",
 		17: "Crème Brûlée", 18: "Peanut butter", 19: "Butter dish", 20: "Pancake batter", 21: "Cheat sheet", 22: "Холодильник", 23: "A baker's dozen",
+		24: "Cheddar block", 25: "Door lock", 26: "Baby cucumber", 27: "Baby cucumbers",
 	} {
 		all = append(all, product{ID: i, Name: name, Price: price("5")})
 	}
@@ -41,8 +45,8 @@ func spellingCatalogue() (all []product) {
 	return all
 }
 
-// spelling checks how texts are understood, also for a caller from which a field is hidden.
-func spelling(t *testing.T, open Open) {
+// RunSpelling checks how texts are understood, also for a caller from which a field is hidden. It is part of Run.
+func RunSpelling(t *testing.T, open Open) {
 	all := spellingCatalogue()
 	s := newShop(t, open, textSection+"access: prepared\n", all)
 	t.Run("restricted", misspeller{s, &query.Restriction{
@@ -51,6 +55,8 @@ func spelling(t *testing.T, open Open) {
 	all[11].Secret = ""
 	s.put(t, all[11])
 	t.Run("unrestricted", misspeller{shop: s}.run)
+	t.Run("requests", s.usualTextNeedsOneRequest)
+	t.Run("edited cursor", s.editedReading)
 	t.Run("later pages", s.pagesKeepTheReading)
 }
 
@@ -68,6 +74,8 @@ func (m misspeller) run(t *testing.T) {
 		m.want(t, "icecream", "all 3", "ice cream")
 		m.want(t, "vanilla icecr*", "all 3", "vanilla ice cream")
 		m.want(t, "tooth brush", "all 7", "")
+		m.want(t, "cucum bers", "all 27>26", "")
+		m.want(t, "babycucumbers", "all 27>26", "baby cucumbers")
 		m.want(t, "tooth br*", "all 7", "")
 	})
 	t.Run("typos", func(t *testing.T) {
@@ -78,6 +86,7 @@ func (m misspeller) run(t *testing.T) {
 		m.want(t, "irele*", "all 2", "wireless")
 		m.want(t, "pancake bxtter", "all 20", "pancake batter")
 		m.want(t, "peanut batter", "all 18", "peanut butter")
+		m.want(t, "cheddar lock", "all 24", "cheddar block")
 		m.want(t, "batter", "all 20", "")
 		m.want(t, "CREME, Brulle!", "all 17", "CREME, Brûlée!")
 		m.want(t, "bakre's dozen", "all 23", "baker's dozen")
@@ -103,7 +112,7 @@ func (m misspeller) want(t *testing.T, typedText, found, corrected string) {
 }
 
 func (m misspeller) misspelledProducts(t *testing.T) {
-	for _, typedText := range []string{"mozarella"} {
+	for _, typedText := range []string{"mozarella", "mozarel*"} {
 		answer := m.find(t, m.text(typedText))
 		wantSame(t, typedText, []any{answer.Total, answer.Corrected}, []any{54, "mozzarella"})
 		answer.SetHits(answer.Hits[:3])
@@ -145,5 +154,34 @@ func (s *shop) pagesKeepTheReading(t *testing.T) {
 	s.put(t, product{ID: 20, Name: "Pancake mix"})
 	if _, err := s.try(t, r); !errors.Is(err, query.ErrCursorExpired) {
 		t.Errorf("a page with other corrections: got %v, want an expired cursor", err)
+	}
+}
+
+func (s *shop) usualTextNeedsOneRequest(t *testing.T) {
+	counting, requests := *s, 0
+	counting.box.Engine = func(ctx context.Context, q query.Query) (*query.Result, error) {
+		requests++
+		return s.box.Engine(ctx, q)
+	}
+	texts := []string{"w*", "wool b*", "wool blan ket"}
+	for _, typedText := range texts {
+		counting.find(t, text(typedText))
+	}
+	wantSame(t, "requests", requests, len(texts))
+}
+
+// editedReading checks that a cursor whose reading names words outside the text is refused, or finds nothing.
+func (s *shop) editedReading(t *testing.T) {
+	r := text("cheap blanket")
+	raw, err := base64.RawURLEncoding.DecodeString(s.find(t, r).Cursor)
+	must(t, err)
+	var cursor map[string]json.RawMessage
+	must(t, json.Unmarshal(raw, &cursor))
+	for _, reading := range []string{`{"g":[[-1],[7],[]]}`, `{"d":[{"w":-1},{"w":7,"l":-1}],"g":[[1]]}`} {
+		cursor["r"] = json.RawMessage(reading)
+		r.Cursor = base64.RawURLEncoding.EncodeToString(encode(t, cursor))
+		if answer, err := s.try(t, r); !errors.Is(err, query.ErrCursorExpired) && (err != nil || len(answer.Hits) > 0) {
+			t.Errorf("%s: got hits or %v", reading, err)
+		}
 	}
 }

@@ -32,7 +32,7 @@ type Open func(t *testing.T, view *views.View) storetest.Engine
 // Run runs the suite, except for searches by meaning.
 func Run(t *testing.T, open Open) {
 	t.Run("words", func(t *testing.T) { words(t, open) })
-	t.Run("spelling", func(t *testing.T) { spelling(t, open) })
+	t.Run("spelling", func(t *testing.T) { RunSpelling(t, open) })
 	t.Run("variants", func(t *testing.T) { variants(t, open) })
 	t.Run("ranking", func(t *testing.T) { ranking(t, open) })
 	t.Run("alphabet", func(t *testing.T) { alphabet(t, open) })

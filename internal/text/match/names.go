@@ -135,16 +135,26 @@ func (q *Query) endsWithOptionalLetter() bool {
 	return len(words) > 1 && utf8.RuneCountInString(own.Words[0]) == 1 && !q.Match.has(own)
 }
 
-// asTyped returns the condition that a field has the own word of a part, or nil.
+// asTyped returns the condition that a field has the own word of a part, or a joined or split form, with the typed
+// letters. It may be nil.
 func (q *Query) asTyped(part *Node) *Node {
-	own := part.outer(false)[0]
-	if own.Kind != Terms {
-		return nil
+	var forms []*Node
+	for i, leaf := range part.outer(false) {
+		var spelled []*Node
+		for _, term := range leaf.Words {
+			if spelling, ok := q.Spellings[term]; ok {
+				spelled = append(spelled, Term(terms.SpellingMark+spelling))
+			}
+		}
+		switch {
+		case leaf.Kind != Terms:
+		case len(spelled) == len(leaf.Words):
+			forms = append(forms, Join(And, spelled...))
+		case i == 0:
+			forms = append(forms, leaf)
+		}
 	}
-	if spelling, ok := q.Spellings[own.Words[0]]; ok {
-		return Term(terms.SpellingMark + spelling)
-	}
-	return own
+	return Join(Or, forms...)
 }
 
 func token(text string) *Node { return &Node{Kind: Token, Words: []string{text}} }

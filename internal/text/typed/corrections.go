@@ -81,7 +81,7 @@ func (w *word) correct(d Doubt, analyzer terms.Analyzer, table *synonymTable) {
 			w.Word = terms.Word{Spelling: c.spellings[0], Term: analyzer.Term(c.spellings[0]), From: w.From, To: w.To}
 			continue
 		case i == 0:
-			share = 1
+			share, w.respaced = 1, slices.Clone(c.spellings)
 		case c.compareDistance(d.corrections[0]) == 0:
 			share = rarerShare
 		}
@@ -126,7 +126,7 @@ func (r *reader) corrected(ctx context.Context, doubts []Doubt) ([]Doubt, error)
 // propose sets the corrections of doubts to those that a document may have.
 func (r *reader) propose(ctx context.Context, doubts []Doubt) error {
 	if err := r.addSimilar(ctx, doubts, func(d Doubt) (Typo, bool) {
-		typo, ok := typoOf(r.words[d.Word], d.isKnown(), r.isKeywords())
+		typo, ok := typoOf(r.words[d.Word], d, r.isKeywords())
 		return typo, ok && d.Least <= r.limit
 	}); err != nil {
 		return err
@@ -134,7 +134,7 @@ func (r *reader) propose(ctx context.Context, doubts []Doubt) error {
 	// "chiars" is too far from "chair", but its stem is not.
 	if err := r.addSimilar(ctx, doubts, func(d Doubt) (Typo, bool) {
 		w := r.words[d.Word]
-		stem, ok := typoOf(word{Word: terms.Word{Spelling: w.Term}}, false, false)
+		stem, ok := typoOf(word{Word: terms.Word{Spelling: w.Term}}, d, false)
 		return stem, ok && w.Term != w.Spelling && !d.isKnown() && len(d.corrections) == 0
 	}); err != nil || !r.isKeywords() {
 		return err

@@ -33,8 +33,10 @@ func addForms(text string, words []word, analyzer terms.Analyzer, table *synonym
 		switch term := analyzer.Term(spelling); {
 		case term != left.Term:
 			cover(terms.Word{Spelling: spelling, Term: term, From: left.From, To: w.To})
+			w.respaced = append(w.respaced, spelling)
 		case utf8.RuneCountInString(w.Spelling) > 1: // an ending; by its term, "vitamin e" would find every vitamin
-			w.forms = append(w.forms, &match.Node{Kind: match.Prefix, Words: []string{spelling}})
+			joined := &match.Node{Kind: match.Prefix, Words: []string{spelling}}
+			left.forms, w.forms = append(left.forms, joined), append(w.forms, joined)
 		}
 	}
 }

@@ -158,11 +158,14 @@ func (r *reader) doubts(ctx context.Context) (first, further []Doubt, err error)
 	}
 	counts, err := r.count(ctx, nodes...)
 	for i, n := range counts {
-		if n == 0 || n < EnoughMatches && r.isKeywords() {
-			first = append(first, Doubt{Word: places[i], Least: n * farMore})
-		}
-		if n > 0 && r.isKeywords() {
-			further = append(further, Doubt{Word: places[i], Least: n + 1})
+		switch at := places[i]; {
+		case n == 0:
+			first = append(first, Doubt{Word: at})
+		case !r.isKeywords():
+		case n < EnoughMatches:
+			first, further = append(first, Doubt{Word: at, Least: n * farMore}), append(further, Doubt{Word: at, Least: 1})
+		default:
+			further = append(further, Doubt{Word: at, Least: n + 1})
 		}
 	}
 	return first[:min(len(first), typosMax)], further, err

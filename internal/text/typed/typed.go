@@ -51,6 +51,7 @@ type word struct {
 	terms.Word
 	incomplete bool
 	forms      []*match.Node // other forms and completions
+	respaced   []string      // the spellings of the forms that differ only by a space
 	pairs      *match.Node   // of which an ideograph needs one; see Input.allOf
 }
 
@@ -142,6 +143,11 @@ func spellingsOf(words []word, analyzer terms.Analyzer) map[string]string {
 		return nil
 	}
 	spellings := map[string]string{}
+	for _, w := range words {
+		for _, spelling := range w.respaced {
+			spellings[analyzer.Term(spelling)] = spelling
+		}
+	}
 	for _, w := range words {
 		spellings[w.Term] = w.Spelling
 	}

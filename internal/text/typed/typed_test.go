@@ -1,6 +1,7 @@
 package typed
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -39,7 +40,7 @@ func TestQuery(t *testing.T) {
 		"red, lam *":       "(red & lam)",
 		"tooth brush":      "((tooth | toothbrush) & (brush | toothbrush))",
 		"vitamin e":        "(vitamin & e)",
-		"cook ing":         "(cook & (ing | cooking*))",
+		"cook ing":         "((cook | cooking*) & (ing | cooking*))",
 		"3 4":              "(3 & 4)",
 		"l*":               "(l | l*)",
 		"wi-fi":            "((wi | wifi) & (fi | wifi))",
@@ -116,16 +117,50 @@ func TestBeginningsLoseNoWord(t *testing.T) {
 	}
 	for _, text := range []string{"abcab", "aabbc", "cbacca"} {
 		for _, incomplete := range []bool{false, true} {
-			typo, _ := typoOf(word{Word: terms.Word{Spelling: text}, incomplete: incomplete}, false, true)
+			typo, _ := typoOf(word{Word: terms.Word{Spelling: text}, incomplete: incomplete}, Doubt{}, true)
 			for _, spelling := range spellings {
 				mistakes := match.Mistakes(text, spelling)
 				for n := 0; incomplete && n < len(spelling); n++ {
 					mistakes = min(mistakes, match.Mistakes(text, spelling[:n]))
 				}
-				if got := typo.MayMean(spelling); got != (mistakes == 1) {
+				if _, got := typo.correctionTo(spelling); got != (mistakes == 1) {
 					t.Fatalf("%s (incomplete: %t) is %d mistakes from %s, and may mean it: %t", text, incomplete, mistakes, spelling, got)
 				}
 			}
+		}
+	}
+}
+
+// apart is an index in which no document has two words. It has the number of documents of each.
+type apart map[string]int64
+
+func (a apart) Count(_ context.Context, nodes []*match.Node, limit int64) (counts []int64, _ error) {
+	for _, n := range nodes {
+		counts = append(counts, min(a[show(n)], limit))
+	}
+	return counts, nil
+}
+
+func (apart) Candidates(_ context.Context, typos []Typo) ([][]Candidate, error) {
+	return make([][]Candidate, len(typos)), nil
+}
+
+func TestRarestWordsSelect(t *testing.T) {
+	index := apart{"the": 900_000, "lamp": 20_000, "desk": 5000, "red": 900, "oak": 700, "brass": 400, "rare": 3}
+	for text, want := range map[string]string{
+		"the rare red oak brass desk": "(rare | brass | oak)",
+		"the rare desk lamp x y":      "(rare | desk)",
+		"the rare lamp x y z":         "(rare | lamp)",
+		"red oak brass desk lamp":     "(brass | oak | red | desk)",
+		"the lamp":                    "lamp",
+	} {
+		in, settings := Input{Text: strings.ReplaceAll(text, " ", ", ")}, &terms.Settings{}
+		var err error
+		if in.Reading, err = in.Read(t.Context(), match.Scope{Settings: settings}, index); err != nil {
+			t.Fatal(err)
+		}
+		if q, err := in.Query(settings.Analyzer()); err != nil || show(q.Match) != want {
+			t.Errorf("%q: got %s, %v; want %s", text, show(q.Match), err, want)
 		}
 	}
 }

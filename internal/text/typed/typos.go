@@ -11,7 +11,7 @@ import (
 
 // Lengths of words, in letters.
 const (
-	// TypoLettersMin is the length of the shortest typo. Only an unknown word among keywords is corrected so early.
+	// TypoLettersMin is the length of the shortest typo.
 	TypoLettersMin    = 4
 	oneMistakeLetters = 5
 	// TwoMistakesLetters is the length from which a word may have two mistakes.
@@ -30,17 +30,21 @@ type Typo struct {
 	AnyFirst bool
 	// Beginnings has all texts that the meant word can begin with, so that an index can find it.
 	Beginnings []string
+
+	lacksLetter bool // the mistake must be a missing letter
 }
 
-// typoOf reports false for a word in which no letter is corrected. known reports whether a document has the word.
-func typoOf(w word, known, keywords bool) (Typo, bool) {
-	letters, bold := []rune(w.Spelling), keywords && !known
+// typoOf reports false for a word in which no letter is corrected. Short words and first letters have many corrections.
+// They are tried only among keywords that find nothing else.
+func typoOf(w word, d Doubt, keywords bool) (Typo, bool) {
+	letters, bold := []rune(w.Spelling), keywords && d.Least <= 1
 	if len(letters) < TypoLettersMin || len(letters) < oneMistakeLetters && !bold || len(letters) > lettersMax ||
 		slices.ContainsFunc(letters, unicode.IsDigit) {
 		return Typo{}, false
 	}
 	t := Typo{Spelling: w.Spelling, Mistakes: 1, Incomplete: w.incomplete, Beginnings: []string{string(letters[:1])}}
-	if len(letters) >= TwoMistakesLetters && !known {
+	t.lacksLetter = len(letters) < oneMistakeLetters && d.isKnown()
+	if len(letters) >= TwoMistakesLetters && !d.isKnown() {
 		t.Mistakes = 2
 	}
 	alphabet := alphabetOf(letters[0])
@@ -50,8 +54,12 @@ func typoOf(w word, known, keywords bool) (Typo, bool) {
 	if t.Mistakes == 1 { // either the first three letters are right, or all others
 		t.Beginnings = slices.Concat([]string{string(letters[:3])}, edits(letters, 1, alphabet), edits(letters, 2, alphabet))
 	}
-	if t.AnyFirst = bold && len(letters) >= oneMistakeLetters; t.AnyFirst {
-		t.Beginnings = append(t.Beginnings, edits(letters, 0, alphabet)...)
+	if t.AnyFirst = bold; bold {
+		for _, other := range edits(letters, 0, alphabet) {
+			if max(len(letters), utf8.RuneCountInString(other)) >= oneMistakeLetters {
+				t.Beginnings = append(t.Beginnings, other)
+			}
+		}
 	}
 	return t, true
 }
@@ -92,10 +100,15 @@ func firstLetter(spelling string) string {
 	return spelling[:size]
 }
 
-// MayMean reports whether the typo may stand for a spelling, or for its beginning.
-func (t Typo) MayMean(spelling string) bool {
-	_, ok := t.correctionTo(spelling)
-	return ok
+// IsNear reports whether a spelling is within the mistakes of the typo. Not each of these is a correction.
+func (t Typo) IsNear(spelling string) bool {
+	switch {
+	case !strings.HasPrefix(spelling, t.Right()):
+		return false
+	case t.Incomplete:
+		return nearestBeginning(t.Spelling, spelling).mistakes <= t.Mistakes
+	}
+	return match.Mistakes(t.Spelling, spelling) <= t.Mistakes
 }
 
 // correctionTo returns the correction that finds a spelling. It reports false if the typo is too far from it.
@@ -109,6 +122,9 @@ func (t Typo) correctionTo(spelling string) (correction, bool) {
 		if early := string(letters[:min(len(letters), TwoMistakesLetters-1)]); nearestBeginning(early, spelling).mistakes <= 1 {
 			best = nearestBeginning(t.Spelling, spelling)
 		}
+	}
+	if t.lacksLetter && utf8.RuneCountInString(best.spellings[0]) < oneMistakeLetters {
+		return correction{}, false
 	}
 	return best, best.mistakes == 1 || best.mistakes == t.Mistakes && begins(firstLetter(t.Spelling))
 }
