@@ -54,7 +54,7 @@ search: {mappings: {mapped: {type: integer}, items: {properties: {ch: {type: lon
 	must(t, w.server.PutView(&View{Definition: compiled[0], Search: &SearchSink{Documents: w.index, Projector: w.search}}))
 	var got []string
 	w.index.search = func(q query.Query) (*query.Result, error) {
-		got = q.Filters[0].Values
+		got = query.Leaves(q.Filters...)[0].Values
 		return &query.Result{}, nil
 	}
 	const lower, upper = "c4ca4238-a0b9-2382-0dcc-509a6f75849b", "C4CA4238-A0B9-2382-0DCC-509A6F75849B"
@@ -63,6 +63,7 @@ search: {mappings: {mapped: {type: integer}, items: {properties: {ch: {type: lon
 		"items.uid:" + upper: {lower, upper}, "uids:" + upper: {lower, upper}, "note:" + upper: {upper},
 		"ch:ab": {"ab   ", "ab"}, "ch.keyword:é": {"é    ", "é"}, `ch:"ab   "`: {"ab   "}, "codes:a": {"a  ", "a"},
 		"code:ab": {"ab  ", "ab"}, "opens:9:00": {"09:00:00", "9:00"}, `lasts:"90 minutes"`: {"01:30:00", "90 minutes"}, "host:10.0.0.1/32": {"10.0.0.1", "10.0.0.1/32"},
+		"(ch:ab | uid:none)": {"ab   ", "ab"}, "-items{uid:" + upper + "}": {lower, upper},
 		"ch:ab*": {"ab"}, "ch>ab": {"ab"}, "number:12": {"12"}, "mapped:12": {"12"}, "items.ch:12": {"12"}, "unknown:a": {"a"},
 		"ch:a" + strings.Repeat(",a", query.FilterValuesMax-1): slices.Repeat([]string{"a    "}, query.FilterValuesMax),
 	} {

@@ -62,7 +62,7 @@ func TestLiveLists(t *testing.T) {
 		if caller == "member" {
 			open, all = "start [1]; put 1", "start [1 2]; put 1; put 2"
 		}
-		lookup, filtered := w.follow(caller, "?status=open").want(open), w.follow(caller, "?filter=-status:done&filter=revision>2").want(open)
+		lookup, filtered := w.follow(caller, "?status=open").want(open), w.follow(caller, "?filter=-(status:done%7Cstatus:none)&filter=revision>2").want(open)
 		everything := w.follow(caller, "").want(all)
 		w.write(withStatus(adas("1"), "done"), adas("2"))
 		lookup.want("remove 1; put 2")

@@ -301,6 +301,9 @@ func TestQueryForms(t *testing.T) {
 	}
 	// Each value is read by itself: two halves of a quoted text are not one.
 	w.get("/v1/views/orders/search?filter=status:%22a&filter=b%22").want(t, 422)
+	if w.get("/v1/views/orders/search?filter=(id:1&filter=status:paid&filter=%7Cid:2)"); len(asked.Filters) != 3 {
+		t.Errorf("a group spans several parameters: %v", asked.Filters)
+	}
 	// All problems come at once, in the order of the request.
 	p := w.get("/v1/views/orders/search?size=ten&fliter=a:b&after=&q=100%&single_page=true&single_page=true&facet_size=-1").want(t, 422).problem(t)
 	var places []string

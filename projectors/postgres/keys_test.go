@@ -56,6 +56,9 @@ func TestPackedKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	liveTable{t, s}.want(map[string]string{"sort=last": "2 1", "filter=last:EVE": "2", "filter=friends.mail:ann friends.id:2": "2"})
+	liveTable{t, s}.want(map[string]string{
+		"filter=(last:EVE | friends{mail:bob id:1})": "2", "filter=friends.id:2&sort=friends.mail": "2 1", "filter=friends.mail:bob&facets=friends.id": "2=1",
+	})
 	if _, err := s.Searcher().Search(t.Context(), query.Query{Sort: []query.Sort{{Field: "..last"}}}); err == nil {
 		t.Error("a reader can name the keys")
 	}

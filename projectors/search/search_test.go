@@ -508,6 +508,10 @@ func TestNestedInNested(t *testing.T) {
 	if r := found(t, s, Query{Sort: []Sort{{Field: "a.b.v", Descending: false}, {Field: "a.n", Descending: true}}, Facets: []string{"a.b.k"}}); strings.Join(ids(r.Hits), " ") != "1 2" || fmt.Sprintf("%s=%d", r.Facets[0].Buckets[0].Value, r.Facets[0].Buckets[0].Count) != `"x"=2` {
 		t.Errorf("sorted %v, facets %+v", ids(r.Hits), r.Facets)
 	}
+	inner := []Filter{{Field: "a.b.v", Values: []string{"9"}}}
+	if r := found(t, s, Query{Filters: inner, Sort: []Sort{{Field: "a.b.k"}}, Facets: []string{"a.b.k"}}); strings.Join(ids(r.Hits), " ") != "2 1" || r.Facets[0].Buckets[0].Count != 1 {
+		t.Errorf("selected elements: sorted %v, facets %+v", ids(r.Hits), r.Facets)
+	}
 	if r := found(t, s, Query{Text: "y", Highlight: true}); strings.Join(ids(r.Hits), " ") != "1" {
 		t.Errorf("text: %v", ids(r.Hits))
 	}

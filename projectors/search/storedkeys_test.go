@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/internal/testing/comparedtest"
+	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
@@ -44,7 +45,10 @@ text: {fields: [mail]}`, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "pu
 	if err = errors.Join(err, s.Promote(t.Context(), 1)); err != nil || len(failures) > 0 {
 		t.Fatal(err, failures)
 	}
-	for text, want := range map[string]string{"friends.mail:ANN": body, "-friends.mail:ANN": "{}", "friends.mail:ANN friends.id:1": "cannot compare"} {
+	for text, want := range map[string]string{
+		"friends.mail:ANN": body, "-friends.mail:ANN": "{}", "friends.mail:ANN friends.id:1": "cannot compare",
+		"(friends.mail:ANN | friends.id:2)": body, "(mail:ZOE | friends.id:2)": body, "(mail:a | -friends{mail:ANN id:1})": "cannot compare",
+	} {
 		filters, err := search.ParseFilters(text)
 		if err != nil {
 			t.Fatal(err)
@@ -56,5 +60,17 @@ text: {fields: [mail]}`, &row.Schema{ID: 1, Version: 1, OID: 102, Namespace: "pu
 		if err != nil || len(result.Hits) != 1 || string(result.Hits[0].Source) != want {
 			t.Errorf("%s: %+v, %v; want %s", text, result, err, want)
 		}
+	}
+	mail := []string{"friends.mail"}
+	counted := search.Query{Filters: []search.Filter{{Field: mail[0], Values: []string{"ANN"}}}, Facets: mail}
+	sorted := search.Query{Filters: []search.Filter{{Field: "friends.id", Op: search.Exists}}, Sort: []search.Sort{{Field: mail[0]}}}
+	for want, q := range map[string]search.Query{"cannot compare": counted, "cannot sort": sorted} {
+		if _, err := s.Search(t.Context(), q); !errors.Is(err, search.ErrBadQuery) || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+	box := searchbox.Box{Engine: s.Search}
+	if answer, err := box.Search(t.Context(), searchbox.Request{Query: counted, IgnoreOwnFilter: mail}); err != nil || len(answer.Facets[0].Buckets) != 1 {
+		t.Errorf("a facet without its own filter: %+v, %v", answer, err)
 	}
 }

@@ -61,6 +61,7 @@ func filters(t *testing.T, open Open) {
 	}
 	s.putRecords(t, shirts)
 	t.Run("model", func(t *testing.T) { s.filtersAsModel(t, random, shirts) })
+	t.Run("clicks", func(t *testing.T) { s.clicks(t, random) })
 }
 
 func (s *shop) putRecords(t *testing.T, all []record) {

@@ -20,8 +20,10 @@ func (r Request) summariesOf(field string) Request {
 	return r
 }
 
+// fieldsMax is how many summaries a search can have.
+const fieldsMax = 16
+
 func (r Request) checkOwnFilters() error {
-	const fieldsMax = 16
 	if len(r.IgnoreOwnFilter) > fieldsMax {
 		return fmt.Errorf("%w: ignore_own_filter names %d fields, at most %d are allowed", query.ErrBadQuery, len(r.IgnoreOwnFilter), fieldsMax)
 	}
@@ -37,14 +39,33 @@ func (r Request) checkOwnFilters() error {
 	return nil
 }
 
-// ignoreOwnFilters replaces summaries of an answer. It needs one more search for each field that has a filter.
+// countsApart reports whether the summaries of a field need their own search, because they ignore a filter.
+func (r Request) countsApart(field string) bool {
+	return slices.ContainsFunc(r.IgnoreOwnFilter, func(name string) bool { return query.SameField(name, field) }) &&
+		len(query.Leaves(query.WithoutOwn(r.Filters, field)...)) < len(query.Leaves(r.Filters...))
+}
+
+// forHits returns the request without the facets that are counted apart. It keeps too many, so that the engine refuses
+// them.
+func (r Request) forHits() Request {
+	if len(r.Facets)+len(r.Stats)+len(r.Ranges) <= fieldsMax {
+		r.Facets = slices.DeleteFunc(slices.Clone(r.Facets), r.countsApart)
+	}
+	return r
+}
+
+// ignoreOwnFilters completes the answer to forHits. It needs one more search for each field that is counted apart.
 func (b *Box) ignoreOwnFilters(ctx context.Context, r Request, answer *Answer) error {
+	for i, field := range r.Facets {
+		if r.countsApart(field) {
+			answer.Facets = slices.Insert(answer.Facets, i, query.Facet{Field: field})
+		}
+	}
 	for i, field := range r.IgnoreOwnFilter {
-		own := r.summariesOf(field)
-		if len(query.Leaves(own.Filters...)) == len(query.Leaves(r.Filters...)) || slices.ContainsFunc(r.IgnoreOwnFilter[:i], func(name string) bool { return query.SameField(name, field) }) {
+		if !r.countsApart(field) || slices.ContainsFunc(r.IgnoreOwnFilter[:i], func(name string) bool { return query.SameField(name, field) }) {
 			continue
 		}
-		wider, err := b.widen(ctx, own, answer)
+		wider, err := b.widen(ctx, r.summariesOf(field), answer)
 		if err != nil {
 			return err
 		}

@@ -83,7 +83,7 @@ func (b *Box) Search(ctx context.Context, r Request) (*Answer, error) {
 	}
 	r.DefaultBoost = b.Tuning.Boost
 	began := time.Now()
-	answer, err := b.find(ctx, r)
+	answer, err := b.find(ctx, r.forHits())
 	if err == nil {
 		err = b.ignoreOwnFilters(ctx, r, answer)
 	}

@@ -75,6 +75,9 @@ func TestRefusals(t *testing.T) {
 		`at>"0044-03-15 BC"`:                  "outside the years",
 		"at>2026-01-31T12:00:00+19:00":        "zone",
 		"lines.status:paid":                   `"lines" is a nested list`,
+		"lines{status:paid}":                  `"lines" is a nested list`,
+		"(id:1 | folded:a)":                   "normalizer in its mapping",
+		"(id:1 | at>now)":                     `a live query cannot use "now"`,
 		"hidden.status:paid":                  "not indexed one by one",
 		"attrs:*":                             `"attrs" is not indexed`,
 		"data.color:red":                      `part of the field "data"`,
@@ -113,7 +116,7 @@ func TestHiddenFieldsAreUnknown(t *testing.T) {
 
 func TestEqualities(t *testing.T) {
 	v := orders(t)
-	f, err := compile(t, v, filter.Postgres, "id:+07,7,10 note.keyword:b,a paid:true -status:a status:a* total:1 day:2026 words:*", nil)
+	f, err := compile(t, v, filter.Postgres, "id:+07,7,10 note.keyword:b,a paid:true -status:a status:a* total:1 day:2026 words:* (status:a | id:1) -(id:2)", nil)
 	if got := fmt.Sprint(f.Equalities()); err != nil || got != "[{id [10 7]} {note [a b]} {paid [true]}]" {
 		t.Errorf("filter: %s, %v", got, err)
 	}
