@@ -21,7 +21,7 @@ func variants(t *testing.T, open Open) {
 		s.wantFoundAsTyped(t, map[string]string{
 			"tuer": "all 1 3", "tür": "all 1>3", "kuehl*": "all 2", "kuhl*": "all 2", "flasche 1.5 l": "all 5", "10000 mah": "all 6",
 			"9783161484100": "all 10", "97831*": "all 10", "978-0-306-40615-7": "all 11",
-			"c++": "all 13", "c#": "all 12", "c primer": "all 12 13", "c+*": "all 12 13", "galaxy s9+": "all 15>14",
+			"c++": "all 13", "c#": "all 12", "c primer": "all 12 13", "c+*": "all 12 13", "galaxy s9+": "all 15>14", "acme® pan": "all 40",
 			"牛奶": "all 21", "牛奶*": "all 21", "牛": "all 20 21", "手机": "all 23", "黑色手机": "all 23", "黑机": "some 23", "红手机": "some 23>22",
 			"座机": "all 24", "さか": "all 26", "さか*": "all 26",
 			"ㅂ*": "all 30>34>31", "부*": "all 30>34>31", "붓*": "all 30>34>31", "부사*": "all 30>34>31", "부산ㄱ*": "all 30", "부산고*": "all 30",
