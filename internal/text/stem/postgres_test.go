@@ -1,4 +1,4 @@
-package terms_test
+package stem_test
 
 import (
 	"bufio"
@@ -112,7 +112,7 @@ func agreement(t *testing.T, settings *terms.Settings, groups [][]string) (writt
 
 // Words to which Postgres gives one stem find each other. -v prints the figures of both formats.
 func TestStemsAgreeWithPostgres(t *testing.T) {
-	conn := devstack.Postgres(t).Conn(t.Context())
+	conn := devstack.Postgres(t, devstack.Version("14")).Conn(t.Context()) // releases differ in their stemmers
 	for _, language := range stem.Languages() {
 		t.Run(language, func(t *testing.T) {
 			rows, _ := conn.Query(t.Context(), `SELECT array_agg(word) FROM unnest($2::text[]) word, unnest(ts_lexize($1::text::regdictionary, word)) stem
