@@ -100,6 +100,7 @@ func TestStoredTerms(t *testing.T) {
 		{"french", "L'Oreal d'une", "oreal une", "oreal une|loreal"},
 		{"french", "pâté", "pat", "pat|pât|pâté"},
 		{"german", "Türen Türen", "tur tur", "tur tur|tuer|türen"},
+		{"german", "\u200d®", "®", "®|®"},
 		{"hungarian", "házból", "hazbol", "hazbol|haz|ház|házból"},
 		{"swedish", "Sa\u030angen", "sang", "sang|sång"},
 	} {

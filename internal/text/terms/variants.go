@@ -42,7 +42,7 @@ func (a Analyzer) Variants(written string) (v Variants) {
 		v.Same = append(v.Same, Word{Spelling: spelling, Term: term})
 	}
 	if letters := digraphs[a.language]; letters != nil {
-		if other := a.spelling(letters.Replace(accented)); other != spelling {
+		if other := a.spelling(letters.Replace(accented)); other != spelling && other != "" {
 			v.Same = append(v.Same, Word{Spelling: other, Term: a.Term(other)})
 		}
 	}
