@@ -18,7 +18,12 @@ type Query struct {
 	Prefix  bool    // the last word of Typed may be incomplete
 	Meaning float64 // the share of the vector score, from 0 to 1; see also WaitForVectors
 
-	Filter string  // conditions: "status:paid total>=100"
+	In []string // the fields in which Text or Typed is looked for; none is all searched fields
+	// Boost names a number, such as the sales. The score is multiplied by ln(2 + its value). "" is the boost of the
+	// view's text section, and "_none" turns that off.
+	Boost string
+
+	Filter string  // conditions: "total>=100 (status:paid | -due:*) items{sku:A qty>5}"
 	Near   *Place  // from which the distance of each hit is measured
 	Within float64 // the greatest distance from Near, in metres; 0 is any
 	Sort   string  // fields: "-placed_at,id"; also "_score" and "_distance"
@@ -58,6 +63,7 @@ type Result struct {
 	// Matched is set with Query.Typed. It is "all" if the hits have all words, "some" if no document has them all,
 	// and "hybrid" if the hits were also found by meaning.
 	Matched    string   `json:"matched"`
+	Corrected  string   `json:"corrected"`   // Query.Typed with the corrections that these hits show, or ""
 	RankingCut bool     `json:"ranking_cut"` // only a part of the matches was ranked; see Query.ExactTotal
 	Pending    int64    `json:"pending"`     // with Query.Meaning: the view's documents that wait for their vector
 	Documents  []Hit    `json:"documents"`
@@ -132,6 +138,7 @@ func (q *Query) addTo(query url.Values) {
 	for name, value := range map[string]string{
 		"q": q.Text, "text": q.Typed, "filter": q.Filter, "sort": q.Sort, "facets": strings.Join(q.Facets, ","),
 		"stats": strings.Join(q.Stats, ","), "ignore_own_filter": strings.Join(q.IgnoreOwnFilter, ","),
+		"in": strings.Join(q.In, ","), "boost": q.Boost,
 	} {
 		if value != "" {
 			query.Set(name, value)

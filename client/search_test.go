@@ -6,7 +6,7 @@ import (
 )
 
 func TestSearchOfShop(t *testing.T) {
-	c, a := daemon(t, answer{200, nil, `{"total": 2, "matched": "hybrid", "ranking_cut": true, "pending": 3, "notes": ["n"],
+	c, a := daemon(t, answer{200, nil, `{"total": 2, "matched": "hybrid", "corrected": "red sofa", "ranking_cut": true, "pending": 3, "notes": ["n"],
 		"documents": [{"id": "1", "distance": 0, "highlight": {"name": ["<em>Sofa</em>"]}}, {"id": "2"}],
 		"stats": [{"field": "price", "count": 2, "min": 1, "max": 4, "sum": 5, "avg": 2.5}, {"field": "weight", "sum": 0}],
 		"ranges": [{"field": "price", "ranges": [{"to": "50", "count": 1}, {"from": "50", "count": 1}]}]}`})
@@ -14,9 +14,10 @@ func TestSearchOfShop(t *testing.T) {
 		Typed: "red so", Prefix: true, Meaning: 0.5, Near: &Place{"place", 59.91, -0.0000001}, Within: 1500, Sort: "_distance",
 		Stats: []string{"price", "weight"}, Ranges: []Bounds{{"price", []string{"50"}}, {`a"b`, []string{"2025", "2026"}}},
 		IgnoreOwnFilter: []string{"price", "weight"}, Page: 2, Highlight: true, ExactTotal: true, SinglePage: true,
+		In: []string{"name", "brand.name"}, Boost: "sold",
 	}, After("0/1"), WaitForVectors())
 	want := &Result{
-		Total: 2, Matched: "hybrid", RankingCut: true, Pending: 3, Notes: []string{"n"},
+		Total: 2, Matched: "hybrid", Corrected: "red sofa", RankingCut: true, Pending: 3, Notes: []string{"n"},
 		Documents: []Hit{
 			{Document: Document{ID: "1"}, Distance: new(0.0), Highlight: map[string][]string{"name": {"<em>Sofa</em>"}}},
 			{Document: Document{ID: "2"}},
@@ -27,7 +28,7 @@ func TestSearchOfShop(t *testing.T) {
 	if err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("result %+v, error %v; want %+v", got, err, want)
 	}
-	a.want("GET /v1/views/products/search?after=0%2F1&exact_total=true&highlight=true&ignore_own_filter=price%2Cweight&meaning=0.5" +
-		"&near=place%3A59.91%2C-0.0000001&page=2&prefix=true&ranges=%22price%22%3A50&ranges=%22a%5C%22b%22%3A2025%2C2026" +
+	a.want("GET /v1/views/products/search?after=0%2F1&boost=sold&exact_total=true&highlight=true&ignore_own_filter=price%2Cweight" +
+		"&in=name%2Cbrand.name&meaning=0.5&near=place%3A59.91%2C-0.0000001&page=2&prefix=true&ranges=%22price%22%3A50&ranges=%22a%5C%22b%22%3A2025%2C2026" +
 		"&single_page=true&sort=_distance&stats=price%2Cweight&text=red+so&vectors=wait&within=1500m")
 }

@@ -19,7 +19,7 @@ type searchInput struct {
 	Boost      string   `query:"boost" format:"name" doc:"A number, such as the sales. The score is multiplied by ln(2 + its value). _none turns off the boost of the view's text section." example:"sold"`
 	Meaning    float64  `query:"meaning" minimum:"0" maximum:"1" doc:"The share of the meaning of text in the score. Above 0 it needs the view's embedding section."`
 	Vectors    string   `query:"vectors" enum:"wait" doc:"wait: with after and meaning, also wait for the vectors of the texts that changed before the token."`
-	Filter     string   `query:"filter" format:"filter" doc:"Conditions, separated by white space: status:paid,shipped total>=100 -customer.country:NO note:* sku:AB*" example:"status:paid total>=100"`
+	Filter     string   `query:"filter" format:"filter" doc:"Conditions, separated by white space: status:paid,shipped total>=100 -customer.country:NO note:* sku:AB*. One alternative of (due>now | -due:*) must hold, and one element of a nested list must meet items{sku:A qty>5}." example:"status:paid total>=100"`
 	Near       string   `query:"near" format:"name" doc:"A geo_point field, a latitude and a longitude. Each document gets its distance from there." example:"place:59.91,10.75"`
 	Within     string   `query:"within" format:"name" doc:"Only documents up to this distance from near, in m, km or mi." example:"5km"`
 	Sort       string   `query:"sort" format:"sort" doc:"Fields, separated by commas, - before one for descending order; _score is relevance, _distance the distance from near." example:"-placed_at,id"`

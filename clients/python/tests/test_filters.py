@@ -47,3 +47,19 @@ class FilterTest(unittest.TestCase):
         for condition in [*wrong, {"not": None}, {"eq": [1]}, {"not": {"gt": 1, "lt": 2}}]:
             with self.subTest(condition), self.assertRaisesRegex((TypeError, ValueError), "^filter 'f': "):
                 filter_text({"f": condition})
+
+    def test_groups_and_elements(self) -> None:
+        cases: list[tuple[object, str]] = [
+            ({"a": 1, "or": [{"b": 2, "c": 3}, {"b": {"exists": False}}]}, '"a":"1" ("b":"2" "c":"3" | -"b":*)'),
+            ({"nor": [[{"a": 1}, {"a": 2}], {"or": [{"(b|": ") | {c}"}]}]}, '-("a":"1" "a":"2" | ("(b|":") | {c}"))'),
+            ([{"a": {"some": {"k": 1, "v": 2}}}, {"a": {"some": {"k": 3}}}], '"a"{"k":"1" "v":"2"} "a"{"k":"3"}'),
+            ({"a": {"not": {"some": {"or": [{"k": 3}, {"v": 4}]}}}}, '-"a"{("k":"3" | "v":"4")}'),
+            ({"or": ["a:1", 2], "nor": {"gt": 1}, "some": 2}, '"or":"a:1","2" "nor">"1" "some":"2"'),
+            ({"or": []}, '"or":* -"or":*'),
+        ]
+        for conditions, want in cases:
+            self.assertEqual(filter_text(conditions), want)
+        wrong: list[object] = [{}, [], "b:1", ["b:1"], None]
+        for inner in wrong:
+            self.assertRaises((TypeError, ValueError), filter_text, {"or": [{"a": 1}, inner]})
+            self.assertRaises((TypeError, ValueError), filter_text, {"a": {"some": inner}})

@@ -147,13 +147,13 @@ class SearchTest(Scripted):
             page=2,
         )
         self.assertEqual(repr(page["documents"]), "[{'distance': 7.0}]")
-        orders.search(text="", within="5km", stats=[], ranges={})
+        orders.search(text="", within="5km", stats=[], ranges={}, in_=["a", "b.c"], boost="_none")
         sent = ["&".join(map("=".join, request.url.params.multi_items())) for request in self.requests]
         want = (
             "text=red so&prefix=true&meaning=0.5&near=place:0.0000001,-10&within=1500m&sort=_distance&stats=a,b"
             '&ranges="a":0,0.10&ranges="at":2026-01-05&ignore_own_filter=a&page=2'
         )
-        self.assertEqual(sent, [want, "within=5km"])
+        self.assertEqual(sent, [want, "within=5km&in=a,b.c&boost=_none"])
 
     def test_wrong_options_send_nothing(self) -> None:
         orders: Any = self.client().view("orders")

@@ -44,6 +44,8 @@ export interface SearchPage<D> {
   exact: boolean;
   /** With text: the hits have all words, or only some because no document has all, or were also found by meaning. */
   matched?: "all" | "some" | "hybrid";
+  /** The text with the corrections that the hits of this page show. Absent if there are none. */
+  corrected?: string;
   /** Only a part of the matches was ranked. exactTotal ranks all. */
   ranking_cut?: boolean;
   /** With meaning: how many documents of the view wait for their vector. */

@@ -95,6 +95,10 @@ export interface SearchQuery<S> {
   text?: string | undefined;
   /** The last word of text may be incomplete. */
   prefix?: boolean | undefined;
+  /** The paths in which q or text is looked for. Default: all searched fields. */
+  in?: readonly (keyof S & string)[] | undefined;
+  /** A number, such as the sales. The score is multiplied by ln(2 + its value). "_none" turns off the view's default. */
+  boost?: PathOf<S, "number"> | "_none" | undefined;
   /** The share of the vector score, from 0 to 1. It needs text, and a view with an embedding section. Default: 0. */
   meaning?: number | undefined;
   /** Also wait for the vectors of the client's writes. It needs meaning. */
@@ -121,7 +125,7 @@ export interface SearchQuery<S> {
   size?: number | undefined;
   /** The number of the page, from 1. It excludes cursor. */
   page?: number | undefined;
-  /** The cursor of the previous page. The words, filter, near, within and sort must stay the same. */
+  /** The cursor of the previous page. The words, in, boost, filter, near, within and sort must stay the same. */
   cursor?: string | undefined;
   /** No further page is needed, so the answer has no cursor. */
   singlePage?: boolean | undefined;

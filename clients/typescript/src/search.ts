@@ -6,7 +6,7 @@ import { type Query, textOf } from "./url.js";
 /** Returns the parameters of a search. */
 export function searchParameters<S>(query: SearchQuery<S>): Query {
   const {
-    q, text, prefix, meaning, vectors, filter, near, within, sort, facets, facetSize, stats, ranges, ignoreOwnFilter,
+    q, text, prefix, in: searched, boost, meaning, vectors, filter, near, within, sort, facets, facetSize, stats, ranges, ignoreOwnFilter,
     size, page, cursor, singlePage, highlight, exactTotal, ...rest
   } = query;
   const [unknown] = Object.keys(rest);
@@ -15,6 +15,8 @@ export function searchParameters<S>(query: SearchQuery<S>): Query {
     q: q || undefined,
     text: text || undefined,
     prefix,
+    in: pathList("in", searched),
+    boost,
     meaning,
     vectors,
     filter: filter === undefined ? undefined : filterText(filter) || undefined,

@@ -25,3 +25,18 @@ test("a condition is never dropped", () => {
   for (const condition of wrong) assert.throws(() => filterText({ a: condition }), { name: "TypeError", message: /^filter a: / });
   for (const filter of ["a:x", null, [undefined], new Map([["a", "x"]])]) assert.throws(() => filterText(filter), TypeError);
 });
+
+test("groups and elements", () => {
+  for (const [filter, want] of [
+    [{ a: 1, or: [{ b: 2, c: 3 }, { b: { exists: false } }] }, '"a":"1" ("b":"2" "c":"3" | -"b":*)'],
+    [{ nor: [[{ a: 1 }, { a: 2 }], { or: [{ "(b|": ") | {c}" }] }] }, '-("a":"1" "a":"2" | ("(b|":") | {c}"))'],
+    [[{ a: { some: { k: 1, v: 2 } } }, { a: { not: { some: { or: [{ k: 3 }, { v: 4 }] } } } }], '"a"{"k":"1" "v":"2"} -"a"{("k":"3" | "v":"4")}'],
+    [{ or: [1, new Date(0)], nor: { gt: 1 }, some: 2 }, '"or":"1","1970-01-01T00:00:00.000Z" "nor">"1" "some":"2"'],
+    [{ or: [] }, '"or":* -"or":*'],
+  ]) {
+    assert.equal(filterText(filter), want);
+  }
+  for (const inner of [{}, [], "b:1", undefined]) {
+    for (const filter of [{ or: [{ a: 1 }, inner] }, { a: { some: inner } }]) assert.throws(() => filterText(filter), TypeError);
+  }
+});

@@ -60,10 +60,10 @@ test("parameters of a shop's search", async () => {
     "text=red so", "prefix=true", "meaning=0.5", "near=place:0,-10.75", "within=1500m", "sort=_distance", "stats=a,b",
     'ranges="a":0,0.10,9007199254740993', 'ranges="at":1970-01-01T00:00:00.000Z', "ignore_own_filter=a,at", "page=2",
   ]);
-  await orders.search({ text: "", within: "5km", stats: [], ranges: {} });
-  assert.deepEqual(requests[1].query, { within: "5km" });
+  await orders.search({ text: "", within: "5km", stats: [], ranges: {}, in: ["a", "b.c"], boost: "_none" });
+  assert.deepEqual(requests[1].query, { within: "5km", in: "a,b.c", boost: "_none" });
   const wrong = [
-    { stats: "a" }, { ranges: "a:1" }, { ranges: { a: [] } }, { ranges: { a: [null] } }, { ranges: { a: ["1,5"] } },
+    { in: "a" }, { stats: "a" }, { ranges: "a:1" }, { ranges: { a: [] } }, { ranges: { a: [null] } }, { ranges: { a: ["1,5"] } },
     { near: "place:1,2" }, { near: { path: "place", lat: 1 } }, { near: { path: "place", lat: NaN, lon: 1 } },
   ];
   for (const query of wrong) await assert.rejects(orders.search(query), TypeError);

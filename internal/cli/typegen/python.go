@@ -159,17 +159,13 @@ func (w *pyWriter) search(v *View, document string) (filter, fields, sorts strin
 	if v.Dynamic || slices.ContainsFunc(v.Search, func(f SearchField) bool { return f.Open }) {
 		return w.alias(document, "filter", "lanternist.Filter"), w.alias(document, "field", "str"), w.alias(document, "sort", "str")
 	}
-	members := make([]pyMember, len(v.Search))
 	var paths, descending []string
-	for i, f := range v.Search {
-		members[i] = pyMember{f.Path, "lanternist.Exists"}
+	for _, f := range v.Search {
 		if f.Exact {
-			members[i].text = "lanternist.Condition[" + pyValues[f.Kind] + "]"
 			paths, descending = append(paths, f.Path), append(descending, "-"+f.Path)
 		}
 	}
-	filter = w.names.take(document, "filter")
-	w.body.WriteString(pyTypedDict(filter, members, false))
+	filter = w.filter([]string{document}, v.Fields, v.Search)
 	fields = w.alias(document, "field", pyLiteral(paths))
 	return filter, fields, w.alias(document, "sort", pyLiteral(slices.Concat(paths, descending, []string{"_score", "-_score"})))
 }

@@ -84,7 +84,7 @@ func writeOddPython(t *testing.T, dir string) {
 	t.Helper()
 	names := []string{
 		"class", "None", "match", "list", "decimal", "lanternist", "a b", "a-b", "a_b", "AB", "1st", "", "__private", "filter",
-		`"'\`, `"""`, "\n\r\t\x00\x7f", "größe", "ﬁ", "名前", "\u2028\u0085", "😀", "{x}%s", "total", "keys",
+		`"'\`, `"""`, "\n\r\t\x00\x7f", "größe", "ﬁ", "名前", "\u2028\u0085", "😀", "{x}%s", "total", "keys", "or",
 	}
 	odd := typegen.View{Name: "none", Searched: true}
 	for _, name := range names {

@@ -42,13 +42,14 @@ from ._errors import (
     UnauthorizedError,
     UnavailableError,
 )
-from ._filters import Condition, Exists, Filter, Id, Moment, Number, Operators, Text, Value
+from ._filters import Alternatives, Condition, Elements, Exists, Filter, Id, Moment, Number, Operators, Text, Value
 from ._live import AsyncLive
 from ._reads import AsyncView
 from ._spec import ViewSpec
 from ._transport import AsyncCredential, Credential
 
 __all__ = [
+    "Alternatives",
     "AsyncCredential",
     "AsyncLanternist",
     "AsyncLive",
@@ -59,6 +60,7 @@ __all__ = [
     "Condition",
     "ConflictError",
     "Credential",
+    "Elements",
     "Entry",
     "ErrorDetail",
     "Exists",

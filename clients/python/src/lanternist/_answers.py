@@ -99,6 +99,7 @@ class SearchPage(TypedDict, Generic[Document]):
     total: int
     exact: bool
     matched: NotRequired[Literal["all", "some", "hybrid"]]
+    corrected: NotRequired[str]
     ranking_cut: NotRequired[bool]
     pending: NotRequired[int]
     documents: list[Hit[Document]]

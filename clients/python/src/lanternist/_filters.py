@@ -8,7 +8,7 @@ from enum import Enum
 from typing import Generic, TypeAlias, TypeGuard
 from uuid import UUID
 
-from typing_extensions import TypedDict, TypeVar
+from typing_extensions import TypeAliasType, TypedDict, TypeVar
 
 Id: TypeAlias = str | int | UUID
 Text: TypeAlias = str | UUID | date
@@ -17,6 +17,7 @@ Moment: TypeAlias = str | date
 Value: TypeAlias = bool | Text | Number
 
 V = TypeVar("V")
+F = TypeVar("F")
 
 
 class Exists(TypedDict):
@@ -45,11 +46,26 @@ class Operators(_Positive[V], _Keywords[V], total=False):
 Condition: TypeAlias = V | Sequence[V] | AbstractSet[V] | Operators[V]
 """A value, several values of which the field must have one, or operators."""
 
-Filter: TypeAlias = Mapping[str, Condition[Value]]
+Alternatives: TypeAlias = Sequence[F | Sequence[F]]
+"""The filters of the key "or", one of which must hold, or those of "nor", none of which may."""
+
+
+class _Some(TypedDict, Generic[F], total=False):
+    some: F | Sequence[F]
+
+
+_NotSome = TypedDict("_NotSome", {"not": "_Some[F]"}, total=False)
+
+
+class Elements(_Some[F], _NotSome[F], total=False):
+    """One element of a nested list must meet a filter. With "not", none may."""
+
+
+Filter = TypeAliasType("Filter", "Mapping[str, Condition[Value] | Alternatives[Filter] | Elements[Filter]]")
 """Conditions by the paths of their fields, all of which must hold."""
 
 _BOUNDS = {"gt": ">", "gte": ">=", "lt": "<", "lte": "<="}
-_OPERATORS = ("eq", "in", *_BOUNDS, "prefix", "exists", "not")
+_OPERATORS = ("eq", "in", *_BOUNDS, "prefix", "exists", "some", "not")
 _PARAMETERS = ("after", "cursor", "limit", "wait")  # of a lookup; no field has such a name
 _PLAIN_EXPONENT_MAX = 1000  # a Decimal with a greater exponent keeps it, instead of getting that many zeros
 
@@ -125,11 +141,31 @@ def near_text(near: object) -> str:
 
 def filter_text(filter: object) -> str:
     """Return a filter as an expression. A str is an expression already."""
-    if isinstance(filter, str):
-        return filter
-    if not isinstance(filter, Mapping):
-        raise TypeError(f"filter: want a mapping of fields to conditions, not {type(filter).__name__}")
-    return " ".join(term for path, condition in filter.items() for term in _terms(path, condition, negated=False))
+    return filter if isinstance(filter, str) else " ".join(_conditions(filter))
+
+
+def _conditions(filter: object) -> Iterator[str]:
+    for part in filter if _is_list(filter) else [filter]:
+        if not isinstance(part, Mapping):
+            raise TypeError(f"filter: want a mapping of fields to conditions, not {type(part).__name__}")
+        for key, value in part.items():
+            if _is_group(key, value):
+                alternatives = " | ".join(_inner_text(one, f"filter {key!r}") for one in value)
+                yield f"{'-' if key == 'nor' else ''}({alternatives})"
+            else:
+                yield from _terms(key, value, negated=False)
+
+
+def _is_group(key: str, value: object) -> bool:
+    """Report whether an entry has alternatives. With values or operators, "or" and "nor" name a field."""
+    return key in ("or", "nor") and _is_list(value) and any(isinstance(one, Mapping) or _is_list(one) for one in value)
+
+
+def _inner_text(filter: object, place: str) -> str:
+    """Return the text of an alternative or of an element's filter. The syntax has no empty one."""
+    if text := " ".join(_conditions(filter)):
+        return text
+    raise ValueError(f"{place}: want a condition in each of its filters")
 
 
 def _terms(path: str, condition: object, *, negated: bool) -> Iterator[str]:
@@ -141,7 +177,7 @@ def _terms(path: str, condition: object, *, negated: bool) -> Iterator[str]:
     if not condition:
         raise ValueError(f"{place}: want at least one operator")
     if negated and len(condition) > 1:
-        raise ValueError(f'{place}: "not" takes one operator, because a filter has no "or"')
+        raise ValueError(f'{place}: "not" takes one operator; negate several with "nor"')
     for operator, operand in condition.items():
         if operator == "not":
             yield from _terms(path, operand, negated=not negated)
@@ -156,6 +192,8 @@ def _terms(path: str, condition: object, *, negated: bool) -> Iterator[str]:
 def _comparison(operator: str, operand: object, place: str) -> str:
     if operator == "eq":
         return ":" + _quote(value_text(operand, place))
+    if operator == "some":
+        return "{" + _inner_text(operand, place) + "}"
     if operator == "prefix":
         return ":" + _quote(value_text(operand, place)) + "*"
     if operator in _BOUNDS:

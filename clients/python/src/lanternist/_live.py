@@ -2,7 +2,7 @@
 
 import logging
 import random
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import replace
 from typing import Any, Generic
@@ -35,7 +35,7 @@ class LiveOptions(TypedDict, Generic[LookupT, FilterT], total=False):
 
     id: Id
     lookup: LookupT
-    filter: FilterT | str
+    filter: FilterT | Sequence[FilterT] | str
     silence: float
     reconnects: int | None
 

@@ -38,9 +38,11 @@ class Query(TypedDict, Generic[FilterT, SortT], total=False):
     q: str | None
     text: str | None
     prefix: bool | None
+    in_: str | Sequence[str] | None  # the parameter in
+    boost: SortT | Literal["_none"] | None
     meaning: float | None
     vectors: Literal["wait"] | None
-    filter: FilterT | str | None
+    filter: FilterT | Sequence[FilterT] | str | None
     near: tuple[str, Number, Number] | None  # field, latitude, longitude
     within: Number | str | None  # metres, or a text such as "5km"
     sort: SortT | Literal["_distance"] | Sequence[SortT | Literal["_distance"]] | None
@@ -72,13 +74,13 @@ def check_options(method: str, options: Mapping[str, object], known: frozenset[s
 def parameters(options: Mapping[str, Any]) -> dict[str, str | list[str]]:
     """Return the query parameters of options. It omits those that are None or empty."""
     texts = {name: _parameter(name, value) for name, value in options.items() if value is not None}
-    return {name: text for name, text in texts.items() if text}
+    return {name.removesuffix("_"): text for name, text in texts.items() if text}
 
 
 def _parameter(name: str, value: Any) -> str | list[str]:
     if name == "filter":
         return filter_text(value)
-    if name in ("sort", "facets", "stats", "ignore_own_filter"):
+    if name in ("in_", "sort", "facets", "stats", "ignore_own_filter"):
         return names_text(value, name)
     if name == "ranges":
         return ranges_texts(value)

@@ -12,6 +12,7 @@ const largestPage = 1000;
 const cellLength = 48; // characters
 const shortLength = 20; // of a value that is never cut
 const facetsTried = 5;
+const formFields = ["q", "in", "boost", "meaning", "filter", "sort"];
 const noField = "."; // stands for an empty choice in the address; no field has this path
 
 /** Searches the documents of one view. */
@@ -92,15 +93,17 @@ function columnsOf(view, fields) {
 }
 
 /** Returns the parameters for the words in the address. With a text section, they are what a person has typed. */
-function wordsOf(view, { q, meaning }) {
+function wordsOf(view, { q, meaning, boost, in: fields }) {
   if (!q) return {};
-  return view.text ? { text: q, meaning: view.meaning ? meaning : null, highlight: true } : { q, highlight: true };
+  const words = view.text ? { text: q, meaning: view.meaning ? meaning : null } : { q };
+  return { ...words, in: fields, boost, highlight: true };
 }
 
 /** Returns the daemon's notes, and those about how the hits were found. */
-function notesOf({ notes = [], matched, total, ranking_cut, pending }) {
+function notesOf({ notes = [], matched, corrected, total, ranking_cut, pending }) {
   return [
     ...notes,
+    corrected && `Showing results for “${corrected}”.`,
     matched === "some" && total > 0 && "No document has all words. These are the best that have some of them.",
     ranking_cut && "Only a part of the matches was ranked. Add a word or a filter to rank all.",
     pending > 0 && `Not yet found by meaning: ${count(pending, "document")}.`,
@@ -108,7 +111,7 @@ function notesOf({ notes = [], matched, total, ranking_cut, pending }) {
 }
 
 function Results({ view, params }) {
-  const asked = Object.fromEntries(["q", "meaning", "filter", "sort"].map((name) => [name, params.get(name)]));
+  const asked = Object.fromEntries(formFields.map((name) => [name, params.get(name)]));
   const kept = Object.fromEntries(["columns", "facets", "pick"].map((name) => [name, params.getAll(name)]));
   const size = Number(params.get("size")) || pageSize;
   const plainFields = view.fields.filter((f) => f.type !== "object");
@@ -123,7 +126,7 @@ function Results({ view, params }) {
   const picked = [...picks.keys()];
   const search = {
     ...wordsOf(view, asked),
-    filter: [asked.filter, ...[...picks].map(conditionOf)].filter(Boolean).join(" "),
+    filter: [asked.filter, ...[...picks].map(conditionOf)], // separate parameters, so that no pick joins a typed group
     sort: asked.sort,
     facets: [...new Set([...facets.map((f) => f.path), ...picked])],
     ignore_own_filter: picked,
@@ -157,8 +160,10 @@ function Results({ view, params }) {
   return html`
     <form class="row form" onSubmit=${submit((values) => go(["search", view.name], { ...values, ...kept }))}>
       <${Field} label="Words" name="q" initial=${asked.q} placeholder=${view.text ? "any text" : 'word "a phrase" prefix*'} />
+      <${Field} label="In fields" name="in" initial=${asked.in} placeholder="all" />
+      <${Field} label="Boost" name="boost" initial=${asked.boost} placeholder="field or _none" />
       ${view.meaning && html`<${Field} label="Meaning" name="meaning" initial=${asked.meaning} placeholder="0 to 1" inputmode="decimal" />`}
-      <${Field} label="Filter" name="filter" initial=${asked.filter} placeholder="field:value other>=10" />
+      <${Field} label="Filter" name="filter" initial=${asked.filter} placeholder="a:value (b>=10 | -b:*)" />
       <${Field} label="Sort" name="sort" initial=${asked.sort} placeholder="-field" />
       <button class="primary">Search</button>
     </form>

@@ -83,6 +83,8 @@ class DaemonTest(unittest.TestCase):
             ({"note": {"exists": False}}, ["4"]),
             ({"items.sku": "BULB"}, ["1"]),
             ({"placed_at": datetime(2026, 1, 5, 10, 30, tzinfo=timezone.utc)}, ["1", "3", "4"]),
+            ({"or": [{"status": "paid"}, {"note": {"exists": False}}, {"note": ") | (id:*"}]}, ["1", "4"]),
+            ({"nor": [{"status": "paid"}, {"or": [{"serial": 4}, {"status": []}]}]}, ["3"]),
             ({}, ["1", "3", "4"]),
         ]
         for conditions, want in cases:
@@ -95,6 +97,15 @@ class DaemonTest(unittest.TestCase):
         found = products.search(text="lether couch", highlight=True)
         self.assertEqual((found["matched"], found["total"]), ("all", 1))
         self.assertEqual(found["documents"][0]["highlight"], {"name": ["<em>Leather</em> <em>sofa</em>"]})
+        self.assertEqual(found["corrected"], "leather couch")
+        hits = products.search_all(text="oakline", in_="brand", boost="price")
+        self.assertEqual([hit["id"] for hit in hits], ["3", "1"])
+        self.assertEqual(products.search(text="oakline", in_=["name"], boost="_none")["total"], 0)
+        related: list[all_views.ProductsFilter] = [
+            {"siblings": {"some": {"id": 1, "name": "Leather sofa"}}},
+            {"siblings": {"not": {"some": {"id": 3, "name": "Leather sofa"}}}},
+        ]
+        self.assertEqual([hit["id"] for hit in products.search_all(filter=related, sort="id")], ["1", "3"])
         self.assertEqual(products.search(text="sofa table")["matched"], "some")
         self.assertEqual([hit["id"] for hit in products.search_all(text="cafe ta", prefix=True)], ["3"])
         found = products.search(

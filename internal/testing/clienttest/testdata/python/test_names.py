@@ -13,7 +13,8 @@ class NamesTest(unittest.TestCase):
     def test_keys(self) -> None:
         names = json.loads(Path("odd.json").read_bytes())
         self.assertEqual(list(get_type_hints(odd.None_2)), names)
-        self.assertEqual(list(get_type_hints(odd.None2Filter_2)), names)  # the field "filter" has None2Filter
+        # The field "filter" has None2Filter, and another field is named "or".
+        self.assertEqual(list(get_type_hints(odd.None2Filter_2)), [*names, "nor"])
         self.assertEqual(list(get_args(odd.None2Field)), names)
         for name, hint in get_type_hints(odd.None_2).items():
             self.assertEqual(list(get_type_hints(hint)), [name, "later"])

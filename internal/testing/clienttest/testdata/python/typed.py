@@ -24,12 +24,15 @@ def right(api: lanternist.Lanternist) -> None:
     api.view(all_views.ORDERS).lookup({"margin": Decimal(1)})
     page = orders.search(stats="total", ranges={"total": [0, 1.5], "placed_at": ["2026"]}, sort=["_distance", "id"])
     assert_type(page["stats"][0]["sum"], float)
+    orders.search(filter={"or": [{"gift": True}, [{"nor": [{"total": 1}]}]]}, in_=["note"], boost="total")
+    orders.search(filter=[{"items": {"some": {"sku": "A"}}}, {"items": {"not": {"some": {"or": [{"price": 1}]}}}}])
 
 
 def untyped(api: lanternist.Lanternist) -> None:
     orders = api.view("orders")
     assert_type(orders.get(1), dict[str, Any] | None)
     orders.search(filter={"a": {"gte": 1}, "b": [1, "c"]}, sort="-a", facets=["b"])
+    orders.search(filter={"or": [{"a": {"not": 1}}, {"b": {"some": {"c": 1}}}], "b": {"not": {"some": {"c": 2}}}})
     orders.lookup({"a": 1})
 
 
@@ -51,6 +54,9 @@ def wrong(api: lanternist.Lanternist, order: Orders) -> None:
     orders.search(filter={"margin": 1})  # type: ignore[arg-type]
     orders.search(filter={"total": {"ge": 1}})  # type: ignore[arg-type]
     orders.search(filter={"gift": "yes"})  # type: ignore[arg-type]
+    orders.search(filter={"or": [{"margin": 1}]})  # type: ignore[arg-type]
+    orders.search(filter={"items": {"some": {"cost": 1}}})  # type: ignore[arg-type]
+    orders.search(boost="margin")  # type: ignore[arg-type]
     orders.search(sort="-margin")  # type: ignore[arg-type]
     orders.search(facets=["stauts"])  # type: ignore[list-item]
     orders.search(stats="margin")  # type: ignore[arg-type]

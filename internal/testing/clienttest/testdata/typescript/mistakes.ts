@@ -35,6 +35,16 @@ orders.search({ filter: { total: { prefix: "1" } } });
 orders.search({ filter: { gift: { gt: false } } });
 // @ts-expect-error a wrong operator
 orders.search({ filter: { status: { like: "p" } } });
+// @ts-expect-error a hidden field in a group
+orders.search({ filter: { or: [{ gift: true }, { margin: 1 }] } });
+// @ts-expect-error a hidden field of an element
+orders.search({ filter: { items: { some: { cost: 1 } } } });
+// @ts-expect-error a number has no elements
+orders.search({ filter: { total: { some: { sku: "A" } } } });
+// @ts-expect-error a boost by a text
+orders.search({ boost: "note" });
+// @ts-expect-error words in a hidden field
+orders.search({ in: ["customer.email"] });
 // @ts-expect-error a wrong name
 orders.search({ sort: ["-totl"] });
 // @ts-expect-error a facet of a hidden field
@@ -74,5 +84,6 @@ orders.search({ filter: { total: { gte: order.total }, serial: order.serial, pla
 const untyped = new Lanternist({ url: "http://127.0.0.1:8080" }).view("any");
 untyped.search({ filter: { a: [1, "b"], c: { not: { prefix: "d" } } }, sort: ["-e"], facets: ["f"] });
 untyped.search({ stats: ["a"], ranges: { b: [1, "2"] }, near: { path: "c", lat: 0, lon: 0 }, ignoreOwnFilter: ["a"] });
+untyped.search({ filter: { or: [{ a: 1 }, [{ b: { not: { some: { c: { gt: 1 } } } } }]] }, in: ["a"], boost: "b" });
 untyped.lookup({ a: 1, b: "c" });
 untyped.history(1);

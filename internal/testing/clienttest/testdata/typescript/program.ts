@@ -109,6 +109,8 @@ test("search", async () => {
     [{ status: ["paid", "shipped"], note: { exists: false } }, ["4"]],
     [{ status: { not: "paid" }, gift: false }, ["3", "4"]],
     [{ status: [] }, []],
+    [{ or: [{ status: "paid", gift: false }, { note: { exists: false } }, { note: ") | (id:*" }] }, ["1", "4"]],
+    [{ nor: [{ status: "paid" }, { or: [{ serial: 4 }, { status: [] }] }] }, ["3"]],
     [{ serial: 9007199254740993n, "items.sku": "LAMP" }, ["1"]],
     [{ total: { gte: 300, lt: "310.01" }, placed_at: { gt: new Date(0) } }, ["3"]],
   ];
@@ -121,6 +123,14 @@ test("the search of a shop", async () => {
   const products = admin.view("products");
   const typed = await products.search({ text: "lether couch", highlight: true });
   deepEqual([typed.matched, typed.documents.map((hit) => hit.highlight)], ["all", [{ name: ["<em>Leather</em> <em>sofa</em>"] }]]);
+  equal(typed.corrected, "leather couch");
+  deepEqual(idsOf((await products.search({ text: "oakline", in: ["brand"], boost: "price" })).documents), ["3", "1"]);
+  equal((await products.search({ text: "oakline", in: ["name"], boost: "_none" })).total, 0);
+  const related = await products.search({
+    filter: [{ siblings: { some: { id: 1, name: "Leather sofa" } } }, { siblings: { not: { some: { id: 3, name: "Leather sofa" } } } }],
+    sort: ["id"],
+  });
+  deepEqual(idsOf(related.documents), ["1", "3"]);
   equal((await products.search({ text: "sofa table" })).matched, "some");
   deepEqual(idsOf(await collect(products.searchAll({ text: "cafe ta", prefix: true }))), ["3"]);
   const page = await products.search({
