@@ -25,9 +25,9 @@ func (w *pyWriter) filter(owner []string, fields []Field, search []SearchField) 
 			members = append(members, pyMember{key, pyString(text)})
 		}
 	}
-	eachList(fields, "", func(path string, element []Field) {
+	eachList(fields, "", func(path string) {
 		if inner := searchBelow(search, path); len(inner) > 0 {
-			allow(path, "lanternist.Elements["+w.filter(slices.Concat(owner, []string{path, "element"}), element, inner)+"]")
+			allow(path, "lanternist.Elements["+w.filter(slices.Concat(owner, []string{path, "element"}), nil, inner)+"]") // braces do not nest
 		}
 	})
 	for _, key := range []string{"or", "nor"} {
@@ -37,13 +37,13 @@ func (w *pyWriter) filter(owner []string, fields []Field, search []SearchField) 
 	return name
 }
 
-// eachList calls visit with the path of each list, at any depth, and with the fields of its elements.
-func eachList(fields []Field, prefix string, visit func(path string, element []Field)) {
+// eachList calls visit with the path of each list, at any depth.
+func eachList(fields []Field, prefix string, visit func(path string)) {
 	for _, f := range fields {
 		inner := f.Type.Fields
 		if f.Type.Kind == List {
 			inner = f.Type.Elem.Fields
-			visit(prefix+f.Name, inner)
+			visit(prefix+f.Name)
 		}
 		eachList(inner, prefix+f.Name+".", visit)
 	}

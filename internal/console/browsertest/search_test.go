@@ -3,6 +3,7 @@ package browsertest
 import (
 	"fmt"
 	"net/http"
+	"net/url"
 )
 
 const furnitureTable = `CREATE TABLE showroom (id int PRIMARY KEY, name text, description text, maker text, colour text, price numeric(8, 2));
@@ -15,8 +16,14 @@ const furnitureTable = `CREATE TABLE showroom (id int PRIMARY KEY, name text, de
 
 const showroomView = `view: showroom
 from: public.showroom
-fields: {name: , description: , maker: {as: keyword}, colour: {as: keyword}, price: }
-search: {}
+fields:
+  name:
+  description:
+  maker: {as: keyword}
+  colour: {as: keyword}
+  price:
+  range: {many: public.showroom, on: {maker: maker}, fields: [id, price]}
+search: {mappings: {range: {type: nested}}}
 text: {language: english, fields: {name: 3, description: 1}, synonyms: [[sofa, couch]]}
 `
 
@@ -35,18 +42,6 @@ func searchShowroom(u *user) {
 	shows("1,3")
 	u.see("tbody tr:first-child mark", "Leather", "sofa")
 	u.see(".notice", "Showing results for “leather couch”")
-	u.fill("In fields", "description")
-	search("leather")
-	shows("3")
-	u.open("search/showroom?q=sofa&boost=price", "Search")
-	u.see("tbody tr:first-child", "Corner sofa")
-	u.fill("Filter", "(price>1000 | colour:green)")
-	u.press("Enter")
-	shows("2,3,4")
-	u.activate("green")
-	shows("2,4")
-	u.open("search/showroom", "Search")
-	shows("1,2,3,4,5")
 	search("cafe guest")
 	shows("4,5")
 	u.see(".notice", "No document has all words")
@@ -71,6 +66,21 @@ func searchShowroom(u *user) {
 	u.see(`.list [aria-current="true"]`, "Nordic", "brown")
 	u.activate("Clear the chosen values")
 	shows("5")
+
+	u.fill("In fields", "description")
+	search("leather")
+	shows("3")
+	u.open("search/showroom?q=sofa&boost=price&facets=colour&facets=range.price", "Search")
+	u.see("tbody tr:first-child", "Corner sofa")
+	u.fill("Filter", "(price>1000 | colour:green)")
+	u.press("Enter")
+	shows("2,3,4")
+	u.activate("green")
+	shows("2,4")
+	// The chosen price belongs to the last braces that all results meet.
+	u.open("search/showroom?pick=range.price,450&pick=range.price,120&filter="+
+		url.QueryEscape(`range{id:1,5} ("range"{id:2 | id:4}) -range{id:3} (range{id>0} | name:"} range{")`), "Search")
+	shows("1,2")
 }
 
 const articlesTable = `CREATE TABLE articles (id int PRIMARY KEY, title text, slug text, url text, body text, live boolean, tags text[]);

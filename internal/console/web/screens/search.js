@@ -4,6 +4,7 @@ import { clip, clock, count, number, plain, within } from "../format.js";
 import { useResource, useScopes } from "../hooks.js";
 import { go, link, submit } from "../route.js";
 import { Commands, curl } from "../parts/commands.js";
+import { withPicks } from "../parts/filter.js";
 import { Card, Check, Choices, Empty, Field, Loaded, Name, Notes, Page, Table } from "../parts/layout.js";
 import { Highlight, isPersonal, Masked, Value } from "../parts/values.js";
 
@@ -126,7 +127,7 @@ function Results({ view, params }) {
   const picked = [...picks.keys()];
   const search = {
     ...wordsOf(view, asked),
-    filter: [asked.filter, ...[...picks].map(conditionOf)], // separate parameters, so that no pick joins a typed group
+    filter: withPicks(asked.filter ?? "", picks),
     sort: asked.sort,
     facets: [...new Set([...facets.map((f) => f.path), ...picked])],
     ignore_own_filter: picked,
@@ -190,8 +191,6 @@ function Chooser({ title, offered, chosen, choose }) {
 /** Reports whether a facet divides the documents into groups. One with a single value, or only unique ones, does not. */
 const groups = ({ values }) => values?.length > 1 && values.some(({ count }) => count > 1);
 
-const quoted = (text) => (/^\w[\w.-]*$/.test(text) ? text : `"${text.replace(/["\\]/g, "\\$&")}"`);
-
 /** Returns the chosen values of facets by field. The address has each as FIELD,VALUE. */
 function picksOf(texts, fields) {
   const picks = new Map();
@@ -201,8 +200,6 @@ function picksOf(texts, fields) {
   }
   return picks;
 }
-
-const conditionOf = ([field, values]) => `${quoted(field)}:${values.map(quoted).join(",")}`;
 
 /** The values of a facet. A click chooses a value or drops it. A chosen value is listed even if it was not counted. */
 function Facet({ field, values, picked = [], toggle }) {
