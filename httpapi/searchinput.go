@@ -15,7 +15,7 @@ type searchInput struct {
 	Text       string   `query:"q" doc:"Words to search for: all must occur; \"…\" is a phrase, word* a prefix, -word must not occur, | is or."`
 	Typed      string   `query:"text" doc:"What a person typed, without operators. Finds synonyms and tolerates typos. Needs the view's text section, and excludes q."`
 	Prefix     bool     `query:"prefix" doc:"The last word of text may be incomplete."`
-	In         []string `query:"in" format:"name" doc:"The fields in which q or text is looked for, separated by commas. None: all searched fields." example:"name,brand.name"`
+	In         []string `query:"in" format:"name" doc:"The fields in which q or text is looked for, separated by commas. None: all searched fields. Needs the view's text section." example:"name,brand.name"`
 	Boost      string   `query:"boost" format:"name" doc:"A number, such as the sales. The score is multiplied by ln(2 + its value). _none turns off the boost of the view's text section." example:"sold"`
 	Meaning    float64  `query:"meaning" minimum:"0" maximum:"1" doc:"The share of the meaning of text in the score. Above 0 it needs the view's embedding section."`
 	Vectors    string   `query:"vectors" enum:"wait" doc:"wait: with after and meaning, also wait for the vectors of the texts that changed before the token."`

@@ -96,8 +96,8 @@ function columnsOf(view, fields) {
 /** Returns the parameters for the words in the address. With a text section, they are what a person has typed. */
 function wordsOf(view, { q, meaning, boost, in: fields }) {
   if (!q) return {};
-  const words = view.text ? { text: q, meaning: view.meaning ? meaning : null } : { q };
-  return { ...words, in: fields, boost, highlight: true };
+  const words = view.text ? { text: q, in: fields, meaning: view.meaning ? meaning : null } : { q };
+  return { ...words, boost, highlight: true };
 }
 
 /** Returns the daemon's notes, and those about how the hits were found. */
@@ -161,7 +161,7 @@ function Results({ view, params }) {
   return html`
     <form class="row form" onSubmit=${submit((values) => go(["search", view.name], { ...values, ...kept }))}>
       <${Field} label="Words" name="q" initial=${asked.q} placeholder=${view.text ? "any text" : 'word "a phrase" prefix*'} />
-      <${Field} label="In fields" name="in" initial=${asked.in} placeholder="all" />
+      ${view.text && html`<${Field} label="In fields" name="in" initial=${asked.in} placeholder="all" />`}
       <${Field} label="Boost" name="boost" initial=${asked.boost} placeholder="field or _none" />
       ${view.meaning && html`<${Field} label="Meaning" name="meaning" initial=${asked.meaning} placeholder="0 to 1" inputmode="decimal" />`}
       <${Field} label="Filter" name="filter" initial=${asked.filter} placeholder="a:value (b>=10 | -b:*)" />
