@@ -19,7 +19,7 @@ type catalogueWord struct {
 // catalogueWords are so different that a typo has only one correction. All of them can be written in LATIN1.
 var catalogueWords = func() (list []catalogueWord) {
 	for _, text := range []string{
-		"lamp", "Lamps lamps lamp", "running running run", "runs runs run", "Café cafe", "crème creme", "Straße strasse", "Åland aland",
+		"Lamps lamps lamp", "running running run", "runs runs run", "Café cafe", "crème creme", "Straße strasse", "Åland aland",
 		"smørrebrød smorrebrod", "leather", "marble", "wardrobe", "upholstery", "GIFT gift", "x4711", "walnut", "bookshelf", "oak",
 	} {
 		parts := strings.Fields(text)
@@ -27,13 +27,13 @@ var catalogueWords = func() (list []catalogueWord) {
 		list = append(list, catalogueWord{parts[0], parts[min(1, len(parts)-1)], last, ""})
 	}
 	return append(list, catalogueWord{"sofa", "sofa", "sofa", "sofa"}, catalogueWord{"couch", "couch", "couch", "sofa"},
-		catalogueWord{"TV", "tv", "tv", "tv"}, catalogueWord{"television set", "television set", "television", "tv"})
+		catalogueWord{"patio bench", "patio bench", "patio", ""}, catalogueWord{"TV", "tv", "tv", "tv"}, catalogueWord{"television set", "television set", "television", "tv"})
 }()
 
 // catalogueCentres are the latitudes and longitudes around which places lie: a town, both sides of 180°, and the poles.
 var catalogueCentres = [][2]float64{{59.91, 10.75}, {-16.8, 179.99}, {-16.8, -179.99}, {89.99, 30}, {-90, 0}, {0, 0}}
 
-// catalogueRows is the highest id. It is less than the 100 documents of a search for any word.
+// catalogueRows is the highest id.
 const catalogueRows = 80
 
 // generatedCatalogue is a table of products, and its view with a text section and a place. Two columns that the view
@@ -41,12 +41,17 @@ const catalogueRows = 80
 type generatedCatalogue struct {
 	world   *generatedWorld
 	english bool
+	unseen  []string // those of catalogueFeatures that no search with hits has had
 }
 
 func newCatalogue(w *generatedWorld) *generatedCatalogue {
-	c := &generatedCatalogue{world: w, english: w.random.IntN(3) > 0}
+	c := &generatedCatalogue{world: w, english: w.random.IntN(3) > 0, unseen: slices.Clone(catalogueFeatures)}
 	w.exec(`CREATE TABLE catalogue (id int PRIMARY KEY, name text, description text, brand text, price numeric(8, 2), added date,
 		place point, spellings text[], meanings text[])`)
+	w.exec(`CREATE TABLE variants (id int PRIMARY KEY, product int, colour text, size int)`)
+	for id := range 2 * catalogueRows {
+		c.writeVariant(id)
+	}
 	for id := range catalogueRows - 10 {
 		c.write(id)
 	}
@@ -57,9 +62,11 @@ func (c *generatedCatalogue) view() []byte {
 	language := map[bool]string{true: "language: english, "}[c.english]
 	return []byte(`view: catalogue
 from: public.catalogue
-fields: {id: , name: , description: , brand: {as: keyword}, price: , added: , place: {as: geo_point}}
-search: {}
-text: {` + language + `fields: {name: 3, description: 1}, synonyms: [[sofa, couch], [tv, television set]]}
+fields: {id: , name: , description: , brand: {as: keyword}, price: , added: , place: {as: geo_point},
+  variants: {many: public.variants, on: {product: id}, fields: [colour, size]}}
+search: {mappings: {variants: {type: nested}}}
+alphabetical: {name: sv}
+text: {` + language + `fields: {name: 3, description: 1}, boost: id, synonyms: [[sofa, couch], [tv, television set]]}
 `)
 }
 
@@ -94,11 +101,19 @@ func (c *generatedCatalogue) write(id int) {
 		orNull(fmt.Sprintf("(%f,%f)", longitude, latitude)), strings.Join(spellings, ","), strings.Join(meanings, ","))
 }
 
+// writeVariant inserts a variant, or moves it to another product.
+func (c *generatedCatalogue) writeVariant(id int) {
+	r := c.world.random
+	c.world.exec(fmt.Sprintf("INSERT INTO variants VALUES (%d, %d, '%s', %d) ON CONFLICT (id) DO UPDATE SET product = excluded.product",
+		id, r.IntN(catalogueRows), oneOf(r, "red", "blue"), r.IntN(4)))
+}
+
 // change replaces, adds and deletes products, but keeps the first ones.
 func (c *generatedCatalogue) change() {
 	id := func() int { return len(catalogueWords) + c.world.random.IntN(catalogueRows-len(catalogueWords)) }
 	for range 5 {
 		c.write(id())
+		c.writeVariant(id())
 	}
 	c.world.exec(fmt.Sprint("DELETE FROM catalogue WHERE id = ", id()))
 }
@@ -120,45 +135,4 @@ func newPlace(r *rand.Rand) (latitude, longitude float64) {
 		latitude = math.Copysign(180, latitude) - latitude
 	}
 	return math.Round(latitude*1e6) / 1e6, math.Round(math.Remainder(longitude, 360)*1e6) / 1e6
-}
-
-// newText generates a value of text, and the SQL condition of each of its words. With prefix, the last is incomplete.
-func (c *generatedCatalogue) newText(prefix bool) (text string, conditions []string) {
-	r := c.world.random
-	n := oneOf(r, 1, 1, 2, 2, 3, 4)
-	for i := range n {
-		w := oneOf(r, catalogueWords...)
-		typed, condition := oneOf(r, w.written, w.spelling, strings.ToUpper(w.spelling)), c.has(w)
-		switch {
-		case prefix && i == n-1:
-			word, _, _ := strings.Cut(w.spelling, " ")
-			typed = word[:2+r.IntN(len(word)-1)]
-			condition = fmt.Sprintf("EXISTS (SELECT FROM unnest(spellings) s WHERE s LIKE '%s%%')", typed)
-			found := func(w catalogueWord) bool {
-				return w.spelling == typed || w.group == "sofa" && len(typed) >= 3 && strings.HasPrefix(w.spelling, typed)
-			}
-			if at := slices.IndexFunc(catalogueWords, found); at >= 0 {
-				condition = "(" + condition + " OR " + c.has(catalogueWords[at]) + ")"
-			}
-		case r.IntN(12) == 0:
-			typed, condition = "qqqqq", "false"
-		case r.IntN(2) == 0 && len(w.spelling) > 5 && !strings.Contains(w.spelling, " "):
-			typed = misspell(r, w.spelling)
-		}
-		text += oneOf(r, " ", " ", ", ", " -", " | ", ` "`) + typed // none of these is an operator
-		conditions = append(conditions, condition)
-	}
-	return strings.TrimSpace(text), conditions
-}
-
-func (c *generatedCatalogue) has(w catalogueWord) string {
-	return "'" + c.meaning(w) + "' = ANY(meanings)"
-}
-
-// misspell replaces, adds, drops or swaps a letter after the first. A long word also gets a second mistake.
-func misspell(r *rand.Rand, word string) string {
-	if len(word) > 9 {
-		word = word[:6] + "q" + word[7:]
-	}
-	return word[:1] + oneOf(r, "q"+word[2:], "q"+word[1:], word[2:], word[2:3]+word[1:2]+word[3:])
 }

@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"net/url"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,13 +16,19 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-const catalogueRequestsPerStage = 30
+const catalogueRequestsPerStage = 24
+
+// catalogueFeatures must each occur in a round, in a search whose hits have all words.
+var catalogueFeatures = []string{
+	"typo", "prefix", "typo in a prefix", "joined words", "split word", "in", "boost=", "boost=price", "boost=_none", "group", "braces", "alphabetical",
+}
 
 // catalogueSearch is a search of the catalogue, as parameters and as SQL.
 type catalogueSearch struct {
 	parameters url.Values
-	words      []string          // the condition of each word of the text
-	filters    map[string]string // the conditions by field
+	words      []typedWord
+	features   []string          // see catalogueFeatures
+	filters    map[string]string // the conditions by field, or by feature
 	distance   string            // the expression, or NULL without near
 	order      string            // "" if the order is that of relevance or distance
 	prices     []string          // the bounds of ranges
@@ -37,10 +44,9 @@ func (c *generatedCatalogue) newSearch() *catalogueSearch {
 	p := url.Values{"size": {oneOf(r, "9", "30", "100")}, "facets": {"brand"}, "stats": {"price"}}
 	q := &catalogueSearch{parameters: p, filters: map[string]string{}, distance: "NULL::float8"}
 	if r.IntN(4) > 0 {
-		prefix := r.IntN(3) == 0
-		text, words := c.newText(prefix)
-		p["text"], p["prefix"], q.words = []string{text}, []string{strconv.FormatBool(prefix)}, words
+		c.addText(q)
 	}
+	q.addGroups(r)
 	if r.IntN(3) == 0 {
 		a, b := newBrand(r), newBrand(r)
 		p.Add("filter", "brand:"+a+","+b)
@@ -62,6 +68,26 @@ func (c *generatedCatalogue) newSearch() *catalogueSearch {
 	return q
 }
 
+// addGroups sometimes adds alternatives, and braces.
+func (q *catalogueSearch) addGroups(r *rand.Rand) {
+	add := func(feature, filter, condition string) {
+		if r.IntN(4) > 0 {
+			return
+		}
+		if r.IntN(3) == 0 {
+			filter, condition = "-"+filter, condition+" IS NOT TRUE"
+		}
+		q.parameters.Add("filter", filter)
+		q.filters[feature], q.features = cmp.Or(q.filters[feature], "true")+" AND "+condition, append(q.features, feature)
+	}
+	const variant = "EXISTS (SELECT FROM variants WHERE product = catalogue.id AND "
+	brand, day, size := newBrand(r), newDay(r), strconv.Itoa(r.IntN(3))
+	add("group", "(brand:"+brand+" | price>0 (added>"+day+" | -added:*) | variants{colour:red size:3})",
+		"(brand = '"+brand+"' OR price > 0 AND (added > '"+day+"' OR added IS NULL) OR "+variant+"colour = 'red' AND size = 3))")
+	add("braces", "variants{colour:red size>"+size+"}", variant+"colour = 'red' AND size > "+size+")")
+	add("braces", "variants{-colour:red | size:"+size+"}", variant+"(colour <> 'red' OR size = "+size+"))")
+}
+
 // addPlace adds near, and mostly within. No place is within a metre of that limit, where rounding would decide.
 func (c *generatedCatalogue) addPlace(q *catalogueSearch) {
 	r := c.world.random
@@ -80,10 +106,18 @@ func (q *catalogueSearch) addOrder(r *rand.Rand) {
 	switch {
 	case q.parameters.Has("near") && r.IntN(3) > 0:
 		q.parameters.Set("sort", "_distance,id")
-	case r.IntN(2) == 0:
+	case r.IntN(4) == 0:
+		sign := oneOf(r, "", "-")
+		q.parameters.Set("sort", sign+"name,id")
+		q.order = `name COLLATE "sv-x-icu"` + strings.Replace(sign, "-", " DESC", 1) + ", catalogue.id"
+		q.features = append(q.features, "alphabetical")
+	case r.IntN(3) == 0:
 		q.parameters.Set("sort", "-price,id")
 		q.order = "price DESC NULLS LAST, catalogue.id"
 	default:
+		if q.words != nil {
+			q.features = append(q.features, "boost="+q.parameters.Get("boost"))
+		}
 		return // scores can change between numbered pages
 	}
 	if r.IntN(2) == 0 {
@@ -92,15 +126,30 @@ func (q *catalogueSearch) addOrder(r *rand.Rand) {
 }
 
 // compareSearches sends generated searches to both engines, compares the answers with SQL, and returns their number.
+// After the usual number, it only sends searches with a feature that has not occurred.
 func (c *generatedCatalogue) compareSearches(token string) (requests int) {
+	const generatedMax = 10_000
 	w := c.world
-	for reports := 0; requests < catalogueRequestsPerStage && reports < reportsPerStage; requests++ {
+	for n, reports := 0, 0; (n < catalogueRequestsPerStage || len(c.unseen) > 0) && reports < reportsPerStage; n++ {
+		if n == generatedMax {
+			w.t.Fatalf("no search of the catalogue has hits with %q", c.unseen)
+		}
 		q := c.newSearch()
+		has := func(feature string) bool { return slices.Contains(q.features, feature) }
+		if n >= catalogueRequestsPerStage && !slices.ContainsFunc(c.unseen, has) {
+			continue
+		}
 		want := c.evaluate(q)
+		if requests++; len(want.ids) > 1 && want.matched != "some" {
+			c.unseen = slices.DeleteFunc(c.unseen, has)
+		}
 		for _, in := range []*installation{w.postgres, w.search} {
 			got, err := in.searchPages("catalogue", token, maps.Clone(q.parameters))
 			if err == nil {
-				err = errors.Join(want.compareHits(q, got), want.compareCounts(got))
+				err = errors.Join(want.compareHits(q, got), want.compareCounts(got), c.compareCorrected(q, got))
+			}
+			if err == nil && (has("boost=") || has("boost=price")) {
+				err = q.compareBoost(in, token, got)
 			}
 			if err != nil {
 				w.t.Errorf("%s: catalogue, with English %t: %q: %v", w.nameOf(in), c.english, q.parameters, err)
@@ -109,6 +158,37 @@ func (c *generatedCatalogue) compareSearches(token string) (requests int) {
 		}
 	}
 	return requests
+}
+
+// compareBoost compares the scores with those of the same search without a boost. An engine may count its words again
+// between two requests, so a difference counts only if the boosted scores are still the same.
+func (q *catalogueSearch) compareBoost(in *installation, token string, got *searchResult) error {
+	parameters := maps.Clone(q.parameters)
+	maps.Copy(parameters, url.Values{"boost": {"_none"}, "size": {"100"}})
+	plain, err := in.searchPages("catalogue", token, parameters)
+	if err != nil {
+		return err
+	}
+	scores := map[string]float64{}
+	for _, hit := range plain.Documents {
+		scores[hit.ID] = hit.Score
+	}
+	for i, hit := range got.Documents {
+		value, err := strconv.ParseFloat(fmt.Sprint(cmp.Or[any](hit.Document[cmp.Or(q.parameters.Get("boost"), "id")], 0)), 64)
+		if err != nil {
+			return err
+		}
+		want := scores[hit.ID] * math.Log(2+max(0, value))
+		if math.Abs(hit.Score-want) < want/1000 && hit.Score <= got.Documents[max(0, i-1)].Score {
+			continue
+		}
+		again, err := in.searchPages("catalogue", token, maps.Clone(q.parameters))
+		if err != nil || !reflect.DeepEqual(again.Documents, got.Documents) {
+			return err
+		}
+		return fmt.Errorf("document %s has the score %g at place %d, want %g in descending order", hit.ID, hit.Score, i+1, want)
+	}
+	return nil
 }
 
 // catalogueAnswer is what SQL on the source returns for a search.
@@ -131,36 +211,21 @@ func catalogueColumn[T any](c *generatedCatalogue, expression, rest string) []T 
 	return list
 }
 
-// where returns the condition of a search, and its value of matched. It leaves out the filter on the field own if the
-// search ignores that. The hits then decide the step, if there are any.
-func (c *generatedCatalogue) where(q *catalogueSearch, own string) (condition, matched string) {
-	wide, narrow := "true", "true"
+// where returns the condition of the filters. It leaves out the one on the field own if the search ignores that.
+func (q *catalogueSearch) where(own string) string {
+	condition := "true"
 	for field, filter := range q.filters {
-		if narrow += " AND " + filter; field != own || !slices.Contains(q.parameters["ignore_own_filter"], field) {
-			wide += " AND " + filter
+		if field != own || !slices.Contains(q.parameters["ignore_own_filter"], field) {
+			condition += " AND " + filter
 		}
 	}
-	if q.words == nil {
-		return wide, ""
-	}
-	words := map[string]string{"all": " AND " + strings.Join(q.words, " AND "), "some": " AND (" + strings.Join(q.words, " OR ") + ")"}
-	for _, filters := range []string{narrow, wide} {
-		for _, step := range []string{"all", "some"} {
-			if len(catalogueColumn[int](c, "id", filters+words[step])) > 0 {
-				return wide + words[step], step
-			}
-		}
-	}
-	return wide + words["all"], "all"
+	return condition
 }
 
 func (c *generatedCatalogue) evaluate(q *catalogueSearch) *catalogueAnswer {
-	hits, matched := c.where(q, "")
-	hits += " ORDER BY " + cmp.Or(q.order, "catalogue.id")
-	counted := func(field string) string {
-		condition, _ := c.where(q, field)
-		return condition + " AND " + field + " IS NOT NULL"
-	}
+	words, matched := c.reading(q.words)
+	hits := words + " AND " + q.where("") + " ORDER BY " + cmp.Or(q.order, "catalogue.id")
+	counted := func(field string) string { return words + " AND " + q.where(field) + " AND " + field + " IS NOT NULL" }
 	a := &catalogueAnswer{matched: matched}
 	a.ids, a.distances = catalogueColumn[string](c, "id::text", hits), catalogueColumn[*float64](c, q.distance, hits)
 	a.brands = catalogueColumn[string](c, "brand || ' ' || count(*)", counted("brand")+" GROUP BY brand ORDER BY count(*) DESC, brand")

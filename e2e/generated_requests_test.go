@@ -172,10 +172,12 @@ type searchResult struct {
 	Total     int
 	Cursor    string
 	Matched   string
+	Corrected string
 	Documents []struct {
 		ID       string
 		Document map[string]any
 		Distance *float64
+		Score    float64
 	}
 	Facets []struct {
 		Values []struct {

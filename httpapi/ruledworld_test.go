@@ -94,6 +94,10 @@ type ticket struct {
 	Secret   string `json:"secret"`
 	Revision int    `json:"revision"`
 
+	// Only linkedTickets has these.
+	Cost  int          `json:"cost,omitempty"`
+	Links []ticketLink `json:"links,omitempty"`
+
 	failure error // why it cannot be composed
 }
 
@@ -119,7 +123,7 @@ func ticketsOf(list ...ticket) tickets {
 }
 
 func (t ticket) document(v *views.View) views.Document {
-	body, _ := json.Marshal(t) // texts and a number
+	body, _ := json.Marshal(t) // texts and numbers
 	doc := views.Document{ID: t.ID, Body: body}
 	if settings := v.Embedding(); settings != nil && t.Revision == 1 {
 		doc.Vector.Pending = true

@@ -3,8 +3,6 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"math/rand/v2"
-	"net/url"
 	"strings"
 	"testing"
 
@@ -17,11 +15,13 @@ import (
 
 const ticketDimensions = 16
 
-// withMeaning returns a sink whose view has the sections text and embedding.
+// withMeaning returns a sink whose view is linkedTickets with the sections text and embedding.
 func withMeaning(sink ticketSink) ticketSink {
 	return func(w *ruledWorld) *View {
-		w.view, _ = compileTickets(w.t, ticketsYAML+ticketRules+"text: {fields: {note: 2, secret: 3, status: 1}}\n"+
+		view, set := compileTickets(w.t, linkedTickets+"text: {fields: {note: 2, secret: 3, status: 1}}\n"+
 			"embedding: {embedder: e, model: m, dimensions: 16, document: '{note}'}\n")
+		w.view = view
+		w.rules.Store(set)
 		w.server.cfg.Embed = func(_ context.Context, _ *embedding.Settings, text string) ([]float32, error) {
 			if strings.Contains(text, "unanswered") {
 				return nil, errors.New(marker)
@@ -39,34 +39,6 @@ func inPostgresWithVectors(w *ruledWorld) *View {
 	store := client.Store(w.view)
 	w.fill(store)
 	return &View{Definition: w.view, Postgres: w, Search: &SearchSink{Documents: store.Searcher(), Projector: w}}
-}
-
-// TestNonInterferenceOfText is TestNonInterference for text and meaning.
-func TestNonInterferenceOfText(t *testing.T) {
-	seed := seedOf(t)
-	for name, sink := range map[string]ticketSink{"postgres": inPostgresWithVectors, "elasticsearch": inElasticsearch} {
-		t.Run(name, func(t *testing.T) {
-			random := rand.New(rand.NewPCG(seed, 0))
-			visible := visibleTickets(random)
-			one, two := newRuledWorld(t, withMeaning(sink), withHidden(random, visible)), newRuledWorld(t, withMeaning(sink), withHidden(random, visible))
-			found := 0
-			for range 30 {
-				caller, query := oneOf(random, "member", "member", "member", "guest"), url.Values{
-					"text":   {randomWords(random) + oneOf(random, " note", " markr", " mark", " opeen", " unanswered")},
-					"prefix": {oneOf(random, "true", "false")}, "meaning": {oneOf(random, "0", "0.5")},
-					"highlight": {"true"}, "facets": {"status"}, "size": {"9"},
-				}
-				a, ids := one.searchAs(caller, query)
-				b, _ := two.searchAs(caller, query)
-				if found += len(ids); a != b || strings.Contains(a, marker) || strings.Contains(a, `"status":5`) {
-					t.Fatalf("%s searches %s:\none %s\ntwo %s", caller, query.Encode(), a, b)
-				}
-			}
-			if found == 0 {
-				t.Error("no search has found a document")
-			}
-		})
-	}
 }
 
 // slowVectors is a projector whose vectors are behind its documents.

@@ -39,7 +39,8 @@ func randomSearch(random *rand.Rand) url.Values {
 	query := url.Values{"size": {oneOf(random, "0", "7", "12", "20")}, "highlight": {"true"}, "wait": {"0s"}}
 	for _, parameter := range [][2]string{
 		{"q", oneOf(random, word, word+" | jam", "-"+word, word[:3]+"*", `"`+word+` jam"`, word+"~1", "ada", strings.ToLower(marker)+"*")},
-		{"filter", oneOf(random, "status:open", "-status:done", "tenant:other", "revision>1", field()+":*", `status:open,"secret:x"`)},
+		{"filter", oneOf(random, "status:open", "-status:done", "tenant:other", "revision>1", field()+":*", `status:open,"secret:x"`, "(tenant:other | "+field()+":*)")},
+		{"boost", oneOf(random, "revision", "revision", "_none", field())},
 		{"sort", oneOf(random, "", "-") + oneOf(random, field(), field(), "_score")},
 		{"facets", field()},
 		{"after", oneOf(random, "0/10", "0/10", "0/10", "0/20")},

@@ -46,18 +46,54 @@ func randomQuery(t *testing.T, random *rand.Rand) query.Query {
 	return q
 }
 
+// additions are the parts of searches that randomQuery lacks. More choices there would change the searches of a seed.
+var additions = []struct{ filter, boost, sort string }{
+	{filter: "(total>1 status:open | -placed_at:* | items.sku:a)"},
+	{filter: "-(status:paid | total>1 (title:red | items{sku:a qty:0}))"},
+	{filter: "items{sku:a,b qty>0} items{sku:c | -qty:0}"},
+	{filter: "-items{sku:a qty>0}", sort: "items.qty"},
+	{boost: "total", sort: "_score"},
+	{sort: "-customer.name"},
+}
+
+// extended returns the query of round i. The first rounds have one addition each in place of the query, so that they
+// find documents. Of the later ones, some have one, and some a hidden boost.
+func extended(t *testing.T, random *rand.Rand, q query.Query, i int) query.Query {
+	t.Helper()
+	if i < len(additions) {
+		q = query.Query{Text: strings.Join(vocabulary, " | "), Size: 12, FacetSize: 2, Facets: []string{"items.sku"}}
+	} else if i = random.IntN(2 * len(additions)); i >= len(additions) {
+		q.Boost = oneOf(random, "", "", "", "", "", "", "id", "owner")
+		return q
+	}
+	filters, err := query.ParseFilters(additions[i].filter)
+	must(t, err)
+	if q.Filters, q.Boost = append(q.Filters, filters...), additions[i].boost; q.Sort == nil {
+		q.Sort, err = query.ParseSort(additions[i].sort)
+		must(t, err)
+	}
+	return q
+}
+
 // randomSearches sends the same searches to two stores that differ only in hidden data. A third store has only the
 // visible data, and answers them without a restriction.
-func randomSearches(t *testing.T, open Open, random *rand.Rand) {
+func randomSearches(t *testing.T, open Open, random *rand.Rand, extend bool) {
 	var visible []order
 	for _, id := range random.Perm(orderIDs)[:orderIDs/4] {
 		visible = append(visible, randomOrder(random, id))
 	}
+	if extend { // this order meets all additions
+		visible[0] = own(visible[0].ID, "lamp")
+		visible[0].Items = []item{{SKU: "b", Qty: 1}}
+	}
 	one, two := newShop(t, open, definition+accessSection, amongOthers(random, visible)), newShop(t, open, definition+accessSection, amongOthers(random, visible))
 	alone := newShop(t, open, definition, visible)
 	found := 0
-	for range number(t, "LANTERNIST_SEARCHES", 60) {
+	for i := range int(number(t, "LANTERNIST_SEARCHES", 60)) {
 		q := randomQuery(t, random)
+		if extend {
+			q = extended(t, random, q, i)
+		}
 		what := fmt.Sprintf("%+v", q)
 		got, pages := one.observe(t, q)
 		other, _ := two.observe(t, q)
@@ -65,6 +101,8 @@ func randomSearches(t *testing.T, open Open, random *rand.Rand) {
 			t.Errorf("%s shows hidden data: %s", what, got)
 		}
 		switch {
+		case extend && i < len(additions) && len(idsOf(pages...)) == 0:
+			t.Errorf("%s finds nothing: %s", what, got)
 		case pages != nil:
 			found += len(idsOf(pages...))
 			alone.wantEqual(t, q, pages)

@@ -26,9 +26,11 @@ type Open func(t *testing.T, view *views.View) storetest.Engine
 
 // Run runs the suite.
 func Run(t *testing.T, open Open) {
-	t.Run("random", func(t *testing.T) { randomSearches(t, open, seeded(t)) })
+	t.Run("random", func(t *testing.T) { randomSearches(t, open, seeded(t), true) })
 	// With this seed, the last page of a search with facets begins after all documents of a segment.
-	t.Run("facets of later pages", func(t *testing.T) { randomSearches(t, open, rand.New(rand.NewPCG(5291830872803922819, 0))) })
+	t.Run("facets of later pages", func(t *testing.T) {
+		randomSearches(t, open, rand.New(rand.NewPCG(5291830872803922819, 0)), false)
+	})
 	t.Run("leaks", func(t *testing.T) { leaks(t, open) })
 	t.Run("generations", func(t *testing.T) { generations(t, open) })
 }
@@ -53,6 +55,7 @@ fields:
   customer: {one: public.customers, on: {id: owner}, fields: {name: , email: }}
   items: {many: public.items, on: {order_id: id}, fields: {sku: {as: keyword}, qty: , supplier: }}
 search: {mappings: {items: {type: nested}}, settings: {number_of_shards: 2}}
+alphabetical: {customer.name: sv, secret: sv}
 `
 
 const accessSection = `access:
