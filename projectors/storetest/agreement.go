@@ -38,7 +38,7 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 	for _, c := range o.columns {
 		paths = append(paths, c.name)
 	}
-	compared, groups := 0, e.hasGroups(t)
+	compared, inGroups, groups := 0, 0, e.hasGroups(t)
 	for range o.rounds {
 		filters := make([]query.Filter, pick(o.random, []int{1, 1, 1, 2, 3}))
 		for i := range filters {
@@ -53,8 +53,15 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 		}
 		must(t, err)
 		compared++
-		o.wantSelected(t, filters, query.Leaves(filters...)[0].Field, f.Matches, e.found(t, filters))
+		found := e.found(t, filters)
+		if filters[0].IsGroup() {
+			inGroups += len(found)
+		}
+		o.wantSelected(t, filters, query.Leaves(filters...)[0].Field, f.Matches, found)
 		o.wantEqualities(t, filters, f)
+	}
+	if groups && inGroups == 0 {
+		t.Error("no group has found a document")
 	}
 	if compared < o.rounds/2 {
 		t.Errorf("only %d of %d filters were accepted", compared, o.rounds)

@@ -94,10 +94,10 @@ function columnsOf(view, fields) {
 }
 
 /** Returns the parameters for the words in the address. With a text section, they are what a person has typed. */
-function wordsOf(view, { q, meaning, boost, in: fields }) {
+function wordsOf(view, { q, meaning, in: fields }) {
   if (!q) return {};
   const words = view.text ? { text: q, in: fields, meaning: view.meaning ? meaning : null } : { q };
-  return { ...words, boost, highlight: true };
+  return { ...words, highlight: true };
 }
 
 /** Returns the daemon's notes, and those about how the hits were found. */
@@ -128,6 +128,7 @@ function Results({ view, params }) {
   const search = {
     ...wordsOf(view, asked),
     filter: withPicks(asked.filter ?? "", picks),
+    boost: asked.boost,
     sort: asked.sort,
     facets: [...new Set([...facets.map((f) => f.path), ...picked])],
     ignore_own_filter: picked,
