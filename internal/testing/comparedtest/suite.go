@@ -36,6 +36,7 @@ fields:
   span:
   name:
   plain:
+  title:
   mail:
   login: {as: keyword}
   code:
@@ -50,6 +51,7 @@ fields:
   priorities:
   words: {column: name, as: text}
 search: {}
+alphabetical: {title: sv}
 postgres: {indexes: [name, [mail, lasts], mails]}
 `
 )

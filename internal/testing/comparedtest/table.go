@@ -37,6 +37,8 @@ var (
 var columns = []column{
 	{"name", `text COLLATE "en-x-icu"`, english, names, []string{"b", "E", "f"}},
 	{"plain", `text COLLATE "C"`, row.Type{Name: "text", Class: row.String}, names[:14], []string{"b"}},
+	// The view does not know this collation, and has the order from its section alphabetical.
+	{"title", `text COLLATE "sv-x-icu"`, row.Type{Name: "text", Class: row.String}, append(names[:14:14], "Åsna", "ärta", "Öl"), []string{"z"}},
 	{"mail", `email COLLATE "C"`, email, mails, []string{"BOB@x.org", "C", "B" + long + "."}},
 	{"login", "text COLLATE ci", caseless, append(names[:14:14], mails...), []string{"ÉMILE", "zebra", "B" + long + "."}},
 	{"code", `code COLLATE "C"`, row.Type{Name: "public.code", Base: "character", Mod: 8, Class: row.String}, []string{"ab", "ab\t", "abc", "AB", "abcd"}, []string{"ab ", "ab      "}},

@@ -51,7 +51,7 @@ class OpenAPITest(unittest.TestCase):
 
     def test_options_of_search(self) -> None:
         names = {p["name"] for p in API["paths"][VIEW + "/search"]["get"]["parameters"] if p["in"] == "query"}
-        self.assertEqual(PageQuery.__optional_keys__, names - {"after", "wait"})
+        self.assertEqual({key.removesuffix("_") for key in PageQuery.__optional_keys__}, names - {"after", "wait"})
 
     def test_ids_that_name_routes(self) -> None:
         segments = {path.split("/")[4] for path in API["paths"] if path.startswith(VIEW + "/")}
