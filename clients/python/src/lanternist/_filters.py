@@ -61,7 +61,10 @@ class Elements(_Some[F], _NotSome[F], total=False):
     """One element of a nested list must meet a filter. With "not", none may."""
 
 
-Filter = TypeAliasType("Filter", "Mapping[str, Condition[Value] | Alternatives[Filter] | Elements[Filter]]")
+# Values and alternatives share one Sequence. With two, mypy cannot infer the type of a list's elements.
+_Listed = TypeAliasType("_Listed", "Sequence[Value | Filter | Sequence[Filter]] | AbstractSet[Value]")
+
+Filter = TypeAliasType("Filter", "Mapping[str, Value | _Listed | Operators[Value] | Elements[Filter]]")
 """Conditions by the paths of their fields, all of which must hold."""
 
 _BOUNDS = {"gt": ">", "gte": ">=", "lt": "<", "lte": "<="}
