@@ -22,7 +22,7 @@ func (s *shop) useVectorIndex() {
 
 // copies searches for single documents while 70% of all share three texts.
 func copies(t *testing.T, open Open) {
-	all, searches := make([]product, testsize.Pick(2000, 5000)), testsize.Pick(10, 50)
+	all, searches := make([]product, 5000), testsize.Pick(20, 50)
 	for i := range all {
 		if all[i] = (product{ID: i, Name: strconv.Itoa(1_000_000 + i)}); i%10 < 7 {
 			all[i].Name = strconv.Itoa(1_000_000 + i%3)
