@@ -48,7 +48,7 @@ type Result struct {
 
 	Stats  []Stats       // in the order of Query.Stats
 	Ranges []RangeCounts // in the order of Query.Ranges
-	// RankingCut reports that only a part of the matches was ranked. The pages then have only that part.
+	// RankingCut is always false, because every engine returns the best of all matches.
 	RankingCut bool
 
 	Reading typed.Reading // of the step typed.Correct

@@ -21,15 +21,18 @@ type sample struct {
 	id    string
 	// popular is a value of the boost that few documents exceed.
 	popular float64
-	// dense reports that reading the table finds totalMax matches sooner than the index collects them all.
+	// dense reports that reading the table finds the counted matches sooner than the index does.
 	dense bool
 }
 
 const (
 	// sampledMin is the number of matches below which it is faster to rank them all.
 	sampledMin = 2000
-	// denseMin is the least product of the number of matches and their share of all documents for sample.dense.
-	denseMin = 30_000
+	// denseMin is the least product of the number of matches and their share of all documents for sample.dense. The
+	// index collects all matches, but a count stops at totalMax.
+	denseMin = 20_000
+	// denseShareMin replaces it for summaries, which need all matches. From this share on, most pages have one.
+	denseShareMin = 0.125
 	// popularMax keeps sample.popular within a bigint.
 	popularMax = 1e15
 	// roundingShare exceeds the error of a score, which is a real.
@@ -74,6 +77,9 @@ func (q *request) takeSample(ctx context.Context, c *Client, r *record) error {
 		return nil
 	}
 	s.dense, s.popular = share*share*documents >= denseMin, min(math.Ceil(s.popular), popularMax)
+	if q.query.HasSummaries() {
+		s.dense = share >= denseShareMin
+	}
 	if least := q.text.ranking.mostOfWords() * q.factorOf(s.popular) * (1 + 2*roundingShare); s.score < least {
 		s.score, s.id = least, "" // only names can be found by their score
 	}
@@ -132,6 +138,7 @@ func (q *request) contenders(st *statement, c *Client, r *record, all matches) (
 	}
 	score := once(st.typed(inputText(s.score), sqlFloat))
 	points, reaches := s.score/q.factorOf(s.popular)*(1-roundingShare), "t._score >= "+score
+	rank := q.text.ranking
 	var parts []string
 	add := func(rows matches) { parts = append(parts, "SELECT * FROM "+rows.sql()) }
 	switch {
@@ -148,9 +155,9 @@ func (q *request) contenders(st *statement, c *Client, r *record, all matches) (
 		} else {
 			add(all.and(isPopular))
 		}
-		scanned = scanned.and("NOT " + isPopular)
+		least := math.Exp(min(s.score/rank.most()*(1-roundingShare), q.factorOf(popularMax))) - 2 // that the best name needs
+		scanned = scanned.and(fmt.Sprintf("%s BETWEEN %s AND %s", q.boostValue(st), once(st.typed(inputText(least), sqlFloat)), once(popular)))
 	}
-	rank := q.text.ranking
 	add(scanned.and("t." + rank.vector + " @@ " + once(st.typed(q.text.namesAbove(points), "tsquery"))))
 	return fmt.Sprintf(`WITH best AS MATERIALIZED (SELECT * FROM (SELECT %[1]s FROM (%[2]s) AS t OFFSET 0) AS t WHERE %[3]s AND %[4]s)
 SELECT * FROM best WHERE %[5]s UNION ALL SELECT %[1]s FROM %[6]s AND NOT %[5]s`,
@@ -167,6 +174,15 @@ func (q *textQuery) namesAbove(points float64) string {
 		}
 	}
 	return joinLexemes(queries, " | ")
+}
+
+// most returns the highest possible score.
+func (r *ranking) most() float64 {
+	most := r.mostOfWords()
+	for _, n := range r.names {
+		most = max(most, n.Points+match.Most(n.Choices))
+	}
+	return most
 }
 
 // mostOfWords returns the highest possible score of words.

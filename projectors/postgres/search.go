@@ -100,18 +100,40 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Resu
 	if err != nil {
 		return nil, err
 	}
-	rows, err := c.pool.Query(ctx, sql, args...)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (one searchRow, err error) {
-		err = row.Scan(&one.part, &one.n, &one.body, &one.id, &one.ignored, &one.values)
-		return one, err
-	})
+	answer, err := q.run(ctx, c, sql, args)
 	if err != nil {
 		return nil, err
 	}
 	return q.result(answer)
+}
+
+// allowWorkers lets a transaction use as many processors as the server's own setting allows.
+const allowWorkers = `SET LOCAL max_parallel_workers_per_gather TO DEFAULT; SET LOCAL enable_parallel_append = off`
+
+// run runs the statement of a search. One that reads the whole table for its summaries may do so in parallel. Its page is
+// ordered by one sort, so workers cannot mix it.
+func (q *request) run(ctx context.Context, c *Client, sql string, args []any) (answer []searchRow, err error) {
+	if q.sample == nil || !q.sample.dense || !q.query.HasSummaries() {
+		return readSearchRows(ctx, c.pool, sql, args)
+	}
+	err = c.pool.transact(ctx, func(tx *pgx.Conn) (err error) {
+		if _, err = tx.Exec(ctx, allowWorkers); err == nil {
+			answer, err = readSearchRows(ctx, tx, sql, args)
+		}
+		return err
+	})
+	return answer, err
+}
+
+func readSearchRows(ctx context.Context, from querier, sql string, args []any) ([]searchRow, error) {
+	rows, err := from.Query(ctx, sql, args...)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (one searchRow, err error) {
+		err = row.Scan(&one.part, &one.n, &one.body, &one.id, &one.ignored, &one.values)
+		return one, err
+	})
 }
 
 // result reads the rows of an answer.

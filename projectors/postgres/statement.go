@@ -91,11 +91,11 @@ func (q *request) sources(st *statement, c *Client, r *record) (with string, pag
 	}
 	contenders, err := q.contenders(st, c, r, base)
 	paged = matches{"(" + contenders + " OFFSET 0) AS t", "true"}
+	if err == nil && q.sample.dense && (q.from == nil || q.query.HasSummaries()) {
+		base, err = q.scanning(st, c, r)
+	}
 	if q.query.HasSummaries() {
 		return keep(used), paged, m, err
-	}
-	if err == nil && q.sample.dense && q.from == nil {
-		base, err = q.scanning(st, c, r)
 	}
 	return "", paged, base, err
 }
