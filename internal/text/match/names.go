@@ -26,7 +26,7 @@ const (
 // What a name adds, as shares of its points. A boost easily outweighs the small ones.
 const (
 	extraShare    = 3    // the field has the parts that a match need not have
-	beginsShare   = 2    // a value begins with the text
+	beginsShare   = 2.5  // a value begins with the text, as it was typed
 	wholeShare    = 0.3  // a value has no other words
 	spellingShare = 0.25 // the words are complete, and spelled as typed
 	shortShare    = 0.2  // the field has one word; each further one lowers it
@@ -96,11 +96,7 @@ func (q *Query) name(parts []*Node, field int, points float64) Name {
 			name.Choices = append(name.Choices, Choice{bonus(condition, share)})
 		}
 	}
-	first, pairs := Join(Or, beginnings(parts[0], terms.FirstToken)...), make([]*Node, n-1)
-	for i := range pairs {
-		pairs[i] = following(parts[i], parts[i+1])
-	}
-	add(Join(And, first, Join(And, pairs...)), beginsShare)
+	add(q.begins(parts), beginsShare)
 	extras := slices.Concat(parts[len(needed):], q.Parts[n:])
 	for _, extra := range extras {
 		add(extra, extraShare/float64(len(extras)))
@@ -109,8 +105,8 @@ func (q *Query) name(parts []*Node, field int, points float64) Name {
 	for _, part := range needed {
 		add(q.asTyped(part), spellingShare/float64(n))
 	}
-	for _, pair := range pairs {
-		add(pair, orderShare/float64(len(pairs)))
+	for i := 1; i < n; i++ {
+		add(following(parts[i-1], parts[i]), orderShare/float64(n-1))
 	}
 	var short Choice
 	for length := 1; length <= terms.LengthMax; length++ {
@@ -118,6 +114,30 @@ func (q *Query) name(parts []*Node, field int, points float64) Name {
 	}
 	name.Choices = append(name.Choices, short)
 	return name
+}
+
+// begins returns the condition that a value begins with the parts. Equal stems are not enough: for "apples", "Apple juice"
+// must not precede "Gala apples".
+func (q *Query) begins(parts []*Node) *Node {
+	var all []*Node
+	for i, part := range parts {
+		if leaves := part.outer(false); slices.ContainsFunc(leaves, func(leaf *Node) bool { return leaf.Kind == Prefix }) {
+			part = Join(Or, slices.DeleteFunc(leaves, q.isTypedStem)...) // the prefix covers its spelling
+		} else if q.Spellings != nil {
+			all = append(all, q.asTyped(part))
+		}
+		if i == 0 {
+			all = append(all, Join(Or, beginnings(part, terms.FirstToken)...))
+		} else {
+			all = append(all, following(parts[i-1], part))
+		}
+	}
+	return Join(And, all...)
+}
+
+// isTypedStem reports whether a leaf is the term of a typed word.
+func (q *Query) isTypedStem(leaf *Node) bool {
+	return leaf.Kind == Terms && len(leaf.Words) == 1 && q.Spellings[leaf.Words[0]] != ""
 }
 
 func (n *Name) leaves() int {
