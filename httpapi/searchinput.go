@@ -33,7 +33,7 @@ type searchInput struct {
 	Cursor     string   `query:"cursor" format:"cursor" maxLength:"131072" doc:"The cursor that the previous page returned. All other parameters except size and facets must be the same as for that page."`
 	SinglePage bool     `query:"single_page" doc:"Only this page is needed. The search is cheaper, and the answer has no cursor."`
 	Highlight  bool     `query:"highlight" doc:"Return the fragments in which q or text was found."`
-	ExactTotal bool     `query:"exact_total" doc:"Count and rank all matches, however many."`
+	ExactTotal bool     `query:"exact_total" doc:"Count all matches, however many."`
 	Freshness
 }
 
