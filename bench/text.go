@@ -161,29 +161,20 @@ func (r *round) searchTexts(ctx context.Context, sink string) (samples []sample,
 
 // searchText measures one client that repeats a kind of search.
 func (d *daemon) searchText(ctx context.Context, search textSearch) (sample, error) {
-	cut := 0
 	p, err := d.ask(ctx, 1, func(ctx context.Context, n int) (time.Duration, error) {
 		url := d.base + "/v1/views/" + textCatalog.Name + "/search?size=10&single_page=true&text=" + search.text(n)
 		began := time.Now()
 		body, code, err := get(ctx, url)
 		took := time.Since(began)
 		var answer struct {
-			Documents  []struct{}
-			Matched    string
-			RankingCut bool `json:"ranking_cut"`
+			Documents []struct{}
+			Matched   string
 		}
 		if err != nil || code != http.StatusOK || json.Unmarshal(body, &answer) != nil ||
 			len(answer.Documents) == 0 || answer.Matched != search.matched {
 			return 0, refused(fmt.Sprintf("want hits that match %s words for %s", search.matched, url), body, code, err)
 		}
-		if answer.RankingCut {
-			cut++
-		}
 		return took, nil
 	})
-	s := p.sample("text "+search.name+" "+d.sink, search.about)
-	if d.sink == sinkPostgres {
-		s.About += fmt.Sprintf("; ranking_cut in %d of %d answers", cut, p.Operations)
-	}
-	return s, err
+	return p.sample("text "+search.name+" "+d.sink, search.about), err
 }

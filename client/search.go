@@ -64,7 +64,7 @@ type Result struct {
 	// and "hybrid" if the hits were also found by meaning.
 	Matched    string   `json:"matched"`
 	Corrected  string   `json:"corrected"`   // Query.Typed with the corrections that these hits show, or ""
-	RankingCut bool     `json:"ranking_cut"` // only a part of the matches was ranked; see Query.ExactTotal
+	RankingCut bool     `json:"ranking_cut"` // a daemon before 0.4 has ranked only a part of the matches
 	Pending    int64    `json:"pending"`     // with Query.Meaning: the view's documents that wait for their vector
 	Documents  []Hit    `json:"documents"`
 	Facets     []Facet  `json:"facets"`

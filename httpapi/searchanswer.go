@@ -11,7 +11,7 @@ import (
 type searchBody struct {
 	Total       int64         `json:"total" doc:"How many documents match."`
 	Exact       bool          `json:"exact" doc:"Whether total is exact. If not, at least so many documents match."`
-	Matched     string        `json:"matched,omitempty" enum:"all,some,hybrid" doc:"With text: the documents have all words, are the best with some of them, or are the best by words and meaning."`
+	Matched     string        `json:"matched,omitempty" enum:"all,some,hybrid" doc:"With text: the documents have all words, have some of them, or were also found by meaning."`
 	Corrected   string        `json:"corrected,omitempty" doc:"The text with its corrections. It has only corrections that a document of this page shows."`
 	RankingCut  bool          `json:"ranking_cut,omitempty" doc:"Always absent. Earlier versions set it if they ranked only 10,000 of the matches."`
 	Pending     *int64        `json:"pending,omitempty" doc:"With meaning: how many documents of the view wait for their vector."`

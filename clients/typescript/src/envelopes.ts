@@ -46,7 +46,7 @@ export interface SearchPage<D> {
   matched?: "all" | "some" | "hybrid";
   /** The text with the corrections that the hits of this page show. Absent if there are none. */
   corrected?: string;
-  /** Only a part of the matches was ranked. exactTotal ranks all. */
+  /** A daemon before 0.4 has ranked only a part of the matches. */
   ranking_cut?: boolean;
   /** With meaning: how many documents of the view wait for their vector. */
   pending?: number;

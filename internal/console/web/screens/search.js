@@ -101,12 +101,11 @@ function wordsOf(view, { q, meaning, in: fields }) {
 }
 
 /** Returns the daemon's notes, and those about how the hits were found. */
-function notesOf({ notes = [], matched, corrected, total, ranking_cut, pending }) {
+function notesOf({ notes = [], matched, corrected, total, pending }) {
   return [
     ...notes,
     corrected && `Showing results for “${corrected}”.`,
-    matched === "some" && total > 0 && "No document has all words. These are the best that have some of them.",
-    ranking_cut && "Only a part of the matches was ranked. Add a word or a filter to rank all.",
+    matched === "some" && total > 0 && "No document has all words. These have some of them.",
     pending > 0 && `Not yet found by meaning: ${count(pending, "document")}.`,
   ].filter(Boolean);
 }
