@@ -52,6 +52,16 @@ func names(t *testing.T, open Open) {
 	}
 	t.Run("default boost", s.defaultBoost)
 	t.Run("refused", s.refusedBoostAndIn)
+	t.Run("without a text section", func(t *testing.T) {
+		plain := newShop(t, open, "access: prepared\n", named[:4])
+		for _, r := range []searchbox.Request{asked("q=banana", nil), asked("q=banana", hiding("secret")), asked("q=", hiding("secret"))} {
+			plain.wantBoosted(t, r, named)
+			r.In = []string{"name"}
+			if _, err := plain.try(t, r); !errors.Is(err, query.ErrBadQuery) || !strings.Contains(err.Error(), "in needs a text section") {
+				t.Errorf("in: got %v", err)
+			}
+		}
+	})
 }
 
 func hiding(field string) *query.Restriction {
