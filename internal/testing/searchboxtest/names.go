@@ -24,6 +24,8 @@ var named = []product{
 	{ID: 21, Name: "Nova 15", Description: strings.Repeat("A phone with a long description. ", 10)},
 	{ID: 22, Name: "Pear juice"},
 	{ID: 23, Name: "Ripe pears"},
+	{ID: 24, Name: "Fresh green tea"},
+	{ID: 25, Name: "Green tea in bags"},
 	{ID: 30, Name: "Cookies with milk chocolate and nuts"},
 	{ID: 31, Name: "Chocolate milk"},
 	{ID: 32, Name: "Milk chocolate"},
@@ -82,6 +84,7 @@ func (s *shop) orderOfNames(t *testing.T, restriction *query.Restriction) {
 	for words, want := range map[string]string{
 		"banan*": "13>12>11>10>14>15", "nova 15": "21>20", "milk": "33>32>31>30", "rain": "52>51>50", "pears": "23>22", "pears*": "23>22",
 		"chocolate milk": "31>32>30", "milk chocolate": "32>30>31", "milk choc*": "32>30>31", "milk chocolatte": "32>30>31",
+		"green te*": "25>24",
 	} {
 		wantSame(t, words, described(s.find(t, asked(words, restriction)), ">"), "all "+want)
 	}

@@ -122,7 +122,7 @@ func (q *Query) begins(parts []*Node) *Node {
 	var all []*Node
 	for i, part := range parts {
 		if leaves := part.outer(false); slices.ContainsFunc(leaves, func(leaf *Node) bool { return leaf.Kind == Prefix }) {
-			part = Join(Or, slices.DeleteFunc(leaves, q.isTypedStem)...) // the prefix covers its spelling
+			part = Join(Or, slices.DeleteFunc(leaves, func(leaf *Node) bool { return q.isStemOfPrefix(leaf, parts[i]) })...)
 		} else if q.Spellings != nil {
 			all = append(all, q.asTyped(part))
 		}
@@ -135,9 +135,10 @@ func (q *Query) begins(parts []*Node) *Node {
 	return Join(And, all...)
 }
 
-// isTypedStem reports whether a leaf is the term of a typed word.
-func (q *Query) isTypedStem(leaf *Node) bool {
-	return leaf.Kind == Terms && len(leaf.Words) == 1 && q.Spellings[leaf.Words[0]] != ""
+// isStemOfPrefix reports whether a leaf is the term of a typed word whose spelling is a prefix in the part. The word
+// before an incomplete one has only the prefix of their joined form.
+func (q *Query) isStemOfPrefix(leaf, part *Node) bool {
+	return leaf.Kind == Terms && len(leaf.Words) == 1 && part.has(&Node{Kind: Prefix, Words: []string{q.Spellings[leaf.Words[0]]}})
 }
 
 func (n *Name) leaves() int {
