@@ -36,7 +36,7 @@ type Query struct {
 	Size       int  // documents of a page; 0 is the daemon's default
 	Page       int  // the number of the page, from 1; it excludes Cursor
 	Highlight  bool // return the fragments in which the words were found
-	ExactTotal bool // count and rank all matches, however many
+	ExactTotal bool // count all matches, however many
 	SinglePage bool // no further page is needed, so the answer has no cursor
 }
 

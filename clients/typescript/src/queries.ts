@@ -131,7 +131,7 @@ export interface SearchQuery<S> {
   singlePage?: boolean | undefined;
   /** Return the fragments in which q or text was found. */
   highlight?: boolean | undefined;
-  /** Count and rank beyond 10,000 matches. */
+  /** Count beyond 10,000 matches. */
   exactTotal?: boolean | undefined;
 }
 
