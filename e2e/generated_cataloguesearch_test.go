@@ -126,7 +126,7 @@ func (q *catalogueSearch) addOrder(r *rand.Rand) {
 }
 
 // compareSearches sends generated searches to both engines, compares the answers with SQL, and returns their number.
-// After the usual number, it only sends searches with a feature that has not occurred.
+// After the usual number, it only sends searches with hits and a feature that has not occurred.
 func (c *generatedCatalogue) compareSearches(token string) (requests int) {
 	const generatedMax = 10_000
 	w := c.world
@@ -140,9 +140,12 @@ func (c *generatedCatalogue) compareSearches(token string) (requests int) {
 			continue
 		}
 		want := c.evaluate(q)
-		if requests++; len(want.ids) > 1 && want.matched != "some" {
+		if len(want.ids) > 1 && want.matched != "some" {
 			c.unseen = slices.DeleteFunc(c.unseen, has)
+		} else if n >= catalogueRequestsPerStage {
+			continue
 		}
+		requests++
 		for _, in := range []*installation{w.postgres, w.search} {
 			got, err := in.searchPages("catalogue", token, maps.Clone(q.parameters))
 			if err == nil {

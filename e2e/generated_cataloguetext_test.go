@@ -27,6 +27,7 @@ func (c *generatedCatalogue) addText(q *catalogueSearch) {
 		p.Set("in", "name")
 		searched, q.features = "[1:2]", append(q.features, "in")
 	}
+	used := map[string]bool{} // a repeated word would count once
 	for left, words := oneOf(r, 1, 1, 2, 2, 3, 4), 0; left > 0; {
 		w, generate := oneOf(r, catalogueWords...), c.wholeWord
 		if prefix && left == 1 {
@@ -34,10 +35,10 @@ func (c *generatedCatalogue) addText(q *catalogueSearch) {
 		}
 		typed := generate(w, searched)
 		n := len(strings.Fields(typed.text))
-		if words+n+left-1 > 5 {
+		if words+n+left-1 > 5 || used[c.meaning(w)] {
 			continue
 		}
-		left, words = left-1, words+n
+		left, words, used[c.meaning(w)] = left-1, words+n, true
 		text += oneOf(r, " ", " ", ", ", " -", " | ", ` "`) + typed.text // none of these is an operator
 		q.words, q.features = append(q.words, typed), append(q.features, typed.feature)
 		if n > 1 && w.group == "" { // only the phrase of a synonym counts as one word
@@ -92,7 +93,11 @@ func misspell(r *rand.Rand, word string) string {
 	if len(word) > 9 {
 		word = word[:6] + "q" + word[7:]
 	}
-	return word[:1] + oneOf(r, "q"+word[2:], "q"+word[1:], word[2:], word[2:3]+word[1:2]+word[3:])
+	rest := oneOf(r, "q"+word[2:], "q"+word[1:], word[2:], word[2:3]+word[1:2]+word[3:])
+	if rest == word[1:] { // two equal letters were swapped
+		rest = rest[1:]
+	}
+	return word[:1] + rest
 }
 
 // reading returns the condition of a text, and its value of matched. Filters have no effect on either. If no product

@@ -211,8 +211,8 @@ func (m engineModel) meets(f modelFilter, v modelValue, text string) bool {
 		inner, _ := parseNetwork(v.text)
 		outer := netip.MustParsePrefix(text)
 		return outer.Contains(inner.Addr()) && outer.Bits() <= inner.Bits()
-	case f.Op == search.In && strings.HasPrefix(l.sql, "uuid"):
-		return v.text == strings.ToLower(strings.TrimSpace(text))
+	case f.Op == search.In && l.index != "ip" && slices.Contains(parsedTypes, strings.TrimSuffix(l.sql, "[]")):
+		return strings.EqualFold(v.text, strings.TrimSpace(text))
 	case f.Op == search.In && strings.HasPrefix(l.sql, "character("):
 		return strings.TrimRight(v.text, " ") == strings.TrimRight(text, " ")
 	case integerBits[l.index] > 0:
@@ -355,3 +355,6 @@ func decodeExactly(text []byte, into any) error {
 	decoder.UseNumber()
 	return decoder.Decode(into)
 }
+
+// parsedTypes are indexed as texts, but a filter finds their values in any case, and with blanks around them.
+var parsedTypes = strings.Fields("uuid time timetz interval inet cidr macaddr macaddr8")
