@@ -43,7 +43,7 @@ func eachList(fields []Field, prefix string, visit func(path string)) {
 		inner := f.Type.Fields
 		if f.Type.Kind == List {
 			inner = f.Type.Elem.Fields
-			visit(prefix+f.Name)
+			visit(prefix + f.Name)
 		}
 		eachList(inner, prefix+f.Name+".", visit)
 	}
