@@ -79,6 +79,9 @@ func (m misspeller) run(t *testing.T) {
 		m.want(t, "tooth br*", "all 7", "")
 	})
 	t.Run("typos", func(t *testing.T) {
+		byID := m.text("cucumbrs")
+		byID.Sort = []query.Sort{{Field: "id"}}
+		wantSame(t, "the nearest form", m.find(t, byID).Corrected, "cucumbers")
 		m.want(t, "shos", "all 10", "shoes")
 		m.want(t, "mlik", "all 11", "milk")
 		m.want(t, "new yori", "all 13", "new york")

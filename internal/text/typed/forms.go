@@ -1,6 +1,7 @@
 package typed
 
 import (
+	"regexp"
 	"unicode"
 	"unicode/utf8"
 
@@ -24,7 +25,7 @@ func addForms(text string, words []word, analyzer terms.Analyzer, table *synonym
 	}
 	for i := range words {
 		w := &words[i]
-		w.forms = append(w.forms, splitForm(*w, analyzer))
+		w.forms = append(w.forms, splitForm(*w, analyzer), groupedForm(*w, analyzer))
 		if i == 0 || !mayJoin(text, words[i-1].Word, w.Word) {
 			continue
 		}
@@ -65,8 +66,21 @@ func splitForm(w word, analyzer terms.Analyzer) *match.Node {
 		return match.Alternative(list...)
 	}
 	first := match.Alternative(list[:len(list)-1]...)
-	if first.Share = 1 / float64(len(list)); last.isFirstLetter() {
+	if first.Share = 1 / float64(len(list)); last.isOptional() {
 		return match.Join(match.Or, match.Alternative(list...), first)
 	}
 	return match.Join(match.Or, match.Alternative(list...), match.Join(match.And, first, &match.Node{Kind: match.Prefix, Words: []string{last.Spelling}}))
+}
+
+// thousandsAndUnit matches a spelling such as "20000mah".
+var thousandsAndUnit = regexp.MustCompile(`^([1-9]\d{0,2})(\d{3})(\pL+)$`)
+
+// groupedForm returns the phrase that finds "20,000 mAh" for such a spelling, or nil. A document also has the number
+// without its separator, but not beside the unit.
+func groupedForm(w word, analyzer terms.Analyzer) *match.Node {
+	parts := thousandsAndUnit.FindStringSubmatch(w.Spelling)
+	if parts == nil {
+		return nil
+	}
+	return match.Alternative(analyzer.Terms(parts[1] + "," + parts[2] + " " + parts[3])...)
 }

@@ -5,29 +5,19 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/text/match"
 	"github.com/lanternist/lanternist/internal/text/terms"
 )
 
 // Corrected returns the text with those corrections that one of the documents has in a visible field, or "" if there
-// are none. The first document that needs a correction of a word decides it.
+// are none.
 func (r Reading) Corrected(in Input, documents [][]byte) string {
 	if len(r.Doubts) == 0 {
 		return ""
 	}
-	analyzer, paths := r.visible.Analyzer(), jsonscan.NewPaths(r.visible.Paths())
-	words, shown := in.typedWords(analyzer), map[int]string{}
-	for _, document := range documents {
-		if len(shown) == len(r.Doubts) {
-			break
-		}
-		h := hit{analyzer: analyzer}
-		paths.Each(document, func(_ int, value []byte) { h.add(string(jsonscan.Text(value))) })
-		for _, d := range r.Doubts {
-			if text := h.correctionOf(words[d.Word], d.corrections); text != "" && shown[d.Word] == "" {
-				shown[d.Word] = text
-			}
-		}
-	}
+	analyzer := r.visible.Analyzer()
+	words := in.typedWords(analyzer)
+	shown := r.shownIn(documents, words)
 	if len(shown) == 0 {
 		return ""
 	}
@@ -45,6 +35,35 @@ func (r Reading) Corrected(in Input, documents [][]byte) string {
 		end = w.To
 	}
 	return b.String() + in.Text[end:]
+}
+
+// shownIn returns the corrections of words by their index. The first document that needs a correction decides it. A later
+// one may have it in a form that is nearer to the typed word, such as the plural.
+func (r Reading) shownIn(documents [][]byte, words []word) map[int]string {
+	analyzer, paths, shown := r.visible.Analyzer(), jsonscan.NewPaths(r.visible.Paths()), map[int]string{}
+	for i, document := range documents {
+		if i >= comparedHits && len(shown) == len(r.Doubts) {
+			break
+		}
+		h := hit{analyzer: analyzer}
+		paths.Each(document, func(_ int, value []byte) { h.add(string(jsonscan.Text(value))) })
+		for _, d := range r.Doubts {
+			w, before := words[d.Word], shown[d.Word]
+			if text := h.correctionOf(w, d.corrections); text != "" && (before == "" || w.isNearerForm(text, before, analyzer)) {
+				shown[d.Word] = text
+			}
+		}
+	}
+	return shown
+}
+
+// comparedHits is how many hits are read for a nearer form.
+const comparedHits = 20
+
+// isNearerForm reports whether a text has the terms of another one, and differs less from the word.
+func (w word) isNearerForm(text, other string, analyzer terms.Analyzer) bool {
+	return slices.Equal(analyzer.Terms(text), analyzer.Terms(other)) &&
+		match.Mistakes(w.Spelling, strings.ToLower(text)) < match.Mistakes(w.Spelling, strings.ToLower(other))
 }
 
 // hit has the words of a document.

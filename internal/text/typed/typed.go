@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"unicode"
 	"unicode/utf8"
 
@@ -99,6 +100,12 @@ func (w word) isFirstLetter() bool {
 	return w.incomplete && size == len(w.Spelling) && (unicode.IsLetter(r) || unicode.IsDigit(r)) && !unicode.Is(unicode.Han, r) && !w.isSyllable()
 }
 
+// isOptional reports whether a match may lack the word if others precede it. A digit is needed, because it is often
+// complete, as in "nova 7".
+func (w word) isOptional() bool {
+	return w.isFirstLetter() && !strings.ContainsFunc(w.Spelling, unicode.IsDigit)
+}
+
 // Query returns the query of the text, or an error that names the limit which it exceeds.
 func (in *Input) Query(analyzer terms.Analyzer) (*match.Query, error) {
 	if len(in.Text) > bytesMax {
@@ -172,9 +179,13 @@ func partsOf(words []word, table *synonymTable) (parts, needed []*match.Node) {
 		}
 		if key := keyOf(words[:n]); !slices.Contains(seen, key) || words[n-1].incomplete {
 			seen = append(seen, key)
-			parts = append(parts, match.Join(match.Or, append([]*match.Node{match.Join(match.And, own...)}, alternatives...)...))
+			forms := []*match.Node{match.Join(match.And, own...)}
+			for _, synonym := range alternatives {
+				forms = append(forms, scaled(synonym, rarerShare)) // so that the typed word comes first
+			}
+			parts = append(parts, match.Join(match.Or, forms...))
 		}
-		if len(parts) == 1 || !words[0].isFirstLetter() {
+		if len(parts) == 1 || !words[0].isOptional() {
 			needed = parts
 		}
 		words = words[n:]
