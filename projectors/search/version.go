@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -13,13 +14,16 @@ import (
 const earlyDimensionsMax = 1024
 
 // CheckVersion returns an error if the server is too old for the stores. It joins one for each view that needs a later
-// version than others do.
+// version than others do. A server that does not tell its version is accepted; CheckRights names a missing privilege.
 func (c *Client) CheckVersion(ctx context.Context, stores []*Store) error {
 	if len(stores) == 0 {
 		return nil
 	}
 	var about serverInfo
-	if err := c.do(ctx, call{method: http.MethodGet, path: "/"}, &about); err != nil {
+	switch err := c.do(ctx, call{method: http.MethodGet, path: "/"}, &about); {
+	case slices.Contains([]int{http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed}, statusOf(err)):
+		return nil
+	case err != nil:
 		return fmt.Errorf("ask for the version: %w", classify(err))
 	}
 	if c.product.Load().openSearch {

@@ -76,6 +76,7 @@ func TestLeastVersionOfTheSearchEngine(t *testing.T) {
 		dimensions                   int
 		want                         string
 	}{
+		{"", "", "", 384, ""}, // it refuses to tell
 		{"", "8.1.0", "", 384, "Elasticsearch 8.4 or later"},
 		{"", "8.3.3", "", 384, "Elasticsearch 8.4 or later"},
 		{"", "8.4.0", "", 1024, ""},
@@ -93,6 +94,9 @@ func TestLeastVersionOfTheSearchEngine(t *testing.T) {
 			}
 			switch r.URL.Path {
 			case "/":
+				if c.number == "" {
+					w.WriteHeader(http.StatusMethodNotAllowed)
+				}
 				fmt.Fprintf(w, `{"version": {"distribution": %q, "number": %q, "lucene_version": %q}}`, c.distribution, c.number, c.lucene)
 			case "/_cluster/health":
 				fmt.Fprint(w, `{"status": "green"}`)
