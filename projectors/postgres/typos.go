@@ -120,8 +120,15 @@ func (v visibleWords) spellings(st *statement, beginnings []string) (string, err
 	for some := range slices.Chunk(prefixes, beginningsAtOnce) {
 		queries = append(queries, strings.Join(some, " | "))
 	}
-	return fmt.Sprintf(`SELECT substr(u.lexeme, strpos(u.lexeme, %[1]s)) COLLATE "C" AS word, count(*) AS documents
-FROM unnest(%[4]s) AS b (query), LATERAL (SELECT unnest(tsvector_to_array(t.%[2]s)) FROM %[3]s AND t.%[2]s @@ b.query) AS u (lexeme)
-WHERE strpos(u.lexeme, %[1]s) > 0 AND split_part(u.lexeme, %[1]s, 1) = ANY (%[5]s) GROUP BY 1`,
-		literal(terms.SpellingMark), v.text.vector, visible.sql(), st.list(queries, "tsquery"), st.list(marks, sqlText)), nil
+	// Each document is read once. Two hash tables of first characters discard most of its words before they are sorted.
+	return fmt.Sprintf(`WITH b AS (SELECT unnest(%[6]s) COLLATE "C" AS first)
+SELECT word, count(*) AS documents FROM (
+  SELECT lexeme, substr(lexeme, strpos(lexeme, %[1]s)) AS word FROM (
+    SELECT unnest(tsvector_to_array(%[2]s)) COLLATE "C" FROM %[7]s WHERE _id IN (
+      SELECT m._id FROM unnest(%[4]s) AS q (query), LATERAL (SELECT t._id FROM %[3]s AND t.%[2]s @@ q.query OFFSET 0) AS m)
+  ) AS u (lexeme) WHERE lexeme LIKE '%%' || %[1]s || '%%' OFFSET 0) AS s
+WHERE CASE WHEN left(word, 2) IN (SELECT left(first, 2) FROM b WHERE length(first) < 4) OR left(word, 4) IN (SELECT left(first, 4) FROM b)
+  THEN split_part(lexeme, %[1]s, 1) = ANY (%[5]s) END GROUP BY 1`,
+		literal(terms.SpellingMark), v.text.vector, visible.sql(), st.list(queries, "tsquery"), st.list(marks, sqlText),
+		st.list(beginnings, sqlText), v.client.table(v.record.table)), nil
 }

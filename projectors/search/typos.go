@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -28,8 +29,9 @@ const (
 	candidateDocuments   = 30
 	candidateRequestsMax = 4 // for one typo
 	typosAtOnce          = 4
-	// patternLettersMax keeps a regular expression within the 1,000 characters that a server accepts.
+	// patternLettersMax and patternMarksMax keep a regular expression within the 1,000 characters that a server accepts.
 	patternLettersMax = 16
+	patternMarksMax   = 64
 	// selectingClausesMax is half the clauses that every server accepts.
 	selectingClausesMax = 512
 )
@@ -91,9 +93,21 @@ func (v visibleWords) Candidates(ctx context.Context, typos []typed.Typo) ([][]t
 	return candidates, group.Wait()
 }
 
-// candidates reads the documents with the nearest words. Each further request leaves out the words that it has found, so
+// candidates looks for two mistakes last if that takes an automaton for each of several fields.
+func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) ([]typed.Candidate, error) {
+	if typo.Mistakes > 1 && len(v.plan.Scope.Marks()) > 1 {
+		nearer := typo
+		nearer.Mistakes = 1
+		if list, err := v.nearWords(ctx, nearer); err != nil || slices.ContainsFunc(list, nearer.MayMean) {
+			return list, err
+		}
+	}
+	return v.nearWords(ctx, typo)
+}
+
+// nearWords reads the documents with the nearest words. Each further request leaves out the words that it has found, so
 // that a frequent one does not hide the others.
-func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) (list []typed.Candidate, err error) {
+func (v visibleWords) nearWords(ctx context.Context, typo typed.Typo) (list []typed.Candidate, err error) {
 	field, marks := perFieldField, v.plan.Scope.Marks()
 	if marks[0] == "" {
 		field = spellingsField
@@ -143,16 +157,17 @@ func similarClauses(typo typed.Typo, field string, marks []string) []object {
 		return leafClause(&match.Node{Kind: match.Similar, Words: []string{typo.Spelling}, Distance: mistakes}, marks, right)
 	}
 	beginning := func(length, right int) object {
-		pattern := quotePattern(letters[:right]...) + oneMistake(letters[right:min(length, len(letters))]) + "[^0-9]*"
-		clauses := make([]object, len(marks))
-		for i, mark := range marks {
-			clauses[i] = object{"regexp": object{field: object{"value": mark + terms.SpellingMark + pattern, "flags": "NONE"}}}
-		}
-		return object{"bool": object{"should": clauses}}
+		return patternClause(field, marks, quotePattern(letters[:right]...)+oneMistake(letters[right:min(length, len(letters))], "")+"[^0-9]*")
 	}
-	nearest := whole(1, right)
-	if typo.Incomplete {
+	var nearest object
+	switch {
+	case typo.Incomplete:
 		nearest = beginning(patternLettersMax, right)
+	case len(marks) > 1 && len(letters) <= patternLettersMax:
+		last := quotePattern(letters[len(letters)-1])
+		nearest = patternClause(field, marks, quotePattern(letters[:right]...)+oneMistake(letters[right:], "(.?|."+last+"|"+last+".)"))
+	default:
+		nearest = whole(1, right)
 	}
 	clauses := []object{constantScore(nearest, 4)}
 	if typo.Mistakes > 1 {
@@ -163,13 +178,25 @@ func similarClauses(typo typed.Typo, field string, marks []string) []object {
 	return clauses
 }
 
-// oneMistake returns a regular expression for the beginning of a text that has the letters with at most one mistake.
-func oneMistake(letters []rune) string {
+// patternClause finds the spellings that match a regular expression. The marks share an automaton, because building one
+// takes longer than searching with it.
+func patternClause(field string, marks []string, pattern string) object {
+	var clauses []object
+	for some := range slices.Chunk(marks, patternMarksMax) {
+		value := "(" + strings.Join(some, "|") + ")" + terms.SpellingMark + pattern
+		clauses = append(clauses, object{"regexp": object{field: object{"value": value, "flags": "NONE"}}})
+	}
+	return object{"bool": object{"should": clauses}}
+}
+
+// oneMistake returns a regular expression for the letters with at most one mistake. end stands for the last letter if all
+// others are right.
+func oneMistake(letters []rune, end string) string {
 	if len(letters) < 2 {
-		return ""
+		return end
 	}
 	first, second, rest := quotePattern(letters[0]), quotePattern(letters[1]), quotePattern(letters[2:]...)
-	return "(" + first + oneMistake(letters[1:]) + "|(.?" + second + "|." + first + second + "|" + second + first + ")" + rest + ")"
+	return "(" + first + oneMistake(letters[1:], end) + "|(.?" + second + "|." + first + second + "|" + second + first + ")" + rest + ")"
 }
 
 // quotePattern escapes letters for a regular expression of Lucene, in which a quotation mark is an operator, too.
