@@ -63,12 +63,12 @@ func withHiddenWords(random *rand.Rand, visible tickets, words string) tickets {
 }
 
 // misleadingWords would change the corrections of textSearches if they were visible.
-const misleadingWords = " keybaord kyebo papertray key board keyboart"
+const misleadingWords = " kebyoard kyebo papertray key board keyboart"
 
 // textSearches are searches of a member, each with the view's boost and a part of its answer. Those that are not refused
 // have hits.
 var textSearches = []struct{ query, boost, want string }{
-	{"text=keybaord", "", `"corrected":"keyboard"`},
+	{"text=kebyoard", "", `"corrected":"keyboard"`},
 	{"text=kyebo&prefix=true", "", `"corrected":"keyboard"`},
 	{"text=papertray&in=note", "", `"corrected":"paper tray"`},
 	{"text=key+board", "", `"matched":"all"`},

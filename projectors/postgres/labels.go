@@ -10,9 +10,10 @@ import "github.com/lanternist/lanternist/internal/text/terms"
 // label is the label of a position, by its number in the binary form.
 type label int
 
+const sharedLabel label = 3
+
 const (
-	sharedLabel label = 3
-	labelShift        = 14 // bits of the position
+	labelShift = 14 // bits of the position
 	// labelPositions is how many of the last positions are kept for words that need a label and have no place. Every second
 	// one is used, so that they form no phrase.
 	labelPositions = 8

@@ -83,7 +83,7 @@ func asked(words string, restriction *query.Restriction) searchbox.Request {
 func (s *shop) orderOfNames(t *testing.T, restriction *query.Restriction) {
 	for words, want := range map[string]string{
 		"banan*": "13>12>11>10>14>15", "nova 15": "21>20", "milk": "33>32>31>30", "rain": "52>51>50", "pears": "23>22", "pears*": "23>22",
-		"chocolate milk": "31>32>30", "milk chocolate": "32>30>31", "milk choc*": "32>30>31", "milk chocolatte": "32>30>31",
+		"chocolate milk": "31>32>30", "milk chocolate": "32>30>31", "milk choc*": "32>30>31", "milk chocollate": "32>30>31",
 		"green te*": "25>24",
 	} {
 		wantSame(t, words, described(s.find(t, asked(words, restriction)), ">"), "all "+want)

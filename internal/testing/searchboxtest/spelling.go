@@ -62,7 +62,7 @@ func RunSpelling(t *testing.T, open Open) {
 
 func (m misspeller) run(t *testing.T) {
 	t.Run("typo in a prefix", func(t *testing.T) {
-		const word = "refridgerator"
+		const word = "refridgerator" //nolint:misspell // the typo is the input
 		for n := len("refrid"); n <= len(word); n++ {
 			m.want(t, word[:n]+"*", "all 1", "refrigerator")
 		}
