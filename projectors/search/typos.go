@@ -93,21 +93,9 @@ func (v visibleWords) Candidates(ctx context.Context, typos []typed.Typo) ([][]t
 	return candidates, group.Wait()
 }
 
-// candidates looks for two mistakes last if that takes an automaton for each of several fields.
-func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) ([]typed.Candidate, error) {
-	if typo.Mistakes > 1 && len(v.plan.Scope.Marks()) > 1 {
-		nearer := typo
-		nearer.Mistakes = 1
-		if list, err := v.nearWords(ctx, nearer); err != nil || slices.ContainsFunc(list, nearer.MayMean) {
-			return list, err
-		}
-	}
-	return v.nearWords(ctx, typo)
-}
-
-// nearWords reads the documents with the nearest words. Each further request leaves out the words that it has found, so
+// candidates reads the documents with the nearest words. Each further request leaves out the words that it has found, so
 // that a frequent one does not hide the others.
-func (v visibleWords) nearWords(ctx context.Context, typo typed.Typo) (list []typed.Candidate, err error) {
+func (v visibleWords) candidates(ctx context.Context, typo typed.Typo) (list []typed.Candidate, err error) {
 	field, marks := perFieldField, v.plan.Scope.Marks()
 	if marks[0] == "" {
 		field = spellingsField

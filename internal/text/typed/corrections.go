@@ -98,12 +98,49 @@ const (
 	alternativeClausesMax = 100
 )
 
-// corrected returns those of the doubts for which it finds corrections.
+// corrected returns those of the doubts for which it finds corrections. Two mistakes are tried only for the words that
+// remain after one, because they leave an index little more than the first letter to look for.
 func (r *reader) corrected(ctx context.Context, doubts []Doubt) ([]Doubt, error) {
 	doubts = slices.Clone(doubts)
-	if err := r.propose(ctx, doubts); err != nil {
-		return nil, err
+	for i, typoOf := range []func(Doubt) (Typo, bool){r.withMistakes(1), r.withMistakes(2), r.stemAsTypo} {
+		if err := r.addSimilar(ctx, doubts, typoOf); err != nil {
+			return nil, err
+		}
+		if i == 0 && r.isKeywords() {
+			r.addSplits(doubts)
+		}
+		if err := r.confirm(ctx, doubts); err != nil {
+			return nil, err
+		}
 	}
+	return slices.DeleteFunc(doubts, func(d Doubt) bool { return len(d.corrections) == 0 }), nil
+}
+
+// withMistakes returns the typos of the doubts that may have so many mistakes.
+func (r *reader) withMistakes(mistakes int) func(Doubt) (Typo, bool) {
+	return func(d Doubt) (Typo, bool) {
+		typo, ok := typoOf(r.words[d.Word], d, r.isKeywords(), mistakes)
+		return typo, ok && typo.Mistakes == mistakes && d.Least <= r.limit
+	}
+}
+
+// stemAsTypo returns the stem of an unknown word. "chiars" is too far from "chair", but its stem is not.
+func (r *reader) stemAsTypo(d Doubt) (Typo, bool) {
+	w := r.words[d.Word]
+	stem, ok := typoOf(word{Word: terms.Word{Spelling: w.Term}}, d, false, 2)
+	return stem, ok && w.Term != w.Spelling && !d.isKnown()
+}
+
+func (r *reader) addSplits(doubts []Doubt) {
+	for i, d := range doubts {
+		w := r.words[d.Word]
+		w.incomplete = w.incomplete && !d.isKnown()
+		doubts[i].corrections = append(d.corrections, splits(w)...)
+	}
+}
+
+// confirm counts the documents of each correction, and keeps those that are searched.
+func (r *reader) confirm(ctx context.Context, doubts []Doubt) error {
 	var nodes []*match.Node
 	for _, d := range doubts {
 		for _, c := range d.corrections {
@@ -112,7 +149,7 @@ func (r *reader) corrected(ctx context.Context, doubts []Doubt) ([]Doubt, error)
 	}
 	counts, err := r.count(ctx, nodes...)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for i, d := range doubts {
 		for j := range d.corrections {
@@ -120,39 +157,15 @@ func (r *reader) corrected(ctx context.Context, doubts []Doubt) ([]Doubt, error)
 		}
 		doubts[i].corrections = r.choose(d)
 	}
-	return slices.DeleteFunc(doubts, func(d Doubt) bool { return len(d.corrections) == 0 }), nil
-}
-
-// propose sets the corrections of doubts to those that a document may have.
-func (r *reader) propose(ctx context.Context, doubts []Doubt) error {
-	if err := r.addSimilar(ctx, doubts, func(d Doubt) (Typo, bool) {
-		typo, ok := typoOf(r.words[d.Word], d, r.isKeywords())
-		return typo, ok && d.Least <= r.limit
-	}); err != nil {
-		return err
-	}
-	// "chiars" is too far from "chair", but its stem is not.
-	if err := r.addSimilar(ctx, doubts, func(d Doubt) (Typo, bool) {
-		w := r.words[d.Word]
-		stem, ok := typoOf(word{Word: terms.Word{Spelling: w.Term}}, d, false)
-		return stem, ok && w.Term != w.Spelling && !d.isKnown() && len(d.corrections) == 0
-	}); err != nil || !r.isKeywords() {
-		return err
-	}
-	for i, d := range doubts {
-		w := r.words[d.Word]
-		w.incomplete = w.incomplete && !d.isKnown()
-		doubts[i].corrections = append(d.corrections, splits(w)...)
-	}
 	return nil
 }
 
-// addSimilar sets the corrections of the doubts that have a typo.
+// addSimilar sets the corrections of the doubts that have a typo and no correction yet.
 func (r *reader) addSimilar(ctx context.Context, doubts []Doubt, typoOf func(Doubt) (Typo, bool)) error {
 	var typos []Typo
 	var asked []*Doubt
 	for i, d := range doubts {
-		if typo, ok := typoOf(d); ok {
+		if typo, ok := typoOf(d); ok && len(d.corrections) == 0 {
 			typos, asked = append(typos, typo), append(asked, &doubts[i])
 		}
 	}

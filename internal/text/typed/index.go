@@ -21,13 +21,6 @@ type Candidate struct {
 	Documents int64 // that have it; an estimate
 }
 
-// MayMean reports whether a candidate is a correction of the typo. If a visible document has it, no candidate with more
-// mistakes is used.
-func (t Typo) MayMean(c Candidate) bool {
-	_, ok := t.correctionTo(c.Spelling)
-	return ok
-}
-
 // counter counts the documents of each node once.
 type counter struct {
 	index  Index

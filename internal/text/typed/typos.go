@@ -36,7 +36,7 @@ type Typo struct {
 
 // typoOf reports false for a word in which no letter is corrected. Short words and first letters have many corrections.
 // They are tried only among keywords that find nothing else.
-func typoOf(w word, d Doubt, keywords bool) (Typo, bool) {
+func typoOf(w word, d Doubt, keywords bool, mistakesMax int) (Typo, bool) {
 	letters, bold := []rune(w.Spelling), keywords && d.Least <= 1
 	if len(letters) < TypoLettersMin || len(letters) < oneMistakeLetters && !bold || len(letters) > lettersMax ||
 		slices.ContainsFunc(letters, unicode.IsDigit) {
@@ -45,7 +45,7 @@ func typoOf(w word, d Doubt, keywords bool) (Typo, bool) {
 	t := Typo{Spelling: w.Spelling, Mistakes: 1, Incomplete: w.incomplete, Beginnings: []string{string(letters[:1])}}
 	t.lacksLetter = len(letters) < oneMistakeLetters && d.isKnown()
 	if len(letters) >= TwoMistakesLetters && !d.isKnown() {
-		t.Mistakes = 2
+		t.Mistakes = mistakesMax
 	}
 	alphabet := alphabetOf(letters[0])
 	if !keywords || alphabet == "" {
