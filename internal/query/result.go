@@ -51,6 +51,7 @@ type Result struct {
 	// RankingCut is always false, because every engine returns the best of all matches.
 	RankingCut bool
 
-	Reading typed.Reading // of the step typed.Correct
-	Vectors *Vectors      // see Query.Meaning
+	Corrections map[string]string // see typed.Reading.Corrections
+	Reading     typed.Reading     // of the step typed.Correct
+	Vectors     *Vectors          // see Query.Meaning
 }

@@ -82,7 +82,7 @@ func (q *request) answer(ctx context.Context, c *Client, r *record) (*query.Resu
 		return q.nearest(ctx, c, r)
 	case q.query.Step() == typed.Correct:
 		found, err := q.query.Typed.Read(ctx, q.text.scope, visibleWords{c, r, q})
-		return &query.Result{Reading: found}, err
+		return &query.Result{Reading: found, Corrections: found.Corrections(q.query.Typed)}, err
 	}
 	if err := q.loadStatistics(ctx, c, r); err != nil {
 		return nil, err

@@ -42,7 +42,7 @@ func (s *Store) corrections(ctx context.Context, p *plan) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Result{Reading: found}, nil
+	return &Result{Reading: found, Corrections: found.Corrections(p.Query.Typed)}, nil
 }
 
 func (v visibleWords) Count(ctx context.Context, nodes []*match.Node, limit int64) ([]int64, error) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
+	"github.com/lanternist/lanternist/internal/text/typed"
 )
 
 // misspeller searches a catalogue with mistakes, as one kind of caller.
@@ -79,6 +80,11 @@ func (m misspeller) run(t *testing.T) {
 		m.want(t, "tooth br*", "all 7", "")
 	})
 	t.Run("typos", func(t *testing.T) {
+		step := m.text("wireless mosue")
+		step.Typed.Step = typed.Correct
+		result, err := m.box.Engine(t.Context(), step.Query)
+		must(t, err)
+		wantSame(t, "the corrections of the engine", result.Corrections, map[string]string{"mosue": "mouse"})
 		byID := m.text("cucumbrs")
 		byID.Sort = []query.Sort{{Field: "id"}}
 		wantSame(t, "the nearest form", m.find(t, byID).Corrected, "cucumbers")

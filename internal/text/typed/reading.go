@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/internal/text/match"
@@ -48,6 +49,18 @@ func (r Reading) IsPartial() bool { return len(r.Groups) > 0 }
 
 // IsAsTyped reports whether no word is corrected or left out.
 func (r Reading) IsAsTyped() bool { return len(r.Doubts) == 0 && !r.IsPartial() }
+
+// Corrections returns the most probable correction of each mistyped spelling in the text that was read.
+func (r Reading) Corrections(in *Input) map[string]string {
+	if len(r.Doubts) == 0 {
+		return nil
+	}
+	words, best := in.typedWords(r.visible.Analyzer()), map[string]string{}
+	for _, d := range r.Doubts {
+		best[words[d.Word].Spelling] = strings.Join(d.corrections[0].spellings, " ")
+	}
+	return best
+}
 
 // Checksum detects other corrections. It is too short to identify them.
 func (r Reading) Checksum() uint8 {
