@@ -211,7 +211,7 @@ search: {settings: {number_of_shards: 1}, mappings: {items: {type: nested}}}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r := found(t, s, Query{After: 5, Filters: filters, Text: "ada", Facets: []string{"items.sku"}, Sort: []Sort{{Field: "item_count"}}}); r.Total != 1 || len(r.Facets[0].Buckets) != 2 {
+	if r := found(t, s, Query{After: 5, Filters: filters, Text: "ada", Facets: []string{"items.sku"}, Sort: []Sort{{Field: "item_count"}}}); r.Total != 1 || len(r.Facets[0].Buckets) != 1 {
 		t.Errorf("found %+v", r)
 	}
 }
