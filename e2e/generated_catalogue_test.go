@@ -41,7 +41,7 @@ const catalogueRows = 80
 type generatedCatalogue struct {
 	world   *generatedWorld
 	english bool
-	unseen  []string // those of catalogueFeatures that no search with hits has had
+	unseen  []string // the catalogueFeatures that the test has not yet used in a search with hits
 }
 
 func newCatalogue(w *generatedWorld) *generatedCatalogue {

@@ -155,7 +155,7 @@ func (q *request) contenders(st *statement, c *Client, r *record, all matches) (
 		} else {
 			add(all.and(isPopular))
 		}
-		least := math.Exp(min(s.score/rank.most()*(1-roundingShare), q.factorOf(popularMax))) - 2 // that the best name needs
+		least := math.Exp(min(s.score/rank.most()*(1-roundingShare), q.factorOf(popularMax))) - 2 // with a lower boost, no name reaches the page
 		scanned = scanned.and(fmt.Sprintf("%s BETWEEN %s AND %s", q.boostValue(st), once(st.typed(inputText(least), sqlFloat)), once(popular)))
 	}
 	add(scanned.and("t." + rank.vector + " @@ " + once(st.typed(q.text.namesAbove(points), "tsquery"))))

@@ -56,7 +56,8 @@ func (s *Store) known(hash string) {
 	s.stores[hash] = s
 }
 
-// alone reports whether the view has had only one definition, whose indices have only one format.
+// alone reports whether this store can search every index of the view. It can if the view has one known definition and
+// no text section.
 func (s *Store) alone() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

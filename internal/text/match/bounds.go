@@ -15,7 +15,7 @@ func (n *Name) Above(points float64) *Node {
 // bounder lists the ways in which choices add up to more than some points.
 type bounder struct {
 	words    *Node // Name.If
-	branches int   // that may still be followed
+	branches int   // how many more branches above may follow
 }
 
 // above returns the condition that the choices add more than points. narrow reports that the caller already requires a

@@ -17,7 +17,7 @@ const (
 	// SpellingShare of the score of a term is added if a document has its entry of Query.Spellings. So "organic" finds
 	// "Organic tea" before "Organ stand". A score without statistics adds it as a constant.
 	SpellingShare = 0.25
-	// InexactScore is added for each part of which a document has a prefix or a similar word.
+	// InexactScore is what a part adds if it matches a document by a prefix or a similar word.
 	InexactScore = 1
 	// weightedScore replaces it in a field that weighs more than another one.
 	weightedScore = 3

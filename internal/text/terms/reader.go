@@ -38,7 +38,7 @@ type Reader struct {
 	known    map[string]*Forms // by the word in lower case; nil for a word without a spelling
 	values   []Value
 	words    []*Forms // of all values
-	texts    int      // that were read
+	texts    int      // counts the texts that add has read
 }
 
 // knownMax is how many words a Reader remembers, because stemming takes longer than all other work.

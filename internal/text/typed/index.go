@@ -18,7 +18,7 @@ type Index interface {
 // Candidate is a spelling that a typo may stand for.
 type Candidate struct {
 	Spelling  string
-	Documents int64 // that have it; an estimate
+	Documents int64 // estimates how many documents have the spelling
 }
 
 // counter counts the documents of each node once.

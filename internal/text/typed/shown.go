@@ -74,7 +74,7 @@ type hit struct {
 
 type hitWord struct {
 	terms.Word
-	value string // that has it
+	value string // the text that contains the word
 }
 
 func (h *hit) add(value string) {

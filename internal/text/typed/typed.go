@@ -53,7 +53,7 @@ type word struct {
 	incomplete bool
 	forms      []*match.Node // other forms and completions
 	respaced   []string      // the spellings of the forms that differ only by a space
-	pairs      *match.Node   // of which an ideograph needs one; see Input.allOf
+	pairs      *match.Node   // requires a typed neighbour beside this ideograph; see Input.allOf
 }
 
 // typedWords returns the words without corrections and other forms.
