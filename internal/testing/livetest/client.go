@@ -120,7 +120,7 @@ func (c *Client) connect(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c.update(func(*State) { c.disconnect = cancel })
-	res, err := c.cfg.send(ctx, http.MethodGet, c.State().LastEventID)
+	res, err := c.cfg.send(ctx, http.MethodGet, c.State().LastEventID, nil)
 	if err != nil {
 		return err
 	}
@@ -134,22 +134,26 @@ func (c *Client) connect(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if c.cfg.OnEvent != nil {
-			c.cfg.OnEvent(e)
-		}
-		c.update(func(s *State) {
-			err = s.Apply(e)
-			s.Current = s.Current || err == nil && string(e.Name) == "current"
-		})
-		if err != nil {
+		if err := c.apply(e); err != nil {
 			return err
 		}
 	}
 }
 
+func (c *Client) apply(e *Event) (err error) {
+	if c.cfg.OnEvent != nil {
+		c.cfg.OnEvent(e)
+	}
+	c.update(func(s *State) {
+		err = s.Apply(e)
+		s.Current = s.Current || err == nil && string(e.Name) == "current"
+	})
+	return err
+}
+
 // Ticket returns the path and query of a URL that opens the query without a credential.
 func Ticket(ctx context.Context, cfg Config) (url string, expires time.Time, err error) {
-	res, err := New(cfg).cfg.send(ctx, http.MethodPost, "")
+	res, err := New(cfg).cfg.send(ctx, http.MethodPost, "", nil)
 	if err != nil {
 		return "", time.Time{}, err
 	}
@@ -163,13 +167,16 @@ func Ticket(ctx context.Context, cfg Config) (url string, expires time.Time, err
 }
 
 // send returns a successful answer. The error for any other answer is a *Problem.
-func (cfg Config) send(ctx context.Context, method, lastEventID string) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, method, cfg.URL, nil)
+func (cfg Config) send(ctx context.Context, method, lastEventID string, content io.Reader) (*http.Response, error) {
+	req, err := http.NewRequestWithContext(ctx, method, cfg.URL, content)
 	if err != nil {
 		return nil, err
 	}
 	if cfg.Credential != "" {
 		req.Header.Set("Authorization", "Bearer "+cfg.Credential)
+	}
+	if content != nil {
+		req.Header.Set("Content-Type", "application/json")
 	}
 	if lastEventID != "" {
 		req.Header.Set("Last-Event-ID", lastEventID)

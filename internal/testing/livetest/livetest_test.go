@@ -21,6 +21,7 @@ func stream(words string) string {
 		text.WriteString(map[string]string{
 			"retry":   "retry: 100\n\n: a comment\n\n",
 			"start":   "event: start\ndata: {\"ids\":[\"" + strings.ReplaceAll(id, ",", `","`) + "\"]}\n\n",
+			"order":   "event: order\ndata: {\"ids\":[\"" + strings.ReplaceAll(id, ",", `","`) + "\"]}\n\n",
 			"put":     fmt.Sprintf("event: put\ndata: {\"id\":%q,\"version\":%s,\ndata:\"document\":{\"long\":%q}}\n\n", id, version, strings.Repeat("x", 9000)),
 			"remove":  fmt.Sprintf("event: remove\r\ndata: {\"id\":%q}\r\n\r\n", id),
 			"current": "event: current\nid: 9.f\ndata: {\"position\":\"0/9\"}\n\n",
@@ -37,7 +38,8 @@ func TestResult(t *testing.T) {
 		"retry start:a put:a:1 current remove:a":                                 "[a]",
 		"start:a":                                                                "does not begin with retry",
 		"retry put:a:1":                                                          "start is missing",
-		"retry start:a start:a":                                                  "second start",
+		"retry start:a put:a:1 current start:b put:b:1 current":                  "[b]",
+		"retry start:a put:a:1 order:a,b":                                        "does not list the result",
 		"retry start:a,a":                                                        "listed twice",
 		"retry start:a,b put:a:1 current":                                        `start lists "b"`,
 		"retry start:a put:a:1 current remove:b":                                 "not in the result",

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 )
 
 // ErrProtocol is wrapped by the error for an event that the protocol does not allow.
@@ -30,14 +31,17 @@ func (p *Problem) Error() string { return fmt.Sprintf("status %d: %s", p.Status,
 // Result is the state of a live query at the last current event. The zero value is ready to use.
 type Result struct {
 	// Documents is replaced at the end of a batch, and never changed.
-	Documents   map[string]Document
+	Documents map[string]Document
+	// Order has the ids of the last start or order event. Only a window keeps it equal to the ids of Documents.
+	Order       []string
 	Position    string
 	LastEventID string
-	// Batches, Puts and Removes count events over all streams. Unchanged counts the puts that repeat a body which the
-	// same stream has already sent.
-	Batches, Puts, Removes, Unchanged int
+	// Starts, Batches, Puts and Removes count events over all streams. Unchanged counts the puts that repeat a body
+	// which the same stream has already sent.
+	Starts, Batches, Puts, Removes, Unchanged int
 
 	hasRetry bool
+	listed   []string            // becomes Order at the end of the batch
 	staged   map[string]Document // nil before start; a document without a body is listed but not yet sent
 	sent     map[string]uint64   // the highest version of each id in this stream
 }
@@ -70,7 +74,7 @@ func (r *Result) apply(e *Event) error {
 		return problem
 	case name == "start":
 		return r.start(e.Data)
-	case name != "put" && name != "remove" && name != "current":
+	case name != "put" && name != "remove" && name != "order" && name != "current":
 		return nil
 	case r.staged == nil:
 		return errors.New("start is missing")
@@ -78,6 +82,8 @@ func (r *Result) apply(e *Event) error {
 		return r.put(e.Data)
 	case name == "remove":
 		return r.remove(e.Data)
+	case name == "order":
+		return r.order(e.Data)
 	}
 	return r.current(e)
 }
@@ -89,8 +95,6 @@ func (r *Result) start(data []byte) error {
 		return err
 	case start.IDs == nil:
 		return errors.New("ids is not a list")
-	case r.staged != nil:
-		return errors.New("the stream has a second start")
 	}
 	r.staged, r.sent = map[string]Document{}, map[string]uint64{}
 	for _, id := range start.IDs {
@@ -99,6 +103,8 @@ func (r *Result) start(data []byte) error {
 		}
 		r.staged[id] = r.Documents[id]
 	}
+	r.listed = start.IDs
+	r.Starts++
 	return nil
 }
 
@@ -134,6 +140,18 @@ func (r *Result) remove(data []byte) error {
 	return nil
 }
 
+func (r *Result) order(data []byte) error {
+	var order struct{ IDs []string }
+	switch err := json.Unmarshal(data, &order); {
+	case err != nil:
+		return err
+	case order.IDs == nil || !slices.Equal(slices.Sorted(slices.Values(order.IDs)), slices.Sorted(maps.Keys(r.staged))):
+		return errors.New("ids does not list the result")
+	}
+	r.listed = order.IDs
+	return nil
+}
+
 func (r *Result) current(e *Event) error {
 	var current struct{ Position string }
 	switch err := json.Unmarshal(e.Data, &current); {
@@ -148,6 +166,7 @@ func (r *Result) current(e *Event) error {
 		}
 	}
 	r.Documents, r.Position, r.LastEventID = maps.Clone(r.staged), current.Position, string(e.ID)
+	r.Order = r.listed
 	r.Batches++
 	return nil
 }

@@ -55,6 +55,19 @@ func Read(path string) (*Page, error) {
 	return Parse(path, string(text))
 }
 
+// Files returns the files that the page's blocks write, by their titles.
+func (p *Page) Files() map[string]string {
+	files := map[string]string{}
+	for _, b := range p.Blocks {
+		if b.Append {
+			files[b.Title] += b.Text
+		} else if b.Title != "" {
+			files[b.Title] = b.Text
+		}
+	}
+	return files
+}
+
 // Parse parses the text of a page. The error lists every mistake with its line.
 func Parse(path, text string) (*Page, error) {
 	p := &Page{Path: path, lines: strings.Split(text, "\n")}
