@@ -26,6 +26,7 @@ type liveContext struct {
 	ctx      context.Context // nil if no generation is followed
 	building *definition     // of the generation that the runner builds by itself; nil if it builds none
 	imminent bool            // that generation is being promoted, and is followed next
+	misfit   bool            // the follower has ended because its definition does not fit the tables
 	replaced chan struct{}   // closed when another value takes the place of this one
 }
 
@@ -140,6 +141,11 @@ func (v switchRequest) definition(gs *generationSet) *definition {
 		return v.def
 	}
 	return gs.wanted.Load()
+}
+
+// replaces reports whether the requested definition needs another generation than one of the served definition.
+func (v switchRequest) replaces(served *definition) bool {
+	return !v.def.is(served) && (!v.inPlace || !v.def.continues(served))
 }
 
 // asked reports whether there is a request.
@@ -259,7 +265,7 @@ func (r *Runner) deliver(ctx context.Context, request switchRequest) error {
 		}
 		sent.caller = ctx
 		var interruptions chan switchRequest
-		if live.building != nil && !live.building.is(request.def) {
+		if live.building != nil && !live.building.is(request.def) || live.misfit && request.replaces(r.generations.served.Load()) {
 			interruptions = r.interruptions
 		}
 		select {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 )
 
 // errHeld ends a run whose live generation is served, but cannot be followed because the view has another definition.
@@ -75,6 +76,21 @@ func (r *Runner) awaitRebuild(ctx context.Context) (switchRequest, error) {
 	case <-ctx.Done():
 		return switchRequest{}, context.Cause(ctx)
 	}
+}
+
+// awaitDefinition waits for a time after the runner's definition could not read a change. It returns a request for
+// another definition if one arrives. The runner must build that itself, because a build beside the live generation ends
+// each time that its follower fails.
+func (r *Runner) awaitDefinition(ctx context.Context, wait time.Duration) switchRequest {
+	r.setFollowing(liveContext{misfit: true})
+	defer r.setFollowing(liveContext{})
+	select {
+	case request := <-r.interruptions:
+		return request
+	case <-time.After(wait):
+	case <-ctx.Done():
+	}
+	return switchRequest{}
 }
 
 // RolledBack reports whether a Rollback has sent readers away from the configured definition.

@@ -335,6 +335,30 @@ func TestRedefineWithoutAFollowerEnds(t *testing.T) {
 	}
 }
 
+// A follower that cannot read the next change ends at once, and each build beside it ends with it.
+func TestRedefineReplacesADefinitionThatDoesNotFit(t *testing.T) {
+	old, changed := compile(t, orderView), compile(t, changedOrderView)
+	s, sink := newSource(t, old, changed), newMemory()
+	r := s.runner(old, sink)
+	s.run(r)
+	s.reach(r, s.commit(insert(orders, "1", "1", "new")))
+	sink.script(func(operation string) error {
+		if live := r.following.Load(); operation == "create" && live.ctx != nil {
+			<-live.replaced // a real build takes longer than the follower lasts
+		}
+		return nil
+	}, func(d views.Document) error {
+		if strings.Contains(string(d.Body), `"status"`) {
+			return Fatalf("", "%w", views.ErrMisfit)
+		}
+		return nil
+	})
+	paid := s.commit(update(orders, "1", "1", "paid"))
+	eventually(t, "the new definition", func() bool { return r.Redefine(t.Context(), Definition{View: changed, Store: sink}, nil) == nil })
+	s.reach(r, paid)
+	wantDocuments(t, sink, s.documents(changed))
+}
+
 // A rebuild that was repeated for ever would keep the next definition from being built.
 func TestRebuildOfAPausedViewEnds(t *testing.T) {
 	old, changed := compile(t, orderView), compile(t, changedOrderView)

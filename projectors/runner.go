@@ -204,6 +204,10 @@ func (r *Runner) run(ctx context.Context, again switchRequest) (err error) {
 		case errors.Is(err, errPaused):
 		case errors.Is(err, views.ErrMisfit):
 			r.log.Warn("tables are of another version than the view", "error", err)
+			if again = r.awaitDefinition(ctx, waits.Next()); again.asked() {
+				why, request = again.why(), again
+			}
+			continue
 		case errors.Is(err, errUnsettled), errors.Is(err, errNotLive):
 			r.log.Warn("asking the sink which generation is live", "error", err)
 		case errors.Is(err, errCannotFollow) && r.cfg.Repair && f != nil:
