@@ -423,3 +423,26 @@ func TestChangeAfterTheMarkNeedsAnAcknowledgement(t *testing.T) {
 		t.Error("the view is built from the other column, and no person has asked for that")
 	}
 }
+
+// The stream may describe a table as it was in the middle of a migration, after the catalog has shown the end.
+func TestGuessedDefinitionIsNotCompiled(t *testing.T) {
+	m := newModel(t)
+	p := m.start(firstTarget, -1)
+	p.reach(firstTarget)
+	p.capture.turn.Lock() // no check of the catalog runs
+	defer p.capture.turn.Unlock()
+	marked := p.state.get().view("one")
+	guessed := *m.source.tables["a"]
+	guessed.ID, guessed.Width, guessed.Columns = guessed.ID+100, 0, slices.Clone(guessed.Columns)
+	for i := range guessed.Columns {
+		c := &guessed.Columns[i]
+		c.Number, c.Likely = 0, c.Number
+	}
+	p.pauses.onDefinition(&guessed)
+	m.check(<-p.steps.submit(request{step: step{name: "compile", locks: []string{lockViews}, run: func(ctx context.Context) error {
+		return p.compileAgain(ctx, []deployedView{marked}, false)
+	}}}))
+	if !p.state.get().view("one").wanted.Same(marked.wanted) {
+		t.Error("the view is built from a definition that the table no longer has")
+	}
+}

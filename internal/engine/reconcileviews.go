@@ -80,6 +80,9 @@ func (r *reconciler) compileAgain(ctx context.Context, list []deployedView, aske
 		if !asked && !r.pauses.needsCompiling(v, now) {
 			continue // a table has changed again since the view was marked, and a person may have to decide
 		}
+		if !asked && now.tables.hasGuess(v.wanted) {
+			continue // onTables marks the view again
+		}
 		compiled, err := r.compiler.compileNow(v.wanted, defs, now.tables)
 		if err != nil {
 			served := v.projectors[0].view()

@@ -168,6 +168,16 @@ func (t tableSet) areUnchanged(v *views.View) bool {
 	})
 }
 
+// hasGuess reports whether a table of a view has a definition that only the stream has sent, without the numbers of its
+// columns. The table had it in the middle of a migration, and a report of ingest will replace it.
+func (t tableSet) hasGuess(v *views.View) bool {
+	return slices.ContainsFunc(v.Tables(), func(oid uint32) bool {
+		_, unconfirmed := t.unconfirmed[oid]
+		now := t.latest[oid]
+		return unconfirmed && now != nil && slices.ContainsFunc(now.Columns, func(c row.Column) bool { return c.Number == 0 })
+	})
+}
+
 // definitions returns a text that identifies the definitions of a view's tables. If views follow migrations, any table
 // may become one of them.
 func (t tableSet) definitions(v *views.View) string {
