@@ -125,9 +125,9 @@ func (q *request) matching(st *statement, c *Client, r *record, byIndex bool) (m
 	case q.query.List != nil:
 		list = append(list, q.listCondition(st))
 	case q.scans:
-		list = append(list, "(t."+q.text.vector+" @@ "+once(st.typed(q.text.query, "tsquery"))+") IS TRUE")
+		list = append(list, "("+q.matchesText(st)+") IS TRUE")
 	case q.text != nil && byIndex:
-		list = append(list, "t."+q.text.vector+" @@ "+once(st.typed(q.text.query, "tsquery")))
+		list = append(list, q.matchesText(st))
 	case q.text != nil:
 		list = append(list, "t."+q.text.vector+" @@ "+st.typed(q.text.query, "tsquery"))
 	}

@@ -61,8 +61,11 @@ func (s *Store) known(hash string) {
 func (s *Store) alone() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return len(s.stores) < 2 && s.terms == nil
+	return s.aloneLocked()
 }
+
+// aloneLocked is alone for a caller that holds s.mu.
+func (s *Store) aloneLocked() bool { return len(s.stores) < 2 && s.terms == nil }
 
 // of returns the store of a definition; nil if the definition is not known.
 func (h *sharedState) of(hash string) *Store {
@@ -110,7 +113,7 @@ func (h *sharedState) reader(ctx context.Context, s *Store) (*Store, int, error)
 	for {
 		h.mu.Lock()
 		moves, settled := h.visible.state()
-		live, alone := h.live, len(h.stores) < 2 && s.terms == nil
+		live, alone := h.live, s.aloneLocked()
 		known := live != nil && h.asked == moves
 		if settled != nil && live != nil && live.hash == h.towards.hash && live.format() == h.towards.format() {
 			known, settled = true, nil // from one index of the definition to another
