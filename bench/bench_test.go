@@ -16,6 +16,7 @@ import (
 
 // TestBenchmark runs every workload with small numbers. The results have no meaning.
 func TestBenchmark(t *testing.T) {
+	testsize.SkipUnlessFull(t)
 	defer func(writers, rates, views []int) { rawWriters, liveRates, viewCounts = writers, rates, views }(rawWriters, liveRates, viewCounts)
 	rawWriters, liveRates, viewCounts = []int{1}, []int{500}, []int{1, 5}
 	cluster, space := devstack.Elasticsearch(t), devstack.Redis(t)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -96,6 +97,7 @@ func randomText(random *rand.Rand) string {
 
 // TestNoQueryHarmsTheNode sends the worst queries to a node of its own. Each is answered or refused as a mistake.
 func TestNoQueryHarmsTheNode(t *testing.T) {
+	testsize.SkipUnlessFull(t)
 	c := ownNode(t)
 	seed := rand.Uint64()
 	t.Logf("seed %d", seed)
