@@ -54,6 +54,8 @@ type AccessIssuer struct {
 	Require string `yaml:"require,omitempty"`
 	// Claims has CEL expressions over jwt. Rules see their results as user. Default none.
 	Claims map[string]string `yaml:"claims,omitempty"`
+	// ClaimsFrom adds claims from a document of a view. Default none.
+	ClaimsFrom *AccessClaimsFrom `yaml:"claims_from,omitempty"`
 	// CAFile is a PEM file with the authority that signed the issuer's TLS certificate. Default the system's.
 	CAFile string `yaml:"ca_file,omitempty"`
 }
@@ -112,7 +114,7 @@ func (a *Access) issuers() (all []issuer.Settings) {
 		i := a.Issuers[name]
 		all = append(all, issuer.Settings{
 			Name: name, Issuer: i.Issuer, Audience: i.Audience, JWKS: i.JWKS, Secret: i.Secret.Reveal(), Require: i.Require, Claims: i.Claims,
-			CAFile: pathFrom(a.dir, i.CAFile),
+			CAFile: pathFrom(a.dir, i.CAFile), ClaimsFrom: i.ClaimsFrom.resolve(),
 		})
 	}
 	return all
@@ -161,6 +163,7 @@ func (p *parser) validateIssuers(a *Access) {
 		if err := access.CheckName(s.Name); err != nil {
 			p.add(p.line(at), "access.issuers: %v", err)
 		}
+		validateClaimsFrom(p, at, a.Issuers[s.Name].ClaimsFrom, s.Claims)
 		// An empty value must not select discovery, or drop a condition.
 		p.refuseEmpty(at+".secret", s.Secret)
 		p.refuseEmpty(at+".jwks", s.JWKS)

@@ -24,6 +24,8 @@ type AccessKey struct {
 	Scopes []string `yaml:"scopes,omitempty"`
 	// Claims restricts the key to what the rules of views grant. Rules see them as user.
 	Claims map[string]any `yaml:"claims,omitempty"`
+	// ClaimsFrom adds claims from a document of a view. Default none.
+	ClaimsFrom *AccessClaimsFrom `yaml:"claims_from,omitempty"`
 	// Expires is when the key stops working: a date, which stands for its beginning in UTC, or a time in RFC 3339.
 	// Default: never.
 	Expires string `yaml:"expires,omitempty"`
@@ -60,7 +62,7 @@ func (k AccessKey) resolve(name string, defaults AccessLimits, report func(setti
 		}
 	}
 	if k.Claims != nil {
-		key.Principal.Claims = map[string]any{}
+		key.Principal.Claims, key.Principal.ClaimsFrom = map[string]any{}, k.ClaimsFrom.resolve()
 	}
 	for _, claim := range slices.Sorted(maps.Keys(k.Claims)) {
 		var err error
@@ -174,8 +176,12 @@ func (p *parser) validateKey(at string, k AccessKey) {
 	switch {
 	case len(k.Scopes) > 0 && (k.Claims != nil || hasClaims):
 		p.add(p.line(at+".claims"), "%s has both scopes and claims; keep scopes for a program, or claims for a caller that rules restrict", at)
+	case k.ClaimsFrom != nil && k.Claims == nil && !p.refused[at+".claims"]:
+		p.add(p.line(at+".claims_from"), "%s.claims_from is only for a key with claims; give it claims such as {id: 7} and no scopes, or remove claims_from", at)
 	case len(k.Scopes) == 0 && k.Claims == nil && !p.refused[at+".claims"]:
 		p.missing(at+".scopes", "what the key may do, for example [monitor]; or claims, for example {tenant: acme}")
+	default:
+		validateClaimsFrom(p, at, k.ClaimsFrom, k.Claims)
 	}
 	p.refuseEmpty(at+".expires", k.Expires)
 }

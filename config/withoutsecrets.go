@@ -36,6 +36,7 @@ const (
 var sourceSettings = regexp.MustCompile(`^(` + strings.Join([]string{
 	`source\.(url|tables|exclude_columns|reviewed_columns|schema_change|schema_change_except)`,
 	`views($|\[\d+|\.files)`, `privacy\.subjects`, `embedders\.[^.]+\.(dimensions|personal)`,
+	`access\.(keys|issuers)\.[^.]+\.claims_from`,
 	`events\.(rules|folds|processes|outbox|contracts|consumers\.[^.]+\.(types|when|pattern))`,
 }, "|") + `)\b`)
 

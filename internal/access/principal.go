@@ -18,9 +18,11 @@ type Principal struct {
 	Scopes []Scope
 	// Claims is what rules see as user. It is not nil for a restricted principal, even without a claim. Values are nil,
 	// bool, int64, uint64, float64, string, []any and map[string]any.
-	Claims  map[string]any
-	Expires time.Time // zero: never
-	Limits  Limits
+	Claims map[string]any
+	// ClaimsFrom names further claims, which Claims lacks. It may be nil.
+	ClaimsFrom *ClaimsFrom
+	Expires    time.Time // zero: never
+	Limits     Limits
 }
 
 // Restricted reports whether the principal only reads what rules grant.

@@ -131,7 +131,7 @@ func (s *Set) verify(ctx context.Context, credential string) (a *accepted, absen
 	if a.keySet, err = a.issuer.checkSignature(ctx, t); err != nil {
 		return nil, nil, err
 	}
-	p := &access.Principal{Issuer: a.issuer.Name, Limits: s.limits}
+	p := &access.Principal{Issuer: a.issuer.Name, ClaimsFrom: a.issuer.ClaimsFrom, Limits: s.limits}
 	if p.Name, err = t.subject(); err != nil {
 		return nil, nil, err
 	}

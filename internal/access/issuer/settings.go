@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/expr"
 )
 
@@ -22,6 +23,8 @@ type Settings struct {
 	Secret   string            // the shared secret, for HS256
 	Require  string            // a CEL condition over jwt that tokens must meet; may be empty
 	Claims   map[string]string // CEL expressions over jwt, whose results rules see as user
+
+	ClaimsFrom *access.ClaimsFrom // for the principals; may be nil
 }
 
 // Problem is a mistake in the settings of an issuer.

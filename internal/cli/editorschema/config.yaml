@@ -61,6 +61,25 @@ properties:
               type:
                 - object
                 - "null"
+            claims_from:
+              description: claims_from adds claims from a document of a view. Default none.
+              properties:
+                claims:
+                  description: Up to 64 top-level fields. Each becomes the claim of that name, which must not be in claims. Required with view.
+                  items:
+                    $ref: '#/definitions/string'
+                  type:
+                    - array
+                    - "null"
+                id:
+                  $ref: '#/definitions/string'
+                  description: 'The id of the caller''s document: a CEL expression over the claims above. Default: user.id.'
+                view:
+                  $ref: '#/definitions/string'
+                  description: 'A view whose documents have further claims. Default: none.'
+              type:
+                - object
+                - "null"
             issuer:
               $ref: '#/definitions/string'
               description: The claim iss of its tokens. Required.
@@ -86,6 +105,25 @@ properties:
             claims:
               additionalProperties: {}
               description: 'Instead of scopes: the key only reads what rules grant. Rules see these values as user. Default: none.'
+              type:
+                - object
+                - "null"
+            claims_from:
+              description: 'For a key with claims: further claims from a view, as for an issuer. Default: none.'
+              properties:
+                claims:
+                  description: claims lists top-level fields of the document. Each becomes the claim of that name. Required.
+                  items:
+                    $ref: '#/definitions/string'
+                  type:
+                    - array
+                    - "null"
+                id:
+                  $ref: '#/definitions/string'
+                  description: id is a CEL expression over the credential's own claims. It gives the id of the document. Default user.id.
+                view:
+                  $ref: '#/definitions/string'
+                  description: view is the name of the view. Required.
               type:
                 - object
                 - "null"

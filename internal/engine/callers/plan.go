@@ -66,6 +66,7 @@ func describeKey(key access.Key) plan.Object {
 	if p.Restricted() {
 		claims, _ := json.Marshal(p.Claims) // config admits only values of JSON
 		addSetting(&o, "claims", string(claims))
+		addClaimsFrom(&o, p.ClaimsFrom)
 	}
 	if !p.Expires.IsZero() {
 		addSetting(&o, "expires", p.Expires.Format(time.RFC3339))
@@ -90,7 +91,16 @@ func describeIssuer(s issuer.Settings) plan.Object {
 	for _, claim := range slices.Sorted(maps.Keys(s.Claims)) {
 		addSetting(&o, "claims."+claim, s.Claims[claim])
 	}
+	addClaimsFrom(&o, s.ClaimsFrom)
 	return o
+}
+
+func addClaimsFrom(o *plan.Object, from *access.ClaimsFrom) {
+	if from != nil {
+		addSetting(o, "claims_from.view", from.View)
+		addSetting(o, "claims_from.id", from.ID)
+		addSetting(o, "claims_from.claims", strings.Join(from.Claims, ", "))
+	}
 }
 
 // addSetting adds a setting unless it is empty.

@@ -32,10 +32,19 @@ func AccessDigest(section *config.Access) string {
 		if p.Restricted() && p.Limits.Live != limits.Live || !p.Restricted() && p.Limits.Live != 0 {
 			all = append(all, []any{"live", p.Limits.Live})
 		}
+		all = appendClaimsFrom(all, p.ClaimsFrom)
 	}
 	for _, s := range issuers {
 		all = append(all, []any{"issuer", s.Name, s.Issuer, s.Audience, s.JWKS, []byte(s.Secret), s.Require, s.Claims})
+		all = appendClaimsFrom(all, s.ClaimsFrom)
 	}
 	text, _ := json.Marshal(all) // config admits only values of JSON
 	return hash(text)
+}
+
+func appendClaimsFrom(all []any, from *access.ClaimsFrom) []any {
+	if from == nil {
+		return all
+	}
+	return append(all, []any{"claims_from", from.View, from.ID, from.Claims})
 }
