@@ -213,16 +213,9 @@ func (r *viewReader) liveFilter(definition *views.View, filters []query.Filter) 
 // subscription returns the query in the form of the hub. Every document passes admit.
 func (q *liveQuery) subscription() live.Query {
 	r, matches := q.reader, q.filter
-	var equalities []filter.Equality
-	if r.restricted() {
-		for _, c := range r.grant.Conditions() {
-			if c.ComparesText() {
-				equalities = append(equalities, filter.Equality{Field: c.Field, Values: c.Values})
-			}
-		}
-	}
+	equalities, alternatives := r.grantedEqualities()
 	return live.Query{
-		ID: q.id, HasID: q.id != "", Equalities: append(equalities, matches.Equalities()...), Key: q.key(),
+		ID: q.id, HasID: q.id != "", Equalities: append(equalities, matches.Equalities()...), Alternatives: alternatives, Key: q.key(),
 		Select: func(body []byte) []byte {
 			if !matches.Matches(body) {
 				return nil
@@ -237,10 +230,8 @@ func (q *liveQuery) key() string {
 	parts := []string{q.reader.view.Definition.Hash(), q.definition.Hash(), q.id, q.query}
 	if q.reader.restricted() {
 		// The short hash of the grant is not enough, because queries with equal keys share their documents.
-		parts = append(parts, q.reader.grant.Hash())
-		for _, c := range q.reader.grant.Conditions() {
-			parts = append(parts, fmt.Sprintf("%q %q", c.Field, c.Values))
-		}
+		digest := q.reader.grant.Digest()
+		parts = append(parts, string(digest[:]))
 		parts = append(parts, q.reader.grant.Hidden(q.reader.view.Definition.Fields())...)
 	}
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))

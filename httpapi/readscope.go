@@ -21,13 +21,25 @@ type readScope struct {
 
 // scope returns the part of the view that the caller's rule grants.
 func (r *viewReader) scope() readScope {
-	s := readScope{reader: r}
-	if r.restricted() {
-		for _, c := range r.grant.Conditions() {
+	whole := readScope{reader: r}
+	if !r.restricted() {
+		return whole
+	}
+	if _, ok := whole.tenancy(); !ok {
+		return whole
+	}
+	var tenants []string
+	for _, conditions := range r.grant.Alternatives() {
+		s := whole
+		for _, c := range conditions {
 			s = s.where(c.Field, c.Values...)
 		}
+		if s.tenants == nil {
+			return whole
+		}
+		tenants = append(tenants, s.tenants...)
 	}
-	return s
+	return whole.only(tenants)
 }
 
 func (s readScope) tenancy() (views.Tenancy, bool) {

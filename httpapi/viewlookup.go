@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 	"github.com/lanternist/lanternist/row"
@@ -96,11 +97,14 @@ var sameTextClasses = []row.Class{row.String, row.Enum, row.Int, row.Bool, row.U
 // excludes reports whether a lookup asks for a value that the grant forbids, such as another tenant. Such a lookup is
 // not run, because skipping its documents would show how many there are.
 func (r *viewReader) excludes(l views.Lookup, values []string) bool {
-	if r.grant.Empty() != nil {
-		return true
-	}
+	allows := func(conditions []rules.Condition) bool { return !r.contradicts(conditions, l, values) }
+	return r.grant.Empty() != nil || !slices.ContainsFunc(r.grant.Alternatives(), allows)
+}
+
+// contradicts reports whether no document of a lookup can meet all the conditions.
+func (r *viewReader) contradicts(conditions []rules.Condition, l views.Lookup, values []string) bool {
 	forms := append(l.Others(), l)
-	for _, c := range r.grant.Conditions() {
+	for _, c := range conditions {
 		i := slices.Index(l.Fields, c.Field)
 		if i < 0 {
 			continue

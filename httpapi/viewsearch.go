@@ -68,11 +68,7 @@ func (r *viewReader) restriction() *query.Restriction {
 	if !r.restricted() {
 		return nil
 	}
-	restriction := &query.Restriction{Visible: r.grant.Visible, Key: r.grant.Hash()}
-	for _, c := range r.grant.Conditions() {
-		restriction.Conditions = append(restriction.Conditions, query.Filter{Field: c.Field, Op: query.In, Values: c.Values})
-	}
-	return restriction
+	return &query.Restriction{Conditions: r.grant.Filters(), Visible: r.grant.Visible, Key: r.grant.Hash()}
 }
 
 // withStoredForms returns a copy of filters after addStoredForms. It skips hidden fields, because an error would show

@@ -54,7 +54,7 @@ func (c *compiler) isCompared(path string) bool {
 		def = c.scope.union
 	}
 	for _, rule := range def.Rules() {
-		for _, condition := range rule.Rows {
+		for _, condition := range rule.Compared() {
 			if condition.Field == path {
 				return true
 			}

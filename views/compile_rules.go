@@ -18,8 +18,8 @@ func (c *compiler) rules() {
 		return
 	}
 	for _, r := range c.def.rules.list {
-		for _, condition := range r.rows {
-			c.ruleRow(r, condition.field)
+		for _, path := range r.compared {
+			c.ruleRow(r, path)
 		}
 		for _, path := range r.fields {
 			c.ruleField(r, path)
@@ -28,6 +28,7 @@ func (c *compiler) rules() {
 	rules := c.def.Rules()
 	c.ruleOrder(rules)
 	c.ruleLists(rules)
+	c.ruleLookups(rules)
 }
 
 // CheckRulesOf returns the problems that the rules of another definition have with the fields of this view. It skips
@@ -41,9 +42,9 @@ func (v *View) CheckRulesOf(other *Definition) error {
 	c := &compiler{def: &def, made: new(*v), problems: &diag.List{}}
 	c.made.warnings = nil // v is immutable
 	for _, r := range other.rules.list {
-		for _, condition := range r.rows {
-			if fieldAt(v.fields, condition.field.text) != nil {
-				c.ruleRow(r, condition.field)
+		for _, path := range r.compared {
+			if fieldAt(v.fields, path.text) != nil {
+				c.ruleRow(r, path)
 			}
 		}
 	}

@@ -4,21 +4,37 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/internal/expr/userexpr"
 )
 
+// orderedRule is a rule with the facts that ruleOrder compares.
+type orderedRule struct {
+	Rule
+	when   *expr.Program // nil without a when
+	claims [][]string    // for each of its Alternatives, the claims that the conditions read
+}
+
 // ruleOrder warns of rules that never apply, and of those whose callers get more by losing a claim.
 func (c *compiler) ruleOrder(rules []Rule) {
-	claims := make([][]string, len(rules)) // those that the rows of each rule read
+	all := make([]orderedRule, len(rules))
 	for i, r := range rules {
-		for _, condition := range r.Rows {
-			claims[i] = append(claims[i], claimsOf(condition.Expression)...)
+		all[i].Rule = r
+		if r.When != "" {
+			all[i].when, _ = userexpr.Compile(r.When) // Parse has reported its mistakes
+		}
+		for _, rows := range r.Alternatives() {
+			var claims []string
+			for _, condition := range rows {
+				claims = append(claims, claimsOf(condition.Expression)...)
+			}
+			all[i].claims = append(all[i].claims, claims)
 		}
 	}
-	for i, r := range rules {
-		text := shadowedRule(r, rules[:i])
+	for i, r := range all {
+		text := shadowedRule(r, all[:i])
 		if text == "" && !r.isForAll() {
-			text = escapableRule(rules[i:], claims[i:])
+			text = escapableRule(all[i:])
 		}
 		if text != "" {
 			c.made.warnings = append(c.made.warnings, Problem{File: c.def.File, Line: c.def.rules.list[i].name.line, Text: text})
@@ -34,9 +50,13 @@ func claimsOf(expression string) []string {
 // isForAll reports whether the rule decides for every caller that reaches it.
 func (r *Rule) isForAll() bool { return r.When == "" || oneLine(r.When) == "true" }
 
-// shadowedRule returns a warning if an earlier rule decides for all callers of r, or "".
-func shadowedRule(r Rule, earlier []Rule) string {
-	const either = "; to grant the documents of both, compute one field with all their readers"
+// shadowedRule returns a warning if r has no callers, or if an earlier rule decides for all of them. Otherwise it
+// returns "".
+func shadowedRule(r orderedRule, earlier []orderedRule) string {
+	const either = "; to grant the documents of both, write one rule with rows: {any: [{…}, {…}]}"
+	if oneLine(r.When) == "false" {
+		return fmt.Sprintf("rule %q never applies, because its when is false; change that, or remove the rule", r.Name)
+	}
 	for _, first := range earlier {
 		switch {
 		case first.isForAll() && !r.isForAll():
@@ -45,24 +65,25 @@ func shadowedRule(r Rule, earlier []Rule) string {
 			return fmt.Sprintf("rule %q never applies, because rule %q applies to every end user; give that one a when%s", r.Name, first.Name, either)
 		case oneLine(first.When) == oneLine(r.When):
 			return fmt.Sprintf("rule %q never applies, because rule %q has the same when; change one of them%s", r.Name, first.Name, either)
+		case userexpr.Implies(r.when, first.when):
+			return fmt.Sprintf("rule %q never applies, because the when of rule %q is true for all its callers; move it before that rule%s", r.Name, first.Name, either)
 		}
 	}
 	return ""
 }
 
 // escapableRule returns a warning if a caller of the first rule can get more from a later one by losing a claim, or "".
-// claims has those that the rows of each rule read.
-func escapableRule(rules []Rule, claims [][]string) string {
+func escapableRule(rules []orderedRule) string {
 	r := rules[0]
-	shared := userexpr.Common(claims[0], claimsOf(r.When))
-	for i, later := range rules[1:] {
+	shared := userexpr.Common(slices.Concat(r.claims...), userexpr.Paths(r.when))
+	for _, later := range rules[1:] {
 		for _, claim := range shared {
-			if !slices.Contains(claims[i+1], claim) {
+			if slices.ContainsFunc(later.claims, func(needed []string) bool { return !slices.Contains(needed, claim) }) {
 				return fmt.Sprintf("rule %q reads %s in both when and rows, so a caller who loses that value can get rule %q; "+
 					"let when test another claim, such as a role", r.Name, claim, later.Name)
 			}
 		}
-		if later.isForAll() && later.isWiderThan(&r) {
+		if later.isForAll() && later.isWiderThan(&r.Rule) {
 			return fmt.Sprintf("rule %q grants less than rule %q, which a caller gets who lacks the claims of its when; give rule %[2]q a when", r.Name, later.Name)
 		}
 	}
@@ -73,10 +94,20 @@ func escapableRule(rules []Rule, claims [][]string) string {
 // fields of more rows.
 func (r *Rule) isWiderThan(other *Rule) bool {
 	shows := func(a, b *Rule) bool { return a.AllFields || !b.AllFields && isSubset(b.Fields, a.Fields) }
-	if isSubset(other.Rows, r.Rows) && !isSubset(r.Rows, other.Rows) {
+	if other.includesRows(r) && !r.includesRows(other) {
 		return false // it has fewer rows
 	}
-	return shows(r, other) && (!shows(other, r) || isSubset(r.Rows, other.Rows) && !isSubset(other.Rows, r.Rows))
+	return shows(r, other) && (!shows(other, r) || r.includesRows(other) && !other.includesRows(r))
+}
+
+// includesRows reports whether the texts of two rules show that r grants each document that the other one grants.
+func (r *Rule) includesRows(other *Rule) bool {
+	for _, narrow := range other.Alternatives() {
+		if !slices.ContainsFunc(r.Alternatives(), func(wide []RuleRow) bool { return isSubset(wide, narrow) }) {
+			return false
+		}
+	}
+	return true
 }
 
 func isSubset[T comparable](part, whole []T) bool {

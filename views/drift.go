@@ -41,7 +41,7 @@ func (d *Definition) Drift(other *Definition) Drift {
 			continue // a removed branch only adds documents
 		}
 		for _, rule := range rules {
-			for _, condition := range rule.Rows {
+			for _, condition := range rule.Compared() {
 				if !sameRows || !newComparison(was).samePath(was.fields, now.fields, condition.Field) {
 					drift.Compared = append(drift.Compared, condition.Field)
 				}

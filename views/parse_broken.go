@@ -60,10 +60,10 @@ func (d *Definition) excuseUsesOfBroken() {
 	}
 	if d.rules != nil {
 		for _, r := range d.rules.list {
-			rows, fields := len(r.rows), len(r.fields)
-			r.rows = slices.DeleteFunc(r.rows, func(row ruleRowDef) bool { return broken(row.field) })
+			rows, fields := len(r.compared), len(r.fields)
+			r.compared = slices.DeleteFunc(r.compared, broken)
 			r.fields = slices.DeleteFunc(r.fields, broken)
-			d.rules.broken = d.rules.broken || len(r.rows) < rows || len(r.fields) < fields
+			d.rules.broken = d.rules.broken || len(r.compared) < rows || len(r.fields) < fields
 		}
 	}
 }

@@ -15,8 +15,9 @@ import (
 
 // Limits of an access section. Each request of an end user may evaluate all of it.
 const (
-	rulesMax    = 64
-	ruleRowsMax = 16 // conditions of one rule
+	rulesMax     = 64
+	ruleRowsMax  = 16 // conditions of one rule, with those of its alternatives
+	ruleDepthMax = 3  // levels of any
 )
 
 // rulesDef is the access section.
@@ -29,15 +30,11 @@ type ruleDef struct {
 	name      word
 	when      *exprDef // may be nil
 	allRows   bool
-	rows      []ruleRowDef
+	selection RuleChoice
+	compared  []word // the fields of all conditions in selection
 	allFields bool
 	fields    []word
 	history   bool
-}
-
-type ruleRowDef struct {
-	field  word
-	values *exprDef
 }
 
 var ruleKeys = []string{"rule", "when", "rows", "fields", "history"}
@@ -110,18 +107,60 @@ func (p *parser) ruleRows(r *ruleDef, n *yaml.Node) {
 	case r.allRows:
 	case n.Kind != yaml.MappingNode || len(n.Content) == 0:
 		p.fail(n, "rows must be all, or a mapping of fields to their values, such as {user_id: user.id}")
-	case len(n.Content) > 2*ruleRowsMax:
-		p.fail(n, "rows has %d conditions, and a rule may have up to %d", len(n.Content)/2, ruleRowsMax)
 	default:
-		p.Pairs(n, "rows", nil, func(key, value *yaml.Node) {
-			what := fmt.Sprintf("the value of %q", key.Value)
-			if value.Kind == yaml.SequenceNode {
-				p.fail(value, `%s must be one expression; write a list in quotes, as in "['paid', 'shipped']"`, what)
-			} else if values := p.userExpr(value, what, "a text, an integer, a boolean or a list of them", isRuleValue); values != nil {
-				r.rows = append(r.rows, ruleRowDef{field: word{key.Value, key.Line}, values: values})
-			}
-		})
+		if r.selection = p.ruleConditions(r, n, 0); len(r.compared) > ruleRowsMax {
+			p.fail(n, "rows has %d conditions, and a rule may have up to %d", len(r.compared), ruleRowsMax)
+			r.compared = nil
+		}
 	}
+}
+
+// ruleConditions reads the mapping of rows, or that of an alternative below depth levels of any.
+func (p *parser) ruleConditions(r *ruleDef, n *yaml.Node, depth int) (rows RuleChoice) {
+	p.Pairs(n, "rows", nil, func(key, value *yaml.Node) {
+		what := fmt.Sprintf("the value of %q", key.Value)
+		switch {
+		case key.Value == "any" && value.Kind != yaml.ScalarNode:
+			rows.Any = p.ruleAlternatives(r, value, depth+1)
+		case value.Kind == yaml.SequenceNode && len(value.Content) > 0 && value.Content[0].Kind == yaml.MappingNode:
+			p.fail(value, "%s must be one expression; alternatives go under any, as in %s", what, anyExample)
+		case value.Kind == yaml.SequenceNode:
+			p.fail(value, `%s must be one expression; write a list in quotes, as in "['paid', 'shipped']"`, what)
+		case len(r.compared) >= ruleRowsMax: // ruleRows reports the number
+			r.compared = append(r.compared, word{key.Value, key.Line})
+		default:
+			if values := p.userExpr(value, what, "a text, an integer, a boolean or a list of them", isRuleValue); values != nil {
+				r.compared = append(r.compared, word{key.Value, key.Line})
+				rows.Rows = append(rows.Rows, RuleRow{Field: key.Value, Expression: values.text})
+			}
+		}
+	})
+	return rows
+}
+
+const anyExample = "any: [{owner: user.id}, {team: user.teams}]"
+
+// ruleAlternatives reads the list under any.
+func (p *parser) ruleAlternatives(r *ruleDef, n *yaml.Node, depth int) (alternatives [][]RuleRow) {
+	switch {
+	case n.Kind != yaml.SequenceNode || len(n.Content) == 0:
+		p.fail(n, "any must be a list of alternatives, such as %s", anyExample)
+	case depth > ruleDepthMax:
+		p.fail(n, "any is more than %d levels deep; move these alternatives into an outer list", ruleDepthMax)
+	case len(n.Content) > ruleRowsMax:
+		p.fail(n, "any has %d alternatives, and a rule may have up to %d conditions", len(n.Content), ruleRowsMax)
+	default:
+		for _, item := range yamlfile.Items(n) {
+			if item.Kind != yaml.MappingNode || len(item.Content) == 0 {
+				p.fail(item, "an alternative must be a mapping of fields to their values, as in %s", anyExample)
+			} else if inner := p.ruleConditions(r, item, depth); inner.Any == nil {
+				alternatives = append(alternatives, inner.Rows)
+			} else {
+				alternatives = append(alternatives, (&Rule{Choice: &inner}).Alternatives()...)
+			}
+		}
+	}
+	return alternatives
 }
 
 func (p *parser) ruleFields(r *ruleDef, n *yaml.Node) {

@@ -1,6 +1,8 @@
 package views
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,6 +19,34 @@ type Rule struct {
 	AllFields bool      // the rule shows every field
 	Fields    []string  // otherwise these paths
 	History   bool      // the rule also grants the earlier states of its documents
+
+	// Choice replaces Rows in a rule with alternatives. A rule without AllRows and Rows grants nothing by itself.
+	Choice *RuleChoice `json:",omitempty"`
+}
+
+// RuleChoice selects the documents that meet all of Rows, and all conditions of one element of Any.
+type RuleChoice struct {
+	Rows []RuleRow
+	Any  [][]RuleRow // a nested any is multiplied out
+}
+
+// Compared returns every condition of the rule, also those of its alternatives.
+func (r *Rule) Compared() []RuleRow {
+	if r.Choice == nil {
+		return r.Rows
+	}
+	return slices.Concat(r.Choice.Rows, slices.Concat(r.Choice.Any...))
+}
+
+// Alternatives returns lists of conditions. The rule grants the documents that meet all conditions of one list.
+func (r *Rule) Alternatives() (lists [][]RuleRow) {
+	if r.Choice == nil {
+		return [][]RuleRow{r.Rows}
+	}
+	for _, alternative := range r.Choice.Any {
+		lists = append(lists, slices.Concat(r.Choice.Rows, alternative))
+	}
+	return lists
 }
 
 // RuleRow is one condition of a rule: the field has one of the values of the expression.
@@ -40,8 +70,13 @@ func (d *Definition) Rules() []Rule {
 		if def.when != nil {
 			r.When = def.when.text
 		}
-		for _, condition := range def.rows {
-			r.Rows = append(r.Rows, RuleRow{Field: condition.field.text, Expression: condition.values.text})
+		if rows := def.selection; rows.Any == nil {
+			r.Rows = slices.Clone(rows.Rows)
+		} else {
+			r.Choice = &RuleChoice{Rows: slices.Clone(rows.Rows)}
+			for _, alternative := range rows.Any {
+				r.Choice.Any = append(r.Choice.Any, slices.Clone(alternative))
+			}
 		}
 		for _, path := range def.fields {
 			r.Fields = append(r.Fields, path.text)
@@ -71,9 +106,7 @@ func RulesOutline(rules []Rule) []Line {
 		if r.AllRows {
 			o.add(prefix+"rows", "all")
 		}
-		for _, condition := range r.Rows {
-			o.add(prefix+"rows."+condition.Field, oneLine(condition.Expression))
-		}
+		o.ruleRows(prefix+"rows.", cmp.Or(r.Choice, &RuleChoice{Rows: r.Rows}))
 		if r.AllFields {
 			o.add(prefix+"fields", "all")
 		} else {
@@ -84,6 +117,20 @@ func RulesOutline(rules []Rule) []Line {
 		}
 	}
 	return o.lines
+}
+
+// ruleRows adds a line for each condition, and one for each alternative.
+func (o *outliner) ruleRows(prefix string, rows *RuleChoice) {
+	for _, condition := range rows.Rows {
+		o.add(prefix+condition.Field, oneLine(condition.Expression))
+	}
+	for i, alternative := range rows.Any {
+		var pairs []string
+		for _, condition := range alternative {
+			pairs = append(pairs, condition.Field+": "+oneLine(condition.Expression))
+		}
+		o.add(fmt.Sprintf("%sany[%d]", prefix, i), "{"+strings.Join(pairs, ", ")+"}")
+	}
 }
 
 // RuleType returns the type of the values that a rule compares at a path; for a list, that of its elements. It returns

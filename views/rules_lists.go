@@ -39,10 +39,13 @@ func (v *View) RefusedRules() Problems { return v.refusedRules }
 // ruleLists finds the RefusedRules.
 func (c *compiler) ruleLists(rules []Rule) {
 	for i, r := range rules {
-		if list := c.made.SharedList(r.Rows); list != "" {
-			text := fmt.Sprintf("rule %q grants no documents, because different elements of the list %q could meet its conditions; "+
-				"keep one of them, and move the others into the where of a join", r.Name, list)
-			c.made.refusedRules = append(c.made.refusedRules, Problem{File: c.def.File, Line: c.def.rules.list[i].name.line, Text: text})
+		for _, rows := range r.Alternatives() {
+			if list := c.made.SharedList(rows); list != "" {
+				text := fmt.Sprintf("rule %q grants no documents, because different elements of the list %q could meet its conditions; "+
+					"keep one of them, and move the others into the where of a join", r.Name, list)
+				c.made.refusedRules = append(c.made.refusedRules, Problem{File: c.def.File, Line: c.def.rules.list[i].name.line, Text: text})
+				break
+			}
 		}
 	}
 }

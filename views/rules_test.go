@@ -112,12 +112,20 @@ func TestMistakeLeavesNoRules(t *testing.T) {
 		conditions = append(conditions, fmt.Sprintf("f%d: user.id", i))
 	}
 	for rule, want := range map[string]string{
-		`{rule: a, wen: user.admin, rows: all, fields: all}`:                     `did you mean "when"`,
-		`{rule: a, when: ! has(user.org), rows: all, fields: all}`:               "put the whole value in quotes",
-		`{rule: a, when: "user.", rows: all, fields: all}`:                       "Syntax error",
-		`{rule: a, rows: {id: user.id, status: paid}, fields: all}`:              "undeclared reference",
-		`{rule: a, rows: {` + strings.Join(conditions, ", ") + `}, fields: all}`: "up to 16",
-		strings.Repeat("{rule: a, rows: all, fields: all}, ", rulesMax+1):        "up to 64",
+		`{rule: a, wen: user.admin, rows: all, fields: all}`:                          `did you mean "when"`,
+		`{rule: a, when: ! has(user.org), rows: all, fields: all}`:                    "put the whole value in quotes",
+		`{rule: a, rows: {id: user.id, any: []}, fields: all}`:                        "any must be a list",
+		`{rule: a, rows: {any: {id: user.id}}, fields: all}`:                          "any must be a list",
+		`{rule: a, rows: {any: [{id: user.id}, {}]}, fields: all}`:                    "an alternative must be",
+		`{rule: a, rows: {any: [all]}, fields: all}`:                                  "an alternative must be",
+		`{rule: a, rows: {or: [{id: user.id}]}, fields: all}`:                         "go under any",
+		`{rule: a, rows: {any: [{id: 1, status: paid}]}, fields: all}`:                "undeclared reference",
+		`{rule: a, rows: {any: [any: [any: [any: [id: 1]]]]}, fields: all}`:           "more than 3 levels",
+		`{rule: a, rows: {id: 1, any: [` + strings.Join(conditions[1:], ", ") + `]}}`: "has 17 conditions",
+		`{rule: a, when: "user.", rows: all, fields: all}`:                            "Syntax error",
+		`{rule: a, rows: {id: user.id, status: paid}, fields: all}`:                   "undeclared reference",
+		`{rule: a, rows: {` + strings.Join(conditions, ", ") + `}, fields: all}`:      "up to 16",
+		strings.Repeat("{rule: a, rows: all, fields: all}, ", rulesMax+1):             "up to 64",
 	} {
 		defs, err := Parse("v.yaml", []byte(ruledView+"access: ["+rule+"]"))
 		if err == nil || !strings.Contains(err.Error(), want) || defs[0].Rules() != nil {
@@ -128,6 +136,7 @@ func TestMistakeLeavesNoRules(t *testing.T) {
 
 func TestOrderOfRules(t *testing.T) {
 	const own, all = "rows: {id: user.id}, fields: all", "rows: all, fields: all"
+	const either = "rows: {any: [{id: user.id}, {tags: user.tags}]}, fields: all"
 	for _, c := range [][3]string{
 		{all, "when: user.admin, " + all, `:12: rule "b" never applies, because rule "a" applies to every end user; move`},
 		{own, "rows: {tags: user.id}, fields: all", `:12: rule "b" never applies, because rule "a" applies to every end user; give that one a when`},
@@ -136,6 +145,17 @@ func TestOrderOfRules(t *testing.T) {
 		{"when: user.guest, " + own, all, `:11: rule "a" grants less than rule "b"`},
 		{"when: user.guest, rows: all, fields: [id]", all, `:11: rule "a" grants less than rule "b"`},
 		{"when: user.guest, rows: {tags: user.id}, fields: [id]", own, `:11: rule "a" grants less than rule "b"`},
+		{own, "rows: {tags: user.id}, fields: all", "write one rule with rows: {any: "},
+		{"when: false, " + all, own, `:11: rule "a" never applies, because its when is false`},
+		{"when: user.a, " + own, "when: user.b && user.a, " + all, `:12: rule "b" never applies, because the when of rule "a" is true`},
+		{"when: user.a==1 || user.b, " + own, "when: user.a == 1, " + all, `:12: rule "b" never applies`},
+		{"when: user.a && user.b, " + all, "when: user.a, " + own, ""},
+		{"when: user.a, " + all, "when: user.a || user.b, " + own, ""},
+		{`when: "user.a.all(x, x)", ` + all, `when: "user.b.all(x, x)", ` + own, ""},
+		{"when: has(user.tags), " + either, own, `:11: rule "a" reads user.tags in both`},
+		{"when: has(user.id), " + own, either, `:11: rule "a" reads user.id in both`},
+		{"when: user.guest, " + own, either, `:11: rule "a" grants less than rule "b"`},
+		{"when: user.member, " + either, own, ""},
 		{"when: user.support, rows: all, fields: [id]", own, ""},
 		{"when: user.admin, " + all, own, ""},
 		{"when: user.guest, " + own, "when: user.member, " + all, ""},
@@ -161,6 +181,51 @@ func TestRuleWithTwoConditionsBelowAList(t *testing.T) {
 	} {
 		if got := compileView(t, "view: v\n"+root+rule).RefusedRules(); len(got) != 1 || !strings.Contains(got[0].Text, "where of a join") {
 			t.Errorf("%s: %v", root, got)
+		}
+	}
+}
+
+func TestRuleWithAlternatives(t *testing.T) {
+	ruled := func(rows string) string { return ruledView + "access: [{rule: r, rows: {" + rows + "}, fields: all}]" }
+	rules := parseOne(t, ruled("any: [{id: 1}, {tags: user.t, any: [{id: 2}, {any: 3}]}], status: user.s")).Rules()
+	want := []Line{
+		{Path: "access.r.rows.status", Text: "user.s"},
+		{Path: "access.r.rows.any[0]", Text: "{id: 1}"},
+		{Path: "access.r.rows.any[1]", Text: "{tags: user.t, id: 2}"},
+		{Path: "access.r.rows.any[2]", Text: "{tags: user.t, any: 3}"},
+	}
+	if got := RulesOutline(rules); !slices.Equal(got[1:len(got)-1], want) || rules[0].Rows != nil {
+		t.Errorf("outline %+v, and rows %v", got, rules[0].Rows)
+	}
+	_, err := Compile([]*Definition{parseOne(t, ruled("any: [{id: 1},\n {nobody: 1}]"))}, catalog)
+	if err == nil || !strings.Contains(err.Error(), `:11: rule "r": documents have no field "nobody"`) {
+		t.Errorf("an unknown field: %v", err)
+	}
+	for rows, refused := range map[string]int{
+		"items.product_id: 1, any: [{id: 1}, {items.product_id: 2}, {items.product_id: 3}]": 1,
+		"any: [{items.product_id: 1}, {items.product_id: 2}]":                               0,
+	} {
+		if got := compileView(t, ruled(rows)).RefusedRules(); len(got) != refused {
+			t.Errorf("%s: %v", rows, got)
+		}
+	}
+}
+
+func TestRuleWithBroadLookup(t *testing.T) {
+	const own = "rows: {org: user.org}, fields: all"
+	for _, c := range [][3]string{
+		{"status", own, "give them the lookup [org, status]"},
+		{"status, [org, status]", "rows: {org: user.org}, fields: [status]", "with visible fields"},
+		{"status", "rows: {any: [{org: user.org}, {id: user.id}]}, fields: all", "value; let them search"},
+		{"status, [org, status]", own, ""},
+		{"org, id", own, ""},
+		{"status", "rows: {org: user.org}, fields: [id]", ""},
+		{"status", "rows: all, fields: all", ""},
+	} {
+		const view = "view: v\nfrom: orders\nfields: {id: , status: , org: {column: customer_id}}\ncache: {lookups: [%s]}\naccess: [{rule: r, %s}]"
+		w := compileView(t, fmt.Sprintf(view, c[0], c[1])).Warnings()
+		if len(w) != min(1, len(c[2])) || len(w) == 1 && (w[0].Line != 5 || !strings.Contains(w[0].Text, c[2])) {
+			t.Errorf("%q: warnings: %v", c, w)
 		}
 	}
 }

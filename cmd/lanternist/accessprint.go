@@ -75,11 +75,10 @@ func (e *explanation) decide() (result string) {
 		e.add(cmp.Or(e.id, e.view.Name()), "forbidden: "+reason.Error())
 		return resultForbidden
 	}
-	var conditions []string
-	for _, c := range grant.Conditions() {
-		conditions = append(conditions, c.Field+":"+shownValues(c.Values))
+	e.add(grant.Rule(), "applies: "+cmp.Or(shownConditions(grant.Conditions()), "all documents"))
+	for _, reason := range grant.Dropped() {
+		e.add("any", "an alternative matches nothing: "+reason)
 	}
-	e.add(grant.Rule(), "applies: "+cmp.Or(strings.Join(conditions, " "), "all documents"))
 	if hidden := grant.Hidden(e.view.Fields()); len(hidden) > 0 {
 		e.add("hidden", strings.Join(hidden, ", "))
 	}
@@ -93,14 +92,39 @@ func (e *explanation) decide() (result string) {
 		e.add(e.id, "visible: "+string(grant.Project(e.document)))
 		return resultVisible
 	}
-	var unmet []string
-	for _, c := range grant.Conditions() {
-		if !c.Holds(e.document) {
+	e.add(e.id, "forbidden: "+strings.Join(unmetConditions(grant.Conditions(), e.document), "; "))
+	return resultForbidden
+}
+
+// shownConditions returns conditions in the syntax of a search filter.
+func shownConditions(conditions []rules.Condition) string {
+	var terms []string
+	for _, c := range conditions {
+		if c.Any == nil {
+			terms = append(terms, c.Field+":"+shownValues(c.Values))
+			continue
+		}
+		var alternatives []string
+		for _, alternative := range c.Any {
+			alternatives = append(alternatives, shownConditions(alternative))
+		}
+		terms = append(terms, "("+strings.Join(alternatives, " | ")+")")
+	}
+	return strings.Join(terms, " ")
+}
+
+// unmetConditions describes the conditions that forbid a document.
+func unmetConditions(conditions []rules.Condition, document []byte) (unmet []string) {
+	for _, c := range conditions {
+		switch {
+		case c.Holds(document):
+		case c.Any == nil:
 			unmet = append(unmet, c.Field+" does not match "+shownValues(c.Values))
+		default:
+			unmet = append(unmet, unmetConditions(slices.Concat(c.Any...), document)...)
 		}
 	}
-	e.add(e.id, "forbidden: "+strings.Join(unmet, "; "))
-	return resultForbidden
+	return unmet
 }
 
 // shownValuesMax is how many values of a condition a line shows.

@@ -111,10 +111,13 @@ func (o *oddThings) rules(t *testing.T, e Engine) {
 	for range o.rounds / 5 {
 		var rows []string
 		claims := map[string]any{}
-		for i, at := range o.random.Perm(len(paths))[:1+o.random.IntN(2)] {
+		for i, at := range o.random.Perm(len(paths))[:1+o.random.IntN(3)] {
 			asked := o.asked(paths[at])
 			claims[fmt.Sprint("c", i)] = []any{pick(o.random, asked), pick(o.random, asked), pick(o.random, asked)}
 			rows = append(rows, fmt.Sprintf("%s: user.c%d", paths[at], i))
+		}
+		if outer := o.random.IntN(2); len(rows) > 2 {
+			rows = append(rows[:outer], "any: [{"+strings.Join(rows[outer:], "}, {")+"}]")
 		}
 		defs, err := views.Parse("things.yaml", fmt.Appendf(nil, "%saccess: [{rule: r, rows: {%s}, fields: all}]", things, strings.Join(rows, ", ")))
 		must(t, err)
@@ -122,12 +125,9 @@ func (o *oddThings) rules(t *testing.T, e Engine) {
 		if !ok || grant.Empty() != nil { // a claim has no value
 			continue
 		}
-		var filters []query.Filter
-		for _, c := range grant.Conditions() {
-			filters = append(filters, query.Filter{Field: c.Field, Values: c.Values})
-		}
+		filters := grant.Filters()
 		compared++
-		o.wantSelected(t, filters, filters[0].Field, grant.Matches, e.found(t, filters))
+		o.wantSelected(t, filters, query.Leaves(filters...)[0].Field, grant.Matches, e.found(t, filters))
 	}
 	if compared < o.rounds/20 {
 		t.Errorf("only %d rules have applied", compared)

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"math"
 	"slices"
 	"sync"
 
@@ -89,9 +90,30 @@ type index struct {
 
 // place is where the index has a subscription.
 type place struct {
-	kind   placeKind
-	field  string
-	values []string
+	kind placeKind
+	keys []filter.Equality // no field and no value occurs twice; only placeValues has fields
+}
+
+// entries iterates over the fields and values under which the index has the subscription.
+func (p place) entries(yield func(field, value string) bool) {
+	for _, key := range p.keys {
+		for _, value := range key.Values {
+			if !yield(key.Field, value) {
+				return
+			}
+		}
+	}
+}
+
+// include adds the values of an equality to the place.
+func (p *place) include(e *filter.Equality) {
+	i := slices.IndexFunc(p.keys, func(key filter.Equality) bool { return key.Field == e.Field })
+	if i < 0 {
+		i, p.keys = len(p.keys), append(p.keys, filter.Equality{Field: e.Field})
+	}
+	values := slices.Concat(p.keys[i].Values, e.Values)
+	slices.Sort(values)
+	p.keys[i].Values = slices.Compact(values)
 }
 
 type placeKind int
@@ -105,16 +127,47 @@ const (
 // booleanLoad is the load that choose adds for a boolean, because many documents have each of its values.
 const booleanLoad = 100
 
-// choose returns the best place for a query. That is the equality whose values have the fewest subscriptions so far.
-// Of equal ones, it is the one whose field has the most values in the index, and then the last.
+// choose returns the place with the least load for a query: one of its equalities, or one of each alternative.
 func (x *index) choose(q Query) place {
 	if q.HasID {
-		return place{kind: placeID, values: []string{q.ID}}
+		return place{kind: placeID, keys: []filter.Equality{{Values: []string{q.ID}}}}
 	}
-	var best *filter.Equality
-	least := 0
-	for i := range q.Equalities {
-		e := &q.Equalities[i]
+	single, singleLoad := x.cover(q.Equalities)
+	several, severalLoad := x.cover(q.Alternatives...)
+	switch {
+	case severalLoad < singleLoad:
+		return several
+	case singleLoad < noPlace:
+		return single
+	}
+	return place{kind: placeBroad, keys: []filter.Equality{{Values: []string{""}}}}
+}
+
+// noPlace is the load of conditions that cannot be indexed.
+const noPlace = math.MaxInt
+
+// cover returns the place that has the best equality of each list, and its load.
+func (x *index) cover(lists ...[]filter.Equality) (p place, total int) {
+	if len(lists) == 0 {
+		return place{}, noPlace
+	}
+	p.kind = placeValues
+	for _, equalities := range lists {
+		e, load := x.best(equalities)
+		if e == nil {
+			return place{}, noPlace
+		}
+		p.include(e)
+		total += load
+	}
+	return p, total
+}
+
+// best returns the equality whose values have the fewest subscriptions so far, or nil. Of equal ones, it is the one
+// whose field has the most values in the index, and then the last.
+func (x *index) best(equalities []filter.Equality) (best *filter.Equality, least int) {
+	for i := range equalities {
+		e := &equalities[i]
 		if len(e.Values) > MaxValues {
 			continue
 		}
@@ -123,10 +176,7 @@ func (x *index) choose(q Query) place {
 			best, least = e, load
 		}
 	}
-	if best == nil {
-		return place{kind: placeBroad, values: []string{""}}
-	}
-	return place{kind: placeValues, field: best.Field, values: slices.Compact(slices.Sorted(slices.Values(best.Values)))}
+	return best, least
 }
 
 func (x *index) load(e *filter.Equality) (load int) {
@@ -140,24 +190,24 @@ func (x *index) load(e *filter.Equality) (load int) {
 }
 
 // groupsAt returns the map that has the subscriptions of a place. It creates that of a field if necessary.
-func (x *index) groupsAt(p place) groups {
+func (x *index) groupsAt(p place, field string) groups {
 	switch {
 	case p.kind == placeBroad:
 		return x.broad
 	case p.kind == placeID:
 		return x.byID
-	case x.byValue[p.field] == nil:
-		x.byValue[p.field] = groups{}
+	case x.byValue[field] == nil:
+		x.byValue[field] = groups{}
 	}
-	return x.byValue[p.field]
+	return x.byValue[field]
 }
 
 // add adds a subscription that has not read yet, and gives it its serial number.
 func (x *index) add(s *Subscription) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	for _, value := range s.place.values {
-		x.groupsAt(s.place).add(value, s)
+	for field, value := range s.place.entries {
+		x.groupsAt(s.place, field).add(value, s)
 	}
 	x.serial++
 	x.reading++
@@ -167,12 +217,11 @@ func (x *index) add(s *Subscription) {
 func (x *index) remove(s *Subscription) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	at := x.groupsAt(s.place)
-	for _, value := range s.place.values {
-		at.remove(value, s)
-	}
-	if len(at) == 0 && s.place.kind == placeValues {
-		delete(x.byValue, s.place.field)
+	for field, value := range s.place.entries {
+		at := x.groupsAt(s.place, field)
+		if at.remove(value, s); len(at) == 0 && s.place.kind == placeValues {
+			delete(x.byValue, field)
+		}
 	}
 }
 

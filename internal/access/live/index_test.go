@@ -84,3 +84,28 @@ func TestBodiesAreShared(t *testing.T) {
 		}
 	})
 }
+
+func TestAlternativesAreIndexed(t *testing.T) {
+	inWorld(t, Config{}, func(t *testing.T, w *world) {
+		var calls atomic.Int32
+		var all []*Subscription
+		for _, user := range numbers(2 * MaxBroad) {
+			q := everything()
+			q.Alternatives = [][]filter.Equality{{equal("owner", user)}, {equal("open", "true"), equal("team", user)}, {equal("owner", user, "x"+user)}}
+			all = append(all, w.follow(counted(q, &calls)))
+		}
+		partly := everything()
+		partly.Alternatives = [][]filter.Equality{{equal("owner", "0")}, nil}
+		broad := w.follow(partly)
+		w.round("1", `{"owner":[7,"x8"],"team":[7,9],"open":true}`)
+		for _, s := range []*Subscription{all[7], all[8], all[9], broad} {
+			w.want(s, "+1 @2")
+		}
+		if calls.Load() != 3 {
+			t.Errorf("%d subscriptions were evaluated", calls.Load())
+		}
+		if w.hubs.Close(); len(broad.hub.index.byValue) > 0 {
+			t.Errorf("the index keeps %v", broad.hub.index.byValue)
+		}
+	})
+}

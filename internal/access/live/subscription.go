@@ -145,10 +145,10 @@ func (s *Subscription) end(reason error) {
 // fixedSize returns the memory of a subscription without documents. Query.Select holds the values of all equalities.
 func fixedSize(q Query, p place) int64 {
 	size := int64(subscriptionBytes + len(q.Key))
-	for _, value := range p.values {
+	for _, value := range p.entries {
 		size += entrySize(value)
 	}
-	for _, e := range q.Equalities {
+	for _, e := range slices.Concat(q.Equalities, slices.Concat(q.Alternatives...)) {
 		for _, value := range e.Values {
 			size += int64(valueBytes + len(value))
 		}

@@ -11,9 +11,13 @@ import (
 
 // Condition requires that a field has one of some values. If the field or an object above it is a list, one element is
 // enough. Field and Values are those of a search.Filter with the operator In.
+//
+// A condition with Any has neither a field nor values, so it matches nothing for code that ignores Any.
 type Condition struct {
 	Field  string   // a path
 	Values []string // as documents have them, without quotation marks; sorted and distinct. If empty, nothing matches
+	// Any has alternatives, of which one must hold with all its conditions. Those have values, and no Any.
+	Any [][]Condition
 
 	quoted bool // documents have the values as strings
 
@@ -28,7 +32,7 @@ func newCondition(served *views.View, field string) Condition {
 }
 
 // ComparesText reports whether a document that meets the condition has one of Values, and not only an equal value.
-func (c *Condition) ComparesText() bool { return c.equality == sqlvalue.Same }
+func (c *Condition) ComparesText() bool { return c.Any == nil && c.equality == sqlvalue.Same }
 
 // setValues sets Values. It leaves out those that equal the empty text, and returns an error if none remains.
 func (c *Condition) setValues(values []string) error {
@@ -49,9 +53,21 @@ func (c *Condition) setValues(values []string) error {
 
 // Holds reports whether a document meets the condition.
 func (c *Condition) Holds(document []byte) bool {
+	if c.Any != nil {
+		return slices.ContainsFunc(c.Any, func(alternative []Condition) bool { return allHold(alternative, document) })
+	}
 	return jsonscan.Any(document, c.Field, func(value []byte) bool {
 		return c.quoted == (value[0] == '"') && c.has(jsonscan.Text(value))
 	})
+}
+
+func allHold(conditions []Condition, document []byte) bool {
+	for i := range conditions {
+		if !conditions[i].Holds(document) {
+			return false
+		}
+	}
+	return true
 }
 
 func (c *Condition) has(value []byte) bool {

@@ -4,8 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
+	"slices"
 
 	"github.com/lanternist/lanternist/internal/base/jsonscan"
+	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/views"
 )
 
@@ -15,13 +17,45 @@ type Grant struct {
 	conditions []Condition
 	missing    string
 	empty      error
+	dropped    []string
 }
 
 // Rule returns the name of the rule.
 func (g *Grant) Rule() string { return g.rule.Name }
 
 // Conditions returns the conditions that a document must meet, in the order of the rule. They must not be changed.
+// Only the last one can have alternatives.
 func (g *Grant) Conditions() []Condition { return g.conditions }
+
+// Alternatives returns one or more lists of conditions without Any. The grant has the documents that meet all conditions
+// of one list. They must not be changed.
+func (g *Grant) Alternatives() (lists [][]Condition) {
+	last := len(g.conditions) - 1
+	if last < 0 || g.conditions[last].Any == nil {
+		return [][]Condition{g.conditions}
+	}
+	for _, alternative := range g.conditions[last].Any {
+		lists = append(lists, slices.Concat(g.conditions[:last], alternative))
+	}
+	return lists
+}
+
+// Filters returns the conditions in the form of query.Restriction.
+func (g *Grant) Filters() []query.Filter { return filtersOf(g.conditions) }
+
+func filtersOf(conditions []Condition) (filters []query.Filter) {
+	for _, c := range conditions {
+		f := query.Filter{Field: c.Field, Op: query.In, Values: c.Values}
+		for _, alternative := range c.Any {
+			f.Op, f.Alternatives = query.Group, append(f.Alternatives, filtersOf(alternative))
+		}
+		filters = append(filters, f)
+	}
+	return filters
+}
+
+// Dropped returns the reasons why alternatives of the rule match nothing for this user. Conditions omits those.
+func (g *Grant) Dropped() []string { return g.dropped }
 
 // Missing returns a field of the conditions that the served definition lacks, or has with a type that rules cannot
 // compare. No document matches then. It returns "" if the definition has all fields.
@@ -33,15 +67,7 @@ func (g *Grant) Empty() error { return g.empty }
 // Matches reports whether the user may read a document.
 func (g *Grant) Matches(document []byte) bool {
 	s := jsonscan.New(document)
-	if g.missing != "" || s.Peek() != '{' {
-		return false
-	}
-	for i := range g.conditions {
-		if !g.conditions[i].Holds(document) {
-			return false
-		}
-	}
-	return true
+	return g.missing == "" && s.Peek() == '{' && allHold(g.conditions, document)
 }
 
 // Project returns a document with only the visible fields. Their order and the text of their values stay the same. It
@@ -81,14 +107,29 @@ func (g *Grant) Hidden(all []views.Field) []string {
 // Hash returns 16 hexadecimal digits that change with the conditions and with the visible fields. They are the same in
 // every process.
 func (g *Grant) Hash() string {
+	sum := g.Digest()
+	return hex.EncodeToString(sum[:8])
+}
+
+// Digest is the long form of Hash. Grants with equal digests show the same parts of the same documents of a definition.
+func (g *Grant) Digest() [sha256.Size]byte {
 	data := make([]byte, 0, 256)
 	add := func(kind byte, text string) {
 		data = append(binary.AppendUvarint(append(data, kind), uint64(len(text))), text...)
 	}
-	for _, c := range g.conditions {
+	addCondition := func(c Condition) {
 		add('c', c.Field)
 		for _, value := range c.Values {
 			add('v', value)
+		}
+	}
+	for _, c := range g.conditions {
+		addCondition(c)
+		for _, alternative := range c.Any {
+			add('|', "")
+			for _, inner := range alternative {
+				addCondition(inner)
+			}
 		}
 	}
 	if g.AllFields() {
@@ -97,6 +138,5 @@ func (g *Grant) Hash() string {
 	for _, path := range g.rule.Fields {
 		add('f', path)
 	}
-	sum := sha256.Sum256(data)
-	return hex.EncodeToString(sum[:8])
+	return sha256.Sum256(data)
 }

@@ -14,12 +14,6 @@ import (
 // versionsMax is for how many definitions of a view the rules are remembered.
 const versionsMax = 16
 
-// Version has the rules that were last in force with one definition of a view. It is stored as JSON.
-type Version struct {
-	Definition string       `json:"definition"` // a digest of its text
-	Rules      []views.Rule `json:"rules"`
-}
-
 // Policy has the rules of a view, the definition that they were written for, and the rules of earlier definitions. It
 // decides whether a grant may be applied to the documents of another definition. It is safe for concurrent use.
 type Policy struct {
@@ -138,9 +132,9 @@ func (p *Policy) Affected(served *views.Definition) string {
 
 // affectedBy returns the difference that matters most to the rule, or "". It reports whether that is in its rows.
 func (r *rule) affectedBy(drift views.Drift) (why string, compared bool) {
-	for _, condition := range r.Rows {
-		if slices.Contains(drift.Compared, condition.Field) {
-			return fmt.Sprintf("rule %s compares the field %s, which that generation lacks or defines differently", r.Name, condition.Field), true
+	for _, rows := range r.alternatives {
+		if i := slices.IndexFunc(rows, func(c views.RuleRow) bool { return slices.Contains(drift.Compared, c.Field) }); i >= 0 {
+			return fmt.Sprintf("rule %s compares the field %s, which that generation lacks or defines differently", r.Name, rows[i].Field), true
 		}
 	}
 	if drift.Documents {
@@ -166,12 +160,23 @@ func (r *rule) revealsAsMuch(other *rule, path string) bool {
 
 // includesRows reports whether the grant has each document that another one has.
 func (g *Grant) includesRows(other *Grant) bool {
-	for _, wide := range g.conditions {
-		if !slices.ContainsFunc(other.conditions, func(narrow Condition) bool {
+	own := g.Alternatives()
+	for _, narrower := range other.Alternatives() {
+		if !slices.ContainsFunc(own, func(wider []Condition) bool { return implies(narrower, wider) }) {
+			return false
+		}
+	}
+	return g.missing == ""
+}
+
+// implies reports whether each document that meets all of the narrower conditions also meets the wider ones.
+func implies(narrower, wider []Condition) bool {
+	for _, wide := range wider {
+		if !slices.ContainsFunc(narrower, func(narrow Condition) bool {
 			return narrow.Field == wide.Field && !slices.ContainsFunc(narrow.Values, func(v string) bool { return !slices.Contains(wide.Values, v) })
 		}) {
 			return false
 		}
 	}
-	return g.missing == ""
+	return true
 }

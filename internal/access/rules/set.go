@@ -9,6 +9,7 @@ package rules
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cel.dev/cel-go/common/types"
@@ -28,8 +29,24 @@ type Set struct {
 type rule struct {
 	views.Rule
 	when    *expression // nil always holds
-	rows    []*expression
 	visible *pathTree
+
+	rows         []comparison      // a document must meet all of them
+	any          [][]comparison    // if there are any, it must also meet all of one list
+	alternatives [][]views.RuleRow // see views.Rule.Alternatives
+}
+
+// comparison is a compiled views.RuleRow.
+type comparison struct {
+	field string
+	*expression
+}
+
+func compileRows(rows []views.RuleRow) (compiled []comparison) {
+	for _, condition := range rows {
+		compiled = append(compiled, comparison{condition.Field, compile(condition.Expression)})
+	}
+	return compiled
 }
 
 // New compiles the rules that views.Definition.Rules has returned. It returns nil if the list is empty.
@@ -39,12 +56,15 @@ func New(declared []views.Rule) *Set {
 	}
 	s := &Set{declared: declared}
 	for _, d := range declared {
-		r := rule{Rule: d, visible: newPathTree(d.AllFields, d.Fields)}
+		r := rule{Rule: d, visible: newPathTree(d.AllFields, d.Fields), rows: compileRows(d.Rows), alternatives: d.Alternatives()}
 		if d.When != "" {
 			r.when = compile(d.When)
 		}
-		for _, condition := range d.Rows {
-			r.rows = append(r.rows, compile(condition.Expression))
+		if d.Choice != nil {
+			r.rows = compileRows(d.Choice.Rows)
+			for _, alternative := range d.Choice.Any {
+				r.any = append(r.any, compileRows(alternative))
+			}
 		}
 		s.rules = append(s.rules, r)
 	}
@@ -100,24 +120,65 @@ func (r *rule) apply(served *views.View, claims map[string]any) (*Grant, error) 
 	if err := r.checkWhen(served, claims); err != nil {
 		return nil, err
 	}
-	if len(r.rows) == 0 && !r.AllRows {
+	if !r.hasRows() {
 		return nil, undecided(errNoRows)
 	}
-	g := &Grant{rule: r, conditions: make([]Condition, len(r.rows))}
-	if list := served.SharedList(r.Rows); list != "" {
-		g.empty = fmt.Errorf("different elements of the list %s could meet its conditions", list)
+	g := &Grant{rule: r}
+	for _, rows := range r.alternatives {
+		if list := served.SharedList(rows); list != "" {
+			g.empty = fmt.Errorf("different elements of the list %s could meet its conditions", list)
+		}
 	}
-	for i, e := range r.rows {
-		field := r.Rows[i].Field
-		if served.RuleType(field) == nil && g.missing == "" {
-			g.missing = field
-		}
-		g.conditions[i] = newCondition(served, field)
-		if g.empty == nil {
-			g.empty = e.fill(&g.conditions[i], served, claims)
-		}
+	g.conditions, g.empty = g.evaluate(r.rows, served, claims)
+	if len(r.any) > 0 {
+		g.addAlternatives(served, claims)
 	}
 	return g, nil
+}
+
+// hasRows reports whether the rule states its documents. Each rule of views.Parse does.
+func (r *rule) hasRows() bool {
+	if r.Choice == nil {
+		return len(r.rows) > 0 || r.AllRows
+	}
+	return len(r.any) > 0 && !slices.ContainsFunc(r.any, func(rows []comparison) bool { return len(rows) == 0 })
+}
+
+// evaluate returns a condition for each comparison, and the reason if one of them has no values. In an empty grant none
+// has values. It also records a field that the served definition lacks.
+func (g *Grant) evaluate(rows []comparison, served *views.View, claims map[string]any) ([]Condition, error) {
+	conditions, reason := make([]Condition, len(rows)), g.empty
+	for i, e := range rows {
+		if served.RuleType(e.field) == nil && g.missing == "" {
+			g.missing = e.field
+		}
+		conditions[i] = newCondition(served, e.field)
+		if reason == nil {
+			reason = e.fill(&conditions[i], served, claims)
+		}
+	}
+	return conditions, reason
+}
+
+// addAlternatives adds the alternatives of the rule that have values. The grant is empty if none has.
+func (g *Grant) addAlternatives(served *views.View, claims map[string]any) {
+	kept := make([][]Condition, 0, len(g.rule.any))
+	for _, rows := range g.rule.any {
+		if conditions, reason := g.evaluate(rows, served, claims); reason == nil {
+			kept = append(kept, conditions)
+		} else if !slices.Contains(g.dropped, reason.Error()) {
+			g.dropped = append(g.dropped, reason.Error())
+		}
+	}
+	switch len(kept) {
+	case 0:
+		g.conditions = append(g.conditions, newCondition(served, g.rule.any[0][0].field))
+		g.empty = errors.New(strings.Join(g.dropped, ", and "))
+	case 1:
+		g.conditions = append(g.conditions, kept[0]...)
+	default:
+		g.conditions = append(g.conditions, Condition{Any: kept})
+	}
 }
 
 // checkWhen returns nil if when is true. An absent or null claim counts as false, because many tokens omit the roles
@@ -138,11 +199,11 @@ func (r *rule) checkWhen(served *views.View, claims map[string]any) error {
 	if holds != types.NullValue && !errors.Is(err, errAbsent) {
 		return undecided(err)
 	}
-	for i, e := range r.rows {
+	for _, e := range slices.Concat(r.rows, slices.Concat(r.any...)) {
 		if len(userexpr.Common(e.claims, r.when.claims)) == 0 {
 			continue
 		}
-		c := newCondition(served, r.Rows[i].Field)
+		c := newCondition(served, e.field)
 		if err := e.fill(&c, served, claims); err != nil {
 			return undecided(err)
 		}

@@ -118,11 +118,19 @@ definitions:
       when: {$ref: "#/definitions/text", description: "A CEL condition over user, which has the claims of the caller."}
       rows:
         description: "The visible documents: all, or fields with a CEL expression for their values, such as {user_id: user.id}."
-        anyOf: [{enum: [all]}, {$ref: "#/definitions/pairs"}]
+        anyOf: [{enum: [all]}, {$ref: "#/definitions/conditions"}]
       fields:
         description: "The visible fields: all, or a list of paths."
         anyOf: [{enum: [all]}, {type: array, minItems: 1, items: {$ref: "#/definitions/text"}}]
       history: {$ref: "#/definitions/boolean", description: Also grants the earlier states of the documents.}
+  conditions:
+    type: object
+    minProperties: 1
+    properties:
+      any:
+        description: "Alternatives, of which a document must meet one, such as [{owner: user.id}, {team: user.teams}]."
+        anyOf: [{type: array, minItems: 1, items: {$ref: "#/definitions/conditions"}}, {$ref: "#/definitions/text"}]
+    additionalProperties: {$ref: "#/definitions/text"}
 
   fields:
     anyOf:

@@ -61,7 +61,7 @@ func unknownClaims(section *config.Access, defs []*views.Definition) (warnings [
 	for _, def := range defs {
 		for _, rule := range def.Rules() {
 			expressions := rule.When
-			for _, condition := range rule.Rows {
+			for _, condition := range rule.Compared() {
 				expressions += " " + condition.Expression
 			}
 			for _, m := range claimPattern.FindAllStringSubmatch(expressions, -1) {

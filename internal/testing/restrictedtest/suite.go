@@ -121,10 +121,7 @@ func (s *shop) write(t *testing.T, orders []order) {
 
 // restricted returns a query under the member's grant.
 func (s *shop) restricted(q query.Query) query.Query {
-	q.Restriction = &query.Restriction{Visible: s.grant.Visible, Key: s.grant.Hash()}
-	for _, c := range s.grant.Conditions() {
-		q.Restriction.Conditions = append(q.Restriction.Conditions, query.Filter{Field: c.Field, Values: c.Values})
-	}
+	q.Restriction = &query.Restriction{Conditions: s.grant.Filters(), Visible: s.grant.Visible, Key: s.grant.Hash()}
 	return q
 }
 

@@ -21,6 +21,8 @@ embedding: {embedder: e, document: "{a}", query: "{text}", max_bytes: 9, model: 
 ---
 {view: a, from: t, fields: [a], search: {}, access: [{rule: a, when: "true", rows: {a: user.id}, fields: [a]}]}
 ---
+{view: a, from: t, fields: [a], search: {}, access: [{rule: a, rows: {any: [{a: user.id}, {any: user.id}]}, fields: all}]}
+---
 view: a
 from: t
 search:
