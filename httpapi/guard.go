@@ -38,7 +38,8 @@ func (g *gate) guard(next http.Handler) http.Handler {
 	next = g.identify(g.permit(g.boundBody(next)))
 	return g.withoutPrefix(g.count(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		permitted := pages.permit(w, r)
-		if err := pages.protection.Check(r); err != nil {
+		reads := permitted && r.URL.Path == sharedLivePath // this POST changes nothing
+		if err := pages.protection.Check(r); err != nil && !reads {
 			writeProblem(w, problem(codeOriginNotAllowed, "%v; if the page is your application's, list its origin in http.cors", err))
 			return
 		}
@@ -61,6 +62,7 @@ func (g *gate) guard(next http.Handler) http.Handler {
 			writeProblem(w, problem(codeOverloaded, "%d requests are in flight already", g.cfg.MaxRequests).retryAfter(time.Second))
 			return
 		}
+		g.watchClient(r)
 		next.ServeHTTP(w, r)
 	})))
 }

@@ -37,6 +37,11 @@ type liveRoutes struct {
 	limiter *limit.Limiter // of the streams that tickets open
 	metrics *liveMetrics
 
+	// Shared connections use these.
+	port          http.Handler   // answers their queries as it answers clients
+	carried       *livePlaces    // counts their queries, also those that wait
+	sharedLimiter *limit.Limiter // paces the opening of their queries
+
 	detached sync.WaitGroup // the goroutines of streams whose handlers have returned
 }
 
@@ -46,6 +51,7 @@ func newLiveRoutes(s *Server) *liveRoutes {
 	return &liveRoutes{
 		cfg: s.cfg, journal: s.journal, log: s.log, mirror: s.mirror, views: s.views, wait: s.wait,
 		hubs: hubs, places: newLivePlaces(s.cfg.MaxLive), limiter: limit.New(), metrics: newLiveMetrics(),
+		carried: newLivePlaces(s.cfg.MaxLive + sharedWaiting), sharedLimiter: limit.New(),
 	}
 }
 
@@ -153,6 +159,7 @@ func (s *liveRoutes) register(api huma.API) {
 	})
 
 	huma.Register(api, follow("follow-ticket", subscriptionsPath+"{view}", "Follow the live query of a ticket as server-sent events"), s.followTicket)
+	s.registerShared(api)
 }
 
 // follow opens a live query for the principal of ctx.
@@ -181,7 +188,7 @@ func (s *liveRoutes) followTicket(ctx context.Context, in *subscriptionInput) (*
 	if err != nil {
 		return nil, err
 	}
-	if refusal := admitLive(s.limiter, p); refusal != nil {
+	if refusal := admitLive(s.limiter, p, costSearch); refusal != nil {
 		return nil, refusal
 	}
 	if in.head { // it must not end the ticket's stream

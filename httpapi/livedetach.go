@@ -15,7 +15,14 @@ import (
 // A handler keeps its deep stack, its request and the server's buffers, which are three quarters of a stream's memory.
 // The port of a node is left alone, because it watches the answer and ends the request when the view moves.
 func (st *liveStream) detach(w http.ResponseWriter, r *http.Request) bool {
-	if r.ProtoMajor != 1 || st.routes.views.node != nil {
+	if st.routes.views.node != nil {
+		return false
+	}
+	if a := sharedAnswerOf(r); a != nil { // the query's own goroutine continues it
+		st.out, st.control, a.detached = a, http.NewResponseController(a), st
+		return true
+	}
+	if r.ProtoMajor != 1 {
 		return false
 	}
 	conn, _, err := http.NewResponseController(w).Hijack()

@@ -30,18 +30,25 @@ const liveWriteBytes = 32 << 10
 // liveBuffers has *[]byte. A stream has a buffer only while it writes.
 var liveBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// sendBatch sends st.batch. It asks mustEnd before each write, so that a client gets nothing after its access has ended.
-func (st *liveStream) sendBatch(ctx context.Context) *liveEnd {
-	batch, pooled := st.batch, liveBuffers.Get().(*[]byte)
-	st.batch, st.buf = live.Batch{}, (*pooled)[:0]
-	defer func() {
-		if cap(st.buf) <= 2*liveWriteBytes {
-			*pooled = st.buf
+// borrowBuffer gives the writer an empty buffer until giveBack is called.
+func (w *sseWriter) borrowBuffer() (giveBack func()) {
+	pooled := liveBuffers.Get().(*[]byte)
+	w.buf = (*pooled)[:0]
+	return func() {
+		if cap(w.buf) <= 2*liveWriteBytes {
+			*pooled = w.buf
 			liveBuffers.Put(pooled)
 		}
-		st.buf = nil
-		st.subscription.Sent()
-	}()
+		w.buf = nil
+	}
+}
+
+// sendBatch sends st.batch. It asks mustEnd before each write, so that a client gets nothing after its access has ended.
+func (st *liveStream) sendBatch(ctx context.Context) *liveEnd {
+	batch := st.batch
+	st.batch = live.Batch{}
+	defer st.borrowBuffer()()
+	defer st.subscription.Sent()
 	if batch.IDs != nil {
 		st.buf = appendRetry(st.buf, time.Second, retrySpread)
 		st.buf = append(appendJSON(append(st.buf, "event: start\ndata: {\"ids\":"...), batch.IDs), "}\n\n"...)
@@ -71,6 +78,7 @@ func (st *liveStream) sendPart(ctx context.Context) *liveEnd {
 	if end := st.mustEnd(ctx); end != nil {
 		return end
 	}
+	began := time.Now()
 	err := st.flush()
 	if err == nil {
 		return nil
@@ -78,7 +86,7 @@ func (st *liveStream) sendPart(ctx context.Context) *liveEnd {
 	end := &liveEnd{reason: endClient, broken: true}
 	if ended := st.subscription.Context(); ended.Err() != nil {
 		end.reason = st.endOf(context.Cause(ended)).reason
-	} else if errors.Is(err, os.ErrDeadlineExceeded) {
+	} else if errors.Is(err, os.ErrDeadlineExceeded) || time.Since(began) > lastWriteTimeout { // watchClient may close it first
 		end.reason = endSlow
 	}
 	return end
@@ -88,7 +96,7 @@ func (st *liveStream) sendPart(ctx context.Context) *liveEnd {
 func (st *liveStream) sendEnd(end *liveEnd) error {
 	st.stall = lastWriteTimeout
 	if end.problem == nil {
-		st.buf = appendRetry(st.buf, retryLeast, min(time.Second+time.Duration(st.routes.places.count())*retryEach, retrySpread))
+		st.buf = appendShortRetry(st.buf, st.routes.places.count())
 		return st.flush()
 	}
 	p, _ := errors.AsType[*Problem](st.query.reader.conceal(end.problem)) // it returns a Problem
@@ -99,6 +107,11 @@ func (st *liveStream) sendEnd(end *liveEnd) error {
 // appendRetry appends a block that sets a random pause before the client reconnects.
 func appendRetry(buf []byte, least, most time.Duration) []byte {
 	return fmt.Appendf(buf, "retry: %d\n\n", (least + rand.N(most-least)).Milliseconds())
+}
+
+// appendShortRetry is appendRetry after an end that the daemon has chosen, while some streams are open.
+func appendShortRetry(buf []byte, streams int) []byte {
+	return appendRetry(buf, retryLeast, min(time.Second+time.Duration(streams)*retryEach, retrySpread))
 }
 
 func appendPut(buf []byte, doc live.Document) []byte {

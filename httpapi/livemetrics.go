@@ -22,6 +22,8 @@ type liveMetrics struct {
 	deliveries    *prometheus.CounterVec
 	puts, removes prometheus.Counter
 	ends          *prometheus.CounterVec
+	restarts      prometheus.Counter
+	shared        prometheus.Gauge
 }
 
 func newLiveMetrics() *liveMetrics {
@@ -32,6 +34,12 @@ func newLiveMetrics() *liveMetrics {
 		ends: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "lanternist_live_ends_total", Help: "Streams of live queries that have ended.",
 		}, []string{"reason"}),
+		restarts: prometheus.NewCounter(prometheus.CounterOpts{
+			Name: "lanternist_live_restarts_total", Help: "New results that open streams have got because their callers' claims changed.",
+		}),
+		shared: prometheus.NewGauge(prometheus.GaugeOpts{
+			Name: "lanternist_live_shared_connections", Help: "Open connections that carry several live queries.",
+		}),
 	}
 	m.puts, m.removes = m.deliveries.WithLabelValues("put"), m.deliveries.WithLabelValues("remove")
 	for _, reason := range []string{
@@ -44,7 +52,7 @@ func newLiveMetrics() *liveMetrics {
 
 func (s *liveRoutes) collectors() []prometheus.Collector {
 	return []prometheus.Collector{
-		s.metrics.deliveries, s.metrics.ends,
+		s.metrics.deliveries, s.metrics.ends, s.metrics.restarts,
 		newGauge("lanternist_live_subscriptions", "Live queries that are open.", func() float64 { return float64(s.hubs.Stats().Subscriptions) }),
 		newGauge("lanternist_live_tickets", "Tickets of live queries that are valid.", func() float64 { return float64(s.places.ticketCount()) }),
 		newGauge("lanternist_live_memory_bytes", "Memory of live queries that counts against http.live_memory.", func() float64 { return float64(s.hubs.Stats().Bytes) }),

@@ -41,9 +41,10 @@ type liveStream struct {
 
 // liveEnd is why a stream ends.
 type liveEnd struct {
-	reason  string   // the label of the metric
-	problem *Problem // nil if the client should simply reconnect
-	broken  bool     // nothing more can be written
+	reason  string     // the label of the metric
+	problem *Problem   // nil if the client should simply reconnect
+	broken  bool       // nothing more can be written
+	next    *liveQuery // if it is set, only the subscription ends, and the stream continues with this query
 }
 
 // serve answers the request with the stream.
@@ -63,10 +64,16 @@ func (st *liveStream) serve(out huma.Context) {
 
 // send sends all events, and the reason of their end.
 func (st *liveStream) send(ctx context.Context) {
-	stop := st.boundLastWrite()
-	end := st.run(ctx)
-	stop()
-	st.subscription.Close()
+	var end *liveEnd
+	for end == nil {
+		stop := st.boundLastWrite()
+		end = st.run(ctx)
+		stop()
+		st.subscription.Close()
+		if end.next != nil {
+			end = st.restart(ctx, end.next)
+		}
+	}
 	st.routes.metrics.ends.WithLabelValues(end.reason).Inc()
 	if end.broken {
 		return
@@ -135,10 +142,8 @@ func (st *liveStream) awaitBatch(ctx context.Context, timer *time.Timer, due tim
 func (st *liveStream) mustEnd(ctx context.Context) *liveEnd {
 	s := st.routes
 	switch {
-	case ctx.Err() != nil && !errors.Is(context.Cause(ctx), context.Canceled): // the node has ended it
-		return &liveEnd{reason: endView}
 	case ctx.Err() != nil:
-		return &liveEnd{reason: endClient, broken: true}
+		return endOfRequest(ctx)
 	case isClosed(st.replaced):
 		return &liveEnd{reason: endReplaced}
 	case hasExpired(st.ticketExpires):
@@ -160,9 +165,24 @@ func (st *liveStream) mustEnd(ctx context.Context) *liveEnd {
 	return st.verifyAgain(ctx)
 }
 
-// recheck checks the request as if it were new. It returns nil if the request still means the same query.
+// endOfRequest returns nil unless the context of a stream has ended.
+func endOfRequest(ctx context.Context) *liveEnd {
+	switch cause := context.Cause(ctx); {
+	case cause == nil:
+		return nil
+	case errors.Is(cause, context.Canceled):
+		return &liveEnd{reason: endClient, broken: true}
+	case errors.Is(cause, errEnding):
+		return &liveEnd{reason: endStopping}
+	}
+	return &liveEnd{reason: endView} // the node has ended it
+}
+
+// recheck checks the request as if it were new. It returns nil if the request still means the same query. Another grant
+// restarts the stream, unless the configuration has changed: that may concern all streams, whose clients then pause.
 func (st *liveStream) recheck(ctx context.Context) *liveEnd {
 	s := st.routes
+	configured := isClosed(st.accessChanged) || isClosed(st.viewsChanged)
 	_, reader, err := st.authorize(ctx)
 	exists := s.views.own(st.request.view) != nil
 	if !exists && s.views.node != nil { // the view has moved, or the leader knows that it was removed
@@ -180,10 +200,12 @@ func (st *liveStream) recheck(ctx context.Context) *liveEnd {
 		return &liveEnd{reason: endAccess, problem: refusal}
 	case now.projector != st.query.projector || !now.definition.Same(st.query.definition):
 		return &liveEnd{reason: endView}
-	case now.key() != st.query.key():
+	case now.key() == st.query.key():
+		return nil
+	case configured:
 		return &liveEnd{reason: endAccess}
 	}
-	return nil
+	return &liveEnd{next: now}
 }
 
 // endOf returns the end for the reason of the subscription. A rebuild or a stop is no problem of the stream.

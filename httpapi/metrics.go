@@ -50,7 +50,8 @@ func (s *Server) registerMetrics(registry prometheus.Registerer) error {
 	)
 	all = append(all, s.liveQueries.collectors()...)
 	if s.node == nil { // otherwise they belong to the Port
-		all = append(all, s.metrics.requests, s.metrics.durations, newGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.NotReady(false)) == 0) }))
+		all = append(all, s.metrics.requests, s.metrics.durations, s.liveQueries.metrics.shared,
+			newGauge(readyMetric, readyHelp, func() float64 { return truth(len(s.NotReady(false)) == 0) }))
 	}
 	for _, c := range all {
 		if err := registry.Register(c); err != nil {

@@ -82,8 +82,11 @@ func (g *gate) require(n need, next http.Handler) http.Handler {
 
 // admit applies the limits of a principal. A live query does not count as in flight, because it has its own limit.
 func (g *gate) admit(p *access.Principal, r *http.Request) (release func(), _ *Problem) {
-	if r.Pattern == liveDocumentRoute || r.Pattern == liveListRoute {
-		return func() {}, admitLive(g.limiter, p)
+	if r.Pattern == liveDocumentRoute || r.Pattern == liveListRoute || r.Pattern == sharedLiveRoute {
+		if sharedAnswerOf(r) != nil { // its connection has paced it
+			return func() {}, nil
+		}
+		return func() {}, admitLive(g.limiter, p, costOf(r))
 	}
 	release, retryAfter, ok := g.limiter.Admit(p, costOf(r))
 	if !ok {
@@ -93,8 +96,8 @@ func (g *gate) admit(p *access.Principal, r *http.Request) (release func(), _ *P
 }
 
 // admitLive takes the cost of a live query from the rate of a principal.
-func admitLive(limiter *limit.Limiter, p *access.Principal) *Problem {
-	if retryAfter := limiter.Spend(p, costSearch); retryAfter > 0 {
+func admitLive(limiter *limit.Limiter, p *access.Principal, cost int) *Problem {
+	if retryAfter := limiter.Spend(p, cost); retryAfter > 0 {
 		return overLimit(retryAfter)
 	}
 	return nil
@@ -140,13 +143,15 @@ func isStream(r *http.Request) bool {
 }
 
 // isLive reports whether a request opens a live query with a credential, or asks for a ticket.
-func isLive(r *http.Request) bool { return slices.Contains(liveRoutePatterns, r.Pattern) }
+func isLive(r *http.Request) bool {
+	return r.Pattern == sharedLiveRoute || slices.Contains(liveRoutePatterns, r.Pattern)
+}
 
 func costOf(r *http.Request) int {
 	switch {
 	case r.Pattern == historyRoute, r.Pattern == diffRoute, r.Pattern == documentRoute && len(parameter(r, "as_of")) > 0:
 		return costHistory
-	case r.Pattern == searchRoute, isStream(r):
+	case r.Pattern == searchRoute, r.Pattern == liveDocumentRoute, r.Pattern == liveListRoute, isStream(r):
 		return costSearch
 	}
 	return costRead

@@ -26,7 +26,7 @@ type Port struct {
 	log       *slog.Logger
 	started   time.Time
 	gate      *gate
-	general   http.Handler
+	general   *Server
 	listener  net.Listener
 	handlers  *handlerGroup
 	strangers strangers
@@ -47,12 +47,14 @@ func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Re
 		return nil, err
 	}
 	p := &Port{
-		cfg: cfg, log: log, started: time.Now(), general: general.Handler(), gate: newGate(&cfg, log, newRequestMetrics(), node),
+		cfg: cfg, log: log, started: time.Now(), general: general, gate: newGate(&cfg, log, newRequestMetrics(), node),
 		handlers: newHandlerGroup(context.WithoutCancel(ctx)), strangers: strangers{idle: strangerIdleTimeout},
 	}
 	ready := newGauge(readyMetric, readyHelp, func() float64 { return truth(len(node.NotReady(false)) == 0) })
-	if err := errors.Join(registry.Register(p.gate.metrics.requests), registry.Register(p.gate.metrics.durations), registry.Register(ready)); err != nil {
-		return nil, fmt.Errorf("http: register metrics: %w", err)
+	for _, c := range []prometheus.Collector{p.gate.metrics.requests, p.gate.metrics.durations, ready, general.liveQueries.metrics.shared} {
+		if err := registry.Register(c); err != nil {
+			return nil, fmt.Errorf("http: register metrics: %w", err)
+		}
 	}
 	if p.listener, err = cfg.listen(ctx, log); err != nil {
 		return nil, err
@@ -67,9 +69,10 @@ func (p *Port) Config() Config { return p.cfg }
 // Address returns the address that the port listens on.
 func (p *Port) Address() net.Addr { return p.listener.Addr() }
 
-// General returns the handler of the routes that need no stores: health, readiness, the cluster, whoami, OpenAPI and the
-// console. It also answers requests that match no route. It must get no other request.
-func (p *Port) General() http.Handler { return p.general }
+// General returns the handler of the routes that need no stores: health, readiness, the cluster, whoami, OpenAPI, the
+// console, and shared connections of live queries. It also answers requests that match no route. It must get no other
+// request.
+func (p *Port) General() http.Handler { return p.general.Handler() }
 
 // Status returns the status of a node that knows nothing but the reason why.
 func (p *Port) Status(reason string) Status {
@@ -80,7 +83,8 @@ func (p *Port) Status(reason string) Status {
 
 // Serve passes the permitted requests to next, without Config.Prefix. It returns nil after Close.
 func (p *Port) Serve(next http.Handler) error {
-	p.http.Handler = p.handlers.track(p.gate.guard(next))
+	guarded := p.gate.guard(next)
+	p.general.liveQueries.port, p.http.Handler = guarded, p.handlers.track(guarded)
 	if err := p.http.Serve(p.listener); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serve http on %s: %w", p.cfg.Listen, err)
 	}
@@ -90,6 +94,7 @@ func (p *Port) Serve(next http.Handler) error {
 // Close frees the port. Requests in flight have Config.StopTimeout to finish.
 func (p *Port) Close() error {
 	defer p.handlers.stop()
+	p.general.Drain()
 	if err := shutdown(p.http, p.cfg.StopTimeout, p.log); err != nil {
 		return fmt.Errorf("stop http server: %w", err)
 	}

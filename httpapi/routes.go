@@ -74,11 +74,13 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 	}
 	mux.HandleFunc("/", notFound(mux.ServeMux))
 	if s.node != nil {
+		s.liveQueries.port = mux // a Port replaces it
 		return s.handlers.adopt(mux), nil
 	}
 	g := newGate(s.cfg, s.log, s.metrics, nil)
 	g.limiter = s.liveQueries.limiter // a caller has one rate, with and without tickets
-	return g.guard(mux), nil
+	s.liveQueries.port = g.guard(mux)
+	return s.liveQueries.port, nil
 }
 
 func apiConfig(cfg *Config) huma.Config {

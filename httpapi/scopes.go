@@ -29,6 +29,7 @@ const (
 	statusStreamRoute = "GET /v1/status/stream"
 	liveDocumentRoute = "GET /v1/live/{view}/{id}"
 	liveListRoute     = "GET /v1/live/{view}"
+	sharedLiveRoute   = "POST " + sharedLivePath
 	subscriptionRoute = "GET " + subscriptionsPath + "{view}"
 )
 
@@ -49,7 +50,8 @@ var routeNeeds = map[string][]string{
 	"read:{view} or claims": append([]string{
 		documentRoute, "GET /v1/views/{view}", "POST /v1/views/{view}/sync", searchRoute, historyRoute, diffRoute,
 	}, liveRoutePatterns...),
-	needsTicket: {subscriptionRoute},
+	"read:* or claims": {sharedLiveRoute}, // each query needs the scope of its own route
+	needsTicket:        {subscriptionRoute},
 
 	"events:{consumer} or inspect": {"GET /v1/events", eventStreamRoute},
 	"queue:{queue}": {

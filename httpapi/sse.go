@@ -59,13 +59,16 @@ func (w *sseWriter) flush() error {
 	return nil
 }
 
+// problemEvent precedes a problem document in a stream.
+const problemEvent = "event: problem\ndata: "
+
 // sendProblem sends the reason why the stream ends.
 func (w *sseWriter) sendProblem(p *Problem) error {
 	text, err := json.Marshal(p)
 	if err != nil {
 		return fmt.Errorf("encode a problem: %w", err)
 	}
-	w.buf = fmt.Appendf(w.buf, "event: problem\ndata: %s\n\n", text)
+	w.buf = fmt.Appendf(w.buf, "%s%s\n\n", problemEvent, text)
 	return w.flush()
 }
 

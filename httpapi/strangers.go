@@ -18,6 +18,7 @@ type strangers struct {
 
 // visitor is the state of one connection.
 type visitor struct {
+	conn    net.Conn
 	trusted atomic.Bool
 	closing *time.Timer
 }
@@ -26,7 +27,7 @@ type visitorKey struct{}
 
 // add implements http.Server.ConnContext.
 func (s *strangers) add(ctx context.Context, conn net.Conn) context.Context {
-	v := &visitor{closing: time.AfterFunc(idleTimeout, func() { _ = conn.Close() })} // the client may have closed it
+	v := &visitor{conn: conn, closing: time.AfterFunc(idleTimeout, func() { _ = conn.Close() })} // the client may have closed it
 	v.closing.Stop()
 	s.connections.Store(conn, v)
 	return context.WithValue(ctx, visitorKey{}, v)

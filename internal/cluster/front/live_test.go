@@ -148,3 +148,32 @@ func TestRefusedTicketRevealsNoView(t *testing.T) {
 	w.give("", cluster.Source, orders)
 	same("without a leader")
 }
+
+// The leader answers for the unknown view. The other view moves from a third node to the node that was asked.
+func TestSharedConnectionFollowsItsViews(t *testing.T) {
+	w := newWorld(t)
+	leader, holder := w.guardedNode("leader"), w.guardedNode("holder", func(c *httpapi.Config) { c.Prefix = "/inner" })
+	asked := w.guardedNode("asked", func(c *httpapi.Config) { c.Prefix = "/outer" })
+	w.give("leader", cluster.Source)
+	leader.open(Leader, false)
+	holder.holdLive()
+	known, unknown := livetest.New(livetest.Config{URL: "/v1/live/orders/1"}), livetest.New(livetest.Config{URL: "/v1/live/other/1"})
+	ended := make(chan error, 1)
+	go func() {
+		ended <- livetest.Shared{"a": known, "b": unknown}.Run(t.Context(), livetest.Config{URL: asked.front.URL() + "/outer/v1/live", Credential: accesstest.Secret + "read"})
+	}()
+	await := func(by string) {
+		w.eventually("the document by "+by, func() bool { return strings.Contains(string(known.State().Documents["1"].Body), by) })
+	}
+	await("holder")
+	w.eventually("the refusal", func() bool { all := unknown.State().Problems; return len(all) > 0 && all[len(all)-1].Status == 404 })
+	asked.send("GET /metrics").want(t, 200, "lanternist_live_shared_connections 1")
+	projector := asked.holdLive()
+	await("asked")
+	projector.change()
+	await("a change")
+	asked.keys.Edit(func(*access.Principal) error { return &access.Refusal{Reason: "removed"} })
+	if err := <-ended; !strings.Contains(err.Error(), "status 401") {
+		t.Errorf("the connection has ended with %v", err)
+	}
+}

@@ -31,12 +31,13 @@ const (
 	liveListRoute       = "GET /v1/live/{view}"
 	documentTicketRoute = "POST /v1/live/{view}/{id}"
 	listTicketRoute     = "POST /v1/live/{view}"
+	sharedLiveRoute     = "POST /v1/live"
 	subscriptionRoute   = "GET " + subscriptionsPath + "{view}"
 )
 
 // destinations has every route of the API. A test compares it with the OpenAPI document.
 var destinations = map[destination][]string{
-	toSelf:  {"GET /healthz", "GET /readyz", "GET /v1/cluster", "GET /v1/whoami"},
+	toSelf:  {"GET /healthz", "GET /readyz", "GET /v1/cluster", "GET /v1/whoami", sharedLiveRoute},
 	toSinks: {documentRoute, "GET /v1/views/{view}", "GET /v1/views/{view}/search"},
 	toView: {
 		liveDocumentRoute, liveListRoute, documentTicketRoute, listTicketRoute, subscriptionRoute,
@@ -107,9 +108,10 @@ func (f *Front) routes() *http.ServeMux {
 	return mux
 }
 
-// serveSelf answers a request about this node. Only a Server knows the state of the disks.
+// serveSelf answers a request about this node. Only a Server knows the state of the disks. A shared connection
+// outlasts the Server, and each of its queries comes back to dispatch.
 func (f *Front) serveSelf(w http.ResponseWriter, r *http.Request) {
-	if local := f.state.Load().local; local != nil && r.URL.Path != "/v1/cluster" {
+	if local := f.state.Load().local; local != nil && r.URL.Path != "/v1/cluster" && r.Pattern != sharedLiveRoute {
 		answer := newAttempt(w, func(int, http.Header) bool { return local.Serves("") })
 		if answer.run(local.Handler(), r) {
 			return
