@@ -72,7 +72,10 @@ func (in *liveDocumentInput) Resolve(ctx huma.Context) []error {
 type liveListInput struct {
 	View   string `path:"view" doc:"Name of the view."`
 	Filter string `query:"filter" format:"filter" doc:"Conditions as in a search, without now and nested lists. Not together with a lookup." example:"status:paid total>=100"`
-	Last   string `header:"Last-Event-ID" doc:"The id of the last event current. The stream then omits the documents that have not changed since. A request for a ticket ignores it."`
+	// A lookup may have fields with the next two names, so liveQuery checks their values.
+	Sort  string `query:"sort" minLength:"1" doc:"Fields as in a search, separated by commas, - before one for descending order." example:"-placed_at,id"`
+	Limit string `query:"limit" minLength:"1" doc:"A number from 1 to 1000. The result has only the first documents in the order of sort, however many match." example:"50"`
+	Last  string `header:"Last-Event-ID" doc:"The id of the last event current. The stream then omits the documents that have not changed since. A request for a ticket ignores it."`
 	Freshness
 	request *liveRequest
 }
@@ -123,7 +126,7 @@ const (
 	liveEventsDoc = `Events: start {"ids"} lists the result, put {"id", "version", "document"} and remove {"id"} change it, and current {"position"} ends a batch. ` +
 		"Apply changes only at current. The event problem has a problem document, and ends the stream."
 	liveListDoc = "Select documents by the fields of a lookup, or by filter. With neither, a view with a search section gives all visible documents. " +
-		"A result has at most 1,000 documents."
+		`A result has at most 1,000 documents. With sort, start has the ids in order, and the event order {"ids"} lists them again when they change.`
 	ticketDoc = "Returns a URL for EventSource, which cannot send a credential. The parameters are those of the GET."
 )
 

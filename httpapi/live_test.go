@@ -84,7 +84,7 @@ func TestLiveRefusals(t *testing.T) {
 		text         string
 	}{
 		{"", "/1", 401, "Bearer"}, {"inspector", "/1", 403, "read:tickets"}, {"nobody", "/1", 404, "no view"}, {"admin", "/v1/live/gone", 404, "no view"},
-		{"member", "?q=note", 422, "cannot search for words"}, {"member", "?sort=id", 422, "no order"}, {"member", "?status=open&limit=3", 422, "no pages"},
+		{"member", "?q=note", 422, "cannot search for words"}, {"member", "?status=open&size=3", 422, "no pages"},
 		{"member", "?filtr=status:open", 422, `did you mean \"filter\"`}, {"member", "/1?filter=status:open", 422, "unknown query parameter"},
 		{"member", "?filter=status:open&status=open", 422, "beside filter="}, {"member", "?status=a&status=b", 422, "one value"},
 		{"member", "?filter=revision>now", 422, "revision"}, {"member", `?filter=status:"a`, 422, "query.filter"}, {"admin", "?batch=b1", 422, "batch"},

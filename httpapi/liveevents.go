@@ -64,7 +64,11 @@ func (st *liveStream) sendBatch(ctx context.Context) *liveEnd {
 		}
 		st.buf = appendPut(st.buf, doc)
 	}
-	st.buf = fmt.Appendf(st.buf, "event: current\nid: %d.%s\ndata: {\"position\":%q}\n\n", uint64(batch.Position.Offset), st.hash, st.routes.cfg.tokenAt(batch.Position.LSN))
+	if batch.Order != nil {
+		st.buf = append(appendJSON(append(st.buf, "event: order\ndata: {\"ids\":"...), batch.Order), "}\n\n"...)
+	}
+	st.buf = appendEventID(append(st.buf, "event: current\nid: "...), &batch, st.hash)
+	st.buf = fmt.Appendf(st.buf, "\ndata: {\"position\":%q}\n\n", st.routes.cfg.tokenAt(batch.Position.LSN))
 	end := st.sendPart(ctx)
 	if end == nil {
 		st.routes.metrics.puts.Add(float64(len(batch.Puts)))

@@ -6,8 +6,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/danielgtaylor/huma/v2"
@@ -78,13 +76,15 @@ func (st *liveStream) begin(ctx context.Context, lastEvent string) error {
 	if _, err := s.wait.reach(ctx, q.projector, q.scope, q.fresh, 0); err != nil {
 		return err
 	}
-	if st.subscription, err = s.hubs.Subscribe(q.projector, q.subscription()); err != nil {
+	resumed, selection := parseEventID(lastEvent), q.subscription()
+	selection.Window = s.windowOf(q, resumed.edge)
+	if st.subscription, err = s.hubs.Subscribe(q.projector, selection); err != nil {
 		return s.notBegun(ctx, q, err)
 	}
 	// A failover can take journal and sink back together. A document then returns to a version before the client's id.
 	sum := sha256.Sum256([]byte(s.cfg.Epoch + "\x00" + st.subscription.Generation() + "\x00" + q.key()))
 	st.hash = hex.EncodeToString(sum[:8])
-	since := resumedAt(lastEvent, st.hash)
+	since := resumed.offsetFor(st.hash)
 	if present, _ := s.mirror.Progress(); s.views.node == nil && since > max(present.Offset, s.journal.Head().Offset) {
 		since = 0 // only another node can have been further
 	}
@@ -99,16 +99,23 @@ func (st *liveStream) begin(ctx context.Context, lastEvent string) error {
 
 // readFirst implements live.Read.
 func (st *liveStream) readFirst(ctx context.Context, after mirror.Progress, add func(live.Document) error) error {
-	s, q := st.routes, st.query
+	return st.query.read(ctx, st.routes.offsetOf(after), add)
+}
+
+// offsetOf returns the offset that a read after a watermark must reflect.
+func (s *liveRoutes) offsetOf(after mirror.Progress) event.Offset {
 	if after.Offset == 0 { // the watermark does not know its offset: show all that was written
-		after.Offset = s.journal.Head().Offset
+		return s.journal.Head().Offset
 	}
-	return q.read(ctx, after.Offset, add)
+	return after.Offset
 }
 
 // notBegun returns the Problem of a live query without a first result.
 func (s *liveRoutes) notBegun(ctx context.Context, q *liveQuery, err error) error {
 	if ctx.Err() == nil || !errors.Is(err, context.DeadlineExceeded) {
+		if errors.Is(err, live.ErrOrder) {
+			return problem(codeInvalidRequest, "%v; sort by other fields, or exclude these documents with filter=", err)
+		}
 		if _, p := s.hubEnd(q, err); p != nil {
 			return p
 		}
@@ -125,7 +132,7 @@ func (s *liveRoutes) hubEnd(q *liveQuery, err error) (reason string, _ *Problem)
 	}
 	switch {
 	case errors.Is(err, live.ErrTooLarge):
-		return endTooLarge, problem(codeResultTooLarge, "%v; narrow it with a lookup or filter=", live.ErrTooLarge)
+		return endTooLarge, problem(codeResultTooLarge, "%v; narrow it with a lookup or filter=, or follow its first documents with sort= and limit=", live.ErrTooLarge)
 	case errors.Is(err, live.ErrTooBroad):
 		return endOverload, problem(codeLiveQueryTooBroad, "%v; add a condition such as status:paid", live.ErrTooBroad).retryAfter(retrySpread)
 	case errors.Is(err, live.ErrBacklog):
@@ -141,14 +148,4 @@ func (s *liveRoutes) hubEnd(q *liveQuery, err error) (reason string, _ *Problem)
 		return endStopping, unavailable(codeUnavailable, errEnding)
 	}
 	return endError, nil
-}
-
-// resumedAt returns the offset of an event id, or 0 unless the id has this hash.
-func resumedAt(id, hash string) event.Offset {
-	text, own := strings.CutSuffix(id, "."+hash)
-	offset, err := strconv.ParseUint(text, 10, 64)
-	if !own || err != nil {
-		return 0
-	}
-	return event.Offset(offset)
 }

@@ -25,7 +25,7 @@ var liveParameters = []string{"filter", "after", "wait"}
 type liveRequest struct {
 	view       string
 	id         string // "" for a list
-	query      string // the lookup or the filter, as the query of a URL
+	query      string // the lookup or the filter, and the window, as the query of a URL
 	fresh      Freshness
 	credential string
 }
@@ -50,6 +50,7 @@ type liveQuery struct {
 	projector  liveProjector  // of the sink that gives the first result
 	definition *views.View    // of that sink's documents
 	filter     *filter.Filter // nil: all documents
+	window     *liveWindow    // nil without sort
 	// read passes each document of the first result to add. The sink has reached the offset.
 	read func(ctx context.Context, at event.Offset, add func(live.Document) error) error
 }
@@ -65,6 +66,8 @@ func newLiveQuery(r *viewReader, request *liveRequest) (*liveQuery, error) {
 	case err != nil:
 	case request.id != "":
 		err = q.selectID()
+	case asksForWindow(given, r.lookups()):
+		err = q.selectWindow(given)
 	case len(given) == 0 && r.view.Search != nil, len(given) == 1 && given.Has("filter"):
 		err = q.selectByFilter(given.Get("filter"))
 	default:
@@ -134,10 +137,8 @@ func (q *liveQuery) selectByLookup(given url.Values) error {
 // notLive has the reason why a parameter of other reads is refused.
 var notLive = map[string]string{
 	"q":      "a live query cannot search for words; use filter=",
-	"sort":   "a live result has no order; sort it in the client",
-	"limit":  "a live result has no pages; narrow it with a lookup or filter=",
-	"size":   "a live result has no pages; narrow it with a lookup or filter=",
-	"cursor": "a live result has no pages; narrow it with a lookup or filter=",
+	"size":   "a live result has no pages; follow its first documents with sort= and limit=",
+	"cursor": "a live result has no pages; follow its first documents with sort= and limit=",
 	"facets": "a live query has no facets; count in the client",
 	"as_of":  "a live query follows the present",
 }
@@ -163,10 +164,17 @@ func (q *liveQuery) selectByFilter(text string) error {
 	if r.view.Search == nil {
 		return badQuery("filter", text, "view %s has no search section, so it has no filters; follow an id or a lookup", q.view)
 	}
-	if err := q.follow(r.view.Search.Projector); err != nil {
+	filters, err := query.ParseFilters(text)
+	if err != nil {
 		return err
 	}
-	filters, err := query.ParseFilters(text)
+	return q.selectBySearch(filters)
+}
+
+// selectBySearch selects what a search with the filters finds. The view must be searchable.
+func (q *liveQuery) selectBySearch(filters []query.Filter) error {
+	r := q.reader
+	err := q.follow(r.view.Search.Projector)
 	if err != nil {
 		return err
 	}
@@ -195,20 +203,23 @@ func (q *liveQuery) selectByFilter(text string) error {
 
 // liveFilter compiles filters so that they select what a search of the reader does.
 func (r *viewReader) liveFilter(definition *views.View, filters []query.Filter) (*filter.Filter, error) {
-	engine := filter.Elasticsearch
-	if r.view.Search.Projector == r.view.Postgres {
-		engine = filter.Postgres
-	}
-	var visible func(path string) bool
-	if r.restricted() {
-		visible = r.grant.Visible
-	}
 	stored, err := r.withStoredForms(filters)
 	if err != nil {
 		return nil, err
 	}
-	return filter.Compile(definition, engine, stored, visible)
+	return filter.Compile(definition, r.searchEngine(), stored, r.sees)
 }
+
+// searchEngine returns the kind of sink that answers the searches of a searchable view.
+func (r *viewReader) searchEngine() filter.Engine {
+	if r.view.Search.Projector == r.view.Postgres {
+		return filter.Postgres
+	}
+	return filter.Elasticsearch
+}
+
+// sees reports whether the caller may see a field.
+func (r *viewReader) sees(path string) bool { return !r.restricted() || r.grant.Visible(path) }
 
 // subscription returns the query in the form of the hub. Every document passes admit.
 func (q *liveQuery) subscription() live.Query {

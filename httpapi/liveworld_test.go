@@ -220,7 +220,17 @@ func followedInPostgres(w *liveWorld) *View {
 	client, err := postgres.NewClient(postgres.Config{URL: devstack.Postgres(w.t).URL()}, quiet)
 	must(w.t, err)
 	w.t.Cleanup(func() { must(w.t, client.Close()) })
-	store, ctx := client.Store(w.view), w.t.Context()
+	store := client.Store(w.view)
+	w.writeTo(store)
+	return &View{
+		Definition: w.view, Postgres: w,
+		Cache: &CacheSink{Documents: store.Documents(), Projector: w}, Search: &SearchSink{Documents: store.Searcher(), Projector: w},
+	}
+}
+
+// writeTo gives a store its live generation, and sets w.store.
+func (w *liveWorld) writeTo(store projectors.Store) {
+	ctx := w.t.Context()
 	generation, err := store.Create(ctx, projectors.Info{Number: 1, Hash: w.view.Hash(), Definition: w.view.Stored(), Epoch: epoch, Created: time.Now()})
 	must(w.t, err)
 	must(w.t, store.Promote(ctx, 1))
@@ -229,10 +239,6 @@ func followedInPostgres(w *liveWorld) *View {
 		if must(w.t, err); len(failures) > 0 {
 			w.t.Fatal(failures[0].Err)
 		}
-	}
-	return &View{
-		Definition: w.view, Postgres: w,
-		Cache: &CacheSink{Documents: store.Documents(), Projector: w}, Search: &SearchSink{Documents: store.Searcher(), Projector: w},
 	}
 }
 
@@ -328,7 +334,7 @@ func (f *liveClient) next() string {
 		if len(e.Name) > 0 {
 			must(f.t, json.Unmarshal(e.Data, &data))
 			f.text.Write(e.Data)
-			read = append(read, fmt.Sprint(string(e.Name), " ", map[string]any{"start": data.IDs, "put": data.ID, "remove": data.ID, "problem": data.Status}[string(e.Name)]))
+			read = append(read, fmt.Sprint(string(e.Name), " ", map[string]any{"start": data.IDs, "order": data.IDs, "put": data.ID, "remove": data.ID, "problem": data.Status}[string(e.Name)]))
 		}
 	}
 }

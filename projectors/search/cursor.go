@@ -26,6 +26,8 @@ type cursor struct {
 	Format int `json:"f,omitempty"`
 	// Orders is plan.orderings of the first page.
 	Orders string `json:"o,omitempty"`
+	// TiesByID is Store.tiesByID of the first page. Earlier versions store none, and their pages continue without it.
+	TiesByID bool `json:"ti,omitempty"`
 }
 
 const cursorBytesMax = 64 << 10

@@ -194,13 +194,20 @@ func (s *Store) byID(p *plan) object {
 	return object{s.idField(): object{"order": "asc"}}
 }
 
+// tiesByID reports whether a search sorts by fields alone, in an index that can order equal documents by their ids.
+func (s *Store) tiesByID(p *plan) bool { return s.storesIDs && len(p.Sorts) > 0 && !p.scored() }
+
 // totalOrder returns the sort clause of a search without a restriction. Where several pages may be read, it ends with a
-// key that no two documents share.
-func (s *Store) totalOrder(p *plan) []any {
+// key that no two documents share. With tiesByID, the id orders documents with equal values, as live queries do.
+func (s *Store) totalOrder(p *plan, tiesByID bool) []any {
 	keys := p.sortBody()
 	switch {
 	case s.terms != nil && (len(keys) > 0 || p.Query.Numbered):
 		keys = append(keys, s.byID(p))
+	case tiesByID:
+		key := s.byID(p)
+		key[s.idField()].(object)["unmapped_type"] = "keyword" // another process may just have promoted another definition
+		keys = append(keys, key)
 	case p.Query.Numbered:
 		keys = append(keys, object{"_doc": object{"order": "asc"}})
 	}

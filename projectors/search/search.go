@@ -88,7 +88,7 @@ func (s *Store) answer(ctx context.Context, p *plan) (*Result, error) {
 
 // firstPage searches the live generation, pinned by a point in time when there may be more pages.
 func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
-	body := s.pageBody(p)
+	body := s.pageBody(p, s.tiesByID(p))
 	p.addAggregations(body)
 	if p.Query.ExactTotal {
 		body["track_total_hits"] = true
@@ -104,7 +104,7 @@ func (s *Store) firstPage(ctx context.Context, p *plan) (*Result, error) {
 	if err != nil {
 		return nil, fmt.Errorf("search %s: %w", s.view, readError(err))
 	}
-	return s.page(ctx, p, body, cursor{PIT: pit, Query: p.fingerprint(), Definition: s.hash, Format: s.format(), Orders: p.orderings()})
+	return s.page(ctx, p, body, cursor{PIT: pit, Query: p.fingerprint(), Definition: s.hash, Format: s.format(), Orders: p.orderings(), TiesByID: s.tiesByID(p)})
 }
 
 // nextPage continues from the query's cursor.
@@ -121,7 +121,7 @@ func (s *Store) nextPage(ctx context.Context, p *plan) (*Result, error) {
 	if err := s.checkPointInTime(ctx, from.PIT); err != nil {
 		return nil, err
 	}
-	body := s.pageBody(p)
+	body := s.pageBody(p, from.TiesByID)
 	p.addAggregations(body)
 	body["search_after"] = from.After
 	body["track_total_hits"] = false
@@ -129,14 +129,14 @@ func (s *Store) nextPage(ctx context.Context, p *plan) (*Result, error) {
 }
 
 // pageBody returns the parts of the request that all pages of a query have in common.
-func (s *Store) pageBody(p *plan) object {
+func (s *Store) pageBody(p *plan, tiesByID bool) object {
 	body := object{
 		"size":    p.Query.Size,
 		"query":   p.queryBody(s.fields),
 		"version": true,
 		"timeout": duration(s.client.cfg.Timeout),
 	}
-	if keys := s.totalOrder(p); len(keys) > 0 && !p.Query.NoHits {
+	if keys := s.totalOrder(p, tiesByID); len(keys) > 0 && !p.Query.NoHits {
 		body["sort"] = keys
 		body["track_scores"] = p.scored()
 	}

@@ -25,10 +25,12 @@ func agreement(t *testing.T, open func(t *testing.T, view *views.View) Engine) {
 	e := open(t, o.view)
 	o.fill(t, e.Store)
 	t.Run("filters", func(t *testing.T) { o.filters(t, e) })
+	t.Run("sorts", func(t *testing.T) { o.sorts(t, e) })
 	t.Run("rules", func(t *testing.T) { o.rules(t, e) })
 }
 
-func (o *oddThings) filters(t *testing.T, e Engine) {
+// prepareFor returns the kind of the engine and the paths of all fields. It drops the documents that are not compared.
+func (o *oddThings) prepareFor(t *testing.T, e Engine) (filter.Engine, []string) {
 	engine := filter.Postgres
 	if _, ok := e.Searcher.(*search.Store); ok {
 		engine = filter.Elasticsearch
@@ -38,6 +40,11 @@ func (o *oddThings) filters(t *testing.T, e Engine) {
 	for _, c := range o.columns {
 		paths = append(paths, c.name)
 	}
+	return engine, paths
+}
+
+func (o *oddThings) filters(t *testing.T, e Engine) {
+	engine, paths := o.prepareFor(t, e)
 	compared, inGroups, groups := 0, 0, e.hasGroups(t)
 	for range o.rounds {
 		filters := make([]query.Filter, pick(o.random, []int{1, 1, 1, 2, 3}))

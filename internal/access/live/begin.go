@@ -23,25 +23,36 @@ const readMax = 2 * MaxDocuments
 // called once, before Take.
 //
 // since is the offset of a position at which the client already has the result, or 0. Begin waits for that offset, and
-// omits the puts of documents with a lower version.
+// omits the puts of documents with a lower version. A query with a Window uses Window.Read, and read may be nil.
 //
 // After an error the subscription has ended. The error is that of read, the cause of ctx, or the reason of the end.
 func (s *Subscription) Begin(ctx context.Context, since event.Offset, read Read) (Batch, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(s.ctx, func() { cancel(context.Cause(s.ctx)) })()
+	err := s.load(ctx, since, read)
+	if err == nil {
+		select {
+		case <-s.ready:
+			return s.batch(true, since)
+		case <-ctx.Done():
+			err = context.Cause(ctx)
+		}
+	}
+	s.End(err)
+	return Batch{}, context.Cause(s.ctx)
+}
+
+// load reads the documents from the sink. A release makes them the result.
+func (s *Subscription) load(ctx context.Context, since event.Offset, read Read) error {
 	after, err := s.awaitRound(ctx, since)
 	if err == nil {
 		err = s.read(ctx, after, read)
 	}
 	if err == nil {
-		err = s.settle(ctx)
+		s.settle()
 	}
-	if err != nil {
-		s.End(err)
-		return Batch{}, context.Cause(s.ctx)
-	}
-	return s.batch(true, since)
+	return err
 }
 
 // awaitRound waits for the round that was running at the registration, and for an offset. It returns the position then.
@@ -77,6 +88,9 @@ func (s *Subscription) read(ctx context.Context, after mirror.Progress, read Rea
 		return context.Cause(ctx)
 	}
 	defer func() { <-hs.reads }()
+	if s.window != nil {
+		return s.readWindow(ctx, after)
+	}
 	added := 0
 	return read(ctx, after, func(d Document) error {
 		if added++; added > readMax {
@@ -99,9 +113,9 @@ func (s *Subscription) add(id string, c change) error {
 	return context.Cause(s.ctx)
 }
 
-// settle waits for a release at a position that no document of the first read is newer than. An earlier result would
+// settle requests a release at a position that no document of the first read is newer than. An earlier result would
 // mix states, and could show a document again that the read has found to be deleted.
-func (s *Subscription) settle(ctx context.Context) error {
+func (s *Subscription) settle() {
 	h := s.hub
 	horizon := h.observation.Horizon()
 	h.hubs.mu.Lock()
@@ -116,10 +130,4 @@ func (s *Subscription) settle(ctx context.Context) error {
 		}
 	}
 	h.hubs.mu.Unlock()
-	select {
-	case <-s.ready:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }

@@ -1,6 +1,7 @@
 package live
 
 import (
+	"bytes"
 	"container/heap"
 	"hash/maphash"
 )
@@ -9,6 +10,8 @@ import (
 const (
 	subscriptionBytes = 1024 // a Subscription with its context, channel and empty maps
 	entryBytes        = 160  // an id or a value in a map, with its entry in the index
+	memberBytes       = 128  // a document of a result without a window, with its holder
+	shownBytes        = 48   // a shownEntry
 	bodyBytes         = 48
 	valueBytes        = 32 // a value of a condition
 )
@@ -31,9 +34,9 @@ type body struct {
 // hashSeed is random, so that a client cannot construct two bodies with one hash.
 var hashSeed = maphash.MakeSeed()
 
-func newBody(data []byte) *body {
-	return &body{data: data, hash: max(1, maphash.Bytes(hashSeed, data))}
-}
+func hashOf(data []byte) uint64 { return max(1, maphash.Bytes(hashSeed, data)) }
+
+func newBody(data []byte) *body { return &body{data: data, hash: hashOf(data)} }
 
 // sum returns the hash; that of no body is 0.
 func (b *body) sum() uint64 {
@@ -55,9 +58,19 @@ func (b *body) length() int64 {
 type budget struct {
 	limit, used int64
 	backlogs    backlogs
+	interned    map[uint64]*body // the bodies that windows keep, by hash
 }
 
-// hold adds a change to the backlog of a subscription.
+// intern returns an equal body that another window keeps, or else its argument. The caller must hold the result.
+func (m *budget) intern(b *body) *body {
+	if other := m.interned[b.hash]; other != nil && bytes.Equal(other.data, b.data) {
+		return other
+	}
+	m.interned[b.hash] = b
+	return b
+}
+
+// hold adds a change, or an entry of a window, to the backlog of a subscription.
 func (m *budget) hold(s *Subscription, id string, b *body) {
 	m.used += entrySize(id)
 	if b != nil {
@@ -74,6 +87,9 @@ func (m *budget) free(s *Subscription, id string, b *body) {
 	if b != nil {
 		if b.references--; b.references == 0 {
 			m.used -= bodyBytes + int64(cap(b.data))
+			if m.interned[b.hash] == b {
+				delete(m.interned, b.hash)
+			}
 		}
 	}
 	m.addBacklog(s, -entrySize(id)-b.length())

@@ -16,8 +16,8 @@ const (
 	MaxBroad = 100
 )
 
-// The reasons why a subscription is refused or ends. Only ErrTooLarge is a fault of the query. After the others, a new
-// subscription may succeed.
+// The reasons why a subscription is refused or ends. ErrTooLarge and ErrOrder last while the documents stay the same.
+// After the others, a new subscription may succeed.
 var (
 	ErrTooLarge    = fmt.Errorf("the result has more than %d documents", MaxDocuments)
 	ErrTooMany     = errors.New("the server has too many live queries")
@@ -26,6 +26,7 @@ var (
 	ErrMemory      = errors.New("the memory for live queries is full")
 	ErrOverrun     = errors.New("documents change faster than they can be passed on")
 	ErrInterrupted = errors.New("the view cannot be followed now") // wraps the projector's reason, too
+	ErrOrder       = errors.New("the sink sorts the documents in another way than the live query")
 	ErrClosed      = errors.New("the live query was closed")
 )
 

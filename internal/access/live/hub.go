@@ -5,6 +5,7 @@ import (
 	"container/list"
 	"context"
 	"math"
+	"slices"
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/mirror"
@@ -19,20 +20,22 @@ type hub struct {
 	observation projectors.Observation
 	index       index
 	queue       queue
+	selection   selection
 
-	subscriptions map[*Subscription]struct{}
-	readers       list.List // the subscriptions whose first read has not ended, oldest first
+	subscriptions map[uint64]*Subscription // by number
+	readers       list.List                // the subscriptions whose first read has not ended, oldest first
 	recent        recent
-	due           map[*Subscription]struct{} // those with unreleased changes, or that wait for their first result
+	due           []*Subscription // those with unreleased changes, or that wait for their first result
 
 	position mirror.Progress // of the last release
+	previous mirror.Progress // of the release before it
 	moved    chan struct{}   // closed at the next release; nil until someone waits
 	highest  event.Offset    // the highest version of a write; above the position if it is unreleased
 }
 
 func newHub(hs *Hubs, source Source) *hub {
-	h := &hub{hubs: hs, source: source, subscriptions: map[*Subscription]struct{}{}}
-	h.index = index{byValue: map[string]groups{}, byID: groups{}, broad: groups{}, holders: groups{}}
+	h := &hub{hubs: hs, source: source, subscriptions: map[uint64]*Subscription{}}
+	h.index = index{byValue: map[string]groups{}, byID: groups{}, broad: groups{}, holders: newHolders()}
 	h.queue = queue{index: &h.index, budget: &hs.queues, wake: make(chan struct{}, 1), ids: map[string]int{}}
 	return h
 }
@@ -45,9 +48,9 @@ func (h *hub) add(s *Subscription, q Query) error {
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	h.index.add(s)
-	s.horizon = h.observation.Horizon() // after the registration, so that it covers every write that s does not get
-	s.reader = h.readers.PushBack(s)
-	h.subscriptions[s] = struct{}{}
+	h.beginRead(s)
+	s.number = s.serial
+	h.subscriptions[s.number] = s
 	h.hubs.starting++
 	// Until the first result, the fixed size counts as backlog. So a new subscription ends no smaller one.
 	s.fixed = fixedSize(q, s.place)
@@ -61,9 +64,9 @@ func (h *hub) add(s *Subscription, q Query) error {
 func (h *hub) remove(s *Subscription) {
 	h.endRead(s)
 	h.index.remove(s)
-	delete(h.subscriptions, s)
-	delete(h.due, s)
-	if s.phase < following {
+	delete(h.subscriptions, s.number)
+	h.unmarkDue(s)
+	if !s.begun {
 		h.hubs.starting--
 	}
 	h.hubs.budget.used -= s.fixed
@@ -73,6 +76,12 @@ func (h *hub) remove(s *Subscription) {
 		h.queue.fail(ErrClosed)
 		delete(h.hubs.hubs, h.source)
 	}
+}
+
+// beginRead records that a subscription needs the recent writes. It must have its serial number, so that the horizon
+// covers every write that it does not get.
+func (h *hub) beginRead(s *Subscription) {
+	s.horizon, s.reader = h.observation.Horizon(), h.readers.PushBack(s)
 }
 
 // endRead records that a subscription no longer needs the recent writes.
@@ -108,10 +117,21 @@ func (h *hub) remember(w *write) {
 }
 
 func (h *hub) markDue(s *Subscription) {
-	if h.due == nil {
-		h.due = map[*Subscription]struct{}{}
+	if s.dueAt == 0 {
+		h.due = append(h.due, s)
+		s.dueAt = len(h.due)
 	}
-	h.due[s] = struct{}{}
+}
+
+// unmarkDue undoes markDue. The last subscription takes the free place.
+func (h *hub) unmarkDue(s *Subscription) {
+	if s.dueAt == 0 {
+		return
+	}
+	last := len(h.due) - 1
+	moved := h.due[last]
+	h.due[s.dueAt-1], moved.dueAt = moved, s.dueAt
+	h.due[last], h.due, s.dueAt = nil, h.due[:last], 0
 }
 
 // release passes the collected changes to their subscriptions, unless some are newer than the watermark.
@@ -119,10 +139,9 @@ func (h *hub) release(watermark mirror.Progress) {
 	if watermark.Offset < h.highest {
 		return
 	}
-	h.position = later(h.position, watermark)
-	due := h.due
-	h.due = nil
-	for s := range due {
+	h.previous, h.position = h.position, later(h.position, watermark)
+	for _, s := range slices.Backward(h.due) { // one that is marked again comes after those that remain
+		h.unmarkDue(s)
 		s.release()
 	}
 	h.hubs.budget.enforce()
@@ -133,7 +152,7 @@ func (h *hub) release(watermark mirror.Progress) {
 }
 
 func (h *hub) endAll(reason error) {
-	for s := range h.subscriptions {
+	for _, s := range h.subscriptions {
 		s.end(reason)
 	}
 }

@@ -31,6 +31,8 @@ type Query struct {
 	// Key is optional. Queries with the same Key must have equivalent Select functions; only one of them is called for a
 	// document.
 	Key string
+	// Window is optional. Queries with the same Key must all have none, or equivalent Window.SortKey functions.
+	Window *Window
 }
 
 // Hubs has the subscriptions of a server. It is safe for concurrent use.
@@ -54,7 +56,7 @@ func New(cfg Config) *Hubs {
 	cfg = cfg.withDefaults()
 	hs := &Hubs{cfg: cfg, reads: make(chan struct{}, cfg.FirstReads), hubs: map[Source]*hub{}}
 	hs.queues.limit = cfg.Memory / queueShare
-	hs.budget.limit = cfg.Memory - hs.queues.limit
+	hs.budget = budget{limit: cfg.Memory - hs.queues.limit, interned: map[uint64]*body{}}
 	return hs
 }
 
@@ -73,7 +75,7 @@ func (hs *Hubs) Subscribe(source Source, q Query) (*Subscription, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Subscription{hub: h, selects: q.Select, key: q.Key, ready: make(chan struct{}, 1)}
+	s := &Subscription{hub: h, selects: q.Select, key: q.Key, window: newWindow(q.Window), ready: make(chan struct{}, 1)}
 	if err := h.add(s, q); err != nil {
 		return nil, err
 	}

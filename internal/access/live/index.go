@@ -83,9 +83,9 @@ type index struct {
 	byValue map[string]groups // by field
 	byID    groups            // subscriptions of one id
 	broad   groups            // under "", the subscriptions that have neither
-	holders groups            // by id, the subscriptions that have the document or an unreleased change of it
-	serial  uint64            // of the newest subscription
-	reading int               // subscriptions whose first read has not ended
+	holders holders
+	serial  uint64 // of the newest subscription
+	reading int    // subscriptions whose first read has not ended
 }
 
 // place is where the index has a subscription.
@@ -232,18 +232,6 @@ func (x *index) endRead() {
 	x.reading--
 }
 
-func (x *index) addHolder(id string, s *Subscription) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.holders.add(id, s)
-}
-
-func (x *index) removeHolder(id string, s *Subscription) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	x.holders.remove(id, s)
-}
-
 // route returns the groups whose results a document may belong to, and the serial number of the newest subscription.
 // watched reports whether a subscription may have to remove the document.
 func (x *index) route(id string, document []byte) (candidates []*group, serial uint64, watched bool) {
@@ -261,5 +249,5 @@ func (x *index) route(id string, document []byte) (candidates []*group, serial u
 			filter.Values(document, field, func(value []byte) { add(values[string(value)]) })
 		}
 	}
-	return candidates, x.serial, x.reading > 0 || x.holders[id] != nil
+	return candidates, x.serial, x.reading > 0 || x.holders.any(keyOf(id))
 }

@@ -62,7 +62,7 @@ func TestEqualitiesWithManyValues(t *testing.T) {
 		}
 		w.want(none, "@2")
 		w.hubs.Close()
-		if x := &most.hub.index; len(x.byValue)+len(x.broad)+len(x.holders)+x.reading > 0 {
+		if x := &most.hub.index; len(x.byValue)+len(x.broad)+len(x.holders.first)+len(x.holders.others)+x.reading > 0 {
 			t.Errorf("the index keeps %v, %v, %v and %d readers", x.byValue, x.broad, x.holders, x.reading)
 		}
 	})

@@ -20,7 +20,12 @@ import (
 
 // TestModel interleaves commits, rounds, repairs, first reads and clients at random. After each batch, a client must
 // have the result of its query on the source at the batch's position. LANTERNIST_LIVE_SEEDS sets the number of seeds.
-func TestModel(t *testing.T) {
+func TestModel(t *testing.T) { runModels(t, false) }
+
+// TestModelOfWindows is TestModel for queries with a window, which has at most two spare documents.
+func TestModelOfWindows(t *testing.T) { runModels(t, true) }
+
+func runModels(t *testing.T, windows bool) {
 	seeds := 100
 	if text := os.Getenv("LANTERNIST_LIVE_SEEDS"); text != "" {
 		var err error
@@ -30,7 +35,7 @@ func TestModel(t *testing.T) {
 	}
 	for seed := range uint64(seeds) {
 		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			inWorld(t, Config{}, func(_ *testing.T, w *world) { newModel(w, seed).run() })
+			inWorld(t, Config{}, func(_ *testing.T, w *world) { newModel(w, seed, windows).run() })
 		})
 		if !passed {
 			return
@@ -49,8 +54,9 @@ type stored struct {
 // model is a source, a projector with a sink, and clients.
 type model struct {
 	*world
-	random *rand.Rand
-	states []map[string]string // of the source, by offset
+	windows bool // every query has a window
+	random  *rand.Rand
+	states  []map[string]string // of the source, by offset
 
 	sink    map[string]stored
 	index   map[string]stored // what a search shows: the sink at the last refresh
@@ -59,8 +65,8 @@ type model struct {
 	clients [5]modelClient
 }
 
-func newModel(w *world, seed uint64) *model {
-	m := &model{world: w, random: rand.New(rand.NewPCG(seed, 0)), states: []map[string]string{{}, {}}, sink: map[string]stored{}}
+func newModel(w *world, seed uint64, windows bool) *model {
+	m := &model{world: w, windows: windows, random: rand.New(rand.NewPCG(seed, 0)), states: []map[string]string{{}, {}}, sink: map[string]stored{}}
 	for i := range m.clients {
 		m.clients[i].model = m
 	}
@@ -194,6 +200,7 @@ type modelClient struct {
 	query     Query
 	documents map[string]Document
 	position  event.Offset
+	modelWindow
 
 	s       *Subscription
 	least   event.Offset // the mirror's offset at the registration
@@ -220,6 +227,8 @@ func (c *modelClient) step(mayLeave bool) {
 			c.steps[0]()
 			c.steps = c.steps[1:]
 		}
+	case len(c.searches) > 0:
+		c.planSearch(<-c.searches)
 	case c.begun != nil:
 		select {
 		case r := <-c.reading:
@@ -240,7 +249,11 @@ func (c *modelClient) connect() {
 		c.query, c.documents, c.position = c.randomQuery(), map[string]Document{}, 0
 	}
 	reading := make(chan modelRead, 1)
-	c.s, c.least, c.reading = c.subscribe(c.query), c.mirror, reading
+	if c.least, c.reading = c.mirror, reading; c.windows {
+		c.subscribeWindow()
+	} else {
+		c.s = c.subscribe(c.query)
+	}
 	c.begun = begin(c.s, c.position, func(ctx context.Context, after mirror.Progress, add func(Document) error) error {
 		r := modelRead{after, add, make(chan struct{})}
 		reading <- r
@@ -309,6 +322,17 @@ func (c *modelClient) receive(b Batch, err error) {
 		c.t.Fatalf("batch %s after %d and %d, with watermark %d: %v", text(b), c.position, c.least, c.watermark, err)
 	}
 	c.apply(b)
+	if c.windows {
+		c.checkWindow(b)
+	} else {
+		c.checkResult(b)
+	}
+	if c.chance(2) {
+		c.s.Sent()
+	}
+}
+
+func (c *modelClient) checkResult(b Batch) {
 	for n := range modelIDs {
 		id := strconv.Itoa(n)
 		if want := c.selected(id, c.compose(id, c.position)); !bytes.Equal(c.documents[id].Body, want) {
@@ -317,9 +341,6 @@ func (c *modelClient) receive(b Batch, err error) {
 	}
 	if b.IDs != nil && !slices.Equal(b.IDs, slices.Sorted(maps.Keys(c.documents))) {
 		c.t.Fatalf("batch %s does not list the result", text(b))
-	}
-	if c.chance(2) {
-		c.s.Sent()
 	}
 }
 

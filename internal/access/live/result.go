@@ -1,6 +1,8 @@
 package live
 
 import (
+	"sync"
+
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
@@ -8,10 +10,10 @@ import (
 // result has the documents of a subscription. A change is first collected, then released, then taken, and then sent.
 // Hubs.mu guards it, and the methods of Subscription in this file need that lock.
 type result struct {
-	members   map[string]member // the result at the last release
-	collected map[string]change // since the last release
-	released  map[string]unsent // how members differs from the last batch
-	taken     map[string]unsent // the last batch, until it is sent
+	members   map[idKey]member // the result at the last release, unless the query has a window
+	collected changes          // since the last release
+	released  changes          // how members differs from the last batch
+	taken     changes          // the last batch, until it is sent
 
 	releasedBytes int64 // of released
 	largestBytes  int64 // the most that one release has added to releasedBytes since the last batch
@@ -35,10 +37,32 @@ type unsent struct {
 	had uint64 // the hash of the client's body; 0 if it does not have the document
 }
 
+// changes has changes by id. An idle subscription has no such map.
+type changes map[string]unsent
+
+// spareChanges has small, empty changes. Without it, each change would allocate two maps for each subscriber.
+var spareChanges = sync.Pool{New: func() any { return changes{} }}
+
+func (c *changes) set(id string, u unsent) {
+	if *c == nil {
+		*c = spareChanges.Get().(changes)
+	}
+	(*c)[id] = u
+}
+
+// drop sets c to nil. Its map must have no other user.
+func (c *changes) drop() {
+	if spare := emptied(*c); spare != nil {
+		spareChanges.Put(spare)
+	}
+	*c = nil
+}
+
 // collect records the state of a document until the next release. Like the sink, it keeps a version above replaces.
 func (s *Subscription) collect(id string, c change, replaces event.Offset) {
+	key := keyOf(id)
 	old, isCollected := s.collected[id]
-	m, isMember := s.members[id]
+	m, isMember := s.members[key]
 	known := max(old.version, m.version)
 	if s.phase == ended || replaces < known {
 		return
@@ -48,17 +72,14 @@ func (s *Subscription) collect(id string, c change, replaces event.Offset) {
 	if isCollected {
 		h.hubs.budget.free(s, id, old.body)
 	} else if !isMember {
-		h.index.addHolder(id, s)
+		h.index.addHolder(key, s)
 	}
 	if isMember && m.hash == c.body.sum() && !sabotage.Off(sabotage.LiveVisible) {
 		delete(s.collected, id)
-		s.members[id] = member{c.version, m.hash}
+		s.members[key] = member{c.version, m.hash}
 		return
 	}
-	if s.collected == nil {
-		s.collected = map[string]change{}
-	}
-	s.collected[id] = c
+	s.collected.set(id, unsent{c, m.hash})
 	h.hubs.budget.hold(s, id, c.body)
 	if s.phase == following {
 		h.markDue(s)
@@ -75,20 +96,25 @@ func (s *Subscription) release() {
 		return
 	}
 	before := s.releasedBytes
-	for id, c := range s.collected {
-		had := s.members[id].hash
-		s.setMember(id, c)
-		s.setReleased(id, c, had)
+	var size int
+	switch {
+	case s.window == nil:
+		size = s.releaseCollected()
+	case s.window.isShort():
+		s.refill()
+		return
+	default:
+		size = s.releaseWindow()
 	}
-	s.collected = nil
+	s.phase = following
 	s.largestBytes = max(s.largestBytes, s.releasedBytes-before)
 	switch hs := s.hub.hubs; {
-	case len(s.members) > MaxDocuments:
+	case size > MaxDocuments:
 		s.end(ErrTooLarge)
 	case s.releasedBytes-s.largestBytes > hs.cfg.Backlog && !sabotage.Off(sabotage.LiveBacklog):
 		s.end(ErrBacklog)
-	case s.phase == settling:
-		s.phase = following
+	case !s.begun:
+		s.begun = true
 		hs.starting--
 		hs.budget.addBacklog(s, -s.fixed)
 		signal(s.ready)
@@ -97,21 +123,31 @@ func (s *Subscription) release() {
 	}
 }
 
-func (s *Subscription) setMember(id string, c change) {
+// releaseCollected applies the collected changes to the members, and returns their number.
+func (s *Subscription) releaseCollected() int {
+	for id, u := range s.collected {
+		s.setMember(keyOf(id), u.change)
+		s.setReleased(id, u.change, u.had)
+	}
+	s.collected.drop()
+	return len(s.members)
+}
+
+func (s *Subscription) setMember(key idKey, c change) {
 	budget := &s.hub.hubs.budget
-	if _, was := s.members[id]; was {
-		budget.used -= entrySize(id)
+	if _, was := s.members[key]; was {
+		budget.used -= memberBytes
 	}
 	if c.body == nil {
-		delete(s.members, id)
-		s.hub.index.removeHolder(id, s)
+		delete(s.members, key)
+		s.hub.index.removeHolder(key, s)
 		return
 	}
 	if s.members == nil {
-		s.members = map[string]member{}
+		s.members = map[idKey]member{}
 	}
-	s.members[id] = member{c.version, c.body.hash}
-	budget.used += entrySize(id)
+	s.members[key] = member{c.version, c.body.hash}
+	budget.used += memberBytes
 }
 
 // setReleased replaces the released change of a document by a collected one. had is the hash at the last release.
@@ -127,15 +163,12 @@ func (s *Subscription) setReleased(id string, c change, had uint64) {
 		budget.free(s, id, c.body)
 		return
 	}
-	if s.released == nil {
-		s.released = map[string]unsent{}
-	}
-	s.released[id] = unsent{c, had}
+	s.released.set(id, unsent{c, had})
 	s.releasedBytes += entrySize(id) + c.body.length()
 }
 
-// take moves the released changes to the last batch, and returns them. The map is not changed afterwards.
-func (s *Subscription) take() map[string]unsent {
+// take moves the released changes to the last batch, and returns them.
+func (s *Subscription) take() changes {
 	s.freeTaken()
 	s.taken, s.released, s.releasedBytes, s.largestBytes = s.released, nil, 0, 0
 	return s.taken
@@ -145,7 +178,7 @@ func (s *Subscription) freeTaken() {
 	for id, u := range s.taken {
 		s.hub.hubs.budget.free(s, id, u.body)
 	}
-	s.taken = nil
+	s.taken.drop()
 }
 
 // discard frees all documents and changes.
@@ -154,10 +187,14 @@ func (s *Subscription) discard() {
 	s.freeTaken()
 	for id, c := range s.collected {
 		s.hub.hubs.budget.free(s, id, c.body)
-		s.setMember(id, change{})
+		s.setMember(keyOf(id), change{})
 	}
-	for id := range s.members {
-		s.setMember(id, change{})
+	for key := range s.members {
+		s.setMember(key, change{})
+	}
+	if s.window != nil {
+		s.dropEntries()
+		s.show(nil)
 	}
 	s.result = result{}
 }

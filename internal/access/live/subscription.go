@@ -17,13 +17,18 @@ type Document struct {
 	Body    []byte // the visible part; it is shared, and must not be changed
 }
 
-// Batch changes a client's result to that at a position. Its lists are sorted by id.
+// Batch changes a client's result to that at a position. Its lists are sorted by id, except that IDs and Order
+// have the order of a window.
 type Batch struct {
 	// IDs has all ids of the result in the batch of Begin, and is nil in later ones. The client drops other documents.
 	IDs      []string
 	Puts     []Document
 	Removes  []string
 	Position mirror.Progress
+	// Order has all ids of a window in a later batch that changes them or their order. It is nil otherwise.
+	Order []string
+	// Edge identifies the place at which a window ends; see Window.Resumed. It is 0 without a window, and for an empty one.
+	Edge uint64
 }
 
 // Empty reports whether the batch has only a position.
@@ -33,7 +38,7 @@ func (b Batch) Empty() bool { return b.IDs == nil && len(b.Puts) == 0 && len(b.R
 type phase int
 
 const (
-	reading   phase = iota // its first read has not ended
+	reading   phase = iota // its first read, or another read of its window, has not ended
 	settling               // it waits until the watermark covers what was read
 	following              // it has a result
 	ended
@@ -46,19 +51,24 @@ type Subscription struct {
 	selects func(document []byte) []byte
 	key     string
 	place   place
-	fixed   int64  // see fixedSize
-	serial  uint64 // rises with each subscription of the hub
+	fixed   int64   // see fixedSize
+	number  uint64  // identifies it in its hub; never 0
+	window  *window // nil unless the query has one
 	ready   chan struct{}
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 
 	// Hubs.mu guards the rest.
 	result
-	phase   phase
-	horizon mirror.Progress // at the registration, and then at the end of the first read
-	reader  *list.Element   // in hub.readers; nil after the first read
-	backlog int64           // the bytes of its collected, released and taken changes
-	rank    int             // its index in budget.backlogs
+	phase    phase
+	begun    bool            // it has had a first result
+	serial   uint64          // rises with each read of the hub's subscriptions
+	selected uint64          // the last selection.write that it is a candidate for, unless its query has rejected it
+	dueAt    int             // its index in hub.due plus 1, or 0
+	horizon  mirror.Progress // at the registration, and then at the end of the first read
+	reader   *list.Element   // in hub.readers; nil after the first read
+	backlog  int64           // the bytes of its collected, released and taken changes, and of its window
+	rank     int             // its index in budget.backlogs
 }
 
 // Generation identifies the documents that the subscription follows: their journal, projector, definition and
@@ -81,16 +91,15 @@ func (s *Subscription) batch(first bool, since event.Offset) (Batch, error) {
 		mu.Unlock()
 		return Batch{}, context.Cause(s.ctx)
 	}
-	changes, b := s.take(), Batch{Position: s.hub.position}
+	taken, b := s.take(), Batch{Position: s.hub.position}
 	select {
 	case <-s.ready:
 	default:
 	}
-	mu.Unlock()
 	if first {
-		b.IDs = make([]string, 0, len(changes))
+		b.IDs = make([]string, 0, len(taken))
 	}
-	for id, u := range changes {
+	for id, u := range taken {
 		if u.body == nil {
 			b.Removes = append(b.Removes, id)
 			continue
@@ -98,11 +107,17 @@ func (s *Subscription) batch(first bool, since event.Offset) (Batch, error) {
 		if first {
 			b.IDs = append(b.IDs, id)
 		}
-		if u.version >= since {
+		if u.version >= since || s.window != nil {
 			b.Puts = append(b.Puts, Document{ID: id, Version: u.version, Body: u.body.data})
 		}
 	}
-	slices.Sort(b.IDs)
+	if s.window != nil {
+		s.completeBatch(&b, first, since)
+	}
+	mu.Unlock()
+	if s.window == nil {
+		slices.Sort(b.IDs)
+	}
 	slices.Sort(b.Removes)
 	slices.SortFunc(b.Puts, func(x, y Document) int { return strings.Compare(x.ID, y.ID) })
 	return b, nil

@@ -224,6 +224,9 @@ func text(b Batch) string {
 	for _, id := range b.Removes {
 		parts = append(parts, "-"+id)
 	}
+	if b.Order != nil {
+		parts = append(parts, fmt.Sprint("order", b.Order))
+	}
 	return strings.Join(append(parts, fmt.Sprint("@", uint64(b.Position.Offset))), " ")
 }
 

@@ -235,9 +235,23 @@ func (s *suite) sorts(t *testing.T) {
 			} else { // such an order ends with the id
 				q.Restriction, tie = &query.Restriction{Visible: everything}, "id "+direction
 			}
-			want(t, c.name+" "+direction, s.found(t, q), s.column(t, "SELECT id::text FROM things ORDER BY "+c.sorted(direction)+", "+tie))
+			wanted := s.column(t, "SELECT id::text FROM things ORDER BY "+c.sorted(direction)+", "+tie)
+			want(t, c.name+" "+direction, s.found(t, q), wanted)
+			want(t, "live "+c.name+" "+direction, s.inLiveOrder(t, q.Sort), wanted)
 		}
 	}
+}
+
+// inLiveOrder returns the ids as a live query sorts them.
+func (s *suite) inLiveOrder(t *testing.T, sorts []query.Sort) []string {
+	order, err := filter.CompileOrder(s.view, s.Engine, sorts, nil)
+	must(t, err)
+	ids, keys := make([]string, len(s.docs)), map[string]string{}
+	for i, doc := range s.docs {
+		ids[i], keys[doc.ID] = doc.ID, order.Key(doc.ID, doc.Body)
+	}
+	slices.SortFunc(ids, func(a, b string) int { return strings.Compare(keys[a], keys[b]) })
+	return ids
 }
 
 var operators = []string{query.In: "=", query.Gt: ">", query.Gte: ">=", query.Lt: "<", query.Lte: "<="}

@@ -39,17 +39,25 @@ func Compile(view *views.View, engine Engine, filters []query.Filter, visible fu
 		}
 	}
 	checked, err := fields.searchFields(engine).Plan(query.Query{Filters: accepted})
-	switch {
-	case err != nil && len(problems) > 0:
-		return nil, fmt.Errorf("%w; %s", err, strings.Join(problems, "; "))
-	case err != nil:
-		return nil, err
+	if err != nil {
+		return nil, withProblems(err, problems)
 	}
 	compiled := &Filter{}
 	if problems = append(problems, compiled.addAll(fields, engine, checked.Filters)...); len(problems) > 0 {
-		return nil, fmt.Errorf("%w: %s", query.ErrBadQuery, strings.Join(problems, "; "))
+		return nil, withProblems(nil, problems)
 	}
 	return compiled, nil
+}
+
+// withProblems adds problems to an error of package query. It returns nil if it gets neither.
+func withProblems(err error, problems []string) error {
+	switch {
+	case len(problems) == 0:
+		return err
+	case err == nil:
+		return fmt.Errorf("%w: %s", query.ErrBadQuery, strings.Join(problems, "; "))
+	}
+	return fmt.Errorf("%w; %s", err, strings.Join(problems, "; "))
 }
 
 // addAll appends checked filters, and returns their problems. They have no braces, because no field is in a nested list.

@@ -1,4 +1,4 @@
-// Package filter evaluates the filter or the lookup of a live query on one document.
+// Package filter evaluates the filter, the lookup and the sort of a live query on one document.
 //
 // The first result of a live query comes from a sink, and its changes pass a Filter. So a Filter selects exactly the
 // documents that the sink selects, and Compile refuses a condition for which it cannot promise that. It accepts the same

@@ -46,18 +46,21 @@ func numberTest(of *field, engine Engine, c query.Filter) (test, error) {
 	if engine == Postgres && of.class != row.Float {
 		return ordered(c.Op, decimalsOf(c.Values), parseDecimal, compareDecimals), nil
 	}
-	read := func(text []byte) (float64, bool) {
-		n, err := strconv.ParseFloat(string(text), 64)
-		if n == 0 && (engine == Postgres || string(text) == "-0") {
-			n = 0
-		}
-		return n, err == nil && !math.IsNaN(n) && (engine == Postgres || !math.IsInf(n, 0))
-	}
+	read := func(text []byte) (float64, bool) { return readDouble(text, engine) }
 	// In Elasticsearch, a negative number that is rounded to zero stays below zero.
 	compare := func(a, b float64) int {
 		return cmp.Or(cmp.Compare(a, b), cmp.Compare(math.Copysign(1, a), math.Copysign(1, b)))
 	}
 	return ordered(c.Op, bounds, read, compare), nil
+}
+
+// readDouble reads a number of a document. It reports false for one that the engine does not index.
+func readDouble(text []byte, engine Engine) (float64, bool) {
+	n, err := strconv.ParseFloat(string(text), 64)
+	if n == 0 && (engine == Postgres || string(text) == "-0") {
+		n = 0
+	}
+	return n, err == nil && !math.IsNaN(n) && (engine == Postgres || !math.IsInf(n, 0))
 }
 
 // decimal is a number of any size. It refers to the text that it was read from.

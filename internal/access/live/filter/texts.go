@@ -15,10 +15,7 @@ const boundBytesMax = 1000
 
 // textTest compares texts by their bytes. It also serves booleans, which have one text for each value.
 func textTest(of *field, engine Engine, c query.Filter) (test, error) {
-	indexed := func(value []byte) bool { return bytes.IndexByte(value, 0) < 0 }
-	if engine == Elasticsearch {
-		indexed = func(value []byte) bool { return of.lengthMax < 0 || fits(value, of.lengthMax) }
-	}
+	indexed := func(value []byte) bool { return of.indexesText(value, engine) }
 	bounds := make([][]byte, len(c.Values))
 	for i, value := range c.Values {
 		if c.Op != query.In && len(value) > boundBytesMax {
@@ -34,6 +31,14 @@ func textTest(of *field, engine Engine, c query.Filter) (test, error) {
 		return func(value []byte) bool { return bytes.HasPrefix(value, bounds[0]) && indexed(value) }, nil
 	}
 	return ordered(c.Op, bounds, func(value []byte) ([]byte, bool) { return value, indexed(value) }, bytes.Compare), nil
+}
+
+// indexesText reports whether an engine can compare a text of the field.
+func (f *field) indexesText(value []byte, engine Engine) bool {
+	if engine == Postgres {
+		return bytes.IndexByte(value, 0) < 0
+	}
+	return f.lengthMax < 0 || fits(value, f.lengthMax)
 }
 
 // keyTest compares the keys of values. Every engine has them for all values.
