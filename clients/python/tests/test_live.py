@@ -4,6 +4,7 @@ import json
 import socket
 import threading
 import unittest
+from collections.abc import AsyncIterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -30,6 +31,7 @@ def jwt(**claims: object) -> str:
 
 
 FIRST = event("start", ids=["a"]) + put("a", 1) + current(1)
+EXPIRED = event("problem", status=401, detail="expired")
 A1 = {"a": {"n": 1}}
 
 
@@ -85,17 +87,71 @@ class LiveTest(Scripted):
             self.assertEqual(self.collect(self.client(problem(status)), error), [])
 
     def test_renews_an_expired_credential(self) -> None:
-        expired = event("problem", status=401, detail="expired")
         api = self.client(
-            Stream(FIRST, expired),
-            Stream(current(2), expired),
-            Stream(expired),
+            Stream(FIRST, EXPIRED),
+            Stream(current(2), EXPIRED),
+            Stream(EXPIRED),
             token=lambda: jwt(exp=len(self.requests)),
         )
         self.assertEqual(self.collect(api, lanternist.UnauthorizedError), [A1, {}])
         self.assertEqual(self.sent("Authorization"), [f"Bearer {jwt(exp=n)}" for n in range(3)])
-        api = self.client(Stream(FIRST, expired), problem(401))
+        api = self.client(Stream(FIRST, EXPIRED), problem(401))
         self.assertEqual(self.collect(api, lanternist.UnauthorizedError), [A1, {}])
+
+    def test_tells_the_token_function_to_refresh(self) -> None:
+        def token(refresh: bool) -> str:
+            return jwt(exp=int(refresh))
+
+        api = self.client(problem(401), answer(), Stream(FIRST, EXPIRED), problem(404), token=token)
+        api.view("orders").get(1)
+        self.collect(api, lanternist.NotFoundError)
+        self.assertEqual(self.sent("Authorization"), [f"Bearer {jwt(exp=n)}" for n in (0, 1, 0, 1)])
+
+    def test_leaves_other_parameters_of_the_token_function_alone(self) -> None:
+        for token in (lambda key="key": key, lambda refresh="key": refresh, iter(["key"]).__next__, "key".format):
+            self.client(answer(), token=token).view("orders").get(1)
+        self.assertEqual(self.sent("Authorization"), ["Bearer key"] * 4)
+
+    def test_waits_for_a_late_cache(self) -> None:
+        script = Stream(FIRST, EXPIRED), Stream(EXPIRED), problem(401), Stream(FIRST), problem(404)
+        api = self.client(*script, token=lambda: jwt(exp=len(self.sleeps) // 3))
+        self.assertEqual(self.collect(api, lanternist.NotFoundError), [A1, {}, A1, {}])
+        api = self.client(Stream(FIRST, EXPIRED), *[problem(401)] * 8, token=lambda: jwt(exp=0))
+        self.assertEqual(self.collect(api, lanternist.UnauthorizedError), [A1, {}])
+
+    def test_survives_a_token_function_that_raises(self) -> None:
+        def token() -> str:
+            if len(self.sleeps) in (1, 2):
+                raise OSError("the provider is down")
+            return jwt(exp=len(self.sleeps))
+
+        api = self.client(Stream(FIRST, EXPIRED), Stream(FIRST), problem(404), token=token)
+        self.assertEqual(self.collect(api, lanternist.NotFoundError), [A1, {}, A1, {}])
+        self.sleeps.clear()
+        self.assertEqual(
+            self.collect(self.client(Stream(FIRST, EXPIRED), token=token), OSError, reconnects=0), [A1, {}]
+        )
+        self.assertEqual(self.collect(api, OSError), [])  # before the first result
+
+    def test_a_window_keeps_the_order_of_the_daemon(self) -> None:
+        stream = Stream(
+            event("start", ids=["c", "a"]) + put("a", 1) + put("c", 1) + current(1),
+            put("c", 2) + current(2),
+            event("remove", id="a") + put("d", 1) + event("order", ids=["d", "c"]) + current(3),
+            event("order", ids=["c", "d"]) + current(4),
+            put("x", 1) + event("start", ids=["d", "c"]) + current(5),
+            event("start", ids=[]) + current(6),
+        )
+        with self.client(stream).view("orders").live(sort=["-n", "id"], limit=2) as live:
+            self.assertEqual(["".join(next(live)) for _ in range(6)], ["ca", "ca", "dc", "cd", "dc", ""])
+        self.assertEqual(dict(self.requests[0].url.params), {"sort": "-n,id", "limit": "2"})
+
+    def test_refuses_a_wrong_window(self) -> None:
+        live = self.client().view("orders").live
+        self.assertRaisesRegex(TypeError, "needs sort", live, limit=5)
+        self.assertRaisesRegex(TypeError, "beside id", live, id=1, sort="n")
+        self.assertRaisesRegex(ValueError, "whole number", live, sort="n", limit=0)
+        self.assertRaisesRegex(ValueError, "use filter", live, lookup={"sort": 1}, sort="n")
 
     def test_follows_another_user(self) -> None:
         claims = {"sub": "ann", "org": 1}
@@ -140,6 +196,58 @@ class LiveTest(Scripted):
 
         asyncio.run(follow())
         self.assertEqual([stream.closed for stream in streams], [True] * 3)
+
+
+class Paused(Stream):
+    """Sends the first result, and a change after resumed is set."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.waiting, self.resumed, self.sent = asyncio.Event(), asyncio.Event(), asyncio.Event()
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        yield FIRST
+        self.waiting.set()
+        await self.resumed.wait()
+        self.sent.set()
+        yield put("a", 2) + current(2)
+
+
+class TimeoutTest(Scripted, unittest.IsolatedAsyncioTestCase):
+    async def time_out(self, live: lanternist.AsyncLive[Any], stream: Paused) -> None:
+        self.assertEqual(await anext(live), A1)
+        waiting = asyncio.ensure_future(anext(live))
+        await stream.waiting.wait()
+        with self.assertRaises(asyncio.TimeoutError):
+            await asyncio.wait_for(waiting, 0)
+
+    async def test_a_block_keeps_the_connection(self) -> None:
+        async with self.async_client(stream := Paused()).view("orders").live(id="a") as live:
+            await self.time_out(live, stream)
+            stream.resumed.set()
+            self.assertEqual(await anext(live), {"a": {"n": 2}})
+
+    async def test_the_end_of_the_block_closes_it(self) -> None:
+        async with self.async_client(stream := Paused()).view("orders").live(id="a") as live:
+            await self.time_out(live, stream)
+        self.assertEqual((stream.closed, [result async for result in live]), (True, []))
+
+    async def test_resumes_without_a_block(self) -> None:
+        second = Stream(event("start", ids=["a"]), put("a", 2), current(2))
+        live = self.async_client(stream := Paused(), second).view("orders").live(id="a")
+        await self.time_out(live, stream)
+        self.assertEqual((await anext(live), self.sent("Last-Event-ID")), ({"a": {"n": 2}}, [None, "1.hash"]))
+        await live.aclose()
+
+    async def test_drops_a_waiting_result_of_the_former_user(self) -> None:
+        key = "ann"
+        api = self.async_client(stream := Paused(), Stream(FIRST), token=lambda: key)
+        async with api.view("orders").live(id="a") as live:
+            await self.time_out(live, stream)
+            stream.resumed.set()
+            await stream.sent.wait()
+            key = "bob"
+            self.assertEqual([await anext(live), await anext(live), stream.closed], [{}, A1, True])
 
 
 class SocketTest(unittest.TestCase):

@@ -124,3 +124,19 @@ class TokenTest(Scripted):
         self.assertRaises(TypeError, api.wrote, None)
         api.wrote(*(f"xid:{n + 1}" for n in range(1000)), "xid:1")
         self.assertRaisesRegex(ValueError, "1000 tokens", api.wrote, "xid:1001")
+
+
+class OnlyWritesTest(Scripted):
+    def test_sends_no_position_of_another_view(self) -> None:
+        api = self.client(answer(), answer(position="0/90@7-1"), answer(), wait_for="writes").session("key")
+        for view in ("paused", "other", "paused"):
+            api.view(view).get(1)
+        self.assertEqual(self.sent_tokens(), [None] * 3)
+
+    def test_waits_for_both_kinds_of_token(self) -> None:
+        api = self.client(*[answer(position=f"0/{n}@7-1") for n in (21, 22, 30, 31, 32)], wait_for="writes")
+        for token in ("0/20", "xid:7"):
+            api.wrote(token)
+            api.view("orders").get(1)
+            api.view("orders").get(1)
+        self.assertEqual(self.sent_tokens(), ["0/20", "0/20@7-1", "xid:7", "0/30@7-1", "0/30@7-1"])

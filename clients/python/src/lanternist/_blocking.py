@@ -106,7 +106,7 @@ class View(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         """Return a page of the changes of a document. since and until are positions, or times with a zone."""
         return finish(self._view.history(id, since=since, until=until, limit=limit, cursor=cursor, documents=documents))
 
-    def live(self, **options: Unpack[LiveOptions[LookupT, FilterT]]) -> Live[Document]:
+    def live(self, **options: Unpack[LiveOptions[LookupT, FilterT, SortT]]) -> Live[Document]:
         """Return the results of a live query: the present one, and a new one after each change."""
         transport = BlockingTransport(self._http)
         return Live(AsyncView(replace(self._caller, transport=transport), self._spec).live(**options), transport)

@@ -1,11 +1,12 @@
 """Sends the requests of one session: its credential, its tokens, and the rules for repeating a request."""
 
+import inspect
 import logging
 import math
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import Any, Literal
 from urllib.parse import quote
 
 import httpx
@@ -35,6 +36,7 @@ class Settings:
     wait: float | None
     timeout: float
     retry_for: float
+    wait_for: Literal["all", "writes"]
 
     def __post_init__(self) -> None:
         try:
@@ -46,6 +48,8 @@ class Settings:
         check_seconds("wait", self.wait or 0)
         check_seconds("timeout", self.timeout, zero=False)
         check_seconds("retry_for", self.retry_for)
+        if self.wait_for not in ("all", "writes"):
+            raise ValueError('wait_for: want "all" or "writes"')
 
 
 def check_seconds(name: str, seconds: float, *, zero: bool = True) -> None:
@@ -72,6 +76,15 @@ class Call:
     headers: Mapping[str, str] = field(default_factory=dict)
     silence: float | None = None  # makes the answer a stream, which may be silent for this many seconds
     beside_token: Mapping[str, str | list[str]] = field(default_factory=dict)  # parameters that need a token
+    refresh: bool = False  # the last credential has expired
+
+
+class TokenFunctionError(NetworkError):
+    """The token function of a live query has raised an exception."""
+
+    def __init__(self, raised: Exception) -> None:
+        super().__init__(f"the token function has raised {type(raised).__name__}")
+        self.raised = raised
 
 
 @dataclass(frozen=True)
@@ -81,7 +94,13 @@ class Caller:
     settings: Settings
     transport: Transport
     credential: AsyncCredential = field(repr=False)
-    tokens: Tokens = field(default_factory=Tokens)
+    tokens: Tokens
+    live: bool = False  # an exception of the token function becomes a TokenFunctionError
+
+    @classmethod
+    def new(cls, settings: Settings, transport: Transport, credential: AsyncCredential) -> "Caller":
+        """Return a caller without tokens."""
+        return cls(settings, transport, credential, Tokens(only_writes=settings.wait_for == "writes"))
 
     def waiting(self, wait: float | None) -> "Caller":
         """Return a caller with the same tokens that waits for another time."""
@@ -113,6 +132,7 @@ class Caller:
             if not self._record(response, token):
                 if POSITION not in checked(response).headers:
                     raise ProtocolError(f"the answer has no header {POSITION}")
+                self.tokens.reached(response.headers[POSITION], of_write=True)
                 self.tokens.drop(token)
 
     async def _send_with_position(self, call: Callable[[str | None], Call]) -> httpx.Response:
@@ -150,8 +170,8 @@ class Caller:
 
     async def send(self, call: Call) -> httpx.Response:
         """Return the last answer to a call. It repeats the call after a 401, a 429, a 503 or a broken connection."""
-        credential = await self._credential()
-        renewed = reconnected = False
+        credential = await self._credential(refresh=call.refresh)
+        renewed, reconnected = call.refresh, False
         patience = self.settings.retry_for
         while True:
             try:
@@ -164,7 +184,7 @@ class Caller:
                 reconnected = True
                 continue
             if response.status_code == 401 and not renewed:
-                refused, credential, renewed = credential, await self._credential(), True
+                refused, credential, renewed = credential, await self._credential(refresh=True), True
                 if credential != refused:
                     continue
             delay = retry_after(response) if response.status_code in (429, 503) else None
@@ -181,9 +201,9 @@ class Caller:
         changed = differences(user, now)
         return bool(changed and changed - differences(now, user_of(await self._credential())))
 
-    async def _credential(self) -> str | None:
+    async def _credential(self, *, refresh: bool = False) -> str | None:
         source = self.credential
-        credential = await self.transport.result(source()) if callable(source) else source
+        credential = await self._ask(source, refresh) if callable(source) else source
         if credential is None:
             return None
         if not isinstance(credential, str):
@@ -191,6 +211,14 @@ class Caller:
         if not _CREDENTIAL.fullmatch(credential := credential.strip()):  # the error of httpx would show the secret
             raise ValueError("token: want a key or JWT, in printable ASCII")
         return credential
+
+    async def _ask(self, source: Callable[..., object], refresh: bool) -> object:
+        try:
+            return await self.transport.result(source(refresh=refresh) if _takes_refresh(source) else source())
+        except Exception as error:
+            if self.live:
+                raise TokenFunctionError(error) from error
+            raise
 
     def _request(self, call: Call, credential: str | None) -> httpx.Request:
         wait = _DAEMON_WAIT if self.settings.wait is None else self.settings.wait
@@ -206,6 +234,17 @@ class Caller:
         if credential is not None:
             request.headers["Authorization"] = "Bearer " + credential
         return request
+
+
+def _takes_refresh(source: Callable[..., object]) -> bool:
+    """Report whether a function has the parameter refresh. With a default other than False, it means something else."""
+    try:
+        found = inspect.signature(source).parameters.get("refresh")
+    except (TypeError, ValueError):  # some built-in functions have no signature
+        return False
+    if found is None or found.kind not in (found.POSITIONAL_OR_KEYWORD, found.KEYWORD_ONLY):
+        return False
+    return found.default is found.empty or found.default is False
 
 
 def checked(response: httpx.Response) -> httpx.Response:

@@ -1,6 +1,6 @@
 """The clients, and the sessions that share their connections."""
 
-from typing import Any
+from typing import Any, Literal
 
 import httpx
 from typing_extensions import Self
@@ -74,10 +74,11 @@ class Lanternist(Session):
     Args:
         url: The address of the API, with http.prefix if the daemon has one.
         token: A key or JWT, or a function that returns one. The function is called for each request, and once more
-            after a 401.
+            after a 401. If it has the parameter refresh, that is then true.
         wait: The seconds that the daemon may wait until a view has the session's writes. Default: the daemon's, 2.
         timeout: The seconds that connecting may take, and that an answer may take beyond wait.
         retry_for: The seconds that one request may sleep in total, after answers 429 and 503 with Retry-After.
+        wait_for: With "writes", reads wait only for the tokens of wrote, and not for the positions of answers.
         http: A pool of your own, for TLS settings or a proxy. close leaves it open.
     """
 
@@ -89,16 +90,17 @@ class Lanternist(Session):
         wait: float | None = None,
         timeout: float = _TIMEOUT,
         retry_for: float = _RETRY_FOR,
+        wait_for: Literal["all", "writes"] = "all",
         http: httpx.Client | None = None,
     ) -> None:
-        settings = Settings(url, wait, timeout, retry_for)
+        settings = Settings(url, wait, timeout, retry_for, wait_for)
         self._owns_pool = http is None
         http = http or httpx.Client(limits=_LIMITS)
-        super().__init__(Caller(settings, BlockingTransport(http), token), http)
+        super().__init__(Caller.new(settings, BlockingTransport(http), token), http)
 
     def session(self, token: Credential) -> Session:
         """Return a session with its own credential and no tokens. It costs no request, and needs no closing."""
-        return Session(Caller(self._caller.settings, self._caller.transport, token), self._http)
+        return Session(Caller.new(self._caller.settings, self._caller.transport, token), self._http)
 
     def close(self) -> None:
         """Close the connections of all sessions. Close live queries first."""
@@ -123,16 +125,17 @@ class AsyncLanternist(AsyncSession):
         wait: float | None = None,
         timeout: float = _TIMEOUT,
         retry_for: float = _RETRY_FOR,
+        wait_for: Literal["all", "writes"] = "all",
         http: httpx.AsyncClient | None = None,
     ) -> None:
-        settings = Settings(url, wait, timeout, retry_for)
+        settings = Settings(url, wait, timeout, retry_for, wait_for)
         self._owns_pool = http is None
         self._http = http or httpx.AsyncClient(limits=_LIMITS)
-        super().__init__(Caller(settings, AsyncTransport(self._http), token))
+        super().__init__(Caller.new(settings, AsyncTransport(self._http), token))
 
     def session(self, token: AsyncCredential) -> AsyncSession:
         """Return a session with its own credential and no tokens. It costs no request, and needs no closing."""
-        return AsyncSession(Caller(self._caller.settings, self._caller.transport, token))
+        return AsyncSession(Caller.new(self._caller.settings, self._caller.transport, token))
 
     async def aclose(self) -> None:
         """Close the connections of all sessions. Close live queries first."""

@@ -98,9 +98,9 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
             checked(await self._caller.sync(self.name, ()))
         return cast("History[Document]", self._answer(await self._caller.send(call), "changes"))
 
-    def live(self, **options: Unpack[LiveOptions[LookupT, FilterT]]) -> AsyncLive[Document]:
+    def live(self, **options: Unpack[LiveOptions[LookupT, FilterT, SortT]]) -> AsyncLive[Document]:
         """Return the results of a live query: the present one, and a new one after each change."""
-        return AsyncLive(follow(self._caller, self._spec, options))
+        return follow(self._caller, self._spec, options)
 
     async def _search(self, query: dict[str, str | list[str]]) -> SearchPage[Document]:
         query = dict(query)

@@ -25,7 +25,8 @@ class Tokens:
     no epoch.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, *, only_writes: bool = False) -> None:
+        self._only_writes = only_writes
         self._lock = threading.Lock()
         self._positions: dict[str | None, _Position] = {}
         self._transactions: dict[str, None] = {}  # an ordered set
@@ -46,14 +47,22 @@ class Tokens:
             else:
                 self._advance(match)
 
-    def reached(self, position: object) -> None:
-        """Record the position of an answer. It replaces the earlier positions of all epochs."""
+    def reached(self, position: object, *, of_write: bool = False) -> None:
+        """Record the position of an answer. It replaces the earlier positions of all epochs.
+
+        With only_writes, an answer that resolves no transaction only gives these positions its epoch.
+        """
         match = _TOKEN.fullmatch(position) if isinstance(position, str) else None
         if match is None or match["xid"]:
             return
         with self._lock:
+            covered = max((p for p in self._positions.values() if p.lsn <= _lsn(match)), default=None)
             self._positions = {epoch: p for epoch, p in self._positions.items() if p.lsn > _lsn(match)}
-            self._advance(match)
+            if of_write or not self._only_writes:
+                self._advance(match)
+            elif covered:
+                text = covered.text.partition("@")[0] + match[0][match.end("low") :]
+                self._positions.setdefault(match["epoch"], _Position(covered.lsn, text))
 
     def drop(self, token: str) -> None:
         """Forget a token. A position that has replaced it stays."""

@@ -15,11 +15,19 @@ from typing import Protocol, TypeAlias, TypeVar
 import httpx
 
 T = TypeVar("T")
+T_co = TypeVar("T_co", covariant=True)
 
-Credential: TypeAlias = str | Callable[[], str | None] | None
-"""A key or JWT, or a function that returns the current one."""
 
-AsyncCredential: TypeAlias = Credential | Callable[[], Awaitable[str | None]]
+class _Refreshing(Protocol[T_co]):
+    def __call__(self, *, refresh: bool) -> T_co: ...
+
+
+Credential: TypeAlias = str | Callable[[], str | None] | _Refreshing[str | None] | None
+"""A key or JWT, or a function that returns the current one. Its optional parameter refresh is true after a 401."""
+
+_AsyncResult: TypeAlias = Awaitable[str | None] | str | None
+
+AsyncCredential: TypeAlias = str | Callable[[], _AsyncResult] | _Refreshing[_AsyncResult] | None
 """A Credential, or a coroutine function that returns the current one."""
 
 

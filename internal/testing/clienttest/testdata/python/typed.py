@@ -63,5 +63,6 @@ def wrong(api: lanternist.Lanternist, order: Orders) -> None:
     orders.search(ranges={"margin": [1]})  # type: ignore[dict-item]
     orders.search_all(page=2)  # type: ignore[call-arg]
     orders.search(filters={})  # type: ignore[call-arg]
+    orders.live(sort="-margin", limit=5)  # type: ignore[arg-type]
     orders.live(filter={"customer.email": "a"})  # type: ignore[arg-type]
     api.view(all_views.CUSTOMERS).search(sort="id")  # type: ignore[arg-type]
