@@ -5,7 +5,7 @@ export default defineConfig(
   {
     files: ["src/**/*.ts"],
     extends: [tseslint.configs.strictTypeChecked],
-    languageOptions: { parserOptions: { project: ["tsconfig.json", "tsconfig.node.json"] } },
+    languageOptions: { parserOptions: { project: ["tsconfig.json", "tsconfig.node.json", "tsconfig.react.json"] } },
     rules: {
       "@typescript-eslint/restrict-template-expressions": ["error", { allowNumber: true }],
     },

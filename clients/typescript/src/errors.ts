@@ -64,3 +64,9 @@ function parseRetryAfter(header: string): number | undefined {
   const time = header.endsWith("GMT") ? Date.parse(header) : NaN;
   return Number.isNaN(time) ? undefined : Math.max(0, time - Date.now());
 }
+
+/** Reports whether another connection can succeed. */
+export function isTemporary(error: unknown): error is LanternistError {
+  if (!(error instanceof ProblemError)) return error instanceof ConnectionError;
+  return error.status === 408 || error.status === 429 || (error.status >= 500 && error.status !== 501);
+}

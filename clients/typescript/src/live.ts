@@ -1,14 +1,17 @@
 import type { Entry } from "./envelopes.js";
-import { ConnectionError, type LanternistError, parseProblem, ProblemError } from "./errors.js";
-import { isObject, parseJson } from "./json.js";
-import { LiveResult } from "./result.js";
-import { EventParser, type ServerEvent } from "./sse.js";
-import type { Tokens } from "./tokens.js";
-import { type Call, guarded, type Transport } from "./transport.js";
-import { differences, type User } from "./user.js";
-import { abortable, duration, onAbort, sleep } from "./wait.js";
+import { ConnectionError, isTemporary, type LanternistError, ProblemError } from "./errors.js";
+import { onHidden, untilVisible } from "./page.js";
+import type { Pool } from "./pool.js";
+import type { Snapshot } from "./result.js";
+import { type Notice, Subscription } from "./subscription.js";
+import type { Target } from "./target.js";
+import { differences, type User, userOf } from "./user.js";
+import { abortable, duration, onAbort, sleep, Watchdog } from "./wait.js";
 
-/** Gets the whole result, ordered by id as text. The list is new each time, and an unchanged entry stays the same object. */
+/**
+ * Gets the whole result: in the daemon's order with sort, and otherwise ordered by id as text. The list is new
+ * each time. An unchanged entry stays the same object, which equal queries share.
+ */
 export type LiveListener<D> = (documents: Entry<D>[]) => void;
 
 /** The options of a live query. */
@@ -17,15 +20,21 @@ export interface LiveOptions {
   signal?: AbortSignal | undefined;
   /** Is called once if the query ends for good, also because the listener has thrown. Default: console.error. */
   onError?: ((error: unknown) => void) | undefined;
-  /** Is called when the connection is lost. The result may be out of date until onConnect is called. */
+  /** Is called after a lost connection, a 429 or a 5xx. The result may be out of date until onConnect is called. */
   onRetry?: ((error: LanternistError, delayMs: number) => void) | undefined;
-  /** Is called when a connection has delivered its first batch. */
+  /** Is called when the result is current: at first, after onRetry, and when a hidden tab has resumed. */
   onConnect?: (() => void) | undefined;
   /** The client reconnects after this long without a byte. The daemon sends one every 15 seconds. Default: 45,000. */
   silenceMs?: number | undefined;
 }
 
-type Open = (stream: NonNullable<Call["stream"]>, signal: AbortSignal) => Promise<Response>;
+/** A live query of one client. */
+export interface Source {
+  pool: Pool;
+  target: Target;
+  /** Turns the client's xid: tokens into positions. */
+  resolve: (signal: AbortSignal) => Promise<void>;
+}
 
 const silenceDefaultMs = 45_000;
 /** The first delay, and the least time between two connections that end with 401. */
@@ -37,14 +46,17 @@ const delayMaxMs = 60_000;
 const delayMinMs = 10;
 
 /** Runs a live query until it fails for good, or until the returned function is called. */
-export function follow<D>(open: Open, transport: Transport, tokens: Tokens, listener: LiveListener<D>, options: LiveOptions): () => void {
+export function follow<D>(source: Source, listener: LiveListener<D>, options: LiveOptions): () => void {
   const stopped = new AbortController();
-  const follower = new Follower(open, transport, tokens, listener, options, stopped.signal);
+  const follower = new Follower(source, listener, options, stopped.signal);
   const stop = () => {
     stopped.abort();
   };
+  if (options.signal?.aborted) return stop;
+  source.pool.followers++;
   void follower
     .run()
+    .finally(() => source.pool.followers--)
     .finally(onAbort(options.signal, stop))
     .catch((error: unknown) => {
       if (stopped.signal.aborted) return;
@@ -60,25 +72,27 @@ class CallbackError extends Error {}
 /** Ends a connection whose user may no longer be that of the token function. */
 class UserChanged extends ConnectionError {}
 
+/** Serves one listener. It gets the credential, checks the user, and subscribes again after a failure. */
 class Follower<D> {
-  readonly #result = new LiveResult<D>();
+  /** The result from which the next subscription resumes. */
+  #snapshot: Snapshot | undefined;
+  /** The entries that the listener has. */
+  #shown: Snapshot["entries"] | undefined;
   readonly #silenceMs: number;
   #retryMs = delayFirstMs;
   /** The number of connections that have ended since the last whole batch. */
   #failures = 0;
-  /** A stream has ended with 401, and no batch has arrived since. */
-  #expired = false;
-  /** A 401 in the present stream leads to a new credential. That is not so if the previous 401 led to no batch. */
-  #mayRenew = false;
-  /** The present connection has delivered a batch. */
+  /** The last failure, from a 401 until the daemon accepts a credential. */
+  #refusal: LanternistError | undefined;
+  /** The present subscription has delivered a batch, and no problem since. */
   #connected = false;
   /** The user of the result and of the present connection. */
   #user: User | undefined;
+  /** The credential of the last subscription. */
+  #credential: string | undefined;
 
   constructor(
-    private readonly open: Open,
-    private readonly transport: Transport,
-    private readonly tokens: Tokens,
+    private readonly source: Source,
     private readonly listener: LiveListener<D>,
     private readonly options: LiveOptions,
     private readonly stopped: AbortSignal,
@@ -102,7 +116,7 @@ class Follower<D> {
       this.stopped.throwIfAborted();
       if (!(error instanceof UserChanged)) throw error;
       this.#user = undefined;
-      this.#expired = false;
+      this.#refusal = undefined;
       this.#clear();
       const delayMs = restOfFirstDelay(began);
       this.stopped.throwIfAborted();
@@ -119,7 +133,7 @@ class Follower<D> {
     let wake: () => void;
     const next = (): Promise<void> => new Promise((resolve) => (wake = resolve));
     let announced = next();
-    const unwatch = this.transport.watch(() => {
+    const unwatch = this.source.pool.transport.watch(() => {
       wake();
     });
     onAbort(ended, unwatch);
@@ -133,163 +147,153 @@ class Follower<D> {
   /** Rejects with UserChanged unless the token function confirms the user. Some functions throw after a logout. */
   async #checkUser(ended: AbortSignal): Promise<void> {
     if (!this.#user) return;
-    const left = await this.transport.hasLeft(this.#user, ended).catch((cause: unknown) => {
+    const left = await this.source.pool.transport.hasLeft(this.#user, ended).catch((cause: unknown) => {
       ended.throwIfAborted();
       throw new UserChanged("the token function has failed", { cause });
     });
     if (left) throw new UserChanged("the user of the credential has changed");
   }
 
-  /** Records the user of a new connection, and returns its Last-Event-ID. */
-  #resume(user: User): string | undefined {
-    try {
-      if (this.#user && differences(this.#user, user).length > 0) this.#clear();
-    } catch (cause) {
-      throw new CallbackError("a callback has failed", { cause });
+  /** Follows the query until it ends or its user changes. It pauses while the tab is hidden. */
+  async #followUser(signal: AbortSignal): Promise<never> {
+    for (;;) {
+      const paused = new AbortController();
+      const pause = () => {
+        paused.abort();
+      };
+      const unlink = onAbort(signal, pause);
+      const unwatch = onHidden(this.source.pool.settings.hiddenMs, pause);
+      const error = await this.#reconnect(paused.signal).catch((thrown: unknown) => thrown);
+      unlink();
+      unwatch();
+      signal.throwIfAborted();
+      if (!paused.signal.aborted) throw error;
+      await untilVisible(signal);
+      this.#refusal = undefined; // its renewal may have expired meanwhile
     }
-    this.#user = user;
-    return this.#result.lastEventId;
   }
 
-  /** Connects again and again, until the query ends or its user changes. */
-  async #followUser(signal: AbortSignal): Promise<never> {
+  /** Connects again and again, until the query ends or the signal aborts. */
+  async #reconnect(signal: AbortSignal): Promise<never> {
     for (;;) {
       const began = Date.now();
       const error = await this.#connect(signal).catch((thrown: unknown) => thrown);
       signal.throwIfAborted();
       if (error instanceof UserChanged) throw error;
       if (error instanceof CallbackError) throw error.cause;
-      const renews = error instanceof ProblemError && error.status === 401 && this.#mayRenew;
+      const renews = error instanceof ProblemError && error.status === 401 && !this.#refusal && (this.#connected || this.source.pool.transport.renewable);
       if (!renews && !isTemporary(error)) {
         this.#clear();
         throw error;
       }
-      if (this.#expired) this.#clear(); // the new credential has not worked, so access has ended for now
-      this.#expired ||= renews;
+      if (this.#refusal) this.#clear(); // the new credential has not worked, so access has ended for now
+      if (renews || this.#refusal) this.#refusal = error;
+      if (renews && !this.#connected) continue;
       const delayMs = renews ? restOfFirstDelay(began) : this.#delayMs(error);
       signal.throwIfAborted();
-      this.options.onRetry?.(error, delayMs);
+      this.#reportRetry(error, delayMs);
       await sleep(delayMs, signal);
     }
   }
 
+  #reportRetry(error: LanternistError, delayMs: number): void {
+    if (this.options.onRetry) this.options.onRetry(error, delayMs);
+    else if (error instanceof ProblemError && error.status === 429) console.warn("Lanternist: a live query has reached a limit:", error);
+  }
+
   #clear(): void {
-    if (this.#result.clear()) this.listener([]);
+    this.#snapshot = undefined;
+    if (this.#shown) this.#show([]);
+  }
+
+  /** Calls the listener, unless it has these entries already. */
+  #show(entries: Snapshot["entries"]): void {
+    const shown = this.#shown;
+    this.#shown = entries;
+    if (shown?.length !== entries.length || entries.some((entry, i) => entry !== shown[i])) this.listener([...entries] as Entry<D>[]);
   }
 
   /** The first delay is the daemon's `retry:`, which differs between clients. Further ones double, with jitter. */
   #delayMs(error: unknown): number {
     const failures = this.#failures++;
-    const backoffMs = failures === 0 ? 0 : Math.min(backoffMaxMs, delayFirstMs * 2 ** failures) * (0.5 + Math.random() / 2);
+    const backoffMs = failures === 0 ? 0 : Math.min(backoffMaxMs, delayFirstMs * 2 ** failures) * this.source.pool.jitter;
     const askedMs = error instanceof ProblemError ? (error.retryAfterMs ?? 0) : 0;
     return Math.round(Math.min(delayMaxMs, Math.max(delayMinMs, this.#retryMs, backoffMs, askedMs)));
   }
 
-  /** Reads one connection, and rejects with the reason of its end. */
+  /** Reads one subscription, and rejects with the reason of its end. */
   async #connect(signal: AbortSignal): Promise<never> {
     const ended = new AbortController();
     const unlink = onAbort(signal, () => {
       ended.abort();
     });
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const heard = () => {
-      clearTimeout(timer);
-      timer = setTimeout(() => {
-        ended.abort(new ConnectionError(`the live query has been silent for ${this.#silenceMs} ms`));
-      }, this.#silenceMs);
-    };
+    const watchdog = new Watchdog(ended);
     this.#connected = false;
-    this.#mayRenew = false;
-    this.#result.discard();
     try {
-      heard();
-      const response = await this.open({ resume: (user) => this.#resume(user), refresh: this.#expired }, ended.signal);
-      this.#mayRenew = !this.#expired;
-      return await this.#read(response, ended.signal, heard);
+      watchdog.start(this.#silenceMs);
+      const subscription = await this.#subscribe(ended.signal);
+      for (;;) {
+        watchdog.stop(); // the connection has its own
+        const notices = await subscription.take(ended.signal);
+        watchdog.start(this.#silenceMs);
+        this.#retryMs = subscription.retryMs ?? this.#retryMs;
+        if (notices.some((notice) => "snapshot" in notice)) await this.#checkUser(ended.signal);
+        for (const notice of notices) {
+          ended.signal.throwIfAborted(); // the listener may have stopped the query
+          this.#handle(notice);
+        }
+      }
     } finally {
-      clearTimeout(timer);
       unlink();
-      ended.abort(); // closes the connection
+      ended.abort();
     }
   }
 
-  async #read(response: Response, ended: AbortSignal, heard: () => void): Promise<never> {
-    if (!response.body || !response.headers.get("Content-Type")?.startsWith("text/event-stream")) {
-      throw new ConnectionError("the answer is not a stream of events");
-    }
-    const reader = response.body.getReader();
-    const parser = new EventParser();
-    for (;;) {
-      heard();
-      const chunk = await guarded("read the live query", ended, () => reader.read());
-      if (chunk.done) throw new ConnectionError("the daemon has closed the live query");
-      const events = parser.push(chunk.value);
-      this.#retryMs = parser.retryMs ?? this.#retryMs;
-      if (events.some((event) => event.type === "current")) await this.#checkUser(ended);
-      for (const event of events) {
-        ended.throwIfAborted(); // the listener may have stopped the query
-        this.#apply(event);
-      }
-    }
+  /** Returns a subscription that lasts until the signal aborts. */
+  async #subscribe(ended: AbortSignal): Promise<Subscription> {
+    const { pool, target, resolve } = this.source;
+    await resolve(ended);
+    const credential = await (this.#refusal ? pool.transport.renew(this.#refusal, this.#credential, ended) : pool.transport.credential(ended));
+    const subscription = new Subscription(credential, this.#silenceMs);
+    ended.throwIfAborted();
+    const user = userOf(credential);
+    callBack(() => {
+      if (this.#user && differences(this.#user, user).length > 0) this.#clear();
+    });
+    this.#user = user;
+    this.#credential = credential;
+    onAbort(ended, pool.join(target, subscription, this.#snapshot));
+    return subscription;
   }
 
-  /** It ignores unknown events, which later versions of the daemon may send. */
-  #apply(event: ServerEvent): void {
-    switch (event.type) {
-      case "start":
-        this.#result.start(dataOf(event, (data) => Array.isArray(data.ids)).ids as string[]);
-        break;
-      case "put":
-        this.#result.put(dataOf(event, (data) => typeof data.id === "string" && isObject(data.document)) as unknown as Entry<D>);
-        break;
-      case "remove":
-        this.#result.remove(dataOf(event, (data) => typeof data.id === "string").id as string);
-        break;
-      case "current":
-        this.#commit(event.id, dataOf(event, (data) => typeof data.position === "string").position as string);
-        break;
-      case "problem": {
-        const problem = parseProblem(event.data);
-        throw new ProblemError(problem.status ?? 500, problem);
-      }
-    }
-  }
-
-  #commit(eventId: string | undefined, position: string): void {
-    const documents = this.#result.commit(eventId);
+  #handle(notice: Notice): void {
+    if ("end" in notice) throw notice.end;
     const first = !this.#connected;
-    this.tokens.saw(position);
-    this.#connected = true;
-    this.#mayRenew = true;
-    this.#expired = false;
-    this.#failures = 0;
-    try {
-      if (documents) this.listener(documents);
+    this.#connected = "snapshot" in notice;
+    this.#refusal = undefined;
+    callBack(() => {
+      if ("problem" in notice) {
+        this.#reportRetry(notice.problem, this.#retryMs);
+        return;
+      }
+      this.#failures = 0;
+      this.#snapshot = notice.snapshot;
+      this.#show(notice.snapshot.entries);
       if (first && !this.stopped.aborted) this.options.onConnect?.();
-    } catch (cause) {
-      throw new CallbackError("a callback has failed", { cause });
-    }
+    });
+  }
+}
+
+/** Runs code that calls the application. Its exception ends the query. */
+function callBack(work: () => void): void {
+  try {
+    work();
+  } catch (cause) {
+    throw new CallbackError("a callback has failed", { cause });
   }
 }
 
 /** Returns the wait that keeps two connections delayFirstMs apart. */
 function restOfFirstDelay(began: number): number {
   return Math.min(delayFirstMs, Math.max(0, began + delayFirstMs - Date.now()));
-}
-
-function dataOf(event: ServerEvent, isValid: (data: Record<string, unknown>) => boolean): Record<string, unknown> {
-  let data: unknown;
-  try {
-    data = parseJson(event.data);
-  } catch (cause) {
-    throw new ConnectionError(`the event ${event.type} is not JSON`, { cause });
-  }
-  if (!isObject(data) || !isValid(data)) throw new ConnectionError(`the event ${event.type} lacks a member`);
-  return data;
-}
-
-/** Reports whether another connection can succeed. */
-function isTemporary(error: unknown): error is LanternistError {
-  if (!(error instanceof ProblemError)) return error instanceof ConnectionError;
-  return error.status === 408 || error.status === 429 || (error.status >= 500 && error.status !== 501);
 }

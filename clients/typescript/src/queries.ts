@@ -135,8 +135,19 @@ export interface SearchQuery<S> {
   exactTotal?: boolean | undefined;
 }
 
+/** The order and the size of a live result. It equals the first page of that search. */
+export interface LiveWindow<S> {
+  /** Paths, with "-" for descending order. */
+  sort: IfSearched<S, readonly (ExactPath<S> | `-${ExactPath<S>}`)[]>;
+  /** The most documents, up to 1,000. When one leaves the result, the next one enters. It needs sort. */
+  limit?: number | undefined;
+}
+
+type OptionalWindow<S> = LiveWindow<S> | { sort?: LiveWindow<S>["sort"] | undefined; limit?: undefined };
+
 /** The documents that a live query follows. */
 export type LiveQuery<T extends ViewTypes> =
-  | { id: Id; lookup?: never; filter?: never }
-  | { lookup: LookupValues<T["lookups"]>; id?: never; filter?: never }
-  | { filter: IfSearched<T["search"], Filter<T["search"]> | readonly Filter<T["search"]>[]>; id?: never; lookup?: never };
+  | { id: Id; lookup?: never; filter?: never; sort?: never; limit?: never }
+  | ({ lookup: LookupValues<T["lookups"]>; id?: never; filter?: never } & OptionalWindow<T["search"]>)
+  | ({ filter: IfSearched<T["search"], Filter<T["search"]> | readonly Filter<T["search"]>[]>; id?: never; lookup?: never } & OptionalWindow<T["search"]>)
+  | ({ id?: never; lookup?: never; filter?: never } & LiveWindow<T["search"]>);

@@ -45,7 +45,8 @@ export function withNumericStats<D>(page: SearchPage<D>): SearchPage<D> {
   return page;
 }
 
-function pathList(name: string, paths: readonly string[] | undefined): string | undefined {
+/** Returns a list of paths as one parameter, or undefined if it is empty. */
+export function pathList(name: string, paths: readonly string[] | undefined): string | undefined {
   if (paths !== undefined && !Array.isArray(paths)) throw new TypeError(`${name}: want a list of paths`);
   if (paths?.some((path: string) => path.includes(","))) throw new TypeError(`${name}: a path cannot contain a comma; pass a list of paths`);
   return paths?.join(",") || undefined;

@@ -1,3 +1,6 @@
+import { ConnectionError } from "./errors.js";
+import { isObject, parseJson } from "./json.js";
+
 /** One server-sent event. */
 export interface ServerEvent {
   type: string;
@@ -47,4 +50,16 @@ export class EventParser {
     this.#id = undefined;
     return events;
   }
+}
+
+/** Returns the data of an event, which must be a JSON object. */
+export function dataOf(event: ServerEvent, isValid: (data: Record<string, unknown>) => boolean): Record<string, unknown> {
+  let data: unknown;
+  try {
+    data = parseJson(event.data);
+  } catch (cause) {
+    throw new ConnectionError(`the event ${event.type} is not JSON`, { cause });
+  }
+  if (!isObject(data) || !isValid(data)) throw new ConnectionError(`the event ${event.type} lacks a member`);
+  return data;
 }

@@ -1,37 +1,30 @@
 import { ProblemError } from "./errors.js";
+import { later, parsePosition, Positions } from "./positions.js";
 import { abortable } from "./wait.js";
 
-interface Position {
-  token: string;
-  lsn: bigint;
-  /** The server and timeline; "" if the token does not name them. */
-  epoch: string;
-}
-
-const positionPattern = /^([0-9a-f]{1,8})\/([0-9a-f]{1,8})(?:@(\d{1,20}-\d{1,10}))?$/i;
 const xidPattern = /^xid:[1-9]\d{0,19}(@\d{1,20}-\d{1,10})?$/;
 
 /** The most xid: tokens that wait for a read. Each costs that read one request. */
 const xidsMax = 1000;
 
-function parsePosition(token: string): Position | undefined {
-  const [, high, low, epoch = ""] = positionPattern.exec(token) ?? [];
-  if (high === undefined || low === undefined) return undefined;
-  return { token, lsn: (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`), epoch };
-}
-
 /** The writes and answers that the reads of one client must reflect. */
 export class Tokens {
-  /** The newest position of each epoch. After a failover, only the daemon knows which epoch is the current one. */
-  readonly #positions = new Map<string, Position>();
+  readonly #written = new Positions();
+  /** The positions of writes and of answers. */
+  readonly #all = new Positions();
   /** The unresolved xid: tokens, each with the attempt that is under way. Their ids do not follow commit order. */
   readonly #xids = new Map<string, Promise<unknown> | undefined>();
 
-  /** The greatest position. */
+  constructor(private readonly onlyWrites: boolean) {}
+
+  /** The greatest position that reads wait for. */
   get newest(): string | undefined {
-    let newest: Position | undefined;
-    for (const p of this.#positions.values()) if (!newest || p.lsn > newest.lsn) newest = p;
-    return newest?.token;
+    return (this.onlyWrites ? this.#written : this.#all).newest;
+  }
+
+  /** Reports whether a position is at or after those of all writes. */
+  coversWrites(token: string | undefined): boolean {
+    return later(token, this.#written.newest) === token;
   }
 
   /** Adds the token of a write. */
@@ -39,7 +32,8 @@ export class Tokens {
     const text = typeof token === "string" ? token.trim() : "";
     const position = parsePosition(text);
     if (position) {
-      this.#advance(position);
+      this.#written.advance(position);
+      this.#all.advance(position);
     } else if (!xidPattern.test(text)) {
       throw new TypeError("the token of a write is a position such as 0/16B3748, or a transaction such as xid:7341");
     } else if (!this.#xids.has(text)) {
@@ -48,30 +42,26 @@ export class Tokens {
     }
   }
 
-  /** Adds the position of an answer. It replaces a position without an epoch that it covers. */
+  /** Adds the position of an answer. */
   saw(token: string | undefined): void {
-    const position = parsePosition(token ?? "");
+    const position = parsePosition(token);
     if (!position) return;
-    const bare = this.#positions.get("");
-    if (bare && bare.lsn <= position.lsn) this.#positions.delete("");
-    this.#advance(position);
-  }
-
-  #advance(position: Position): void {
-    const known = this.#positions.get(position.epoch);
-    if (!known || known.lsn < position.lsn) this.#positions.set(position.epoch, position);
+    this.#all.advance(position);
+    this.#all.confirm(position);
+    this.#written.confirm(position);
   }
 
   /** Drops a token if the error shows that no view will ever reflect it. It reports whether that is so. */
   dropIfRefused(token: string | undefined, error: unknown): boolean {
     if (token === undefined || !isAboutToken(error) || isFrozen(error)) return false;
     this.#xids.delete(token);
-    for (const [epoch, position] of this.#positions) if (position.token === token) this.#positions.delete(epoch);
+    this.#written.drop(token);
+    this.#all.drop(token);
     return true;
   }
 
   /** Turns the xid: tokens that are known now into positions. sync must pass the position of its answer to saw. */
-  async resolve(sync: (token: string) => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
+  async resolve(sync: (token: string) => Promise<{ position: string }>, signal: AbortSignal | undefined): Promise<void> {
     for (const xid of [...this.#xids.keys()]) {
       // Another read may be resolving it. If that fails or is aborted, this read makes its own attempt.
       const other = this.#xids.get(xid);
@@ -83,9 +73,10 @@ export class Tokens {
     }
   }
 
-  async #resolveOne(xid: string, sync: (token: string) => Promise<unknown>): Promise<void> {
+  async #resolveOne(xid: string, sync: (token: string) => Promise<{ position: string }>): Promise<void> {
     try {
-      await sync(xid);
+      const position = parsePosition((await sync(xid)).position);
+      if (position) this.#written.advance(position);
       this.#xids.delete(xid);
     } catch (error) {
       if (this.dropIfRefused(xid, error) || isFrozen(error)) return;

@@ -9,6 +9,11 @@ export function queryText(query: Query): string {
   return pairs.length > 0 ? `?${pairs.join("&")}` : "";
 }
 
+/** Returns the parameters that make a read wait for a token. */
+export function freshness(after: string | undefined, waitMs: number | undefined): Query {
+  return { after, wait: after === undefined || waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms` };
+}
+
 function escape(text: string): string {
   return encodeURIComponent(text.replace(/\p{Surrogate}/gu, "\ufffd")); // half of a pair would throw
 }

@@ -1,4 +1,5 @@
 import { isObject, parseJson } from "./json.js";
+import { page } from "./page.js";
 
 /** What a credential says about its user: the claims of a JWT as JSON, or the whole text of any other credential. */
 export type User = ReadonlyMap<string, string>;
@@ -15,6 +16,14 @@ export function userOf(credential: string | undefined): User {
 /** Returns the names of the claims in which two users differ. */
 export function differences(a: User, b: User): string[] {
   return [...a.keys(), ...b.keys()].filter((name) => a.get(name) !== b.get(name));
+}
+
+/**
+ * Returns a text that is equal for credentials that may share results. In a page, these are all JWTs of one user. A
+ * server may pass on the JWTs of its visitors, and the client cannot tell a forged one from a renewed one.
+ */
+export function callerOf(credential: string | undefined): string | undefined {
+  return page() ? JSON.stringify([...userOf(credential)]) : credential;
 }
 
 function payloadOf(credential: string): Record<string, unknown> | undefined {

@@ -1,12 +1,13 @@
 import type { Entry, HistoryPage, Hit, LookupPage, SearchPage, Synced } from "./envelopes.js";
 import { ProblemError } from "./errors.js";
-import { filterText } from "./filter.js";
-import { follow, type LiveListener, type LiveOptions } from "./live.js";
+import { follow, type LiveListener, type LiveOptions, type Source } from "./live.js";
+import type { Pool } from "./pool.js";
 import type { HistoryOptions, Id, IfSearched, LiveQuery, LookupOptions, LookupValues, ReadOptions, SearchQuery, ViewTypes } from "./queries.js";
 import { searchParameters, withNumericStats } from "./search.js";
+import { liveTarget } from "./target.js";
 import type { Tokens } from "./tokens.js";
 import type { Call, Transport } from "./transport.js";
-import { fitsUrl, idText, lookupQuery, type Query, segment, textOf } from "./url.js";
+import { fitsUrl, freshness, idText, lookupQuery, type Query, segment, textOf } from "./url.js";
 import { duration } from "./wait.js";
 
 /** The token that sync takes if there is no write to wait for. */
@@ -17,13 +18,18 @@ export class View<T extends ViewTypes> {
   readonly #name: string;
   readonly #transport: Transport;
   readonly #tokens: Tokens;
-  readonly #waitMs: number | undefined;
+  readonly #pool: Pool;
 
-  constructor(name: string, transport: Transport, tokens: Tokens, waitMs: number | undefined) {
+  constructor(name: string, pool: Pool) {
     this.#name = segment(name, "view");
-    this.#transport = transport;
-    this.#tokens = tokens;
-    this.#waitMs = waitMs;
+    this.#transport = pool.transport;
+    this.#tokens = pool.tokens;
+    this.#pool = pool;
+  }
+
+  /** Checks a live query, and sends nothing. It is static, so that only this package can call it. */
+  static source<T extends ViewTypes>(view: View<T>, query: LiveQuery<T>): Source {
+    return { pool: view.#pool, target: liveTarget(view.#name, query), resolve: (signal) => view.#resolve({ signal }) };
   }
 
   /** Returns a document, or null if it does not exist or the caller may not read it. An unknown view is an error. */
@@ -82,26 +88,25 @@ export class View<T extends ViewTypes> {
 
   /** Calls the listener with the result of a query, and again after each change. It returns a function that stops this. */
   live(query: LiveQuery<T>, listener: LiveListener<T["document"]>, options: LiveOptions = {}): () => void {
-    const { path, parameters } = liveTarget(query);
-    const open = (stream: NonNullable<Call["stream"]>, signal: AbortSignal) =>
-      this.#withToken({ signal }, (after) =>
-        this.#transport.send({ path: `/v1/live/${this.#name}${path}`, query: { ...parameters, ...this.#freshness(after, {}) }, stream, signal }),
-      );
-    return follow(open, this.#transport, this.#tokens, listener, options);
+    return follow(View.source(this, query), listener, options);
   }
 
   /** Reads with the client's token. besideToken has the parameters that the daemon refuses without a token. */
   #read<R>(path: string, query: Query, options: ReadOptions, besideToken: Query = {}): Promise<R> {
     return this.#withToken(options, (after) => {
-      const freshness = after === undefined ? {} : { ...this.#freshness(after, options), ...besideToken };
-      return this.#json<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...freshness }, signal: options.signal });
+      const token = after === undefined ? {} : { ...this.#freshness(after, options), ...besideToken };
+      return this.#json<R>({ path: `/v1/views/${this.#name}${path}`, query: { ...query, ...token }, signal: options.signal });
     });
   }
 
   async #withToken<R>(options: ReadOptions, read: (after: string | undefined) => Promise<R>): Promise<R> {
     duration("waitMs", options.waitMs);
-    await this.#tokens.resolve((xid) => this.#sync(xid, [], options), options.signal);
+    await this.#resolve(options);
     return this.#tokens.withNewest(read);
+  }
+
+  #resolve(options: ReadOptions): Promise<void> {
+    return this.#tokens.resolve((xid) => this.#sync(xid, [], options), options.signal);
   }
 
   #sync(token: string, ids: string[], options: ReadOptions): Promise<Synced<T["document"]>> {
@@ -110,8 +115,7 @@ export class View<T extends ViewTypes> {
   }
 
   #freshness(after: string | undefined, options: ReadOptions): Query {
-    const waitMs = options.waitMs ?? this.#waitMs;
-    return { after, wait: after === undefined || waitMs === undefined ? undefined : `${Math.ceil(waitMs)}ms` };
+    return freshness(after, options.waitMs ?? this.#pool.waitMs);
   }
 
   async #json<R>(call: Call): Promise<R> {
@@ -130,16 +134,4 @@ async function* allPages<E>(
     yield* page.documents;
     cursor = page.cursor;
   } while (cursor);
-}
-
-function liveTarget(query: { id?: unknown; lookup?: unknown; filter?: unknown }): { path: string; parameters: Query } {
-  switch (Object.keys(query).join()) {
-    case "id":
-      return { path: `/${segment(idText(query.id), "id")}`, parameters: {} };
-    case "lookup":
-      return { path: "", parameters: lookupQuery(query.lookup, ["filter", "after", "wait"]) };
-    case "filter":
-      return { path: "", parameters: { filter: filterText(query.filter) || undefined } };
-  }
-  throw new TypeError("live: want exactly one of id, lookup and filter");
 }

@@ -1,3 +1,5 @@
+import { ConnectionError } from "./errors.js";
+
 /** The longest delay of setTimeout. */
 const timerMax = 2 ** 31 - 1;
 
@@ -33,5 +35,29 @@ export async function sleep(ms: number, signal: AbortSignal | undefined): Promis
     await abortable(new Promise((resolve) => (timer = setTimeout(resolve, ms))), signal);
   } finally {
     clearTimeout(timer);
+  }
+}
+
+/** Aborts the work of a live query when it makes no progress. */
+export class Watchdog {
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(private readonly work: AbortController) {
+    onAbort(work.signal, () => {
+      this.stop();
+    });
+  }
+
+  /** Gives the work this long from now. It throws if the work was aborted. */
+  start(ms: number): void {
+    this.work.signal.throwIfAborted();
+    this.stop();
+    this.#timer = setTimeout(() => {
+      this.work.abort(new ConnectionError(`the live query has been silent for ${ms} ms`));
+    }, ms);
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
   }
 }

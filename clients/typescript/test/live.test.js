@@ -1,25 +1,7 @@
 import assert from "node:assert/strict";
-import { Buffer } from "node:buffer";
 import { test } from "node:test";
 import { answer, problem, scripted, settle } from "./helpers.js";
-
-const event = (type, data, id) => `event: ${type}\n${id ? `id: ${id}\n` : ""}data: ${JSON.stringify(data)}\n\n`;
-const start = (...ids) => event("start", { ids });
-const put = (id, n = 0) => event("put", { id, version: 1, document: { n } });
-const remove = (id) => event("remove", { id });
-const current = (id) => event("current", { position: "0/99@7-1" }, id);
-const ends = (status) => event("problem", { status, detail: "ended" });
-const jwt = (claims) => `header.${Buffer.from(JSON.stringify(claims)).toString("base64url")}.signature`;
-
-/** A connection that the test writes to. */
-function connection(text = "") {
-  let controller;
-  const body = new ReadableStream({ start: (c) => (controller = c) });
-  const reply = new Response(body, { headers: { "Content-Type": "text/event-stream" } });
-  const write = (more) => controller.enqueue(new TextEncoder().encode(more));
-  write(text);
-  return { reply, write: (more) => (write(more), settle()), close: () => (controller.close(), settle()) };
-}
+import { connection, current, ends, jwt, order, put, remove, start } from "./streams.js";
 
 /** Follows a query with mocked timers. `shown` has each result as text, such as "a0 b1". */
 async function follow(t, replies, { query = { filter: { status: "paid" } }, live, ...options } = {}) {
@@ -168,9 +150,11 @@ test("an exception of the listener ends the query", async () => {
 
 test("a wrong query throws at once", () => {
   const { orders } = scripted([]);
-  for (const query of [{}, { id: 1, filter: {} }, { id: ".." }, { filter: undefined }, { lookup: { filter: "x" } }]) {
+  for (const query of [{}, { id: 1, filter: {} }, { id: ".." }, { filter: undefined }, { lookup: { filter: "x" } }, { limit: 5 }, { id: 1, sort: ["n"] }, { sort: "n" },
+    { lookup: { limit: 1 }, sort: ["n"] }, { sort: ["n"], size: 5 }]) {
     assert.throws(() => orders.live(query, () => undefined), TypeError);
   }
+  for (const limit of [0, 1.5, "5"]) assert.throws(() => orders.live({ sort: ["n"], limit }, () => undefined), RangeError);
 });
 
 test("a document that a new connection repeats is no change", async (t) => {
@@ -222,4 +206,25 @@ test("a new JWT of the same user keeps the connection", async (t) => {
   exp++;
   await c.write(put("a", 1) + current("2"));
   assert.deepEqual([f.shown, f.requests.length], [["a0", "a1"], 1]);
+});
+
+test("a window keeps the daemon's order", async (t) => {
+  const c = connection(start("c", "a") + put("a") + put("c") + current("1"));
+  const f = await follow(t, [c.reply], { query: { sort: ["-n", "id"], limit: 2 } });
+  await c.write(put("c", 1) + current("2") + remove("a") + put("d") + order("d", "c") + current("3") + order("c", "d") + current("4"));
+  await c.write(start("d", "c") + current("5"));
+  assert.deepEqual(f.requests[0].query, { sort: "-n,id", limit: "2" });
+  assert.deepEqual(f.shown, ["c0 a0", "c1 a0", "d0 c1", "c1 d0", "d0 c1"]);
+});
+
+test("a lookup may have a field named sort", async (t) => {
+  const f = await follow(t, [connection(start("b", "a") + put("b") + put("a") + current("1")).reply], { query: { lookup: { sort: "x" } } });
+  assert.deepEqual([f.requests[0].query, f.shown], [{ sort: "x" }, ["a0 b0"]]);
+});
+
+test("a second start replaces the result and the unfinished batch", async (t) => {
+  const c = connection(start("a", "b") + put("a") + put("b") + current("1"));
+  const f = await follow(t, [c.reply]);
+  await c.write(put("b", 9) + start("b", "c") + put("c") + current("2") + start() + current("3"));
+  assert.deepEqual([f.shown, f.connects, f.delays], [["a0 b0", "b0 c0", ""], 1, []]);
 });

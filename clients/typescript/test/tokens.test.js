@@ -126,3 +126,22 @@ test("sessions have their own tokens", async () => {
   assert.deepEqual(tokens(), [undefined, "0/5"]);
   assert.equal(api.position, "0/20");
 });
+
+test('with waitFor "writes", a paused view answers a client that has written nothing', async () => {
+  const reply = (r) => (r.path.includes("other") ? answer({}, "0/90@7-1") : r.token ? problem(504) : answer({ id: 1 }));
+  const { api, orders } = scripted(reply, { waitFor: "writes" });
+  await orders.get(1);
+  await api.view("other").get(1);
+  assert.deepEqual([await orders.get(1), api.position], [{ id: 1 }, undefined]);
+});
+
+test('with waitFor "writes", reads still wait for both kinds of token', async () => {
+  const reply = (r) => (r.body ? answer({ position: "0/30@7-1" }, "0/30@7-1") : answer({}, "0/90@7-1"));
+  const { api, orders, tokens } = scripted(reply, { waitFor: "writes" });
+  for (const token of ["0/20", "xid:7"]) {
+    api.wrote(token);
+    await orders.get(1);
+    await orders.get(1);
+  }
+  assert.deepEqual(tokens(), ["0/20", "0/20@7-1", "xid:7", "0/30@7-1", "0/30@7-1"]);
+});

@@ -1,5 +1,6 @@
 // Checks what the generated types accept and refuse. It is only compiled.
 import { Lanternist } from "@lanternist/client";
+import { useLive } from "@lanternist/client/react";
 import type { Int64, Kinds, Mixed, Views as AllViews } from "./all.js";
 import type { Views } from "./customer.js";
 
@@ -59,6 +60,17 @@ orders.search({ ranges: { margin: [1] } });
 orders.search({ near: { path: "total", lat: 0, lon: 0 } });
 // @ts-expect-error two kinds of live query at once
 orders.live({ id: 1, filter: {} }, () => {});
+// @ts-expect-error hidden in a live sort
+orders.live({ sort: ["-margin"], limit: 5 }, () => {});
+// @ts-expect-error a limit without a sort
+orders.live({ filter: {}, limit: 5 }, () => {});
+// @ts-expect-error one document has no order
+orders.live({ id: 1, sort: ["total"] }, () => {});
+useLive(orders, { filter: { status: "paid" }, sort: ["-total"], limit: 5 }).entries[0]?.document.total;
+// @ts-expect-error hidden in the query of a component
+useLive(orders, { sort: ["margin"] });
+// @ts-expect-error hidden in the result of a component
+useLive(orders, { id: 1 }).entries[0]?.document.margin;
 // @ts-expect-error hidden in a live result
 orders.live({ id: 1 }, (list) => list[0]?.document.margin);
 

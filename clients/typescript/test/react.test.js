@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { parseHTML } from "linkedom";
+import { act, createElement as h, StrictMode } from "react";
+import { createRoot, hydrateRoot } from "react-dom/client";
+import { renderToString } from "react-dom/server";
+import { useLive } from "../dist/react.js";
+import { problem } from "./helpers.js";
+import { current, ends, order, result, streaming } from "./streams.js";
+
+const { document, window } = parseHTML("<html><body></body></html>");
+Object.assign(globalThis, { document, window, IS_REACT_ACT_ENVIRONMENT: true });
+
+/** Passes a new view and a new query at each render. */
+function List({ api, query, renders }) {
+  const { entries, status, error } = useLive(api.view("orders"), structuredClone(query));
+  const text = [status, error?.status ?? [], entries.map((entry) => entry.id)].flat().join(" ");
+  renders.push(text);
+  return h("p", null, text);
+}
+
+/** Returns a page with a List for each query, in strict mode. A warning of React fails the test. */
+function page(t, options) {
+  const d = streaming(t, options);
+  const p = { d, renders: [], container: document.createElement("div") };
+  const logged = t.mock.method(console, "error");
+  p.tree = (...queries) => h(StrictMode, null, ...queries.map((query) => h(List, { api: d.api, query, renders: p.renders })));
+  p.render = async (...queries) => {
+    await act(() => (p.root ??= createRoot(p.container)).render(p.tree(...queries)));
+    await act(() => d.tick());
+  };
+  p.send = (name, text) => act(() => d.send(name, text));
+  p.texts = () => [...p.container.children].map((child) => child.textContent);
+  t.after(async () => {
+    await act(() => p.root.unmount());
+    const warnings = logged.mock.calls.map((call) => String(call.arguments)).filter((text) => !text.includes("ExperimentalWarning"));
+    assert.deepEqual([d.carried(), warnings], [[], []]);
+  });
+  return p;
+}
+
+test("strict mode and new objects at each render cause one request", async (t) => {
+  const p = page(t);
+  const queries = [{ sort: ["-n"], limit: 2 }, { sort: ["-n"], limit: 2 }, { id: "x" }];
+  await p.render(...queries);
+  await p.send("orders", result("b", "a"));
+  await p.render(...queries);
+  assert.deepEqual(p.texts(), ["live b a", "live b a", "loading"]);
+  p.renders.length = 0;
+  await p.send("orders", current("2"));
+  assert.deepEqual(p.renders, []);
+  await p.send("orders", order("a", "b") + current("3"));
+  assert.deepEqual([p.texts(), p.d.carried(), p.d.requests.length], [["live a b", "live a b", "loading"], ["orders x"], 1]);
+});
+
+test("another query never renders the former result", async (t) => {
+  const p = page(t);
+  await p.render({ id: "a" });
+  await p.send("a", result("a"));
+  p.renders.length = 0;
+  await p.render({ id: "b" });
+  await p.send("b", result("b"));
+  await p.render(null);
+  assert.deepEqual([[...new Set(p.renders)], p.d.carried()], [["loading", "live b", "idle"], []]);
+});
+
+test("a component sees a 429 of its connection and of its query", async (t) => {
+  const refusals = [problem(429)];
+  const p = page(t, { reply: () => refusals.pop() });
+  await p.render({ id: "a" }, { id: "b" });
+  assert.deepEqual(p.texts(), ["retrying 429", "retrying 429"]);
+  await act(() => p.d.tick(1000, 250));
+  await p.send("a", result("a"));
+  await p.send("b", result("b") + ends(429));
+  assert.deepEqual(p.texts(), ["live a", "retrying 429 b"]);
+  await p.send("a", ends(404));
+  await p.send("b", result("b"));
+  assert.deepEqual(p.texts(), ["failed 404", "live b"]);
+});
+
+test("a mounted component follows a logout and the next login", async (t) => {
+  let key = "ann";
+  const p = page(t, { token: () => key, reply: () => (key ? undefined : problem(401)) });
+  const become = (user) => act(() => ((key = user), p.d.api.credentialChanged(), p.d.tick(1000)));
+  await p.render({ filter: {} });
+  await p.send("orders", result("a"));
+  await become(null);
+  assert.deepEqual(p.texts(), ["failed 401"]);
+  await become("bob");
+  await p.send("orders", result("b"));
+  assert.deepEqual(p.texts(), ["live b"]);
+});
+
+test("a server renders without a request, and the browser continues", async (t) => {
+  const p = page(t);
+  p.container.innerHTML = renderToString(p.tree({ id: "a" }, null));
+  await p.d.tick();
+  assert.deepEqual([p.texts(), p.d.requests], [["loading", "idle"], []]);
+  await act(() => (p.root = hydrateRoot(p.container, p.tree({ id: "a" }, null), { onRecoverableError: assert.fail })));
+  await act(() => p.d.tick());
+  await p.send("a", result("a"));
+  assert.deepEqual(p.texts(), ["live a", "idle"]);
+});
