@@ -2,7 +2,8 @@
 // rules only as Query.Select.
 //
 // A server has one Hubs. For each client it calls Hubs.Subscribe and Subscription.Begin, and then Subscription.Take
-// whenever Subscription.Ready has a value. Hubs runs one goroutine for each projector that has subscriptions.
+// whenever Subscription.Ready has a value. Hubs runs one goroutine for each projector that has subscriptions, and one
+// for each Window that is being read again.
 //
 // Invariants:
 //   - A client that has applied a batch has the result at the batch's position. Positions never decrease.
