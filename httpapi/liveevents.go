@@ -100,7 +100,7 @@ func (st *liveStream) sendPart(ctx context.Context) *liveEnd {
 func (st *liveStream) sendEnd(end *liveEnd) error {
 	st.stall = lastWriteTimeout
 	if end.problem == nil {
-		st.buf = appendShortRetry(st.buf, st.routes.places.count())
+		st.buf = appendRetry(st.buf, retryLeast, shortSpread(st.routes.places.count()))
 		return st.flush()
 	}
 	p, _ := errors.AsType[*Problem](st.query.reader.conceal(end.problem)) // it returns a Problem
@@ -113,9 +113,9 @@ func appendRetry(buf []byte, least, most time.Duration) []byte {
 	return fmt.Appendf(buf, "retry: %d\n\n", (least + rand.N(most-least)).Milliseconds())
 }
 
-// appendShortRetry is appendRetry after an end that the daemon has chosen, while some streams are open.
-func appendShortRetry(buf []byte, streams int) []byte {
-	return appendRetry(buf, retryLeast, min(time.Second+time.Duration(streams)*retryEach, retrySpread))
+// shortSpread returns the longest pause after an end that the daemon has chosen, while some streams are open.
+func shortSpread(streams int) time.Duration {
+	return min(time.Second+time.Duration(streams)*retryEach, retrySpread)
 }
 
 func appendPut(buf []byte, doc live.Document) []byte {

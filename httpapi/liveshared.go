@@ -134,7 +134,7 @@ func (c *sharedConnection) serve(ctx context.Context, queries []sharedLiveQuery)
 	}
 	<-done
 	if errors.Is(context.Cause(ctx), errEnding) {
-		err = c.send(nil, appendShortRetry(nil, s.carried.count()))
+		err = c.send(nil, appendRetry(nil, retryLeast, shortSpread(s.carried.count())))
 	}
 	if err != nil {
 		s.log.Debug("shared connection of live queries lost", "error", err)

@@ -206,8 +206,8 @@ func TestSharedEventsStayWhole(t *testing.T) {
 					got += own
 				}
 			}
-			if got != whole || a.query.Last != "1.a" || a.retry != 7*time.Millisecond {
-				t.Fatalf("pieces of %d: got %q, id %q, pause %v", size, got, a.query.Last, a.retry)
+			if got != whole || a.query.Last != "1.a" {
+				t.Fatalf("pieces of %d: got %q, id %q", size, got, a.query.Last)
 			}
 		}
 	}

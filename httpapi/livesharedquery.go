@@ -6,11 +6,11 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"path"
 	"runtime/debug"
-	"strconv"
 	"strings"
 	"time"
 
@@ -66,16 +66,24 @@ func (q *sharedQuery) run(ctx context.Context, refusal *Problem) {
 		} else {
 			q.get(ctx, a)
 		}
-		switch {
-		case ctx.Err() != nil, a.finish() != nil, a.problem == http.StatusUnauthorized:
+		if ctx.Err() != nil {
+			return
+		}
+		pause := pauses.Next()
+		switch err := a.finish(); {
+		case err != nil, a.problem == http.StatusUnauthorized:
+			c.routes.log.Debug("shared connection of live queries ended", "status", cmp.Or(a.problem, a.status), "error", err)
 			c.end(nil)
 			return
-		case a.problem != 0 && a.problem != http.StatusTooManyRequests && a.problem < http.StatusInternalServerError:
-			return
-		case a.status == http.StatusOK:
+		case a.problem == 0: // the same end may concern all streams
 			pauses.Reset()
+			pause = retryLeast + rand.N(shortSpread(c.routes.carried.count()))
+		case a.problem != http.StatusTooManyRequests && a.problem < http.StatusInternalServerError:
+			return
+		case a.status == http.StatusOK: // a stream has failed, perhaps under load
+			pause = time.Second + rand.N(retrySpread-time.Second)
 		}
-		if delay.For(ctx, cmp.Or(a.retry, pauses.Next())) != nil {
+		if delay.For(ctx, pause) != nil {
 			return
 		}
 	}
@@ -108,9 +116,7 @@ type sharedAnswer struct {
 	status   int
 	pending  []byte      // an incomplete event, or the body of a refusal
 	detached *liveStream // continues the answer after its handler; may be nil
-
-	problem int           // the status of the event problem, or 0
-	retry   time.Duration // the last pause that the stream has asked for, or 0
+	problem  int         // the status of the event problem, or 0
 }
 
 type sharedAnswerKey struct{}
@@ -158,12 +164,6 @@ func (a *sharedAnswer) pass(events []byte) error {
 		if rest, ok := bytes.CutPrefix(block, []byte("event: current\nid: ")); ok {
 			id, _, _ := bytes.Cut(rest, []byte("\n"))
 			a.query.Last = string(id)
-		} else if rest, ok := bytes.CutPrefix(block, []byte("retry: ")); ok {
-			millis, err := strconv.Atoi(string(rest))
-			if err != nil {
-				return fmt.Errorf("read the pause of a stream: %w", err)
-			}
-			a.retry = time.Duration(millis) * time.Millisecond
 		} else if rest, ok := bytes.CutPrefix(block, []byte(problemEvent)); ok {
 			var p struct{ Status int }
 			if err := json.Unmarshal(rest, &p); err != nil {
