@@ -17,13 +17,14 @@ type Access struct {
 	Keys map[string]AccessKey `yaml:"keys,omitempty"`
 	// Issuers has the issuers of the JWTs of end users, by name. Default none.
 	Issuers map[string]AccessIssuer `yaml:"issuers,omitempty"`
-	// Limits bounds each caller that has claims. Default: rate 50, burst 200, concurrent 16, live 20.
+	// Limits bounds each caller that has claims. Default: rate 50, burst 200, concurrent 16, live 100.
 	Limits AccessLimits `yaml:"limits"`
 	// MaxStaleness is how far a view may be behind the source for a caller whose rule compares rows. 0 sets no bound.
 	// Default 1m; at least 5s.
 	MaxStaleness *Duration `yaml:"max_staleness,omitempty"`
 
-	dir string // where relative paths begin
+	dir         string // where relative paths begin
+	liveDefault bool   // the file does not set Limits.Live
 }
 
 // DefaultMaxStaleness is the default of Access.MaxStaleness.
@@ -80,7 +81,11 @@ const (
 	stalenessLeast = 5 * time.Second
 )
 
+// HasDefaultLive reports whether Limits.Live is absent from the file.
+func (a *Access) HasDefaultLive() bool { return a.liveDefault }
+
 func (a *Access) setDefaults() {
+	a.liveDefault = a.liveDefault || a.Limits.Live == nil
 	a.MaxStaleness = new(Duration(a.Staleness()))
 	a.Limits = a.Limits.or(AccessLimits{new(50), new(200), new(16), new(access.DefaultLive)})
 }

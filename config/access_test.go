@@ -39,7 +39,7 @@ access:
 	keys, issuers, limits := c.Access.Resolve()
 	want := []access.Key{
 		{Hashes: []access.Hash{access.HashOf("two")}, Principal: &access.Principal{
-			Name: "acme", Expires: time.Date(2030, 6, 30, 0, 0, 0, 0, time.UTC), Limits: access.Limits{Burst: 70, Concurrent: 16, Live: 20},
+			Name: "acme", Expires: time.Date(2030, 6, 30, 0, 0, 0, 0, time.UTC), Limits: access.Limits{Burst: 70, Concurrent: 16, Live: 100},
 			Claims: map[string]any{"tenant": int64(9007199254740993), "roles": []any{"a", int64(1)}, "plan": map[string]any{"paid": true}},
 		}},
 		{Hashes: []access.Hash{access.HashOf("one")}, Principal: &access.Principal{
@@ -49,7 +49,7 @@ access:
 	if !reflect.DeepEqual(keys, want) {
 		t.Errorf("the keys are %+v and %+v", keys[0].Principal, keys[1].Principal)
 	}
-	if len(issuers) != 1 || issuers[0].Secret != issuerSecret || limits != (access.Limits{Rate: 50, Burst: 70, Concurrent: 16, Live: 20}) {
+	if len(issuers) != 1 || issuers[0].Secret != issuerSecret || limits != (access.Limits{Rate: 50, Burst: 70, Concurrent: 16, Live: 100}) {
 		t.Errorf("the issuers are %+v with %+v", issuers, limits)
 	}
 	masked, err := c.Masked()

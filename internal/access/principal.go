@@ -37,7 +37,7 @@ type Limits struct {
 }
 
 // DefaultLive is Limits.Live of a restricted principal, unless the configuration sets another one.
-const DefaultLive = 20
+const DefaultLive = 100
 
 // Authenticator finds the principal of a credential. It is safe for concurrent use.
 type Authenticator interface {

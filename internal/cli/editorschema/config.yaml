@@ -170,7 +170,7 @@ properties:
           - object
           - "null"
       limits:
-        description: 'limits bounds each caller that has claims. Default: rate 50, burst 200, concurrent 16, live 20.'
+        description: 'limits bounds each caller that has claims. Default: rate 50, burst 200, concurrent 16, live 100.'
         properties:
           burst:
             $ref: '#/definitions/int'
@@ -180,7 +180,7 @@ properties:
             description: 'How many of its requests may be in flight. 0 sets no limit. Default: 16.'
           live:
             $ref: '#/definitions/int'
-            description: 'How many live queries and tickets it may have. 0 sets no limit. Default: 20.'
+            description: 'How many live queries and tickets it may have. 0 sets no limit. Default: 100.'
           rate:
             $ref: '#/definitions/int'
             description: 'Requests per second of each *restricted* caller: a JWT''s subject, or a key with claims. More get 429. 0 sets no limit. Default: 50.'

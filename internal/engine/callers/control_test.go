@@ -145,3 +145,13 @@ func TestExposures(t *testing.T) {
 		}
 	}
 }
+
+// Earlier releases had the default 20. A node with another digest would refuse its callers during an upgrade.
+func TestAccessDigestIgnoresTheHigherDefaultOfPlaces(t *testing.T) {
+	with := func(limits string) string {
+		return shared.AccessDigest(accessConfig(t, "  issuers:", "    page: {sha256: ["+access.HashOf("two").String()+"], claims: {}, limits: {live: 20}}\n  limits: "+limits+"\n  issuers:").Access)
+	}
+	if absent := with("{}"); absent != with("{live: 20}") || absent == with("{live: 100}") {
+		t.Error("an absent limit does not count as 20")
+	}
+}

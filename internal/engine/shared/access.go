@@ -10,6 +10,10 @@ import (
 // SectionAccess is the section of a Digest that has keys, issuers and limits.
 const SectionAccess = "access"
 
+// digestLive stands for an absent access.limits.live. It is the first default, so that nodes of all releases get the same
+// digest from the same file.
+const digestLive = 20
+
 // AccessDigest returns the hash of an access section, or "" for nil. Unlike other secrets, those of issuers are part of
 // it, so that a node cannot keep one that was replaced. They have at least 32 bytes, and every token that they sign
 // allows the same guesses as this hash.
@@ -17,10 +21,14 @@ func AccessDigest(section *config.Access) string {
 	if section == nil {
 		return ""
 	}
+	if section.HasDefaultLive() {
+		section = new(*section)
+		section.Limits.Live = new(digestLive)
+	}
 	keys, issuers, limits := section.Resolve()
 	// The values are listed, so that a release can add a field without changing the digest.
 	all := []any{limits.Rate, limits.Burst, limits.Concurrent}
-	if limits.Live != access.DefaultLive {
+	if limits.Live != digestLive {
 		all = append(all, []any{"live", limits.Live})
 	}
 	if bound := section.Staleness(); bound != config.DefaultMaxStaleness {
