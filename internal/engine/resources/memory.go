@@ -66,20 +66,25 @@ var startFollowingStreams = sync.OnceFunc(func() { followStreams(0) })
 // followStreams raises the memory limit by what open streams need, if that is not the present room. Their memory stays
 // in use, so with a fixed limit the collector would run all the time.
 func followStreams(present int64) {
-	stacks := []metrics.Sample{{Name: "/memory/classes/heap/stacks:bytes"}}
-	metrics.Read(stacks)
-	room := streamRoom(stacks[0].Value.Uint64())
+	used := []metrics.Sample{{Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/gc/heap/live:bytes"}}
+	metrics.Read(used)
+	goal := limitGoal.Load()
+	room := streamRoom(int64(used[0].Value.Uint64()), int64(used[1].Value.Uint64()), goal)
 	if room != present {
-		debug.SetMemoryLimit(limitGoal.Load() + room)
+		debug.SetMemoryLimit(goal + room)
 	}
 	runtime.AddCleanup(new(*byte), followStreams, room) // the next collection frees the pointer
 }
 
-// streamRoom returns the memory of the streams whose goroutines have some bytes of stacks. Their objects need about as
-// much again, and so does the collector. It changes in steps, because each change stops all goroutines.
-func streamRoom(stacks uint64) int64 {
+// streamRoom returns how far the limit exceeds the goal while the goroutines of streams have some bytes of stacks.
+// Each collection scans all streams, so the room above the memory in use grows with them. The stacks do not predict that
+// memory, which also has results and unsent changes. The room changes in steps, because each change stops all goroutines.
+func streamRoom(stacks, heap, goal int64) int64 {
 	const step = 16 << 20
-	return int64(3 * (stacks / step * step))
+	if stacks < step {
+		return 0
+	}
+	return (max(0, heap+stacks-goal) + 3*stacks) / step * step
 }
 
 // startPacing sets the collector's percentage now, and again after each collection.

@@ -38,3 +38,14 @@ func TestMemoryOutsideOfGoIsNotGivenTwice(t *testing.T) {
 		t.Errorf("Go may take %d MiB, want %d", got>>20, want>>20)
 	}
 }
+
+// The first row is 10,000 streams. The collector runs all the time if the limit is close to the memory in use.
+func TestStreamsLeaveRoomForGarbage(t *testing.T) {
+	const goal = 240 << 20
+	for _, c := range []struct{ stacks, heap, free int64 }{{79, 300, 229}, {79, 600, 233}, {16, 100, 172}, {15, 200, 25}} {
+		limit := goal + streamRoom(c.stacks<<20, c.heap<<20, goal)
+		if free := limit>>20 - c.stacks - c.heap; free != c.free {
+			t.Errorf("%d MiB of stacks and %d MiB of heap leave %d MiB, want %d", c.stacks, c.heap, free, c.free)
+		}
+	}
+}
