@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
+	"runtime/debug"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -67,6 +69,9 @@ func measureSubscribers(ctx context.Context, r *round) (_ []sample, err error) {
 	if err := a.clog(ctx); err != nil {
 		return nil, err
 	}
+	// A collection of this process scans all subscribers, and would count as latency of the daemon.
+	runtime.GC()
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	all, err := a.change(ctx, count, r.options.users, func(n int) int { return n * stride % notes })
 	if err != nil {
 		return nil, err
@@ -83,7 +88,8 @@ func measureSubscribers(ctx context.Context, r *round) (_ []sample, err error) {
 	return samples, nil
 }
 
-// subscribeOthers subscribes all users but the first.
+// subscribeOthers subscribes all users but the first. The stalled ones come last, because the daemon keeps them only
+// for 30 seconds.
 func (a *audience) subscribeOthers(ctx context.Context) (phase, error) {
 	watch, err := a.watch()
 	if err != nil {
@@ -92,11 +98,16 @@ func (a *audience) subscribeOthers(ctx context.Context) (phase, error) {
 	took := make([]time.Duration, a.options.users-1)
 	g, failed := errgroup.WithContext(ctx)
 	g.SetLimit(subscribing)
-	for i := 0; i < len(took) && failed.Err() == nil; i++ {
-		g.Go(func() (err error) {
-			took[i], err = timed(func() error { return a.subscribe(ctx, i+1) })
-			return err
-		})
+	for _, stalled := range []bool{false, true} {
+		for i := 0; i < len(took) && failed.Err() == nil; i++ {
+			if isStalled(i+1) != stalled {
+				continue
+			}
+			g.Go(func() (err error) {
+				took[i], err = timed(func() error { return a.subscribe(ctx, i+1) })
+				return err
+			})
+		}
 	}
 	if err := g.Wait(); err != nil {
 		return phase{}, err
