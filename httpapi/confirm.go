@@ -26,6 +26,8 @@ type ConfirmRequest struct {
 	XID       uint64        `json:"xid,omitempty"`       // if the token is a transaction
 	HasEpoch  bool          `json:"has_epoch,omitempty"` // LSN is known to be of the daemon's epoch
 	Remote    bool          `json:"-"`                   // a follower asks
+	// Composes is the version of the view by which a follower composes claims. It then need not run the projector.
+	Composes string `json:"composes,omitempty"`
 }
 
 // Confirmation is the answer of a Confirmer. Nodes exchange its JSON.
@@ -66,15 +68,11 @@ func (w *waiter) confirm(ctx context.Context, p Projector, want *goal) error {
 	if w.confirmer == nil {
 		return nil
 	}
-	q := ConfirmRequest{Projector: p.Status().Projector, Tenants: want.scope.tenants, LSN: want.lsn, XID: want.xid, HasEpoch: !want.bare}
-	if want.offset != 0 {
-		at, err := w.await(ctx, mirrored{w.mirror}, goal{offset: want.offset})
-		if err != nil {
-			return err
-		}
-		q.LSN = max(q.LSN, at.LSN)
+	q, err := w.confirmRequest(ctx, want)
+	if err != nil {
+		return err
 	}
-	var err error
+	q.Projector, q.Tenants = p.Status().Projector, want.scope.tenants
 	if want.confirmed = w.firstAttempt(ctx, q); want.confirmed.Hold != "" {
 		err = w.repeatAttempts(ctx, q, want)
 	}
@@ -82,6 +80,17 @@ func (w *waiter) confirm(ctx context.Context, p Projector, want *goal) error {
 		return errReplaced
 	}
 	return err
+}
+
+// confirmRequest returns a request with the position of a goal. It waits until the mirror has the goal's offset.
+func (w *waiter) confirmRequest(ctx context.Context, want *goal) (ConfirmRequest, error) {
+	q := ConfirmRequest{LSN: want.lsn, XID: want.xid, HasEpoch: !want.bare}
+	if want.offset == 0 {
+		return q, nil
+	}
+	at, err := w.await(ctx, mirrored{w.mirror}, goal{offset: want.offset})
+	q.LSN = max(q.LSN, at.LSN)
+	return q, err
 }
 
 func (w *waiter) firstAttempt(ctx context.Context, q ConfirmRequest) Confirmation {

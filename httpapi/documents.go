@@ -126,7 +126,8 @@ func (s *documentRoutes) getDocument(ctx context.Context, in *getInput) (*getOut
 	if in.AsOf != "" {
 		return s.getPastDocument(ctx, in)
 	}
-	return readView(ctx, s.views, in.View, func(r *viewReader) (*getOutput, error) { return s.getPresentDocument(ctx, r, in) })
+	least, _ := in.least() // findDocument reports the error
+	return readViewAfter(ctx, s.views, in.View, in.Freshness, least, func(r *viewReader) (*getOutput, error) { return s.getPresentDocument(ctx, r, in) })
 }
 
 func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, in *getInput) (*getOutput, error) {
@@ -289,7 +290,7 @@ func matches(header, etag string) bool {
 }
 
 func (s *documentRoutes) lookupDocuments(ctx context.Context, in *lookupInput) (*lookupOutput, error) {
-	return readView(ctx, s.views, in.View, func(r *viewReader) (*lookupOutput, error) { return s.lookUp(ctx, r, in) })
+	return readViewAfter(ctx, s.views, in.View, in.Freshness, 0, func(r *viewReader) (*lookupOutput, error) { return s.lookUp(ctx, r, in) })
 }
 
 func (s *documentRoutes) lookUp(ctx context.Context, r *viewReader, in *lookupInput) (*lookupOutput, error) {

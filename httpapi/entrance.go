@@ -133,6 +133,10 @@ func (e *Entrance) routes() http.Handler {
 	})
 	mux.HandleFunc("GET "+whoamiPath, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
+		if access.FromContext(r.Context()).ClaimsFrom != nil {
+			writeProblem(w, claimsUnavailable())
+			return
+		}
 		writeBody(w, whoami(r.Context()))
 	})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))

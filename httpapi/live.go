@@ -167,6 +167,10 @@ func (s *liveRoutes) register(api huma.API) {
 
 // follow opens a live query for the principal of ctx.
 func (s *liveRoutes) follow(ctx context.Context, request *liveRequest, lastEvent string) (*huma.StreamResponse, error) {
+	began := time.Now()
+	if err := s.awaitClaims(ctx, request.fresh); err != nil {
+		return nil, err
+	}
 	st := &liveStream{routes: s, request: request}
 	p, reader, err := st.authorize(ctx)
 	if err != nil {
@@ -176,7 +180,7 @@ func (s *liveRoutes) follow(ctx context.Context, request *liveRequest, lastEvent
 	if refusal != nil {
 		return nil, refusal
 	}
-	st.leave = leave
+	st.leave, reader.began = leave, began
 	return st.open(ctx, reader, lastEvent)
 }
 
@@ -233,7 +237,7 @@ var (
 
 // issueTicket checks a live query as far as that needs no sink, and returns its ticket.
 func (s *liveRoutes) issueTicket(ctx context.Context, request *liveRequest) (*ticketOutput, error) {
-	return readView(ctx, s.views, request.view, func(r *viewReader) (*ticketOutput, error) {
+	return readViewAfter(ctx, s.views, request.view, request.fresh, 0, func(r *viewReader) (*ticketOutput, error) {
 		if _, err := s.check(ctx, r, request); err != nil {
 			return nil, err
 		}

@@ -31,6 +31,9 @@ func (st *liveStream) authorize(ctx context.Context) (*access.Principal, *viewRe
 	st.expires = earliest(p.Expires, st.ticketExpires)
 	st.hasJWT, st.verified = p.Issuer != "", time.Now()
 	reader, err := s.views.open(access.NewContext(ctx, p), st.request.view)
+	if err == nil {
+		st.claims = reader.basis
+	}
 	return p, reader, err
 }
 

@@ -37,6 +37,7 @@ type liveStream struct {
 	verified      time.Time // when the credential was last verified
 	accessChanged <-chan struct{}
 	viewsChanged  <-chan struct{}
+	claims        claimsBasis
 }
 
 // liveEnd is why a stream ends.
@@ -122,6 +123,7 @@ func (st *liveStream) awaitBatch(ctx context.Context, timer *time.Timer, due tim
 		case <-timer.C:
 		case <-st.accessChanged:
 		case <-st.viewsChanged:
+		case <-st.claims.changed():
 		case <-st.replaced:
 		case <-ctx.Done():
 		}
@@ -138,7 +140,7 @@ func (st *liveStream) awaitBatch(ctx context.Context, timer *time.Timer, due tim
 	}
 }
 
-// mustEnd returns nil if the client may get more events. It does not block, except to fetch an issuer's keys.
+// mustEnd returns nil if the client may get more events. It blocks only for an issuer's keys and for changed claims.
 func (st *liveStream) mustEnd(ctx context.Context) *liveEnd {
 	s := st.routes
 	switch {
@@ -151,7 +153,7 @@ func (st *liveStream) mustEnd(ctx context.Context) *liveEnd {
 	case hasExpired(st.expires):
 		return &liveEnd{reason: endExpired, problem: s.cfg.unauthenticated(errExpired)}
 	}
-	for isClosed(st.accessChanged) || isClosed(st.viewsChanged) {
+	for isClosed(st.accessChanged) || isClosed(st.viewsChanged) || st.claims.outdated(ctx) {
 		if end := st.recheck(ctx); end != nil && !sabotage.Off(sabotage.LiveGrant) {
 			return end
 		}

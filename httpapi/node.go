@@ -120,6 +120,9 @@ func (s *Server) startBackground(ctx context.Context) (stop func()) {
 	running.Go(func() { s.watch.run(ctx, s) })
 	running.Go(func() { s.live.run(ctx) })
 	running.Go(func() { s.views.clock.run(ctx) })
+	if s.views.claims != nil {
+		running.Go(func() { s.views.claims.Run(ctx) })
+	}
 	if s.runConfirmer != nil {
 		running.Go(func() { s.runConfirmer(confirming) })
 	}

@@ -59,7 +59,7 @@ func (s *Server) routes(parts *Parts) (http.Handler, error) {
 		schemas.registerSchemas, schemas.registerEventTypes,
 		s.registerArchive, outageRoutes{s.outages}.register,
 		(&erasureRoutes{erasures: parts.Erasures, jobs: s.jobs}).registerErasures,
-		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth, clusterRoutes{s.node}.register, registerWhoami,
+		s.registerStatus, s.live.register, s.registerJobs, s.registerHealth, clusterRoutes{s.node}.register, s.views.registerWhoami,
 	} {
 		register(api)
 	}

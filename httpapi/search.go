@@ -38,7 +38,7 @@ func (s *searchRoutes) registerSearch(api huma.API) {
 }
 
 func (s *searchRoutes) search(ctx context.Context, in *searchInput) (*searchOutput, error) {
-	return readView(ctx, s.views, in.View, func(r *viewReader) (*searchOutput, error) { return s.searchView(ctx, r, in) })
+	return readViewAfter(ctx, s.views, in.View, in.Freshness, 0, func(r *viewReader) (*searchOutput, error) { return s.searchView(ctx, r, in) })
 }
 
 func (s *searchRoutes) searchView(ctx context.Context, r *viewReader, in *searchInput) (*searchOutput, error) {

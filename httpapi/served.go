@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -25,6 +26,10 @@ type servedViews struct {
 	ending context.Context // as in Server; nil in a reader of the sinks
 	log    *slog.Logger
 	warned sync.Map // when each refusal of restricted reads was last logged
+
+	decisions decisions
+	claims    *viewclaims.Store // nil without Parts.Claims
+	wait      *waiter           // set with claims
 
 	node      Node                    // nil without a cluster
 	elsewhere func(name string) *View // finds a view that runs in another process; may be nil

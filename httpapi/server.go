@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/erasure"
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/history"
+	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
@@ -115,6 +116,8 @@ type Parts struct {
 	Confirmer Confirmer
 	// RunConfirmer runs while the server answers requests. Optional.
 	RunConfirmer func(context.Context)
+	// Claims finds the views that claims_from names. Optional: without it, callers with such claims get 503.
+	Claims viewclaims.Finder
 }
 
 // Server is the API.
@@ -204,6 +207,9 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	s.views.clock = &sourceClock{wait: s.wait, logEnd: cfg.logEnd}
 	if cfg.Ages != nil && parts.Journal != nil {
 		s.views.clock.inherit(cfg.Ages, parts.Journal.Identity())
+	}
+	if parts.Claims != nil {
+		s.views.claims, s.views.wait = viewclaims.New(parts.Mirror, parts.Journal, parts.Claims, log), s.wait
 	}
 	s.mirrorReads = &mirrorReader{
 		cfg: &cfg, log: log, mirror: parts.Mirror, wait: s.wait, sinkReads: newSinkReads(log),

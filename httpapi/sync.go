@@ -52,17 +52,19 @@ func inBody(err error) error {
 }
 
 func (s *documentRoutes) syncDocuments(ctx context.Context, in *syncInput) (*syncOutput, error) {
-	return readView(ctx, s.views, in.View, func(r *viewReader) (*syncOutput, error) { return s.sync(ctx, r, in) })
+	f := Freshness{After: in.Body.Token, Wait: in.Body.Wait}
+	out, err := readViewAfter(ctx, s.views, in.View, f, 0, func(r *viewReader) (*syncOutput, error) { return s.sync(ctx, r, in, f) })
+	return out, inBody(err)
 }
 
-func (s *documentRoutes) sync(ctx context.Context, r *viewReader, in *syncInput) (*syncOutput, error) {
+func (s *documentRoutes) sync(ctx context.Context, r *viewReader, in *syncInput, f Freshness) (*syncOutput, error) {
 	ids := make([]string, len(in.Body.IDs))
 	for i, id := range in.Body.IDs {
 		ids[i] = r.view.Definition.StoredID(id)
 	}
-	got, err := s.findDocuments(ctx, r, ids, Freshness{After: in.Body.Token, Wait: in.Body.Wait}, 0, in.Body.WaitFor)
+	got, err := s.findDocuments(ctx, r, ids, f, 0, in.Body.WaitFor)
 	if err != nil {
-		return nil, inBody(err)
+		return nil, err
 	}
 	out := &syncOutput{ReadFrom: got.from, PositionHeaders: got.pos.headers()}
 	out.Body = syncAnswer{Documents: []DocumentEntry{}, Missing: []string{}, Position: out.Position}

@@ -151,11 +151,19 @@ func (r *viewReader) checkPosition(ctx context.Context, p Projector, lsn func() 
 const warnEvery = time.Minute
 
 func (s *servedViews) warn(message, view, why string) {
+	if s.isWarningDue(view, why) {
+		s.log.Warn(message, "view", view, "why", why)
+	}
+}
+
+// isWarningDue reports true once in warnEvery for each reason.
+func (s *servedViews) isWarningDue(view, why string) bool {
 	key := [2]string{view, why}
 	if last, ok := s.warned.Load(key); !ok || time.Since(last.(time.Time)) >= warnEvery {
 		s.warned.Store(key, time.Now())
-		s.log.Warn(message, "view", view, "why", why)
+		return true
 	}
+	return false
 }
 
 // policyOf returns the current policy of a view, or nil.

@@ -25,7 +25,9 @@ func (s *Server) listViews(ctx context.Context, _ *struct{}) (*viewsOutput, erro
 	switch {
 	case seesAll:
 	case p.Restricted():
-		entries = s.grantedEntries(p, entries)
+		if entries, err = s.grantedEntries(ctx, p, entries); err != nil {
+			return nil, err
+		}
 	default:
 		entries = slices.DeleteFunc(entries, func(e viewEntry) bool { return !p.Has(access.Read.Of(e.Name)) })
 	}
@@ -52,11 +54,15 @@ func (s *Server) allEntries(ctx context.Context) (entries []viewEntry, missing [
 
 // grantedEntries describes the views that a restricted principal can read. It takes only the names from all. Tables,
 // branches, sinks and definitions stay hidden.
-func (s *Server) grantedEntries(p *access.Principal, all []viewEntry) []viewEntry {
+func (s *Server) grantedEntries(ctx context.Context, p *access.Principal, all []viewEntry) ([]viewEntry, error) {
 	entries := []viewEntry{}
 	for _, e := range all {
 		v := s.views.get(e.Name)
-		grant, _ := s.views.grant(p, v)
+		d, _, err := s.views.decide(ctx, p, v)
+		if err != nil {
+			return nil, err
+		}
+		grant := d.grant
 		if grant == nil || v.frozen() != nil {
 			continue
 		}
@@ -67,5 +73,5 @@ func (s *Server) grantedEntries(p *access.Principal, all []viewEntry) []viewEntr
 		}
 		entries = append(entries, entry)
 	}
-	return entries
+	return entries, nil
 }

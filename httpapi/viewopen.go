@@ -7,25 +7,45 @@ import (
 
 	"github.com/danielgtaylor/huma/v2"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/access"
-	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
-// readView calls read with the caller's reader of a view, and conceals the error from a restricted caller. It calls
-// read again if the view was replaced while a token was confirmed, and for View.Patient.
+// readView is readViewAfter for a request without a token.
 func readView[T any](ctx context.Context, views *servedViews, name string, read func(*viewReader) (*T, error)) (*T, error) {
-	for began := time.Now(); ; {
+	return readViewAfter(ctx, views, name, Freshness{}, 0, read)
+}
+
+// regrantsMax is how often a read is repeated because the caller's claims have changed meanwhile.
+const regrantsMax = 8
+
+// readViewAfter calls read with the caller's reader of a view, and conceals the error from a restricted caller. The
+// caller's claims reflect a token, an offset, and all that read has seen. It calls read again if the grant has changed
+// meanwhile, if the view was replaced while a token was confirmed, and for View.Patient.
+func readViewAfter[T any](ctx context.Context, views *servedViews, name string, f Freshness, least event.Offset, read func(*viewReader) (*T, error)) (*T, error) {
+	began := time.Now()
+	if err := views.awaitClaims(ctx, access.FromContext(ctx), f, least); err != nil {
+		return nil, err
+	}
+	for regrants := 0; regrants <= regrantsMax; {
 		r, err := views.open(ctx, name)
 		if err != nil {
 			return nil, err
 		}
 		r.began = began
 		out, err := read(r)
+		if changed, err := r.grantChanged(ctx); err != nil {
+			return nil, err
+		} else if changed {
+			regrants++
+			continue
+		}
 		if p, ok := errors.AsType[*Problem](err); !ok || views.own(name) == nil || !p.replaced && !r.awaitRepeat(ctx, p) {
 			return out, r.conceal(err)
 		}
 	}
+	return nil, claimsUnavailable()
 }
 
 // open returns the reader of a view for the principal of ctx. Its error is a Problem.
@@ -35,7 +55,7 @@ func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error
 	case err != nil:
 		return nil, err
 	case p.Restricted():
-		return s.openRestricted(p, name)
+		return s.openRestricted(ctx, p, name)
 	case !p.Has(access.Read.Of(name)):
 		return nil, problem(codeMissingScope, "the key lacks the scope %q", access.Read.Of(name))
 	}
@@ -47,16 +67,20 @@ func (s *servedViews) open(ctx context.Context, name string) (*viewReader, error
 }
 
 // openRestricted is open for a principal with claims. A view without a grant does not exist for it.
-func (s *servedViews) openRestricted(p *access.Principal, name string) (*viewReader, error) {
+func (s *servedViews) openRestricted(ctx context.Context, p *access.Principal, name string) (*viewReader, error) {
 	v := s.get(name)
-	grant, policy := s.grant(p, v)
+	d, policy, err := s.decide(ctx, p, v)
+	if err != nil {
+		return nil, err
+	}
+	grant := d.grant
 	switch {
 	case grant == nil:
 		return nil, problem(codeViewNotFound, "there is no view %q", name)
 	case v.frozen() != nil && !sabotage.Off(sabotage.RuleWhole):
 		return nil, notForRestricted("read a view as of a moment")
 	}
-	r := &viewReader{view: v, views: s, grant: grant, policy: policy, claims: p.Claims, log: s.log}
+	r := &viewReader{view: v, views: s, grant: grant, grantHash: d.hash, policy: policy, claims: d.claims, basis: d.basis, log: s.log}
 	if grant.Missing() != "" && !sabotage.Off(sabotage.RuleLive) {
 		s.warn("restricted reads refused until a generation with the field of their rule is live", name, "rule "+grant.Rule()+" compares "+grant.Missing())
 		return nil, r.unavailable(reasonMisfit).retryAfter(5 * time.Second)
@@ -66,23 +90,6 @@ func (s *servedViews) openRestricted(p *access.Principal, name string) (*viewRea
 		return nil, err
 	}
 	return r, nil
-}
-
-// grant returns what the current rules grant to a restricted principal, or nil. v may be nil. A view as of a moment has
-// no rules, so grant uses those of its original view.
-func (s *servedViews) grant(p *access.Principal, v *View) (*rules.Grant, *rules.Policy) {
-	if v == nil {
-		return nil, nil
-	}
-	name := v.name()
-	if f := v.frozen(); f != nil {
-		name = f.record.View
-	}
-	policy := s.cfg.policyOf(name)
-	if grant, ok := policy.Set().Grant(v.Definition, p.Claims); ok {
-		return grant, policy
-	}
-	return nil, nil
 }
 
 // openWhole returns a view for a read that applies no rules, and therefore refuses restricted callers. what names the

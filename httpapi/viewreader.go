@@ -27,10 +27,12 @@ type viewReader struct {
 	log   *slog.Logger
 	began time.Time // of the request; may be zero
 
-	// These are nil unless the caller is restricted.
-	grant  *rules.Grant
-	policy *rules.Policy // that the grant is from
-	claims map[string]any
+	// These are zero unless the caller is restricted.
+	grant     *rules.Grant
+	grantHash string
+	policy    *rules.Policy // that the grant is from
+	claims    map[string]any
+	basis     claimsBasis
 }
 
 func (r *viewReader) restricted() bool { return r.grant != nil }
@@ -156,7 +158,7 @@ func (r *viewReader) etag(doc document) string {
 	if !r.restricted() || sabotage.Off(sabotage.RuleETag) {
 		return tag
 	}
-	return strings.TrimSuffix(tag, `"`) + "-" + r.grant.Hash() + `"`
+	return strings.TrimSuffix(tag, `"`) + "-" + r.grantHash + `"`
 }
 
 // conceal gives the failures of a restricted caller fixed texts. The usual ones name projectors and nodes, and may

@@ -104,21 +104,28 @@ func (w *waiter) goalOf(ctx context.Context, p Projector, scope readScope, after
 	if after == "" && minVersion == 0 {
 		return want, nil
 	}
-	if after != "" {
-		token, err := w.cfg.token(after)
-		if err != nil {
-			return want, err
-		}
-		if want.lsn, err = w.resolve(ctx, p, token); err != nil {
-			return want, err
-		}
-		want.xid, want.bare = token.XID, token.Epoch == ""
+	if err := w.addToken(ctx, p, after, &want); err != nil {
+		return want, err
 	}
 	if err := w.confirm(ctx, p, &want); err != nil {
 		progress, _ := p.Watermark()
 		return want, w.problem(ctx, p, want, w.position(p, scope, progress), err)
 	}
 	return want, nil
+}
+
+// addToken adds a token, which may be "", to a goal. p may be nil. Its error is a Problem.
+func (w *waiter) addToken(ctx context.Context, p Projector, after string, want *goal) error {
+	if after == "" {
+		return nil
+	}
+	token, err := w.cfg.token(after)
+	if err != nil {
+		return err
+	}
+	want.xid, want.bare = token.XID, token.Epoch == ""
+	want.lsn, err = w.resolve(ctx, p, token)
+	return err
 }
 
 // reachFrozen reports at once whether a view as of a moment reflects what a request asks for, because the view does not
@@ -320,16 +327,19 @@ func (w *waiter) resolve(ctx context.Context, p Projector, token Token) (pglogre
 	}
 }
 
-// unfinished returns the problem of a transaction that did not end in time.
+// unfinished returns the problem of a transaction that did not end in time. p may be nil.
 func (w *waiter) unfinished(ctx context.Context, p Projector, token Token) error {
 	if !errors.Is(context.Cause(ctx), context.DeadlineExceeded) {
 		return problem(codeClientGone, "the client has gone")
 	}
+	late := problem(codeTokenNotReached, "transaction %d has not ended in time", token.XID).retryAfter(time.Second)
+	if late.Wanted = token.String(); p == nil {
+		return late
+	}
 	progress, _ := p.Watermark()
 	pos := w.position(p, readScope{}, progress)
-	late := problem(codeTokenNotReached, "transaction %d has not ended in time", token.XID)
-	late.Wanted, late.Reached = token.String(), pos.token()
-	return late.at(pos).retryAfter(time.Second)
+	late.Reached = pos.token()
+	return late.at(pos)
 }
 
 // errEnding is the cause of the end of a request that waits when the server begins to stop.

@@ -25,10 +25,13 @@ type whoamiBody struct {
 	Expires    time.Time      `json:"expires,omitzero" doc:"When the credential expires."`
 }
 
-func registerWhoami(api huma.API) {
-	huma.Register(api, get("get-whoami", whoamiPath, "operation", "Read the caller's name, and its scopes or claims"),
+func (s *servedViews) registerWhoami(api huma.API) {
+	huma.Register(api, get("get-whoami", whoamiPath, "operation", "Read the caller's name, and its scopes or claims", 503),
 		func(ctx context.Context, _ *struct{}) (*whoamiOutput, error) {
-			return &whoamiOutput{CacheControl: "no-store", Body: whoami(ctx)}, nil
+			out := &whoamiOutput{CacheControl: "no-store", Body: whoami(ctx)}
+			var err error
+			out.Body.Claims, _, err = s.claimsOf(ctx, access.FromContext(ctx))
+			return out, err
 		})
 }
 

@@ -33,6 +33,7 @@ type accessExplainCmd struct {
 	Claims    string `help:"The end user's claims, as a JSON object." xor:"user" placeholder:"JSON"`
 	TokenFile string `help:"A file with the end user's JWT. It is verified as in the daemon." xor:"user" type:"path" placeholder:"FILE"`
 	Key       string `help:"The name of a key with claims in access.keys." xor:"user" placeholder:"NAME"`
+	Issuer    string `help:"With --claims: add the claims that the claims_from of this issuer gives. The running daemon composes them." placeholder:"NAME"`
 	ID        string `name:"id" help:"Also decide about this document. The running daemon composes it by the view's file."`
 	Expect    string `help:"Exit with 3 unless the document, or without --id the view, is visible or forbidden." enum:"visible,forbidden" placeholder:"RESULT"`
 }
@@ -42,6 +43,9 @@ func (c *accessExplainCmd) Run(a *app) error {
 	if c.Claims == "" && c.TokenFile == "" && c.Key == "" {
 		return badInput(errors.New("name the end user with --claims, --token-file or --key"))
 	}
+	if c.Issuer != "" && c.Claims == "" {
+		return badInput(errors.New("--issuer needs --claims; a key or a JWT has its own claims_from"))
+	}
 	cfg, err := c.load()
 	if err != nil {
 		return err
@@ -50,9 +54,15 @@ func (c *accessExplainCmd) Run(a *app) error {
 	if err != nil {
 		return badInput(err)
 	}
-	e := explanation{declared: def.Rules(), id: c.ID}
-	if e.claims, e.absent, err = c.user(a.ctx, cfg); err != nil {
+	p, absent, err := c.user(a.ctx, cfg)
+	if err != nil {
 		return err
+	}
+	e := explanation{declared: def.Rules(), claims: p.Claims, absent: absent, id: c.ID}
+	if p.ClaimsFrom != nil {
+		if err := e.addViewClaims(a.ctx, cfg, p, c.credential()); err != nil {
+			return err
+		}
 	}
 	compiled, err := compileWithSource(a.ctx, cfg, def)
 	if err != nil {
@@ -60,7 +70,7 @@ func (c *accessExplainCmd) Run(a *app) error {
 	}
 	e.view = compiled[0]
 	if c.ID != "" {
-		if e.document, err = previewDocument(a.ctx, cfg, def, c.ID); err != nil {
+		if e.document, err = previewDocument(a.ctx, cfg, def, c.ID, "--id"); err != nil {
 			return err
 		}
 	}
@@ -138,8 +148,8 @@ func sourceTables(ctx context.Context, cfg *config.Config, former follow.Tables)
 }
 
 // previewDocument asks the daemon to compose a document by a definition. A missing document is an error, so that a
-// mistyped id does not pass as forbidden.
-func previewDocument(ctx context.Context, cfg *config.Config, def *views.Definition, id string) ([]byte, error) {
+// mistyped id does not pass as forbidden. user names the flag or the setting that needs the document.
+func previewDocument(ctx context.Context, cfg *config.Config, def *views.Definition, id, user string) ([]byte, error) {
 	client, err := remote.NewClient(cfg)
 	if err != nil {
 		return nil, badInput(err)
@@ -155,7 +165,7 @@ func previewDocument(ctx context.Context, cfg *config.Config, def *views.Definit
 	err = client.PostJSON(ctx, "/v1/preview", map[string]any{"yaml": def.Source(), "ids": []string{id}}, &answer)
 	switch {
 	case errors.Is(err, remote.ErrNoDaemon):
-		return nil, fmt.Errorf("%w; --id needs it to compose the document; start it: lanternist run", err)
+		return nil, fmt.Errorf("%w; %s needs it to compose the document; start it: lanternist run", err, user)
 	case err != nil:
 		return nil, remote.Refusal(err, http.StatusNotImplemented)
 	case len(answer.Problems) > 0:
@@ -165,7 +175,13 @@ func previewDocument(ctx context.Context, cfg *config.Config, def *views.Definit
 	case len(answer.Documents) > 0 && answer.Documents[0].Error != "":
 		return nil, fmt.Errorf("document %q of view %s cannot be composed: %s", id, def.Name, answer.Documents[0].Error)
 	case len(answer.Documents) == 0 || answer.Documents[0].Document == nil:
-		return nil, fmt.Errorf("view %s has no document %q", def.Name, id)
+		return nil, noDocument(def, id)
 	}
 	return answer.Documents[0].Document, nil
+}
+
+var errNoDocument = errors.New("no document")
+
+func noDocument(def *views.Definition, id string) error {
+	return fmt.Errorf("view %s has %w %q", def.Name, errNoDocument, id)
 }

@@ -2,12 +2,11 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"strconv"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,56 +17,54 @@ import (
 	"github.com/lanternist/lanternist/suggest"
 )
 
-// user returns the claims that the flags name. absent has the error of each claim of a JWT whose expression failed.
-func (c *accessExplainCmd) user(ctx context.Context, cfg *config.Config) (claims map[string]any, absent map[string]error, err error) {
+// user returns the principal that the flags name. absent has the error of each claim of a JWT whose expression failed.
+func (c *accessExplainCmd) user(ctx context.Context, cfg *config.Config) (p *access.Principal, absent map[string]error, err error) {
 	switch {
 	case c.TokenFile != "":
-		return tokenClaims(ctx, cfg, c.TokenFile)
+		return tokenUser(ctx, cfg, c.TokenFile)
 	case c.Key != "":
-		claims, err = keyClaims(cfg, c.Key)
+		p, err = keyUser(cfg, c.Key)
 	default:
-		claims, err = parseClaims(c.Claims)
+		p, err = describedUser(cfg, c.Claims, c.Issuer)
 	}
-	return claims, nil, err
+	return p, nil, err
 }
 
-// parseClaims reads a JSON object into the types of access.Principal.Claims.
-func parseClaims(text string) (map[string]any, error) {
-	var claims map[string]any
-	decoder := json.NewDecoder(strings.NewReader(text))
-	decoder.UseNumber()
-	if !json.Valid([]byte(text)) || decoder.Decode(&claims) != nil || claims == nil {
+// credential names the source of the user's own claims.
+func (c *accessExplainCmd) credential() string {
+	switch {
+	case c.TokenFile != "":
+		return "the JWT"
+	case c.Key != "":
+		return "the key"
+	}
+	return "--claims"
+}
+
+// describedUser returns a principal with the claims of a JSON object, and with the claims_from of an issuer unless its name is "".
+func describedUser(cfg *config.Config, text, issuerName string) (*access.Principal, error) {
+	claims, err := access.ParseClaims([]byte(text))
+	if err != nil {
 		return nil, badInput(errors.New(`--claims is not a JSON object; write it as in --claims '{"id":"u1"}'`))
 	}
-	withNumbers(claims)
-	return claims, nil
-}
-
-// withNumbers replaces each json.Number in a value. Integers of up to 64 bits stay exact.
-func withNumbers(v any) any {
-	switch v := v.(type) {
-	case map[string]any:
-		for name := range v {
-			v[name] = withNumbers(v[name])
-		}
-	case []any:
-		for i := range v {
-			v[i] = withNumbers(v[i])
-		}
-	case json.Number:
-		if n, err := v.Int64(); err == nil {
-			return n
-		}
-		if n, err := strconv.ParseUint(v.String(), 10, 64); err == nil {
-			return n
-		}
-		f, _ := v.Float64() // infinite if it is too large, which is no value for a rule
-		return f
+	if issuerName == "" {
+		return &access.Principal{Claims: claims}, nil
 	}
-	return v
+	_, issuers, _ := cfg.Access.Resolve()
+	i := slices.IndexFunc(issuers, func(s issuer.Settings) bool { return s.Name == issuerName && s.ClaimsFrom != nil })
+	if i < 0 {
+		return nil, badInput(fmt.Errorf("--issuer: access.issuers of %s has no issuer %q with claims_from", cfg.File, issuerName))
+	}
+	from := issuers[i].ClaimsFrom
+	for _, name := range from.Claims {
+		if _, given := claims[name]; given {
+			return nil, badInput(fmt.Errorf("--claims has %q, which is from view %s; remove it, or remove --issuer", name, from.View))
+		}
+	}
+	return &access.Principal{Claims: claims, ClaimsFrom: from}, nil
 }
 
-func keyClaims(cfg *config.Config, name string) (map[string]any, error) {
+func keyUser(cfg *config.Config, name string) (*access.Principal, error) {
 	keys, _, _ := cfg.Access.Resolve()
 	var names []string
 	for _, key := range keys {
@@ -79,7 +76,7 @@ func keyClaims(cfg *config.Config, name string) (map[string]any, error) {
 		case !p.Expires.IsZero() && !time.Now().Before(p.Expires):
 			return nil, fmt.Errorf("key %s is refused: it expired at %s", name, p.Expires.Format(time.RFC3339))
 		default:
-			return p.Claims, nil
+			return p, nil
 		}
 	}
 	// The message leaves out the flag's value, which may be the key itself.
@@ -89,7 +86,7 @@ func keyClaims(cfg *config.Config, name string) (map[string]any, error) {
 	return nil, badInput(fmt.Errorf("--key is not a name in access.keys of %s", cfg.File))
 }
 
-func tokenClaims(ctx context.Context, cfg *config.Config, file string) (map[string]any, map[string]error, error) {
+func tokenUser(ctx context.Context, cfg *config.Config, file string) (*access.Principal, map[string]error, error) {
 	token, err := readToken(file)
 	if err != nil {
 		return nil, nil, badInput(fmt.Errorf("--token-file: %w", err))
@@ -109,7 +106,7 @@ func tokenClaims(ctx context.Context, cfg *config.Config, file string) (map[stri
 	if err != nil {
 		return nil, nil, fmt.Errorf("the token cannot be checked: %w", err)
 	}
-	return p.Claims, absent, nil
+	return p, absent, nil
 }
 
 // readToken reads enough of a file that a token which is too large is refused as such.

@@ -21,6 +21,8 @@ type assignments struct {
 	// Newest is the highest ID of a table's definition that the leader has compared with the views.
 	Newest uint32       `json:"newest"`
 	Views  []assignment `json:"views"`
+	// Claims has the views that claims_from names. An earlier release refuses that setting, so it needs none.
+	Claims []claimsAssignment `json:"claims,omitempty"`
 }
 
 // assignment is one view for a follower.

@@ -179,6 +179,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		merged, cfg = *withTarget(&merged, files.Target), withTarget(cfg, files.Target)
 		defs, err = files.Target.Definitions()
 	}
+	parsed := err == nil
 	add(err)
 	add(n.source.CheckChange(cfg))
 	source := capture.SourceConfig(&merged)
@@ -200,6 +201,9 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	usable := slices.Concat(tables, n.host.folds.Preview(wantedFolds(objects)))
 	compiled, err := CompileViews(&merged, withPrecedents(now, n.stores.Registry, defs...), usable)
 	add(err)
+	if parsed && err == nil {
+		add(callers.CheckClaims(cfg, compiled))
+	}
 	add(CheckOverrides(cfg, compiled))
 	problems = append(problems, callers.RefusedRules(compiled)...)
 	add(n.host.past.CheckNames(compiled))
@@ -232,7 +236,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		names: source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged, renewed: running.RenewedLogins(cfg),
 		restart: append(restart, n.host.rules.ChangedFiles(running)...), config: adopted, objects: objects, files: files, hash: hash,
 		warnings: slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry),
-			follow.Warnings(compiled)),
+			follow.Warnings(compiled), n.options.access.ClaimWarnings(cfg, defs)),
 	}, problems
 }
 

@@ -172,6 +172,9 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	}
 	now := d.state.get()
 	callers.LogRuleProblems(d.log, defs, now.wantedViews())
+	if err := callers.CheckClaims(d.cfg, now.wantedViews()); err != nil {
+		d.log.Error("callers with claims from a view get 503", "error", err)
+	}
 	unknown := CheckOverrides(d.cfg, now.wantedViews())
 	if unknown != nil && d.stored { // the files may have views that are not applied yet
 		d.log.Warn("settings name projectors that the cluster does not run", "error", unknown)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/folds"
+	"github.com/lanternist/lanternist/internal/engine/callers"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/processes"
@@ -29,5 +30,5 @@ func checkFirstStart(ctx context.Context, cfg *config.Config, types *contracts.R
 		return err
 	}
 	var open sinks.Set
-	return errors.Join(CheckOverrides(cfg, compiled), CheckPrivacy(cfg, usable, nil), processes.CheckStore(ctx, cfg), open.Open(cfg, Quiet), open.Close())
+	return errors.Join(CheckOverrides(cfg, compiled), callers.CheckClaims(cfg, compiled), CheckPrivacy(cfg, usable, nil), processes.CheckStore(ctx, cfg), open.Open(cfg, Quiet), open.Close())
 }

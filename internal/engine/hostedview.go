@@ -74,16 +74,30 @@ func (v *hostedView) set(change func()) {
 
 // prepare compiles the view as the leader has, and builds its indexes.
 func (v *hostedView) prepare(ctx context.Context) (*views.View, error) {
-	s := v.host.standby
+	compiled, err := v.host.compileStored(v.Source, v.Tables)
+	if err != nil {
+		return nil, err
+	}
+	if compiled.Hash() != v.Hash || compiled.Binding() != v.Binding {
+		return nil, fmt.Errorf("version %s compiles it differently than the leader; it moves when both nodes have the same version", v.host.version)
+	}
+	if !slices.Equal(v.host.standby.Sinks.Names().Of(compiled), v.Sinks) {
+		return nil, errors.New("this node has other sinks than the leader")
+	}
+	return compiled, v.host.buildIndexes(ctx, compiled)
+}
+
+// compileStored compiles the stored text of a view. ids has the ID of each table's definition.
+func (h *viewHost) compileStored(source string, ids map[uint32]uint32) (*views.View, error) {
 	var tables []*row.Schema
-	for _, id := range v.Tables {
-		table, ok := s.Registry.Schema(id)
+	for _, id := range ids {
+		table, ok := h.standby.Registry.Schema(id)
 		if !ok {
 			return nil, fmt.Errorf("definition %d of a table is not known yet", id)
 		}
 		tables = append(tables, table)
 	}
-	defs, err := views.ParseStored(storedFile, v.Source)
+	defs, err := views.ParseStored(storedFile, source)
 	if err != nil {
 		return nil, err
 	}
@@ -91,15 +105,17 @@ func (v *hostedView) prepare(ctx context.Context) (*views.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(compiled) != 1 || compiled[0].Hash() != v.Hash || compiled[0].Binding() != v.Binding {
-		return nil, fmt.Errorf("version %s compiles it differently than the leader; it moves when both nodes have the same version", v.host.version)
+	if len(compiled) != 1 {
+		return nil, fmt.Errorf("the leader has sent %d views in place of one", len(compiled))
 	}
-	if !slices.Equal(s.Sinks.Names().Of(compiled[0]), v.Sinks) {
-		return nil, errors.New("this node has other sinks than the leader")
-	}
-	indexes := &v.host.runners.definitions.indexes
-	indexes.Add(compiled[0])
-	return compiled[0], indexes.Ensure(ctx, s.Mirror)
+	return compiled[0], nil
+}
+
+// buildIndexes gives the mirror the indexes of a view.
+func (h *viewHost) buildIndexes(ctx context.Context, v *views.View) error {
+	indexes := &h.runners.definitions.indexes
+	indexes.Add(v)
+	return indexes.Ensure(ctx, h.standby.Mirror)
 }
 
 // mayTake reports whether the leader has released the duty for this node, and the mirror has reached the checkpoints.
@@ -127,7 +143,7 @@ func (v *hostedView) obstacle() error {
 	if !assigned {
 		return errors.New("the leader has asked for it")
 	}
-	if v.hasUnchecked(all) {
+	if h.hasUnchecked(v.Tables, all) {
 		return errTableChanged
 	}
 	for oid := range v.Tables {
@@ -138,11 +154,11 @@ func (v *hostedView) obstacle() error {
 	return nil
 }
 
-// hasUnchecked reports whether a table has a definition that the leader had not compared with the view when it sent
-// some assignments. The caller holds host.mu.
-func (v *hostedView) hasUnchecked(all *assignments) bool {
-	for oid := range v.Tables {
-		if v.host.newest[oid] > all.Newest {
+// hasUnchecked reports whether a table has a definition that the leader had not compared with its views when it sent
+// some assignments. The caller holds mu.
+func (h *viewHost) hasUnchecked(tables map[uint32]uint32, all *assignments) bool {
+	for oid := range tables {
+		if h.newest[oid] > all.Newest {
 			return true
 		}
 	}
@@ -155,7 +171,7 @@ func (v *hostedView) pauseIfChanged() {
 	if len(v.projectors) == 0 {
 		return
 	}
-	if _, all, assigned := v.host.assignment(v.viewVersion); !assigned || v.hasUnchecked(all) {
+	if _, all, assigned := v.host.assignment(v.viewVersion); !assigned || v.host.hasUnchecked(v.Tables, all) {
 		for _, p := range v.projectors {
 			p.Pause([]string{"a table has changed; the view returns to the leader"}, "")
 		}

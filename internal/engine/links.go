@@ -120,7 +120,7 @@ func (s *links) assignments(other cluster.Node) assignments {
 	now, roster := p.r.state.get(), p.member.Roster()
 	a := assignments{
 		Format: assignmentFormat, Term: p.lease.Term(), Number: s.sent.Add(1),
-		Epoch: p.r.runners.lineage.Epoch, Head: p.r.stores.Journal.Head().Offset, Newest: now.tables.newest,
+		Epoch: p.r.runners.lineage.Epoch, Head: p.r.stores.Journal.Head().Offset, Newest: now.tables.newest, Claims: p.claimsAssignments(now),
 	}
 	for _, v := range now.views {
 		if p.candidate(v, now) != other.Name || !p.canHost(other) {

@@ -108,13 +108,13 @@ func (p *runner) Rollback(ctx context.Context, progress projectors.Progress) err
 	})
 }
 
-// CheckRollback returns an error if a rollback would change what the view's rules compare or show.
+// CheckRollback returns an error if a rollback would change what the view's rules compare or show, or a claim.
 func (p *runner) CheckRollback() error {
 	target := p.RollbackTarget()
 	if p.access == nil || target == nil || target.Same(p.view()) {
 		return nil
 	}
-	if why := p.access.PolicyOf(target.Name()).Affected(target.Declared()); why != "" {
+	if why := p.access.Affected(target.Declared()); why != "" {
 		return fmt.Errorf("the previous generation of view %s would change what end users see: %s; "+
 			"correct the view's file and apply it, or pass --allow-access-change (allow_access_change=true)", target.Name(), why)
 	}

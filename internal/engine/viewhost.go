@@ -95,14 +95,15 @@ func (h *viewHost) run(ctx context.Context) error {
 			return context.Cause(ctx)
 		}
 	}
-	api, err := h.newAPI(ctx)
+	claims := &hostedClaims{host: h}
+	api, err := h.newAPI(ctx, claims)
 	if err != nil {
 		return err
 	}
-	failed := make(chan error, 3)
+	failed := make(chan error, 4)
 	stages := []*stage{
 		start(failed, func(ctx context.Context) error { return h.runners.steps.run(ctx, func() []step { return nil }) }),
-		start(failed, h.standby.Sinks.Watch), start(failed, api.Run),
+		start(failed, h.standby.Sinks.Watch), start(failed, claims.run), start(failed, api.Run),
 	}
 	h.front.SetLocal(api, front.Follower)
 	err = h.hostAll(ctx, failed)
@@ -176,7 +177,7 @@ func (h *viewHost) lettersOf(view string) control.Store {
 }
 
 // newAPI creates the API for the views of this node.
-func (h *viewHost) newAPI(ctx context.Context) (*httpapi.Server, error) {
+func (h *viewHost) newAPI(ctx context.Context, claims *hostedClaims) (*httpapi.Server, error) {
 	s, lineage := h.standby, h.standby.capture.Lineage()
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
@@ -196,6 +197,7 @@ func (h *viewHost) newAPI(ctx context.Context) (*httpapi.Server, error) {
 	api, err := httpapi.New(cfg, httpapi.Parts{
 		Node: h.front, Source: s.capture, Journal: s.Journal, Mirror: s.Mirror, Letters: s.Letters, Metrics: registry, Sinks: s.Sinks.Statuses,
 		Load: s.capture.LoadStatus, Verify: check.verify, Comparison: check.comparison, Translator: translator,
+		Claims:   declaredClaims(h.settings.access.Control, claims.source),
 		Personal: func(table *row.Schema) []string { return s.Sealing.Rules.Columns(table, s.Registry) },
 	}, h.log)
 	h.runners.lineage, h.runners.serving = lineage, (&servedViews{log: h.log, stores: s.Stores, state: h.state, api: api}).serve

@@ -68,6 +68,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 	if f.compiles = err == nil; f.compiles {
 		f.problems = slices.Concat(f.problems,
 			problemsOf("projectors", engine.CheckOverrides(cfg, f.compiled)),
+			problemsOf("access", callers.CheckClaims(cfg, f.compiled)),
 			checkIndexed(cfg, f.compiled),
 			viewWarnings(f.compiled),
 			viewDifferences(f.compiled, f.usable),

@@ -4,6 +4,8 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/access"
 )
 
 // destination is the rule that selects the node for a route.
@@ -24,6 +26,7 @@ const (
 const (
 	documentRoute = "GET /v1/views/{view}/{id}"
 	statusRoute   = "GET /v1/status"
+	whoamiRoute   = "GET /v1/whoami"
 	syncRoute     = "POST /v1/views/{view}/sync"
 	previewRoute  = "POST /v1/preview"
 
@@ -37,7 +40,7 @@ const (
 
 // destinations has every route of the API. A test compares it with the OpenAPI document.
 var destinations = map[destination][]string{
-	toSelf:  {"GET /healthz", "GET /readyz", "GET /v1/cluster", "GET /v1/whoami", sharedLiveRoute},
+	toSelf:  {"GET /healthz", "GET /readyz", "GET /v1/cluster", whoamiRoute, sharedLiveRoute},
 	toSinks: {documentRoute, "GET /v1/views/{view}", "GET /v1/views/{view}/search"},
 	toView: {
 		liveDocumentRoute, liveListRoute, documentTicketRoute, listTicketRoute, subscriptionRoute,
@@ -108,9 +111,13 @@ func (f *Front) routes() *http.ServeMux {
 	return mux
 }
 
-// serveSelf answers a request about this node. Only a Server knows the state of the disks. A shared connection
+// serveSelf answers a request about this node. Only a Server knows the state of the disks, and the claims from a view. A shared connection
 // outlasts the Server, and each of its queries comes back to dispatch.
 func (f *Front) serveSelf(w http.ResponseWriter, r *http.Request) {
+	if p := access.FromContext(r.Context()); r.Pattern == whoamiRoute && p != nil && p.ClaimsFrom != nil {
+		f.dispatch(w, r, toLeader)
+		return
+	}
 	if local := f.state.Load().local; local != nil && r.URL.Path != "/v1/cluster" && r.Pattern != sharedLiveRoute {
 		answer := newAttempt(w, func(int, http.Header) bool { return local.Serves("") })
 		if answer.run(local.Handler(), r) {

@@ -57,6 +57,9 @@ func unknownClaims(section *config.Access, defs []*views.Definition) (warnings [
 	for _, issuer := range section.Issuers {
 		known = slices.AppendSeq(known, maps.Keys(issuer.Claims))
 	}
+	for _, from := range claimsFrom(section) {
+		known = append(known, from.Claims...)
+	}
 	slices.Sort(known)
 	for _, def := range defs {
 		for _, rule := range def.Rules() {

@@ -25,7 +25,8 @@ type Control struct {
 	log         *slog.Logger
 	authority   *access.Authority // nil if the process has started without an access section
 	rules       atomic.Pointer[ruleSets]
-	staleness   atomic.Int64 // access.max_staleness
+	definitions atomic.Pointer[map[string]*views.Definition] // of all views, by name
+	staleness   atomic.Int64                                 // access.max_staleness
 	tunings     atomic.Pointer[tunings]
 	onFirstRule atomic.Pointer[func(view string)] // nil before the first projectors are created
 
@@ -66,6 +67,7 @@ func NewControl(cfg *config.Config, log *slog.Logger) (*Control, error) {
 	a := &Control{log: log}
 	a.rules.Store(&ruleSets{})
 	a.tunings.Store(&tunings{})
+	a.definitions.Store(&map[string]*views.Definition{})
 	if cfg.Access != nil {
 		a.authority = access.NewAuthority()
 	}
@@ -119,6 +121,11 @@ func (a *Control) SetCallers(section *config.Access) error {
 // SetRules replaces the rules and tunings by those of some views. It wakes the projectors of a view that gets its first
 // rule, so that they withdraw the outdated documents of their dead letters.
 func (a *Control) SetRules(defs []*views.Definition) {
+	named := map[string]*views.Definition{}
+	for _, def := range defs {
+		named[def.Name] = def
+	}
+	a.definitions.Store(&named) // first, so that no new rule gets the old meaning of a claim
 	a.tunings.Store(new(tuningsOf(defs)))
 	a.mu.Lock()
 	next := a.rules.Load().followedBy(defs)

@@ -8,6 +8,7 @@ import (
 	"github.com/lanternist/lanternist/folds"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/ingest"
+	"github.com/lanternist/lanternist/internal/access/viewclaims"
 	"github.com/lanternist/lanternist/internal/base/tablename"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
@@ -27,10 +28,10 @@ type scope struct {
 	awaitNew bool          // every new tenant belongs to it
 }
 
-// scopeOf reports false if the node that asks does not run the projector.
+// scopeOf reports false if the node that asks does not run the projector, or composes claims by another definition.
 func (c *Confirmer) scopeOf(q httpapi.ConfirmRequest) (scope, bool) {
 	p, ok := c.cfg.Deployment.ProjectorState(q.Projector)
-	if !ok || q.Remote && p.Local {
+	if !ok || q.Composes == "" && q.Remote && p.Local || q.Composes != "" && q.Composes != viewclaims.VersionOf(p.View) {
 		return scope{}, false
 	}
 	s := scope{Projector: p, name: q.Projector, tenants: q.Tenants}

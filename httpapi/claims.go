@@ -1,0 +1,98 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/viewclaims"
+)
+
+// claimsBasis is the document that a caller's claims are from. The zero value stands for claims that never change.
+type claimsBasis struct {
+	views    *servedViews
+	document *viewclaims.Document
+}
+
+// changed returns a channel that is closed when the claims may have changed.
+func (b claimsBasis) changed() <-chan struct{} {
+	if b.document == nil {
+		return nil
+	}
+	return b.document.Changed()
+}
+
+// outdated reports whether the claims must be read again. Otherwise they hold for everything that this node's views have
+// written before the call.
+func (b claimsBasis) outdated(ctx context.Context) bool {
+	return b.document != nil && (b.isStale(ctx) || !b.document.IsCurrent(ctx))
+}
+
+// isStale reports whether the mirror is older than access.max_staleness.
+func (b claimsBasis) isStale(ctx context.Context) bool {
+	bound := b.views.cfg.maxStaleness()
+	return bound != 0 && (b.document.InDoubtFor() > bound || !b.views.clock.within(ctx, bound, b.views.mirroredLSN))
+}
+
+func (s *servedViews) mirroredLSN() pglogrepl.LSN {
+	progress, _ := s.mirror.Progress()
+	return progress.LSN
+}
+
+var errStaleClaims = errors.New("its rows are not known to be newer than access.max_staleness")
+
+// claimsOf returns what rules see as user. Its error is a Problem.
+func (s *servedViews) claimsOf(ctx context.Context, p *access.Principal) (map[string]any, claimsBasis, error) {
+	switch {
+	case p.ClaimsFrom == nil:
+		return p.Claims, claimsBasis{}, nil
+	case s.claims == nil: // a reader of the sinks has no mirror, so its node asks the view's holder
+		return nil, claimsBasis{}, claimsUnavailable()
+	}
+	document, err := s.claims.Get(ctx, p)
+	if err != nil {
+		return nil, claimsBasis{}, s.refuseClaims(ctx, p, err)
+	}
+	basis := claimsBasis{s, document}
+	if basis.isStale(ctx) {
+		return nil, claimsBasis{}, s.refuseClaims(ctx, p, errStaleClaims)
+	}
+	claims, err := p.ClaimsFrom.Merge(p.Claims, document.Body())
+	if err != nil {
+		return nil, claimsBasis{}, s.refuseClaims(ctx, p, err)
+	}
+	return claims, basis, nil
+}
+
+// claimsUnavailable names neither the view nor the reason, because the caller may have no rule for that view.
+func claimsUnavailable() *Problem {
+	return problem(codeViewWithheld, "the caller's claims cannot be read now").retryAfter(time.Second)
+}
+
+// refuseClaims logs why a principal has no claims, and returns its Problem.
+func (s *servedViews) refuseClaims(ctx context.Context, p *access.Principal, why error) *Problem {
+	view, kind := p.ClaimsFrom.View, why
+	if errors.Is(why, viewclaims.ErrDocument) { // its text differs for each caller
+		kind = viewclaims.ErrDocument
+	}
+	if ctx.Err() == nil && s.isWarningDue(view, kind.Error()) {
+		s.log.Warn("callers refused until their claims can be read from the view", "view", view, "why", why.Error())
+	}
+	return claimsUnavailable()
+}
+
+// grantChanged reports whether the caller's claims have changed since the reader was opened, and now grant something else.
+// Its error is a Problem.
+func (r *viewReader) grantChanged(ctx context.Context) (bool, error) {
+	if !r.basis.outdated(ctx) {
+		return false, nil
+	}
+	now, _, err := r.views.decide(ctx, access.FromContext(ctx), r.view)
+	if err != nil {
+		return false, err
+	}
+	return now.grant == nil || now.grant.Digest() != r.grant.Digest() || now.grant.Rule() != r.grant.Rule(), nil
+}

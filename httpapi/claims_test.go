@@ -1,0 +1,199 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+	"weak"
+
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/row"
+	"github.com/lanternist/lanternist/views"
+)
+
+const (
+	// membersYAML takes each order for a member, and its status for the member's tenant.
+	membersYAML = "view: members\nfrom: public.orders\nfields: {tenant: {column: status}, visits: {column: customer_id}}\ncache: {}\n"
+	memberRules = `access: [{rule: member, when: "has(user.tenant)", rows: {tenant: user.tenant}, fields: [id, status, note]}]`
+)
+
+// claimsWorld is a liveWorld in which ada and bob have claims from the mirror. Ada begins as a member of acme.
+type claimsWorld struct {
+	*liveWorld
+	table   *row.Schema
+	callers ticketCallers
+	paused  atomic.Bool
+}
+
+func newClaimsWorld(t *testing.T, change ...func(*Config)) *claimsWorld {
+	w := &claimsWorld{liveWorld: newLiveWorld(t, followedInMemory, change...)}
+	s := w.server
+	var err error
+	w.table, err = w.world.registry.Register(t.Context(), ordersSchema)
+	must(t, err)
+	must(t, s.mirror.StartLoad(w.table, nil))
+	must(t, s.mirror.FinishLoad(t.Context(), w.table.OID))
+	defs, err := views.Parse("members.yaml", []byte(membersYAML))
+	must(t, err)
+	compiled, err := views.Compile(defs, []*row.Schema{w.table})
+	must(t, err)
+	s.views.wait, s.views.claims = s.wait, viewclaims.New(s.mirror, s.journal, func(string) (viewclaims.Source, error) {
+		if w.paused.Load() {
+			return viewclaims.Source{}, errors.New(marker)
+		}
+		return viewclaims.Source{View: compiled[0], Declared: defs[0]}, nil
+	}, quiet)
+	from, _ := access.NewClaimsFrom("members", "user.id", []string{"tenant"})
+	w.apply(t, memberRules, func(callers ticketCallers) {
+		for _, name := range []string{"ada", "bob"} {
+			callers[name] = &access.Principal{Name: name, Claims: map[string]any{"id": name}, ClaimsFrom: from}
+		}
+		w.callers = callers
+	})
+	w.member(event.Insert, "ada", "acme", "0")
+	w.write(adas("1"))
+	return w
+}
+
+// member commits a change of a member. The transactions end at 0/100, 0/200, …
+func (w *claimsWorld) member(op event.Op, id, tenant, visits string) {
+	at, _ := w.server.mirror.Progress()
+	tx := event.Transaction{XID: uint32(at.LSN + 1), CommitLSN: at.LSN + 0x80, EndLSN: at.LSN + 0x100, CommitTime: commitTime}
+	ev := event.Event{Transaction: &tx, Op: op, Schema: w.table, After: row.Of(&id, &visits, &tenant)}
+	batch := w.server.mirror.Begin()
+	must(w.t, batch.Apply(&ev))
+	offset, err := w.journal.Append(w.t.Context(), []journal.Part{{Transaction: tx, Complete: true, Events: []event.Event{ev}}})
+	must(w.t, err)
+	must(w.t, batch.Commit(offset, tx.EndLSN, true))
+}
+
+func (w *claimsWorld) read(caller, query string) reply {
+	return w.ask(http.MethodGet, caller, "/v1/views/tickets/1"+query)
+}
+
+func (w *claimsWorld) documentOf(caller string) *viewclaims.Document {
+	d, err := w.server.views.claims.Get(w.t.Context(), w.callers[caller])
+	must(w.t, err)
+	return d
+}
+
+func TestClaimsChangeDuringRead(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t)
+	w.read("ada", "").want(t, 200)
+	sink := w.served.Cache.Documents.(*documents)
+	get, remove := sink.get, sync.OnceFunc(func() { w.member(event.Update, "ada", "other", "0") })
+	sink.get = func(id string) (query.Document, error) {
+		remove()
+		return get(id)
+	}
+	w.read("ada", "").want(t, 404)
+}
+
+func TestClaimsWaitForToken(t *testing.T) {
+	t.Parallel()
+	for name, read := range map[string]func(w *claimsWorld){
+		"id":     func(w *claimsWorld) { w.read("bob", "?after=0/200&wait=20s").want(w.t, 200) },
+		"ticket": func(w *claimsWorld) { w.ticketFor("bob", "?after=0/200&wait=20s") },
+		"stream": func(w *claimsWorld) { w.follow("bob", "?after=0/200&wait=20s").want("start [1]; put 1") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newClaimsWorld(t)
+			w.advance(0x200, mirrorOffset)
+			w.read("bob", "").want(t, 404)
+			w.read("bob", "?after=0/200&wait=0s").want(t, 504)
+			w.source.answer = sync.OnceFunc(func() { w.member(event.Insert, "bob", "acme", "0") })
+			read(w)
+		})
+	}
+}
+
+// Without Store.Run nothing wakes the stream, so only its check before each write keeps the later change back.
+func TestClaimsAreCheckedBeforeEachBatch(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t)
+	stream := w.follow("ada", "?status=open").want("start [1]; put 1")
+	w.member(event.Update, "ada", "acme", "1")
+	w.write(adas("2"))
+	stream.want("put 2")
+	w.member(event.Update, "ada", "other", "1")
+	w.write(adas("3"))
+	stream.want("start []")
+}
+
+func TestClaimsWakeStream(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	var running sync.WaitGroup
+	defer running.Wait()
+	defer cancel()
+	running.Go(func() { w.server.views.claims.Run(ctx) })
+	stream := w.follow("ada", "?status=open").want("start [1]; put 1")
+	w.member(event.Update, "ada", "other", "0")
+	stream.want("start []")
+	w.member(event.Update, "ada", "acme", "0")
+	stream.want("start [1]; put 1")
+	w.paused.Store(true)
+	if answer := w.read("ada", "").want(t, 503); strings.Contains(string(answer.body), marker) {
+		t.Errorf("the answer has the reason: %s", answer.body)
+	}
+	stream.want("problem 503; end")
+}
+
+func TestClaimsOfOthersStay(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t)
+	ada, bob := w.documentOf("ada"), w.documentOf("bob")
+	w.member(event.Insert, "bob", "acme", "0")
+	if bob.IsCurrent(t.Context()) || !ada.IsCurrent(t.Context()) || w.documentOf("ada") != ada {
+		t.Error("a new member must invalidate only its own document")
+	}
+	unused := weak.Make(w.documentOf("bob"))
+	devstack.Eventually(t, livePatience, func() error {
+		if runtime.GC(); unused.Value() != nil {
+			return errors.New("the store keeps a document that no caller uses")
+		}
+		return nil
+	})
+}
+
+func TestClaimsNeedLoadedAndRecentRows(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t, func(cfg *Config) { cfg.MaxStaleness = func() time.Duration { return time.Hour } })
+	whoami := func(status int) { w.ask(http.MethodGet, "ada", whoamiPath).want(t, status) }
+	clock := w.server.views.clock
+	clock.began.Store(new(time.Now().Add(-2 * time.Hour)))
+	clock.add(logMark{0x10, time.Now().Add(-2 * time.Hour)})
+	whoami(503)
+	clock.add(logMark{0x10, time.Now()})
+	whoami(200)
+	w.read("ada", "").want(t, 200)
+	must(t, w.server.mirror.StartLoad(w.table, nil))
+	w.read("ada", "").want(t, 503)
+}
+
+func TestClaimsAreDecidedOnce(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t)
+	decide := func() *decision {
+		d, _, err := w.server.views.decide(t.Context(), w.callers["ada"], w.served)
+		must(t, err)
+		return d
+	}
+	first := decide()
+	if w.member(event.Insert, "bob", "acme", "0"); decide() != first {
+		t.Error("the rules were evaluated again")
+	}
+}

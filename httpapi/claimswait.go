@@ -1,0 +1,119 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/projectors"
+)
+
+// awaitClaims waits until the claims of a principal, which may be nil, reflect a token and an offset. It comes before
+// the rules, because older claims may grant no view. Its error is a Problem.
+func (s *servedViews) awaitClaims(ctx context.Context, p *access.Principal, f Freshness, least event.Offset) error {
+	if !s.hasViewClaims(p) || f.After == "" && least == 0 {
+		return nil
+	}
+	wait, err := s.cfg.waitTime(f.Wait)
+	if err != nil {
+		return err
+	}
+	waiting, drained := untilDrained(ctx, s.ending)
+	defer drained()
+	waiting, cancel := context.WithTimeout(waiting, wait)
+	defer cancel()
+	want := goal{offset: least}
+	if err := s.wait.addToken(waiting, nil, f.After, &want); err != nil {
+		return err
+	}
+	if err = s.confirmClaims(waiting, p, &want); err == nil {
+		_, err = s.wait.await(waiting, mirrored{s.mirror}, want)
+	}
+	if _, isProblem := errors.AsType[*Problem](err); err == nil || isProblem {
+		return err
+	}
+	refused := s.wait.refusal(waiting, projectors.Status{}, err)
+	if refused == nil {
+		refused = problem(codeTokenNotReached, "the caller's claims have not reached the position in time")
+	}
+	if refused.Reached = s.cfg.tokenAt(s.mirroredLSN()); want.lsn > 0 {
+		refused.Wanted = s.cfg.tokenAt(want.lsn)
+	}
+	return refused.retryAfter(time.Second)
+}
+
+func (s *servedViews) hasViewClaims(p *access.Principal) bool {
+	return p != nil && p.ClaimsFrom != nil && s.claims != nil
+}
+
+// awaitClaims is servedViews.awaitClaims for a live query. No other limit counts such a request, so it waits in one of
+// the caller's places.
+func (s *liveRoutes) awaitClaims(ctx context.Context, f Freshness) error {
+	p := access.FromContext(ctx)
+	if !s.views.hasViewClaims(p) || f.After == "" {
+		return nil
+	}
+	leave, refusal := s.places.enter(p)
+	if refusal != nil {
+		return refusal
+	}
+	defer leave()
+	return s.views.awaitClaims(ctx, p, f, 0)
+}
+
+// confirmClaims is waiter.confirm for the view of a principal's claims. Each attempt uses the view's present definition.
+func (s *servedViews) confirmClaims(ctx context.Context, p *access.Principal, want *goal) error {
+	w := s.wait
+	if w.confirmer == nil {
+		return nil
+	}
+	q, err := w.confirmRequest(ctx, want)
+	if err != nil {
+		return err
+	}
+	if err := s.describeClaims(ctx, p, &q); err != nil {
+		return err
+	}
+	if want.confirmed = w.firstAttempt(ctx, q); want.confirmed.Hold == "" {
+		return nil
+	}
+	if want.confirmed.Early {
+		if _, err := w.await(ctx, mirrored{s.mirror}, goal{lsn: q.LSN}); err != nil {
+			return err
+		}
+	}
+	leave, err := w.enter()
+	if err != nil {
+		return err
+	}
+	defer leave()
+	for pauses := backoff.New(backoff.Config{Min: nudgeIntervalMin, Max: nudgeIntervalMax}); want.confirmed.Hold != ""; {
+		if want.confirmed.Paused {
+			return s.refuseClaims(ctx, p, errors.New(want.confirmed.Hold))
+		}
+		if pauses.Wait(ctx) != nil {
+			return context.Cause(ctx)
+		}
+		if err := s.describeClaims(ctx, p, &q); err != nil {
+			return err
+		}
+		w.source.RequestKeepalive()
+		want.confirmed = w.attempt(ctx, q, confirmTimeout)
+	}
+	return nil
+}
+
+// describeClaims makes a request name the view and the tenant of a principal's claims. Its error is a Problem.
+func (s *servedViews) describeClaims(ctx context.Context, p *access.Principal, q *ConfirmRequest) error {
+	source, err := s.claims.Source(ctx, p.ClaimsFrom.View)
+	if err != nil {
+		return s.refuseClaims(ctx, p, err)
+	}
+	q.Projector, q.Composes = source.Projector, source.Version
+	q.Tenants = []string{source.View.TenantOf(viewclaims.DocumentID(source.View, p))}
+	return nil
+}

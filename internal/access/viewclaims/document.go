@@ -1,0 +1,132 @@
+package viewclaims
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/mirror"
+	"github.com/lanternist/lanternist/views"
+)
+
+// Limits of one document.
+const (
+	MaxBytes = 256 << 10
+	maxRows  = 20_000
+)
+
+// ErrDocument is wrapped by the error for a document that is too large, or whose expression fails.
+var ErrDocument = errors.New("the document of a caller cannot be composed")
+
+// Document is one state of a caller's document, or of its absence. It is safe for concurrent use.
+type Document struct {
+	tracker *tracker
+	id      string      // "" if the caller's claims give none
+	part    *views.View // the view, or the branch of the id's tenant; nil for an unknown tenant
+	loads   loads       // from before the snapshot
+	content atomic.Pointer[content]
+	valid   context.Context
+	cancel  context.CancelFunc
+}
+
+type content struct{ body []byte }
+
+func newDocument(t *tracker, id string) *Document {
+	v := t.source.View
+	d := &Document{tracker: t, id: id, part: v.Tenant(v.TenantOf(id))}
+	d.loads = loadsOf(t.store.mirror, d.part)
+	d.valid, d.cancel = context.WithCancel(context.Background())
+	if id == "" {
+		d.content.Store(&content{})
+	}
+	return d
+}
+
+// Body returns the JSON of the document, or nil if the view has none with this id.
+func (d *Document) Body() []byte { return d.content.Load().body }
+
+// Changed returns a channel that is closed when the document may have changed. The caller must keep a reference to d.
+func (d *Document) Changed() <-chan struct{} { return d.valid.Done() }
+
+// IsCurrent reports whether the document reflects the mirror's progress at the time of the call. It blocks only after a
+// change of the view's tables.
+func (d *Document) IsCurrent(ctx context.Context) bool {
+	return d.valid.Err() == nil && d.tracker.catchUp(ctx) == nil && d.hasSameOrigin() && d.valid.Err() == nil
+}
+
+// hasSameOrigin reports whether the view and the loads of its tables are as they were before the snapshot.
+func (d *Document) hasSameOrigin() bool {
+	return d.tracker.hasSameSource() && d.loads == loadsOf(d.tracker.store.mirror, d.part)
+}
+
+// InDoubtFor returns for how long the mirror has been known to lack changes of the document's tables.
+func (d *Document) InDoubtFor() (longest time.Duration) {
+	if d.part == nil {
+		return 0
+	}
+	for _, oid := range d.part.Tables() {
+		if doubt := d.tracker.store.mirror.Doubt(oid); d.part.InDoubt(oid, doubt) {
+			longest = max(longest, time.Since(doubt.Noticed))
+		}
+	}
+	return longest
+}
+
+// load composes the document, unless another caller has.
+func (d *Document) load(ctx context.Context) error {
+	if d.loads.running {
+		return errors.New("one of its tables is being loaded")
+	}
+	if d.content.Load() != nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, waitLimit)
+	defer cancel()
+	slots := d.tracker.store.slots
+	select {
+	case slots <- struct{}{}:
+		defer func() { <-slots }()
+	case <-ctx.Done():
+		return fmt.Errorf("wait for the documents of other callers: %w", context.Cause(ctx))
+	}
+	if d.content.Load() != nil {
+		return nil
+	}
+	snapshot, err := d.tracker.store.mirror.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	composer := d.tracker.source.View.Composer()
+	composer.SetContext(ctx)
+	docs, err := composer.ComposeWithin(snapshot, []string{d.id}, maxRows, MaxBytes)
+	if err = errors.Join(err, snapshot.Close()); err != nil {
+		return fmt.Errorf("%w: %w", ErrDocument, err)
+	}
+	d.content.CompareAndSwap(nil, &content{bytes.Clone(docs[0].Body)}) // the copy frees the composer's buffer
+	return nil
+}
+
+// loads identifies the loads of some tables. A load changes rows without events.
+type loads struct {
+	sum     pglogrepl.LSN // grows with each load
+	running bool
+}
+
+// loadsOf returns the loads of the tables of a view, which may be nil.
+func loadsOf(m *mirror.Mirror, v *views.View) (l loads) {
+	if v == nil {
+		return l
+	}
+	for _, oid := range v.Tables() {
+		loaded := m.Loaded(oid)
+		state, _, err := m.LoadState(oid)
+		l.sum += state.LoadedAt + state.CopiedAt
+		l.running = l.running || !loaded || err != nil
+	}
+	return l
+}

@@ -1,0 +1,58 @@
+package viewclaims
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/views"
+)
+
+// Source is a view from which claims can be composed now.
+type Source struct {
+	View      *views.View       // the definition of the live generation
+	Declared  *views.Definition // the definition in the view's file, for which the rules were written
+	Withheld  []string          // the tenants that are paused or gone, in order
+	Projector string            // the projector whose tokens the leader confirms
+	Version   string            // VersionOf the leader's View; "" on the leader
+}
+
+// Finder returns the Source of a view, or why the view gives no claims now. It must not block.
+type Finder func(view string) (Source, error)
+
+// ErrPending is wrapped by the error of a Finder that will probably succeed within a moment.
+var ErrPending = errors.New("its state is not known yet")
+
+func (s Source) equal(other Source) bool {
+	return s.View == other.View && s.Declared == other.Declared && slices.Equal(s.Withheld, other.Withheld)
+}
+
+// VersionOf identifies the documents that a view makes, and the columns that it reads.
+func VersionOf(v *views.View) string { return v.Hash() + "/" + v.Binding() }
+
+// FieldNames returns the fields of a view that can be claims.
+func FieldNames(v *views.View) (names []string) {
+	for _, f := range v.Fields() {
+		names = append(names, f.Name)
+	}
+	return names
+}
+
+// ChangedFields returns the top-level fields that differ between two definitions of a view, or that only one has. All
+// fields differ if the definitions select other documents.
+func ChangedFields(a, b *views.Definition) (names []string) {
+	for _, path := range slices.Concat(a.Drift(b).Shown, b.Drift(a).Shown) {
+		name, _, _ := strings.Cut(path, ".")
+		names = append(names, name)
+	}
+	return names
+}
+
+// StoredID returns an id in the case and with the padding that documents have. Unlike a read by id, it accepts no other
+// spelling of a number, because the subjects "07" and "7" are different users.
+func StoredID(v *views.View, id string) string {
+	if stored := v.StoredID(id); strings.EqualFold(strings.TrimRight(stored, " "), id) {
+		return stored
+	}
+	return id
+}

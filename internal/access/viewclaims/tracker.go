@@ -1,0 +1,144 @@
+package viewclaims
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"runtime"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"weak"
+
+	"github.com/lanternist/lanternist/internal/access"
+	"github.com/lanternist/lanternist/views"
+)
+
+// tracker has the documents of one Source that callers refer to. It is safe for concurrent use.
+type tracker struct {
+	store    *Store
+	source   Source
+	followed *views.View     // the view without its withheld tenants
+	tables   map[uint32]bool // by OID
+	fields   []string        // those that the live generation defines as the file does
+	loads    loads           // at the tracker's creation
+
+	scanning chan struct{} // has an element while a goroutine reads the journal
+	scanned  atomic.Uint64 // no event up to this offset has changed one of the documents
+
+	mu        sync.Mutex
+	documents map[string]weak.Pointer[Document] // by id
+	ended     bool
+}
+
+func newTracker(s *Store, source Source) *tracker {
+	v, withheld := source.View, map[string]bool{}
+	for _, tenant := range source.Withheld {
+		withheld[tenant] = true
+	}
+	changed := ChangedFields(source.Declared, v.Declared())
+	t := &tracker{
+		store: s, source: source, followed: v.Ignoring(withheld), tables: map[uint32]bool{}, loads: loadsOf(s.mirror, v),
+		fields:   slices.DeleteFunc(FieldNames(v), func(name string) bool { return slices.Contains(changed, name) }),
+		scanning: make(chan struct{}, 1), documents: map[string]weak.Pointer[Document]{},
+	}
+	for _, oid := range v.Tables() {
+		t.tables[oid] = true
+	}
+	at, _ := s.mirror.Progress()
+	t.scanned.Store(uint64(at.Offset))
+	return t
+}
+
+func (t *tracker) hasSameSource() bool {
+	now, err := t.store.find(t.source.View.Name())
+	return err == nil && now.equal(t.source)
+}
+
+// get returns the composed document of a principal.
+func (t *tracker) get(ctx context.Context, p *access.Principal) (*Document, error) {
+	for _, name := range p.ClaimsFrom.Claims {
+		if !slices.Contains(t.fields, name) {
+			return nil, fmt.Errorf("its live generation lacks the field %s, or defines it differently than its file", name)
+		}
+	}
+	id := DocumentID(t.source.View, p)
+	if tenant := t.source.View.TenantOf(id); slices.Contains(t.source.Withheld, tenant) {
+		return nil, fmt.Errorf("tenant %s is paused or gone", tenant)
+	}
+	if err := t.catchUp(ctx); err != nil {
+		return nil, err
+	}
+	d := t.register(id)
+	return d, d.load(ctx)
+}
+
+// DocumentID returns the id of a principal's document, or "" if its claims give none.
+func DocumentID(v *views.View, p *access.Principal) string {
+	if id, err := p.ClaimsFrom.DocumentID(p.Claims); err == nil {
+		return StoredID(v, id)
+	}
+	return ""
+}
+
+// register returns the document of an id. A new one is known before its snapshot is taken, so it misses no change.
+func (t *tracker) register(id string) *Document {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if d := t.documents[id].Value(); d != nil {
+		if d.loads == loadsOf(t.store.mirror, d.part) {
+			return d
+		}
+		d.cancel()
+	}
+	d := newDocument(t, id)
+	if t.ended {
+		d.cancel()
+		return d
+	}
+	t.documents[id] = weak.Make(d)
+	runtime.AddCleanup(d, t.forget, id)
+	return d
+}
+
+// forget removes an id after the garbage collector has freed its document.
+func (t *tracker) forget(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.documents[id].Value() == nil {
+		delete(t.documents, id)
+	}
+}
+
+func (t *tracker) isUnused() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return len(t.documents) == 0
+}
+
+// invalidate closes the channel of a document, so that the next caller composes it again.
+func (t *tracker) invalidate(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if d := t.documents[id].Value(); d != nil {
+		d.cancel()
+	}
+	delete(t.documents, id)
+}
+
+func (t *tracker) invalidateAll() {
+	t.mu.Lock()
+	ids := slices.Collect(maps.Keys(t.documents))
+	t.mu.Unlock()
+	for _, id := range ids {
+		t.invalidate(id)
+	}
+}
+
+// end invalidates the present documents, and all that are registered later.
+func (t *tracker) end() {
+	t.mu.Lock()
+	t.ended = true
+	t.mu.Unlock()
+	t.invalidateAll()
+}

@@ -1,0 +1,122 @@
+package callers
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/lanternist/lanternist/config"
+	"github.com/lanternist/lanternist/internal/access/viewclaims"
+	"github.com/lanternist/lanternist/suggest"
+	"github.com/lanternist/lanternist/views"
+)
+
+// claimsFrom returns each claims_from of a section, which may be nil, by its path.
+func claimsFrom(section *config.Access) map[string]*config.AccessClaimsFrom {
+	if section == nil {
+		return nil
+	}
+	all := map[string]*config.AccessClaimsFrom{}
+	for name, key := range section.Keys {
+		if key.ClaimsFrom != nil {
+			all["access.keys."+name+".claims_from"] = key.ClaimsFrom
+		}
+	}
+	for name, issuer := range section.Issuers {
+		if issuer.ClaimsFrom != nil {
+			all["access.issuers."+name+".claims_from"] = issuer.ClaimsFrom
+		}
+	}
+	return all
+}
+
+// claimedFields returns the fields that a section takes as claims, by view.
+func claimedFields(section *config.Access) map[string][]string {
+	fields := map[string][]string{}
+	for _, from := range claimsFrom(section) {
+		fields[from.View] = append(fields[from.View], from.Claims...)
+	}
+	return fields
+}
+
+// CheckClaims returns a problem for each view and field that a claims_from names, and that compiled lacks.
+func CheckClaims(cfg *config.Config, compiled []*views.View) error {
+	fields := map[string][]string{}
+	for _, v := range compiled {
+		fields[v.Name()] = viewclaims.FieldNames(v)
+	}
+	var problems []error
+	add := func(at, text, name string, known []string, fix string) {
+		if near, ok := suggest.Nearest(name, known); ok {
+			fix = fmt.Sprintf("did you mean %q?", near)
+		}
+		problems = append(problems, cfg.Problem(at, fmt.Sprintf("%s %q; %s", text, name, fix)))
+	}
+	all := claimsFrom(cfg.Access)
+	for _, at := range slices.Sorted(maps.Keys(all)) {
+		from := all[at]
+		known, exists := fields[from.View]
+		if !exists && from.View != "" { // package config reports an empty name
+			add(at+".view", "no file declares a view", from.View, slices.Sorted(maps.Keys(fields)), "add the view, or remove claims_from")
+		}
+		for _, name := range from.Claims {
+			if exists && !slices.Contains(known, name) {
+				add(at+".claims", "the documents of view "+from.View+" have no top-level field", name, known, "add it to the view, or remove it here")
+			}
+		}
+	}
+	return errors.Join(problems...)
+}
+
+// DefinitionOf returns the definition that a view has in the files in force, or nil.
+func (a *Control) DefinitionOf(view string) *views.Definition { return (*a.definitions.Load())[view] }
+
+func (a *Control) claimedFields() map[string][]string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return claimedFields(a.section)
+}
+
+// ClaimViews returns the views that the keys and issuers in force take claims from, in order.
+func (a *Control) ClaimViews() []string { return slices.Sorted(maps.Keys(a.claimedFields())) }
+
+// Affected returns how the documents of another definition of a view differ for its rules or as claims, or "".
+func (a *Control) Affected(other *views.Definition) string {
+	if why := a.PolicyOf(other.Name).Affected(other); why != "" {
+		return why
+	}
+	if field := a.changedClaim(other, a.claimedFields()[other.Name]); field != "" {
+		return fmt.Sprintf("claims_from lists the field %s, which that generation lacks or defines differently", field)
+	}
+	return ""
+}
+
+// changedClaim returns one of some fields that a definition has differently than the one in force, or "".
+func (a *Control) changedClaim(other *views.Definition, fields []string) string {
+	if len(fields) == 0 {
+		return ""
+	}
+	inForce := a.DefinitionOf(other.Name)
+	if inForce == nil {
+		return slices.Min(fields)
+	}
+	for _, name := range viewclaims.ChangedFields(inForce, other) {
+		if slices.Contains(fields, name) {
+			return name
+		}
+	}
+	return ""
+}
+
+// ClaimWarnings returns a warning for each view whose callers have no claims until a change has been built.
+func (a *Control) ClaimWarnings(cfg *config.Config, defs []*views.Definition) (warnings []string) {
+	fields := claimedFields(cfg.Access)
+	for _, def := range defs {
+		if field := a.changedClaim(def, fields[def.Name]); field != "" {
+			warnings = append(warnings, fmt.Sprintf("callers with claims from view %s get 503 until it is built, because its field %s is new or has changed; "+
+				"to avoid that, apply a new field first, and then list it in claims_from", def.Name, field))
+		}
+	}
+	return warnings
+}
