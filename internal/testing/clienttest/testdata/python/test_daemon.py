@@ -176,6 +176,16 @@ class DaemonTest(unittest.TestCase):
             write("UPDATE orders SET status = 'paid' WHERE id = 'a'")
             self.assertEqual(list(next(live)), ["b"])
 
+    def test_live_window(self) -> None:
+        insert = "INSERT INTO orders (id, customer_id, serial) VALUES ('a', 3, 1), ('b', 3, 2), ('c', 3, 3)"
+        self.writer.wrote(write(insert))
+        with self.writer.view(ORDERS).live(sort="-serial", limit=2, reconnects=0) as live:
+            self.assertEqual(list(next(live)), ["c", "b"])
+            write("DELETE FROM orders WHERE id = 'c'")
+            self.assertEqual(list(next(live)), ["b", "a"])
+            write("UPDATE orders SET serial = 9 WHERE id = 'a'")
+            self.assertEqual(list(next(live)), ["a", "b"])
+
     def test_live_resumes(self) -> None:
         class Breaking(httpx.SyncByteStream):
             """Ends after the first batch. It drops retry:, which would delay the test for up to 10 seconds."""

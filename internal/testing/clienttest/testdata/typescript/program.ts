@@ -152,6 +152,34 @@ test("fields with awkward names, and extreme values", async () => {
   deepEqual([entry?.document.double, entry?.document.cash], [1e23, "92233720368547758.07"]);
 });
 
+test("windows share one connection, which outlasts a refused query and a change of the set", async () => {
+  const streams: RequestInit[] = [];
+  const recording: typeof fetch = (url, init = {}) => (String(url).includes("/v1/live") && streams.push(init), fetch(url, init));
+  const api = new Lanternist<Views>({ ...options, token: await backend("/login?customer=6"), fetch: recording });
+  const insert = "INSERT INTO orders (id, customer_id, serial) SELECT 'w' || n, 6, n FROM generate_series(1, 4) n";
+  api.wrote(await write("xid", `INSERT INTO customers VALUES (6, '', ''); ${insert}`));
+  const last = follow(api, { sort: ["-serial"], limit: 2 });
+  const first = follow(api, { lookup: { customer_id: 6 }, sort: ["serial"], limit: 1 });
+  try {
+    const refusal = await follow(api, { sort: ["serial"], limit: 1001 }).ended;
+    equal(refusal instanceof ProblemError && refusal.status, 422);
+    await Promise.all([last.shows("w4:placed w3:placed"), first.shows("w1:placed")]);
+    await write("xid", "DELETE FROM orders WHERE id = 'w4'");
+    await last.shows("w3:placed w2:placed");
+
+    api.wrote(await write("position", "UPDATE orders SET serial = 9 WHERE id = 'w1'"));
+    const late = await new Promise<Entry<Orders>[]>((resolve, onError) => {
+      const stop = api.view("orders").live({ sort: ["-serial"], limit: 2 }, (list) => (stop(), resolve(list)), { onError });
+    });
+    deepEqual(idsOf(late), ["w1", "w3"]);
+    await Promise.all([last.shows("w1:placed w3:placed"), first.shows("w2:placed")]);
+    deepEqual(streams.filter(({ signal }) => !signal?.aborted).map(({ method }) => method), ["POST"]);
+  } finally {
+    last.stop();
+    first.stop();
+  }
+});
+
 test("live queries follow changes until access ends", async () => {
   const api = await customer(3);
   api.wrote(await write("xid", "INSERT INTO orders (id, customer_id) VALUES ('a b/c', 3)"));
