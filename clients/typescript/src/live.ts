@@ -70,7 +70,7 @@ export function follow<D>(source: Source, listener: LiveListener<D>, options: Li
 class CallbackError extends Error {}
 
 /** Ends a connection whose user may no longer be that of the token function. */
-class UserChanged extends ConnectionError {}
+export class UserChanged extends ConnectionError {}
 
 /** Serves one listener. It gets the credential, checks the user, and subscribes again after a failure. */
 class Follower<D> {

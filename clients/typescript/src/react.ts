@@ -2,7 +2,8 @@
 
 import { useMemo, useSyncExternalStore } from "react";
 import type { Entry } from "./envelopes.js";
-import { follow, type Source } from "./live.js";
+import { ProblemError } from "./errors.js";
+import { follow, type Source, UserChanged } from "./live.js";
 import type { LiveQuery, ViewTypes } from "./queries.js";
 import { View } from "./view.js";
 
@@ -71,7 +72,8 @@ function start<D>(source: Source, set: (change: Partial<LiveState<D>>) => void):
       set({ status: "live", error: undefined });
     },
     onRetry(error) {
-      set({ status: "retrying", error });
+      if (error instanceof ProblemError && error.status === 401) return; // credentials expire routinely, and a failed renewal is reported
+      set(error instanceof UserChanged ? loading : { status: "retrying", error });
     },
     onError(error) {
       set({ entries: [], status: "failed", error: error instanceof Error ? error : new Error(String(error)) });

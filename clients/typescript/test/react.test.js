@@ -91,6 +91,18 @@ test("a mounted component follows a logout and the next login", async (t) => {
   assert.deepEqual(p.texts(), ["live b"]);
 });
 
+test("neither a renewal nor another user is an error", async (t) => {
+  let key = "ann";
+  const p = page(t, { token: () => key });
+  await p.render({ id: "a" });
+  await p.send("a", result("a") + ends(401));
+  assert.deepEqual(p.texts(), ["live a"]);
+  await act(() => p.d.tick(1000));
+  key = "bob";
+  await p.send("a", result("a"));
+  assert.deepEqual(p.texts(), ["loading"]);
+});
+
 test("a server renders without a request, and the browser continues", async (t) => {
   const p = page(t);
   p.container.innerHTML = renderToString(p.tree({ id: "a" }, null));
