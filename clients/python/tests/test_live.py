@@ -217,7 +217,7 @@ class TimeoutTest(Scripted, unittest.IsolatedAsyncioTestCase):
     async def time_out(self, live: lanternist.AsyncLive[Any], stream: Paused) -> None:
         self.assertEqual(await anext(live), A1)
         waiting = asyncio.ensure_future(anext(live))
-        await stream.waiting.wait()
+        await asyncio.wait_for(stream.waiting.wait(), 60)
         with self.assertRaises(asyncio.TimeoutError):
             await asyncio.wait_for(waiting, 0)
 
@@ -245,7 +245,7 @@ class TimeoutTest(Scripted, unittest.IsolatedAsyncioTestCase):
         async with api.view("orders").live(id="a") as live:
             await self.time_out(live, stream)
             stream.resumed.set()
-            await stream.sent.wait()
+            await asyncio.wait_for(stream.sent.wait(), 60)
             key = "bob"
             self.assertEqual([await anext(live), await anext(live), stream.closed], [{}, A1, True])
 
