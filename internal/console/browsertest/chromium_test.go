@@ -16,7 +16,7 @@ import (
 // patience bounds every wait.
 const patience = 2 * time.Minute
 
-// chromium is a client of the DevTools protocol for one tab. It is not safe for concurrent use.
+// chromium is a client of the DevTools protocol for one tab at a time. It is not safe for concurrent use.
 type chromium struct {
 	commands, answers *os.File
 	reader            *bufio.Reader
@@ -67,6 +67,13 @@ func startChromium(t *testing.T, program string) *chromium {
 		devstack.Eventually(t, patience, func() error { return os.RemoveAll(profile) }) // its children may still write
 	})
 	c := &chromium{commands: commands, answers: answers, reader: bufio.NewReader(answers)}
+	c.openTab(t)
+	return c
+}
+
+// openTab opens a tab that stays visible behind others, and sends further commands to it. It returns its session.
+func (c *chromium) openTab(t *testing.T) string {
+	c.session = ""
 	var tab struct{ TargetID, SessionID string }
 	must(t, c.call("Target.createTarget", object{"url": "about:blank"}, &tab))
 	must(t, c.call("Target.attachToTarget", object{"targetId": tab.TargetID, "flatten": true}, &tab))
@@ -75,7 +82,15 @@ func startChromium(t *testing.T, program string) *chromium {
 		must(t, c.call(method, object{}, nil))
 	}
 	must(t, c.call("Emulation.setFocusEmulationEnabled", object{"enabled": true}, nil))
-	return c
+	return c.session
+}
+
+// closeTab closes the tab that gets the commands.
+func (c *chromium) closeTab(t *testing.T) {
+	var tab struct{ TargetInfo struct{ TargetID string } }
+	must(t, c.call("Target.getTargetInfo", object{}, &tab))
+	c.session = ""
+	must(t, c.call("Target.closeTarget", object{"targetId": tab.TargetInfo.TargetID}, nil))
 }
 
 type object = map[string]any

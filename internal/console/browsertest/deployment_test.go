@@ -61,6 +61,17 @@ func deployWith(t *testing.T, size shop.Size, sql string, views map[string]strin
 	for name, text := range views {
 		must(t, os.WriteFile(filepath.Join(d.dir, "views", name+".yaml"), []byte(text), 0o644))
 	}
+	d.startProxy(t, cfg.HTTP.Listen)
+	d.serve(t, cfg)
+	_, text := d.send(t, http.MethodGet, "/openapi.json", nil)
+	described, err := openapitest.Parse([]byte(text))
+	must(t, err)
+	d.described.Store(described)
+	return d
+}
+
+// serve runs the daemon until the test ends, and returns when it is ready.
+func (d *deployment) serve(t *testing.T, cfg *config.Config) {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelError}))
@@ -70,21 +81,20 @@ func deployWith(t *testing.T, size shop.Size, sql string, views map[string]strin
 		must(t, <-ended)
 	})
 	d.direct = "http://" + cfg.HTTP.Listen
-	d.startProxy(t, cfg.HTTP.Listen)
 	devstack.Eventually(t, 3*patience, func() error {
 		if len(ended) > 0 {
 			t.Fatal("the daemon has ended")
 		}
+		conn, err := net.Dial("tcp", cfg.HTTP.Listen)
+		if err != nil {
+			return err
+		}
+		conn.Close()
 		if status, body := d.send(t, http.MethodGet, "/readyz", nil); status != http.StatusOK {
 			return fmt.Errorf("%d %s", status, body)
 		}
 		return nil
 	})
-	_, text := d.send(t, http.MethodGet, "/openapi.json", nil)
-	described, err := openapitest.Parse([]byte(text))
-	must(t, err)
-	d.described.Store(described)
-	return d
 }
 
 func (d *deployment) receive(w http.ResponseWriter, _ *http.Request) {
