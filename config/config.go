@@ -66,7 +66,7 @@ type Config struct {
 	File string `yaml:"-"`
 
 	lines    map[string]int // of the file: dotted path of a key → its line
-	warnings Problems       // about referenced files; see Overlooked
+	warnings Problems       // see Overlooked
 }
 
 // Source is the Postgres database that is read.

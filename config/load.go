@@ -77,10 +77,10 @@ func (p *parser) parse(data []byte) (*Config, error) {
 	if root != nil {
 		c = &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines}
 		p.decode(root, c)
-		c.warnings = p.warnings
 		c.SetDefaults()
 		p.refuseEmptyReferences(c)
 		p.validateKnown(c)
+		c.warnings = p.warnings
 	}
 	p.checkUnselected(unselected)
 	if len(p.problems) > 0 {

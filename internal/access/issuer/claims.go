@@ -40,7 +40,7 @@ func compileExpression(text string, report func(message string)) *expr.Program {
 	for _, p := range problems {
 		report(p.String())
 	}
-	if program != nil && namesUserMetadata(program.Tree()) {
+	if program != nil && namesClaim(program.Tree(), userMetadata) {
 		report("users can edit their own user_metadata, so it proves nothing; use app_metadata")
 		return nil
 	}
@@ -56,10 +56,11 @@ func compileCondition(text string, report func(message string)) *expr.Program {
 	return program
 }
 
-func namesUserMetadata(tree ast.Expr) (found bool) {
+// namesClaim reports whether an expression names a claim, also with a namespace.
+func namesClaim(tree ast.Expr, claim string) (found bool) {
 	ast.PostOrderVisit(tree, ast.NewExprVisitor(func(e ast.Expr) {
 		text, _ := e.AsLiteral().(types.String)
-		found = found || isUserMetadata(string(text)) || e.Kind() == ast.SelectKind && isUserMetadata(e.AsSelect().FieldName())
+		found = found || strings.HasSuffix(string(text), claim) || e.Kind() == ast.SelectKind && strings.HasSuffix(e.AsSelect().FieldName(), claim)
 	}))
 	return found
 }

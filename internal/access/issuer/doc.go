@@ -4,7 +4,7 @@
 //
 //  1. token.go parses it. Its iss selects the issuer, and the issuer's settings decide which algorithms are allowed.
 //  2. The signature is verified with the shared secret, or with the issuer's key set. fetch.go downloads that, jwks.go
-//     reads it, and keycache.go decides when to download it again.
+//     and key.go read it, and keycache.go decides when to download it again.
 //  3. token.go checks sub, aud, exp and nbf.
 //  4. claims.go evaluates the expressions of require and claims.
 //

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/lru"
 )
 
 const (
@@ -22,6 +24,8 @@ const (
 	retryAfter = 5 * time.Second
 	// missInterval is the least time between fetches for tokens that no key verifies.
 	missInterval = 30 * time.Second
+	// knownIDBytes bounds the kids that a keyCache remembers. Each counts with its length and entryBytes.
+	knownIDBytes = 1 << 20
 )
 
 // keyCache has the key set of one issuer. It runs at most one fetch at a time, and is safe for concurrent use.
@@ -39,6 +43,12 @@ type keyCache struct {
 	failed  time.Time
 	missed  time.Time     // when a token that no key verifies last caused a fetch
 	pending chan struct{} // closed when the running fetch ends; nil without one
+	// knownIDs has the number of the set that was in force when each kid was first seen, in that set or in a token.
+	knownIDs *lru.Cache[string, uint64]
+}
+
+func newKeyCache(from source, log *slog.Logger) *keyCache {
+	return &keyCache{source: from, client: newClient(from.caFile), log: log, now: time.Now, knownIDs: lru.New[string, uint64](knownIDBytes)}
 }
 
 // verify checks the signature of a token, and returns the number of the set that has its key.
@@ -51,6 +61,7 @@ func (c *keyCache) verify(ctx context.Context, t *token) (uint64, error) {
 	if refusal == nil {
 		return set.number, nil
 	}
+	isNew := c.mayBeNew(t.keyID, set, waited)
 	// The issuer may have a new key, also under an old kid or without one.
 	if err := await(ctx, c.fetchForMiss(waited)); err != nil {
 		return 0, err
@@ -63,8 +74,34 @@ func (c *keyCache) verify(ctx context.Context, t *token) (uint64, error) {
 		return newer.number, newer.verify(t)
 	case failure != nil && len(set.candidates(t)) == 0:
 		return 0, c.unavailable(failure) // a refusal would log out the users of a new key
+	case isNew:
+		return 0, fmt.Errorf("%s had no key %s at the last fetch, and is asked again within %v", c.source.issuer, quote(t.keyID), missInterval)
 	}
 	return 0, refusal
+}
+
+// mayBeNew reports whether the issuer may have published a kid after a set was fetched. That is not so if the kid was
+// seen before that fetch. justFetched means that the request has waited for the set.
+func (c *keyCache) mayBeNew(id string, set *keySet, justFetched bool) bool {
+	if id == "" || set.has(id) {
+		return false
+	}
+	inForce := set.number
+	if justFetched {
+		inForce--
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.firstSeen(id, inForce) >= set.number
+}
+
+// firstSeen returns the entry of knownIDs, and adds it if it is missing. c.mu is held.
+func (c *keyCache) firstSeen(id string, inForce uint64) uint64 {
+	if number, ok := c.knownIDs.Get(id); ok {
+		return number
+	}
+	c.knownIDs.Put(id, inForce, int64(len(id))+entryBytes)
+	return inForce
 }
 
 // current returns the keys in force, and starts a fetch if one is due. It reports whether it waited for a fetch.
@@ -133,6 +170,11 @@ func (c *keyCache) finish(set *keySet, err error) {
 	if err != nil {
 		c.failed = c.now()
 	} else {
+		if previous != nil { // so that the tokens of a removed key are refused at once
+			for _, k := range previous.keys {
+				c.firstSeen(k.id, previous.number)
+			}
+		}
 		c.fetches++
 		set.number = c.fetches
 		c.set, c.fetched, c.failed = set, c.now(), time.Time{}

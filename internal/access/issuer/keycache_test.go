@@ -39,7 +39,11 @@ func TestManyUnknownKeysCauseOneFetch(t *testing.T) {
 	w := newWorld(t, nil)
 	flood := func() {
 		for i := range 20 {
-			w.refuses(sign(otherKey, object{"kid": fmt.Sprint(i)}, nil), "the issuer has no key")
+			if token := sign(otherKey, object{"kid": fmt.Sprint(i)}, nil); i == 0 || w.now().Sub(epoch) >= missInterval {
+				w.refuses(token, "the issuer has no key")
+			} else {
+				w.cannotCheck(token, "had no key")
+			}
 		}
 	}
 	flood()
@@ -49,6 +53,20 @@ func TestManyUnknownKeysCauseOneFetch(t *testing.T) {
 	w.pass(time.Second)
 	flood()
 	w.wantRequests(2)
+}
+
+func TestNewKeyAfterAnUnknownOne(t *testing.T) {
+	w := newWorld(t, nil)
+	removed, unknown, published := sign(ecKey, nil, nil), sign(edKey, object{"kid": "x"}, nil), sign(otherKey, object{"kid": "b"}, nil)
+	w.accepts(removed)
+	w.refuses(unknown, "has no key")
+	w.serve(keysOf(jwkOf(otherKey, object{"kid": "b"})))
+	w.cannotCheck(published, `had no key "b"`)
+	w.refuses(unknown, "has no key")
+	w.pass(missInterval)
+	w.accepts(published)
+	w.refuses(removed, "has no key")
+	w.wantRequests(3)
 }
 
 func TestRotation(t *testing.T) {

@@ -60,7 +60,7 @@ func NewSet(settings []Settings, limits access.Limits, previous *Set, log *slog.
 		}
 		from := source{iss, i.JWKS, i.CAFile}
 		if i.keys = previous.keysFrom(from); i.keys == nil {
-			i.keys = &keyCache{source: from, client: newClient(i.CAFile), log: log, now: time.Now}
+			i.keys = newKeyCache(from, log)
 		}
 	}
 	remembered := lru.New[[sha256.Size]byte, *accepted](rememberedBytes)
@@ -173,10 +173,10 @@ func (s *Set) issuerOf(t *token) (*issuer, error) {
 // checkSignature returns the number of the key set that has the token's key, or 0 if the issuer has a secret.
 func (i *issuer) checkSignature(ctx context.Context, t *token) (uint64, error) {
 	switch alg := t.method.Alg(); {
-	case i.keys != nil && (alg == rs256 || alg == es256 || alg == edDSA):
+	case i.keys != nil && isPublicAlgorithm(alg):
 		return i.keys.verify(ctx, t)
 	case i.keys != nil:
-		return 0, invalid("its algorithm is %s, but the issuer %s has public keys, which allow RS256, ES256 and EdDSA", alg, i.Name)
+		return 0, invalid("its algorithm is %s, but the issuer %s has public keys, which allow only RSA, ECDSA and EdDSA", alg, i.Name)
 	case t.method != jwt.SigningMethodHS256:
 		return 0, invalid("its algorithm is %s, but the issuer %s has a secret, which allows only HS256", alg, i.Name)
 	case !t.signedBy([]byte(i.Secret)):

@@ -18,7 +18,7 @@ type Settings struct {
 	Name     string            // the name in the configuration
 	Issuer   string            // must equal the iss of tokens
 	Audience string            // must be in the aud of tokens; may be empty if Require is set
-	JWKS     string            // the URL of the key set, for RS256, ES256 and EdDSA
+	JWKS     string            // the URL of the key set
 	CAFile   string            // the PEM file of the authorities that fetches trust; empty for the system's
 	Secret   string            // the shared secret, for HS256
 	Require  string            // a CEL condition over jwt that tokens must meet; may be empty

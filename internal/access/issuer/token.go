@@ -25,6 +25,10 @@ const (
 // parser accepts padding because some issuers write it. The signature covers the text as it was sent.
 var parser = jwt.NewParser(jwt.WithJSONNumber(), jwt.WithPaddingAllowed())
 
+func init() {
+	jwt.RegisterSigningMethod(ed25519Name, func() jwt.SigningMethod { return jwt.SigningMethodEdDSA })
+}
+
 // token is a parsed JWT. Nothing in it can be trusted before its signature is verified.
 type token struct {
 	method    jwt.SigningMethod
@@ -43,7 +47,7 @@ func parseToken(text string) (*token, error) {
 	switch {
 	case errors.Is(err, jwt.ErrTokenUnverifiable):
 		alg, _ := parsed.Header["alg"].(string)
-		return nil, invalid("its algorithm %s is unknown; use RS256, ES256, EdDSA or HS256", quote(alg))
+		return nil, invalid("its algorithm %s is unknown; use one such as RS256, ES256, EdDSA or HS256", quote(alg))
 	case err != nil:
 		return nil, invalid("it is not a JWT: %s", quote(err.Error()))
 	}

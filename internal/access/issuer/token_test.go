@@ -82,7 +82,7 @@ func TestFormsAndAlgorithms(t *testing.T) {
 		"none":                 {b64([]byte(`{"alg":"none"}`)) + "." + parts[1] + ".", "its algorithm is none"},
 		"None":                 {b64([]byte(`{"alg":"None"}`)) + "." + parts[1] + ".", `its algorithm "None" is unknown`},
 		"no alg":               {sign(ecKey, object{"alg": nil}, nil), `its algorithm "" is unknown`},
-		"PS256":                {sign(rsaKey, object{"alg": "PS256", "kid": "r"}, nil), "which allow RS256, ES256 and EdDSA"},
+		"RS256 called PS256":   {sign(rsaKey, object{"alg": "PS256", "kid": "r"}, nil), "does not match"},
 		"public key as secret": {sign(x509.MarshalPKCS1PublicKey(&rsaKey.PublicKey), object{"kid": "r"}, nil), "its algorithm is HS256"},
 		"empty secret":         {sign([]byte{}, nil, nil), "its algorithm is HS256"},
 		"crit":                 {sign(ecKey, object{"crit": []string{"b64"}}, nil), "crit"},

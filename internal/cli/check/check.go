@@ -24,6 +24,9 @@ func check(ctx context.Context, file string, daemon *daemonQuery) (problems, not
 		return problemsOf("configuration", err), nil, nil, nil
 	}
 	defs, problems := checkFiles(cfg, err)
+	if err == nil { // otherwise an issuer may lack its secret
+		problems = append(problems, checkIssuers(ctx, cfg)...)
+	}
 	report := &cdc.Report{}
 	problems = append(problems, engine.CheckServices(ctx, cfg)...)
 	problems = append(problems, checkProcessChanges(ctx, cfg, daemon)...)
