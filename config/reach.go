@@ -1,10 +1,13 @@
 package config
 
 import (
+	"fmt"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/lanternist/lanternist/internal/access/origin"
 )
 
 // prefixPattern matches a path that needs no escapes and has no slash at its end.
@@ -20,15 +23,18 @@ func (p *parser) validateReach(h *HTTP, hasAccess bool) {
 		p.add(p.line("http.prefix"), "http.prefix: the API's own paths begin with /v1; choose another prefix, such as /lanternist")
 	}
 	for i, text := range h.CORS {
-		origin, ok := originOf(text)
+		sent, ok := originOf(text)
 		switch {
 		case text == "*" && !h.Token.IsZero():
 			p.add(p.line("http.cors"), `http.cors[%d]: "*" and http.token exclude each other; list the origins of your applications, such as https://app.example.com`, i)
 		case text == "*" && hasAccess:
 			p.add(p.line("http.cors"), `http.cors[%d]: "*" and the section access exclude each other; list the origins of your applications, such as https://app.example.com`, i)
-		case text == "*" || text == origin:
+		case text == sent && strings.Contains(text, "*") && !origin.IsPattern(text): // earlier releases accepted it
+			p.warnings = append(p.warnings, Problem{File: p.file, Line: p.line("http.cors"), Text: fmt.Sprintf(
+				"http.cors[%d]: %q matches no origin; write * as the whole first label before your domain, as in https://*.app.example.com", i, text)})
+		case text == "*" || text == sent:
 		case ok:
-			p.add(p.line("http.cors"), "http.cors[%d]: browsers do not send %q as an origin; write %s", i, text, origin)
+			p.add(p.line("http.cors"), "http.cors[%d]: browsers do not send %q as an origin; write %s", i, text, sent)
 		default:
 			p.add(p.line("http.cors"), "http.cors[%d]: %q is not an origin; write scheme, host and port as in https://app.example.com or http://localhost:5173", i, text)
 		}

@@ -13,7 +13,7 @@ type Setting struct {
 }
 
 // changeable has the settings, with all below them, that a running daemon reads again from its file.
-var changeable = map[string]bool{"source.tables": true, "source.reviewed_columns": true, "views.files": true, "cluster.views": true, "embedders": true}
+var changeable = map[string]bool{"source.tables": true, "source.reviewed_columns": true, "views.files": true, "cluster.views": true, "embedders": true, "http.cors": true}
 
 // Settings lists the settings that a daemon reads once, at its start, in the order of the file's sections. A secret is
 // shown as it is in Masked, so another value behind the same reference does not show. Of the section access, they

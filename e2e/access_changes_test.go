@@ -216,6 +216,16 @@ func TestClusterAccessChanges(t *testing.T) {
 	b.awaitViewAnswers(member.key, 200, "9@example.com", projectPaths...)
 	b.awaitViewAnswers(other.key, 200, "", "bill/tenant_1:1")
 
+	// Each node takes the origins of its own file.
+	a.edit("http: {", "http: {cors: [https://a.example], ")
+	b.edit("http: {", "http: {cors: [https://b.example], ")
+	a.want(t, 0, "http.cors", "apply")
+	a.wantPage("https://a.example", true)
+	b.wantPage("https://b.example", true)
+	b.edit("https://b.example", "https://c.example")
+	b.want(t, 0, "", "apply")
+	b.wantPage("https://b.example", false)
+
 	a.put("project", ruledBy("scope", "teams", projectShape{byTeam: true, failing: true}))
 	a.want(t, 3, "", "apply", "--wait")
 	b.awaitViewAnswers(member.key, 503, "another definition", projectPaths...)

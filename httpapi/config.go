@@ -51,6 +51,8 @@ type Config struct {
 	// CORS lists the origins, such as "https://app.example.com", whose web pages may use the API. "*" lets all pages
 	// read, and is refused with Token or Access. Default: none.
 	CORS []string
+	// Origins returns the present value of CORS, for each request. Default: nil, CORS never changes.
+	Origins func() []string
 
 	// Listener is used instead of opening Listen. Run closes it. Default none.
 	Listener net.Listener
@@ -172,7 +174,7 @@ func (c Config) Validate() error {
 	if (c.TLSCert == "") != (c.TLSKey == "") {
 		errs = append(errs, errors.New("http: tls_cert and tls_key must be set together"))
 	}
-	if _, err := newCrossOrigin(c.CORS); err != nil {
+	if err := checkOrigins(c.CORS); err != nil {
 		errs = append(errs, err)
 	}
 	if c.Token != "" && slices.Contains(c.CORS, anyOrigin) {

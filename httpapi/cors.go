@@ -8,10 +8,12 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/access/origin"
 )
 
-// anyOrigin in Config.CORS lets web pages of all origins read. Only pages of origins that are listed by name may change
-// something.
+// anyOrigin in Config.CORS lets web pages of all origins read. Only pages of origins that are listed by name or pattern may
+// change something.
 const anyOrigin = "*"
 
 // Headers that browsers let pages of other origins send and read only if the server says so.
@@ -26,46 +28,43 @@ var (
 // preflightAge is how long browsers may remember the answer to a preflight request. Some of them use a shorter time.
 const preflightAge = 2 * time.Hour
 
-// crossOrigin decides what web pages of other origins may do.
-type crossOrigin struct {
-	origins    []string
-	protection *http.CrossOriginProtection // refuses requests that change something, except from the listed origins
-}
-
-func newCrossOrigin(origins []string) (*crossOrigin, error) {
-	c := &crossOrigin{origins: origins, protection: http.NewCrossOriginProtection()}
+// checkOrigins returns an error for each entry of Config.CORS that is not an origin.
+func checkOrigins(entries []string) error {
 	var errs []error
-	for _, origin := range origins {
-		if origin == anyOrigin {
+	for _, entry := range entries {
+		if entry == anyOrigin {
 			continue
 		}
-		if err := c.protection.AddTrustedOrigin(origin); err != nil {
+		if err := http.NewCrossOriginProtection().AddTrustedOrigin(entry); err != nil {
 			errs = append(errs, fmt.Errorf("http.cors: %w", err))
 		}
 	}
-	return c, errors.Join(errs...)
+	return errors.Join(errs...)
 }
 
-// permit adds the headers by which a browser lets the page read the answer, whatever its status, and reports whether
-// there are any.
-func (c *crossOrigin) permit(w http.ResponseWriter, r *http.Request) bool {
-	if len(c.origins) == 0 {
-		return false
+// sameOrigin refuses the requests of other origins that change something.
+var sameOrigin = http.NewCrossOriginProtection()
+
+// permitPage adds the headers by which a browser lets the page read the answer, whatever its status, and reports whether
+// there are any. It returns an error if the page may not send the request.
+func (c *Config) permitPage(w http.ResponseWriter, r *http.Request) (permitted bool, err error) {
+	entries, page := c.CORS, r.Header.Get("Origin")
+	if c.Origins != nil {
+		entries = c.Origins()
 	}
-	w.Header().Add("Vary", "Origin")
-	origin := r.Header.Get("Origin")
+	if len(entries) > 0 {
+		w.Header().Add("Vary", "Origin")
+	}
 	switch {
-	case origin == "":
-		return false
-	case slices.Contains(c.origins, origin):
-	case slices.Contains(c.origins, anyOrigin):
-		origin = anyOrigin
+	case page != "" && slices.ContainsFunc(entries, func(entry string) bool { return origin.Matches(entry, page) }):
+	case page != "" && slices.Contains(entries, anyOrigin) && !c.authenticates():
+		page, err = anyOrigin, sameOrigin.Check(r)
 	default:
-		return false
+		return false, sameOrigin.Check(r)
 	}
-	w.Header().Set("Access-Control-Allow-Origin", origin)
+	w.Header().Set("Access-Control-Allow-Origin", page)
 	w.Header().Set("Access-Control-Expose-Headers", strings.Join(corsResponseHeaders, ", "))
-	return true
+	return true, err
 }
 
 // isPreflight reports whether a browser asks if a page may send a request. Such a question has no token.
@@ -73,14 +72,15 @@ func isPreflight(r *http.Request) bool {
 	return r.Method == http.MethodOptions && r.Header.Get("Access-Control-Request-Method") != ""
 }
 
-// answerPreflight says which requests the page may send. permit must have permitted the origin.
-func answerPreflight(w http.ResponseWriter) {
+// answerPreflight says which requests the page may send. It allows each header that the page asks for, such as those of
+// tracing. permitPage must have permitted the origin.
+func answerPreflight(w http.ResponseWriter, r *http.Request) {
 	methods := "GET, HEAD, POST, PUT, DELETE"
 	if w.Header().Get("Access-Control-Allow-Origin") == anyOrigin {
 		methods = "GET, HEAD"
 	}
 	w.Header().Set("Access-Control-Allow-Methods", methods)
-	w.Header().Set("Access-Control-Allow-Headers", strings.Join(corsRequestHeaders, ", "))
+	w.Header().Set("Access-Control-Allow-Headers", strings.Join(slices.Concat(corsRequestHeaders, r.Header.Values("Access-Control-Request-Headers")), ", "))
 	w.Header().Set("Access-Control-Max-Age", strconv.Itoa(int(preflightAge/time.Second)))
 	w.WriteHeader(http.StatusNoContent)
 }

@@ -48,6 +48,20 @@ func TestPagesOfListedOrigins(t *testing.T) {
 	w.get("/v1/views/orders/1", asks(other, token...)...).want(t, 200).header(t, "Access-Control-Allow-Origin", "", "Vary", "Origin")
 }
 
+func TestPagesOfAPatternSendTheirHeaders(t *testing.T) {
+	const tenant = "https://acme.app.example"
+	w := newWorld(t, func(cfg *Config, _ *Parts) {
+		cfg.Token, cfg.CORS = "s3cret", []string{other}
+		cfg.Origins = func() []string { return []string{"https://*.app.example", anyOrigin} }
+	})
+	r := w.do(http.MethodOptions, "/v1/views/orders/1", asks(tenant, "Access-Control-Request-Method", "GET", "Access-Control-Request-Headers", "cache-control,traceparent")...)
+	if got := r.want(t, 204).Header.Get("Access-Control-Allow-Headers"); !strings.Contains(got, "cache-control,traceparent") {
+		t.Errorf("a page may send %s", got)
+	}
+	w.do(http.MethodPost, "/v1/views/orders/sync", asks(tenant)...).want(t, 401).header(t, "Access-Control-Allow-Origin", tenant)
+	w.do(http.MethodPost, "/v1/views/orders/sync", asks(other)...).want(t, 403).header(t, "Access-Control-Allow-Origin", "")
+}
+
 func TestPagesFollowEvents(t *testing.T) {
 	w := newWorld(t, func(cfg *Config, _ *Parts) { cfg.CORS = []string{listed} })
 	ctx, cancel := context.WithCancel(t.Context())

@@ -34,12 +34,11 @@ func newGate(cfg *Config, log *slog.Logger, metrics *metrics, node Node) *gate {
 // in the context. Only a public request can have none.
 func (g *gate) guard(next http.Handler) http.Handler {
 	inFlight := make(chan struct{}, g.cfg.MaxRequests)
-	pages, _ := newCrossOrigin(g.cfg.CORS) // Validate has returned the error
 	next = g.identify(g.permit(g.boundBody(next)))
 	return g.withoutPrefix(g.count(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		permitted := pages.permit(w, r)
+		permitted, err := g.cfg.permitPage(w, r)
 		reads := permitted && r.URL.Path == sharedLivePath // this POST changes nothing
-		if err := pages.protection.Check(r); err != nil && !reads {
+		if err != nil && !reads {
 			writeProblem(w, problem(codeOriginNotAllowed, "%v; if the page is your application's, list its origin in http.cors", err))
 			return
 		}
@@ -52,7 +51,7 @@ func (g *gate) guard(next http.Handler) http.Handler {
 			trustConnection(r.Context())
 		}
 		if permitted && isPreflight(r) {
-			answerPreflight(w)
+			answerPreflight(w, r)
 			return
 		}
 		select {

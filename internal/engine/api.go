@@ -95,7 +95,7 @@ func apiConfig(c *config.Config, version string, a *callers.Control) httpapi.Con
 		MaxWait: c.HTTP.MaxWait.D(), MaxWaiters: c.HTTP.MaxWaiters, ReadTimeout: c.HTTP.ReadTimeout.D(), MaxConnections: connections,
 		MaxLive: live, LiveMemory: int64(c.HTTP.LiveMemory),
 		WaitFor: c.HTTP.WaitFor, MaxComposing: c.HTTP.MaxComposing, Access: a.Authenticator(), Tuning: a.TuningOf,
-		Policy: a.PolicyOf, MaxStaleness: a.MaxStaleness, Ages: &a.Ages,
+		Origins: a.Origins, Policy: a.PolicyOf, MaxStaleness: a.MaxStaleness, Ages: &a.Ages,
 	}
 }
 

@@ -116,6 +116,7 @@ func (n *Daemon) Prepare(ctx context.Context, o plan.Options) (*httpapi.Change, 
 func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 	leader := n.options.leader
 	if leader == nil {
+		n.options.access.SetOrigins(t.sinks.HTTP.CORS)
 		n.options.access.SetRules(t.defs)
 		if err := n.options.access.SetCallers(t.sinks.Access); err != nil {
 			return err
@@ -135,6 +136,8 @@ func (n *Daemon) begin(ctx context.Context, t *target, p *plan.Plan) error {
 	if err := leader.storeApplied(ctx, n.stores.Control, t, p.KeepData); err != nil {
 		return err
 	}
+	n.options.access.SetOrigins(t.sinks.HTTP.CORS)
+	leader.spreadOrigins(ctx, p)
 	n.logAccess(p)
 	return nil
 }
@@ -167,6 +170,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	running := n.stores.Sinks.InForce(adopted)
 	merged := *running
 	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access
+	merged.HTTP.CORS = cfg.HTTP.CORS
 	add(n.options.access.CheckAdded(cfg))
 	var defs []*views.Definition
 	var files *nodeFiles

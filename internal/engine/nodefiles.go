@@ -51,6 +51,7 @@ func (n *node) handlePeers() {
 		}
 		return readNodeFiles(cfg)
 	}))
+	n.front.Handle("POST "+routeOrigins, peerHandler(n.reloadOrigins))
 	n.front.Handle("POST "+routeSave, peerHandler(n.saveDraft))
 	n.front.Handle("POST "+routeAdopt, peerHandler(func(ctx context.Context, _ struct{}) (struct{}, error) {
 		return struct{}{}, n.prepareAdoption(ctx)

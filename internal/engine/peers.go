@@ -20,10 +20,11 @@ import (
 
 // The routes between nodes. Each takes and returns JSON.
 const (
-	routeFiles = "/v1/cluster/internal/files" // returns nodeFiles
-	routeSave  = "/v1/cluster/internal/save"  // takes a viewDraft, returns a savedView
-	routeAdopt = "/v1/cluster/internal/adopt"
-	routeViews = "/v1/cluster/internal/views" // takes assignments, returns a hostReport
+	routeFiles   = "/v1/cluster/internal/files" // returns nodeFiles
+	routeSave    = "/v1/cluster/internal/save"  // takes a viewDraft, returns a savedView
+	routeAdopt   = "/v1/cluster/internal/adopt"
+	routeOrigins = "/v1/cluster/internal/origins"
+	routeViews   = "/v1/cluster/internal/views" // takes assignments, returns a hostReport
 )
 
 const (

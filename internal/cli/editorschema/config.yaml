@@ -780,7 +780,7 @@ properties:
     description: http is the query API.
     properties:
       cors:
-        description: 'Origins of browser applications that may call the API (CORS). Default: none.'
+        description: 'Origins of browser applications that may call the API (CORS), or patterns such as https://*.app.example.com. Default: none.'
         items:
           $ref: '#/definitions/string'
         type:

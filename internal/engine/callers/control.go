@@ -27,6 +27,7 @@ type Control struct {
 	rules       atomic.Pointer[ruleSets]
 	definitions atomic.Pointer[map[string]*views.Definition] // of all views, by name
 	staleness   atomic.Int64                                 // access.max_staleness
+	origins     atomic.Pointer[[]string]
 	tunings     atomic.Pointer[tunings]
 	onFirstRule atomic.Pointer[func(view string)] // nil before the first projectors are created
 
@@ -68,6 +69,7 @@ func NewControl(cfg *config.Config, log *slog.Logger) (*Control, error) {
 	a.rules.Store(&ruleSets{})
 	a.tunings.Store(&tunings{})
 	a.definitions.Store(&map[string]*views.Definition{})
+	a.SetOrigins(cfg.HTTP.CORS)
 	if cfg.Access != nil {
 		a.authority = access.NewAuthority()
 	}
@@ -150,11 +152,11 @@ func (a *Control) PolicyOf(view string) *accessrules.Policy { return (*a.rules.L
 // MaxStaleness returns access.max_staleness.
 func (a *Control) MaxStaleness() time.Duration { return time.Duration(a.staleness.Load()) }
 
-// Describe returns the current keys, issuers, limits and rules as the objects of a plan.
+// Describe returns the current origins, keys, issuers, limits and rules as the objects of a plan.
 func (a *Control) Describe() []plan.Object {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return describeAccess(a.section, *a.rules.Load())
+	return append(describeOrigins(a.Origins()), describeAccess(a.section, *a.rules.Load())...)
 }
 
 // AuditHangUp returns apply with an audit record before and after it. Without an access section, it returns apply.

@@ -20,9 +20,9 @@ import (
 // shownHashDigits is how much of a key's hash a plan shows.
 const shownHashDigits = 8
 
-// Describe returns the keys, issuers, limits and rules that a configuration wants.
+// Describe returns the origins, keys, issuers, limits and rules that a configuration wants.
 func Describe(cfg *config.Config, defs []*views.Definition) []plan.Object {
-	return describeAccess(cfg.Access, ruleSetsOf(defs))
+	return append(describeOrigins(cfg.HTTP.CORS), describeAccess(cfg.Access, ruleSetsOf(defs))...)
 }
 
 func describeAccess(section *config.Access, sets ruleSets) (all []plan.Object) {
