@@ -164,6 +164,14 @@ func TestRules(t *testing.T) {
 		t.Errorf("the generations were %s, and are %s", before, got)
 	}
 
+	// With an alternative, Ada also reads invoice 3 of the other tenant.
+	in.writeView("region:", "any: [{tenant: user.tenant}, {id: 3}]", "id, status")
+	in.want(t, 0, "rows.any[1]", "apply", "--wait")
+	for path, status := range map[string]string{"/1": "200", "/2": "404", "/3": "200"} {
+		in.wantRead(in.acme, path, status)
+	}
+	in.want(t, 0, "forbidden: tenant does not match acme; id does not match 3", "access", "explain", "invoice", "--claims", `{"tenant": "acme"}`, "--id", "2")
+
 	// A rule must not show a field while the documents have its earlier values.
 	in.write("views/invoice.yaml", fmt.Appendf(nil, strings.Replace(invoiceView, "note:", `note: {cel: "'***'"}`, 1), "region:", "tenant: user.tenant", "id, note"))
 	in.want(t, 2, "would show the earlier values of note", "apply")

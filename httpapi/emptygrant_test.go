@@ -61,6 +61,8 @@ func TestRuleWithoutAValueSkipsNothing(t *testing.T) {
 	w.setRules(t, rulesWithoutValue("owner", "[]"))
 	w.down.Store(new(query.ErrUnavailable))
 	w.as("member", "?status=open").want(t, 200)
+	w.setRules(t, "access: [{rule: r, rows: {any: [{owner: user.absent}, {note: user.absent}]}, fields: all}]")
+	w.as("member", "?status=open").want(t, 200)
 }
 
 func TestRuleWithoutAValueFollowsNothing(t *testing.T) {

@@ -81,12 +81,13 @@ const ticketIDs = 60
 
 func oneOf[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
 
-// visibleTickets returns Ada's tickets, which are the same in both worlds.
+// visibleTickets returns tickets that Ada reads under withAlternatives. They are the same in both worlds.
 func visibleTickets(random *rand.Rand) tickets {
 	rows := tickets{}
 	for _, i := range random.Perm(ticketIDs)[:ticketIDs/3] {
 		t := adas(strconv.Itoa(i))
 		t.Status, t.Revision = oneOf(random, "open", "done"), 1+random.IntN(3)
+		t.Owner = oneOf(random, "ada", "bob")
 		t.Note += randomWords(random)
 		rows[t.ID] = t
 	}
@@ -169,6 +170,8 @@ func TestNonInterference(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			visible := visibleTickets(random)
 			one, two := newRuledWorld(t, sink, withHidden(random, visible)), newRuledWorld(t, sink, withHidden(random, visible))
+			one.setRules(t, withAlternatives(ticketRules))
+			two.rules.Store(one.rules.Load())
 			statuses := map[int]int{}
 			for range 400 {
 				ask := randomRead(random)

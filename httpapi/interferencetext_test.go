@@ -18,7 +18,7 @@ var linkedTickets = strings.NewReplacer(
 	"  revision:\n", "  revision:\n  cost: {column: revision}\n  links: {many: public.support_requests, on: {batch: batch}, fields: [status, revision, secret]}\n",
 	"search: {}", "search: {mappings: {links: {type: nested}}}\nalphabetical: {note: sv, secret: sv}",
 	"note, revision]", "note, revision, links.status, links.revision]",
-).Replace(ticketsYAML + ticketRules)
+).Replace(ticketsYAML + withAlternatives(ticketRules))
 
 // ticketLink is an element of the nested list.
 type ticketLink struct {

@@ -26,6 +26,7 @@ func TestLiveNonInterference(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			worlds, visible := []*liveWorld{newLiveWorld(t, sink), newLiveWorld(t, sink)}, visibleTickets(random)
 			for _, w := range worlds {
+				w.apply(t, withAlternatives(ticketRules), nil)
 				w.replaceRows(withHidden(random, visible))
 			}
 			queries := randomLiveQueries(random)

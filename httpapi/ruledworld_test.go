@@ -204,6 +204,14 @@ func newRuledWorld(t *testing.T, sink ticketSink, rows tickets) *ruledWorld {
 	return w
 }
 
+// withAlternatives lets members also read the first three revisions of Bob's tickets. Guests read all of his, by a
+// rule without alternatives.
+func withAlternatives(section string) string {
+	section = strings.Replace(section, "owner: user.id}",
+		`any: [{owner: user.id}, {owner: "'bob'", any: [{revision: "[1, 2]"}, {revision: 3}]}, {secret: user.absent}]}`, 1)
+	return strings.Replace(section, "owner: user.id}, fields", `owner: "[user.id, 'bob']"}, fields`, 1)
+}
+
 func (w *ruledWorld) setRules(t *testing.T, section string) {
 	_, set := compileTickets(t, ticketsYAML+section)
 	w.rules.Store(set)

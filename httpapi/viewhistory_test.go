@@ -136,6 +136,7 @@ func (w *pastWorld) replay(random *rand.Rand, steps []pastStep) {
 		}
 		status[step.id] = step.status
 		t := adas(step.id)
+		t.Owner = oneOf(random, "ada", "bob")
 		t.Status, t.Secret, t.Revision = step.status, marker+strings.Repeat("!", random.IntN(200)), 1+random.IntN(3)
 		if step.status == "" {
 			t.Status, t.Note = oneOf(random, "open", marker), marker
@@ -194,6 +195,8 @@ func TestNonInterferenceOfThePast(t *testing.T) {
 	random := rand.New(rand.NewPCG(seed, 0))
 	steps, bounds := visibleSteps(random), history.Config{Page: 200, Time: time.Hour} // so that bytes end pages too
 	one, two := newPastWorld(t, bounds), newPastWorld(t, bounds)
+	one.setRules(t, withAlternatives(pastTicketRules))
+	two.rules.Store(one.rules.Load())
 	one.replay(random, steps)
 	two.replay(random, steps)
 	statuses := map[int]int{}

@@ -60,7 +60,7 @@ alphabetical: {customer.name: sv, secret: sv}
 
 const accessSection = `access:
   - rule: member
-    rows: {tenant: user.tenant, owner: user.ids}
+    rows: {tenant: user.tenant, any: [{owner: 1}, {owner: user.ids}, {id: "user.ids[1]"}]}
     fields: [id, status, title, note, total, placed_at, customer.name, items.sku, items.qty]
 `
 
@@ -98,8 +98,8 @@ func newShop(t *testing.T, open Open, text string, orders []order) *shop {
 	defs, err := views.Parse("orders.yaml", []byte(definition+accessSection))
 	must(t, err)
 	s := &shop{Engine: open(t, view)}
-	// The column cannot hold the last id.
-	s.grant, _ = rules.New(defs[0].Rules()).Grant(view, map[string]any{"tenant": "acme", "ids": []any{1, 2, int64(1) << 40}})
+	// The columns cannot hold the last id.
+	s.grant, _ = rules.New(defs[0].Rules()).Grant(view, map[string]any{"tenant": "acme", "ids": []any{2, int64(1) << 40}})
 	s.generation, err = s.Store.Create(t.Context(), projectors.Info{Number: 1, Hash: view.Hash(), Epoch: "7-1"})
 	must(t, err)
 	s.write(t, orders)
