@@ -17,8 +17,8 @@ const lineAccess = "access"
 // accessTurns is how often each daemon is measured. They take turns, because the speed of a machine varies.
 const accessTurns = 5
 
-// measureAccess measures the rate of reads by id with a JWT and a rule. Its limit is the rate of the same reads from a
-// daemon without an access section.
+// measureAccess measures the rate of reads by id with a JWT and a rule, and then also with claims from a view. Their
+// limit is the rate of the same reads from a daemon without an access section.
 func measureAccess(ctx context.Context, r *round) (_ []sample, err error) {
 	provider := r.users.serveKeys()
 	defer provider.Close()
@@ -32,10 +32,16 @@ func measureAccess(ctx context.Context, r *round) (_ []sample, err error) {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, ruled.stop()) }()
+	teamed, err := r.startNotes(ctx, "teamed", provider.URL, withTeams)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, teamed.stop()) }()
 
 	limit := sample{Name: "open read", About: fmt.Sprintf("by id, %d clients, no access section", queryClients), Sink: lineAccess, Limit: "open", Apart: true}
 	own := sample{Name: "read with a rule", Sink: lineAccess, Apart: true}
-	var ratios []float64
+	claimed := sample{Name: "claims from a view", Sink: lineAccess, Apart: true}
+	var ratios, claimedRatios []float64
 	for range accessTurns {
 		without, err := open.readNotes(ctx, "open")
 		if err != nil {
@@ -48,10 +54,16 @@ func measureAccess(ctx context.Context, r *round) (_ []sample, err error) {
 		limit.add(without)
 		own.add(with)
 		ratios = append(ratios, sample{phase: with}.rate()/sample{phase: without}.rate())
+		if with, err = teamed.readNotes(ctx, "teamed"); err != nil {
+			return nil, err
+		}
+		claimed.add(with)
+		claimedRatios = append(claimedRatios, sample{phase: with}.rate()/sample{phase: without}.rate())
 	}
 	own.About = fmt.Sprintf("the same with the JWTs of %s users; %.2f to %.2f in %d turns",
 		thousands(float64(r.options.users)), slices.Min(ratios), slices.Max(ratios), accessTurns)
-	return []sample{limit, own}, nil
+	claimed.About = fmt.Sprintf("the same with three teams for each user; %.2f to %.2f", slices.Min(claimedRatios), slices.Max(claimedRatios))
+	return []sample{limit, own, claimed}, nil
 }
 
 // add adds a later phase of the same process. It leaves out the latency, so that ratios compare rates.

@@ -75,7 +75,7 @@ func TestCluster(t *testing.T) {
 
 // TestEndUsers runs the workloads of end users with small numbers. They check every document that they get.
 func TestEndUsers(t *testing.T) {
-	wantOnRedis(t, "-only access,live -users 20", "open read, read with a rule of open, one subscriber, subscribe, all subscribers of one subscriber")
+	wantOnRedis(t, "-only access,live -users 20", "open read, read with a rule of open, claims from a view of open, one subscriber, subscribe, all subscribers of one subscriber")
 }
 
 // TestVectors runs the workload of vectors with small numbers.

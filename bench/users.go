@@ -88,7 +88,7 @@ func (u *endUsers) serveKeys() *httptest.Server {
 
 // startNotes starts a daemon whose view of the notes has its name. With the URL of a key set, the view has a rule. The
 // daemon builds the view and is then restarted, so that its peak of memory is not that of the load.
-func (r *round) startNotes(ctx context.Context, name, jwks string) (*daemon, error) {
+func (r *round) startNotes(ctx context.Context, name, jwks string, edits ...func(*daemon) error) (*daemon, error) {
 	notes := notesOf(name)
 	if jwks != "" {
 		notes.View += notesRule
@@ -106,6 +106,11 @@ func (r *round) startNotes(ctx context.Context, name, jwks string) (*daemon, err
   limits: {rate: 100000, burst: 100000}
 `, access.HashOf(d.key).String(), userIssuer, jwks)
 		if err := d.editConfig(section, "http: {", fmt.Sprintf("http: {max_live: %d, ", r.options.users)); err != nil {
+			return nil, err
+		}
+	}
+	for _, edit := range edits {
+		if err := edit(d); err != nil {
 			return nil, err
 		}
 	}

@@ -68,7 +68,7 @@ var workloads = []workload{
 	{name: "growth", measure: measureGrowth},
 	{name: lineLargeParent, needs: []string{sinkRedis}, measure: measureLargeParent},
 	{name: lineRenaming, needs: []string{sinkRedis}, measure: measureRenaming},
-	{name: lineAccess, needs: []string{sinkRedis}, fill: fillUsers, measure: measureAccess},
+	{name: lineAccess, needs: []string{sinkRedis}, fill: fillTeams, measure: measureAccess},
 	{name: lineLive, needs: []string{sinkRedis}, fill: fillUsers, prepare: checkOpenFiles, measure: measureSubscribers},
 	{name: "processes", measure: measureProcesses},
 	{name: "failover", needs: []string{sinkRedis}, measure: measureFailover, timeout: failoverTimeout},
