@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"maps"
 	"net/http"
 	"time"
 
@@ -34,9 +33,14 @@ type verifiedWriter struct {
 	http.ResponseWriter
 	gate    *gate
 	request *http.Request
-	header  http.Header // as it was before the handler
+	header  []headerField // as it was before the handler; a map would cost more
 	begun   bool
 	refused bool
+}
+
+type headerField struct {
+	name   string
+	values []string
 }
 
 func (w *verifiedWriter) WriteHeader(status int) {
@@ -52,7 +56,9 @@ func (w *verifiedWriter) WriteHeader(status int) {
 	}
 	w.refused = true
 	clear(w.Header())
-	maps.Copy(w.Header(), w.header)
+	for _, field := range w.header {
+		w.Header()[field.name] = field.values
+	}
 	w.gate.refuse(w.ResponseWriter, w.request, cfg.unauthenticated(err), err.Error())
 }
 
@@ -71,5 +77,9 @@ func (g *gate) verifying(w http.ResponseWriter, r *http.Request, p *access.Princ
 	if p.Issuer == "" || isLive(r) {
 		return w
 	}
-	return &verifiedWriter{ResponseWriter: w, gate: g, request: r, header: w.Header().Clone()}
+	header := make([]headerField, 0, len(w.Header()))
+	for name, values := range w.Header() {
+		header = append(header, headerField{name, values})
+	}
+	return &verifiedWriter{ResponseWriter: w, gate: g, request: r, header: header}
 }

@@ -62,7 +62,8 @@ func (l *Limiter) Admit(p *access.Principal, cost int) (release func(), retryAft
 		}
 	}
 	l.inFlight[c]++
-	return sync.OnceFunc(func() { l.release(c) }), 0, true
+	var once sync.Once // sync.OnceFunc allocates more
+	return func() { once.Do(func() { l.release(c) }) }, 0, true
 }
 
 // Spend is like Admit for a request that does not count as in flight. It returns 0 if the request may begin, and
