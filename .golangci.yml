@@ -147,7 +147,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/internal/tools, desc: programs is a higher layer; see ARCHITECTURE.md}
         readers:
           files:
-            - '${config-path}/{domain,folds,audit,asof,history,internal/access/live,internal/text/searchbox,verify}/**'
+            - '${config-path}/{domain,folds,audit,asof,history,internal/access/live,internal/access/viewclaims,internal/text/searchbox,verify}/**'
             - '!$test'
             - '!${config-path}/**test/*.go'
           deny:
@@ -189,6 +189,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/history, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
@@ -225,6 +226,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/httpapi, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/front, desc: api is a higher layer; see ARCHITECTURE.md}
@@ -247,6 +249,7 @@ linters:
             - '!${config-path}/**test/*.go'
             - '!${config-path}/internal/access/live/**'
             - '!${config-path}/internal/access/rules/**'
+            - '!${config-path}/internal/access/viewclaims/**'
             - '!${config-path}/internal/text/searchbox/**'
           deny:
             - {pkg: github.com/lanternist/lanternist/asof, desc: readers is a higher layer; see ARCHITECTURE.md}
@@ -274,6 +277,7 @@ linters:
             - {pkg: github.com/lanternist/lanternist/ingest, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/live, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/access/rules, desc: views is a higher layer; see ARCHITECTURE.md}
+            - {pkg: github.com/lanternist/lanternist/internal/access/viewclaims, desc: readers is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cli, desc: programs is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster, desc: data is a higher layer; see ARCHITECTURE.md}
             - {pkg: github.com/lanternist/lanternist/internal/cluster/feed, desc: api is a higher layer; see ARCHITECTURE.md}

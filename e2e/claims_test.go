@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/livetest"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 const (
@@ -156,6 +157,7 @@ func (in *installation) migrateCrews(c *claimant) {
 
 func startCrews(t *testing.T, c *claimant) (*installation, *daemon) {
 	in := installForClaimants(t, crewSchema, "public.*", c)
+	in.environment = append(in.environment, "APP_SECRET="+access.NewKey())
 	in.takeClaimsFromSailors()
 	in.put("sailor", sailorView)
 	in.put("chore", choreView)
@@ -169,7 +171,8 @@ func TestClaimsFromView(t *testing.T) {
 	c := newSailor()
 	in, d := startCrews(t, c)
 	in.changeCrews(c)
-	in.want(t, 0, "absent: view sailor has no document", "access", "explain", "chore", "--key", "c0", "--expect", "forbidden")
+	in.edit("access:\n", "access:\n  issuers: {app: {issuer: app, audience: api, secret: \"${APP_SECRET}\", claims: {id: jwt.sub}, claims_from: {view: sailor, claims: [role]}}}\n")
+	in.want(t, 0, "absent: view sailor has no document", "access", "explain", "chore", "--claims", `{"id":"nobody"}`, "--issuer", "app", "--expect", "forbidden")
 	in.choresAfter(hireSailor+"; UPDATE sailors SET parts = 0", c, http.StatusServiceUnavailable, noClaims)
 	in.choresAfter("UPDATE sailors SET parts = 1", c, http.StatusOK, `"total":1,`)
 	in.want(t, 0, "of view sailor: [9007199254740993]", "access", "explain", "chore", "--key", "c0", "--id", "1", "--expect", "visible")
@@ -189,6 +192,7 @@ func TestClaimsFromView(t *testing.T) {
 }
 
 func TestClaimsAfterMigrations(t *testing.T) {
+	testsize.SkipUnlessFull(t)
 	t.Parallel()
 	c := newSailor()
 	in, d := startCrews(t, c)
@@ -201,8 +205,31 @@ func TestClaimsAfterMigrations(t *testing.T) {
 	d.stop()
 }
 
+// TestClaimsOfTenants adds claims_from and its view to a running daemon. A new schema then takes a tenant's name.
+func TestClaimsOfTenants(t *testing.T) {
+	testsize.SkipUnlessFull(t)
+	t.Parallel()
+	first, second := tenantCaller("tenant_1"), tenantCaller("tenant_2")
+	in := installForClaimants(t, createTenant(1)+";"+createTenant(2)+";"+crewSchema, `"tenant_*.orders", public.chores`, first, second)
+	in.edit("source:\n", "source:\n  schema_change: follow\n")
+	in.put("chore", "view: chore\nfrom: chores\nfields: [id]\npostgres:\naccess: [{rule: own, rows: {id: user.total}, fields: all}]\n")
+	d := in.start()
+	d.ready()
+	in.put("bill", ruledTenantView)
+	in.edit("claims: {", `claims_from: {view: bill, id: "user.tenant + ':1'", claims: [total]}, claims: {`)
+	in.want(t, 0, "claims_from.view", "apply", "--wait")
+	in.awaitViewAnswers(first.key, http.StatusOK, `{"id":1}`, "chore/search")
+	in.awaitViewAnswers(second.key, http.StatusOK, `{"id":2}`, "chore/search")
+	in.choresAfter("UPDATE tenant_1.orders SET total = 2", first, http.StatusOK, `{"id":2}`)
+	in.database.Exec(replaceTenant)
+	in.awaitViewAnswers(second.key, http.StatusOK, `"total":0,`, "chore/search")
+	in.awaitViewAnswers(first.key, http.StatusOK, `{"id":2}`, "chore/search")
+	d.stop()
+}
+
 // TestClusterClaims runs one of the two views on the follower, reads through both nodes, and kills the leader.
 func TestClusterClaims(t *testing.T) {
+	testsize.SkipUnlessFull(t)
 	t.Parallel()
 	for _, placed := range []string{"chore", "sailor"} {
 		t.Run(placed, func(t *testing.T) {

@@ -75,6 +75,8 @@ func TestExplainRefuses(t *testing.T) {
 		{"order --claims {}", exitBadInput, `did you mean "orders"?`},
 		{"orders --claims null", exitBadInput, "not a JSON object"},
 		{"orders --claims {}{}", exitBadInput, "not a JSON object"},
+		{"orders --key acme --issuer shop", exitBadInput, "--issuer needs --claims"},
+		{"orders --claims {} --issuer shop", exitBadInput, `no issuer "shop" with claims_from`},
 		{"orders --key acne", exitBadInput, `did you mean "acme"?`},
 		{"orders --key lnt_marker", exitBadInput, "not a name in access.keys"},
 		{"orders --key metrics", exitBadInput, "has scopes"},
@@ -139,9 +141,11 @@ orders   forbidden: no rule applies
 `},
 	} {
 		e := explanation{view: compiled[0], declared: def.Rules(), id: c.cmd.ID, document: []byte(`{"id":"42","tenant":"acme","margin":"7"}`)}
-		if e.claims, e.absent, err = c.cmd.user(t.Context(), cfg); err != nil {
+		p, absent, err := c.cmd.user(t.Context(), cfg)
+		if err != nil {
 			t.Fatal(err)
 		}
+		e.claims, e.absent = p.Claims, absent
 		var out strings.Builder
 		if result := e.print(&out); result != c.result || "\n"+out.String() != c.want {
 			t.Errorf("%s:\n%swant %s:%s", result, out.String(), c.result, c.want)
@@ -163,7 +167,7 @@ func TestExplainNeedsTheDocument(t *testing.T) {
 		if err := errors.Join(loading, parsing); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := previewDocument(t.Context(), cfg, def, "42"); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := previewDocument(t.Context(), cfg, def, "42", "--id"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", answer, err)
 		}
 		api.Close()
