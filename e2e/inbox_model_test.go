@@ -37,9 +37,9 @@ func TestInboxModel(t *testing.T) {
 		c := modelOfInboxGuide(t, true).installCluster()
 		a, b := c.nodes[0], c.nodes[1]
 		c.start()
-		// The leader holds the tasks in the first run, and the claims in the second.
 		m := newInboxModel(t, true, a.installation, b.installation, c.nodes[2].installation)
-		for _, leader := range []*node{a, b} {
+		// The leader holds the claims. In further runs at full size, it holds the tasks, and then neither.
+		for _, leader := range testsize.Pick([]*node{b}, []*node{b, a, c.nodes[2]}) {
 			c.stepDownTo(leader)
 			c.runsOn("tasks", a)
 			c.runsOn("users", b)
@@ -113,16 +113,15 @@ func (m *inboxModel) run() {
 			m.t.Fatalf("%d rounds have not covered %q", round, missing)
 		}
 		for _, i := range m.r.Perm(len(missing)) {
-			if kind, effect, isChange := strings.Cut(missing[i], ": "); isChange && m.changeAccess(kind, effect == "grants") {
-				m.covered[missing[i]]++
-				m.compare()
+			kind, effect, isChange := strings.Cut(missing[i], ": ")
+			// Some changes need their opposite first: only an admin can lose that role.
+			if grants := effect == "grants"; isChange && !m.changeAccess(kind, grants) && m.changeAccess(kind, !grants) {
+				m.changeAccess(kind, grants)
 			}
 		}
 		m.removeAndWrite()
-		for range 2 {
-			m.commit(inboxChanges(m.r)["edit"])
-			m.compare()
-		}
+		m.commit(inboxChanges(m.r)["edit"])
+		m.compare()
 		m.burst()
 		if round%2 == 0 {
 			disconnect()
@@ -152,13 +151,14 @@ func (m *inboxModel) missingCases() []string {
 	return slices.DeleteFunc(cases, func(name string) bool { return m.covered[name] >= testsize.Pick(1, 5) })
 }
 
-// changeAccess commits a change of one kind by which a user gains or loses a task. It reports whether it found one.
+// changeAccess commits a change of one kind by which a user gains or loses a task, and compares the results. It reports
+// whether it found such a change.
 func (m *inboxModel) changeAccess(kind string, grants bool) bool {
 	before := map[string]inboxTasks{}
 	for _, user := range inboxUsers {
 		before[user] = m.tasks(user, "true", "id")
 	}
-	for range 20 {
+	for range 40 {
 		statement := inboxChanges(m.r)[kind]
 		m.exec("BEGIN", statement)
 		found := slices.ContainsFunc(inboxUsers, func(user string) bool {
@@ -168,6 +168,8 @@ func (m *inboxModel) changeAccess(kind string, grants bool) bool {
 		m.exec("ROLLBACK")
 		if found {
 			m.commit(statement)
+			m.compare()
+			m.covered[kind+ifElse(grants, ": grants", ": revokes")]++
 			return true
 		}
 	}

@@ -11,13 +11,15 @@ import (
 )
 
 // compareReads checks each kind of read with a token, for each user at each node. Their order is random, because only
-// the first ones find a daemon that is behind.
+// the first ones find a daemon that is behind. After them, a read without a token must be right, too.
 func (m *inboxModel) compareReads(token string) {
 	var reads []func()
+	var readers []inboxReader
 	for _, user := range inboxUsers {
 		for _, at := range m.nodes {
 			r := inboxReader{m, at.withCredential(inboxJWT(m.t, user)), user, token}
-			reads = append(reads, r.byID, r.byID, r.byID, r.byWords, func() { r.search(oneOf(m.r, inboxWindows...)) })
+			readers = append(readers, r)
+			reads = append(reads, r.byID, r.byID, r.byWords, func() { r.search(oneOf(m.r, inboxWindows...)) })
 			if m.cached {
 				reads = append(reads, r.lookup)
 			}
@@ -26,6 +28,10 @@ func (m *inboxModel) compareReads(token string) {
 	for _, i := range m.r.Perm(len(reads)) {
 		reads[i]()
 	}
+	r := oneOf(m.r, readers...)
+	r.token = ""
+	r.byID()
+	r.byWords()
 }
 
 // inboxReader reads as one user at one node. The first answer to each request must be right.
@@ -99,7 +105,12 @@ func (r inboxReader) read(request string, status int) []byte {
 	r.require(request, err)
 	var a answer
 	devstack.Eventually(r.t, reachWithin, func() (err error) {
-		if a, err = r.at.readAfter(target.Path, r.token, target.Query()); err == nil && a.status == http.StatusServiceUnavailable {
+		if r.token == "" {
+			a, err = r.at.ask(http.MethodGet, target.Path, target.Query())
+		} else {
+			a, err = r.at.readAfter(target.Path, r.token, target.Query())
+		}
+		if err == nil && a.status == http.StatusServiceUnavailable {
 			r.covered["unavailable"]++
 			err = fmt.Errorf("%s at %s: %s", target, r.at.base, a.body)
 		}
