@@ -26,7 +26,7 @@ type whoamiBody struct {
 }
 
 func (s *servedViews) registerWhoami(api huma.API) {
-	huma.Register(api, get("get-whoami", whoamiPath, "operation", "Read the caller's name, and its scopes or claims", 503),
+	huma.Register(api, get("get-whoami", whoamiPath, "operation", "Read the caller's name, and its scopes or claims"),
 		func(ctx context.Context, _ *struct{}) (*whoamiOutput, error) {
 			out := &whoamiOutput{CacheControl: "no-store", Body: whoami(ctx)}
 			var err error
