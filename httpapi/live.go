@@ -209,20 +209,20 @@ func (s *liveRoutes) followTicket(ctx context.Context, in *subscriptionInput) (*
 	}
 	answer, err := st.open(ctx, reader, in.Last)
 	if p, ok := errors.AsType[*Problem](err); ok && slices.Contains(lastingStatuses, p.Status) {
-		return s.problemStream(p), nil
+		return s.problemStream(nil, p), nil
 	}
 	return answer, err
 }
 
-// lastingStatuses are the problems of a first result that the next ticket would have, too.
+// lastingStatuses are the problems of a first result that the next ticket would have, too. They are sent as events:
+// EventSource does not show the status of an HTTP error, so a page would request tickets for ever.
 var lastingStatuses = []int{http.StatusConflict, http.StatusGone, http.StatusUnprocessableEntity}
 
-// problemStream returns a stream whose only event is a problem. EventSource does not show the status of an HTTP error,
-// so a page would request tickets for ever.
-func (s *liveRoutes) problemStream(p *Problem) *huma.StreamResponse {
+// problemStream returns a stream that has some events, and then ends with a problem.
+func (s *liveRoutes) problemStream(events []byte, p *Problem) *huma.StreamResponse {
 	return &huma.StreamResponse{Body: func(out huma.Context) {
 		w := newSSEWriter(out, s.cfg)
-		w.buf = appendRetry(w.buf, time.Second, retrySpread)
+		w.buf = append(appendRetry(w.buf, time.Second, retrySpread), events...)
 		if err := w.sendProblem(p); err != nil {
 			s.log.Debug("problem of a live query not sent", "error", err)
 		}

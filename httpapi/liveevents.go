@@ -51,7 +51,7 @@ func (st *liveStream) sendBatch(ctx context.Context) *liveEnd {
 	defer st.subscription.Sent()
 	if batch.IDs != nil {
 		st.buf = appendRetry(st.buf, time.Second, retrySpread)
-		st.buf = append(appendJSON(append(st.buf, "event: start\ndata: {\"ids\":"...), batch.IDs), "}\n\n"...)
+		st.buf = appendStart(st.buf, batch.IDs)
 	}
 	for _, id := range batch.Removes {
 		st.buf = append(appendJSON(append(st.buf, "event: remove\ndata: {\"id\":"...), id), "}\n\n"...)
@@ -67,8 +67,7 @@ func (st *liveStream) sendBatch(ctx context.Context) *liveEnd {
 	if batch.Order != nil {
 		st.buf = append(appendJSON(append(st.buf, "event: order\ndata: {\"ids\":"...), batch.Order), "}\n\n"...)
 	}
-	st.buf = appendEventID(append(st.buf, "event: current\nid: "...), &batch, st.hash)
-	st.buf = fmt.Appendf(st.buf, "\ndata: {\"position\":%q}\n\n", st.routes.cfg.tokenAt(batch.Position.LSN))
+	st.buf = st.routes.appendCurrent(st.buf, &batch, st.hash)
 	end := st.sendPart(ctx)
 	if end == nil {
 		st.routes.metrics.puts.Add(float64(len(batch.Puts)))
@@ -116,6 +115,15 @@ func appendRetry(buf []byte, least, most time.Duration) []byte {
 // shortSpread returns the longest pause after an end that the daemon has chosen, while some streams are open.
 func shortSpread(streams int) time.Duration {
 	return min(time.Second+time.Duration(streams)*retryEach, retrySpread)
+}
+
+func appendStart(buf []byte, ids []string) []byte {
+	return append(appendJSON(append(buf, "event: start\ndata: {\"ids\":"...), ids), "}\n\n"...)
+}
+
+func (s *liveRoutes) appendCurrent(buf []byte, batch *live.Batch, hash string) []byte {
+	buf = appendEventID(append(buf, "event: current\nid: "...), batch, hash)
+	return fmt.Appendf(buf, "\ndata: {\"position\":%q}\n\n", s.cfg.tokenAt(batch.Position.LSN))
 }
 
 func appendPut(buf []byte, doc live.Document) []byte {

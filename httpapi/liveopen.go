@@ -46,11 +46,11 @@ func (st *liveStream) open(ctx context.Context, reader *viewReader, lastEvent st
 		}
 	}()
 	var err error
-	if st.query, err = st.routes.check(ctx, reader, st.request); err == nil {
-		err = st.begin(ctx, lastEvent)
-	}
-	if err != nil {
+	if st.query, err = st.routes.check(ctx, reader, st.request); err != nil {
 		return nil, reader.conceal(err)
+	}
+	if err := st.begin(ctx, lastEvent); err != nil {
+		return st.refuse(ctx, reader.conceal(err), lastEvent)
 	}
 	opened = true
 	return &huma.StreamResponse{Body: st.serve}, nil

@@ -53,6 +53,8 @@ type liveWorld struct {
 	observing  sync.Mutex
 	observers  map[projectors.Observer]bool
 	generation int
+
+	unobservable atomic.Bool // makes Observe fail, as a pause does
 }
 
 // liveSink returns a view of an empty sink, and sets store.
@@ -110,6 +112,9 @@ func (w *liveWorld) apply(t *testing.T, section string, edit func(callers ticket
 func (w *liveWorld) Definition() projectors.Definition { return projectors.Definition{View: w.view} }
 
 func (w *liveWorld) Observe(o projectors.Observer) (projectors.Observation, error) {
+	if w.unobservable.Load() {
+		return projectors.Observation{}, errors.New(marker)
+	}
 	w.observing.Lock()
 	defer w.observing.Unlock()
 	horizon := func() mirror.Progress { at, _ := w.Watermark(); return at }
