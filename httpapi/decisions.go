@@ -43,6 +43,9 @@ func (s *servedViews) decide(ctx context.Context, p *access.Principal, v *View) 
 	}
 	if grant, ok := d.rules.Grant(definition, d.claims); ok {
 		d.grant, d.hash = grant, grant.Hash()
+		if excess := grant.Excess(); excess != nil {
+			s.warn("a caller's list is too long and matches no documents; grant by larger groups", key.view, "rule "+grant.Rule()+": "+excess.Error())
+		}
 	}
 	s.decisions.put(key, d, s.cfg.accessChanged())
 	return d, policy, nil

@@ -17,6 +17,7 @@ type Grant struct {
 	conditions []Condition
 	missing    string
 	empty      error
+	excess     error
 	dropped    []string
 }
 
@@ -56,6 +57,9 @@ func filtersOf(conditions []Condition) (filters []query.Filter) {
 
 // Dropped returns the reasons why alternatives of the rule match nothing for this user. Conditions omits those.
 func (g *Grant) Dropped() []string { return g.dropped }
+
+// Excess returns the reason if a condition matches nothing because it has too many values, or nil. It quotes no value.
+func (g *Grant) Excess() error { return g.excess }
 
 // Missing returns a field of the conditions that the served definition lacks, or has with a type that rules cannot
 // compare. No document matches then. It returns "" if the definition has all fields.

@@ -145,7 +145,7 @@ func (r *rule) hasRows() bool {
 }
 
 // evaluate returns a condition for each comparison, and the reason if one of them has no values. In an empty grant none
-// has values. It also records a field that the served definition lacks.
+// has values. It also records a field that the served definition lacks, and a list that is too long.
 func (g *Grant) evaluate(rows []comparison, served *views.View, claims map[string]any) ([]Condition, error) {
 	conditions, reason := make([]Condition, len(rows)), g.empty
 	for i, e := range rows {
@@ -156,6 +156,9 @@ func (g *Grant) evaluate(rows []comparison, served *views.View, claims map[strin
 		if reason == nil {
 			reason = e.fill(&conditions[i], served, claims)
 		}
+	}
+	if errors.Is(reason, errTooMany) {
+		g.excess = reason
 	}
 	return conditions, reason
 }
