@@ -27,11 +27,16 @@ func checkFiles(cfg *config.Config, loading error) (defs []*views.Definition, pr
 	defs, err := engine.ParseViews(cfg)
 	problems = append(problems, problemsOf("views", err)...)
 	if !anyBlocks(problems) { // otherwise keys or views may be missing
-		for _, warning := range callers.Warnings(cfg, defs, time.Now()) {
-			problems = append(problems, kind.Problem{Where: "access", What: warning, Warning: true})
-		}
+		problems = append(problems, accessWarnings(callers.Warnings(cfg, defs, time.Now()))...)
 	}
 	return defs, slices.Concat(problems, problemsOf("contracts", events.CheckContracts(cfg)), problemsOf("consumers", checkConsumers(cfg)))
+}
+
+func accessWarnings(warnings []string) (problems []kind.Problem) {
+	for _, warning := range warnings {
+		problems = append(problems, kind.Problem{Where: "access", What: warning, Warning: true})
+	}
+	return problems
 }
 
 // fitResult is the result of checkFit.
@@ -69,6 +74,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 		f.problems = slices.Concat(f.problems,
 			problemsOf("projectors", engine.CheckOverrides(cfg, f.compiled)),
 			problemsOf("access", callers.CheckClaims(cfg, f.compiled)),
+			accessWarnings(callers.TypeWarnings(cfg, defs, f.compiled)),
 			checkIndexed(cfg, f.compiled),
 			viewWarnings(f.compiled),
 			viewDifferences(f.compiled, f.usable),

@@ -46,17 +46,22 @@ func Warnings(cfg *config.Config, defs []*views.Definition, now time.Time) (warn
 	return append(warnings, unknownClaims(cfg.Access, defs)...)
 }
 
+// ownClaims returns the names of the claims that keys and issuers give without a view.
+func ownClaims(section *config.Access) (names []string) {
+	for _, key := range section.Keys {
+		names = slices.AppendSeq(names, maps.Keys(key.Claims))
+	}
+	for _, issuer := range section.Issuers {
+		names = slices.AppendSeq(names, maps.Keys(issuer.Claims))
+	}
+	return names
+}
+
 var claimPattern = regexp.MustCompile(`(?:^|[^.\w'"])user\.(\w+)`)
 
 // unknownClaims returns a warning for each claim that a rule names, and that no key and no issuer has.
 func unknownClaims(section *config.Access, defs []*views.Definition) (warnings []string) {
-	var known []string
-	for _, key := range section.Keys {
-		known = slices.AppendSeq(known, maps.Keys(key.Claims))
-	}
-	for _, issuer := range section.Issuers {
-		known = slices.AppendSeq(known, maps.Keys(issuer.Claims))
-	}
+	known := ownClaims(section)
 	for _, from := range claimsFrom(section) {
 		known = append(known, from.Claims...)
 	}
