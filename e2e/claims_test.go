@@ -176,6 +176,12 @@ func TestClaimsFromView(t *testing.T) {
 	in.choresAfter(hireSailor+"; UPDATE sailors SET parts = 0", c, http.StatusServiceUnavailable, noClaims)
 	in.choresAfter("UPDATE sailors SET parts = 1", c, http.StatusOK, `"total":1,`)
 	in.want(t, 0, "of view sailor: [9007199254740993]", "access", "explain", "chore", "--key", "c0", "--id", "1", "--expect", "visible")
+	in.want(t, 0, "add them with --issuer app", "access", "explain", "sailor", "--claims", "{}", "--id", sailorID, "--expect", "forbidden")
+	in.put("chore", strings.Replace(choreView, "user.crews", "user.berths", 1))
+	in.want(t, 0, "user.berths, which is a list of objects", "check")
+	in.want(t, 0, "user.berths, which is a list of objects", "apply")
+	in.put("chore", choreView)
+	in.want(t, 0, "user.crews", "apply")
 
 	in.drop("sailor")
 	in.want(t, 2, `claims_from.view: no file declares a view "sailor"`, "apply")

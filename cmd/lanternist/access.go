@@ -63,6 +63,8 @@ func (c *accessExplainCmd) Run(a *app) error {
 		if err := e.addViewClaims(a.ctx, cfg, p, c.credential()); err != nil {
 			return err
 		}
+	} else if c.Claims != "" {
+		e.addIssuerHints(cfg)
 	}
 	compiled, err := compileWithSource(a.ctx, cfg, def)
 	if err != nil {
@@ -70,7 +72,7 @@ func (c *accessExplainCmd) Run(a *app) error {
 	}
 	e.view = compiled[0]
 	if c.ID != "" {
-		if e.document, err = previewDocument(a.ctx, cfg, def, c.ID, "--id"); err != nil {
+		if e.document, err = previewDocument(a.ctx, cfg, def, e.view.StoredID(c.ID), "--id"); err != nil {
 			return err
 		}
 	}

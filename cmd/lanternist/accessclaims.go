@@ -47,6 +47,21 @@ func (e *explanation) addViewClaims(ctx context.Context, cfg *config.Config, p *
 	return nil
 }
 
+// addIssuerHints adds a line for each issuer whose claims_from could complete the claims. An issuer is omitted if one
+// of its listed claims was given, because --issuer refuses that.
+func (e *explanation) addIssuerHints(cfg *config.Config) {
+	isGiven := func(name string) bool {
+		_, given := e.claims[name]
+		return given
+	}
+	_, issuers, _ := cfg.Access.Resolve()
+	for _, s := range issuers {
+		if from := s.ClaimsFrom; from != nil && !slices.ContainsFunc(from.Claims, isGiven) {
+			e.add("hint", fmt.Sprintf("the claims from view %s are absent; add them with --issuer %s", from.View, s.Name))
+		}
+	}
+}
+
 func (e *explanation) addClaim(name, source string) {
 	value, more := e.claims[name], ""
 	if list, ok := value.([]any); ok && len(list) > shownValuesMax {
