@@ -31,9 +31,18 @@ export interface LiveOptions {
 /** A live query of one client. */
 export interface Source {
   pool: Pool;
+  view: string;
   target: Target;
   /** Turns the client's xid: tokens into positions. */
   resolve: (signal: AbortSignal) => Promise<void>;
+}
+
+/** What a listener shows. A query that takes this over from a stopped one clears those entries if the user changes. */
+export interface Shown {
+  /** The entries that the listener has. */
+  entries?: Snapshot["entries"];
+  /** The user of the result and of the present connection. */
+  user?: User | undefined;
 }
 
 const silenceDefaultMs = 45_000;
@@ -46,9 +55,9 @@ const delayMaxMs = 60_000;
 const delayMinMs = 10;
 
 /** Runs a live query until it fails for good, or until the returned function is called. */
-export function follow<D>(source: Source, listener: LiveListener<D>, options: LiveOptions): () => void {
+export function follow<D>(source: Source, listener: LiveListener<D>, options: LiveOptions, shown: Shown = {}): () => void {
   const stopped = new AbortController();
-  const follower = new Follower(source, listener, options, stopped.signal);
+  const follower = new Follower(source, listener, options, stopped.signal, shown);
   const stop = () => {
     stopped.abort();
   };
@@ -76,8 +85,6 @@ export class UserChanged extends ConnectionError {}
 class Follower<D> {
   /** The result from which the next subscription resumes. */
   #snapshot: Snapshot | undefined;
-  /** The entries that the listener has. */
-  #shown: Snapshot["entries"] | undefined;
   readonly #silenceMs: number;
   #retryMs = delayFirstMs;
   /** The number of connections that have ended since the last whole batch. */
@@ -86,8 +93,6 @@ class Follower<D> {
   #refusal: LanternistError | undefined;
   /** The present subscription has delivered a batch, and no problem since. */
   #connected = false;
-  /** The user of the result and of the present connection. */
-  #user: User | undefined;
   /** The credential of the last subscription. */
   #credential: string | undefined;
 
@@ -96,6 +101,7 @@ class Follower<D> {
     private readonly listener: LiveListener<D>,
     private readonly options: LiveOptions,
     private readonly stopped: AbortSignal,
+    private readonly shown: Shown,
   ) {
     this.#silenceMs = duration("silenceMs", options.silenceMs ?? silenceDefaultMs, 1);
   }
@@ -115,7 +121,7 @@ class Follower<D> {
       end();
       this.stopped.throwIfAborted();
       if (!(error instanceof UserChanged)) throw error;
-      this.#user = undefined;
+      this.shown.user = undefined;
       this.#refusal = undefined;
       this.#clear();
       const delayMs = restOfFirstDelay(began);
@@ -126,8 +132,8 @@ class Follower<D> {
   }
 
   /**
-   * Checks the user whenever the transport announces a change. The check runs here, and not in the watcher, because a
-   * server's token function may depend on the asynchronous context.
+   * Checks the user at first, and whenever the transport announces a change. The check runs here, and not in the watcher,
+   * because a server's token function may depend on the asynchronous context.
    */
   async #watchUser(ended: AbortSignal): Promise<never> {
     let wake: () => void;
@@ -138,16 +144,16 @@ class Follower<D> {
     });
     onAbort(ended, unwatch);
     for (;;) {
+      await this.#checkUser(ended);
       await abortable(announced, ended);
       announced = next();
-      await this.#checkUser(ended);
     }
   }
 
   /** Rejects with UserChanged unless the token function confirms the user. Some functions throw after a logout. */
   async #checkUser(ended: AbortSignal): Promise<void> {
-    if (!this.#user) return;
-    const left = await this.source.pool.transport.hasLeft(this.#user, ended).catch((cause: unknown) => {
+    if (!this.shown.user) return;
+    const left = await this.source.pool.transport.hasLeft(this.shown.user, ended).catch((cause: unknown) => {
       ended.throwIfAborted();
       throw new UserChanged("the token function has failed", { cause });
     });
@@ -203,13 +209,13 @@ class Follower<D> {
 
   #clear(): void {
     this.#snapshot = undefined;
-    if (this.#shown) this.#show([]);
+    if (this.shown.entries) this.#show([]);
   }
 
   /** Calls the listener, unless it has these entries already. */
   #show(entries: Snapshot["entries"]): void {
-    const shown = this.#shown;
-    this.#shown = entries;
+    const shown = this.shown.entries;
+    this.shown.entries = entries;
     if (shown?.length !== entries.length || entries.some((entry, i) => entry !== shown[i])) this.listener([...entries] as Entry<D>[]);
   }
 
@@ -258,9 +264,9 @@ class Follower<D> {
     ended.throwIfAborted();
     const user = userOf(credential);
     callBack(() => {
-      if (this.#user && differences(this.#user, user).length > 0) this.#clear();
+      if (this.shown.user && differences(this.shown.user, user).length > 0) this.#clear();
     });
-    this.#user = user;
+    this.shown.user = user;
     this.#credential = credential;
     onAbort(ended, pool.join(target, subscription, this.#snapshot));
     return subscription;

@@ -29,7 +29,7 @@ export class View<T extends ViewTypes> {
 
   /** Checks a live query, and sends nothing. It is static, so that only this package can call it. */
   static source<T extends ViewTypes>(view: View<T>, query: LiveQuery<T>): Source {
-    return { pool: view.#pool, target: liveTarget(view.#name, query), resolve: (signal) => view.#resolve({ signal }) };
+    return { pool: view.#pool, view: view.#name, target: liveTarget(view.#name, query), resolve: (signal) => view.#resolve({ signal }) };
   }
 
   /** Returns a document, or null if it does not exist or the caller may not read it. An unknown view is an error. */

@@ -12,8 +12,8 @@ const { document, window } = parseHTML("<html><body></body></html>");
 Object.assign(globalThis, { document, window, IS_REACT_ACT_ENVIRONMENT: true });
 
 /** Passes a new view and a new query at each render. */
-function List({ api, query, renders }) {
-  const { entries, status, error } = useLive(api.view("orders"), structuredClone(query));
+function List({ api, query, renders, view = "orders", keepPrevious }) {
+  const { entries, status, error } = useLive(api.view(view), structuredClone(query), { keepPrevious });
   const text = [status, error?.status ?? [], entries.map((entry) => entry.id)].flat().join(" ");
   renders.push(text);
   return h("p", null, text);
@@ -24,7 +24,7 @@ function page(t, options) {
   const d = streaming(t, options);
   const p = { d, renders: [], container: document.createElement("div") };
   const logged = t.mock.method(console, "error");
-  p.tree = (...queries) => h(StrictMode, null, ...queries.map((query) => h(List, { api: d.api, query, renders: p.renders })));
+  p.tree = (...queries) => h(StrictMode, null, ...queries.map((query) => h(List, { api: d.api, query, renders: p.renders, ...p.props })));
   p.render = async (...queries) => {
     await act(() => (p.root ??= createRoot(p.container)).render(p.tree(...queries)));
     await act(() => d.tick());
@@ -113,3 +113,40 @@ test("a server renders without a request, and the browser continues", async (t) 
   await p.send("a", result("a"));
   assert.deepEqual(p.texts(), ["live a", "idle"]);
 });
+
+test("keepPrevious keeps the entries only for the next query of the same view", async (t) => {
+  const p = page(t);
+  p.props = { keepPrevious: true };
+  await p.render({ sort: ["n"], limit: 1 });
+  await p.send("orders", result("a"));
+  p.renders.length = 0;
+  await p.render({ sort: ["n"], limit: 2 });
+  await p.render({ sort: ["n"], limit: 3 });
+  await p.send("orders", result("a", "b"));
+  assert.deepEqual([...new Set(p.renders)], ["loading a", "live a b"]);
+  await p.render({ id: "c" });
+  await p.send("c", result());
+  assert.deepEqual(p.texts(), ["live"]);
+  await p.send("c", result("c"));
+  await p.render(null);
+  await p.render({ id: "d" });
+  assert.deepEqual(p.texts(), ["loading"]);
+  await p.send("d", result("d"));
+  p.props.view = "customers";
+  await p.render({ id: "d" });
+  assert.deepEqual(p.texts(), ["loading"]);
+});
+
+for (const moment of ["before", "after"]) {
+  test(`keepPrevious drops the entries if the user changes ${moment} the query`, async (t) => {
+    let key = "ann";
+    const p = page(t, { token: () => key });
+    p.props = { keepPrevious: true };
+    await p.render({ id: "a" });
+    await p.send("a", result("a"));
+    if (moment === "before") key = "bob";
+    await p.render({ id: "b" });
+    if (moment === "after") await act(() => ((key = "bob"), p.d.api.credentialChanged(), p.d.tick()));
+    assert.deepEqual(p.texts(), ["loading"]);
+  });
+}
