@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -155,10 +156,11 @@ func (in *installation) migrateCrews(c *claimant) {
 	in.awaitViewAnswers(c.key, http.StatusOK, "public", chorePaths...)
 }
 
-func startCrews(t *testing.T, c *claimant) (*installation, *daemon) {
+func startCrews(t *testing.T, c *claimant, edits ...string) (*installation, *daemon) {
 	in := installForClaimants(t, crewSchema, "public.*", c)
 	in.environment = append(in.environment, "APP_SECRET="+access.NewKey())
 	in.takeClaimsFromSailors()
+	in.edit(edits...)
 	in.put("sailor", sailorView)
 	in.put("chore", choreView)
 	d := in.start()
@@ -191,9 +193,61 @@ func TestClaimsFromView(t *testing.T) {
 	in.put("sailor", strings.Replace(sailorView, "value: crew", "value: crew, where: row.active", 1))
 	in.want(t, 0, "get 503 until it is built", "apply", "--wait")
 	in.choresAfter("UPDATE berths SET active = false", c, http.StatusOK, `"total":0,`)
-	in.want(t, 1, "claims_from lists the field crews", "rebuild", "--rollback", "sailor")
+	in.want(t, 1, "the field crews, which that generation lacks or defines differently, so its callers would get 503", "rebuild", "--rollback", "sailor")
 	in.want(t, 0, "live now", "rebuild", "--rollback", "--allow-access-change", "sailor")
 	check(t, in.viewAnswers(c.key, http.StatusServiceUnavailable, noClaims, chorePaths...))
+	in.awaitStatusCheck(1, "view sailor get 503: its live generation lacks the field crews")
+	in.want(t, 0, "CLAIMS ", "status")
+	in.repairClaims(c, sailorView)
+	d.stop()
+}
+
+func (in *installation) awaitStatusCheck(code int, text string) {
+	in.t.Helper()
+	devstack.Eventually(in.t, reachWithin, func() error {
+		if got, _, stderr := in.run("status", "--check"); got != code || !strings.Contains(stderr, text) {
+			return fmt.Errorf("status --check exited with %d, want %d and %q: %s", got, code, text, stderr)
+		}
+		return nil
+	})
+}
+
+// repairClaims applies a view that ends the 503 of a caller. The plan must not warn of one.
+func (in *installation) repairClaims(c *claimant, view string) {
+	in.t.Helper()
+	in.put("sailor", view)
+	if code, stdout, stderr := in.run("apply", "--wait"); code != 0 || strings.Contains(stdout+stderr, "get 503") {
+		in.t.Errorf("apply exited with %d:\n%s%s", code, stdout, stderr)
+	}
+	in.awaitViewAnswers(c.key, http.StatusOK, "public", chorePaths...)
+	in.awaitStatusCheck(0, "")
+}
+
+const droppedClaim = "shows the dropped column public.berths.active"
+
+// awaitDroppedClaim waits until the view continues without the column. Its callers must still be refused then.
+func (in *installation) awaitDroppedClaim(c *claimant) {
+	in.t.Helper()
+	in.awaitStatusCheck(1, droppedClaim)
+	check(in.t, in.viewAnswers(c.key, http.StatusServiceUnavailable, noClaims, chorePaths...))
+}
+
+func TestClaimsOfDroppedColumn(t *testing.T) {
+	testsize.SkipUnlessFull(t)
+	t.Parallel()
+	c, saved := newSailor(), filepath.Join(t.TempDir(), "before.json")
+	in, d := startCrews(t, c, "source:\n", "source:\n  schema_change: follow\n")
+	in.choresAfter(hireSailor, c, http.StatusOK, `"total":1,`)
+	in.want(t, 0, "", "check", "--schema-only", "--save", saved)
+	in.database.Exec("ALTER TABLE berths DROP active")
+	in.want(t, 2, droppedClaim, "check", "--schema-only", "--before", saved)
+	in.awaitDroppedClaim(c)
+	d.stop()
+	d = in.start()
+	d.ready()
+	in.awaitDroppedClaim(c)
+	in.want(t, 2, droppedClaim, "apply")
+	in.repairClaims(c, strings.Replace(sailorView, "[crew, active]", "[crew]", 1))
 	d.stop()
 }
 
@@ -240,20 +294,8 @@ func TestClusterClaims(t *testing.T) {
 	for _, placed := range []string{"chore", "sailor"} {
 		t.Run(placed, func(t *testing.T) {
 			user := newSailor()
-			c := installCluster(t, clusterOptions{
-				tables: []string{"public.*"}, views: map[string][]byte{"sailor": []byte(sailorView), "chore": []byte(choreView)},
-				section: "views: {" + placed + ": b}", more: claimantsSection(t, user), environment: []string{"TOKEN=" + invoicesToken},
-			})
-			c.database.Exec(crewSchema)
-			for _, n := range c.nodes {
-				n.credential = invoicesToken
-				n.edit("http: {", `http: {token: "${TOKEN}", `)
-				n.takeClaimsFromSailors()
-			}
+			c := startCrewCluster(t, user, placed)
 			a, b := c.nodes[0], c.nodes[1]
-			c.start()
-			c.stepDownTo(a)
-			c.runsOn(placed, b)
 			a.changeCrews(user)
 			b.changeCrews(user)
 			b.migrateCrews(user)
@@ -264,4 +306,37 @@ func TestClusterClaims(t *testing.T) {
 			await()
 		})
 	}
+}
+
+// startCrewCluster starts two nodes, and runs a view on the second one, which follows.
+func startCrewCluster(t *testing.T, user *claimant, placed string, edits ...string) *testCluster {
+	c := installCluster(t, clusterOptions{
+		tables: []string{"public.*"}, views: map[string][]byte{"sailor": []byte(sailorView), "chore": []byte(choreView)},
+		section: "views: {" + placed + ": b}", more: claimantsSection(t, user), environment: []string{"TOKEN=" + invoicesToken},
+	})
+	c.database.Exec(crewSchema)
+	for _, n := range c.nodes {
+		n.credential = invoicesToken
+		n.edit("http: {", `http: {token: "${TOKEN}", `)
+		n.takeClaimsFromSailors()
+		n.edit(edits...)
+	}
+	a, b := c.nodes[0], c.nodes[1]
+	c.start()
+	c.stepDownTo(a)
+	c.runsOn(placed, b)
+	return c
+}
+
+func TestClusterClaimsOfDroppedColumn(t *testing.T) {
+	testsize.SkipUnlessFull(t)
+	t.Parallel()
+	user := newSailor()
+	c := startCrewCluster(t, user, "chore", "source:\n", "source:\n  schema_change: follow\n")
+	b := c.nodes[1]
+	b.choresAfter(hireSailor, user, http.StatusOK, `"total":1,`)
+	c.database.Exec("ALTER TABLE berths DROP active")
+	b.awaitStatusCheck(1, droppedClaim)
+	b.choresAfter("UPDATE chores SET title = 'secret'", user, http.StatusServiceUnavailable, noClaims)
+	b.awaitDroppedClaim(user)
 }

@@ -34,7 +34,7 @@ func (b claimsBasis) outdated(ctx context.Context) bool {
 // isStale reports whether the mirror is older than access.max_staleness.
 func (b claimsBasis) isStale(ctx context.Context) bool {
 	bound := b.views.cfg.maxStaleness()
-	return bound != 0 && (b.document.InDoubtFor() > bound || !b.views.clock.within(ctx, bound, b.views.mirroredLSN))
+	return bound != 0 && !b.views.clock.within(ctx, bound, b.views.mirroredLSN)
 }
 
 func (s *servedViews) mirroredLSN() pglogrepl.LSN {

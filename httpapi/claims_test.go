@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/journal"
+	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -182,6 +183,51 @@ func TestClaimsNeedLoadedAndRecentRows(t *testing.T) {
 	w.read("ada", "").want(t, 200)
 	must(t, w.server.mirror.StartLoad(w.table, nil))
 	w.read("ada", "").want(t, 503)
+}
+
+// doubt begins or ends the doubt about a table.
+func (w *claimsWorld) doubt(oid uint32, open bool, noticed time.Time) {
+	at, _ := w.server.mirror.Progress()
+	batch := w.server.mirror.Begin()
+	batch.Note(mirror.DoubtNote{Tables: []uint32{oid}, Open: open, Noticed: noticed})
+	tx := event.Transaction{CommitLSN: at.LSN + 0x80, EndLSN: at.LSN + 0x100, CommitTime: commitTime, Recovered: true}
+	offset, err := w.journal.Append(w.t.Context(), []journal.Part{{Transaction: tx, Complete: true}})
+	must(w.t, err)
+	must(w.t, batch.Commit(offset, tx.EndLSN, true))
+}
+
+func TestClaimsInDoubt(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t)
+	stream := w.follow("ada", "?status=open").want("start [1]; put 1")
+	earlier := time.Now().Add(-time.Minute)
+	w.doubt(w.table.OID+1000, true, earlier)
+	w.read("ada", "").want(t, 200)
+
+	w.doubt(w.table.OID, true, earlier)
+	w.write(adas("2"))
+	stream.want("problem 503; end")
+	w.read("ada", "").want(t, 503)
+	w.doubt(w.table.OID, false, earlier)
+	w.read("ada", "").want(t, 200)
+}
+
+func TestClaimsWaitForComparison(t *testing.T) {
+	t.Parallel()
+	w := newClaimsWorld(t)
+	old := w.documentOf("ada")
+	w.doubt(w.table.OID, true, time.Now().Add(time.Hour)) // it stays recent on a slow machine
+	var comparing sync.WaitGroup
+	comparing.Go(func() {
+		select {
+		case <-old.Changed(): // the read has found the doubt
+			w.member(event.Update, "ada", "other", "0")
+			w.doubt(w.table.OID, false, time.Time{})
+		case <-t.Context().Done():
+		}
+	})
+	t.Cleanup(comparing.Wait)
+	w.read("ada", "").want(t, 404)
 }
 
 func TestClaimsAreDecidedOnce(t *testing.T) {

@@ -118,6 +118,8 @@ type Parts struct {
 	RunConfirmer func(context.Context)
 	// Claims finds the views that claims_from names. Optional: without it, callers with such claims get 503.
 	Claims viewclaims.Finder
+	// WithheldClaims returns Status.WithheldClaims. It may be nil.
+	WithheldClaims func() []string
 }
 
 // Server is the API.
@@ -130,6 +132,7 @@ type Server struct {
 	letters  *deadletter.Store
 	load     func() LoadStatus
 	warnings func() []string
+	withheld func() []string // see Parts.WithheldClaims
 	outages  Outages
 
 	recoveries func() []Recovery
@@ -208,6 +211,7 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	if cfg.Ages != nil && parts.Journal != nil {
 		s.views.clock.inherit(cfg.Ages, parts.Journal.Identity())
 	}
+	s.withheld = parts.WithheldClaims
 	if parts.Claims != nil {
 		s.views.claims, s.views.wait = viewclaims.New(parts.Mirror, parts.Journal, parts.Claims, log), s.wait
 	}

@@ -53,6 +53,8 @@ type Status struct {
 	Disks []disk.Waiting `json:"disks" doc:"Stores that wait for room on their disk, or for a file descriptor. Until there is some, no new changes arrive, but documents can be read."`
 	// Warnings is usually absent.
 	Warnings []string `json:"warnings,omitempty" doc:"Outboxes that differ from their tables, each with its fix."`
+	// WithheldClaims is usually absent.
+	WithheldClaims []string `json:"withheld_claims,omitempty" doc:"Why callers with claims from a view get 503 until a person acts, each with its fix."`
 	// Cluster is absent without a cluster.
 	Cluster *ClusterStatus `json:"cluster,omitempty" doc:"The nodes of the cluster and their duties."`
 }
@@ -210,6 +212,9 @@ func (s *Server) Status() Status {
 	}
 	if s.recoveries != nil {
 		status.Recoveries = s.recoveries()
+	}
+	if s.withheld != nil {
+		status.WithheldClaims = s.withheld()
 	}
 	if s.warnings != nil {
 		status.Warnings = s.warnings()

@@ -62,3 +62,42 @@ func (c *compiler) isCompared(path string) bool {
 	}
 	return false
 }
+
+// DroppedColumn returns a dropped column that a top-level field shows as null, at any depth and in any branch. The
+// result has the form "schema.table.column", and is "" if there is none.
+func (v *View) DroppedColumn(name string) string {
+	for _, o := range v.objects {
+		for _, f := range o.fields {
+			if o.parent != nil || f.name != name {
+				continue
+			}
+			if column := o.droppedIn(f); column != "" {
+				return column
+			}
+		}
+	}
+	return ""
+}
+
+// droppedIn is DroppedColumn for a field of the object. checkDropped refuses such a column in a computed field.
+func (o *object) droppedIn(f *field) (column string) {
+	switch {
+	case f.kind == columnField:
+		return o.droppedAt(f.slot)
+	case f.kind != joinField || f.join.hidden:
+		return ""
+	case f.join.value >= 0:
+		return f.join.target.droppedAt(f.join.value)
+	}
+	for _, child := range f.join.target.fields {
+		column = cmp.Or(column, f.join.target.droppedIn(child))
+	}
+	return column
+}
+
+func (o *object) droppedAt(slot int) string {
+	if s := &o.slots[slot]; s.isDropped() {
+		return o.schema.QualifiedName() + "." + s.name
+	}
+	return ""
+}

@@ -135,6 +135,22 @@ func TestNamesInEachRole(t *testing.T) {
 	}
 }
 
+func TestDroppedColumn(t *testing.T) {
+	const join = "{many: o, on: {n: id}, order_by: id, "
+	for _, field := range []string{"{column: old}", join + "value: old}", join + "fields: {kept: " + join + "fields: [old, n]}}}"} {
+		m, text := newMigrations(t), "schemas: {like: t_*}\nfrom: o\nfields: {kept: "+join+"value: n}, f: "+field+"}"
+		m.set(1, "t_1.o", "id n old")
+		m.set(2, "t_2.o", "id n old")
+		first := m.must(text, nil)
+		m.set(2, "t_2.o", "id n -")
+		v := m.must(text, first)
+		got := []string{v.DroppedColumn("f"), v.Tenant("t_2").DroppedColumn("f"), v.Tenant("t_1").DroppedColumn("f"), v.DroppedColumn("kept")}
+		if want := []string{"t_2.o.old", "t_2.o.old", "", ""}; !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, want %q", field, got, want)
+		}
+	}
+}
+
 func TestRespellsKeepsLiterals(t *testing.T) {
 	m := newMigrations(t)
 	m.set(1, "public.t", "id old$")

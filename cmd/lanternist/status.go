@@ -21,7 +21,7 @@ import (
 type statusCmd struct {
 	configFlag
 	JSON  bool `help:"Print as JSON."`
-	Check bool `help:"For health checks: exit with 0 if the daemon is ready and no relay, queue or process has stopped, otherwise print the reasons and exit with 1."`
+	Check bool `help:"For health checks: exit with 0 if the daemon is ready, no claims are withheld, and no relay, queue or process has stopped, otherwise print the reasons and exit with 1."`
 }
 
 // Run prints the daemon's status.
@@ -36,9 +36,9 @@ func (c *statusCmd) Run(a *app) error {
 	case c.Check && err != nil:
 		return &exitError{exitFailed, err}
 	case c.Check && !s.Ready:
-		return errors.Join(notReady(&s), checkStreams(&s))
+		return errors.Join(notReady(&s), checkClaims(&s), checkStreams(&s))
 	case c.Check:
-		return checkStreams(&s)
+		return errors.Join(checkClaims(&s), checkStreams(&s))
 	case errors.Is(err, remote.ErrNoDaemon):
 		if reasons := c.whyNot(a); reasons != nil {
 			return fmt.Errorf("%w, and it would not start: %w", err, reasons)
@@ -79,6 +79,15 @@ func notReady(s *httpapi.Status) error {
 		reasons = []string{"see: lanternist status"}
 	}
 	return fmt.Errorf("not ready: %s", strings.Join(reasons, "; "))
+}
+
+// checkClaims returns an error for each reason why claims are withheld.
+func checkClaims(s *httpapi.Status) error {
+	var errs []error
+	for _, why := range s.WithheldClaims {
+		errs = append(errs, errors.New(escape.Line(why)))
+	}
+	return errors.Join(errs...)
 }
 
 // printReady prints whether the daemon is ready, or why it is not.
@@ -124,6 +133,9 @@ func (c *statusCmd) print(a *app, s *httpapi.Status) error {
 	printSource(a.stdout, &s.Source)
 	printSlot(a.stdout, s.Source.Slot)
 	printRecoveries(a.stdout, s.Recoveries)
+	for _, why := range s.WithheldClaims {
+		fmt.Fprintf(a.stdout, "CLAIMS   %s\n", escape.Line(why))
+	}
 	for _, w := range s.Warnings {
 		fmt.Fprintf(a.stdout, "WARNING  %s\n", escape.Line(w))
 	}

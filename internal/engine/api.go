@@ -69,7 +69,7 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 			return events.OutboxWarnings(n.cfg, n.stores.Registry, n.state.get().tables.captured())
 		},
 	}
-	parts.Claims = declaredClaims(n.options.access, n.state.claimsSource)
+	parts.Claims, parts.WithheldClaims = declaredClaims(n.options.access, n.state.claimsSource), n.withheldClaims
 	confirmer := newConfirmer(n)
 	parts.Confirmer, parts.RunConfirmer = confirmer, confirmer.Run
 	if l := n.options.leader; l != nil {

@@ -240,7 +240,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 		names: source.Tables, tables: tables, defs: defs, wanted: wanted, sinks: &merged, renewed: running.RenewedLogins(cfg),
 		restart: append(restart, n.host.rules.ChangedFiles(running)...), config: adopted, objects: objects, files: files, hash: hash,
 		warnings: slices.Concat(callers.Warnings(cfg, defs, time.Now()), callers.RuleWarnings(defs, compiled), sensitiveTexts(&merged, tables, n.stores.Registry),
-			callers.TypeWarnings(cfg, defs, compiled), follow.Warnings(compiled), n.options.access.ClaimWarnings(cfg, defs)),
+			callers.TypeWarnings(cfg, defs, compiled), follow.Warnings(compiled), n.options.access.ClaimWarnings(cfg, defs, n.checkClaim)),
 	}, problems
 }
 

@@ -42,6 +42,37 @@ func (s *stateStore) claimsSource(view string) (viewclaims.Source, error) {
 	return viewclaims.Source{}, why
 }
 
+// checkClaim returns an error if the files or the live generation keep a field from being a claim. It ignores pauses
+// and first builds, which the status of the view's projectors shows.
+func (n *Daemon) checkClaim(view, field string) error {
+	source, err := declaredClaims(n.options.access, n.state.claimsSource)(view)
+	if err == nil {
+		return source.CheckField(field)
+	}
+	if errors.Is(err, errNotDeployed) {
+		return err
+	}
+	return nil
+}
+
+// withheldClaims returns why callers have no claims until a person acts. It leaves out the views that are being changed.
+func (n *Daemon) withheldClaims() (reasons []string) {
+	for view, fields := range n.options.access.ClaimedFields() {
+		now := n.state.get()
+		if now.applying || now.view(view).switching != nil {
+			continue
+		}
+		for _, field := range fields {
+			if err := n.checkClaim(view, field); err != nil {
+				reasons = append(reasons, fmt.Sprintf("callers with claims from view %s get 503: %v; "+
+					"correct the view's file or claims_from, and run `lanternist apply`", view, err))
+			}
+		}
+	}
+	slices.Sort(reasons)
+	return slices.Compact(reasons)
+}
+
 func pausedClaims(reasons []string) error {
 	return fmt.Errorf("it is paused: %s", strings.Join(reasons, "; "))
 }

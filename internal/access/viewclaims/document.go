@@ -23,6 +23,8 @@ const (
 // ErrDocument is wrapped by the error for a document that is too large, or whose expression fails.
 var ErrDocument = errors.New("the document of a caller cannot be composed")
 
+var errDoubted = errors.New("one of its tables is being compared with the source")
+
 // Document is one state of a caller's document, or of its absence. It is safe for concurrent use.
 type Document struct {
 	tracker *tracker
@@ -64,23 +66,16 @@ func (d *Document) hasSameOrigin() bool {
 	return d.tracker.hasSameSource() && d.loads == loadsOf(d.tracker.store.mirror, d.part)
 }
 
-// InDoubtFor returns for how long the mirror has been known to lack changes of the document's tables.
-func (d *Document) InDoubtFor() (longest time.Duration) {
-	if d.part == nil {
-		return 0
-	}
-	for _, oid := range d.part.Tables() {
-		if doubt := d.tracker.store.mirror.Doubt(oid); d.part.InDoubt(oid, doubt) {
-			longest = max(longest, time.Since(doubt.Noticed))
-		}
-	}
-	return longest
-}
-
 // load composes the document, unless another caller has.
 func (d *Document) load(ctx context.Context) error {
 	if d.loads.running {
 		return errors.New("one of its tables is being loaded")
+	}
+	if d.loads.doubted && time.Since(d.loads.noticed) < waitLimit {
+		return fmt.Errorf("%w: %w", ErrPending, errDoubted)
+	}
+	if d.loads.doubted {
+		return errDoubted
 	}
 	if d.content.Load() != nil {
 		return nil
@@ -111,10 +106,13 @@ func (d *Document) load(ctx context.Context) error {
 	return nil
 }
 
-// loads identifies the loads of some tables. A load changes rows without events.
+// loads identifies the loads and comparisons of some tables. A load changes rows without events. Until a comparison
+// ends, the mirror may have members that the source has removed.
 type loads struct {
-	sum     pglogrepl.LSN // grows with each load
+	sum     pglogrepl.LSN // grows with each load, and with the end of each doubt
 	running bool
+	doubted bool      // an open doubt concerns the view
+	noticed time.Time // when the oldest such doubt began
 }
 
 // loadsOf returns the loads of the tables of a view, which may be nil.
@@ -125,7 +123,11 @@ func loadsOf(m *mirror.Mirror, v *views.View) (l loads) {
 	for _, oid := range v.Tables() {
 		loaded := m.Loaded(oid)
 		state, _, err := m.LoadState(oid)
-		l.sum += state.LoadedAt + state.CopiedAt
+		doubt := m.Doubt(oid)
+		if v.InDoubt(oid, doubt) && (!l.doubted || doubt.Noticed.Before(l.noticed)) {
+			l.doubted, l.noticed = true, doubt.Noticed
+		}
+		l.sum += state.LoadedAt + state.CopiedAt + doubt.Ended.LSN
 		l.running = l.running || !loaded || err != nil
 	}
 	return l

@@ -2,6 +2,7 @@ package viewclaims
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -25,6 +26,29 @@ var ErrPending = errors.New("its state is not known yet")
 
 func (s Source) equal(other Source) bool {
 	return s.View == other.View && s.Declared == other.Declared && slices.Equal(s.Withheld, other.Withheld)
+}
+
+// CheckField returns why a field cannot be a claim, for the callers of at least one tenant.
+func (s Source) CheckField(name string) error { return checkField(name, s.declaredFields(), s.View) }
+
+// declaredFields returns the fields that the live generation defines as the file does.
+func (s Source) declaredFields() []string {
+	changed := ChangedFields(s.Declared, s.View.Declared())
+	return slices.DeleteFunc(FieldNames(s.View), func(name string) bool { return slices.Contains(changed, name) })
+}
+
+// checkField returns why a field of a view, or of a tenant's branch, cannot be a claim. part may be nil.
+func checkField(name string, declared []string, part *views.View) error {
+	if !slices.Contains(declared, name) {
+		return fmt.Errorf("its live generation lacks the field %s, or defines it differently than its file", name)
+	}
+	if part == nil {
+		return nil
+	}
+	if column := part.DroppedColumn(name); column != "" {
+		return fmt.Errorf("its field %s shows the dropped column %s", name, column)
+	}
+	return nil
 }
 
 // VersionOf identifies the documents that a view makes, and the columns that it reads.

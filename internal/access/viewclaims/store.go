@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	// waitLimit bounds each wait: for a pending Source, for a snapshot, and for a document.
+	// waitLimit bounds each wait: for a pending Source, for a comparison, for a snapshot, and for a document.
 	waitLimit = 5 * time.Second
 	// pendingPoll is how often a request looks whether a Source is still pending.
 	pendingPoll = 20 * time.Millisecond
@@ -61,20 +61,29 @@ func (s *Store) Source(ctx context.Context, view string) (Source, error) {
 		if at, _ := s.mirror.Progress(); err == nil && at.Offset < s.floor {
 			err = fmt.Errorf("%w: the mirror has not reached the journal", ErrPending)
 		}
-		if !errors.Is(err, ErrPending) || time.Since(began) > waitLimit || delay.For(ctx, pendingPoll) != nil {
+		if !pauseIfPending(ctx, err, began) {
 			return source, err
 		}
 	}
 }
 
+// pauseIfPending reports whether an attempt is to be repeated, and pauses before it returns true.
+func pauseIfPending(ctx context.Context, err error, began time.Time) bool {
+	return errors.Is(err, ErrPending) && time.Since(began) <= waitLimit && delay.For(ctx, pendingPoll) == nil
+}
+
 // Get returns the document of a principal with ClaimsFrom. It reflects the mirror's progress at the time of the call.
+// It waits during the first seconds of a comparison.
 func (s *Store) Get(ctx context.Context, p *access.Principal) (*Document, error) {
-	for {
+	for began := time.Now(); ; {
 		source, err := s.Source(ctx, p.ClaimsFrom.View)
 		if err != nil {
 			return nil, err
 		}
 		d, err := s.trackerOf(source).get(ctx, p)
+		if pauseIfPending(ctx, err, began) {
+			continue
+		}
 		if err != nil || d.hasSameOrigin() {
 			return d, err
 		}
@@ -130,7 +139,7 @@ func (s *Store) Run(ctx context.Context) {
 	}
 }
 
-// sweep ends the trackers whose view has changed or paused, or whose tables were loaded again.
+// sweep ends the trackers whose view has changed or paused, or whose tables are loaded or compared.
 func (s *Store) sweep() {
 	s.replacing.Lock()
 	defer s.replacing.Unlock()

@@ -36,10 +36,9 @@ func newTracker(s *Store, source Source) *tracker {
 	for _, tenant := range source.Withheld {
 		withheld[tenant] = true
 	}
-	changed := ChangedFields(source.Declared, v.Declared())
 	t := &tracker{
 		store: s, source: source, followed: v.Ignoring(withheld), tables: map[uint32]bool{}, loads: loadsOf(s.mirror, v),
-		fields:   slices.DeleteFunc(FieldNames(v), func(name string) bool { return slices.Contains(changed, name) }),
+		fields:   source.declaredFields(),
 		scanning: make(chan struct{}, 1), documents: map[string]weak.Pointer[Document]{},
 	}
 	for _, oid := range v.Tables() {
@@ -57,13 +56,14 @@ func (t *tracker) hasSameSource() bool {
 
 // get returns the composed document of a principal.
 func (t *tracker) get(ctx context.Context, p *access.Principal) (*Document, error) {
+	id := DocumentID(t.source.View, p)
+	tenant := t.source.View.TenantOf(id)
 	for _, name := range p.ClaimsFrom.Claims {
-		if !slices.Contains(t.fields, name) {
-			return nil, fmt.Errorf("its live generation lacks the field %s, or defines it differently than its file", name)
+		if err := checkField(name, t.fields, t.source.View.Tenant(tenant)); err != nil {
+			return nil, err
 		}
 	}
-	id := DocumentID(t.source.View, p)
-	if tenant := t.source.View.TenantOf(id); slices.Contains(t.source.Withheld, tenant) {
+	if slices.Contains(t.source.Withheld, tenant) {
 		return nil, fmt.Errorf("tenant %s is paused or gone", tenant)
 	}
 	if err := t.catchUp(ctx); err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/access/viewclaims"
@@ -40,11 +41,12 @@ func claimedFields(section *config.Access) map[string][]string {
 	return fields
 }
 
-// CheckClaims returns a problem for each view and field that a claims_from names, and that compiled lacks.
+// CheckClaims returns a problem for each view and field that a claims_from names, and that compiled lacks. A field
+// that shows a dropped column is a problem, too.
 func CheckClaims(cfg *config.Config, compiled []*views.View) error {
-	fields := map[string][]string{}
+	byName := map[string]*views.View{}
 	for _, v := range compiled {
-		fields[v.Name()] = viewclaims.FieldNames(v)
+		byName[v.Name()] = v
 	}
 	var problems []error
 	add := func(at, text, name string, known []string, fix string) {
@@ -56,13 +58,20 @@ func CheckClaims(cfg *config.Config, compiled []*views.View) error {
 	all := claimsFrom(cfg.Access)
 	for _, at := range slices.Sorted(maps.Keys(all)) {
 		from := all[at]
-		known, exists := fields[from.View]
+		v, exists := byName[from.View]
 		if !exists && from.View != "" { // package config reports an empty name
-			add(at+".view", "no file declares a view", from.View, slices.Sorted(maps.Keys(fields)), "add the view, or remove claims_from")
+			add(at+".view", "no file declares a view", from.View, slices.Sorted(maps.Keys(byName)), "add the view, or remove claims_from")
 		}
+		if !exists {
+			continue
+		}
+		known := viewclaims.FieldNames(v)
 		for _, name := range from.Claims {
-			if exists && !slices.Contains(known, name) {
+			if !slices.Contains(known, name) {
 				add(at+".claims", "the documents of view "+from.View+" have no top-level field", name, known, "add it to the view, or remove it here")
+			} else if column := v.DroppedColumn(name); column != "" {
+				problems = append(problems, cfg.Problem(at+".claims", fmt.Sprintf("field %q of view %s shows the dropped column %s, "+
+					"so these callers get 503; correct the view's file, or remove the field here and from the rules", name, from.View, column)))
 			}
 		}
 	}
@@ -72,24 +81,27 @@ func CheckClaims(cfg *config.Config, compiled []*views.View) error {
 // DefinitionOf returns the definition that a view has in the files in force, or nil.
 func (a *Control) DefinitionOf(view string) *views.Definition { return (*a.definitions.Load())[view] }
 
-func (a *Control) claimedFields() map[string][]string {
+// ClaimedFields returns the fields that the keys and issuers in force take as claims, by view.
+func (a *Control) ClaimedFields() map[string][]string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return claimedFields(a.section)
 }
 
 // ClaimViews returns the views that the keys and issuers in force take claims from, in order.
-func (a *Control) ClaimViews() []string { return slices.Sorted(maps.Keys(a.claimedFields())) }
+func (a *Control) ClaimViews() []string { return slices.Sorted(maps.Keys(a.ClaimedFields())) }
 
 // Affected returns how the documents of another definition of a view differ for its rules or as claims, or "".
 func (a *Control) Affected(other *views.Definition) string {
+	var reasons []string
 	if why := a.PolicyOf(other.Name).Affected(other); why != "" {
-		return why
+		reasons = append(reasons, why)
 	}
-	if field := a.changedClaim(other, a.claimedFields()[other.Name]); field != "" {
-		return fmt.Sprintf("claims_from lists the field %s, which that generation lacks or defines differently", field)
+	if field := a.changedClaim(other, a.ClaimedFields()[other.Name]); field != "" {
+		reasons = append(reasons, fmt.Sprintf("claims_from lists the field %s, which that generation lacks or defines differently, "+
+			"so its callers would get 503 for every view until the next apply", field))
 	}
-	return ""
+	return strings.Join(reasons, "; ")
 }
 
 // changedClaim returns one of some fields that a definition has differently than the one in force, or "".
@@ -109,11 +121,15 @@ func (a *Control) changedClaim(other *views.Definition, fields []string) string 
 	return ""
 }
 
-// ClaimWarnings returns a warning for each view whose callers have no claims until a change has been built.
-func (a *Control) ClaimWarnings(cfg *config.Config, defs []*views.Definition) (warnings []string) {
-	fields := claimedFields(cfg.Access)
+// ClaimWarnings returns a warning for each view whose callers have no claims until a change has been built. It leaves
+// out the present claims that check refuses, because their callers get 503 already.
+func (a *Control) ClaimWarnings(cfg *config.Config, defs []*views.Definition, check func(view, field string) error) (warnings []string) {
+	fields, inForce := claimedFields(cfg.Access), a.ClaimedFields()
 	for _, def := range defs {
-		if field := a.changedClaim(def, fields[def.Name]); field != "" {
+		isWithheld := func(field string) bool {
+			return slices.Contains(inForce[def.Name], field) && check(def.Name, field) != nil
+		}
+		if field := a.changedClaim(def, slices.DeleteFunc(fields[def.Name], isWithheld)); field != "" {
 			warnings = append(warnings, fmt.Sprintf("callers with claims from view %s get 503 until it is built, because its field %s is new or has changed; "+
 				"to avoid that, apply a new field first, and then list it in claims_from", def.Name, field))
 		}
