@@ -64,7 +64,7 @@ var limitGoal atomic.Int64
 var startFollowingStreams = sync.OnceFunc(func() { followStreams(0) })
 
 // followStreams raises the memory limit by what open streams need, if that is not the present room. Their memory stays
-// in use, so with a fixed limit the collector would run all the time.
+// in use, so with a fixed limit the collector would run all the time. It also gives the collector a thread meanwhile.
 func followStreams(present int64) {
 	used := []metrics.Sample{{Name: "/memory/classes/heap/stacks:bytes"}, {Name: "/gc/heap/live:bytes"}}
 	metrics.Read(used)
@@ -72,6 +72,9 @@ func followStreams(present int64) {
 	room := streamRoom(int64(used[0].Value.Uint64()), int64(used[1].Value.Uint64()), goal)
 	if room != present {
 		debug.SetMemoryLimit(goal + room)
+	}
+	if (room > 0) != (present > 0) {
+		setCollectorThread(room > 0)
 	}
 	runtime.AddCleanup(new(*byte), followStreams, room) // the next collection frees the pointer
 }
