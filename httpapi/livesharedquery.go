@@ -47,7 +47,7 @@ func (q *sharedQuery) awaitTurn(ctx context.Context) *Problem {
 			break
 		}
 	}
-	return nil
+	return nil //nolint:nilerr // run notices the end of ctx
 }
 
 // run opens the query again and again, until it is over or ctx ends. refusal is the result of its first awaitTurn.

@@ -29,7 +29,9 @@ func Vanishing(t testing.TB) (_ *http.Transport, vanish func()) {
 			t.Fatal(err)
 		}
 		dropAll := &unix.SockFprog{Len: 1, Filter: &unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K}}
-		failed := socket.Control(func(fd uintptr) { err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, dropAll) })
+		failed := socket.Control(func(fd uintptr) {
+			err = unix.SetsockoptSockFprog(int(fd), unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, dropAll)
+		})
 		if err = errors.Join(failed, err); err != nil {
 			t.Fatal(err)
 		}
