@@ -31,13 +31,13 @@ func declaredClaims(access *callers.Control, find viewclaims.Finder) viewclaims.
 func (s *stateStore) claimsSource(view string) (viewclaims.Source, error) {
 	why := errNotDeployed
 	for _, p := range s.get().view(view).projectors {
-		if why = p.checkBuilt(); why != nil {
+		if why = checkBuilt(p); why != nil {
 			continue
 		}
 		if reasons := p.Paused(); len(reasons) > 0 {
 			return viewclaims.Source{}, pausedClaims(reasons)
 		}
-		return viewclaims.Source{View: p.view(), Projector: p.Name(), Withheld: p.withheldTenants()}, nil
+		return viewclaims.Source{View: p.view(), Projector: p.Name(), Withheld: withheldTenants(p)}, nil
 	}
 	return viewclaims.Source{}, why
 }
@@ -78,7 +78,7 @@ func pausedClaims(reasons []string) error {
 }
 
 // checkBuilt returns an error unless the projector has a live generation. It costs less than hasDocuments.
-func (p *runner) checkBuilt() error {
+func checkBuilt(p *runner) error {
 	switch all, known := p.Reachable(); {
 	case len(all) > 0:
 		return nil
@@ -93,7 +93,7 @@ func (p *runner) checkBuilt() error {
 }
 
 // withheldTenants returns the tenants that are paused, or whose schema is gone, in order.
-func (p *runner) withheldTenants() []string {
+func withheldTenants(p *runner) []string {
 	_, gone, _ := p.Tenants()
 	paused := p.Stale().Paused
 	if len(gone)+len(paused) == 0 {
