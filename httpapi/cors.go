@@ -72,8 +72,8 @@ func isPreflight(r *http.Request) bool {
 	return r.Method == http.MethodOptions && r.Header.Get("Access-Control-Request-Method") != ""
 }
 
-// answerPreflight says which requests the page may send. It allows each header that the page asks for, such as those of
-// tracing. permitPage must have permitted the origin.
+// answerPreflight sends the methods and headers that the page may use. It allows every requested header, such as
+// traceparent. permitPage must have permitted the origin.
 func answerPreflight(w http.ResponseWriter, r *http.Request) {
 	methods := "GET, HEAD, POST, PUT, DELETE"
 	if w.Header().Get("Access-Control-Allow-Origin") == anyOrigin {

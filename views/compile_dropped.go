@@ -63,8 +63,8 @@ func (c *compiler) isCompared(path string) bool {
 	return false
 }
 
-// DroppedColumn returns a dropped column that a top-level field shows as null, at any depth and in any branch. The
-// result has the form "schema.table.column", and is "" if there is none.
+// DroppedColumn searches a top-level field for a dropped column, at any depth and in any branch. It returns the
+// column's name as "schema.table.column", or "" if the field shows no dropped column.
 func (v *View) DroppedColumn(name string) string {
 	for _, o := range v.objects {
 		for _, f := range o.fields {

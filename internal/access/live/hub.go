@@ -140,7 +140,7 @@ func (h *hub) release(watermark mirror.Progress) {
 		return
 	}
 	h.previous, h.position = h.position, later(h.position, watermark)
-	for _, s := range slices.Backward(h.due) { // one that is marked again comes after those that remain
+	for _, s := range slices.Backward(h.due) { // release may append to h.due, behind the unvisited entries
 		h.unmarkDue(s)
 		s.release()
 	}

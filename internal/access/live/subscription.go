@@ -52,7 +52,7 @@ type Subscription struct {
 	key     string
 	place   place
 	fixed   int64   // see fixedSize
-	number  uint64  // identifies it in its hub; never 0
+	number  uint64  // identifies the subscription in its hub; never 0
 	window  *window // nil unless the query has one
 	ready   chan struct{}
 	ctx     context.Context
@@ -61,7 +61,7 @@ type Subscription struct {
 	// Hubs.mu guards the rest.
 	result
 	phase    phase
-	begun    bool            // it has had a first result
+	begun    bool            // the hub has released the first result
 	serial   uint64          // rises with each read of the hub's subscriptions
 	selected uint64          // the last selection.write that it is a candidate for, unless its query has rejected it
 	dueAt    int             // its index in hub.due plus 1, or 0

@@ -16,7 +16,8 @@ import (
 type Condition struct {
 	Field  string   // a path
 	Values []string // as documents have them, without quotation marks; sorted and distinct. If empty, nothing matches
-	// Any has alternatives, of which one must hold with all its conditions. Those have values, and no Any.
+	// Any lists alternatives. A document must meet all conditions of one alternative. Each of these conditions has
+	// Values, and its own Any is nil.
 	Any [][]Condition
 
 	quoted bool // documents have the values as strings

@@ -20,7 +20,7 @@ type tracker struct {
 	source   Source
 	followed *views.View     // the view without its withheld tenants
 	tables   map[uint32]bool // by OID
-	fields   []string        // those that the live generation defines as the file does
+	fields   []string        // the live generation defines these fields as the file does
 	loads    loads           // at the tracker's creation
 
 	scanning chan struct{} // has an element while a goroutine reads the journal
