@@ -19,6 +19,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/projectors"
@@ -76,9 +77,7 @@ type committed struct {
 // and of its time. Transactions share batches or span several, clocks go back, a column comes, copies of the mirror are
 // made in between.
 func TestEveryMoment(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	w := newWorld(t, journal.Retention{})
 	w.load(customers)
 	w.load(ordersThen)

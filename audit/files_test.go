@@ -15,11 +15,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestFaultErasedEventsStayInFiles(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	r := faults.Cause(t, faults.Fault{
-		ID: "erased-events-stay-in-files", Area: "Sinks", Heavy: true,
+		ID: "erased-events-stay-in-files", Area: "Sinks",
 		Fault:   "A person is erased whose events are in the audit index: Elasticsearch keeps documents in its files that were replaced",
 		Promise: "Searches find nothing of the person at once, and no file of Elasticsearch has it a minute or two later. What is said of others stays.",
 		Answer:  "nothing: the daemon has the files written anew",

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -220,8 +220,7 @@ func TestSessionOrderAgainstTheStreamIsExact(t *testing.T) {
 }
 
 func TestSessionRangesCoverTheTableOnce(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	s := newSource(t, devstack.Postgres(t), fmt.Sprintf(`
 		SELECT setseed(%f);
 		CREATE TABLE dense (id int PRIMARY KEY, v text);

@@ -8,12 +8,14 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestFaultShutdownDuringDelivery stops the server while a delivery waits for its restart.
 func TestFaultShutdownDuringDelivery(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	faults.Cause(t, faults.Fault{
-		ID: "source-shutdown-during-delivery", Area: "Source", Heavy: true,
+		ID: "source-shutdown-during-delivery", Area: "Source",
 		Fault:   "The source shuts down while a delivery waits for its restart",
 		Promise: "The shutdown ends, and the next transaction arrives after the restart.",
 		Answer:  "nothing: the reader disconnects, and connects again",

@@ -21,6 +21,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -256,18 +257,17 @@ const writersSchema = `
 	CREATE TABLE parted1 PARTITION OF parted FOR VALUES WITH (MODULUS 2, REMAINDER 1)`
 
 // Interleaved transactions with rollbacks, migrations and messages are delivered as with protocol 1, also across lost
-// connections and crashes of the reader. LANTERNIST_SPOOL_SEED repeats a run. LANTERNIST_SPOOL_RUNS makes more runs, on
-// each of LANTERNIST_POSTGRES_VERSIONS.
+// connections and crashes of the reader. LANTERNIST_SPOOL_RUNS makes more runs, on each of
+// LANTERNIST_POSTGRES_VERSIONS.
 func TestSpoolDeliversWhatProtocol1Does(t *testing.T) {
-	first, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SPOOL_SEED"), fmt.Sprint(rand.Uint32())), 10, 64)
-	runs, runsErr := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SPOOL_RUNS"), testsize.Pick("2", "20")), 10, 64)
-	if err := errors.Join(err, runsErr); err != nil {
+	first := testseed.Get(t)
+	runs, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SPOOL_RUNS"), testsize.Pick("2", "20")), 10, 64)
+	if err != nil {
 		t.Fatal(err)
 	}
 	for version := range strings.SplitSeq(os.Getenv("LANTERNIST_POSTGRES_VERSIONS"), ",") {
 		for seed := first; seed < first+runs; seed++ {
 			t.Run(fmt.Sprintf("seed %d %s", seed, version), func(t *testing.T) {
-				t.Logf("seed %d", seed)
 				compareRandomWrites(t, devstack.Postgres(t, devstack.Version(version)), seed)
 			})
 		}

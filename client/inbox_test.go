@@ -5,12 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -18,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // TestInboxErrors checks that errors name the problem and what to do.
@@ -110,14 +108,7 @@ func TestInboxRandomly(t *testing.T) {
 		t.Fatal(err)
 	}
 	db.Exec("CREATE TABLE effects (event_id text)")
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("LANTERNIST_SEED"); text != "" {
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("LANTERNIST_SEED=%d", seed)
-	s := &simulation{t: t, pool: pool, random: rand.New(rand.NewPCG(seed, 0))}
+	s := &simulation{t: t, pool: pool, random: rand.New(rand.NewPCG(testseed.Get(t), 0))}
 	for i := range 400 {
 		s.messages = append(s.messages, message{id: fmt.Sprintf("event-%d", i), offset: int64(1000 + i/3*7), key: s.random.IntN(8)}) // three have the same offset
 	}

@@ -18,6 +18,8 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // writes is how often work writes.
@@ -101,9 +103,7 @@ func sameState(a, b map[string]string) bool {
 
 // stride returns the first operation that is tried, and the distance to the next one.
 func stride(seed uint64, most int) (first, step int) {
-	if faults.Heavy() {
-		most = max(1, most/10)
-	}
+	most = testsize.Pick(most, max(1, most/10))
 	return 1 + int(seed%uint64(most)), most
 }
 
@@ -115,8 +115,7 @@ func TestFaultControlStoreCrash(t *testing.T) {
 		Promise: "every write that was acknowledged is there after the start: positions, dead letters, schema versions, what is deployed",
 		Answer:  "nothing: the store opens with what is durable",
 	})
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	first, step := stride(seed, 11)
 	crashes := 0
 	for k := first; ; k += step {
@@ -185,8 +184,7 @@ func TestFaultControlStoreDiskError(t *testing.T) {
 		Promise: "what could not be made durable is not acknowledged: the daemon ends rather than go on, and everything acknowledged is there after the next start",
 		Answer:  "nothing: the daemon goes on when it is started again; if it ends again, look at the disk",
 	})
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	first, step := stride(seed, 29)
 	tried := 0
 	for i := first; ; i += step {

@@ -11,13 +11,12 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // Store and control store are opened and closed at random moments of parking and resolving: what was parked is there.
 func TestClosedAtRandomMoments(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	dir, parked := t.TempDir(), 0
 	for range 25 {
 		home, err := control.OpenPebble(dir, slog.New(slog.DiscardHandler))

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // clients append at the same time.
@@ -78,8 +79,7 @@ var stream = porcupine.Model{
 // as if their operations came one after the other. LANTERNIST_EVENTSTORE_ROUNDS=1000 takes longer.
 func TestLinearizable(t *testing.T) {
 	store, _ := open(t, devstack.Postgres(t), "")
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	began := time.Now()
 	histories := make([][]porcupine.Operation, clients)
 	var group errgroup.Group
@@ -141,8 +141,7 @@ func do(t *testing.T, store *eventstore.Store, in operation) (outcome, error) {
 // LANTERNIST_EVENTSTORE_ROUNDS=1000 takes longer.
 func TestInterleavings(t *testing.T) {
 	store, _ := open(t, devstack.Postgres(t), "")
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	told := make([]map[string]string, clients) // event → stream and version
 	var group errgroup.Group
 	for client := range clients {

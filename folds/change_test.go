@@ -6,10 +6,10 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/jackc/pglogrepl"
 
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -30,8 +30,7 @@ func (w *world) put(declared string) (oid uint32) {
 // restart continues them.
 func TestChangesWhileThePumpRuns(t *testing.T) {
 	w := newWorld(t)
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	underTraffic := func(change func()) {
 		t.Helper()
 		var writing sync.WaitGroup

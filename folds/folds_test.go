@@ -5,12 +5,12 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"strconv"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 const orders = `
@@ -42,13 +42,7 @@ on:
 // another definition, after the fold was not declared for a while, and while the event store is loaded again.
 func TestFollowsTheEventStore(t *testing.T) {
 	w := newWorld(t)
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("LANTERNIST_FOLDS_SEED"); text != "" {
-		var err error
-		seed, err = strconv.ParseUint(text, 10, 64)
-		w.check(err)
-	}
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	w.traffic(seed, 40) // is loaded
 	w.start(orders)
 	w.traffic(seed+1, 40) // comes while that is built

@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/history"
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // kept has all documents at one moment, computed by the source.
@@ -67,8 +68,7 @@ func (w *world) keep(conn *pgx.Conn) (k kept) {
 // each of them, by position and by time, its history, and the differences between two of them must be the same.
 // LANTERNIST_HISTORY_ALL compares every document at every moment.
 func TestShop(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	db, ctx := devstack.Postgres(t), t.Context()
 	conn := db.Conn(ctx)

@@ -19,6 +19,7 @@ import (
 	"github.com/lanternist/lanternist/domain"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
 )
@@ -133,9 +134,7 @@ const severalRules = `
 // Clients are cut off at random places, also between the events of one change, and resume after their last id. They get
 // every event once, in order. So do clients that read pages.
 func TestEventStreamIsResumed(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	rules, err := domain.ParseRules("rules.yaml", []byte(severalRules))
 	must(t, err)
 	w := newDeclaredWorld(t, domain.Config{Rules: rules}, nil)

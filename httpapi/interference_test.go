@@ -7,7 +7,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/postgres"
@@ -149,22 +149,10 @@ func randomRead(random *rand.Rand) func(*ruledWorld) reply {
 	return func(w *ruledWorld) reply { return w.as(caller, path+"?"+query.Encode(), headers...) }
 }
 
-// seedOf returns LANTERNIST_SEED or a random seed, and logs it.
-func seedOf(t *testing.T) uint64 {
-	seed := rand.Uint64()
-	if text := os.Getenv("LANTERNIST_SEED"); text != "" {
-		var err error
-		seed, err = strconv.ParseUint(text, 10, 64)
-		must(t, err)
-	}
-	t.Logf("LANTERNIST_SEED=%d", seed)
-	return seed
-}
-
 // TestNonInterference sends the same requests to two servers whose data differ only in what the callers may not see.
 // The answers must be equal, and must not have the marker of the hidden data.
 func TestNonInterference(t *testing.T) {
-	seed := seedOf(t)
+	seed := testseed.Get(t)
 	for name, sink := range map[string]ticketSink{"memory": inMemory, "redis": inRedis, "postgres": inPostgres, "elasticsearch": inElasticsearch} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

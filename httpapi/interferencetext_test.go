@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/views"
 )
@@ -106,7 +107,7 @@ func mixedSearch(t *testing.T, random *rand.Rand) url.Values {
 
 // TestNonInterferenceOfText is TestNonInterference for text, meaning and the other parameters of a search page.
 func TestNonInterferenceOfText(t *testing.T) {
-	seed := seedOf(t)
+	seed := testseed.Get(t)
 	for name, sink := range map[string]ticketSink{"postgres": inPostgresWithVectors, "elasticsearch": inElasticsearch} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // After a change of access, a stream sends none of the later changes.
@@ -102,5 +103,6 @@ func TestLiveLimitsOfACaller(t *testing.T) {
 
 // TestSabotageOfLiveQueries checks that a test fails without the safeguard. Package live tests the others.
 func TestSabotageOfLiveQueries(t *testing.T) {
+	testplan.Subject(t, "sabotage")
 	faults.WantFailures(t, faults.Sabotage{Off: sabotage.LiveGrant, Test: "TestLiveEndsWithItsAccess/fewer_fields", Sign: "put 1"})
 }

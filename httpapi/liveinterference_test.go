@@ -3,24 +3,19 @@ package httpapi
 import (
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // TestLiveNonInterference follows the same queries on two servers whose data differ only in what the callers may not
 // see. Each batch must be the one that the visible rows alone give, so a hidden change causes none.
 func TestLiveNonInterference(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
-	if text := os.Getenv("LANTERNIST_SEED"); text != "" {
-		var err error
-		seed, err = strconv.ParseUint(text, 10, 64)
-		must(t, err)
-	}
-	t.Logf("LANTERNIST_SEED=%d", seed)
+	seed := testseed.Get(t)
 	for name, sink := range map[string]liveSink{"memory": followedInMemory, "postgres": followedInPostgres} {
 		t.Run(name, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/views"
 )
@@ -81,9 +82,8 @@ func TestLiveWindowsEqualSearches(t *testing.T) {
 	for name, sink := range map[string]liveSink{"postgres": followedInPostgres, "elasticsearch": followedInElasticsearch} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w, seed := newLiveWorld(t, sink), rand.Uint64()
-			t.Logf("seed %d", seed)
-			random := rand.New(rand.NewPCG(seed, 0))
+			w := newLiveWorld(t, sink)
+			random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 			windows := []*searchedWindow{
 				{caller: "reader", query: "?sort=-revision&limit=5"},
 				{caller: "member", query: "?filter=status:open&sort=revision&limit=3"},

@@ -6,10 +6,12 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestSabotageOfReads checks for each safeguard of restricted reads that tests fail without it.
 func TestSabotageOfReads(t *testing.T) {
+	testplan.Subject(t, "sabotage")
 	const random = "TestNonInterference/memory"
 	all := []faults.Sabotage{
 		{Off: sabotage.RulePrincipal, Test: "TestReadWithoutPrincipalIsRefused"},

@@ -7,14 +7,14 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // A server is stopped at random moments while clients wait for tokens and for events. They are answered at once, with
 // 200, or with 503 and Retry-After. Nothing is left running.
 func TestServerIsStoppedWhileClientsWait(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	transport := &http.Transport{}
 	defer transport.CloseIdleConnections()
 	client := &http.Client{Transport: transport}

@@ -1,11 +1,9 @@
 package httpapi
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"net/url"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/history"
 	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -189,10 +188,7 @@ func randomPastRead(random *rand.Rand) string {
 
 // TestNonInterferenceOfThePast sends the same requests to two servers whose journals differ only in what Ada may not see.
 func TestNonInterferenceOfThePast(t *testing.T) {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SEED"), strconv.FormatUint(rand.Uint64(), 10)), 10, 64)
-	must(t, err)
-	t.Logf("LANTERNIST_SEED=%d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	steps, bounds := visibleSteps(random), history.Config{Page: 200, Time: time.Hour} // so that bytes end pages too
 	one, two := newPastWorld(t, bounds), newPastWorld(t, bounds)
 	one.setRules(t, withAlternatives(pastTicketRules))

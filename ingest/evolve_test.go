@@ -16,6 +16,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -102,8 +103,7 @@ func TestMirrorFollowsChangesOfTables(t *testing.T) {
 		d.equal(db, tables)
 
 		var writers sync.WaitGroup
-		seed := rand.Uint64()
-		t.Logf("seed %d", seed)
+		seed := testseed.Get(t)
 		for i, c := range changes {
 			writers.Go(func() { c.run(t, db, d.cfg.Publication, rand.New(rand.NewPCG(seed, uint64(i)))) })
 		}

@@ -21,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/mirror"
@@ -238,8 +239,7 @@ func TestMirrorFollowsTheShop(t *testing.T) {
 	if err := shop.Create(ctx, db.Conn(ctx), shop.Size{Customers: 400, Products: 100, Orders: 1500}); err != nil {
 		t.Fatal(err)
 	}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 
 	pool, err := pgxpool.New(ctx, db.URL())

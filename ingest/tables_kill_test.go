@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
 )
@@ -32,8 +33,7 @@ var killTables = []string{"public.t0", "public.t1", "public.t2"}
 func TestKilledWhileTablesComeAndGo(t *testing.T) {
 	t.Parallel()
 	db := devstack.Postgres(t)
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	var names []string
 	for _, qualified := range killTables {
@@ -46,7 +46,8 @@ func TestKilledWhileTablesComeAndGo(t *testing.T) {
 	traffic := startTraffic(t, db, names, seed)
 	for range 5 {
 		child := exec.Command(os.Args[0], "-test.run=^TestChildThatIsKilled$", "-test.v")
-		child.Env = append(os.Environ(), killDir+"="+d.dir, killURL+"="+db.URL(), killName+"="+db.Name())
+		child.Env = append(os.Environ(), killDir+"="+d.dir, killURL+"="+db.URL(), killName+"="+db.Name(),
+			fmt.Sprint("LANTERNIST_SEED=", random.Uint32()))
 		var out lockedBuffer
 		child.Stdout, child.Stderr = &out, &out
 		if err := child.Start(); err != nil {
@@ -150,7 +151,7 @@ func TestChildThatIsKilled(t *testing.T) {
 	defer func() { stop() }()
 	d.must(tables.Start(t.Context()))
 	fmt.Println("running")
-	random := rand.New(rand.NewPCG(uint64(os.Getpid()), 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for i := 0; ; i++ {
 		name := killTables[1+random.IntN(len(killTables)-1)]
 		names := tables.Names()

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -343,8 +344,7 @@ func TestTablesComeAndGoUnderTraffic(t *testing.T) {
 	t.Parallel()
 	versions(t, func(t *testing.T, db *devstack.Database) {
 		rounds := 4
-		seed := uint64(time.Now().UnixNano())
-		t.Logf("seed %d", seed)
+		seed := testseed.Get(t)
 		random := rand.New(rand.NewPCG(seed, 0))
 		all := []string{"t0", "t1", "t2", "t3"}
 		for _, name := range all {

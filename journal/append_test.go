@@ -6,17 +6,15 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 )
 
 // TestAppendedIsRead appends random batches and reads them from memory and, after reopening, from the engine.
 func TestAppendedIsRead(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	dir := t.TempDir()
 	j := open(t, dir, journal.Config{MinSequence: 500})
 	var want []string

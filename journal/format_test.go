@@ -6,10 +6,10 @@ import (
 	"errors"
 	"math/rand/v2"
 	"testing"
-	"time"
 	"unsafe"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // encodeParts encodes parts as the batch after the given header.
@@ -30,9 +30,7 @@ func beginning() *header {
 }
 
 func TestFormatRoundTrip(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for n := 1; n < 2000; n += 5 {
 		parts := randomParts(r, n)
 		entry := encodeParts(t, beginning(), parts)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // During the scan of a table, cursors continue from where they stopped. What they read must not depend on that. The
@@ -37,8 +38,7 @@ func TestReadsWhileATableIsGoneThrough(t *testing.T) {
 	}
 	snap := snapshot(t, m)
 	defer snap.Close()
-	seed := rand.Uint64()
-	t.Log("seed", seed)
+	seed := testseed.Get(t)
 	check := func(prefix, customer string) {
 		from, _ := slices.BinarySearch(keys, prefix)
 		to := from

@@ -8,11 +8,11 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // TestDroppedTableLeavesNothing drops a table beside another one, with a snapshot open.
@@ -85,8 +85,7 @@ func TestIndexesAreFilledWhileBatchesAreCommitted(t *testing.T) {
 		events = append(events, insert(s, 10, fmt.Sprint(i), fmt.Sprint(i%100), "x"))
 	}
 	commit(t, m, 1, events...)
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	var writer sync.WaitGroup
 	writer.Go(func() {

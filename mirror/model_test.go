@@ -331,7 +331,7 @@ func (md *model) swap(t *rapid.T) {
 	md.t = t
 	a, b := md.letter(), md.letter()
 	if md.rows[a] == nil || md.rows[b] == nil || a == b {
-		t.Skip()
+		t.Skip("needs two different rows")
 	}
 	from := len(md.history)
 	md.update(a, "tmp")
@@ -344,7 +344,7 @@ func (md *model) swap(t *rapid.T) {
 func (md *model) shareKeys(t *rapid.T) {
 	md.t = t
 	if !md.full {
-		t.Skip()
+		t.Skip("needs a full replica identity")
 	}
 	from := len(md.history)
 	var rows []content
@@ -489,7 +489,7 @@ func (md *model) arrives(i int) bool {
 func (md *model) removeTable(t *rapid.T) {
 	md.t = t
 	if !md.captured || rapid.IntRange(0, 2).Draw(t, "really") > 0 {
-		t.Skip()
+		t.Skip("the table stays as it is")
 	}
 	md.dropTable()
 	md.captured, md.complete, md.sessions = false, false, nil
@@ -530,7 +530,7 @@ func (md *model) gone() {
 func (md *model) addTable(t *rapid.T) {
 	md.t = t
 	if md.captured {
-		t.Skip()
+		t.Skip("the table is already captured")
 	}
 	md.published = max(int(md.m.Position()), len(md.history)-rapid.IntRange(0, 3).Draw(t, "sent of the last transaction"))
 	if from := slices.IndexFunc(md.history, func(c sourceChange) bool { return c.ev.Transaction == md.history[len(md.history)-1].ev.Transaction }); from >= 0 {
@@ -579,7 +579,7 @@ func (md *model) startLoad() {
 func (md *model) reload(t *rapid.T) {
 	md.t = t
 	if !md.complete {
-		t.Skip()
+		t.Skip("the table is not loaded")
 	}
 	if rapid.Bool().Draw(t, "dropped") {
 		md.dropTable()
@@ -592,7 +592,7 @@ func (md *model) reload(t *rapid.T) {
 func (md *model) openSession(t *rapid.T) {
 	md.t = t
 	if len(md.sessions) > 3 {
-		t.Skip()
+		t.Skip("enough sessions are open")
 	}
 	md.newSession()
 }
@@ -613,13 +613,13 @@ func (md *model) newSession() *session {
 func (md *model) load(t *rapid.T) {
 	md.t = t
 	if !md.captured || md.complete || len(md.sessions) == 0 {
-		t.Skip()
+		t.Skip("no load can continue")
 	}
 	i := rapid.IntRange(0, len(md.ranges)-1).Draw(t, "range")
 	state, _, err := md.m.LoadState(modelTable)
 	md.must(err)
 	if state.Ranges[i].Done {
-		t.Skip()
+		t.Skip("the range is already loaded")
 	}
 	md.loadSome(i, rapid.SampledFrom(md.sessions).Draw(t, "session"), rapid.IntRange(1, 3).Draw(t, "rows"))
 }
@@ -712,7 +712,7 @@ func (md *model) tryFinish(t *rapid.T) {
 	state, _, err := md.m.LoadState(modelTable)
 	md.must(err)
 	if !md.captured || md.complete || slices.ContainsFunc(state.Ranges, func(r LoadRange) bool { return !r.Done }) {
-		t.Skip()
+		t.Skip("no load is ready to finish")
 	}
 	md.deliverAll()
 	md.finish()
@@ -792,7 +792,7 @@ func (md *model) abandonFillings() {
 func (md *model) fill(t *rapid.T) {
 	md.t = t
 	if len(md.fillings) == 0 {
-		t.Skip()
+		t.Skip("no index is being filled")
 	}
 	for steps := rapid.IntRange(1, 4).Draw(t, "steps"); steps > 0 && len(md.fillings) > 0; steps-- {
 		md.fillSome(rapid.IntRange(1, 8).Draw(t, "rows"))

@@ -9,18 +9,16 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 )
 
 // TestPast undoes a random history change by change. After each, scans, lookups and single reads must show the earlier
 // state.
 func TestPast(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	reg := &registry{}
 	s := reg.define(1, "t", "id", "owner")
 	ix := Index{OID: 1, Columns: []string{"owner"}}

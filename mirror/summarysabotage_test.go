@@ -5,10 +5,12 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestSabotageOfSummaries checks for each safeguard that a test fails without it.
 func TestSabotageOfSummaries(t *testing.T) {
+	testplan.Subject(t, "sabotage")
 	tests := map[sabotage.Safeguard]string{
 		sabotage.SummarySubtract: "TestSummariesFollowRandomChanges",
 		sabotage.SummaryCovered:  "TestSummariesFollowRandomChanges",

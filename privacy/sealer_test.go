@@ -7,11 +7,11 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/privacy"
 	"github.com/lanternist/lanternist/privacy/keys"
@@ -98,9 +98,7 @@ func text(s string) row.Value { return row.Value{Kind: row.Text, Text: []byte(s)
 // TestSealing seals random rows. Personal values must not be readable in the stored rows, and must be there again when
 // these are opened. After an erasure exactly the values of that subject must be missing.
 func TestSealing(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	store := openKeys(t)
 	sealer := privacy.NewSealer(rules, store, nil)
 	var events []event.Event

@@ -70,7 +70,7 @@ func TestMemoryAccount(t *testing.T) {
 			},
 			"grow": func(t *rapid.T) {
 				if len(held) == 0 {
-					t.Skip()
+					t.Skip("nothing is held")
 				}
 				i, wanted := rapid.IntRange(0, len(held)-1).Draw(t, "which"), rapid.Int64Range(0, 2000).Draw(t, "bytes")
 				if held[i].grow(wanted, 500) && held[i].bytes < min(wanted, size) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -179,9 +180,7 @@ func TestTokensAreExactWhileFollowersRest(t *testing.T) {
 
 // checkRestingTokens changes random tables while the status of all runners is read, and compares a view at each token.
 func checkRestingTokens(t *testing.T, cfg journal.Config) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	all := []*views.View{compile(t, orderView), compile(t, plainOrderView), compile(t, restingNotes)}
 	s, shared := newEmptySource(t, cfg, all...), &Dispatcher{}
 	for _, schema := range []*row.Schema{customers, orders, items, unrelated, notesA} {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -130,9 +131,7 @@ func TestKilledWhileAViewIsRedefined(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs real services; run without -short")
 	}
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for _, sink := range []string{"cache", "search"} {
 		t.Run(sink, func(t *testing.T) {
 			k := &killed{swap: newSwap(t), sink: sink, left: map[bool]int{}}

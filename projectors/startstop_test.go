@@ -6,20 +6,23 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // A runner is started and stopped at random moments while it builds, follows, is rebuilt and replays. No goroutine
 // remains, and in the end all documents are correct.
 func TestRunnerIsStartedAndStoppedAtRandomMoments(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	view := compile(t, customerView)
 	s, sink := newSource(t, view), newMemory()
+	var calls atomic.Uint64
 	sink.script(func(string) error {
-		if rand.IntN(20) == 0 {
+		if rand.New(rand.NewPCG(seed, calls.Add(1))).IntN(20) == 0 {
 			return Unanswered(errDead)
 		}
 		return nil

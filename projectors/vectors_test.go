@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/embedding/embedder"
 	"github.com/lanternist/lanternist/internal/text/embedding/vectorstore"
 	"github.com/lanternist/lanternist/views"
@@ -102,9 +103,7 @@ func TestVectorsStayCurrent(t *testing.T) {
 		"from rows":       plainOrderView + embeddingSection("one", "{status}"),
 	} {
 		t.Run(name, func(t *testing.T) {
-			seed := rand.Uint64()
-			t.Logf("seed %d", seed)
-			random, s := rand.New(rand.NewPCG(seed, 0)), newVectorSource(t, definition)
+			random, s := rand.New(rand.NewPCG(testseed.Get(t), 0)), newVectorSource(t, definition)
 			s.awaitVectors(s.commit(append(ordersWith(insert, 20, "new"), insert(customers, "1", "Ann"))...))
 			var calls atomic.Int64
 			s.sink.script(func(string) error {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -145,7 +146,8 @@ func TestReducedDocumentsEqualThoseOfAllRows(t *testing.T) {
 	for _, held := range []int{0, 1, 4, maxHeldRows} {
 		reducing = append(reducing, scanning(reducingAfter(compileView(t, reducedOrders), held)))
 	}
-	for seed := range uint64(12) {
+	first := testseed.Get(t)
+	for seed := first; seed < first+12; seed++ {
 		w := randomShop(t, rand.New(rand.NewPCG(seed, 0)), whole)
 		s := w.snapshot()
 		for id := range 4 {

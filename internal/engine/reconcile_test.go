@@ -12,16 +12,14 @@ import (
 
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/plan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/views"
 )
 
-var (
-	modelSeed  = flag.Uint64("model.seed", 0, "seed of the random targets and crash points; 0 chooses one")
-	modelPairs = flag.Int("model.pairs", testsize.Pick(2, 6), "how many pairs of random targets are tested")
-)
+var modelPairs = flag.Int("model.pairs", testsize.Pick(2, 6), "how many pairs of random targets are tested")
 
 // Two configurations between which every kind of step is needed: tables and views are added and removed, a view gets
 // another definition, and it moves to another sink.
@@ -130,18 +128,8 @@ func TestCrashAtEveryStepOfAChangedConfiguration(t *testing.T) {
 	}
 }
 
-// modelRandom returns random numbers, and prints their seed.
-func modelRandom(t *testing.T) *rand.Rand {
-	seed := *modelSeed
-	if seed == 0 {
-		seed = rand.Uint64()
-	}
-	t.Logf("seed %d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
-}
-
 func TestCrashAtEveryStepBetweenRandomTargets(t *testing.T) {
-	random, m := modelRandom(t), newModel(t)
+	random, m := rand.New(rand.NewPCG(testseed.Get(t), 0)), newModel(t)
 	for i := range *modelPairs {
 		from, to, by := randomTarget(random), randomTarget(random), byApply
 		if i%2 == 1 {

@@ -10,12 +10,14 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // TestTheCopyEqualsTheTable changes a table in every way while its rows are sent to a receiver that fails, rejects
 // events and drops repeated ids. The projector is restarted at random.
 func TestTheCopyEqualsTheTable(t *testing.T) {
-	for seed := range uint64(12) {
+	first := testseed.Get(t)
+	for seed := first; seed < first+12; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w, table := newWorld(t), map[int]string{}
 			w.load(w.items, 60, "0")

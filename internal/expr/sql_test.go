@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/expr/celjson"
 	"github.com/lanternist/lanternist/internal/expr/celrow"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -107,10 +108,9 @@ func randomRow(t *testing.T, random *rand.Rand) (expr.Variables, string) {
 
 // TestArithmeticAndNullsEqualSQL lets Postgres compare the results of random expressions with its own.
 func TestArithmeticAndNullsEqualSQL(t *testing.T) {
-	const seed, rounds, expressions, rows = 1, 10, 200, 8
+	const rounds, expressions, rows = 10, 200, 8
 	conn := devstack.Postgres(t).Conn(t.Context())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	columns := map[string]*cel.Type{}
 	for _, c := range sqlColumns {
 		columns[c.name] = celrow.Type(&c.typ)

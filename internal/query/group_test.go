@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // planned reads an expression for a view in which v and v.in are nested lists, and l is another list.
@@ -96,9 +98,7 @@ func TestNotesOfGroups(t *testing.T) {
 
 // Without groups, brackets are ordinary characters of paths and values. Such expressions keep their meaning.
 func TestBracketsOutsideGroups(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	word := func(usual ...string) (text string) {
 		if random.IntN(3) > 0 {
 			return usual[random.IntN(len(usual))]

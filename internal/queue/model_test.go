@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/relay"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 const modelAttempts = 2
@@ -37,14 +38,10 @@ type model struct {
 
 // TestModel runs random steps. LANTERNIST_QUEUE_STEPS sets their number.
 func TestModel(t *testing.T) {
-	seed, count := uint64(time.Now().UnixNano()), 2000
-	if n, err := strconv.ParseUint(os.Getenv("LANTERNIST_SEED"), 10, 64); err == nil {
-		seed = n
-	}
+	seed, count := testseed.Get(t), 2000
 	if n, err := strconv.Atoi(os.Getenv("LANTERNIST_QUEUE_STEPS")); err == nil {
 		count = n
 	}
-	t.Logf("LANTERNIST_SEED=%d", seed)
 	w := newWorld(t, Config{Attempts: modelAttempts}, relay.Rules{})
 	m := &model{world: w, random: rand.New(rand.NewPCG(seed, 1)), owners: map[string]*job{}}
 	steps := []func(){m.stepAdd, m.stepPull, m.stepPull, m.stepAck, m.stepAck, m.stepNack, m.stepExtend, m.stepTime, m.stepLetter, m.stepRestart}

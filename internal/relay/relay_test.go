@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -86,19 +86,10 @@ func (b *broker) numbers() map[string][]int {
 	return all
 }
 
-func seed(t *testing.T) uint64 {
-	s := uint64(time.Now().UnixNano())
-	if text := os.Getenv("LANTERNIST_SEED"); text != "" {
-		s, _ = strconv.ParseUint(text, 10, 64)
-	}
-	t.Logf("LANTERNIST_SEED=%d", s)
-	return s
-}
-
 // Whatever the target refuses, loses or repeats, and whenever the relay is restarted, the events of a key arrive in order,
 // and none is lost. A refused event blocks only its own key until it is redriven.
 func TestOrderOfEachKey(t *testing.T) {
-	random := rand.New(rand.NewPCG(seed(t), 1))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 1))
 	c := relaytest.NewChain(t)
 	want := map[string][]int{}
 	bad := map[string]bool{}

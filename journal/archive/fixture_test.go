@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/segments"
 	"github.com/lanternist/lanternist/row"
@@ -201,9 +202,7 @@ func opened(b *blob.Bucket) Bucket {
 // from where they are stored.
 func newWorld(t testing.TB, store *blob.Bucket, retention journal.Retention) *world {
 	t.Helper()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	w := &world{t: t, dir: t.TempDir(), store: store, random: rand.New(rand.NewPCG(seed, 1)), all: map[uint64]string{}}
+	w := &world{t: t, dir: t.TempDir(), store: store, random: rand.New(rand.NewPCG(testseed.Get(t), 1)), all: map[uint64]string{}}
 	w.open(retention)
 	return w
 }

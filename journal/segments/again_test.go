@@ -2,7 +2,6 @@ package segments
 
 import (
 	"bytes"
-	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,6 +9,7 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )
 
@@ -23,8 +23,7 @@ func TestFaultJournalSyncFailsThenLies(t *testing.T) {
 		Promise: "the batch is not acknowledged; the next start writes what may be missing once more before it trusts it, so that what it has found stays",
 		Answer:  "nothing: the daemon ends, and goes on when it is started again; look at the disk (`dmesg`)",
 	})
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	found := 0
 	for i := 1; ; i++ {
 		r := newDiskRun(t, seed+uint64(i))

@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )
 
@@ -69,9 +69,7 @@ func growWriter() {
 // TestEveryAcknowledgedEntrySurvivesSIGKILL kills a writing process again and again, at any point of its work
 // including the change from one segment to the next.
 func TestEveryAcknowledgedEntrySurvivesSIGKILL(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	dir := t.TempDir()
 	acknowledged := uint64(0)
 	rounds := 30

@@ -4,10 +4,11 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )
@@ -119,10 +120,8 @@ func (r *diskRun) survives() error {
 
 // from returns the first operation that is tried, and the distance to the next one. Not every run tries them all.
 func from(seed uint64) (first, step int) {
-	if faults.Heavy() {
-		return 1, 1
-	}
-	return 1 + int(seed%9), 9
+	step = testsize.Pick(9, 1)
+	return 1 + int(seed%uint64(step)), step
 }
 
 // TestFaultJournalDiskError fails operation i for every i until a run succeeds. Every second time the power is lost as
@@ -135,8 +134,7 @@ func TestFaultJournalDiskError(t *testing.T) {
 			"and then holds everything that was acknowledged, in order, and at most the one batch more whose outcome was unknown",
 		Answer: "nothing: the daemon ends, and goes on when it is started again; if it ends again, look at the disk, then `lanternist journal verify`",
 	})
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	first, step := from(seed)
 	tried := 0
 	for i := first; ; i += step {
@@ -171,8 +169,7 @@ func TestFaultJournalCrash(t *testing.T) {
 		Promise: "every acknowledged batch is there after the start, in order, none half visible, and what the start has found stays, even if the power is lost again",
 		Answer:  "nothing: a batch that was torn is cut off, and the source sends it again",
 	})
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	first, step := from(seed)
 	crashes := 0
 	for k := first; ; k += step {
@@ -201,8 +198,7 @@ func TestFaultJournalCrash(t *testing.T) {
 // TestSabotageOfSyncIsNoticed proves that the tests above can fail: on a disk that says that it has synced and has not,
 // they find entries that are gone.
 func TestSabotageOfSyncIsNoticed(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := testseed.Get(t)
 	found := 0
 	for k := 20; k < 120; k += 20 {
 		r := newDiskRun(t, seed+uint64(k))

@@ -1,19 +1,17 @@
 package postgres
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"reflect"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/terms"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
@@ -83,12 +81,7 @@ func TestBestHitsAmongManyMatches(t *testing.T) {
 
 // TestContendersHaveThePage compares pages with those of exact_total, which ranks all matches.
 func TestContendersHaveThePage(t *testing.T) {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SEED"), fmt.Sprint(rand.Uint64())), 10, 64)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Logf("LANTERNIST_SEED=%d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	words := func(least, most int) string {
 		list := make([]string, least+random.IntN(most-least+1))
 		for i := range list {

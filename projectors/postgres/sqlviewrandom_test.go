@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // valuesOfType has values as documents show them.
@@ -51,9 +53,7 @@ func TestSQLViewConvertsEveryType(t *testing.T) {
 // the document unless a warning names it.
 func TestSQLViewUnderRandomChanges(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	types := slices.Sorted(maps.Keys(valuesOfType))
 	paths := []string{"a", "a_2", "j_a", "j_a_2", "j.a", "j.a_2", "document", "xmin", "select"}
 	v := newChangingView(t)

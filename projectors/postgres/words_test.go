@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/search"
@@ -140,9 +141,7 @@ func TestRefusedTexts(t *testing.T) {
 // TestEveryWordFindsItsDocument has a document for each script of Unicode.
 func TestEveryWordFindsItsDocument(t *testing.T) {
 	t.Parallel()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	letters := map[string][]rune{}
 	var scripts []string
 	for name, table := range unicode.Scripts {

@@ -3,14 +3,13 @@ package search_test
 import (
 	"context"
 	"fmt"
-	"os"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/comparedtest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
 	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
@@ -19,12 +18,9 @@ import (
 // TestDifferences records the answers of Elasticsearch 8, which the other tests of the package use too.
 func TestDifferences(t *testing.T) { storetest.RunDifferences(t, "elasticsearch-8", engineOf(open)) }
 
-// TestEngines runs the suites on the other servers that support the API of Elasticsearch. It takes minutes; `make test`
-// and `make engines` run it.
+// TestEngines runs the suites on the other servers that support the API of Elasticsearch.
 func TestEngines(t *testing.T) {
-	if testing.Short() || os.Getenv(storetest.DifferencesVariable) == "" {
-		t.Skip("`make test` runs it, with " + storetest.DifferencesVariable + " set to a folder for the differences between the engines")
-	}
+	testplan.Subject(t, "engines")
 	for _, release := range []string{"elasticsearch-9", "opensearch-2", "opensearch-3"} {
 		t.Run(release, func(t *testing.T) {
 			stack, err := devstack.Start(t.Context(), devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Release: release}})
@@ -61,20 +57,11 @@ func runSuites(t *testing.T, engine string, open func(t *testing.T, view *views.
 	t.Run("fences", func(t *testing.T) { storetest.RunFences(t, processesOf(open)) })
 	t.Run("fenced requests", func(t *testing.T) { search.CheckFencedRequests(t, open(t, storetest.View(t))) })
 	t.Run("search", func(t *testing.T) { storetest.RunSearch(t, engineOf(open)) })
-	// Below full size, the long suites run on one release of each product: here, and on Elasticsearch 8 in other tests.
-	long := func(name string, suite func(t *testing.T)) {
-		t.Run(name, func(t *testing.T) {
-			if engine != "opensearch-3" {
-				testsize.SkipUnlessFull(t)
-			}
-			suite(t)
-		})
-	}
-	long("restricted", func(t *testing.T) { restrictedtest.Run(t, engineOf(open)) })
-	long("compared as in SQL", func(t *testing.T) { comparedtest.Run(t, comparedIn(open)) })
-	long("search box", func(t *testing.T) { searchboxtest.Run(t, engineOf(open)) })
+	t.Run("restricted", func(t *testing.T) { restrictedtest.Run(t, engineOf(open)) })
+	t.Run("compared as in SQL", func(t *testing.T) { comparedtest.Run(t, comparedIn(open)) })
+	t.Run("search box", func(t *testing.T) { searchboxtest.Run(t, engineOf(open)) })
 	if engine != "opensearch-2" { // no kNN plugin is published for it
-		long("meaning", func(t *testing.T) { searchboxtest.RunMeaning(t, engineOf(open)) })
+		t.Run("meaning", func(t *testing.T) { searchboxtest.RunMeaning(t, engineOf(open)) })
 	}
 	t.Run("differences", func(t *testing.T) { storetest.RunDifferences(t, engine, engineOf(open)) })
 }

@@ -5,10 +5,12 @@ import (
 	"slices"
 	"strconv"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func TestNewLabelsKeepRanks(t *testing.T) {
-	random := rand.New(rand.NewPCG(1, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for name, place := range map[string]func(n int) int{
 		"first": func(int) int { return 0 }, "last": func(n int) int { return n }, "before the last": func(n int) int { return max(n-1, 0) },
 		"anywhere": func(n int) int { return random.IntN(n + 1) },

@@ -10,7 +10,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -97,11 +98,9 @@ func randomText(random *rand.Rand) string {
 
 // TestNoQueryHarmsTheNode sends the worst queries to a node of its own. Each is answered or refused as a mistake.
 func TestNoQueryHarmsTheNode(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "search")
 	c := ownNode(t)
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for _, width := range []int{2, query.ClausesMax / query.WordsMax} {
 		fields := make([]views.Field, width)
 		for i := range fields {

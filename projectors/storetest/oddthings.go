@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/row"
@@ -33,10 +34,8 @@ type oddThings struct {
 // newOddThings composes documents from random rows. LANTERNIST_SEED repeats them, and LANTERNIST_AGREEMENT_ROUNDS sets the
 // number of queries.
 func newOddThings(t *testing.T) *oddThings {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SEED"), strconv.FormatUint(rand.Uint64(), 10)), 10, 64)
-	must(t, err)
-	t.Logf("LANTERNIST_SEED=%d", seed)
-	o := &oddThings{random: rand.New(rand.NewPCG(seed, 0)), columns: oddColumns()}
+	o := &oddThings{random: rand.New(rand.NewPCG(testseed.Get(t), 0)), columns: oddColumns()}
+	var err error
 	o.rounds, err = strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_AGREEMENT_ROUNDS"), "250"))
 	must(t, err)
 

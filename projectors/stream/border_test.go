@@ -17,6 +17,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/cloud/blob"
 	"github.com/lanternist/lanternist/internal/cloud/bloburl"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/archive"
 	"github.com/lanternist/lanternist/projectors"
@@ -43,9 +44,7 @@ func bordered(t *testing.T) (*world, string) {
 		defer close(ended)
 		_ = archiver.Run(ctx) // until it is stopped; its result is checked below
 	}()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 1))
+	r := rand.New(rand.NewPCG(testseed.Get(t), 1))
 	for w.journal.Retained() < 60 { // waits for the archiver, when the journal is full
 		var chunks []chunk
 		for n := 1 + r.IntN(3); n > 0; n-- {

@@ -8,15 +8,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/journal"
 )
 
 // TestStartedAndStoppedAtRandomMoments starts and stops a projector at random moments while events are appended. Each
 // event must be handed on.
 func TestStartedAndStoppedAtRandomMoments(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	w, out := newWorld(t, journal.Config{}), newFile()
 	p := w.projector(out)
 	for range 60 {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/schemas/contracts"
 )
 
@@ -213,15 +214,13 @@ func randomTypes(t *testing.T, seed uint64, count int) (*contracts.Registry, map
 
 // TestRandomTypes checks 200 types with five versions each. Data that the test makes by itself must confirm every
 // change that is accepted. For every change that is refused, there must be data that the writer's version allows and
-// the reader's refuses. LANTERNIST_CONTRACT_TYPES sets the number of types, and LANTERNIST_CONTRACT_SEED which they
-// are.
+// the reader's refuses. LANTERNIST_CONTRACT_TYPES sets the number of types.
 func TestRandomTypes(t *testing.T) {
-	count, seed := 200, uint64(fromEnv(t, "LANTERNIST_CONTRACT_SEED", 1))
+	count, seed := 200, testseed.Get(t)
 	if testing.Short() {
 		count = 20
 	}
 	count = fromEnv(t, "LANTERNIST_CONTRACT_TYPES", count)
-	t.Logf("%d types of seed %d", count, seed)
 	r, nodes := randomTypes(t, seed, count)
 	proved, held, refused := 0, 0, 0
 	for _, typ := range r.Types() {

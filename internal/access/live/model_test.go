@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/mirror"
 )
 
@@ -33,7 +34,9 @@ func runModels(t *testing.T, windows bool) {
 			t.Fatal(err)
 		}
 	}
-	for seed := range uint64(seeds) {
+	first := testseed.Get(t)
+	for n := range uint64(seeds) {
+		seed := first + n
 		passed := t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inWorld(t, Config{}, func(_ *testing.T, w *world) { newModel(w, seed, windows).run() })
 		})

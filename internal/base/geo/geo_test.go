@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func TestFromJSON(t *testing.T) {
@@ -31,9 +33,7 @@ func TestParseDistance(t *testing.T) {
 }
 
 func TestAroundContainsTheCircle(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for range 20_000 {
 		centre := Point{90 * math.Sin(7*random.Float64()), 180 * math.Sin(7*random.Float64())}
 		spread := math.Pow(10, 3-6*random.Float64())

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 // randomScalar returns a string of up to eight pieces.
@@ -22,9 +24,7 @@ func mapping(style yaml.Style, value *yaml.Node) *yaml.Node {
 }
 
 func seeded(t *testing.T) *rand.Rand {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
+	return rand.New(rand.NewPCG(testseed.Get(t), 0))
 }
 
 func TestWriteKeepsValuesOfEveryStyle(t *testing.T) {

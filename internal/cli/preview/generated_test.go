@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/cli/preview"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/internal/testing/viewgen"
 )
@@ -19,7 +20,9 @@ func TestGenerated(t *testing.T) {
 	db := database(t)
 	db.Exec(viewgen.Types, "ALTER DATABASE "+db.Name()+" SET jit = off")
 	conn, compared := db.Conn(t.Context()), 0
-	for seed := range uint64(testsize.Pick(20, 200)) {
+	first := testseed.Get(t)
+	for n := range uint64(testsize.Pick(20, 200)) {
+		seed := first + n
 		c := viewgen.Generate(seed, viewgen.All...)
 		db.Exec(c.Create() + c.Alter())
 		for _, v := range c.Views {

@@ -4,7 +4,7 @@
 // schedules of faults:
 //
 //	LANTERNIST_CLUSTER_SCHEDULES=100000   how many; default 300
-//	LANTERNIST_CLUSTER_SEED=N             the seed of the first one; default random
+//	LANTERNIST_SEED=N                     the seed of the first one; default random
 package clustertest
 
 import (

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/cluster"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 const (
@@ -188,14 +189,8 @@ func numberFrom(t *testing.T, variable string, absent uint64) uint64 {
 	return n
 }
 
-func firstSeed(t *testing.T) uint64 {
-	seed := numberFrom(t, "LANTERNIST_CLUSTER_SEED", uint64(rand.Uint32()))
-	t.Logf("LANTERNIST_CLUSTER_SEED=%d", seed)
-	return seed
-}
-
 func TestSimulation(t *testing.T) {
-	seed, schedules := firstSeed(t), numberFrom(t, "LANTERNIST_CLUSTER_SCHEDULES", 300)
+	seed, schedules := testseed.Get(t), numberFrom(t, "LANTERNIST_CLUSTER_SCHEDULES", 300)
 	for n := range schedules {
 		if err := simulate(t, seed+n, removed{}); err != nil {
 			t.Fatal(err)
@@ -215,7 +210,7 @@ func TestSimulationNeedsSafeguards(t *testing.T) {
 		"lease check":       {removed{leaseCheck: true}, "two confirmed leases"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			seed := firstSeed(t)
+			seed := testseed.Get(t)
 			for n := range uint64(20_000) {
 				if err := simulate(t, seed+n, test.without); err != nil && strings.Contains(err.Error(), test.want) {
 					t.Logf("detected by schedule %d", n+1)

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/natsproc"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )
 
@@ -30,8 +31,9 @@ const (
 var bothStreams = []string{"KV_LANTERNIST", "LANTERNIST"}
 
 func TestFaultSuiteOnThreeServers(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	faults.Cause(t, faults.Fault{
-		ID: "cluster-nats-take-overs", Area: "Journal", Heavy: true,
+		ID: "cluster-nats-take-overs", Area: "Journal",
 		Fault:   "duties move between busy nodes on three NATS servers",
 		Promise: "no write of an older term is stored after a take-over", Answer: "nothing: the former holder stops",
 	})
@@ -39,8 +41,9 @@ func TestFaultSuiteOnThreeServers(t *testing.T) {
 }
 
 func TestFaultStreamLeaderKilled(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	result := faults.Cause(t, faults.Fault{
-		ID: "cluster-nats-leader-killed", Area: "Journal", Heavy: true, Promise: promise, Answer: answer,
+		ID: "cluster-nats-leader-killed", Area: "Journal", Promise: promise, Answer: answer,
 		Fault: "the NATS server that leads a cluster's stream is killed",
 	})
 	ctx, cancel := context.WithTimeout(t.Context(), 3*patience)
@@ -59,8 +62,9 @@ func TestFaultStreamLeaderKilled(t *testing.T) {
 }
 
 func TestFaultStreamLeaderCutOff(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	result := faults.Cause(t, faults.Fault{
-		ID: "cluster-nats-leader-cut-off", Area: "Journal", Heavy: true, Promise: promise, Answer: answer,
+		ID: "cluster-nats-leader-cut-off", Area: "Journal", Promise: promise, Answer: answer,
 		Fault: "the NATS server that leads a cluster's stream is cut off from the other servers, but not from the nodes",
 	})
 	servers := natstest.StartDivisibleCluster(t, 3)
@@ -226,5 +230,6 @@ func (d *deployment) verify() {
 
 // TestSabotageOfFence checks that the suite fails if the control store accepts writes of an older term.
 func TestSabotageOfFence(t *testing.T) {
+	testplan.Subject(t, "sabotage")
 	faults.WantFailures(t, faults.Sabotage{Off: sabotage.FenceState, Test: "TestConformance", Sign: "batch: got <nil>"})
 }

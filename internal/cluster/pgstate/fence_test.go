@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestTakeOvers takes the duty from a writer that appends as fast as it can. The end that the new holder reads first
@@ -97,6 +98,7 @@ func TestSwapEndsStoppedHolder(t *testing.T) {
 
 // TestSabotageOfFences checks for each safeguard that a test fails without it.
 func TestSabotageOfFences(t *testing.T) {
+	testplan.Subject(t, "sabotage")
 	faults.WantFailures(t,
 		faults.Sabotage{Off: sabotage.FenceState, Test: "TestOldTermWritesNothing", Sign: "put: <nil>"},
 		faults.Sabotage{Off: sabotage.FenceLock, Test: "TestSwapEndsStoppedHolder", Sign: "stored: true"})

@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/journal/journaltest"
 )
@@ -126,8 +127,9 @@ func TestWaitsWhileUnreachable(t *testing.T) {
 }
 
 func TestFaultSilentCut(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	faults.Cause(t, faults.Fault{
-		ID: "state-postgres-silent-cut", Area: "Journal", Heavy: true,
+		ID: "state-postgres-silent-cut", Area: "Journal",
 		Fault:   "The packets to or from a journal in Postgres vanish during an append",
 		Promise: "The append ends when they arrive again, and its entry is stored once.",
 		Answer:  "nothing: the append is repeated",
@@ -152,8 +154,9 @@ func TestFaultSilentCut(t *testing.T) {
 
 // TestFaultRestart stops and kills the server under a busy writer.
 func TestFaultRestart(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	faults.Cause(t, faults.Fault{
-		ID: "state-postgres-restarted", Area: "Journal", Heavy: true,
+		ID: "state-postgres-restarted", Area: "Journal",
 		Fault:   "The server of a journal in Postgres is stopped or killed under a busy writer",
 		Promise: "Nothing that was acknowledged is lost.",
 		Answer:  "nothing: the writer continues after the restart",

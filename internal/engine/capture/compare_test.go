@@ -5,15 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"sync"
 
 	"github.com/jackc/pglogrepl"
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/cdc"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -44,14 +43,8 @@ func randomChange(names ...string) func(*rand.Rand) string {
 
 // traffic runs random statements until stop is called. Each one waits for the source to sleep a moment.
 func (w *world) traffic(statement func(*rand.Rand) string) (stop func()) {
-	seed := rand.Uint64()
-	if text := os.Getenv("LANTERNIST_FOLLOW_SEED"); text != "" {
-		var err error
-		seed, err = strconv.ParseUint(text, 10, 64)
-		check(w.t, err)
-	}
-	w.t.Logf("LANTERNIST_FOLLOW_SEED=%d", seed)
-	conn, r := w.db.Conn(w.t.Context()), rand.New(rand.NewPCG(seed, 0))
+	w.trafficRuns++
+	conn, r := w.db.Conn(w.t.Context()), rand.New(rand.NewPCG(testseed.Get(w.t), w.trafficRuns))
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {

@@ -9,6 +9,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 const byItself = "nothing: the nodes continue by themselves"
@@ -16,8 +17,9 @@ const byItself = "nothing: the nodes continue by themselves"
 // While the follower is stopped, a table is removed, changed and added again. The journal has events of its earlier
 // capture, whose rows no later event removes.
 func TestFaultFollowerThatMissedAHole(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "follower-missed-removal", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "follower-missed-removal", Area: "Mirror", Answer: byItself,
 		Fault:   "a table is removed, changed and added again while a follower is stopped",
 		Promise: "the follower loads that table again, and no other; it keeps no row of the earlier capture",
 	})
@@ -41,8 +43,9 @@ func TestFaultFollowerThatMissedAHole(t *testing.T) {
 }
 
 func TestFaultTakeOverDuringALoad(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "take-over-during-load", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "take-over-during-load", Area: "Mirror", Answer: byItself,
 		Fault:   "the leader restarts during its load, and a follower takes over during its own",
 		Promise: "a node continues the ranges that it has; all mirrors get the rows of the source",
 	})
@@ -96,8 +99,9 @@ func TestFaultTakeOverDuringALoad(t *testing.T) {
 }
 
 func TestFaultFromAndToASingleDaemon(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "single-daemon-between-clusters", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "single-daemon-between-clusters", Area: "Mirror", Answer: byItself,
 		Fault:   "a single daemon becomes a node, and later runs alone and loads a table again",
 		Promise: "its mirror stays valid, and the mirrors that it has outdated are replaced",
 	})
@@ -139,8 +143,9 @@ func TestFaultFromAndToASingleDaemon(t *testing.T) {
 }
 
 func TestFaultFollowerAfterTheJournalWasTrimmed(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "follower-behind-journal", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "follower-behind-journal", Area: "Mirror", Answer: byItself,
 		Fault:   "the journal is trimmed while a follower does not read it",
 		Promise: "the leader keeps what a live node needs; a node that returns too late loads all tables again",
 	})
@@ -185,8 +190,9 @@ func TestFaultFollowerAfterTheJournalWasTrimmed(t *testing.T) {
 }
 
 func TestFaultFollowerAcrossAGapAndANewJournal(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "follower-across-gap", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "follower-across-gap", Area: "Mirror", Answer: byItself,
 		Fault:   "a gap is accepted, and the journal is replaced, while a follower runs",
 		Promise: "the follower opens its stores again and loads all tables",
 	})
@@ -225,8 +231,9 @@ func TestFaultFollowerAcrossAGapAndANewJournal(t *testing.T) {
 }
 
 func TestFaultFollowerDropsAnExcludedColumn(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "follower-excluded-column", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "follower-excluded-column", Area: "Mirror", Answer: byItself,
 		Fault:   "a column is excluded after a follower has loaded it",
 		Promise: "the follower loads the table again without the column",
 	})
@@ -253,8 +260,9 @@ func TestFaultFollowerDropsAnExcludedColumn(t *testing.T) {
 }
 
 func TestFaultFollowerWithoutTheFeed(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "follower-without-feed", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "follower-without-feed", Area: "Mirror", Answer: byItself,
 		Fault:   "a follower cannot reach the leader",
 		Promise: "it loads its tables and follows the journal from the shared state",
 	})
@@ -279,8 +287,9 @@ func TestFaultFollowerWithoutTheFeed(t *testing.T) {
 }
 
 func TestFaultFollowerDoesNotWaitForATableThatIsGone(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "follower-table-gone", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "follower-table-gone", Area: "Mirror", Answer: byItself,
 		Fault:   "a captured table is dropped before a follower has loaded it",
 		Promise: "the follower becomes ready with the other tables",
 	})
@@ -296,8 +305,9 @@ func TestFaultFollowerDoesNotWaitForATableThatIsGone(t *testing.T) {
 }
 
 func TestFaultFollowerInANewEpoch(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	faults.Cause(t, faults.Fault{
-		ID: "follower-new-epoch", Area: "Mirror", Heavy: true, Answer: byItself,
+		ID: "follower-new-epoch", Area: "Mirror", Answer: byItself,
 		Fault:   "a standby of the source is promoted while a follower runs",
 		Promise: "the follower opens its stores again with the new epoch, and no node loads a table",
 	})

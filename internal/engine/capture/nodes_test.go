@@ -58,6 +58,8 @@ type world struct {
 	leader atomic.Pointer[Capture]
 	noFeed atomic.Bool
 	roster atomic.Pointer[cluster.Roster]
+
+	trafficRuns uint64 // each run has other statements
 }
 
 func newWorld(t *testing.T, tables ...string) *world {

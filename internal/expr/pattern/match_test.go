@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func TestMatchDetails(t *testing.T) {
@@ -104,9 +106,7 @@ func TestCostIsBounded(t *testing.T) {
 }
 
 func TestNumbersAreExact(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := random{rand.New(rand.NewPCG(seed, 0))}
+	r := random{rand.New(rand.NewPCG(testseed.Get(t), 0))}
 	number := func() json.Number {
 		text := pick(r, "", "-") + pick(r, "0", "1", "10", "120", "9007199254740993", "7")
 		if r.oneIn(2) {

@@ -7,17 +7,15 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
-// TestRandomPairs compares Match with the reference matcher. LANTERNIST_PATTERN_PAIRS is the number of pairs,
-// LANTERNIST_PATTERN_SEED the seed of the first one.
+// TestRandomPairs compares Match with the reference matcher. LANTERNIST_PATTERN_PAIRS is the number of pairs.
 func TestRandomPairs(t *testing.T) {
-	pairs, seed := 5000, rand.Uint64()
+	pairs, seed := 5000, testseed.Get(t)
 	if n, err := strconv.Atoi(os.Getenv("LANTERNIST_PATTERN_PAIRS")); err == nil {
 		pairs = n
-	}
-	if n, err := strconv.ParseUint(os.Getenv("LANTERNIST_PATTERN_SEED"), 10, 64); err == nil {
-		seed = n
 	}
 	matched, below := 0, 0
 	for i := range uint64(pairs) {
@@ -45,8 +43,7 @@ func TestRandomPairs(t *testing.T) {
 			t.Fatalf("seed %d: Explain has no mismatch: %t, want %t\n%s\n%s", seed+i, explained, want, rule, text)
 		}
 	}
-	t.Logf("seed %d: %d pairs, %.1f%% match, %.1f%% have fields below a list",
-		seed, pairs, percent(matched, pairs), percent(below, pairs))
+	t.Logf("%d pairs, %.1f%% match, %.1f%% have fields below a list", pairs, percent(matched, pairs), percent(below, pairs))
 	if share := percent(matched, pairs); pairs >= 1000 && (share < 25 || share > 75) {
 		t.Errorf("%.1f%% of the pairs match; the comparison needs both results often", share)
 	}

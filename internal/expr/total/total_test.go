@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/expr/total"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func totalOf(kind total.Kind, texts ...string) *total.Total {
@@ -118,10 +119,8 @@ func TestDecodeRefusesPartOfAnEncoding(t *testing.T) {
 }
 
 func TestSumAndAverageEqualPostgres(t *testing.T) {
-	const seed = 1
 	conn := devstack.Postgres(t).Conn(t.Context())
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	digits := func(n int) (text string) {
 		for range n {
 			text += strconv.Itoa(max(0, random.IntN(14)-4))

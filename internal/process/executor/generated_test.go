@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -23,8 +24,7 @@ import (
 //
 // The schedule runs one part of the executor at a time, and time passes only when it says so. So a seed describes a round,
 // and load changes nothing. Both tests together start rounds for 15 seconds, at full size for a minute, or for
-// LANTERNIST_PROCESSES_FOR. The first seed is 1, or follows from LANTERNIST_E2E_SEED.
-// LANTERNIST_PROCESSES_ROUND=SEED repeats one round.
+// LANTERNIST_PROCESSES_FOR. If that is 0, each runs only the round of LANTERNIST_SEED.
 func TestGeneratedProcesses(t *testing.T) {
 	t.Parallel()
 	generate(t, newPostgresSystem(t), 0.8, 12, "generated instances of processes, on Postgres")
@@ -42,21 +42,14 @@ func TestGeneratedDecisions(t *testing.T) {
 // generate runs rounds for a share of the time. It stops at the first failure.
 func generate(t *testing.T, s system, share float64, instances int, what string) {
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_PROCESSES_FOR"), testsize.Pick("15s", "1m")))
-	seed := uint64(1) // so that a change is not refused for a fault that it has not made
-	if text := os.Getenv("LANTERNIST_PROCESSES_ROUND"); text != "" {
-		seed, err = strconv.ParseUint(text, 10, 64)
-		length = 0
-	} else if text := os.Getenv("LANTERNIST_E2E_SEED"); text != "" && err == nil {
-		seed, err = strconv.ParseUint(text, 10, 64)
-		seed = uint64(rand.New(rand.NewPCG(seed, 0)).Uint32())
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	seed := testseed.Get(t)
 	first, ends := seed, map[process.Status]int{}
 	defer func() {
 		if t.Logf("seeds %d to %d; instances: %v", first, seed, ends); t.Failed() {
-			t.Logf("repeat the round with LANTERNIST_PROCESSES_ROUND=%d", seed)
+			t.Logf("repeat the round with LANTERNIST_PROCESSES_FOR=0 LANTERNIST_SEED=%d", seed)
 		}
 	}()
 	for end := time.Now().Add(time.Duration(share * float64(length))); ; seed++ {

@@ -15,14 +15,14 @@ import (
 
 	"github.com/lanternist/lanternist/eventstore"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 const clients = 32
 
 // record runs the clients, and returns their operations.
 func record(t *testing.T, rounds int, operate func(client int, random *rand.Rand) (any, error)) (history []porcupine.Operation) {
-	seed, began := rand.Uint64(), time.Now()
-	t.Logf("seed %d", seed)
+	seed, began := testseed.Get(t), time.Now()
 	var mu sync.Mutex
 	var running sync.WaitGroup
 	for client := range clients {

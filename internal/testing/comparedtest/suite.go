@@ -3,11 +3,9 @@
 package comparedtest
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
@@ -77,10 +76,7 @@ type suite struct {
 
 // Run runs the suite. LANTERNIST_SEED repeats its rows and queries.
 func Run(t *testing.T, sink Sink) {
-	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_SEED"), strconv.FormatUint(rand.Uint64(), 10)), 10, 64)
-	must(t, err)
-	t.Logf("LANTERNIST_SEED=%d", seed)
-	s := &suite{Sink: sink, random: rand.New(rand.NewPCG(seed, 0)), conn: devstack.Postgres(t).Conn(t.Context())}
+	s := &suite{Sink: sink, random: rand.New(rand.NewPCG(testseed.Get(t), 0)), conn: devstack.Postgres(t).Conn(t.Context())}
 	s.view = compile(t, schema("low\x00high\x00urgent\x00"))
 	s.engine = sink.Open(t, s.view)
 	s.fill(t)

@@ -4,11 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"strconv"
 	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // Proxy is the proxy of one server. Its methods may be called concurrently.
@@ -41,31 +42,17 @@ const dialWithin = 5 * time.Second
 // New returns a proxy for target, as host:port, and starts to accept connections.
 func New(target string) (*Proxy, error) {
 	p := &Proxy{target: target, links: map[*link]bool{}, changed: make(chan struct{})}
-	listener, err := listen()
+	ports, err := devstack.FreePorts(1)
+	if err != nil {
+		return nil, fmt.Errorf("fault proxy: %w", err)
+	}
+	listener, err := listenOn(net.JoinHostPort("127.0.0.1", strconv.Itoa(ports[0])))
 	if err != nil {
 		return nil, fmt.Errorf("fault proxy: %w", err)
 	}
 	p.address = listener.Addr().String()
 	p.accepting(listener)
 	return p, nil
-}
-
-// Ports are below the ephemeral range, so that no outgoing connection takes one while the proxy refuses connections.
-const (
-	portFirst = 6000
-	portLimit = 10000
-)
-
-func listen() (net.Listener, error) {
-	var last error
-	for range 1000 {
-		listener, err := listenOn(net.JoinHostPort("127.0.0.1", strconv.Itoa(portFirst+rand.IntN(portLimit-portFirst))))
-		if err == nil {
-			return listener, nil
-		}
-		last = err
-	}
-	return nil, last
 }
 
 func listenOn(address string) (net.Listener, error) {

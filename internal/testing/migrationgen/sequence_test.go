@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func generate(t *testing.T, seed uint64) Sequence {
@@ -50,7 +51,8 @@ func TestMistakesAreRefused(t *testing.T) {
 
 func TestScriptsAreValidSQL(t *testing.T) {
 	conn := devstack.Postgres(t).Conn(t.Context())
-	for seed := range uint64(20) {
+	first := testseed.Get(t)
+	for seed := first; seed < first+20; seed++ {
 		s := generate(t, seed)
 		script := s.Script()
 		statements := []string{`DO $$DECLARE s text; BEGIN

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
@@ -26,7 +27,7 @@ type Open func(t *testing.T, view *views.View) storetest.Engine
 
 // Run runs the suite.
 func Run(t *testing.T, open Open) {
-	t.Run("random", func(t *testing.T) { randomSearches(t, open, seeded(t), true) })
+	t.Run("random", func(t *testing.T) { randomSearches(t, open, rand.New(rand.NewPCG(testseed.Get(t), 0)), true) })
 	// With this seed, the last page of a search with facets begins after all documents of a segment.
 	t.Run("facets of later pages", func(t *testing.T) {
 		randomSearches(t, open, rand.New(rand.NewPCG(5291830872803922819, 0)), false)
@@ -206,13 +207,6 @@ func number(t *testing.T, variable string, standard uint64) uint64 {
 	n, err := strconv.ParseUint(text, 10, 64)
 	must(t, err)
 	return n
-}
-
-func seeded(t *testing.T) *rand.Rand {
-	t.Helper()
-	seed := number(t, "LANTERNIST_SEED", rand.Uint64())
-	t.Logf("LANTERNIST_SEED=%d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
 }
 
 func must(t *testing.T, err error) {

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/query"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 )
 
@@ -22,7 +21,7 @@ func (s *shop) useVectorIndex() {
 
 // copies searches for single documents while 70% of all share three texts.
 func copies(t *testing.T, open Open) {
-	all, searches := make([]product, 5000), testsize.Pick(20, 50)
+	all, searches := make([]product, 5000), 50
 	for i := range all {
 		if all[i] = (product{ID: i, Name: strconv.Itoa(1_000_000 + i)}); i%10 < 7 {
 			all[i].Name = strconv.Itoa(1_000_000 + i%3)
@@ -47,9 +46,6 @@ func copies(t *testing.T, open Open) {
 	wantSame(t, "missed in a small view, without a common word", missed(false), 0)
 	s.useVectorIndex()
 	wantSame(t, "missed in a large view, with their own texts", missed(true), 0)
-	if !testsize.Full() { // a rate needs many searches
-		return
-	}
 	if n := missed(false); n > searches/2 {
 		t.Errorf("the index alone misses %d of %d", n, searches)
 	}

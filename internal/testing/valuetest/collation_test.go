@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -68,7 +69,7 @@ func TestCollations(t *testing.T) {
 	catalog, err := cdc.LoadCatalog(t.Context(), conn, []string{"words"})
 	must(t, err)
 
-	r, each := rand.New(rand.NewPCG(seed(t), 0)), 30
+	r, each := rand.New(rand.NewPCG(testseed.Get(t), 0)), 30
 	if os.Getenv("LANTERNIST_VALUES") == "all" {
 		each = 150
 	}

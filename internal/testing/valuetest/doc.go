@@ -15,6 +15,5 @@
 // variables control the test:
 //
 //	LANTERNIST_VALUES       all: every subject in every locale, with more values and PostGIS; make values sets it
-//	LANTERNIST_VALUES_SEED  the seed of the random values; 1 by default
 //	LANTERNIST_VALUES_ONLY  a regular expression for the names of the subjects; all by default
 package valuetest

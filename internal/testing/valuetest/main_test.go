@@ -1,19 +1,18 @@
 package valuetest_test
 
 import (
-	"cmp"
 	"fmt"
 	"log/slog"
 	"os"
 	"regexp"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"testing"
 
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func TestMain(m *testing.M) {
@@ -41,13 +40,6 @@ type run struct {
 	outcomes *outcomes
 }
 
-func seed(t *testing.T) uint64 {
-	n, err := strconv.ParseUint(cmp.Or(os.Getenv("LANTERNIST_VALUES_SEED"), "1"), 10, 64)
-	must(t, err)
-	t.Logf("LANTERNIST_VALUES_SEED=%d", n)
-	return n
-}
-
 func TestValuesMeanWhatTheyMeanInPostgres(t *testing.T) {
 	r := &run{whole: os.Getenv("LANTERNIST_VALUES") == "all", rows: 20, outcomes: newOutcomes()}
 	if r.whole {
@@ -55,7 +47,7 @@ func TestValuesMeanWhatTheyMeanInPostgres(t *testing.T) {
 	}
 	only, err := regexp.Compile(os.Getenv("LANTERNIST_VALUES_ONLY"))
 	must(t, err)
-	r.subjects = slices.DeleteFunc(newSubjects(t, r.rows, seed(t)), func(s *subject) bool { return !only.MatchString(s.name) })
+	r.subjects = slices.DeleteFunc(newSubjects(t, r.rows, testseed.Get(t)), func(s *subject) bool { return !only.MatchString(s.name) })
 
 	// In the shared server, each load would wait for the transactions of other tests.
 	options := devstack.PostgresOptions{Settings: map[string]string{"jit": "off", "autovacuum": "off"}}

@@ -11,7 +11,7 @@
 // TestViewsEqualSQL sends the changes through replication into a mirror. These variables control it:
 //
 //	LANTERNIST_VIEWGEN_CASES     the number of cases; 50 by default
-//	LANTERNIST_VIEWGEN_SEED      the seed of the first case; 1 by default. Each further case has the next seed
+//	LANTERNIST_SEED              the seed of the first case. Each further case has the next seed
 //	LANTERNIST_VIEWGEN_FEATURES  what the cases may use: all (the default), none, or a list such as forms,groups
 //	LANTERNIST_VIEWGEN_FAILURES  the number of failed cases after which the test ends; 1 by default
 //	LANTERNIST_VIEWGEN_SHRINK    the time in which a failed case is made smaller; 30s by default

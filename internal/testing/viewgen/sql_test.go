@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/internal/testing/viewgen"
 )
@@ -33,20 +34,20 @@ func setting[T any](t *testing.T, name string, fallback T, parse func(string) (T
 
 // TestViewsEqualSQL compares the documents of generated views with those of their queries, after each transaction.
 func TestViewsEqualSQL(t *testing.T) {
-	cases, first := setting(t, "CASES", testsize.Pick(25, 50), strconv.Atoi), setting(t, "SEED", 1, strconv.Atoi)
+	cases, first := setting(t, "CASES", testsize.Pick(25, 50), strconv.Atoi), testseed.Get(t)
 	failures, shrinkTime := setting(t, "FAILURES", 1, strconv.Atoi), setting(t, "SHRINK", 30*time.Second, time.ParseDuration)
 	features := setting(t, "FEATURES", viewgen.All, viewgen.ParseFeatures)
 	s := newSource(t)
 	counts, ran := map[string]int{}, 0
 	for seed := first; ran < cases && failures > 0; seed++ {
-		c := viewgen.Generate(uint64(seed), features...)
+		c := viewgen.Generate(seed, features...)
 		for name, n := range c.Constructs {
 			counts[name] += n
 		}
 		ran++
 		if err := (&run{source: s, c: c, counts: counts}).check(t.Context()); err != nil {
 			err = shrink(t, &run{source: s, c: c}, err, shrinkTime)
-			t.Errorf("LANTERNIST_VIEWGEN_SEED=%d, features %v: %v\n\n%s", seed, features, err, c)
+			t.Errorf("LANTERNIST_SEED=%d, features %v: %v\n\n%s", seed, features, err, c)
 			failures--
 		}
 	}
@@ -54,7 +55,7 @@ func TestViewsEqualSQL(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		fmt.Fprintf(&table, "\n%9d  %s", counts[name], name)
 	}
-	t.Logf("seeds %d to %d:%s", first, first+ran-1, &table)
+	t.Logf("%d cases:%s", ran, &table)
 	devstack.Cases(t, ran, "generated views equal their SQL")
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func split(text string) []string {
@@ -46,9 +47,7 @@ var samples = []rune("abZéßİΣж١٢19５אבカｶーひ公々〆한ᄀก�
 
 func TestWordsAreThoseOfElasticsearch(t *testing.T) {
 	cluster := devstack.Elasticsearch(t)
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	for range 20 {
 		texts := make([]string, 200)
 		for i := range texts {

@@ -3,6 +3,8 @@ package stem
 import (
 	"math/rand/v2"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func TestStems(t *testing.T) {
@@ -31,9 +33,7 @@ func TestStems(t *testing.T) {
 
 // Documents and queries contain words of all languages. No algorithm may fail on a word, or remove all of it.
 func TestStemsOfAnyWord(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	alphabets := [][]rune{[]rune("abcdeilmnrsty'"), []rune("äöüßéèçñåøőűığşțăêîô"), []rune("абвгдеийклмнорстуыьюя"), []rune("ابةتجدرسعفقلمنهويىأـ"), []rune("அஆஇகஙசடதநபமயரலவழளறனாிீுூெேைொோ்"), []rune("日本語😀\x00\ufffd")}
 	for _, language := range Languages() {
 		stem, _ := For(language)

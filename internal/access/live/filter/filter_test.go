@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access/live/filter"
 	"github.com/lanternist/lanternist/internal/query"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -146,9 +147,8 @@ func TestValues(t *testing.T) {
 
 // TestDecimals compares the order of numbers with that of package big.
 func TestDecimals(t *testing.T) {
-	v, seed := orders(t), rand.Uint64()
-	t.Log("seed", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	v := orders(t)
+	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	number := func() (string, *big.Rat) {
 		text := ""
 		for _, parts := range [][]string{{"", "-"}, {"0", "1", "10", "15", "100"}, {"", ".0", ".5", ".05", ".50", ".015"}, {"", "", "e1", "E-2"}} {

@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 )
 
@@ -109,8 +110,7 @@ func TestFailedReplicaRefusesNoText(t *testing.T) {
 		})
 	}
 	simulate(t, "at random", func(t *testing.T) {
-		seed := rand.Uint64()
-		t.Logf("seed %d", seed)
+		seed := testseed.Get(t)
 		var requests atomic.Uint64
 		set := service(func(context.Context, []string) int {
 			return []int{503, 503, 200}[rand.New(rand.NewPCG(seed, requests.Add(1))).IntN(3)]
