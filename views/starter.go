@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/internal/base/escape"
+	"github.com/lanternist/lanternist/internal/base/starter"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -116,7 +117,7 @@ func (g *guesser) view(name string, s *row.Schema) []byte {
 	}
 	g.line(0, "view: %s", name)
 	g.line(0, "from: %s", yamlWord(s.QualifiedName()))
-	g.line(0, "values: sql   # compare and sort as Postgres does")
+	g.line(0, starter.ViewSettings)
 	g.line(0, "fields:")
 	taken := map[string]bool{}
 	var found []string // columns by which documents can be looked up
