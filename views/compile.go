@@ -14,6 +14,9 @@ import (
 // Compile checks definitions against the tables that are captured and returns a View for each, in order.
 // The error is Problems: every mistake in every definition, each with file, line and, where there is one, the
 // word that was probably meant. Then no view is returned.
+//
+// Compile does not repeat the mistakes that Parse has reported. If one of them leaves a definition without a root
+// table, the result has no View for it.
 func Compile(defs []*Definition, catalog []*row.Schema) ([]*View, error) {
 	return CompileContext(context.Background(), defs, catalog)
 }
@@ -27,7 +30,9 @@ func CompileContext(ctx context.Context, defs []*Definition, catalog []*row.Sche
 	var list []*View
 	for _, def := range defs {
 		c := &compiler{ctx: ctx, def: def, catalog: catalog, tables: tables, problems: &problems}
-		list = append(list, c.viewAfterPrecedent())
+		if v := c.viewAfterPrecedent(); v.hash != "" { // only a finished view has one
+			list = append(list, v)
+		}
 	}
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -70,7 +70,7 @@ func checkFit(ctx context.Context, cfg *config.Config, daemon *daemonQuery, defs
 		events.ClearFolds(cfg, declared),
 		processes.CheckTables(cfg, f.usable),
 		problemsOf("views", err))
-	if f.compiles = err == nil; f.compiles {
+	if f.compiles = err == nil && len(f.compiled) == len(defs); f.compiles {
 		f.problems = slices.Concat(f.problems,
 			problemsOf("projectors", engine.CheckOverrides(cfg, f.compiled)),
 			problemsOf("access", callers.CheckClaims(cfg, f.compiled)),
