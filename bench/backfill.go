@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/jackc/pglogrepl"
@@ -179,9 +178,10 @@ func dropChanges(ctx context.Context, conn *pgconn.PgConn, changes int) error {
 
 // read measures the daemon, with or without a spool.
 func (b *backfill) read(ctx context.Context, spooled bool) (_ []sample, err error) {
-	name, edits := "daemon", []string{spool.source, ""}
+	spool := b.known["source.spool"]
+	name, edits := "daemon", []string{"spool: " + spool, "spool: 0B"}
 	if spooled {
-		if !b.knows[spool] {
+		if spool == "" {
 			return nil, nil
 		}
 		name, edits = "spool", nil
@@ -194,7 +194,7 @@ func (b *backfill) read(ctx context.Context, spooled bool) (_ []sample, err erro
 		return nil, err
 	}
 	edits = append(edits, d.prefix, d.prefix+name+"-", "[view.yaml]", "[view.yaml, own.yaml]")
-	if err := errors.Join(d.editConfig("", edits...), os.WriteFile(filepath.Join(d.dir, "own.yaml"), []byte(ownView), 0o600)); err != nil {
+	if err := errors.Join(d.editConfig("", edits...), d.writeView("own.yaml", []byte(ownView))); err != nil {
 		return nil, err
 	}
 	d.views = 2
@@ -209,7 +209,7 @@ func (b *backfill) read(ctx context.Context, spooled bool) (_ []sample, err erro
 	if _, err := d.until(ctx, func(s status) bool { return pglogrepl.LSN(min(s.Projectors[0].LSN, s.Projectors[1].LSN)) >= before }); err != nil {
 		return nil, err
 	}
-	return b.run(ctx, name, "a read of an own write in another table", d.cmd.Process.Pid, func(mark string, after pglogrepl.LSN) error {
+	return b.run(ctx, name, "a read of an own write in another table", d.process.PID(), func(mark string, after pglogrepl.LSN) error {
 		return d.awaitMark(ctx, "own/1", after.String(), mark)
 	})
 }

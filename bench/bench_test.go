@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"encoding/json"
-	"os"
 	"os/exec"
 	"slices"
 	"strings"
@@ -11,12 +10,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestBenchmark runs every workload with small numbers. The results have no meaning.
 func TestBenchmark(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "bench")
 	defer func(writers, rates, views []int) { rawWriters, liveRates, viewCounts = writers, rates, views }(rawWriters, liveRates, viewCounts)
 	rawWriters, liveRates, viewCounts = []int{1}, []int{500}, []int{1, 5}
 	cluster, space := devstack.Elasticsearch(t), devstack.Redis(t)
@@ -27,7 +27,7 @@ func TestBenchmark(t *testing.T) {
 		return slices.Contains([]string{lineRelays, lineAccess, lineLive, "vectors"}, name) || slices.Contains(clusterWorkloads, name)
 	})
 	args := strings.Fields("-only " + strings.Join(others, ",") + " -changes 2000 -rows 1000 -load-rows 3000 -orders 200 -transaction-rows 3000 -traffic 100ms -views 4 -json")
-	args = append(args, "-daemon", devstack.Binary(t))
+	args = append(args, "-daemon", harness.Binary(t))
 	if code := realMain(t.Context(), args, &stdout, &stderr); code != 0 {
 		t.Fatalf("exit code %d\n%s", code, stderr.String())
 	}
@@ -65,7 +65,7 @@ var clusterWorkloads = []string{"state", "failover", "failover-jetstream", "node
 
 // TestCluster runs the workloads of clusters with small numbers and a short timeout.
 func TestCluster(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "bench")
 	defer func(counts []int, views int) { nodeCounts, nodeViews, failoverSection = counts, views, "" }(nodeCounts, nodeViews)
 	nodeCounts, nodeViews, failoverSection = []int{1, 3}, 3, "timeout: 1s"
 	wantOnRedis(t, "-only "+strings.Join(clusterWorkloads, ",")+" -failovers 1",
@@ -80,7 +80,7 @@ func TestEndUsers(t *testing.T) {
 
 // TestVectors runs the workload of vectors with small numbers.
 func TestVectors(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "bench")
 	devstack.NeedMicromamba(t, "pgvector")
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", devstack.Elasticsearch(t).URL())
 	const lines = "words load @, vectors load @ of words, words prices @, vectors prices @ of words, " +
@@ -93,9 +93,7 @@ func wantOnRedis(t *testing.T, flags, want string) {
 	t.Setenv("LANTERNIST_REDIS_URL", devstack.Redis(t).URL())
 	var stdout, stderr bytes.Buffer
 	args := strings.Fields("-changes 400 -rows 100 -traffic 100ms -json " + flags)
-	if binary := os.Getenv("LANTERNIST_E2E_BINARY"); binary != "" {
-		args = append(args, "-daemon", binary)
-	}
+	args = append(args, "-daemon", harness.Binary(t))
 	if code := realMain(t.Context(), args, &stdout, &stderr); code != 0 {
 		t.Fatalf("exit code %d\n%s", code, stderr.String())
 	}
@@ -120,14 +118,15 @@ func wantOnRedis(t *testing.T, flags, want string) {
 
 // TestRelays sends a few events to each broker. The workers check what has arrived.
 func TestRelays(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "bench")
 	if _, err := exec.LookPath("mvn"); err != nil {
 		devstack.Missing(t, "mvn", err)
 	}
 	devstack.NeedMicromamba(t, "RabbitMQ")
 	t.Setenv("LANTERNIST_REDIS_URL", devstack.Redis(t).URL())
 	var stdout, stderr bytes.Buffer
-	if code := realMain(t.Context(), strings.Fields("-only relays -changes 400 -rows 100 -json"), &stdout, &stderr); code != 0 {
+	args := append(strings.Fields("-only relays -changes 400 -rows 100 -json"), "-daemon", harness.Binary(t))
+	if code := realMain(t.Context(), args, &stdout, &stderr); code != 0 {
 		t.Fatalf("exit code %d\n%s", code, stderr.String())
 	}
 	var r result

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // clusterPlan describes a cluster whose views are in Redis.
@@ -50,7 +51,7 @@ func (r *round) startCluster(ctx context.Context, p clusterPlan, env ...string) 
 	for i := range p.nodes {
 		n := &node{name: nodeName(i), daemon: &daemon{round: r, sink: sinkRedis, views: len(p.views), env: env, dead: true}}
 		c = append(c, n)
-		if err := n.install(ctx, p); err != nil {
+		if err := n.install(p); err != nil {
 			return c, err
 		}
 		if err := n.start(ctx); err != nil {
@@ -68,8 +69,8 @@ func (r *round) startCluster(ctx context.Context, p clusterPlan, env ...string) 
 }
 
 // install writes the files of a node.
-func (n *node) install(ctx context.Context, p clusterPlan) error {
-	listen, err := freeAddress(ctx)
+func (n *node) install(p clusterPlan) error {
+	listen, err := harness.FreeAddress()
 	if err != nil {
 		return err
 	}
@@ -88,9 +89,9 @@ http: {listen: %q}
 cluster: {node: %s, address: %q, %s}
 views: ["view-*.yaml"]
 `, n.slot(p.name), p.name, p.views[0].Tables[0], p.journal, urls[2], n.prefix, listen, n.name, urls[3], p.section)
-	errs := []error{os.MkdirAll(n.dir, 0o700), os.WriteFile(n.configFile(), []byte(cfg), 0o600)}
+	errs := []error{os.MkdirAll(n.dir, 0o700), n.writeConfig(cfg)}
 	for _, view := range p.views {
-		errs = append(errs, os.WriteFile(filepath.Join(n.dir, "view-"+view.Name+".yaml"), view.in(sinkRedis), 0o600))
+		errs = append(errs, n.writeView("view-"+view.Name+".yaml", view.in(sinkRedis)))
 	}
 	return errors.Join(errs...)
 }
@@ -167,8 +168,8 @@ func (n *node) untilRoster(ctx context.Context, done func(roster) bool) (roster,
 		}
 		select {
 		case <-time.After(rosterEvery):
-		case err := <-n.process:
-			return r, n.died(err)
+		case <-n.process.Ended():
+			return r, n.died()
 		case <-ctx.Done():
 			return r, fmt.Errorf("node %s has the roster %s: %w", n.name, body, context.Cause(ctx))
 		}

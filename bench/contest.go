@@ -142,7 +142,7 @@ func (c contest) load(ctx context.Context, p *program) (measured phase, err erro
 	if err := p.loaded(ctx); err != nil {
 		return measured, err
 	}
-	return stopwatch{pid: p.cmd.Process.Pid, began: began, source: source}.stop("", c.documents)
+	return stopwatch{pid: p.process.PID(), began: began, source: source}.stop("", c.documents)
 }
 
 // drain pauses the program while the backlog is committed, and measures from its continuation. Unlike a restart, a
@@ -161,12 +161,12 @@ func (c contest) drain(ctx context.Context, p *program) (measured phase, err err
 	if err != nil {
 		return measured, err
 	}
-	if err := p.cmd.Process.Signal(syscall.SIGSTOP); err != nil {
+	if err := p.process.Signal(syscall.SIGSTOP); err != nil {
 		return measured, err
 	}
 	changes, err := c.backlog(ctx, p.round)
 	watch.began = time.Now()
-	if err := errors.Join(err, p.cmd.Process.Signal(syscall.SIGCONT)); err != nil {
+	if err := errors.Join(err, p.process.Signal(syscall.SIGCONT)); err != nil {
 		return measured, err
 	}
 	if err := p.catchUp(ctx, c.what); err != nil {

@@ -8,17 +8,16 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/jackc/pglogrepl"
+
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // items is the view that the backlog changes: the rows of its table, without joins.
@@ -42,10 +41,9 @@ type daemon struct {
 	env    []string // further variables of the environment
 	key    string   // that reads its status; "" if it needs none
 
-	cmd     *exec.Cmd
+	process *harness.Daemon
 	log     *logLines
-	process chan error // receives the process's result once, when it has ended
-	dead    bool       // it does not run: not started yet, stopped, or ended with an error that was returned
+	dead    bool // it does not run: not started yet, stopped, or ended with an error that was returned
 }
 
 // prepareDaemon runs the daemon until it has created its slot, loaded the table and built the view.
@@ -118,13 +116,13 @@ func (d *daemon) drain(ctx context.Context, mark pglogrepl.LSN, operations int) 
 }
 
 // watch starts to measure the daemon's process.
-func (d *daemon) watch() (stopwatch, error) { return watchProcess(d.cmd.Process.Pid) }
+func (d *daemon) watch() (stopwatch, error) { return watchProcess(d.process.PID()) }
 
 // install writes the configuration for one view in one sink, unless it exists already. name is the name of the folder
 // and the slot.
 func (r *round) install(ctx context.Context, sink, name string, what subject) (*daemon, error) {
 	d := &daemon{round: r, sink: sink, dir: filepath.Join(r.dir, name), dead: true}
-	address, err := freeAddress(ctx)
+	address, err := harness.FreeAddress()
 	if err != nil {
 		return nil, err
 	}
@@ -141,29 +139,7 @@ func (r *round) install(ctx context.Context, sink, name string, what subject) (*
 	}
 	cfg := fmt.Sprintf("source: {url: \"${DATABASE_URL}\", slot: %s, publication: %s, tables: [%s]}\n%s\nhttp: {listen: %q}\nviews: [view.yaml]\n",
 		r.slot(strings.ReplaceAll(name, "-", "_")), publication, strings.Join(what.Tables, ", "), service, address)
-	for _, s := range settingsOfInit {
-		if r.knows[s] {
-			cfg = s.addTo(cfg)
-		}
-	}
-	return d, errors.Join(os.MkdirAll(d.dir, 0o700),
-		os.WriteFile(d.configFile(), []byte(cfg), 0o600),
-		os.WriteFile(filepath.Join(d.dir, "view.yaml"), what.in(sink), 0o600))
-}
-
-// freeAddress returns a loopback address whose port is free. The port is below the ephemeral range, so that no outgoing
-// connection takes it before the daemon does. It is also outside the range of the stack's servers.
-func freeAddress(ctx context.Context) (string, error) {
-	var errs []error
-	for range 100 {
-		address := fmt.Sprintf("127.0.0.1:%d", 10000+rand.IntN(10000))
-		l, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
-		if err == nil {
-			return address, l.Close()
-		}
-		errs = append(errs, err)
-	}
-	return "", fmt.Errorf("no port is free: %w", errs[0])
+	return d, errors.Join(os.MkdirAll(d.dir, 0o700), d.writeConfig(cfg), d.writeView("view.yaml", what.in(sink)))
 }
 
 func (d *daemon) start(ctx context.Context) error {
@@ -178,23 +154,10 @@ func (d *daemon) start(ctx context.Context) error {
 }
 
 // launch starts a command as the daemon's process.
-func (d *daemon) launch(ctx context.Context, cmd *exec.Cmd) error {
-	d.cmd, d.log, d.process = cmd, newLogLines(d.session.log, cmp.Or(d.begins, streamStarted)), make(chan error, 1)
-	d.cmd.Stdout, d.cmd.Stderr, d.cmd.SysProcAttr = d.log, d.log, ownedChild()
-	started := make(chan error)
-	go func() {
-		// The kernel sends the parent-death signal when the thread that started the process ends. So this
-		// thread is kept until then.
-		runtime.LockOSThread()
-		defer runtime.UnlockOSThread()
-		err := d.cmd.Start()
-		started <- err
-		if err == nil {
-			d.process <- d.cmd.Wait()
-		}
-	}()
-	if err := <-started; err != nil {
-		return fmt.Errorf("start the daemon: %w", err)
+func (d *daemon) launch(ctx context.Context, cmd *exec.Cmd) (err error) {
+	d.log = newLogLines(d.session.log, cmp.Or(d.begins, streamStarted))
+	if d.process, err = harness.LaunchCmd(cmd, d.log); err != nil {
+		return err
 	}
 	d.dead = false
 	return context.Cause(ctx)
@@ -206,36 +169,25 @@ func (d *daemon) stop() error {
 		return nil
 	}
 	d.dead = true
-	if err := d.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		return fmt.Errorf("stop the daemon: %w", err)
+	if err := d.process.Stop(stopWithin); err != nil {
+		return errors.Join(err, d.died())
 	}
-	select {
-	case err := <-d.process:
-		if err != nil {
-			return d.died(err)
-		}
-		return nil
-	case <-time.After(stopWithin):
-		return errors.Join(fmt.Errorf("the daemon did not stop within %s", stopWithin), d.cmd.Process.Kill())
-	}
+	return nil
 }
 
 // kill ends the daemon with SIGKILL.
 func (d *daemon) kill() error {
 	d.dead = true
-	if err := d.cmd.Process.Kill(); err != nil {
-		return fmt.Errorf("kill the daemon: %w", err)
-	}
-	if _, killed := errors.AsType[*exec.ExitError](<-d.process); !killed {
+	if d.process.Kill(); d.process.State().Success() {
 		return errors.New("the daemon ended by itself before it was killed")
 	}
 	return nil
 }
 
 // died returns the error for a daemon that has ended by itself.
-func (d *daemon) died(err error) error {
+func (d *daemon) died() error {
 	d.dead = true
-	return fmt.Errorf("the daemon has ended: %w\n%s", cmp.Or(err, errors.New("exit status 0")), tail(d.log.text(), 20))
+	return fmt.Errorf("the daemon has ended: %s\n%s", d.process.State(), d.process.Tail(20))
 }
 
 // follows waits until the daemon requests the stream, or logs begins.
@@ -243,8 +195,8 @@ func (d *daemon) follows(ctx context.Context) error {
 	select {
 	case <-d.log.begun:
 		return nil
-	case err := <-d.process:
-		return d.died(err)
+	case <-d.process.Ended():
+		return d.died()
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -308,8 +260,8 @@ func (d *daemon) until(ctx context.Context, done func(status) bool) (status, err
 		}
 		select {
 		case <-tick.C: // if the API does not answer, it has not started yet
-		case err := <-d.process:
-			return s, d.died(err)
+		case <-d.process.Ended():
+			return s, d.died()
 		case <-ctx.Done():
 			return s, context.Cause(ctx)
 		}

@@ -42,7 +42,7 @@ var (
 		return func() error { return n.start(ctx) }, n.kill()
 	}}
 	leaderStopped = failure{name: "stopped", about: "SIGSTOP to the leader", begin: func(_ context.Context, n *node) (func() error, error) {
-		return func() error { return n.cmd.Process.Signal(syscall.SIGCONT) }, n.cmd.Process.Signal(syscall.SIGSTOP)
+		return func() error { return n.process.Signal(syscall.SIGCONT) }, n.process.Signal(syscall.SIGSTOP)
 	}}
 	leaderCutOff = failure{name: "cut off", about: "no packet from or to the leader", begin: func(_ context.Context, n *node) (func() error, error) {
 		for _, proxy := range n.proxies {

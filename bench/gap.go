@@ -101,8 +101,7 @@ func (r *round) loadMirror(ctx context.Context) (p phase, err error) {
 	return d.timeStart(ctx, d.follows)
 }
 
-// installGap installs the orders in Redis with source.on_gap: recover. edits has pairs of a text of the configuration
-// and its replacement.
+// installGap installs the orders in Redis. edits has pairs of a text of the configuration and its replacement.
 func (r *round) installGap(ctx context.Context, name string, edits ...string) (*daemon, error) {
 	view := orders
 	view.Name, view.View = gapView, strings.Replace(orders.View, "view: "+orders.Name, "view: "+gapView, 1)
@@ -110,7 +109,7 @@ func (r *round) installGap(ctx context.Context, name string, edits ...string) (*
 	if err != nil {
 		return nil, err
 	}
-	return d, d.editConfig("", append(edits, "source: {", "source: {on_gap: recover, ")...)
+	return d, d.editConfig("", edits...)
 }
 
 // timeStart starts the daemon and measures until wait returns. The time is also the phase's latency.
@@ -124,7 +123,7 @@ func (d *daemon) timeStart(ctx context.Context, wait func(context.Context) error
 	}
 	took := time.Since(began)
 	p = phase{Seconds: took.Seconds(), Operations: d.options.orders, Latency: latencyOf([]time.Duration{took})}
-	p.usage, err = usageOf(d.cmd.Process.Pid)
+	p.usage, err = usageOf(d.process.PID())
 	return p, err
 }
 

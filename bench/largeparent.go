@@ -73,7 +73,7 @@ func (d *daemon) addOrders(ctx context.Context, conn *pgx.Conn, shop, size int) 
 		if err := conn.QueryRow(ctx, order, shop, last).Scan(&last); err != nil {
 			return 0, err
 		}
-		answer, took, err := d.readAfterCommit(ctx, conn, fmt.Sprintf("%s/%d", shops.Name, shop), "")
+		answer, took, err := d.readAfterCommit(ctx, conn, fmt.Sprintf("%s/%d", shops.Name, shop), "sink")
 		if err != nil {
 			return 0, err
 		}
@@ -131,16 +131,13 @@ func (r *round) startOwn(ctx context.Context, name string, what subject, fill []
 }
 
 // readAfterCommit reads a document, "view/id", with a token for everything that has committed. It returns how long the
-// request took. waitFor is the parameter wait_for; "" for none.
+// request took. waitFor is the parameter wait_for.
 func (d *daemon) readAfterCommit(ctx context.Context, conn *pgx.Conn, document, waitFor string) (answer []byte, took time.Duration, err error) {
 	var token string
 	if err := conn.QueryRow(ctx, "SELECT pg_current_wal_flush_lsn()::text").Scan(&token); err != nil {
 		return nil, 0, err
 	}
-	url := fmt.Sprintf("%s/v1/views/%s?wait=30s&after=%s", d.base, document, token)
-	if waitFor != "" {
-		url += "&wait_for=" + waitFor
-	}
+	url := fmt.Sprintf("%s/v1/views/%s?wait=30s&after=%s", d.base, document, token) + d.waitFor(waitFor)
 	began := time.Now()
 	answer, code, err := get(ctx, url)
 	if err != nil || code != http.StatusOK {

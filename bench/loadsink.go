@@ -41,7 +41,7 @@ func (r *round) loadView(ctx context.Context, sink, name string, what subject) (
 		return out, err
 	}
 	p := phase{Seconds: time.Since(began).Seconds(), Operations: r.options.loadRows}
-	if p.usage, err = usageOf(d.cmd.Process.Pid); err != nil {
+	if p.usage, err = usageOf(d.process.PID()); err != nil {
 		return out, err
 	}
 	if n := s.Projectors[0].Documents; n < r.options.loadRows {

@@ -92,7 +92,7 @@ func (r *round) startManyViews(ctx context.Context) (s sample, err error) {
 		return s, err
 	}
 	p := phase{Seconds: time.Since(began).Seconds(), Operations: d.views}
-	p.usage, err = usageOf(d.cmd.Process.Pid)
+	p.usage, err = usageOf(d.process.PID())
 	s = p.sample("many-views", "views, from the daemon's start until all can be read")
 	s.Sink, s.Apart = rawIndex, true
 	return s, err

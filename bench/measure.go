@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/gobuild"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // postgresSettings keep the server's background work out of the measured time. Settings for durability are unchanged.
@@ -31,12 +32,16 @@ const workloadTimeout = 15 * time.Minute
 type session struct {
 	options options
 	stack   *devstack.Stack
-	binary  string           // of the daemon
-	knows   map[setting]bool // whether the daemon has a setting
-	dir     string
-	prefix  string // of all names in Redis and Elasticsearch
-	say     func(format string, args ...any)
-	log     io.Writer // of daemons and workers
+	binary  string // of the daemon
+
+	known       map[string]string // the values that the daemon has accepted, by setting
+	ofInit      []harness.Setting // those of init among them
+	knowsValues bool              // the daemon accepts the key values in a view
+
+	dir    string
+	prefix string // of all names in Redis and Elasticsearch
+	say    func(format string, args ...any)
+	log    io.Writer // of daemons and workers
 
 	profiled atomic.Int64 // number of CPU profiles so far
 }

@@ -81,7 +81,7 @@ func (c cluster) changeRows(ctx context.Context, plan clusterPlan, status string
 		return err
 	}
 	for i := 0; i < len(plan.views); {
-		url := fmt.Sprintf("%s/v1/views/%s/%d?wait=30s&after=%s", c[i%len(c)].base, plan.views[i].Name, rows, mark)
+		url := fmt.Sprintf("%s/v1/views/%s/%d?wait=30s&after=%s", c[i%len(c)].base, plan.views[i].Name, rows, mark) + c[0].waitFor("sink")
 		switch body, code, err := get(ctx, url); {
 		case code == http.StatusOK && strings.Contains(string(body), status):
 			i++
@@ -124,9 +124,9 @@ const (
 // limitCPU pauses the node whenever it has used more than its share of a processor, until over is closed. Unlike a
 // control group, this needs no privilege. It returns the CPU time that the node has used.
 func (n *node) limitCPU(over <-chan struct{}) (seconds float64, err error) {
-	process := n.cmd.Process
+	process := n.process
 	defer func() { err = errors.Join(err, process.Signal(syscall.SIGCONT)) }()
-	first, err := usageOf(process.Pid)
+	first, err := usageOf(process.PID())
 	if err != nil {
 		return 0, err
 	}
@@ -138,7 +138,7 @@ func (n *node) limitCPU(over <-chan struct{}) (seconds float64, err error) {
 			return seconds, nil
 		case <-tick.C:
 		}
-		now, err := usageOf(process.Pid)
+		now, err := usageOf(process.PID())
 		if err != nil {
 			return 0, err
 		}

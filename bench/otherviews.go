@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
@@ -103,7 +101,7 @@ func (r *round) installPairs(ctx context.Context, schema string, views int) (*da
 	}
 	d.views = views
 	for n := 1; n <= views; n++ {
-		if err := os.WriteFile(filepath.Join(d.dir, fmt.Sprintf("view-%d.yaml", n)), thingsOf(schema, n).in(sinkPostgres), 0o600); err != nil {
+		if err := d.writeView(fmt.Sprintf("view-%d.yaml", n), thingsOf(schema, n).in(sinkPostgres)); err != nil {
 			return nil, err
 		}
 	}

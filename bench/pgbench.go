@@ -71,10 +71,10 @@ func measurePgbench(ctx context.Context, r *round) ([]sample, error) {
 	for _, name := range []string{linePgbench, linePgbench + " gathered"} {
 		about := "the daemon, one joined view in Postgres"
 		if name != linePgbench {
-			if !r.knows[gather] {
+			if r.known["source.gather"] == "" {
 				break
 			}
-			if err := d.editConfig("", "source: {", gather.addTo("source: {")); err != nil {
+			if err := d.editConfig("", "source: {", "source: {gather: "+pgbenchGather+", "); err != nil {
 				return nil, err
 			}
 			about = "the daemon with source.gather: " + pgbenchGather

@@ -205,8 +205,8 @@ func (d *processDaemon) awaitEnds(ctx context.Context, since time.Time, instance
 	for ended, completed := 0, 0; completed < instances; {
 		select {
 		case <-tick.C:
-		case err := <-d.process:
-			return d.died(err)
+		case <-d.process.Ended():
+			return d.died()
 		}
 		if err := d.pool.QueryRow(ctx, `SELECT count(*), count(*) FILTER (WHERE data ->> 'status' = 'completed') FROM lanternist.events
 			WHERE type IN ('process.ended', 'process.stuck') AND recorded_at >= $1`, since).Scan(&ended, &completed); err != nil {

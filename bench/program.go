@@ -84,9 +84,9 @@ func (p *program) whileRunning(ctx context.Context, wait func(context.Context) e
 	select {
 	case err := <-done:
 		return err
-	case err := <-p.process:
+	case <-p.process.Ended():
 		cancel()
-		return errors.Join(p.died(err), <-done)
+		return errors.Join(p.died(), <-done)
 	}
 }
 

@@ -160,7 +160,7 @@ func (d *daemon) startWatched(ctx context.Context) (stopwatch, error) {
 	if err := d.start(ctx); err != nil {
 		return stopwatch{}, err
 	}
-	return stopwatch{pid: d.cmd.Process.Pid, began: began, source: source}, nil
+	return stopwatch{pid: d.process.PID(), began: began, source: source}, nil
 }
 
 // changeRandomItems commits a backlog while the daemon is stopped, and measures how the daemon drains it.
@@ -235,7 +235,7 @@ func (d *daemon) restartAndRead(ctx context.Context) (out sample, err error) {
 func (d *daemon) awaitMark(ctx context.Context, document, token, mark string) error {
 	var failed error
 	_, err := d.until(ctx, func(status) bool {
-		answer, code, err := get(ctx, d.base+"/v1/views/"+document+"?wait=30s&after="+token)
+		answer, code, err := get(ctx, d.base+"/v1/views/"+document+"?wait=30s&after="+token+d.waitFor("sink"))
 		if err == nil && (code == http.StatusServiceUnavailable || code == http.StatusGatewayTimeout) {
 			return false
 		}

@@ -101,6 +101,6 @@ func (d *daemon) readUnrelated(ctx context.Context, conn *pgx.Conn, brand int, w
 	if err != nil {
 		return p, err
 	}
-	_, _, err = d.readAfterCommit(ctx, conn, document, "")
+	_, _, err = d.readAfterCommit(ctx, conn, document, "sink")
 	return p, err
 }

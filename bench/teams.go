@@ -38,6 +38,6 @@ func withTeams(d *daemon) error {
 	}
 	d.views = 2
 	both := strings.Replace(string(notes), "user.id", "user.teams", 1) + "---\n" + membersView
-	return errors.Join(os.WriteFile(file, []byte(both), 0o600),
+	return errors.Join(d.writeView("view.yaml", []byte(both)),
 		d.editConfig("", "tables: [", "tables: ["+teamTables+", ", "claims: {", "claims_from: {view: members, claims: [teams]}, claims: {"))
 }

@@ -131,7 +131,7 @@ func (d *productsDaemon) installIn(ctx context.Context, r *round, sink, viewsURL
 // write changes all products in one transaction. It measures from the commit until a search sees them, with their
 // vectors. Without a change, it measures from the daemon's start.
 func (d *productsDaemon) write(ctx context.Context, change string, started time.Time) (p phase, err error) {
-	watch := stopwatch{pid: d.cmd.Process.Pid, began: started}
+	watch := stopwatch{pid: d.process.PID(), began: started}
 	if change != "" {
 		if _, err := d.conn.Exec(ctx, "UPDATE "+d.table+" SET "+change); err != nil {
 			return p, err
@@ -196,7 +196,7 @@ func (d *productsDaemon) readOwnNames(ctx context.Context, stretch string) (phas
 			return 0, err
 		}
 		return timed(func() error {
-			answer, code, err := get(ctx, url)
+			answer, code, err := get(ctx, url+d.waitFor("sink"))
 			if err != nil || code != http.StatusOK || !strings.Contains(string(answer), mark) {
 				return refused(fmt.Sprintf("read product %d with %q", id, mark), answer, code, err)
 			}

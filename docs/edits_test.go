@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
 )
 
@@ -38,7 +38,7 @@ views: [prices.yaml]
 	if err := os.WriteFile(path, []byte(page), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	err := pagetest.Run(t, path, pagetest.Options{Binary: devstack.Binary(t)})
+	err := pagetest.Run(t, path, pagetest.Options{Binary: harness.Binary(t)})
 	const want = "> {\"price\":39.91}\n--- the real output:\n  {\"price\":39.90}\n"
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v\nwant %s", err, want)

@@ -7,22 +7,41 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // pagesAtOnce is how many pages run at the same time. Each has a Postgres server and a daemon.
 const pagesAtOnce = 2
 
-// TestExamples runs every example page. With -update, it writes the real outputs into them.
+// corePages lists the example pages that every run of the tests includes.
+var corePages = []string{
+	"README.md", "docs/start/tutorial.md",
+	"docs/guides/materialized-view.md", "docs/guides/read-your-writes.md", "docs/guides/schema-changes.md",
+}
+
+// TestExamples runs the example pages of the core. With -update, it writes the real outputs into them.
 func TestExamples(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts servers")
+	for _, name := range corePages {
+		if _, err := os.Stat(filepath.Join("..", name)); err != nil {
+			t.Error(err)
+		}
 	}
-	opts := pagetest.Options{Binary: devstack.Binary(t), Update: *update}
+	runExamples(t, true)
+}
+
+// TestExamplesOfOtherPages is TestExamples for the rest of the manual.
+func TestExamplesOfOtherPages(t *testing.T) {
+	testplan.Subject(t, "manual")
+	runExamples(t, false)
+}
+
+func runExamples(t *testing.T, core bool) {
+	opts := pagetest.Options{Binary: harness.Binary(t), Update: *update}
 	running := make(chan struct{}, pagesAtOnce)
 	eachPage(t, func(t *testing.T, page *pagetest.Page) {
-		if !page.Example {
+		if !page.Example || slices.Contains(corePages, strings.TrimPrefix(page.Path, "../")) != core {
 			return
 		}
 		t.Parallel()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 // repository returns a user's repository with the shop's contracts and a configuration. The configuration's secrets are
@@ -44,7 +45,7 @@ func write(t *testing.T, file, text string) {
 // versions, against a revision and against a folder, and a version that breaks readers.
 func TestSchemasCheck(t *testing.T) {
 	if _, err := exec.LookPath("git"); err != nil {
-		t.Skip("there is no git")
+		devstack.Missing(t, "git", err)
 	}
 	dir, git := repository(t)
 	config, shipped := filepath.Join(dir, "lanternist.yaml"), filepath.Join(dir, "events", "order.shipped")

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // The credentials of a caller that may do everything, and of customer 1.
@@ -35,16 +35,14 @@ type node struct {
 	// down lasts from the test's signal until the next process is ready for reads.
 	down outages
 
-	process  *os.Process
+	process  *harness.Daemon
 	exited   chan struct{}
 	stopping atomic.Bool
 }
 
 func newNode(y *world, name string) *node {
-	ports, err := devstack.FreePorts(1)
-	y.must(err)
-	listen := fmt.Sprint("127.0.0.1:", ports[0])
-	n := &node{run: y.run, name: name, home: y.t.TempDir(), url: "http://" + listen, binary: devstack.Binary(y.t)}
+	listen := harness.Address(y.t)
+	n := &node{run: y.run, name: name, home: y.t.TempDir(), url: "http://" + listen, binary: harness.Binary(y.t)}
 	n.client = &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
 	n.env = append(os.Environ(), "YEAR_LISTEN="+listen, "YEAR_TOKEN="+operator, "YEAR_REDIS="+y.redis.URL(),
 		"YEAR_SEARCH="+y.search.URL(), "YEAR_PREFIX="+y.search.Prefix(), "YEAR_PARTNER="+y.consumers.partner.URL,
@@ -59,6 +57,7 @@ func newNode(y *world, name string) *node {
 		config = fmt.Appendf(config, "cluster: {node: %s}\n", name)
 	}
 	y.must(n.write("lanternist.yaml", string(config)))
+	harness.Complete(y.t, n.home)
 	n.log, err = os.Create(filepath.Join(y.dir, name+".log"))
 	y.must(err)
 	y.t.Cleanup(n.close)
@@ -70,6 +69,9 @@ func (n *node) close() {
 		n.logf("the log of node %s ends with:\n%s", n.name, text[max(0, len(text)-30_000):])
 	}
 	if n.process != nil {
+		if n.stopping.Store(true); !n.t.Failed() && setting("DIR") == "" {
+			n.process.Close()
+		}
 		n.end(syscall.SIGQUIT) // the log gets all goroutines
 	}
 	n.client.CloseIdleConnections()
@@ -90,21 +92,19 @@ func (n *node) command(args ...string) *exec.Cmd {
 
 // start returns when the node can take over.
 func (n *node) start() error {
-	cmd, started, exited := n.command("run"), make(chan struct{}), make(chan struct{})
-	cmd.Stdout, cmd.Stderr = n.log, n.log
+	process, err := harness.LaunchCmd(n.command("run"), n.log)
+	if err != nil {
+		return fmt.Errorf("node %s: %w", n.name, err)
+	}
+	exited := make(chan struct{})
+	n.process, n.exited = process, exited
 	n.stopping.Store(false)
 	go func() {
 		defer close(exited)
-		if err := devstack.RunChild(cmd, func() { close(started) }); !n.stopping.Load() {
-			n.violated("node %s has ended by itself: %v", n.name, err)
+		if <-process.Ended(); !n.stopping.Load() {
+			n.violated("node %s has ended by itself: %v", n.name, process.State())
 		}
 	}()
-	select {
-	case <-started:
-	case <-exited:
-		return fmt.Errorf("node %s does not start", n.name)
-	}
-	n.process, n.exited = cmd.Process, exited
 	if err := n.awaitOK("/readyz?for=reads"); err != nil {
 		return err
 	}

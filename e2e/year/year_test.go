@@ -16,7 +16,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/base/delay"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 const (
@@ -28,12 +29,7 @@ const (
 )
 
 func TestYear(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
-	if setting("DIR")+setting("EVENTS")+setting("KINDS") == "" { // not make year
-		testsize.SkipUnlessFull(t)
-	}
+	testplan.Subject(t, "year")
 	r, plan := newRun(t)
 	y := startWorld(r)
 	defer y.stop()
@@ -91,7 +87,7 @@ func newRun(t *testing.T) (*run, []string) {
 		}
 		return n
 	}
-	r.report = Report{Seed: uint64(number("SEED", 1)), Nodes: number("NODES", 2), State: "source"}
+	r.report = Report{Seed: testseed.Get(t), Nodes: number("NODES", 2), State: "source"}
 	if r.report.Nodes == 1 {
 		r.report.State = "folders"
 	}

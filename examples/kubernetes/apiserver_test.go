@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // installation is a release of Helm on an API server.
@@ -55,11 +57,9 @@ func (i installation) runWithJob(job string, args ...string) string {
 }
 
 func TestReleaseOnAnAPIServer(t *testing.T) {
+	testplan.Manual(t, "LANTERNIST_RELEASE", "make release-test")
 	dir := os.Getenv("LANTERNIST_RELEASE")
-	if dir == "" {
-		t.Skip("needs the folder of a release in LANTERNIST_RELEASE; run: make release-test")
-	}
-	printed, err := exec.Command(devstack.Binary(t), "version").Output()
+	printed, err := exec.Command(harness.Binary(t), "version").Output()
 	must(t, err)
 	version, server := strings.Fields(string(printed))[1], devstack.Kubernetes(t)
 	for shape, flag := range shapes {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 func TestValuesAreUsed(t *testing.T) {
@@ -131,7 +132,7 @@ func TestFilesOfInitPassTheParser(t *testing.T) {
 	loadSample(t, db)
 	t.Setenv("DATABASE_URL", db.URL())
 	c := newChart(t)
-	if out, err := exec.Command(devstack.Binary(t), "init", "--force", "--dir", c.dir, "--tables=orders").CombinedOutput(); err != nil {
+	if out, err := exec.Command(harness.Binary(t), "init", "--force", "--dir", c.dir, "--tables=orders").CombinedOutput(); err != nil {
 		t.Fatalf("init: %v\n%s", err, out)
 	}
 	for shape, flag := range shapes {

@@ -9,10 +9,10 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
+	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 func must(t *testing.T, err error) {
@@ -45,12 +45,10 @@ const podIP = "127.0.0.1"
 // newPods returns the pods of the StatefulSet. They share the Secret.
 func newPods(t *testing.T, all map[string]resource, secret map[string]string) (pods []*pod) {
 	t.Helper()
-	set, program := all["StatefulSet"], devstack.Binary(t)
-	ports, err := devstack.FreePorts(set.Spec.Replicas)
-	must(t, err)
-	for i, port := range ports {
+	set, program := all["StatefulSet"], harness.Binary(t)
+	for i := range set.Spec.Replicas {
 		p := &pod{
-			container: set.container(), name: fmt.Sprint(set.Metadata.Name, "-", i), address: fmt.Sprint(podIP, ":", port),
+			container: set.container(), name: fmt.Sprint(set.Metadata.Name, "-", i), address: harness.Address(t),
 			t: t, binary: program, secret: secret,
 		}
 		p.mountVolumes(all)
@@ -106,7 +104,7 @@ func (p *pod) mountConfigMap(all map[string]resource) {
 // command returns the program with the container's environment. All addresses become that of the pod.
 func (p *pod) command(args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(p.t.Context(), p.binary, args...)
-	cmd.Dir, cmd.Env = p.mounts["state"], []string{p.localized("TMPDIR=/tmp"), p.localized("STATE=" + stateDir)}
+	cmd.Dir, cmd.Env = p.mounts["state"], append(harness.CoverageEnv(), p.localized("TMPDIR=/tmp"), p.localized("STATE="+stateDir))
 	if name := p.EnvFrom[0].SecretRef.Name; name != "lanternist" {
 		p.t.Fatalf("there is no Secret %q", name)
 	}
@@ -139,14 +137,12 @@ func (p *pod) run(code int, part string, args ...string) {
 // start starts the daemon. The result stops it as the kubelet does.
 func (p *pod) start() (stop func()) {
 	p.t.Helper()
-	cmd := p.command(p.Args...)
-	cmd.Stderr = p.t.Output()
-	must(p.t, cmd.Start())
-	p.t.Cleanup(func() { _ = cmd.Wait() }) // after a failure, the end of the test's context has killed it
+	daemon, err := harness.LaunchCmd(p.command(p.Args...), p.t.Output())
+	must(p.t, err)
+	p.t.Cleanup(daemon.Close)
 	return func() {
 		p.t.Helper()
-		must(p.t, cmd.Process.Signal(syscall.SIGTERM))
-		must(p.t, cmd.Wait())
+		must(p.t, daemon.Stop(time.Minute))
 	}
 }
 

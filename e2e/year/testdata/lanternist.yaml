@@ -1,8 +1,6 @@
 source:
   url: ${file:source-url}
   tables: [public.customers, public.orders, public.visits, tenant_*.invoices, lanternist.outbox, lanternist.events]
-  schema_change: follow
-  on_gap: recover
 postgres: {url: "${file:database-url}"}
 redis: {url: "${YEAR_REDIS}"}
 elasticsearch: {url: "${YEAR_SEARCH}", prefix: "${YEAR_PREFIX}"}

@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 const (
@@ -39,7 +39,7 @@ type project struct {
 }
 
 func newProject(t testing.TB) *project {
-	p := &project{TB: t, db: devstack.Postgres(t), binary: devstack.Binary(t), dir: t.TempDir(), tmp: t.TempDir()}
+	p := &project{TB: t, db: devstack.Postgres(t), binary: harness.Binary(t), dir: t.TempDir(), tmp: t.TempDir()}
 	p.must(os.Mkdir(filepath.Join(p.dir, "views"), 0o700))
 	p.save("lanternist.yaml", settings)
 	p.save("views/item.yaml", view("item", "name: "))
@@ -54,8 +54,11 @@ func (p *project) must(err error) {
 	}
 }
 
-// save replaces a file as an editor does.
+// save replaces a file as an editor does. A configuration gets the settings of init.
 func (p *project) save(name, text string) {
+	if strings.HasPrefix(text, "source:") {
+		text = harness.MustConfig(p, text)
+	}
 	file := filepath.Join(p.dir, name)
 	p.must(os.WriteFile(file+"~", []byte(text), 0o600))
 	p.must(os.Rename(file+"~", file))
@@ -104,40 +107,26 @@ func (p *project) awaitLeftovers(count int) {
 // program is the program in the background.
 type program struct {
 	*project
-	cmd      *exec.Cmd
-	wait     func() error
-	log, url string
-	read     int // bytes of the output up to the last match
+	daemon *harness.Daemon
+	url    string
+	read   int // bytes of the output up to the last match
 }
 
 func (p *project) start(args ...string) *program {
-	log, err := os.CreateTemp(p.dir, "log")
+	daemon, err := harness.LaunchCmd(p.command(args...), nil)
 	p.must(err)
-	defer log.Close()
-	r := &program{project: p, cmd: p.command(args...), log: log.Name()}
-	r.cmd.Stdout, r.cmd.Stderr = log, log
-	results := make(chan error, 2) // of the start and of the end
-	go func() { results <- devstack.RunChild(r.cmd, func() { results <- nil }) }()
-	p.must(<-results)
-	r.wait = sync.OnceValue(func() error { return <-results })
 	p.Cleanup(func() {
-		r.wait()
-		p.Logf("%q has printed:\n%s", args, r.output())
+		<-daemon.Ended() // the end of the test's context sends SIGTERM
+		p.Logf("%q has printed:\n%s", args, daemon.Log())
 	})
-	return r
-}
-
-func (r *program) output() string {
-	text, err := os.ReadFile(r.log)
-	r.must(err)
-	return string(text)
+	return &program{project: p, daemon: daemon}
 }
 
 // prints waits for the next match of a pattern in the output, and returns it.
 func (r *program) prints(pattern string) (match string) {
 	r.Helper()
 	devstack.Eventually(r, within, func() error {
-		rest := r.output()[r.read:]
+		rest := r.daemon.Log()[r.read:]
 		at := regexp.MustCompile(pattern).FindStringIndex(rest)
 		if at == nil {
 			return fmt.Errorf("%q was not printed", pattern)
@@ -174,8 +163,13 @@ func (r *program) answers(document, want string) error {
 
 func (r *program) stop(s os.Signal, code int) {
 	r.Helper()
-	r.must(r.cmd.Process.Signal(s))
-	if err := r.wait(); r.cmd.ProcessState.ExitCode() != code {
-		r.Fatalf("after %v: %v, want code %d", s, err, code)
+	r.must(r.daemon.Signal(s))
+	r.exits(code)
+}
+
+func (r *program) exits(want int) {
+	r.Helper()
+	if code, err := r.daemon.Wait(within); err != nil || code != want {
+		r.Fatalf("exit code %d, %v; want %d", code, err, want)
 	}
 }

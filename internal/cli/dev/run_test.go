@@ -13,7 +13,8 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestSavedFiles(t *testing.T) {
@@ -101,7 +102,7 @@ func TestKilledRuns(t *testing.T) {
 	p.db.Exec("UPDATE items SET name = 'desk'")
 	living.serves("item/1", "desk")
 	living.stop(syscall.SIGTERM, 0)
-	if strings.Contains(living.output(), "Starting over") {
+	if strings.Contains(living.daemon.Log(), "Starting over") {
 		t.Error("another run has disturbed a living one")
 	}
 	options, err := redis.ParseURL(cache.URL())
@@ -114,7 +115,7 @@ func TestKilledRuns(t *testing.T) {
 }
 
 func TestIndexesAreRemoved(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "commands")
 	p, search := newProject(t), devstack.Elasticsearch(t)
 	p.save("lanternist.yaml", settings+fmt.Sprintf("elasticsearch: {url: %q, prefix: %q}\n", search.URL(), search.Prefix()))
 	p.save("views/item.yaml", view("item", "name: ")+"search: {}\n")
@@ -136,9 +137,7 @@ func TestIndexesAreRemoved(t *testing.T) {
 func TestBesideDaemon(t *testing.T) {
 	t.Parallel()
 	p := newProject(t)
-	ports, err := devstack.FreePorts(1)
-	p.must(err)
-	p.save("lanternist.yaml", strings.NewReplacer(":0", fmt.Sprint(":", ports[0]), "tables:", "slot: "+p.db.Name()+", tables:").Replace(settings))
+	p.save("lanternist.yaml", strings.NewReplacer("127.0.0.1:0", harness.Address(t), "tables:", "slot: "+p.db.Name()+", tables:").Replace(settings))
 	daemon := p.start("run").ready()
 	daemon.serves("item/1", "lamp")
 	p.save("views/item.yaml", view("item", "qty: "))
@@ -179,7 +178,7 @@ func TestCommand(t *testing.T) {
 	r = p.start("dev", "--", "true")
 	r.prints("slot is not created yet")
 	p.must(open.Close(t.Context()))
-	p.must(r.wait())
+	r.exits(0)
 
 	p.expect(2, `"./absent" cannot be run`, "dev", "--", "./absent")
 	p.expect(2, "--pause needs a command", "dev", "--pause")
@@ -229,7 +228,7 @@ func BenchmarkStart(b *testing.B) {
 	for b.Loop() {
 		r := p.start("dev", "--", "sh", "-c", "echo $LANTERNIST_URL").ready()
 		b.StopTimer()
-		p.must(r.wait())
+		r.exits(0)
 		b.StartTimer()
 	}
 }

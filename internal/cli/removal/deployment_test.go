@@ -2,7 +2,6 @@ package removal_test
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // deployment is a folder with a configuration, on which a test runs the program.
@@ -25,16 +25,14 @@ type deployment struct {
 
 // deploy writes a configuration with further sections, and views of the table people.
 func deploy(t *testing.T, binary string, source *devstack.Database, sections string, views ...string) *deployment {
-	ports, err := devstack.FreePorts(1)
-	must(t, err)
-	d := &deployment{t: t, binary: binary, dir: t.TempDir(), address: fmt.Sprintf("127.0.0.1:%d", ports[0])}
-	write := func(name, format string, args ...any) {
-		must(t, os.WriteFile(filepath.Join(d.dir, name), fmt.Appendf(nil, format, args...), 0o600))
+	d := &deployment{t: t, binary: binary, dir: t.TempDir(), address: harness.Address(t)}
+	write := func(complete func(testing.TB, string) string, name, format string, args ...any) {
+		must(t, os.WriteFile(filepath.Join(d.dir, name), []byte(complete(t, fmt.Sprintf(format, args...))), 0o600))
 	}
-	write("lanternist.yaml", "source: {url: %q, slot: %s, tables: [public.people], on_gap: recover}\nhttp: {listen: %q}\nviews: ['*.view.yaml']\n%s",
+	write(harness.MustConfig, "lanternist.yaml", "source: {url: %q, slot: %s, tables: [public.people]}\nhttp: {listen: %q}\nviews: ['*.view.yaml']\n%s",
 		secret(t, source.URL()), source.Name(), d.address, sections)
 	for _, view := range views {
-		write(view+".view.yaml", "view: %s\nfrom: public.people\nfields: {id: , name: }\ncache: {}\n", view)
+		write(harness.MustView, view+".view.yaml", "view: %s\nfrom: public.people\nfields: {id: , name: }\ncache: {}\n", view)
 	}
 	return d
 }
@@ -70,18 +68,10 @@ func (d *deployment) want(command string, code int, parts ...string) {
 // start starts the daemon, and returns a function that stops it.
 func (d *deployment) start() (stop func()) {
 	d.t.Helper()
-	cmd := exec.Command(d.binary, "run")
-	cmd.Dir, cmd.Stderr = d.dir, d.t.Output()
-	started, ended := make(chan struct{}), make(chan error, 1)
-	go func() { ended <- devstack.RunChild(cmd, func() { close(started) }) }()
-	select {
-	case <-started:
-	case err := <-ended:
-		d.t.Fatalf("run: %v", err)
-	}
+	daemon := harness.Start(d.t, harness.Command{Binary: d.binary, Dir: d.dir})
 	stop = sync.OnceFunc(func() {
-		if err := errors.Join(cmd.Process.Signal(os.Interrupt), <-ended); err != nil {
-			d.t.Errorf("stop the daemon: %v", err)
+		if err := daemon.Stop(time.Minute); err != nil {
+			d.t.Error(err)
 		}
 	})
 	d.t.Cleanup(stop)

@@ -8,13 +8,14 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 func TestWhatOthersHaveInSinks(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs real services; run without -short")
 	}
-	binary := devstack.Binary(t)
+	binary := harness.Binary(t)
 	for name, test := range map[string]func(*testing.T, string){
 		"staging": testStaging, "copied state": testCopiedState, "shared sink": testSharedSink,
 		"tables": testTakenTables, "keys": testTakenKeys,

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,18 +14,16 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // startNode runs a node of a cluster with one view, and returns its address.
 func (d *deployment) startNode(t *testing.T, name string) (address string, stop func()) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	address = free.Addr().String()
-	must(t, free.Close())
+	address = harness.Address(t)
 	t.Setenv("URL", d.db.URL())
 	t.Setenv("TOKEN", token)
 	dir := t.TempDir()
-	must(t, os.WriteFile(filepath.Join(dir, "notes.yaml"), []byte("view: notes\nfrom: notes\nfields: [id]\nsearch: {}\n"), 0o644))
+	must(t, os.WriteFile(filepath.Join(dir, "notes.yaml"), []byte(harness.MustView(t, "view: notes\nfrom: notes\nfields: [id]\nsearch: {}\n")), 0o644))
 	must(t, os.WriteFile(filepath.Join(dir, "lanternist.yaml"), fmt.Appendf(nil, `source: {url: "${URL}", slot: %s, tables: [public.notes]}
 postgres: {url: "${URL}"}
 journal: {url: "${URL}"}
@@ -34,6 +31,7 @@ cluster: {node: %s, timeout: 30s}
 http: {listen: %q, token: "${TOKEN}", prefix: %s}
 views: [notes.yaml]
 `, d.db.Name(), name, address, prefix), 0o644))
+	harness.Complete(t, dir)
 	cfg, err := config.Load(filepath.Join(dir, "lanternist.yaml"))
 	must(t, err)
 	ctx, cancel := context.WithCancel(context.Background())

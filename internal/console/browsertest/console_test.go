@@ -10,24 +10,36 @@ import (
 
 // TestConsole does the main task of each screen. Each subtest can run alone.
 func TestConsole(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
-	program := findChromium(t)
-	d := deployWith(t, shop.Size{Customers: 80, Products: 60, Orders: 200}, furnitureTable+";"+articlesTable,
-		map[string]string{"showroom": showroomView, "articles": articlesView, "labels": labelsView})
-	browser := startChromium(t, program)
-	for _, screen := range []struct {
-		name string
-		task func(*user)
-	}{
+	visit(t, "", []screenTask{
 		{"checks", findDefects}, {"token", requireToken}, {"scopes", hideScreens}, {"letters", redriveLetters}, {"views", verifyView}, {"document", traceDocument},
 		{"search", searchOrders}, {"search by text", searchShowroom}, {"search in long texts", searchArticles},
 		{"events", followEvents}, {"schemas", compareSchemas}, {"relays", sendAgain},
 		{"processes", resumeInstance}, {"designer", designView}, {"designer API", refuseDefinitions},
 		{"designer YAML", mixYAMLAndPickers}, {"designer groups", keepShortFieldsAndGroups},
-		{"pipeline", findOutage}, {"paused view", resumeView}, {"dropped column", dropColumn},
-	} {
+		{"pipeline", findOutage},
+	})
+}
+
+// TestConsoleWithPausedViews uses schema_change: evolve, with which a renamed or dropped column pauses a view.
+func TestConsoleWithPausedViews(t *testing.T) {
+	visit(t, "schema_change: evolve, ", []screenTask{{"paused view", resumeView}, {"dropped column", dropColumn}})
+}
+
+type screenTask struct {
+	name string
+	task func(*user)
+}
+
+// visit runs each task as a subtest, on one deployment. source has further keys of that section.
+func visit(t *testing.T, source string, screens []screenTask) {
+	if testing.Short() {
+		t.Skip("needs real services; run without -short")
+	}
+	program := findChromium(t)
+	d := deployWith(t, shop.Size{Customers: 80, Products: 60, Orders: 200}, source, furnitureTable+";"+articlesTable,
+		map[string]string{"showroom": showroomView, "articles": articlesView, "labels": labelsView})
+	browser := startChromium(t, program)
+	for _, screen := range screens {
 		t.Run(screen.name, func(t *testing.T) {
 			u := &user{t, d, browser}
 			defer u.finish()

@@ -16,18 +16,16 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestCostOfPipelineScreen compares the CPU time of this process with and without open pipeline screens, at 500
 // transactions per second. One screen costs less than the traffic varies, so it opens many. The result is an upper
 // bound: it includes the clients, and each also requests the status that real screens share.
 func TestCostOfPipelineScreen(t *testing.T) {
+	testplan.Manual(t, "LANTERNIST_CONSOLE_COST", "LANTERNIST_CONSOLE_COST=40s go test -v -run TestCost ./internal/console/browsertest")
 	const screens, rate, limit = 100, 500, 2.0
-	setting := os.Getenv("LANTERNIST_CONSOLE_COST")
-	if setting == "" {
-		t.Skip("a measurement; set LANTERNIST_CONSOLE_COST=40s")
-	}
-	total, err := time.ParseDuration(setting)
+	total, err := time.ParseDuration(os.Getenv("LANTERNIST_CONSOLE_COST"))
 	must(t, err)
 	d := deploy(t, shop.Size{Customers: 400, Products: 200, Orders: costOrders})
 	conn := d.db.Conn(t.Context())

@@ -22,6 +22,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/openapitest"
 )
 
@@ -44,10 +45,10 @@ type deployment struct {
 	described atomic.Pointer[openapitest.Document] // against which the proxy checks answers, once the daemon is ready
 }
 
-func deploy(t *testing.T, size shop.Size) *deployment { return deployWith(t, size, "", nil) }
+func deploy(t *testing.T, size shop.Size) *deployment { return deployWith(t, size, "", "", nil) }
 
-// deployWith adds the tables that sql creates, and views by their names, to the shop.
-func deployWith(t *testing.T, size shop.Size, sql string, views map[string]string) *deployment {
+// deployWith adds keys of the section source, the tables that sql creates, and views by their names, to the shop.
+func deployWith(t *testing.T, size shop.Size, source, sql string, views map[string]string) *deployment {
 	d := &deployment{db: devstack.Postgres(t), dir: t.TempDir()}
 	conn := d.db.Conn(t.Context())
 	must(t, shop.CreateProcesses(t.Context(), conn))
@@ -57,9 +58,9 @@ func deployWith(t *testing.T, size shop.Size, sql string, views map[string]strin
 	d.answer.Store(http.StatusOK)
 	webhook := httptest.NewServer(http.HandlerFunc(d.receive))
 	t.Cleanup(webhook.Close)
-	cfg := d.configure(t, webhook.URL)
+	cfg := d.configure(t, source, webhook.URL)
 	for name, text := range views {
-		must(t, os.WriteFile(filepath.Join(d.dir, "views", name+".yaml"), []byte(text), 0o644))
+		must(t, os.WriteFile(filepath.Join(d.dir, "views", name+".yaml"), []byte(harness.MustView(t, text)), 0o644))
 	}
 	d.startProxy(t, cfg.HTTP.Listen)
 	d.serve(t, cfg)
@@ -105,7 +106,7 @@ func (d *deployment) receive(w http.ResponseWriter, _ *http.Request) {
 	d.delivered.Add(1)
 }
 
-func (d *deployment) configure(t *testing.T, webhook string) *config.Config {
+func (d *deployment) configure(t *testing.T, source, webhook string) *config.Config {
 	must(t, os.CopyFS(filepath.Join(d.dir, "events"), shop.Events()))
 	must(t, os.CopyFS(d.dir, os.DirFS("testdata/shop")))
 	must(t, os.Mkdir(filepath.Join(d.dir, "views"), 0o755))
@@ -118,16 +119,18 @@ func (d *deployment) configure(t *testing.T, webhook string) *config.Config {
 	}
 	partners := httptest.NewServer(&shop.Partners{LeaveOpen: true})
 	t.Cleanup(partners.Close)
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	defer free.Close()
 	for name, value := range map[string]string{
-		"URL": d.db.URL(), "NAME": d.db.Name(), "LISTEN": free.Addr().String(), "TOKEN": token, "WEBHOOK": webhook,
+		"URL": d.db.URL(), "NAME": d.db.Name(), "LISTEN": harness.Address(t), "TOKEN": token, "WEBHOOK": webhook,
 		"PARTNERS": partners.URL, "KEY": base64.StdEncoding.EncodeToString(bytes.Repeat([]byte("test"), 8)),
 	} {
 		t.Setenv("SHOP_"+name, value)
 	}
-	cfg, err := config.Load(filepath.Join(d.dir, "lanternist.yaml"))
+	file := filepath.Join(d.dir, "lanternist.yaml")
+	text, err := os.ReadFile(file)
+	must(t, err)
+	must(t, os.WriteFile(file, bytes.Replace(text, []byte("source: {"), []byte("source: {"+source), 1), 0o644))
+	harness.Complete(t, d.dir)
+	cfg, err := config.Load(file)
 	must(t, err)
 	return cfg
 }

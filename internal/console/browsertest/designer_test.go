@@ -127,7 +127,7 @@ func TestDesignerWithManyTables(t *testing.T) {
 	}
 	const view = "view: rated\nfrom: catalogue_product\nsearch: {}\n" +
 		`fields: {title: , upc: , structure: {as: keyword}, stars: {cel: "100 / (has(row.rating) ? 1 : 0)"}}` // fails without a rating
-	u := &user{t, deployWith(t, shop.Size{Customers: 5, Products: 5, Orders: 5}, schema, map[string]string{"rated": view}), startChromium(t, program)}
+	u := &user{t, deployWith(t, shop.Size{Customers: 5, Products: 5, Orders: 5}, "", schema, map[string]string{"rated": view}), startChromium(t, program)}
 	defer u.finish()
 	u.resize(1280, 800)
 	u.signIn()

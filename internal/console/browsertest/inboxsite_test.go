@@ -2,7 +2,6 @@ package browsertest
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/jwttest"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
 )
@@ -23,9 +23,7 @@ func openInbox(t *testing.T) (d *deployment, site string) {
 	const secret = "the-secret-that-signs-the-tokens-of-the-inbox"
 	guide, err := pagetest.Read("../../../docs/guides/team-inbox.md")
 	must(t, err)
-	ports, err := devstack.FreePorts(1)
-	must(t, err)
-	listen := fmt.Sprint("127.0.0.1:", ports[0])
+	listen := harness.Address(t)
 	d = &deployment{db: devstack.Postgres(t), dir: t.TempDir(), url: "http://" + listen}
 	pages := httptest.NewServer(http.FileServer(http.Dir(filepath.Join(d.dir, "public"))))
 	t.Cleanup(pages.Close)

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/cli/demo/pageserver"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // storefront is the backend and the daemon of the example page.
@@ -26,10 +26,8 @@ type storefront struct {
 
 func openStorefront(t *testing.T) *storefront {
 	s := &storefront{t: t, db: devstack.Postgres(t)}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
-	s.Server, err = pageserver.Start(t.Context(), pageserver.Options{Database: s.db.URL(), Dir: t.TempDir(), API: free.Addr().String()})
-	free.Close()
+	var err error
+	s.Server, err = pageserver.Start(t.Context(), pageserver.Options{Database: s.db.URL(), Dir: t.TempDir(), API: harness.Address(t)})
 	must(t, err)
 	t.Cleanup(func() { must(t, s.Close()) })
 	must(t, s.startDaemon())

@@ -8,7 +8,6 @@ import (
 	"io"
 	"log/slog"
 	"maps"
-	"net"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -22,6 +21,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/events"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/migrations"
 )
 
@@ -43,25 +43,19 @@ type deployment struct {
 	t        *testing.T
 	database *devstack.Database
 	dir      string
-	address  string       // of the API
-	release  func() error // frees the address, which is reserved until the daemon starts
-	deadline time.Time    // for all effects
+	address  string    // of the API
+	deadline time.Time // for all effects
 
 	mu  sync.Mutex
 	log strings.Builder
 }
 
 func newDeployment(t *testing.T) *deployment {
-	d := &deployment{t: t, database: devstack.Postgres(t), dir: t.TempDir()}
+	d := &deployment{t: t, database: devstack.Postgres(t), dir: t.TempDir(), address: harness.Address(t)}
 	_, err := migrations.Apply(t.Context(), d.database.Conn(t.Context()))
 	must(t, err)
 	d.database.Exec("CREATE TABLE notes (id int PRIMARY KEY)",
 		"CREATE TABLE labels (id int PRIMARY KEY, name text)", "INSERT INTO labels VALUES (1, 'written')")
-	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	must(t, err)
-	d.address = listener.Addr().String()
-	t.Cleanup(func() { _ = listener.Close() })
-	d.release = listener.Close
 	return d
 }
 
@@ -111,7 +105,7 @@ func (d *deployment) parse(trials ...*trial) (*config.Config, error) {
 		"http": object{"listen": d.address}, "projectors": object{"backoff_max": "1s"}, "events": object{"consumers": consumers},
 	}, "", " ")
 	must(d.t, err)
-	return config.Parse(filepath.Join(d.dir, "lanternist.yaml"), text, lookUp)
+	return config.Parse(filepath.Join(d.dir, "lanternist.yaml"), []byte(harness.MustConfig(d.t, string(text))), lookUp)
 }
 
 func (d *deployment) configure(trials ...*trial) *config.Config {
@@ -136,7 +130,6 @@ func (d *deployment) open(tr *trial) error {
 
 // run writes the event early, starts the daemon with the trials, and writes the other events.
 func (d *deployment) run(trials []*trial) {
-	must(d.t, d.release())
 	insert := func(id, kind string, n int) string {
 		return fmt.Sprintf(`INSERT INTO lanternist.outbox (id, aggregatetype, aggregateid, type, payload) VALUES ('%s', 'order', '1', '%s', `+
 			`jsonb_build_object('id', '%[1]s', 'n', %[3]d, 'region', 'north', 'text', repeat('a', 200)));`, id, kind, n)

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // The longest times that a test waits. They allow for slow machines.
@@ -30,22 +29,19 @@ type deployment struct {
 	env    []string // the variables that the package comment lists, and those of the configuration
 	secret string   // signs JWTs
 	db     *devstack.Database
-	daemon *os.Process
+	daemon *harness.Daemon
 }
 
 // deploy starts a daemon and a backend, and returns when the views can be read. It skips the test with -short.
 func deploy(t *testing.T) *deployment {
 	t.Helper()
-	d := &deployment{db: devstack.Postgres(t), binary: devstack.Binary(t), dir: t.TempDir(), secret: rand.Text() + rand.Text()}
+	d := &deployment{db: devstack.Postgres(t), binary: harness.Binary(t), dir: t.TempDir(), secret: rand.Text() + rand.Text()}
 	copyFolder(t, "testdata/views", filepath.Join(d.dir, "views"))
 	config := filepath.Join(d.dir, "lanternist.yaml")
 	writeFile(t, config, readFile(t, "testdata/lanternist.yaml"))
 	d.db.Exec(readFile(t, "testdata/schema.sql"))
-	ports, err := devstack.FreePorts(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := fmt.Sprint("127.0.0.1:", ports[0])
+	harness.Complete(t, d.dir)
+	address := harness.Address(t)
 	d.url = "http://" + address
 	d.env = []string{
 		"LANTERNIST_URL=" + d.url, "LANTERNIST_TOKEN=" + rand.Text(), "LANTERNIST_CONFIG=" + config,
@@ -53,60 +49,13 @@ func deploy(t *testing.T) *deployment {
 		"DATABASE_URL=" + d.db.URL(), "BACKEND_URL=" + d.startBackend(t),
 		"SLOT=" + d.db.Name(), "LISTEN=" + address, "JWT_SECRET=" + d.secret,
 	}
-	ended := d.startDaemon(t)
-	devstack.Eventually(t, readyWithin, func() error {
-		select {
-		case <-ended:
-			t.Fatal("the daemon has ended")
-		default:
-		}
-		return d.ready()
-	})
-	return d
-}
-
-// startDaemon starts the daemon, and returns a channel that is closed when it has ended. The end of the test kills it.
-func (d *deployment) startDaemon(t *testing.T) <-chan struct{} {
-	t.Helper()
-	log, err := os.Create(filepath.Join(d.dir, "daemon.log"))
-	if err != nil {
+	d.daemon = harness.Start(t, harness.Command{Binary: d.binary, Dir: d.dir, Env: d.env})
+	ctx, cancel := context.WithTimeout(t.Context(), readyWithin)
+	defer cancel()
+	if err := d.daemon.AwaitReady(ctx, d.url); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), d.binary, "run")
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = d.dir, slices.Concat(os.Environ(), d.env), log, log
-	started, ended := make(chan struct{}), make(chan struct{})
-	var result error
-	go func() {
-		defer close(ended)
-		result = devstack.RunChild(cmd, func() { close(started) })
-	}()
-	t.Cleanup(func() {
-		<-ended
-		log.Close()
-		if t.Failed() {
-			text := readFile(t, log.Name())
-			t.Logf("the daemon's log ends:\n%s", text[max(0, len(text)-4096):])
-		}
-	})
-	select {
-	case <-started:
-		d.daemon = cmd.Process
-	case <-ended:
-		t.Fatalf("run the daemon: %v", result)
-	}
-	return ended
-}
-
-func (d *deployment) ready() error {
-	answer, err := http.Get(d.url + "/readyz")
-	if err != nil {
-		return err
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("/readyz: %s", answer.Status)
-	}
-	return nil
+	return d
 }
 
 // run is the function run with the deployment's environment. With d.binary, it runs a command of lanternist.

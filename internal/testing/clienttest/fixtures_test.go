@@ -8,16 +8,16 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestFixtures runs the tests of docs/guides/testing.md and some more, with the installed packages and two workers.
 func TestFixtures(t *testing.T) {
-	if os.Getenv("LANTERNIST_FIXTURES") == "" {
-		t.Skip("it installs Django and Vitest; set LANTERNIST_FIXTURES=1")
-	}
+	testplan.Subject(t, "clients")
 	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
 	db.Exec("CREATE TABLE brands (id int PRIMARY KEY, name text); INSERT INTO brands VALUES (1, 'Brightly')")
-	t.Setenv("PATH", filepath.Dir(devstack.Binary(t))+string(os.PathListSeparator)+os.Getenv("PATH"))
+	t.Setenv("PATH", filepath.Dir(harness.Binary(t))+string(os.PathListSeparator)+os.Getenv("PATH"))
 	env := []string{"DATABASE_URL=" + db.URL(), "SHOP_DATABASE=" + db.URL()}
 	conn := db.Conn(t.Context())
 	nothingLeft := func() error {

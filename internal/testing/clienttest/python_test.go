@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/cli/typegen"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
 )
 
@@ -119,7 +120,7 @@ func runPythonPage(t *testing.T, python string) {
 	page := filepath.Join(dir, "python.md")
 	writeFile(t, filepath.Join(dir, "sample-database.md"), readFile(t, repository+"/docs/start/sample-database.md"))
 	writeFile(t, page, "<!-- example after=sample-database.md -->\n"+readFile(t, repository+"/docs/reading/python.md"))
-	if err := pagetest.Run(t, page, pagetest.Options{Binary: devstack.Binary(t)}); err != nil {
+	if err := pagetest.Run(t, page, pagetest.Options{Binary: harness.Binary(t)}); err != nil {
 		t.Fatal(err)
 	}
 }

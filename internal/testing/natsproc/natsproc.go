@@ -10,7 +10,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"os"
 	"os/exec"
@@ -25,6 +24,7 @@ import (
 	"github.com/nats-io/nats.go/jetstream"
 
 	"github.com/lanternist/lanternist/backoff"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 const (
@@ -44,7 +44,7 @@ type Server struct {
 
 // Start starts servers with their data in a folder. It returns when streams can be created.
 func Start(ctx context.Context, dir string, servers int) (*Cluster, error) {
-	ports, err := freePorts(ctx, 2*servers)
+	ports, err := devstack.FreePorts(2 * servers)
 	if err != nil {
 		return nil, err
 	}
@@ -190,29 +190,5 @@ func (s *Server) Pause() error { return s.cmd.Process.Signal(syscall.SIGSTOP) }
 
 // Resume ends a pause.
 func (s *Server) Resume() error { return s.cmd.Process.Signal(syscall.SIGCONT) }
-
-// Ports are below the ephemeral range, so that no outgoing connection takes that of a killed server. They are above
-// those of package devstack.
-const (
-	portFirst = 32000
-	portCount = 768
-)
-
-// freePorts returns different ports that were free a moment ago.
-func freePorts(ctx context.Context, n int) (ports []int, err error) {
-	for _, i := range rand.Perm(portCount) {
-		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", loopback(portFirst+i))
-		if err != nil {
-			continue
-		}
-		if err := listener.Close(); err != nil {
-			return nil, err
-		}
-		if ports = append(ports, portFirst+i); len(ports) == n {
-			return ports, nil
-		}
-	}
-	return nil, fmt.Errorf("fewer than %d ports are free", n)
-}
 
 func loopback(port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

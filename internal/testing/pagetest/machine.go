@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // Pages show these names.
@@ -41,7 +42,7 @@ func newMachine(t testing.TB, binary string, services []string) *machine {
 	}
 	home, err := filepath.EvalSymlinks(t.TempDir())
 	must(t, err)
-	ports, err := freePorts(t.Context())
+	ports, err := newPortMap()
 	must(t, err)
 	m := &machine{home: home, dir: filepath.Join(home, project), ports: ports, unports: ports.inverse()}
 	bin := filepath.Join(home, "bin")
@@ -54,6 +55,7 @@ func newMachine(t testing.TB, binary string, services []string) *machine {
 		"PATH=" + bin + string(os.PathListSeparator) + os.Getenv("PATH"),
 		"HOME=" + home, "TZ=UTC", "LC_ALL=C.UTF-8", "PYTHONUNBUFFERED=1",
 	}
+	m.env = append(m.env, harness.CoverageEnv()...)
 	m.startServers(t, services)
 	return m
 }

@@ -7,8 +7,11 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // Options configure Run.
@@ -153,6 +156,9 @@ func (r *run) fills(s Step) bool { return r.update && len(trimLines(s.Output)) =
 func (r *run) close() error {
 	err := r.shell.close()
 	for _, t := range r.terminals {
+		if harness.CoverageEnv() != nil && t.signal(syscall.SIGINT) == nil {
+			_ = t.wait(5 * time.Second) // a daemon writes its counters as it ends; any other command is killed
+		}
 		err = errors.Join(err, t.kill())
 	}
 	return err

@@ -15,15 +15,14 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // released returns the release in LANTERNIST_RELEASE, with the version that its program prints.
 func released(t *testing.T) *product {
 	t.Helper()
 	dir := os.Getenv("LANTERNIST_RELEASE")
-	if dir == "" {
-		t.Skip("needs the folder of a release in LANTERNIST_RELEASE; run: make release-test")
-	}
 	printed := mustRun(t, dir, filepath.Join(dir, "bin", "linux-"+runtime.GOARCH, "lanternist"), "version")
 	return &product{out: dir, version: strings.Fields(printed)[1]}
 }
@@ -36,6 +35,7 @@ func contains(t *testing.T, text, part string) {
 }
 
 func TestReleaseHasChecksumsAndOneVersion(t *testing.T) {
+	testplan.Manual(t, "LANTERNIST_RELEASE", "make release-test")
 	p := released(t)
 	checked, name := mustRun(t, p.out, "sha256sum", "--check", "SHA256SUMS"), p.name("linux", runtime.GOARCH)
 	chart := "lanternist-chart-" + p.version + ".tgz"
@@ -49,6 +49,7 @@ func TestReleaseHasChecksumsAndOneVersion(t *testing.T) {
 }
 
 func TestReleaseOfClientsInstalls(t *testing.T) {
+	testplan.Manual(t, "LANTERNIST_RELEASE", "make release-test")
 	p, dir := released(t), t.TempDir()
 	mustRun(t, dir, "npm", "install", "--prefix=.", "--no-audit", filepath.Join(p.out, "lanternist-client-"+p.version+".tgz"))
 	contains(t, mustRun(t, dir, "npm", "list"), "@lanternist/client@"+p.version)
@@ -72,6 +73,7 @@ views: [notes.yaml]
 `
 
 func TestReleaseImageServesADocument(t *testing.T) {
+	testplan.Manual(t, "LANTERNIST_RELEASE", "make release-test")
 	p, dir := released(t), t.TempDir()
 	if _, err := exec.LookPath("buildah"); err != nil || os.Geteuid() != 0 {
 		t.Fatal("run this test as root, after: apt-get install buildah")
@@ -94,47 +96,30 @@ func TestReleaseImageServesADocument(t *testing.T) {
 	}
 	db := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
 	db.Exec("CREATE TABLE notes (id int PRIMARY KEY, body text)", "INSERT INTO notes VALUES (1, 'from a container')")
-	ports, err := devstack.FreePorts(1)
-	must(t, err)
-	address := fmt.Sprint("127.0.0.1:", ports[0])
-	must(t, os.WriteFile(root+"/etc/lanternist/lanternist.yaml", fmt.Appendf(nil, containerConfig, address), 0o644))
-	must(t, os.WriteFile(root+"/etc/lanternist/notes.yaml", []byte("{view: notes, from: public.notes, fields: {id: , body: }, search: {}}"), 0o644))
+	address := harness.Address(t)
+	config := harness.MustConfig(t, fmt.Sprintf(containerConfig, address))
+	view := harness.MustView(t, "{view: notes, from: public.notes, fields: {id: , body: }, search: {}}")
+	must(t, os.WriteFile(root+"/etc/lanternist/lanternist.yaml", []byte(config), 0o644))
+	must(t, os.WriteFile(root+"/etc/lanternist/notes.yaml", []byte(view), 0o644))
 
 	// The profile is a file that the daemon creates in /tmp.
-	log := background(t, exec.Command("buildah", slices.Concat(storage,
+	daemon := harness.Start(t, harness.Command{Binary: "buildah", Args: slices.Concat(storage,
 		[]string{"run", "--isolation=chroot", "--env=DATABASE_URL=" + db.URL(), "--env=TZ=Asia/Kathmandu", container, "--"},
-		image.OCIv1.Config.Entrypoint, image.OCIv1.Config.Cmd, []string{"--cpu-profile=/tmp/profile"})...))
+		image.OCIv1.Config.Entrypoint, image.OCIv1.Config.Cmd, []string{"--cpu-profile=/tmp/profile"})})
+	t.Cleanup(func() {
+		must(t, daemon.Signal(syscall.SIGTERM))
+		<-daemon.Ended() // buildah kills the container, and reports that as an error
+	})
 	var document string
 	devstack.Eventually(t, 2*time.Minute, func() (err error) {
 		document, err = output(t.Context(), dir, "curl", "--fail", "--silent", "--noproxy", "*", "http://"+address+"/v1/views/notes/1")
 		return err
 	})
 	contains(t, document, "from a container")
-	contains(t, log(), "+05:45")
+	contains(t, daemon.Log(), "+05:45")
 	created, err := os.Stat(root + "/tmp/profile")
 	must(t, err)
 	if user := created.Sys().(*syscall.Stat_t).Uid; user != imageUser {
 		t.Errorf("the daemon runs as user %d", user)
 	}
-}
-
-// background runs a command until the end of the test. The result returns its standard error so far.
-func background(t *testing.T, cmd *exec.Cmd) (log func() string) {
-	t.Helper()
-	file, err := os.Create(filepath.Join(t.TempDir(), "log"))
-	must(t, err)
-	defer file.Close()
-	log = func() string {
-		text, err := os.ReadFile(file.Name())
-		must(t, err)
-		return string(text)
-	}
-	cmd.Stderr = file
-	must(t, cmd.Start())
-	t.Cleanup(func() {
-		must(t, cmd.Process.Signal(syscall.SIGTERM))
-		ended := cmd.Wait() // buildah kills the container, and reports that as an error
-		t.Logf("%v, after:\n%s", ended, log())
-	})
-	return log
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
 func testProduct(t *testing.T) *product {
@@ -81,7 +83,7 @@ func TestArchiveHasTheProgram(t *testing.T) {
 func TestDebianPackage(t *testing.T) {
 	dpkg, err := exec.LookPath("dpkg-deb")
 	if err != nil {
-		t.Skip("dpkg-deb is not installed")
+		devstack.Missing(t, "dpkg-deb", err)
 	}
 	p := testProduct(t)
 	name, err := p.debian("amd64", []byte("program"))

@@ -9,11 +9,10 @@ import (
 	"net/http"
 	"net/url"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"time"
 
-	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 const (
@@ -26,61 +25,29 @@ const (
 
 // daemon is a running daemon.
 type daemon struct {
-	base    string // URL of the API
-	key     string // of an unrestricted caller; "" if it needs none
-	logFile string
-	cmd     *exec.Cmd
-	ended   chan struct{}
+	*harness.Daemon
+	base string // URL of the API
+	key  string // of an unrestricted caller; "" if it needs none
 }
 
 // startDaemon writes the configuration and the views into a new folder, and starts a daemon there.
-func startDaemon(ctx context.Context, binary, dir, config string, views map[string]string, env ...string) (*daemon, error) {
-	ports, err := devstack.FreePorts(1)
+func startDaemon(binary, dir, config string, views map[string]string, env ...string) (*daemon, error) {
+	address, err := harness.FreeAddress()
 	if err != nil {
 		return nil, err
 	}
-	address, file := fmt.Sprintf("127.0.0.1:%d", ports[0]), filepath.Join(dir, "lanternist.yaml")
-	errs := []error{
-		os.MkdirAll(filepath.Join(dir, "views"), 0o700),
-		os.WriteFile(file, fmt.Appendf(nil, "%shttp: {listen: %q}\nviews: [views/*.yaml]\n", config, address), 0o600),
-	}
+	file := filepath.Join(dir, "lanternist.yaml")
+	config, err = harness.Config(fmt.Sprintf("%shttp: {listen: %q}\nviews: [views/*.yaml]\n", config, address))
+	errs := []error{err, os.MkdirAll(filepath.Join(dir, "views"), 0o700), os.WriteFile(file, []byte(config), 0o600)}
 	for name, text := range views {
-		errs = append(errs, os.WriteFile(filepath.Join(dir, "views", name+".yaml"), []byte(text), 0o600))
+		text, err := harness.View(text)
+		errs = append(errs, err, os.WriteFile(filepath.Join(dir, "views", name+".yaml"), []byte(text), 0o600))
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, fmt.Errorf("configure the daemon: %w", err)
 	}
-	d := &daemon{base: "http://" + address, logFile: filepath.Join(dir, "log"), ended: make(chan struct{})}
-	log, err := os.Create(d.logFile)
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
-	d.cmd = exec.CommandContext(ctx, binary, "run", "--config", file)
-	d.cmd.Env, d.cmd.Stdout, d.cmd.Stderr = append(os.Environ(), env...), log, log
-	if err := d.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("start the daemon: %w", err)
-	}
-	go func() {
-		_ = d.cmd.Wait() // ProcessState has the result
-		close(d.ended)
-	}()
-	return d, nil
-}
-
-// stop kills the daemon, whose data is not used again.
-func (d *daemon) stop() {
-	_ = d.cmd.Process.Kill() // it may have ended
-	<-d.ended
-}
-
-// logEnd returns the end of the daemon's log.
-func (d *daemon) logEnd() string {
-	text, err := os.ReadFile(d.logFile)
-	if err != nil {
-		return err.Error()
-	}
-	return "the daemon's log ends:\n" + string(text[max(0, len(text)-3000):])
+	process, err := harness.Launch(harness.Command{Binary: binary, Env: env, Args: []string{"run", "--config", file}})
+	return &daemon{Daemon: process, base: "http://" + address}, err
 }
 
 // answer is the part of a search's answer that is used here.
@@ -116,8 +83,8 @@ func (d *daemon) await(ctx context.Context, view string, query url.Values, pendi
 		}
 		select {
 		case <-tick.C:
-		case <-d.ended:
-			return fmt.Errorf("the daemon has ended: %s", d.cmd.ProcessState)
+		case <-d.Ended():
+			return fmt.Errorf("the daemon has ended: %s", d.State())
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

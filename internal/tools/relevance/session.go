@@ -105,14 +105,14 @@ func (s *session) withPipeline(ctx context.Context, engine string, with setup, u
 	} else {
 		config += "elasticsearch: {url: \"${SINK_URL}\"}\n"
 	}
-	d, err := startDaemon(ctx, s.daemon, filepath.Join(s.dir, name), config+with.config, with.views,
+	d, err := startDaemon(s.daemon, filepath.Join(s.dir, name), config+with.config, with.views,
 		"SOURCE_URL="+source.Config().ConnString(), "SINK_URL="+sink)
 	if err != nil {
 		return err
 	}
-	defer d.stop()
+	defer d.Close()
 	if err := use(pipeline{d, source, sink}); err != nil {
-		return fmt.Errorf("%w\n%s", err, d.logEnd())
+		return fmt.Errorf("%w\nthe daemon's log ends:\n%s", err, d.Tail(20))
 	}
 	return nil
 }
