@@ -122,14 +122,14 @@ func TestStaleViewRefusesEndUsers(t *testing.T) {
 	t.Parallel()
 	c, staff := projectMember(), &claimant{key: access.NewKey(), claims: map[string]any{"role": 1}}
 	in := installForClaimants(t, projectsSchema, "public.*", c, staff)
-	in.put("project", ruledBy("readers", "id", projectShape{}))
+	in.put("project", ruledBy("readers", "id", projectShape{onlyListed: true}))
 	in.put("idle", "view: idle\nfrom: projects\nfields: {org: }\ncache: {}\naccess: [{rule: own, rows: {org: user.org}, fields: all}]\n")
 	d := in.start()
 	d.ready()
 	in.awaitViewAnswers(c.key, 200, "9@example.com", projectPaths...)
 	in.edit("access:\n", "access:\n  max_staleness: 5s\n")
 	in.want(t, 0, "max_staleness", "apply", "--wait")
-	in.database.Exec("ALTER TABLE projects RENAME email TO mail")
+	in.database.Exec("ALTER TABLE projects DROP listed")
 	in.awaitState("project", "paused", "")
 	in.database.Exec("DELETE FROM members")
 	in.awaitViewAnswers(c.key, 503, "access.max_staleness", projectPaths...)
@@ -168,6 +168,7 @@ func TestRenamedTenantIsNotServed(t *testing.T) {
 	t.Parallel()
 	other, heir := tenantCaller("tenant_1"), tenantCaller("tenant_2")
 	in := installForClaimants(t, createTenant(1)+";"+createTenant(2), `"tenant_*.orders"`, other, heir)
+	in.setInSource(evolve) // a renamed tenant pauses the view
 	in.edit("access:\n", "access:\n  max_staleness: 0s\n")
 	in.put("bill", ruledTenantView)
 	d := in.start()
@@ -201,7 +202,8 @@ func TestClusterAccessChanges(t *testing.T) {
 	t.Parallel()
 	member, other := projectMember(), tenantCaller("tenant_1")
 	c := installCluster(t, clusterOptions{
-		tables: []string{"public.projects", "public.members", `"tenant_*.orders"`}, section: "views: {project: a, bill: a}",
+		settings: []string{evolve}, // a renamed tenant pauses the view
+		tables:   []string{"public.projects", "public.members", `"tenant_*.orders"`}, section: "views: {project: a, bill: a}",
 		views: map[string][]byte{"project": []byte(ruledBy("scope", "org", projectShape{})), "bill": []byte(ruledTenantView)},
 		more:  claimantsSection(t, member, other) + "  max_staleness: 5s\n", environment: []string{"TOKEN=" + invoicesToken},
 	})

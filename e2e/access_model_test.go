@@ -26,7 +26,7 @@ import (
 // each version grants. During a change, a caller sees only values that one of its versions grants. After it, the caller
 // sees exactly what the new version grants, and a caller with an emptied or removed claim sees no more.
 //
-// Each step runs twice, or repeatedly for LANTERNIST_ACCESS_FOR. LANTERNIST_E2E_SEED repeats the steps.
+// Each step runs twice, or repeatedly for LANTERNIST_ACCESS_FOR. LANTERNIST_SEED repeats the steps.
 func TestAccessModel(t *testing.T) {
 	t.Parallel()
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_ACCESS_FOR"), "0s"))

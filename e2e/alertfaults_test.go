@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // alertFault is a running daemon and a fault that can happen to it.
@@ -28,7 +29,7 @@ type alertFault struct {
 // alertFaults has a fault for each alert rule.
 var alertFaults = map[string]func(*testing.T) alertFault{
 	"LanternistDown":            killedDaemonFault,
-	"LanternistNotReady":        renamedColumnFault,
+	"LanternistNotReady":        pausedViewFault,
 	"LanternistConsumerStopped": goneWebhookFault,
 	"LanternistArchiveFailing":  blockedArchiveFault,
 	"LanternistSourceAway":      stoppedSourceFault,
@@ -56,12 +57,12 @@ func killedDaemonFault(t *testing.T) alertFault {
 	in := installStock(t, devstack.Postgres(t))
 	d := in.start()
 	d.ready()
-	return alertFault{in: in, metric: "up", shows: valueIsZero, cause: d.kill, repair: func() { in.start() }}
+	return alertFault{in: in, metric: "up", shows: valueIsZero, cause: d.Kill, repair: func() { in.start() }}
 }
 
 // droppedSlotFault causes a recovery. Its alert ends only with time, so the repair starts over.
 func droppedSlotFault(t *testing.T) alertFault {
-	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover"})
+	c := startGapCluster(t, clusterOptions{alone: true})
 	return alertFault{
 		in: c.installation, metric: "lanternist_recoveries_total", shows: valueAbove(0),
 		cause: func() { c.withoutSource(c.loseSlot) },
@@ -73,13 +74,13 @@ func droppedSlotFault(t *testing.T) alertFault {
 	}
 }
 
-func renamedColumnFault(t *testing.T) alertFault {
+func pausedViewFault(t *testing.T) alertFault {
 	in := installStock(t, devstack.Postgres(t))
 	in.start().ready()
 	return alertFault{
 		in: in, metric: "lanternist_ready", shows: valueIsZero,
-		cause:  func() { in.database.Exec("ALTER TABLE stock RENAME boxes TO crates", changeStock) },
-		repair: func() { in.database.Exec("ALTER TABLE stock RENAME crates TO boxes", changeStock) },
+		cause:  func() { in.database.Exec("ALTER TABLE stock REPLICA IDENTITY NOTHING") },
+		repair: func() { in.database.Exec("ALTER TABLE stock REPLICA IDENTITY DEFAULT", changeStock) },
 	}
 }
 
@@ -265,7 +266,7 @@ func stockNodes(t *testing.T, database *devstack.Database) (a, b *installation) 
 	a = installStock(t, database)
 	a.edit("journal: {dir: data/journal}", "journal: {url: \"${DATABASE_URL}\"}\ncluster: {node: a, timeout: 5s}")
 	b = a.within(t)
-	b.dir, b.base = t.TempDir(), "http://"+freeAddress(t)
+	b.dir, b.base = t.TempDir(), "http://"+harness.Address(t)
 	b.file = filepath.Join(b.dir, "lanternist.yaml")
 	check(t, os.CopyFS(b.dir, os.DirFS(a.dir)))
 	b.edit("node: a", "node: b", strings.TrimPrefix(a.base, "http://"), strings.TrimPrefix(b.base, "http://"))
@@ -285,7 +286,7 @@ func killedLeaderFault(t *testing.T) alertFault {
 	leader.ready()
 	b.start().ready()
 	return alertFault{
-		in: b, metric: `lanternist_cluster_duty_vacant{duty="source"}`, shows: valueAbove(0), cause: leader.kill, repair: func() { a.start() },
+		in: b, metric: `lanternist_cluster_duty_vacant{duty="source"}`, shows: valueAbove(0), cause: leader.Kill, repair: func() { a.start() },
 	}
 }
 
@@ -304,7 +305,7 @@ func killedFollowerFault(t *testing.T) alertFault {
 		return nil
 	})
 	evaluateRules(t, [][]scrape{{healthy}}, promQuery{expr: "ALERTS"})
-	return alertFault{in: a, metric: metric, shows: func(ready float64) bool { return ready < 2 }, cause: follower.kill, repair: func() { b.start() }}
+	return alertFault{in: a, metric: metric, shows: func(ready float64) bool { return ready < 2 }, cause: follower.Kill, repair: func() { b.start() }}
 }
 
 func otherSettingsFault(t *testing.T) alertFault {

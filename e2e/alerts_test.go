@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -17,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // alertRule is a rule of examples/monitoring/alerts.yaml.
@@ -102,26 +102,12 @@ func testAlertRule(t *testing.T, rule alertRule) {
 // demo for ten minutes. It uses --once, because the interactive demo leaves stuck orders for its user.
 func TestNoAlertInHealthyDemo(t *testing.T) {
 	requirePromtool(t)
-	inTime(t, roomForAny)
-	path, err := binaryPath()
-	check(t, err)
-	address := freeAddress(t)
-	args := []string{"demo", "--once", "--for=1h", "--listen", address}
+	address := harness.Address(t)
+	args := []string{"--for=1h", "--listen", address}
 	if os.Getenv("LANTERNIST_ALERTS_FOR") == "" {
 		args = append(args, "--customers=200", "--products=100", "--orders=500", "--rate=20")
 	}
-	log, demo := newDaemonLog(), exec.CommandContext(t.Context(), path, args...)
-	demo.Stdout, demo.Stderr, demo.SysProcAttr = log, log, child()
-	demo.Cancel, demo.WaitDelay = func() error { return demo.Process.Signal(os.Interrupt) }, readyWithin
-	check(t, demo.Start())
-	t.Cleanup(func() {
-		if err := demo.Wait(); t.Failed() {
-			t.Logf("the demo (%v):\n%s", err, tail(log.text(), 40))
-		}
-	})
-	if !log.find(2*readyWithin, "Traffic for") {
-		t.Fatal("the demo did not start")
-	}
+	startDemo(t, args...)
 	in := &installation{t: t, base: "http://" + address}
 	devstack.Eventually(t, readyWithin, func() error { return in.get("/readyz", nil) })
 	evaluateRules(t, [][]scrape{in.recordMetrics(5)},

@@ -168,12 +168,24 @@ func (d *daemon) reach() {
 	}
 }
 
-// reachIn waits until an answer at a path reflects a token.
+// fromSink has the parameter that keeps the mirror from answering a read by id.
+var fromSink = url.Values{"wait_for": {"sink"}}
+
+// askSink sends a search or a read by id with a token. A successful answer proves that the sink has reached the token.
+func (in *installation) askSink(path, token, wait string) (answer, error) {
+	query := url.Values{"after": {token}, "wait": {wait}}
+	if !strings.HasSuffix(path, "/search") {
+		maps.Copy(query, fromSink)
+	}
+	return in.ask(http.MethodGet, path, query)
+}
+
+// reachIn waits until the sink that answers at a path reflects a token.
 func (d *daemon) reachIn(path, token string) {
 	d.in.t.Helper()
 	devstack.Eventually(d.in.t, reachWithin, func() error {
 		d.alive()
-		a, err := d.in.ask(http.MethodGet, path, url.Values{"after": {token}, "wait": {"20s"}})
+		a, err := d.in.askSink(path, token, "20s")
 		if err != nil {
 			return err
 		}

@@ -41,7 +41,7 @@ func changedShop(view string) string {
 // removes a view and its table. The projectors of the other views must continue undisturbed, and readers of the changed
 // view must get only correct answers.
 func TestApply(t *testing.T) {
-	long(t)
+	t.Parallel()
 	in := installShop(t, options{}, small)
 	in.database.Exec(reviews)
 	d := in.start()
@@ -94,8 +94,8 @@ func TestApply(t *testing.T) {
 	if code, stdout, stderr := in.run("apply"); code != 0 {
 		t.Fatalf("apply exited with %d:\n%s%s", code, stdout, stderr)
 	}
-	d.log.find(readyWithin, `msg="projector added"`)
-	d.kill()
+	d.AwaitLog(readyWithin, `msg="projector added"`)
+	d.Kill()
 	d = in.start()
 	d.ready()
 	writing.stop()
@@ -211,16 +211,6 @@ func reviewUntil(ctx context.Context, exec func(sql string) error, inOne int) er
 		}
 	}
 	return ctx.Err()
-}
-
-// configuration returns the text of the configuration.
-func (in *installation) configuration() string {
-	in.t.Helper()
-	text, err := os.ReadFile(in.file)
-	if err != nil {
-		in.t.Fatal(err)
-	}
-	return string(text)
 }
 
 // configure writes the configuration with one text replaced.

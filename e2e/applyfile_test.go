@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // onlyConsumers returns a configuration that captures one table, and has no views.
@@ -39,12 +40,12 @@ func TestDaemonAppliesItsOwnFile(t *testing.T) {
 	check(t, os.Remove(own))
 	configure("{work: {queue: {}}}", "mirror: {cache: 40MiB}")
 	d.signal(syscall.SIGHUP)
-	_, err := pipe.Write(in.onlyConsumers("jobs", "{}", ""))
+	_, err := pipe.WriteString(harness.MustConfig(t, string(in.onlyConsumers("jobs", "{}", ""))))
 	check(t, err)
 	check(t, pipe.Close())
 	d.ready()
 	devstack.Eventually(t, readyWithin, hasQueue)
-	if !d.log.find(readyWithin, `needs a restart" setting=mirror.cache`) {
+	if !d.AwaitLog(readyWithin, `needs a restart" setting=mirror.cache`) {
 		t.Error("the log does not name the setting that needs a restart")
 	}
 
@@ -67,7 +68,7 @@ func TestDaemonAppliesItsOwnFile(t *testing.T) {
 	in.file = own
 
 	d.signal(syscall.SIGHUP)
-	if !d.log.find(readyWithin, "queue work is not configured any more") {
+	if !d.AwaitLog(readyWithin, "queue work is not configured any more") {
 		t.Error("the log lacks the warning of the plan")
 	}
 	in.want(t, 0, "Done", "apply", "--wait")
@@ -78,9 +79,7 @@ func TestDaemonAppliesItsOwnFile(t *testing.T) {
 
 // TestAppliedQueueOutlastsFailover adds a queue to a daemon, which then opens everything again for a new primary.
 func TestAppliedQueueOutlastsFailover(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
+	t.Parallel()
 	primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
 	w := &smallInstallation{installation: install(t, options{search: "unused", cache: "unused", database: primary.Database()})}
 	w.database.Exec("CREATE TABLE parcels (id int PRIMARY KEY, state text)", "CREATE TABLE jobs (id int PRIMARY KEY)")
@@ -96,7 +95,7 @@ func TestAppliedQueueOutlastsFailover(t *testing.T) {
 
 	check(t, primary.Kill())
 	standby.Promote()
-	if !d.log.find(readyWithin, "starting again") {
+	if !d.AwaitLog(readyWithin, "starting again") {
 		t.Fatal("the daemon has not noticed the promotion")
 	}
 	promoted.Exec("INSERT INTO jobs VALUES (1)")

@@ -21,6 +21,9 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // keptCopy is an SQL copy of the source at one moment, in its own schema.
@@ -227,7 +230,7 @@ const withArchive = "archive: {url: file://data/archive, file_size: 1MiB}\n"
 // TestAsOf keeps SQL copies of the shop at several moments, under traffic. Later, when the journal has dropped most
 // events of that time, it builds views as of these moments. All documents must be those of the copies.
 func TestAsOf(t *testing.T) {
-	long(t)
+	t.Parallel()
 	in := installShop(t, options{more: withArchive, journal: "{dir: data/journal, retention: {size: 1MiB}}"}, small)
 	in.only("order_summary", "customer_profile")
 	d := in.start()
@@ -257,7 +260,7 @@ func TestAsOf(t *testing.T) {
 		{"orders_second", "order_summary", second.lsn, second},
 		{"customers_third", "customer_profile", third.at.Format(time.RFC3339Nano), third},
 	}
-	if os.Getenv("LANTERNIST_E2E_ASOF") != "" {
+	if testsize.Full() { // more views of the same kinds
 		for _, view := range in.views {
 			for i, m := range []keptCopy{first, second, third} {
 				kept = append(kept, made{fmt.Sprintf("%s_%d", view, i), view, m.lsn, m})
@@ -436,7 +439,7 @@ func (d *daemon) damage(m keptCopy) {
 		return !slices.ContainsFunc(first.Files, func(f storedFile) bool { return f.SHA256 == sum })
 	})
 	in.asOf("order_summary", m.lsn, "damaged")
-	if !d.log.find(readyWithin, "an older one is tried") {
+	if !d.AwaitLog(readyWithin, "an older one is tried") {
 		t.Error("the damage was not told")
 	}
 	if code, _, stderr := in.run("rebuild", "--drop", "damaged"); code != 0 {
@@ -511,7 +514,8 @@ func (in *installation) flip(c storedCheckpoint, chosen func(sum string) bool) (
 // storing a copy of the mirror. The next start must show no half of it, leave nothing behind, and be able to do it
 // again.
 func TestFaultKilledWhileMakingThePast(t *testing.T) {
-	long(t)
+	testplan.Subject(t, "faults-process")
+	t.Parallel()
 	faults.Cause(t, faults.Fault{
 		ID: "asof-killed", Area: "Archive", Fault: "The daemon is killed at steps of making and of removing a view as of a moment, and of storing a copy of the mirror",
 		Promise: "The next start shows no half of it, leaves nothing behind, and can do it again.",
@@ -519,16 +523,13 @@ func TestFaultKilledWhileMakingThePast(t *testing.T) {
 	})
 	in := installShop(t, options{more: withArchive}, shop.Size{Customers: 30, Products: 10, Orders: 50})
 	in.only("order_summary")
-	path, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	path := harness.Binary(t)
 	d := in.startBinary(path)
 	d.ready()
 	in.checkpointed()
 	m := in.keepQuiet("kept")
 	in.database.Exec("DELETE FROM order_items; UPDATE orders SET status = 'draft'")
-	d.kill()
+	d.Kill()
 	make := func() {
 		a, err := in.ask(http.MethodPost, "/v1/views/order_summary/asof", url.Values{"at": {m.lsn}, "into": {"past"}})
 		if err == nil && a.status != http.StatusAccepted { // there may be no answer
@@ -541,9 +542,6 @@ func TestFaultKilledWhileMakingThePast(t *testing.T) {
 		"asof/recorded", "asof/copied", "asof/restored", "past.search/fill/created", "past.cache/fill/created", "past.search/fill/saved", "past.cache/fill/saved",
 		"search/promote/refreshed", "asof/search/promoted", "asof/cache/promoted", "asof/written", "asof/ready", "asof/dropping", "asof/erased", "checkpoint/objects",
 	}
-	if os.Getenv("LANTERNIST_E2E_ASOF") == "" {
-		places = []string{"asof/copied", "past.cache/fill/created", "asof/search/promoted", "asof/ready", "asof/dropping", "checkpoint/objects"}
-	}
 	for i, place := range places {
 		armed := faultpoint.Variable + "=" + place
 		if place == "asof/erased" { // removing the rest of the last kill passes this place, too
@@ -554,13 +552,13 @@ func TestFaultKilledWhileMakingThePast(t *testing.T) {
 		switch {
 		case i == 0, place == "asof/dropping": // nothing was interrupted
 		default:
-			if !d.log.find(readyWithin, "incomplete view removed") {
+			if !d.AwaitLog(readyWithin, "incomplete view removed") {
 				t.Errorf("nothing was removed after a kill at %s", places[i-1])
 			}
 			in.gone("past")
 		}
 		if place == "asof/erased" {
-			d.kill()
+			d.Kill()
 			d = in.startBinary(path, faultpoint.Variable+"="+place)
 			d.ready()
 		}

@@ -5,14 +5,12 @@ import (
 	"runtime/debug"
 	"slices"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 func TestBinaryHasNoCgo(t *testing.T) {
-	if testing.Short() {
-		t.Skip("builds the daemon; run without -short")
-	}
-	path, err := binaryPath()
-	check(t, err)
+	path := harness.Binary(t)
 	info, err := buildinfo.ReadFile(path)
 	check(t, err)
 	want := debug.BuildSetting{Key: "CGO_ENABLED", Value: "0"} // as in a release

@@ -23,7 +23,7 @@ func TestAnswersDuringBuild(t *testing.T) {
 			"notes": []byte("view: notes\nfrom: notes\nfields: {id: , body: }\nsearch:\n"),
 		},
 	})
-	in.configure(in.configuration(), "  batch_bytes", "  schema_check: 300ms\n  schema_change_except: [public.notes]\n  batch_bytes")
+	in.setInSource("schema_check: 300ms", "schema_change_except: [public.notes]")
 	in.database.Exec("CREATE TABLE books (id int PRIMARY KEY, title text, pages int); INSERT INTO books SELECT i, 'book ' || i, i FROM generate_series(1, 1000) i",
 		"CREATE TABLE notes (id int PRIMARY KEY, body text); INSERT INTO notes VALUES (1, 'first')")
 	d := in.start()
@@ -33,7 +33,7 @@ func TestAnswersDuringBuild(t *testing.T) {
 	in.put("books", "view: books\nfrom: books\nfields: {id: , title: , pages: }\ncache:\n")
 	in.want(t, 0, "books", "apply")
 	devstack.Eventually(t, reachWithin, func() error {
-		if !strings.Contains(d.log.text(), "msg=retrying projector=books.cache") {
+		if !strings.Contains(d.Log(), "msg=retrying projector=books.cache") {
 			return fmt.Errorf("the build has not come to Redis")
 		}
 		return nil

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"sync"
-	"testing"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/testsize"
@@ -25,25 +24,6 @@ var busyRate = sync.OnceValue(func() int {
 
 // lightRate puts several transactions into each step of a test, and leaves processor time for the other tests.
 const lightRate = 50
-
-// long begins a test that takes minutes, in parallel with others.
-func long(t *testing.T) {
-	t.Helper()
-	t.Parallel()
-	inTime(t, roomForAny)
-}
-
-// roomForAny is how much time go test must have left when a test starts a daemon. Few tests take more than a minute.
-const roomForAny = 150 * time.Second
-
-// inTime fails a test if go test has too little time left. The timeout would also end the tests that are running, and
-// its message would not name the fix.
-func inTime(t *testing.T, room time.Duration) {
-	t.Helper()
-	if end, limited := t.Deadline(); limited && !testing.Short() && time.Until(end) < room {
-		t.Fatalf("not run, because go test ends in %v: run `make test`, or give go test -timeout 1h", time.Until(end).Round(time.Second))
-	}
-}
 
 // fastMachine is the duration of sortRows on a machine that can keep up with fullRate.
 const fastMachine = 50 * time.Millisecond

@@ -11,6 +11,7 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // found is one problem that check prints.
@@ -72,7 +73,7 @@ func TestCheckNamesEverythingAtOnce(t *testing.T) {
 	in := install(t, options{
 		database: database,
 		tables:   []string{"public.customers", "public.orders", "public.keyless", "public.shipmnts"},
-		search:   "http://" + freeAddress(t), cache: wrongPassword(t),
+		search:   "http://" + harness.Address(t), cache: wrongPassword(t),
 		views: map[string][]byte{
 			"unknown_column": []byte("view: unknown_column\nfrom: public.orders\nfields: {id: , totl: }\nsearch:\n"),
 			"wrong_join":     []byte("view: wrong_join\nfrom: public.orders\nfields:\n  id:\n  customer: {one: public.customers, on: {id: code}, fields: {name: }}\nsearch:\n"),
@@ -114,9 +115,6 @@ func TestCheckNamesEverythingAtOnce(t *testing.T) {
 
 func TestCheckNamesAWrongPassword(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	database := devstack.Postgres(t)
 	database.Exec(shopLikeSchema)
 	in := install(t, options{
@@ -129,8 +127,8 @@ func TestCheckNamesAWrongPassword(t *testing.T) {
 	}
 	expect(t, problems, []expected{{"source", []string{"password", database.Name(), "source.url"}}})
 	d := in.start()
-	if code := d.exit(readyWithin); code != 2 || !strings.Contains(d.log.text(), "password") {
-		t.Errorf("run exits with %d, want 2:\n%s", code, d.log.text())
+	if code := d.exit(readyWithin); code != 2 || !strings.Contains(d.Log(), "password") {
+		t.Errorf("run exits with %d, want 2:\n%s", code, d.Log())
 	}
 }
 

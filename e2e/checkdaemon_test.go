@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -39,11 +38,8 @@ func TestCommandsBesideADaemon(t *testing.T) {
 	}
 
 	other := newWard(t, options{})
-	text, err := os.ReadFile(other.file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	other.write("lanternist.yaml", []byte(strings.Replace(string(text), strings.TrimPrefix(other.base, "http://"), strings.TrimPrefix(w.base, "http://"), 1)))
+	text := other.configuration()
+	other.write("lanternist.yaml", []byte(strings.Replace(text, strings.TrimPrefix(other.base, "http://"), strings.TrimPrefix(w.base, "http://"), 1)))
 	code, problems := other.check()
 	if code != 2 {
 		t.Errorf("check exits with %d, want 2", code)

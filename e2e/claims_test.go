@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/livetest"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 const (
@@ -156,11 +155,11 @@ func (in *installation) migrateCrews(c *claimant) {
 	in.awaitViewAnswers(c.key, http.StatusOK, "public", chorePaths...)
 }
 
-func startCrews(t *testing.T, c *claimant, edits ...string) (*installation, *daemon) {
+func startCrews(t *testing.T, c *claimant, settings ...string) (*installation, *daemon) {
 	in := installForClaimants(t, crewSchema, "public.*", c)
 	in.environment = append(in.environment, "APP_SECRET="+access.NewKey())
 	in.takeClaimsFromSailors()
-	in.edit(edits...)
+	in.setInSource(settings...)
 	in.put("sailor", sailorView)
 	in.put("chore", choreView)
 	d := in.start()
@@ -233,10 +232,9 @@ func (in *installation) awaitDroppedClaim(c *claimant) {
 }
 
 func TestClaimsOfDroppedColumn(t *testing.T) {
-	testsize.SkipUnlessFull(t)
 	t.Parallel()
 	c, saved := newSailor(), filepath.Join(t.TempDir(), "before.json")
-	in, d := startCrews(t, c, "source:\n", "source:\n  schema_change: follow\n")
+	in, d := startCrews(t, c)
 	in.choresAfter(hireSailor, c, http.StatusOK, `"total":1,`)
 	in.want(t, 0, "", "check", "--schema-only", "--save", saved)
 	in.database.Exec("ALTER TABLE berths DROP active")
@@ -252,12 +250,11 @@ func TestClaimsOfDroppedColumn(t *testing.T) {
 }
 
 func TestClaimsAfterMigrations(t *testing.T) {
-	testsize.SkipUnlessFull(t)
 	t.Parallel()
 	c := newSailor()
-	in, d := startCrews(t, c)
+	in, d := startCrews(t, c, evolve) // a renamed claim pauses its view
 	in.migrateCrews(c)
-	d.kill()
+	d.Kill()
 	in.database.Exec("DELETE FROM berths")
 	d = in.start()
 	d.ready()
@@ -267,11 +264,9 @@ func TestClaimsAfterMigrations(t *testing.T) {
 
 // TestClaimsOfTenants adds claims_from and its view to a running daemon. A new schema then takes a tenant's name.
 func TestClaimsOfTenants(t *testing.T) {
-	testsize.SkipUnlessFull(t)
 	t.Parallel()
 	first, second := tenantCaller("tenant_1"), tenantCaller("tenant_2")
 	in := installForClaimants(t, createTenant(1)+";"+createTenant(2)+";"+crewSchema, `"tenant_*.orders", public.chores`, first, second)
-	in.edit("source:\n", "source:\n  schema_change: follow\n")
 	in.put("chore", "view: chore\nfrom: chores\nfields: [id]\npostgres:\naccess: [{rule: own, rows: {id: user.total}, fields: all}]\n")
 	d := in.start()
 	d.ready()
@@ -289,12 +284,12 @@ func TestClaimsOfTenants(t *testing.T) {
 
 // TestClusterClaims runs one of the two views on the follower, reads through both nodes, and kills the leader.
 func TestClusterClaims(t *testing.T) {
-	testsize.SkipUnlessFull(t)
 	t.Parallel()
 	for _, placed := range []string{"chore", "sailor"} {
 		t.Run(placed, func(t *testing.T) {
+			t.Parallel()
 			user := newSailor()
-			c := startCrewCluster(t, user, placed)
+			c := startCrewCluster(t, user, placed, evolve) // a renamed claim pauses its view
 			a, b := c.nodes[0], c.nodes[1]
 			a.changeCrews(user)
 			b.changeCrews(user)
@@ -309,7 +304,7 @@ func TestClusterClaims(t *testing.T) {
 }
 
 // startCrewCluster starts two nodes, and runs a view on the second one, which follows.
-func startCrewCluster(t *testing.T, user *claimant, placed string, edits ...string) *testCluster {
+func startCrewCluster(t *testing.T, user *claimant, placed string, settings ...string) *testCluster {
 	c := installCluster(t, clusterOptions{
 		tables: []string{"public.*"}, views: map[string][]byte{"sailor": []byte(sailorView), "chore": []byte(choreView)},
 		section: "views: {" + placed + ": b}", more: claimantsSection(t, user), environment: []string{"TOKEN=" + invoicesToken},
@@ -319,7 +314,7 @@ func startCrewCluster(t *testing.T, user *claimant, placed string, edits ...stri
 		n.credential = invoicesToken
 		n.edit("http: {", `http: {token: "${TOKEN}", `)
 		n.takeClaimsFromSailors()
-		n.edit(edits...)
+		n.setInSource(settings...)
 	}
 	a, b := c.nodes[0], c.nodes[1]
 	c.start()
@@ -329,10 +324,9 @@ func startCrewCluster(t *testing.T, user *claimant, placed string, edits ...stri
 }
 
 func TestClusterClaimsOfDroppedColumn(t *testing.T) {
-	testsize.SkipUnlessFull(t)
 	t.Parallel()
 	user := newSailor()
-	c := startCrewCluster(t, user, "chore", "source:\n", "source:\n  schema_change: follow\n")
+	c := startCrewCluster(t, user, "chore")
 	b := c.nodes[1]
 	b.choresAfter(hireSailor, user, http.StatusOK, `"total":1,`)
 	c.database.Exec("ALTER TABLE berths DROP active")

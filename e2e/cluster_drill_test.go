@@ -21,6 +21,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/migrations"
 )
 
@@ -121,9 +122,9 @@ type drill struct {
 }
 
 // The rates of a drill.
-const (
-	drillLedgerRate = 30 // transactions per second
-	drillEvery      = 150 * time.Millisecond
+var (
+	drillLedgerRate = testsize.Pick(12.0, 30) // transactions per second
+	drillEvery      = testsize.Pick(250*time.Millisecond, 150*time.Millisecond)
 )
 
 // newDrill starts the cluster and its readers. The writers wait for noise.

@@ -134,8 +134,8 @@ func failStreamLeader(begin, end func(*natsproc.Server) error) func(*drill, *nod
 }
 
 // cause causes a fault in a situation. It returns when all nodes show new writes again, and reports how long that took
-// after the fault's end. idle is called when nothing remains to do but to wait for that end; may be nil.
-func (r *drill) cause(f clusterFault, s situation, idle func()) (recovery time.Duration) {
+// after the fault's end.
+func (r *drill) cause(f clusterFault, s situation) (recovery time.Duration) {
 	r.t.Helper()
 	victim, proceed := s.enter(r)
 	if f.moves != "" && f.moves != sourceDuty {
@@ -153,9 +153,6 @@ func (r *drill) cause(f clusterFault, s situation, idle func()) (recovery time.D
 		if silent || f.lasts >= longPause {
 			r.silence()
 		}
-	}
-	if idle != nil {
-		idle()
 	}
 	<-over
 	end()

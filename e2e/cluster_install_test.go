@@ -13,6 +13,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/natsproc"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
@@ -39,7 +40,8 @@ type clusterOptions struct {
 	tables      []string
 	views       map[string][]byte // name → YAML
 	files       map[string][]byte // further files of each node
-	onGap       string            // source.on_gap; default exit
+	settings    []string          // further ones of the section source
+	verbatim    bool              // see installation
 	section     string            // further keys of the section cluster, such as "views: {ledger: b}"
 	more        string            // YAML of further sections
 	environment []string
@@ -60,10 +62,6 @@ type testCluster struct {
 // installCluster writes the files of all nodes. It starts no daemon.
 func installCluster(t *testing.T, o clusterOptions) *testCluster {
 	t.Helper()
-	inTime(t, roomForAny)
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	if o.database == nil {
 		o.database = devstack.Postgres(t)
 	}
@@ -74,6 +72,7 @@ func installCluster(t *testing.T, o clusterOptions) *testCluster {
 	space := devstack.Redis(t)
 	c := &testCluster{options: o, installation: &installation{
 		t: t, database: o.database, slot: o.database.Name(), cache: space.URL(), cachePrefix: space.Prefix(),
+		verbatim: o.verbatim,
 	}}
 	if o.search {
 		search := devstack.Elasticsearch(t)
@@ -111,10 +110,9 @@ func (c *testCluster) startState() {
 // newNode creates the folder and the proxies of a node. Its environment has all that differs between nodes.
 func (c *testCluster) newNode(name string) *node {
 	t := c.t
-	binary, err := binaryPath()
-	check(t, err)
+	binary := harness.Binary(t)
 	in := *c.installation
-	in.dir, in.base = t.TempDir(), "http://"+freeAddress(t)
+	in.dir, in.base = t.TempDir(), "http://"+harness.Address(t)
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	n := &node{
 		saboteur: &saboteur{installation: &in, binary: binary, off: c.options.off, holds: t.TempDir()},
@@ -168,13 +166,13 @@ func (c *testCluster) configurationFile() []byte {
   publication: %[1]s
   tables: [%[2]s]
   batch_bytes: 64KiB
-  on_gap: %[4]s
+  %[4]s
 postgres: {url: "${VIEWS_URL}"}
 redis: {url: "${REDIS_URL}", prefix: %[3]q}
 http: {listen: "${LISTEN}", read_timeout: 60s} # a machine that is overloaded is no wrong answer
 projectors: {backoff_max: 1s}
 views: [views/*.yaml]
-`, c.slot, strings.Join(o.tables, ", "), c.cachePrefix, cmp.Or(o.onGap, "exit"))
+`, c.slot, strings.Join(o.tables, ", "), c.cachePrefix, strings.Join(o.settings, "\n  "))
 	if o.backend == onJetStream {
 		text = fmt.Appendf(text, "journal: {url: \"${STATE_URL}\", stream: %s, replicas: %d}\n", natsStream, len(c.natsServers.Servers))
 	} else {

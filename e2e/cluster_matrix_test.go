@@ -3,12 +3,13 @@ package e2e
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -18,36 +19,34 @@ const (
 	clusterAnswer = "nothing: another node takes the duties, or the leader continues"
 )
 
-// clustersAtOnce is how many clusters have traffic at the same time.
-const clustersAtOnce = 2
+func TestFaultClusterIdle(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-idle")
+	causeClusterFaults(t, "idle")
+}
 
-// TestFaultCluster causes each fault in each situation, on both backends. Each backend and situation has one cluster,
-// which gets the faults in turn. When it only waits for the end of its last fault, the next cluster starts.
-func TestFaultCluster(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
-	turns := make(chan struct{}, clustersAtOnce)
-	var backends sync.WaitGroup
-	for _, backend := range []string{inPostgres, onJetStream} {
-		backends.Go(func() {
-			t.Run(backend, func(t *testing.T) {
-				var clusters sync.WaitGroup
-				for _, s := range situations() {
-					clusters.Go(func() {
-						t.Run(s.name, func(t *testing.T) {
-							turns <- struct{}{}
-							next := sync.OnceFunc(func() { <-turns })
-							defer next()
-							causeClusterFaults(t, backend, s, next)
-						})
-					})
-				}
-				clusters.Wait()
-			})
-		})
-	}
-	backends.Wait()
+func TestFaultClusterBusy(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-busy")
+	causeClusterFaults(t, "busy")
+}
+
+func TestFaultClusterLargeTransaction(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-transaction")
+	causeClusterFaults(t, "large-transaction")
+}
+
+func TestFaultClusterFirstLoad(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-load")
+	causeClusterFaults(t, "first-load")
+}
+
+func TestFaultClusterRebuild(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-rebuild")
+	causeClusterFaults(t, "rebuild")
+}
+
+func TestFaultClusterPromotion(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-promotion")
+	causeClusterFaults(t, "promotion")
 }
 
 // heavyDrill starts a drill with all sinks, and with servers for the state that it can stop.
@@ -62,36 +61,40 @@ func heavyDrill(t *testing.T, backend string, s situation) *drill {
 	return newDrill(t, o)
 }
 
-// causeClusterFaults causes all faults in one situation. It calls next when only the long wait remains.
-func causeClusterFaults(t *testing.T, backend string, s situation, next func()) {
-	r := heavyDrill(t, backend, s)
-	r.flows(r.nodes...)
-	r.judge()
-	for _, f := range clusterFaults(backend) {
-		var idle func()
-		if f.lasts >= longPause {
-			idle = next
-		}
-		r.try(f.name, fmt.Sprintf("cluster-%s-%s-%s", backend, s.name, f.name), f, s, idle)
-	}
-	if !t.Failed() {
-		r.finish()
+// causeClusterFaults causes each fault in one situation. Each backend has one cluster, which gets the faults in turn.
+// Two processors carry the traffic of only two such clusters, so the caller must not be parallel.
+func causeClusterFaults(t *testing.T, name string) {
+	for _, backend := range []string{inPostgres, onJetStream} {
+		t.Run(backend, func(t *testing.T) {
+			t.Parallel()
+			all := situations()
+			s := all[slices.IndexFunc(all, func(s situation) bool { return s.name == name })]
+			r := heavyDrill(t, backend, s)
+			r.flows(r.nodes...)
+			r.judge()
+			for _, f := range clusterFaults(backend) {
+				r.try(f.name, fmt.Sprintf("cluster-%s-%s-%s", backend, s.name, f.name), f, s)
+			}
+			if !t.Failed() {
+				r.finish()
+			}
+		})
 	}
 }
 
 // try causes a fault in a subtest, and then runs all checks.
-func (r *drill) try(name, id string, f clusterFault, s situation, idle func()) {
+func (r *drill) try(name, id string, f clusterFault, s situation) {
 	damaged := r.t.Failed()
 	r.t.Run(name, func(t *testing.T) {
 		if damaged {
 			t.Skip("an earlier fault of this cluster has failed, and this one would be judged by its damage")
 		}
 		result := faults.Cause(t, faults.Fault{
-			ID: id, Area: "Process", Heavy: true, Promise: clusterPromise, Answer: clusterAnswer,
+			ID: id, Area: "Process", Promise: clusterPromise, Answer: clusterAnswer,
 			Fault: fmt.Sprintf("%s %s (cluster, %s)", f.what, s.what, r.options.backend),
 		})
 		r.reportTo(t)
-		result.Recovered(r.cause(f, s, idle))
+		result.Recovered(r.cause(f, s))
 		result.Notef("%s", r.judge(s.rebuilt...))
 	})
 }
@@ -129,20 +132,33 @@ func faultPoints(part string) (all []situation) {
 
 var notInID = regexp.MustCompile(`[^a-z0-9]+`)
 
-// TestFaultClusterPoints stops the leader at each fault point until another node has replaced it and has written. The
-// old leader then continues at that point. Only the ingest writes the journal, so only it runs on both backends.
-func TestFaultClusterPoints(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
-	for _, name := range strings.Fields("postgres-ingest jetstream-ingest postgres-process postgres-postgres postgres-cache postgres-search") {
+// Only the ingest writes the journal, so only its points are tested on both backends.
+func TestFaultClusterPointsOfIngest(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-points")
+	stopAtPoints(t, "postgres-ingest", "jetstream-ingest")
+}
+
+func TestFaultClusterPointsInPostgres(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-points")
+	stopAtPoints(t, "postgres-process", "postgres-postgres")
+}
+
+func TestFaultClusterPointsOfOtherSinks(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-sinks")
+	stopAtPoints(t, "postgres-cache", "postgres-search")
+}
+
+// stopAtPoints stops the leader at each fault point until another node has replaced it and has written. The old leader
+// then continues at that point. Each name has a backend and a part, and gets its own cluster.
+func stopAtPoints(t *testing.T, names ...string) {
+	for _, name := range names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			backend, part, _ := strings.Cut(name, "-")
 			r := heavyDrill(t, backend, underTraffic)
 			for _, s := range faultPoints(part) {
 				point := notInID.ReplaceAllString(s.name, "-")
-				r.try(point, "cluster-"+backend+"-stopped-at-"+point, leaderReplaced, s, nil)
+				r.try(point, "cluster-"+backend+"-stopped-at-"+point, leaderReplaced, s)
 			}
 			if !t.Failed() {
 				r.finish()
@@ -153,14 +169,12 @@ func TestFaultClusterPoints(t *testing.T) {
 
 // TestFaultClusterHungLeader makes the ingest of a leader hang. While that loads a table, no other node is ready.
 func TestFaultClusterHungLeader(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	testplan.Subject(t, "faults-cluster-changes")
 	t.Parallel()
 	loading := firstLoad()
 	r := heavyDrill(t, inPostgres, loading)
 	for _, s := range []situation{underTraffic, loading} {
-		r.try(s.name, "cluster-hung-"+s.name, leaderHung, s, nil)
+		r.try(s.name, "cluster-hung-"+s.name, leaderHung, s)
 	}
 	if !t.Failed() {
 		r.finish()
@@ -169,10 +183,12 @@ func TestFaultClusterHungLeader(t *testing.T) {
 
 // TestFaultClusterFirstStart kills the leader while it loads the tables of a new deployment.
 func TestFaultClusterFirstStart(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
+	t.Parallel()
 	for _, backend := range []string{inPostgres, onJetStream} {
 		t.Run(backend, func(t *testing.T) {
 			faults.Cause(t, faults.Fault{
-				ID: "cluster-" + backend + "-first-start", Area: "Process", Heavy: true, Answer: clusterAnswer,
+				ID: "cluster-" + backend + "-first-start", Area: "Process", Answer: clusterAnswer,
 				Fault:   "The leader of a new cluster is killed before it has loaded the tables (" + backend + ")",
 				Promise: "The other node loads the tables and builds the views.",
 			})

@@ -51,7 +51,7 @@ func TestClusterWithMistakes(t *testing.T) {
 func TestClusterRestored(t *testing.T) {
 	t.Parallel()
 	c := installBooks(t, clusterOptions{
-		ownState: true, tables: []string{"public.jobs"}, more: "events: {consumers: {work: {types: {jobs.created: }, queue: {key: data.after.owner}}}}\n",
+		ownState: true, settings: []string{exitAtGap}, tables: []string{"public.jobs"}, more: "events: {consumers: {work: {types: {jobs.created: }, queue: {key: data.after.owner}}}}\n",
 	})
 	c.database.Exec(jobsSchema)
 	a := c.nodes[0]

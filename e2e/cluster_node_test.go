@@ -50,7 +50,7 @@ func (n *node) start() *daemon {
 	d.in, n.last, n.up, n.paused = n.installation, d, true, false
 	if dir := os.Getenv("LANTERNIST_E2E_LOGS"); dir != "" {
 		file := fmt.Sprintf("%s-%s-%s.log", strings.ReplaceAll(n.owner.Name(), "/", "-"), time.Now().Format("150405"), n.name)
-		n.owner.Cleanup(func() { check(n.owner, os.WriteFile(filepath.Join(dir, file), []byte(d.log.text()), 0o600)) })
+		n.owner.Cleanup(func() { check(n.owner, os.WriteFile(filepath.Join(dir, file), []byte(d.Log()), 0o600)) })
 	}
 	return d
 }
@@ -60,7 +60,7 @@ func (n *node) kill() {
 	n.t.Helper()
 	n.last.alive()
 	n.setServing(false)
-	n.last.kill()
+	n.last.Kill()
 	n.up = false
 }
 

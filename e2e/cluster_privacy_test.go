@@ -18,6 +18,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/privacy/keys"
 )
 
@@ -211,11 +212,11 @@ func (c peopleCluster) eraseInterrupted(id int, place string) {
 	})
 	successor := c.running(killed)[0]
 	const done = "subject erased"
-	before := strings.Count(successor.last.log.text(), done)
+	before := strings.Count(successor.last.Log(), done)
 	killed.kill()
 	killed.unhold(place)
 	devstack.Eventually(c.t, readyWithin, func() error {
-		if strings.Count(successor.last.log.text(), done) == before {
+		if strings.Count(successor.last.Log(), done) == before {
 			return fmt.Errorf("node %s has not completed the erasure", successor.name)
 		}
 		return nil
@@ -265,10 +266,12 @@ func TestClusterErasure(t *testing.T) {
 
 // The deployment begins as a single daemon. On JetStream, its keys are then in a folder.
 func TestFaultClusterErasure(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
+	t.Parallel()
 	for _, backend := range []string{inPostgres, onJetStream} {
 		t.Run(backend, func(t *testing.T) {
 			faults.Cause(t, faults.Fault{
-				ID: "cluster-" + backend + "-erasure", Area: "Process", Heavy: true,
+				ID: "cluster-" + backend + "-erasure", Area: "Process",
 				Fault:   "a subject is erased while a node is stopped, and the leader is killed within erasures; the state is in " + backend,
 				Promise: "the report lists the stopped node; the next leader completes an erasure; afterwards no node and no sink has the values",
 				Answer:  "nothing: a node repeats the erasures that it has missed",

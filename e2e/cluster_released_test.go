@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // becomeCluster moves the state of the stored installation into Postgres and its archive into a bucket. It then adds a
@@ -25,12 +27,11 @@ func (in *installation) becomeCluster(generations map[string]int) {
 	in.configure(in.configuration(), "file://data/archive", fmt.Sprintf("%q", bucket))
 	in.configure(in.configuration(), "journal: {dir: data/journal,", "cluster: {node: \"${NODE}\"}\njournal: {url: \"${FROZEN_POSTGRES}\",")
 	second := *in
-	second.dir, second.base = t.TempDir(), "http://"+freeAddress(t)
+	second.dir, second.base = t.TempDir(), "http://"+harness.Address(t)
 	second.file = filepath.Join(second.dir, "lanternist.yaml")
 	check(t, os.CopyFS(second.dir, os.DirFS(in.dir)))
 	check(t, os.RemoveAll(filepath.Join(second.dir, "data")))
-	binary, err := binaryPath()
-	check(t, err)
+	binary := harness.Binary(t)
 	c := &testCluster{installation: in}
 	for i, own := range []*installation{in, &second} {
 		name := string(rune('a' + i))
@@ -83,7 +84,7 @@ func releaseBinary(t *testing.T) string {
 	}
 	dir := t.TempDir()
 	build := exec.Command("sh", "-ec", `git -C .. archive -o "$1/source.tar" "$2"; cd "$1"; tar -xf source.tar
-		go build -buildvcs=false -o lanternist ./cmd/lanternist`, "sh", dir, lastRelease)
+		CGO_ENABLED=0 go build -trimpath -buildvcs=false -o lanternist ./cmd/lanternist`, "sh", dir, lastRelease)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build release %s: %v\n%s", lastRelease, err, out)
 	}
@@ -91,19 +92,20 @@ func releaseBinary(t *testing.T) string {
 }
 
 // clusterSettings matches the lines of a test cluster's configuration that lastRelease does not have with folders.
-var clusterSettings = regexp.MustCompile(`(?m)^(journal|cluster|  on_gap):.*\n`)
+var clusterSettings = regexp.MustCompile(`(?m)^(journal|cluster):.*\n`)
 
 // TestFaultClusterFromRelease runs the last release with folders. Its deployment then becomes a cluster, whose first
 // node is killed.
 func TestFaultClusterFromRelease(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-upgrades")
 	faults.Cause(t, faults.Fault{
-		ID: "cluster-from-release", Area: "Process", Heavy: true,
+		ID: "cluster-from-release", Area: "Process",
 		Fault:   "A deployment of release " + lastRelease + " becomes a cluster, and its first node is killed",
 		Promise: "No view is built again, and no event, message or process is lost.",
 		Answer:  "`lanternist journal move`, then start the nodes",
 	})
 	t.Parallel()
-	c := installJobs(t, clusterOptions{search: true})
+	c := installJobs(t, clusterOptions{search: true, verbatim: true})
 	first := c.nodes[0]
 	first.write("lanternist.yaml", clusterSettings.ReplaceAll(c.configurationFile(), nil))
 	d := first.startBinary(releaseBinary(t))

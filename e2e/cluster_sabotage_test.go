@@ -103,7 +103,7 @@ func outdatedProcess(t *testing.T, off []sabotage.Safeguard) []string {
 // rewrittenUnderFollower changes all ids of a table without an event. The table has no key meanwhile, so the leader
 // loads it again. The follower then takes over, and composes documents from its own mirror.
 func rewrittenUnderFollower(t *testing.T, off []sabotage.Safeguard) (problems []string) {
-	c := installBooks(t, clusterOptions{off: off})
+	c := installBooks(t, clusterOptions{off: off, settings: []string{evolve, exitAtGap}}) // with these, a load rebuilds
 	c.start()
 	first := c.reach()
 	c.database.Exec("ALTER TABLE books REPLICA IDENTITY FULL, DROP CONSTRAINT books_pkey, ALTER id TYPE int USING id + 1000")

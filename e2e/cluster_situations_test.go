@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -33,11 +34,11 @@ var underTraffic = situation{name: "traffic", what: "under traffic", enter: func
 	return r.leader(), nil
 }}
 
-// situations returns all situations, for one cluster each.
+// situations returns all situations. Each has a test that calls causeClusterFaults.
 func situations() []situation {
 	return []situation{
 		{name: "idle", what: "while nothing is written", enter: func(r *drill) (*node, func()) { return r.leader(), nil }},
-		{name: "busy", what: "under 1,000 transactions/s", enter: enterBusy},
+		{name: "busy", what: fmt.Sprintf("under %d transactions/s", drillBusyRate), enter: enterBusy},
 		{name: "large-transaction", what: "with a part of a large transaction in the journal", enter: enterLargeTransaction},
 		firstLoad(),
 		{name: "rebuild", what: "while a view is rebuilt", rebuilt: []string{"ledger"}, enter: enterRebuild(projectors.StepCatchingUp)},
@@ -47,8 +48,8 @@ func situations() []situation {
 
 // The traffic of the situation busy. Among the processes of a cluster, one session gets too little processor time for
 // this rate.
-const (
-	drillBusyRate     = 1000 // transactions per second
+var (
+	drillBusyRate     = testsize.Pick(300, 1000) // transactions per second
 	drillBusySessions = 10
 	drillBusyRows     = 200
 )

@@ -14,15 +14,15 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 )
 
-// TestCluster causes each kind of fault once in two nodes under traffic, and then runs all checks. TestFaultCluster has
-// all combinations.
+// TestCluster causes each kind of fault once in two nodes under traffic, and then runs all checks. causeClusterFaults
+// has all combinations.
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	r := newDrill(t, clusterOptions{ownState: true})
 	for _, f := range slices.Concat([]clusterFault{leaderKilled, leaderReplaced}, cuts, []clusterFault{stateRestarted, clockChanged}) {
 		if !t.Run(f.name, func(t *testing.T) {
 			r.reportTo(t)
-			r.cause(f, underTraffic, nil)
+			r.cause(f, underTraffic)
 		}) {
 			return
 		}
@@ -37,7 +37,7 @@ func TestCluster(t *testing.T) {
 func TestClusterOnJetStream(t *testing.T) {
 	t.Parallel()
 	r := newDrill(t, clusterOptions{backend: onJetStream})
-	r.cause(leaderReplaced, underTraffic, nil)
+	r.cause(leaderReplaced, underTraffic)
 	t.Log(r.judge())
 	r.finish()
 }
@@ -87,8 +87,8 @@ func TestDiskLostWithStateInPostgres(t *testing.T) {
 
 	second := n.elsewhere()
 	second.environment = append(slices.Clone(n.environment), "LISTEN="+strings.TrimPrefix(second.base, "http://"))
-	if d := second.start(); d.exit(readyWithin) == 0 || !strings.Contains(d.log.text(), "cluster section") {
-		t.Errorf("a second daemon ended with %d, and does not name the fix:\n%s", d.code, tail(d.log.text(), 5))
+	if d := second.start(); d.exit(readyWithin) == 0 || !strings.Contains(d.Log(), "cluster section") {
+		t.Errorf("a second daemon ended with %d, and does not name the fix:\n%s", d.State().ExitCode(), d.Tail(5))
 	}
 	n.stop()
 }

@@ -11,14 +11,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // laterBinary builds the daemon with another version.
 func laterBinary(t *testing.T, flags ...string) string {
 	t.Helper()
-	file, err := buildBinary(t.TempDir(), append(flags, "-tags=faultpoint,sabotage", "-ldflags=-w -X main.version=v99.0.0")...)
-	check(t, err)
-	return file
+	return buildBinary(t, append(flags, "-tags=faultpoint,sabotage", "-ldflags=-w -X main.version=v99.0.0")...)
 }
 
 // otherHashes returns the flag for a build that computes another hash for every view.
@@ -61,8 +60,9 @@ func upgradeDrill(t *testing.T) *drill {
 
 // TestFaultClusterUpgrade upgrades the followers and then the leader.
 func TestFaultClusterUpgrade(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-upgrades")
 	faults.Cause(t, faults.Fault{
-		ID: "cluster-upgrade", Area: "Process", Heavy: true, Answer: clusterAnswer,
+		ID: "cluster-upgrade", Area: "Process", Answer: clusterAnswer,
 		Fault: "The nodes are restarted with a later version, one at a time", Promise: "No view is built again. " + clusterPromise,
 	})
 	binary := laterBinary(t)
@@ -80,8 +80,9 @@ func TestFaultClusterUpgrade(t *testing.T) {
 // TestFaultClusterUpgradeRebuilds upgrades to a version that must build all views again. Each version leads while the
 // other one is running.
 func TestFaultClusterUpgradeRebuilds(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-upgrades")
 	faults.Cause(t, faults.Fault{
-		ID: "cluster-upgrade-rebuilds", Area: "Process", Heavy: true, Answer: clusterAnswer,
+		ID: "cluster-upgrade-rebuilds", Area: "Process", Answer: clusterAnswer,
 		Fault:   "The nodes are restarted with a later version that compiles the views differently",
 		Promise: "Each view is built once, when all nodes have that version. " + clusterPromise,
 	})
@@ -97,8 +98,8 @@ func TestFaultClusterUpgradeRebuilds(t *testing.T) {
 
 	r.noise()
 	r.stepDownTo(b)
-	if !b.last.log.find(readyWithin, "view is built again when all nodes have the same version") {
-		t.Fatalf("the later version does not wait for the other nodes:\n%s", tail(b.last.log.text(), 20))
+	if !b.last.AwaitLog(readyWithin, "view is built again when all nodes have the same version") {
+		t.Fatalf("the later version does not wait for the other nodes:\n%s", b.last.Tail(20))
 	}
 	r.upgrade(c, binary)
 	if now := b.status().generations(); !maps.Equal(now, r.generations) {

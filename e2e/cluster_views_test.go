@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // runsOn waits until a node holds the duty of a view.
@@ -73,13 +74,14 @@ func TestClusterViews(t *testing.T) {
 
 // TestFaultClusterViews causes the rarer changes of a view that runs on a follower.
 func TestFaultClusterViews(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
 	faults.Cause(t, faults.Fault{
-		ID: "cluster-views-change", Area: "Process", Heavy: true,
+		ID: "cluster-views-change", Area: "Process",
 		Fault:   "A view changes while it runs on a follower",
 		Promise: "The node that has the view follows the change.",
 		Answer:  "`lanternist apply`",
 	})
-	c := installBooks(t, clusterOptions{nodes: 3, section: "views: {shelf: b}"})
+	c := installBooks(t, clusterOptions{nodes: 3, section: "views: {shelf: b}", settings: []string{evolve}})
 	a, b, third := c.nodes[0], c.nodes[1], c.nodes[2]
 	c.start()
 	c.stepDownTo(a)
@@ -139,8 +141,9 @@ func TestFaultClusterViews(t *testing.T) {
 
 // TestFaultClusterSettings changes the settings of a cluster in each of the three ways.
 func TestFaultClusterSettings(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
 	faults.Cause(t, faults.Fault{
-		ID: "cluster-settings-change", Area: "Process", Heavy: true,
+		ID: "cluster-settings-change", Area: "Process",
 		Fault:   "The nodes of a cluster get other settings",
 		Promise: "The cluster takes the new settings, and a node whose settings differ reports that.",
 		Answer:  "`lanternist apply`, or a restart",

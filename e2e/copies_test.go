@@ -11,7 +11,6 @@ import (
 	"net/url"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -24,34 +23,13 @@ import (
 // TestCopiesEqualTables generates changes of tables, and failures of receivers and of the daemon. The consumers of three
 // relays and two queues apply what they receive. Each change must fit their copy, and each copy must end equal to the tables.
 //
-// It starts rounds for 15 seconds, at full size for a minute, or for LANTERNIST_RELAYS_FOR. The name of a round is its
-// seed. The first is 1, or with LANTERNIST_E2E_SEED a random one. LANTERNIST_RELAYS_ROUND=SEED repeats one round alone.
+// It starts rounds for 15 seconds, at full size for a minute, or for LANTERNIST_RELAYS_FOR.
 func TestCopiesEqualTables(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
-	inTime(t, roomForAny)
-	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_RELAYS_FOR"), testsize.Pick("15s", "1m")))
-	check(t, err)
-	seed := uint64(1) // so that a change is not refused for a fault that it has not made
-	if os.Getenv("LANTERNIST_E2E_SEED") != "" {
-		seed = randomSource(t).Uint64()
-	}
-	if text := os.Getenv("LANTERNIST_RELAYS_ROUND"); text != "" {
-		seed, err = strconv.ParseUint(text, 10, 64)
-		check(t, err)
-		length = 0
-	}
-	_, err = binaryPath() // the build does not count toward the time
-	check(t, err)
-	rounds, events, failed := 0, 0, 0
-	for end := time.Now().Add(length); rounds == 0 || time.Now().Before(end) && failed < failedRoundsMax; rounds++ {
-		if !t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { events += newCopyRound(t, seed).run() }) {
-			failed++
-		}
-		seed++
-	}
+	length := cmp.Or(os.Getenv("LANTERNIST_RELAYS_FOR"), testsize.Pick("15s", "1m"))
+	rounds, events := runRounds(t, length, func(t *testing.T, seed uint64) int {
+		return newCopyRound(t, seed).run()
+	})
 	devstack.Cases(t, events, fmt.Sprintf("generated changes in %d rounds, each through three relays and two queues with failures", rounds))
 }
 
@@ -191,7 +169,7 @@ func (r *copyRound) disturb() {
 	switch n := r.random.IntN(200); {
 	case n < 2:
 		r.daemon.alive()
-		r.daemon.kill()
+		r.daemon.Kill()
 		r.restart()
 	case n < 3:
 		r.daemon.stop()
@@ -265,7 +243,7 @@ func (r *copyRound) awaitCopies() {
 	for _, c := range r.copies {
 		check(r.t, errors.Join(c.mistake(), c.compare(want, last)))
 	}
-	if strings.Contains(r.daemon.log.text(), copyToken) {
+	if strings.Contains(r.daemon.Log(), copyToken) {
 		r.t.Error("the log has the value of a secret header")
 	}
 }

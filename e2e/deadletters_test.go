@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/deadletter/alert"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // alarms is a webhook that accepts every notice with a correct signature.
@@ -50,11 +51,11 @@ func (a *alarms) want(t *testing.T, want ...string) {
 // Elasticsearch never accepts an id of more than 512 bytes. Such documents become dead letters and raise an alarm. A
 // redrive fails, a kill loses none of them, a change of the row resolves one, and the others are discarded.
 func TestFaultDocumentRefusedByElasticsearch(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	fault := faults.Cause(t, faults.Fault{
 		ID: "document-refused-by-elasticsearch", Area: "Sinks", Fault: "Elasticsearch refuses some documents for ever, while Redis takes them, and the daemon is killed meanwhile",
 		Promise: "they are parked once, the others and Redis are up to date, an alarm is sent once; a redrive leaves what is still refused; a changed row resolves its letter",
 		Answer:  "`lanternist deadletters list`; correct the rows, then `lanternist deadletters redrive --all`, or `lanternist deadletters discard <id>`",
-		Heavy:   true,
 	})
 	t.Parallel()
 	hook := &alarms{}
@@ -108,7 +109,7 @@ func TestFaultDocumentRefusedByElasticsearch(t *testing.T) {
 	in.want(t, 2, "lanternist deadletters list", "deadletters", "discard", "notes=2Esearch.00.1.00")
 	in.want(t, 2, "--yes", "deadletters", "discard", "--all")
 
-	d.kill()
+	d.Kill()
 	if letters := list(3); letters[0].ID == "" { // from the folder
 		t.Error("no id")
 	}

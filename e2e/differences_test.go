@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // installReadings installs a view in Postgres of a table with a partition of 100 rows, and one with the others.
@@ -83,10 +84,7 @@ func TestMigrationsWriteOnlyWhatChanged(t *testing.T) {
 func TestKilledComparisonLosesNoDifference(t *testing.T) {
 	t.Parallel()
 	in := installReadings(t, 1500)
-	path, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	path := harness.Binary(t)
 	d := in.start()
 	d.ready()
 	d.reachReadings()

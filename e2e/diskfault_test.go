@@ -11,6 +11,8 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // diskFaults is the folder that selects which disk operations of a daemon fail.
@@ -22,10 +24,7 @@ type diskFaults struct {
 // startFaulty starts a daemon whose disks can be made to fail.
 func (in *installation) startFaulty(f diskFaults) *daemon {
 	in.t.Helper()
-	path, err := binaryPath()
-	if err != nil {
-		in.t.Fatal(err)
-	}
+	path := harness.Binary(in.t)
 	return in.startBinary(path, faultpoint.VariableFaults+"="+f.dir)
 }
 
@@ -43,9 +42,20 @@ func (f diskFaults) end(store string) {
 	}
 }
 
-func TestFaultJournalSyncFails(t *testing.T) { syncFails(t, "journal", "Journal") }
-func TestFaultMirrorSyncFails(t *testing.T)  { syncFails(t, "mirror", "Mirror") }
-func TestFaultControlSyncFails(t *testing.T) { syncFails(t, "control", "Resources") }
+func TestFaultJournalSyncFails(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
+	syncFails(t, "journal", "Journal")
+}
+
+func TestFaultMirrorSyncFails(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
+	syncFails(t, "mirror", "Mirror")
+}
+
+func TestFaultControlSyncFails(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
+	syncFails(t, "control", "Resources")
+}
 
 func syncFails(t *testing.T, store, area string) {
 	result := faults.Cause(t, faults.Fault{
@@ -53,7 +63,6 @@ func syncFails(t *testing.T, store, area string) {
 		Fault:   "The disk of the " + store + " answers fsync with an error.",
 		Promise: "The sync is not tried again and nothing after it is acknowledged: the daemon ends with exit code 1 and names the file. The next start goes on from what is on the disk, each transaction journaled once.",
 		Answer:  "Look at the disk (`dmesg`); a supervisor starts the daemon again: `lanternist run`.",
-		Heavy:   true,
 	})
 	t.Parallel()
 	in := installNotes(t, options{})
@@ -64,7 +73,7 @@ func syncFails(t *testing.T, store, area string) {
 	d.reach()
 	f.set(store, "eio")
 	in.database.Exec(`UPDATE notes SET n = n + 1`, `INSERT INTO foreign_traffic SELECT i, repeat(md5(i::text), 40) FROM generate_series(1, 3000) i`)
-	if code := d.exit(readyWithin); code != 1 || !strings.Contains(d.log.text(), "a disk failed") || !strings.Contains(d.log.text(), store+": sync ") {
+	if code := d.exit(readyWithin); code != 1 || !strings.Contains(d.Log(), "a disk failed") || !strings.Contains(d.Log(), store+": sync ") {
 		t.Errorf("the daemon exited with %d; want 1, and the file's name", code)
 	}
 	in.database.Exec(`UPDATE notes SET n = n + 10 WHERE id < 50`)
@@ -81,12 +90,12 @@ func syncFails(t *testing.T, store, area string) {
 }
 
 func TestFaultSlowDisk(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	result := faults.Cause(t, faults.Fault{
 		ID: "disk-slow", Area: "Resources",
 		Fault:   "Every fsync of journal, mirror and control store takes 200 ms.",
 		Promise: "Documents come later, in larger batches, and nothing else changes: the source's connection is kept, reads go on, and everything arrives while the disk is slow.",
 		Answer:  "See how far behind it is with `lanternist status`; give the journal a faster disk.",
-		Heavy:   true,
 	})
 	t.Parallel()
 	in := installNotes(t, options{})

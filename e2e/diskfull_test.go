@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 var noteView = map[string][]byte{"note": []byte(`view: note
@@ -113,6 +114,7 @@ func (in *installation) waitingDisk() string {
 }
 
 func TestFaultJournalDiskFull(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	diskFull(t, faults.Fault{
 		ID: "disk-full-journal", Area: "Resources",
 		Fault: "The journal's disk is full.",
@@ -120,6 +122,7 @@ func TestFaultJournalDiskFull(t *testing.T) {
 }
 
 func TestFaultMirrorDiskFull(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	diskFull(t, faults.Fault{
 		ID: "disk-full-mirror", Area: "Resources",
 		Fault: "The mirror's disk is full.",
@@ -138,7 +141,6 @@ func diskFull(t *testing.T, f faults.Fault, store string, mib int, grow []string
 	f.Promise = "The stream stands still, nothing is acknowledged to the source that is not durable, reads go on, status and health name the store; " +
 		"it goes on by itself when there is room, with every transaction journaled once."
 	f.Answer = "Make room on the disk; nothing has to be started again. Which store it is: `lanternist status`."
-	f.Heavy = true
 	result := faults.Cause(t, f)
 	t.Parallel()
 	in := installNotes(t, options{})
@@ -225,13 +227,13 @@ func (in *installation) acknowledgedIsDurable() {
 // TestFaultStoppedWhileTheDiskIsFull stops a daemon that waits for a full disk. Then it stops the next one, which
 // cannot even open its stores.
 func TestFaultStoppedWhileTheDiskIsFull(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	result := faults.Cause(t, faults.Fault{
 		ID: "stopped-while-disk-full", Area: "Resources",
 		Fault: "The daemon is told to stop while the mirror's disk is full, and once more while it is starting on the full disk.",
 		Promise: "It ends within its deadlines with exit code 1, names the store, and leaves the stores as a crash would; the next start goes on from there, " +
 			"with every transaction journaled once.",
 		Answer: "Make room, then start it again: `lanternist run`.",
-		Heavy:  true,
 	})
 	t.Parallel()
 	in := installNotes(t, options{})
@@ -253,7 +255,7 @@ func TestFaultStoppedWhileTheDiskIsFull(t *testing.T) {
 	d.stopStuck("mirror")
 
 	d = in.start()
-	if !d.log.find(readyWithin, "disk operation waits") {
+	if !d.AwaitLog(readyWithin, "disk operation waits") {
 		t.Fatal("the daemon started on a full disk as if it had room")
 	}
 	d.stopStuck("mirror")
@@ -273,10 +275,10 @@ func TestFaultStoppedWhileTheDiskIsFull(t *testing.T) {
 // stopStuck stops a daemon whose store waits for its disk. It must exit with 1 and name the store.
 func (d *daemon) stopStuck(store string) {
 	d.in.t.Helper()
-	if err := d.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := d.Signal(syscall.SIGTERM); err != nil {
 		d.in.t.Fatal(err)
 	}
-	if code := d.exit(stopWithin); code != 1 || !strings.Contains(d.log.text(), "not closed: "+store+" waits") {
+	if code := d.exit(stopWithin); code != 1 || !strings.Contains(d.Log(), "not closed: "+store+" waits") {
 		d.in.t.Errorf("exit code %d; want 1, and the name of the store that waits", code)
 	}
 }
@@ -284,13 +286,13 @@ func (d *daemon) stopStuck(store string) {
 // TestFaultControlDiskFull starts the daemon on a full disk of the control store and stops it. Then it frees the space
 // while the next one waits.
 func TestFaultControlDiskFull(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	result := faults.Cause(t, faults.Fault{
 		ID: "disk-full-control", Area: "Resources",
 		Fault: "The disk of the control store (positions, dead letters, table definitions) is full when the daemon starts.",
 		Promise: "The start waits, names the store, and goes on by itself when there is room, with every transaction journaled once; " +
 			"a daemon stopped meanwhile ends with exit code 1.",
 		Answer: "Make room on the disk; nothing has to be started again. Until then the log names the file: `lanternist run`.",
-		Heavy:  true,
 	})
 	t.Parallel()
 	in := installNotes(t, options{})
@@ -304,12 +306,12 @@ func TestFaultControlDiskFull(t *testing.T) {
 	disk.fill()
 
 	d = in.start()
-	if !d.log.find(readyWithin, "disk operation waits") {
+	if !d.AwaitLog(readyWithin, "disk operation waits") {
 		t.Fatal("the daemon started on a full disk as if it had room")
 	}
 	d.stopStuck("control")
 	d = in.start()
-	if !d.log.find(readyWithin, "disk operation waits") {
+	if !d.AwaitLog(readyWithin, "disk operation waits") {
 		t.Fatal("the daemon started on a full disk as if it had room")
 	}
 	in.database.Exec(`UPDATE notes SET n = n + 1`)

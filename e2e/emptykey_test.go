@@ -11,9 +11,6 @@ import (
 // of its search view, like a row with a long key. Every command for dead letters works with this letter, and deleting
 // the row resolves it.
 func TestEmptyTextKey(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	t.Parallel()
 	database := devstack.Postgres(t)
 	database.Exec(`CREATE TABLE notes (id text PRIMARY KEY, v int)`, `INSERT INTO notes VALUES ('', 1), ('b', 2)`)

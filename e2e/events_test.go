@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // exported is the part of an exported event that the tests read.
@@ -161,10 +162,7 @@ privacy: {keys: {dir: keys, key: "${PRIVACY_KEY}"}, subjects: {customer: {public
 func (in *installation) tail(args ...string) func(n int) []string {
 	t := in.t
 	t.Helper()
-	path, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	path := harness.Binary(t)
 	ctx, cancel := context.WithTimeout(context.Background(), readyWithin+reachWithin)
 	t.Cleanup(cancel)
 	cmd := exec.CommandContext(ctx, path, append([]string{"events", "tail", "--json", "--config", in.file}, args...)...)

@@ -24,7 +24,7 @@ func TestExcludeColumns(t *testing.T) {
 	w.database.Exec(`ALTER TABLE parcels ADD pin text`, `UPDATE parcels SET pin = '`+before+`' WHERE id = 1`)
 	w.begin()
 
-	w.edit("  batch_bytes:", "  exclude_columns: [public.parcels.pim]\n  batch_bytes:")
+	w.setInSource("exclude_columns: [public.parcels.pim]")
 	w.want(t, 2, `did you mean "pin"?`, "check")
 	w.edit("parcels.pim", "parcels.pin")
 	w.want(t, 0, "Next: restart the daemon", "check")
@@ -38,7 +38,7 @@ func TestExcludeColumns(t *testing.T) {
 	if exit := w.d.exit(readyWithin); exit != 2 {
 		t.Errorf("with a misspelled column, the daemon exits with %d", exit)
 	}
-	w.says("run", w.d.log.text(), "public.parcels.pim matches no column")
+	w.says("run", w.d.Log(), "public.parcels.pim matches no column")
 
 	w.edit("parcels.pim", "parcels.pin")
 	w.put("pins", "view: pins\nfrom: public.parcels\nfields: {id: , code: {column: pin}}\ncache: {}\n")
@@ -48,18 +48,18 @@ func TestExcludeColumns(t *testing.T) {
 	w.d = w.start()
 	w.d.ready()
 	w.right()
-	w.says("run", w.d.log.text(), "without excluded columns", "earlier values remain in the journal")
+	w.says("run", w.d.Log(), "without excluded columns", "earlier values remain in the journal")
 	w.d.stop()
 
 	w.database.Exec(`ALTER TABLE parcels RENAME pin TO code`, `UPDATE parcels SET code = '`+after+`', state = 'open' WHERE id = 3`)
 	w.d = w.start()
 	w.d.ready()
 	w.right()
-	w.says("run", w.d.log.text(), "is now public.parcels.code, and stays excluded")
+	w.says("run", w.d.Log(), "is now public.parcels.code, and stays excluded")
 	w.want(t, 0, "the running daemon still excludes it", "check")
 	w.d.stop()
 	_, events, _ := w.run("journal", "dump", "--events", "--json")
-	if !strings.Contains(events, `"open"`) || strings.Contains(events+w.d.log.text(), after) {
+	if !strings.Contains(events, `"open"`) || strings.Contains(events+w.d.Log(), after) {
 		t.Errorf("the events have the excluded value, or lack the change:\n%s", tail(events, 5))
 	}
 	if files := append(filesWith(t, w.data("mirror"), before), filesWith(t, w.dir, after)...); len(files) > 0 {

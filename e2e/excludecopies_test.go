@@ -13,7 +13,7 @@ func TestExcludeColumnsOfACopy(t *testing.T) {
 	t.Parallel()
 	secret := rand.Text()
 	in := install(t, options{tables: []string{"public.*"}, views: map[string][]byte{"u": []byte("view: u\nfrom: u\nfields: {id: , n: }\ncache: {}\n")}})
-	in.configure(in.configuration(), "  batch_bytes", "  exclude_columns: [public.u.pw]\n  batch_bytes")
+	in.setInSource("exclude_columns: [public.u.pw]")
 	in.database.Exec(`CREATE TABLE u (id int PRIMARY KEY, n text, pw text); INSERT INTO u VALUES (1, 'a', '` + secret + `')`)
 	d := in.start()
 	d.ready()
@@ -25,7 +25,7 @@ func TestExcludeColumnsOfACopy(t *testing.T) {
 	in.put("b", "view: b\nfrom: backup\nfields: {id: , pw: }\ncache: {}\n")
 	in.want(t, 2, "name its table in source.tables and restart", "check")
 	d.stop()
-	if n := strings.Count(d.log.text(), "column of a copied table excluded"); n != 1 {
+	if n := strings.Count(d.Log(), "column of a copied table excluded"); n != 1 {
 		t.Errorf("the copy is logged %d times", n)
 	}
 	if files := filesWith(t, in.dir, secret); len(files) > 0 {

@@ -167,7 +167,7 @@ func TestExistingRowsKilled(t *testing.T) {
 		d := in.start()
 		copied.allow(limit, limit, within)
 		in.want(t, 0, "existing-rows", "status")
-		d.kill()
+		d.Kill()
 	}
 	d := in.start()
 	copied.allow(-1, rows/2, within)

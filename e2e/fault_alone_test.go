@@ -1,36 +1,36 @@
 package e2e
 
 import (
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
-// TestFaultAlone causes every kind of fault of a storm separately, with the same traffic and readers. After each it
-// compares everything. Each group of kinds has its own storm, and the storms run in parallel.
-func TestFaultAlone(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
-	groups := map[string][]kind{}
-	for _, k := range kinds() {
-		groups[k.group()] = append(groups[k.group()], k)
-	}
-	random := randomSource(t)
-	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		own := rand.New(rand.NewPCG(random.Uint64(), 0))
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			causeInTurn(t, groups[name], own)
-		})
-	}
+func TestFaultAloneDaemon(t *testing.T) {
+	testplan.Subject(t, "faults-storms")
+	causeInTurn(t, usesDaemon)
 }
 
-// group returns the name of the storm in which TestFaultAlone causes the fault.
+func TestFaultAloneSource(t *testing.T) {
+	testplan.Subject(t, "faults-storms")
+	causeInTurn(t, usesSource)
+}
+
+func TestFaultAloneSearch(t *testing.T) {
+	testplan.Subject(t, "faults-storms-sinks")
+	causeInTurn(t, usesSearch)
+}
+
+func TestFaultAloneCache(t *testing.T) {
+	testplan.Subject(t, "faults-storms-sinks")
+	causeInTurn(t, usesCache)
+}
+
+// group returns the name of the storm in which causeInTurn causes the fault.
 func (k kind) group() string {
 	switch k.uses {
 	case usesSource, usesSearch, usesCache:
@@ -40,13 +40,14 @@ func (k kind) group() string {
 	}
 }
 
-// causeInTurn causes faults one after the other in a new storm, and then compares its journal.
-func causeInTurn(t *testing.T, list []kind, random *rand.Rand) {
-	s := newStorm(t, random)
+// causeInTurn causes the faults of a group one after the other in a new storm, and then compares its journal. A storm
+// needs the whole machine, so the caller must not be parallel.
+func causeInTurn(t *testing.T, group string) {
+	random := randomSource(t)
+	s := newStorm(t, random, group == usesSearch)
 	s.alone = true
 	s.blow()
-	for _, k := range list {
-		k.Heavy = true
+	for _, k := range slices.DeleteFunc(kinds(), func(k kind) bool { return k.group() != group }) {
 		own, damaged := rand.New(rand.NewPCG(random.Uint64(), 0)), t.Failed()
 		t.Run(k.ID, func(t *testing.T) {
 			if damaged {

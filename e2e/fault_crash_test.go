@@ -8,6 +8,8 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // crash is a place on the path of a change where the process ends.
@@ -20,7 +22,7 @@ type crash struct {
 func crashes() []crash {
 	const again = "nothing: the service manager starts it again"
 	return []crash{{
-		Fault: faults.Fault{ID: "crash-before-append", Area: "Process", Heavy: true,
+		Fault: faults.Fault{ID: "crash-before-append", Area: "Process",
 			Fault:   "Crash with changes staged in the mirror's memory, before they are in the journal",
 			Promise: "They were not acknowledged: the source sends them again, and they are journaled once.", Answer: again},
 		place: "ingest/staged",
@@ -30,17 +32,17 @@ func crashes() []crash {
 			Promise: "The mirror catches up from the journal at the next start, before anything new is taken (I3: the mirror is never ahead).", Answer: again},
 		place: "ingest/journaled",
 	}, {
-		Fault: faults.Fault{ID: "crash-between-mirror-and-acknowledgement", Area: "Process", Heavy: true,
+		Fault: faults.Fault{ID: "crash-between-mirror-and-acknowledgement", Area: "Process",
 			Fault:   "Crash between the mirror's commit and the acknowledgement to the source",
 			Promise: "The source sends again what the journal has; it is recognised and not journaled twice (I1: acknowledged is never ahead of durable).", Answer: again},
 		place: "ingest/mirrored",
 	}, {
-		Fault: faults.Fault{ID: "crash-after-acknowledgement", Area: "Process", Heavy: true,
+		Fault: faults.Fault{ID: "crash-after-acknowledgement", Area: "Process",
 			Fault:   "Crash right after changes were acknowledged",
 			Promise: "Whatever the source has forgotten is in the journal.", Answer: again},
 		place: "ingest/acknowledged",
 	}, {
-		Fault: faults.Fault{ID: "crash-with-idle-position", Area: "Process", Heavy: true,
+		Fault: faults.Fault{ID: "crash-with-idle-position", Area: "Process",
 			Fault:   "Crash after an idle source's position was made durable, before it was acknowledged",
 			Promise: "The next start tells a slot that is behind from a journal that has lost something, and goes on.", Answer: again},
 		place: "ingest/idle",
@@ -50,17 +52,17 @@ func crashes() []crash {
 			Promise: "The same documents are written again with their versions, which changes nothing (I2: a checkpoint never covers what was not written).", Answer: again},
 		place: "order_summary.search/round/written",
 	}, {
-		Fault: faults.Fault{ID: "crash-between-cache-and-checkpoint", Area: "Sinks", Heavy: true,
+		Fault: faults.Fault{ID: "crash-between-cache-and-checkpoint", Area: "Sinks",
 			Fault:   "Crash between a write to Redis and its checkpoint",
 			Promise: "The same documents are written again with their versions, which changes nothing.", Answer: again},
 		place: "order_summary.cache/round/written",
 	}, {
-		Fault: faults.Fault{ID: "crash-before-checkpoint-is-saved", Area: "Sinks", Heavy: true,
+		Fault: faults.Fault{ID: "crash-before-checkpoint-is-saved", Area: "Sinks",
 			Fault:   "Crash when a checkpoint is about to be saved",
 			Promise: "The projector goes on from the one before it.", Answer: again},
 		place: "order_summary.search/checkpoint/saving",
 	}, {
-		Fault: faults.Fault{ID: "crash-after-checkpoint-was-saved", Area: "Sinks", Heavy: true,
+		Fault: faults.Fault{ID: "crash-after-checkpoint-was-saved", Area: "Sinks",
 			Fault:   "Crash right after a checkpoint was saved, before anybody was told",
 			Promise: "The projector goes on from it: everything that it covers is in the sink.", Answer: again},
 		place: "order_summary.search/checkpoint/saved",
@@ -70,12 +72,10 @@ func crashes() []crash {
 // TestFaultCrash ends the daemon at each place on the path of a change, under traffic. After each it compares source,
 // journal and sinks.
 func TestFaultCrash(t *testing.T) {
+	testplan.Subject(t, "faults-process")
 	t.Parallel()
 	in := installShop(t, options{batch: "16KiB"}, small)
-	path, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	path := harness.Binary(t)
 	random := randomSource(t)
 	audit := in.startAudit(shop.Tables())
 	d := in.start()

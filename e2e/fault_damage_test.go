@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // These tests damage the files of a stopped daemon, as disks and people do. Then they follow the daemon's instructions.
@@ -77,7 +78,7 @@ func (s *saboteur) startFollowingHints(result *faults.Result) (*daemon, string) 
 			result.Recovered(time.Since(began))
 			return d, said
 		}
-		text := d.log.text()
+		text := d.Log()
 		said += text
 		if !s.obey(text) {
 			s.t.Fatalf("the daemon ended and did not say what to remove:\n%s", tail(text, 20))
@@ -93,7 +94,7 @@ func (s *saboteur) serves(d *daemon) bool {
 	ends := false
 	devstack.Eventually(s.t, readyWithin, func() error {
 		select {
-		case <-d.ended:
+		case <-d.Ended():
 			ends = true
 			return nil
 		default:
@@ -111,7 +112,7 @@ func (s *saboteur) stays(d *daemon) bool {
 		return true
 	}
 	select {
-	case <-d.ended:
+	case <-d.Ended():
 		return false
 	default:
 		return true // the test compares the documents
@@ -170,9 +171,10 @@ func worked(t *testing.T, more ...string) *saboteur {
 }
 
 func TestFaultJournalTornTail(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "journal-torn-tail", Area: "Journal", Heavy: true,
+		ID: "journal-torn-tail", Area: "Journal",
 		Fault:   "the daemon dies while it appends, and half of the batch is on the disk",
 		Promise: "the half batch is cut off; it was not acknowledged, so the source sends its transactions again; nothing is missing, nothing comes twice",
 		Answer:  "nothing: the next start does it",
@@ -184,7 +186,7 @@ func TestFaultJournalTornTail(t *testing.T) {
 	s.hold("ingest", "journaled")
 	s.database.Exec(`INSERT INTO books VALUES (101, 1, 'Torn', '1', repeat('torn', 100))`)
 	s.held("ingest", "journaled")
-	d.kill()
+	d.Kill()
 	s.damage(s.largest("data/journal/*.wal"), func(b []byte) []byte {
 		clear(b[used(b)-200:])
 		return b
@@ -201,9 +203,10 @@ func TestFaultJournalTornTail(t *testing.T) {
 }
 
 func TestFaultJournalBitFlipped(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "journal-bit-flipped", Area: "Journal", Heavy: true,
+		ID: "journal-bit-flipped", Area: "Journal",
 		Fault:   "a bit flips in a batch that the journal has long since written",
 		Promise: "whoever reads the batch is told, by its number, and never gets something else; all other batches are read, the views go on and can be built anew from the mirror",
 		Answer:  "see what is damaged: `lanternist journal verify`; it matters to replays and readers of the past only; with an archive the batches can be had back with `lanternist journal restore`",
@@ -237,9 +240,10 @@ func TestFaultJournalBitFlipped(t *testing.T) {
 }
 
 func TestFaultJournalTruncated(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "journal-truncated", Area: "Journal", Heavy: true,
+		ID: "journal-truncated", Area: "Journal",
 		Fault:   "the end of a journal file is cut off while the daemon is down",
 		Promise: "the start refuses, says what is missing and the command that loads everything again; the sinks go on serving what they have; nothing is lost",
 		Answer:  "do as it says: `rm -r data/mirror` or `rm -r data/journal data/mirror data/control`, then `lanternist run`",
@@ -254,9 +258,10 @@ func TestFaultJournalTruncated(t *testing.T) {
 }
 
 func TestFaultJournalFileMissing(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "journal-file-missing", Area: "Journal", Heavy: true,
+		ID: "journal-file-missing", Area: "Journal",
 		Fault:   "a journal file is removed while the daemon is down",
 		Promise: "the start refuses, says what is missing and the command that loads everything again; nothing is lost",
 		Answer:  "do as it says: `rm -r data/mirror` or `rm -r data/journal data/mirror data/control`, then `lanternist run`",
@@ -273,9 +278,10 @@ func TestFaultJournalFileMissing(t *testing.T) {
 }
 
 func TestFaultMirrorTableDamaged(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "mirror-table-damaged", Area: "Mirror", Heavy: true,
+		ID: "mirror-table-damaged", Area: "Mirror",
 		Fault:   "bytes of a mirror file change while the daemon is down",
 		Promise: "the damage is noticed when it is read, no document is made of it; the mirror is loaded again from the source, the views are served meanwhile",
 		Answer:  "load the mirror again: `rm -r data/mirror`, then `lanternist run`",
@@ -299,7 +305,7 @@ func (s *saboteur) rebuiltAfterDamage(d *daemon, result *faults.Result) *daemon 
 		}
 	}
 	d.exit(readyWithin)
-	if text := d.log.text(); !s.obey(text) {
+	if text := d.Log(); !s.obey(text) {
 		s.t.Fatalf("the daemon ended and did not say what to remove:\n%s", tail(text, 20))
 	}
 	d, _ = s.startFollowingHints(result)
@@ -307,9 +313,10 @@ func (s *saboteur) rebuiltAfterDamage(d *daemon, result *faults.Result) *daemon 
 }
 
 func TestFaultArchiveFileDamaged(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "archive-file-damaged", Area: "Archive", Heavy: true,
+		ID: "archive-file-damaged", Area: "Archive",
 		Fault:   "bytes of an archive file change in the store",
 		Promise: "file and batches are named, nothing of the file is taken for what it is not, the daemon goes on, and other files are read",
 		Answer:  "see which: `lanternist journal verify`; put the file back from another copy of the store, and verify again",
@@ -346,9 +353,10 @@ func TestFaultArchiveFileDamaged(t *testing.T) {
 }
 
 func TestFaultSinkCheckpointDamaged(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "sink-checkpoint-damaged", Area: "Sinks", Heavy: true,
+		ID: "sink-checkpoint-damaged", Area: "Sinks",
 		Fault:   "a projector's checkpoint in Redis or Elasticsearch is overwritten with something else",
 		Promise: "the projector concerned stops and says so; all others go on; nothing is written from a position that is not known",
 		Answer:  "build the view anew: `lanternist rebuild VIEW`",

@@ -9,12 +9,13 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 const (
-	foreignDefault = 5 * time.Minute
-	foreignEvery   = 250 * time.Millisecond
-	foreignBytes   = 512 << 10 // per write
+	foreignEvery = 250 * time.Millisecond
+	foreignBytes = 512 << 10 // per write
 	// foreignBehind is the largest allowed distance of the slot from the end of the log.
 	foreignBehind = 16 << 20
 )
@@ -22,14 +23,15 @@ const (
 // TestFaultForeignTraffic writes heavily to tables that are not captured, while nothing writes to captured ones. The
 // slot must follow, and a reader's token must be answered.
 func TestFaultForeignTraffic(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "quiet-tables-foreign-traffic", Area: "Source", Heavy: true,
+		ID: "quiet-tables-foreign-traffic", Area: "Source",
 		Fault:   "The captured tables are quiet for 5 minutes while others write heavily to other tables of the server",
 		Promise: "The slot follows within 16 MiB, so the disk of the source does not fill up, and every view's watermark moves on (I4): tokens are answered.",
 		Answer:  "nothing: `lanternist status` shows the slot's lag",
 	})
-	long := foreignDefault
+	long := testsize.Pick(30*time.Second, 5*time.Minute) // several times foreignBehind is written
 	if text := os.Getenv("LANTERNIST_E2E_FOREIGN"); text != "" {
 		var err error
 		if long, err = time.ParseDuration(text); err != nil {

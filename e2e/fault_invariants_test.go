@@ -27,15 +27,15 @@ func (s *saboteur) mended(result *faults.Result) {
 // refuses waits until the daemon ends. Its log must contain why.
 func (s *saboteur) refuses(d *daemon, why string) {
 	s.t.Helper()
-	if code := d.exit(readyWithin); code == 0 || !strings.Contains(d.log.text(), why) {
-		s.t.Fatalf("the daemon ended with %d and did not say %q:\n%s", code, why, tail(d.log.text(), 10))
+	if code := d.exit(readyWithin); code == 0 || !strings.Contains(d.Log(), why) {
+		s.t.Fatalf("the daemon ended with %d and did not say %q:\n%s", code, why, d.Tail(10))
 	}
 }
 
 func TestFaultInvariant1(t *testing.T) {
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "invariant-1-acknowledged-before-durable", Area: "Journal", Heavy: true,
+		ID: "invariant-1-acknowledged-before-durable", Area: "Journal",
 		Fault:   "I1 is broken: a transaction is acknowledged and then not written to the journal",
 		Promise: "the next start sees that the slot is ahead of what is durable, and refuses rather than go on with a hole",
 		Answer:  "do as `lanternist run` says; by default `rm -r data/journal data/mirror data/control`, then `lanternist run` loads everything again",
@@ -50,14 +50,14 @@ func TestFaultInvariant1(t *testing.T) {
 	if !s.confirmed(readyWithin, lost) {
 		t.Fatal("it was not acknowledged")
 	}
-	d.kill()
+	d.Kill()
 	s.off = nil
 	d = s.start()
-	if code := d.exit(readyWithin); code == 0 || !strings.Contains(d.log.text(), "slot") {
-		t.Fatalf("the daemon ended with %d: %s", code, tail(d.log.text(), 10))
+	if code := d.exit(readyWithin); code == 0 || !strings.Contains(d.Log(), "slot") {
+		t.Fatalf("the daemon ended with %d: %s", code, d.Tail(10))
 	}
-	if !s.obey(d.log.text()) {
-		t.Fatalf("it does not say what to do: %s", tail(d.log.text(), 10))
+	if !s.obey(d.Log()) {
+		t.Fatalf("it does not say what to do: %s", d.Tail(10))
 	}
 	s.mended(result)
 }
@@ -79,7 +79,7 @@ func (s *saboteur) mendedByVerify(view string) {
 func TestFaultInvariant2(t *testing.T) {
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "invariant-2-checkpoint-before-write", Area: "Sinks", Heavy: true,
+		ID: "invariant-2-checkpoint-before-write", Area: "Sinks",
 		Fault:   "I2 is broken: a projector's checkpoint covers documents that were neither written nor parked",
 		Promise: "a comparison names each document that is not as it should be, in each sink, and writes it",
 		Answer:  "`lanternist verify VIEW --repair`",
@@ -94,7 +94,7 @@ func TestFaultInvariant2(t *testing.T) {
 	s.held("book.cache", "write")
 	d.reachIn("/v1/views/shelf/none", token) // the other view is not held
 	d.reachIn("/v1/views/shelf/search", token)
-	d.kill()
+	d.Kill()
 	s.off = nil
 	began := time.Now()
 	d = s.running()
@@ -107,7 +107,7 @@ func TestFaultInvariant2(t *testing.T) {
 func TestFaultInvariant3(t *testing.T) {
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "invariant-3-mirror-ahead", Area: "Mirror", Heavy: true,
+		ID: "invariant-3-mirror-ahead", Area: "Mirror",
 		Fault:   "I3 is broken: the mirror has what the journal does not",
 		Promise: "the start refuses, says up to where each of them goes, and what to remove",
 		Answer:  "do as `lanternist run` says: `rm -r data/mirror`, then `lanternist run` loads the tables again; if the slot is ahead as well, it says so next",
@@ -139,7 +139,7 @@ func TestFaultInvariant3(t *testing.T) {
 func TestFaultInvariant4(t *testing.T) {
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "invariant-4-idle-source-stands-still", Area: "API", Heavy: true,
+		ID: "invariant-4-idle-source-stands-still", Area: "API",
 		Fault:   "I4 is broken: the keepalives of a source whose captured tables are quiet advance nothing",
 		Promise: "a reader with a token is told 504 and how far the view is, and is never answered with what may be older; a restart is enough",
 		Answer:  "`lanternist status` shows the position; restart `lanternist run`",
@@ -158,7 +158,7 @@ func TestFaultInvariant4(t *testing.T) {
 		}
 		return nil
 	})
-	d.kill()
+	d.Kill()
 	s.mended(result)
 }
 
@@ -168,7 +168,7 @@ const tableFailedMessage = `msg="table not followed any more, it must be loaded 
 func TestFaultInvariant5(t *testing.T) {
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "invariant-5-unchanged-taken-for-null", Area: "Values", Heavy: true,
+		ID: "invariant-5-unchanged-taken-for-null", Area: "Values",
 		Fault:   "I5 is broken: a value that Postgres did not send, because it did not change, is not filled in",
 		Promise: "the mirror refuses the row and follows its table no more: it is loaded again, its views are served as they were and built anew, and no null is written anywhere",
 		Answer:  "nothing: the table is loaded again by itself",
@@ -177,7 +177,7 @@ func TestFaultInvariant5(t *testing.T) {
 	d := s.running()
 	s.database.Exec(`UPDATE books SET title = 'Blurb untouched' WHERE id = 1`)
 	began := time.Now()
-	if !d.log.find(readyWithin, tableFailedMessage) {
+	if !d.AwaitLog(readyWithin, tableFailedMessage) {
 		t.Fatal("the row was not refused")
 	}
 	s.off = nil // this daemon is expected to succeed, so it gets the usual time
@@ -188,7 +188,7 @@ func TestFaultInvariant5(t *testing.T) {
 func TestFaultInvariant6(t *testing.T) {
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "invariant-6-out-of-order", Area: "Journal", Heavy: true,
+		ID: "invariant-6-out-of-order", Area: "Journal",
 		Fault:   "I6 is broken: a transaction that the journal has is delivered again, after later ones",
 		Promise: "the journal refuses it, the daemon ends, and every transaction is in it once, in commit order",
 		Answer:  "nothing: it goes on when it is started again",
@@ -198,7 +198,7 @@ func TestFaultInvariant6(t *testing.T) {
 	s.hold("ingest", "acknowledge")
 	s.database.Exec(`INSERT INTO books VALUES (101, 1, 'Once', '1', '')`)
 	s.held("ingest", "acknowledge")
-	d.kill()
+	d.Kill()
 	s.refuses(s.start(), "out of order")
 	s.mended(result)
 	if found := s.journalAfterStop(); len(found) > 0 {
@@ -217,7 +217,7 @@ func (s *saboteur) journalAfterStop() []string {
 func TestFaultInvariant7(t *testing.T) {
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "invariant-7-document-is-not-its-definition", Area: "Sinks", Heavy: true,
+		ID: "invariant-7-document-is-not-its-definition", Area: "Sinks",
 		Fault:   "I7 is broken: a row moves to another parent, and the document that it has left is not composed again",
 		Promise: "a comparison names the document and the field, and writes it",
 		Answer:  "`lanternist verify VIEW --repair`",

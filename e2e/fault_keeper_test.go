@@ -70,10 +70,10 @@ func (k *keeper) watch(d *daemon) {
 	defer tick.Stop()
 	for {
 		select {
-		case <-d.ended:
+		case <-d.Ended():
 			return
 		case at := <-tick.C:
-			if bytes := residentMemory(d.cmd.Process.Pid); bytes > 0 {
+			if bytes := residentMemory(d.PID()); bytes > 0 {
 				k.mu.Lock()
 				k.memory = append(k.memory, sample{at, bytes})
 				k.mu.Unlock()
@@ -86,25 +86,25 @@ func (k *keeper) watch(d *daemon) {
 func (k *keeper) ended(d *daemon) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	text := d.log.text()
+	text := d.Log()
 	if dir := os.Getenv("LANTERNIST_E2E_LOGS"); dir != "" {
-		_ = os.WriteFile(fmt.Sprintf("%s/daemon-%03d.log", dir, d.cmd.Process.Pid), []byte(text), 0o600)
+		_ = os.WriteFile(fmt.Sprintf("%s/daemon-%03d.log", dir, d.PID()), []byte(text), 0o600)
 	}
 	if strings.Contains(text, "DATA RACE") || strings.Contains(text, "panic:") || strings.Contains(text, "fatal error:") {
 		k.wrong = append(k.wrong, "the daemon:\n"+tail(text, 150))
 	}
 	switch {
-	case d.code == 0:
+	case d.State().ExitCode() == 0:
 		k.ends["stopped in order"]++
-	case k.ordered > 0 && d.code == -1:
+	case k.ordered > 0 && d.State().ExitCode() == -1:
 		k.ends["killed"]++
-	case d.code == -1:
-		k.wrong = append(k.wrong, "the daemon was killed by "+d.cmd.ProcessState.String()+":\n"+tail(text, 40))
+	case d.State().ExitCode() == -1:
+		k.wrong = append(k.wrong, "the daemon was killed by "+d.State().String()+":\n"+tail(text, 40))
 	case !strings.Contains(text, `msg="stream started"`): // a service that it needs at the start was not available
 		k.ends["could not start"]++
 		k.why = append(k.why, reason(text))
 	default:
-		k.wrong = append(k.wrong, fmt.Sprintf("the daemon ended by itself with %d: %s", d.code, tail(text, 40)))
+		k.wrong = append(k.wrong, fmt.Sprintf("the daemon ended by itself with %d: %s", d.State().ExitCode(), tail(text, 40)))
 	}
 }
 
@@ -140,7 +140,7 @@ func (k *keeper) signal(signal syscall.Signal) (*daemon, error) {
 	if signal == syscall.SIGKILL {
 		k.ordered++
 	}
-	if err := k.d.cmd.Process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := k.d.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		return k.d, fmt.Errorf("%v to the daemon: %w", signal, err)
 	}
 	return k.d, nil
@@ -150,7 +150,7 @@ func (k *keeper) signal(signal syscall.Signal) (*daemon, error) {
 func (k *keeper) kill() error {
 	d, err := k.signal(syscall.SIGKILL)
 	if d != nil && err == nil {
-		<-d.ended
+		<-d.Ended()
 	}
 	return err
 }
@@ -164,12 +164,12 @@ func (k *keeper) terminate(ctx context.Context) error {
 	limit := time.NewTimer(stopWithin + 20*time.Second) // other faults may slow it down
 	defer limit.Stop()
 	select {
-	case <-d.ended:
+	case <-d.Ended():
 	case <-ctx.Done():
 	case <-limit.C:
 		_, _ = k.signal(syscall.SIGQUIT) // so the log shows where it hangs
-		<-d.ended
-		return fmt.Errorf("the daemon did not end after SIGTERM:\n%s", tail(d.log.text(), 200))
+		<-d.Ended()
+		return fmt.Errorf("the daemon did not end after SIGTERM:\n%s", d.Tail(200))
 	}
 	return nil
 }

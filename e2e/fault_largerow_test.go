@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 var paperViews = map[string][]byte{
@@ -169,7 +170,7 @@ func largeRowPasses(t *testing.T, o options, fault faults.Fault) {
 	in.database.Exec(`UPDATE papers SET title = 'changed' WHERE id = 1`, `UPDATE papers SET title = 'as-well' WHERE id = 3`)
 	d.showPapers()
 	in.database.Exec(fmt.Sprintf(`UPDATE papers SET body = repeat(md5('2'), %d) WHERE id = 1`, largeRow/32))
-	d.kill()
+	d.Kill()
 	in.database.Exec(`UPDATE papers SET title = 'again' WHERE id IN (1, 4)`)
 	d = in.start()
 	d.ready()
@@ -188,8 +189,9 @@ func largeRowPasses(t *testing.T, o options, fault faults.Fault) {
 }
 
 func TestFaultLargeRow(t *testing.T) {
+	testplan.Subject(t, "faults-large")
 	largeRowPasses(t, options{}, faults.Fault{
-		ID: "row-of-60-mib", Area: "Source", Heavy: true,
+		ID: "row-of-60-mib", Area: "Source",
 		Fault: "A row of 60 MiB is written, changed without its large value, changed in full, and deleted; the daemon is killed in between",
 		Promise: "It passes through journal and mirror into Redis and the API; where it is more than Elasticsearch takes it is parked there with the reason, " +
 			"its other documents and all other rows flow, and the letter goes when the row is small again or deleted",
@@ -198,8 +200,9 @@ func TestFaultLargeRow(t *testing.T) {
 }
 
 func TestFaultLargeRowJetStream(t *testing.T) {
+	testplan.Subject(t, "faults-large")
 	largeRowPasses(t, options{nats: natstest.Start(t, 1<<20).URL()}, faults.Fault{
-		ID: "row-of-60-mib-jetstream", Area: "Journal", Heavy: true,
+		ID: "row-of-60-mib-jetstream", Area: "Journal",
 		Fault:   "A row of 60 MiB comes while the journal is on a NATS server that takes messages of 1 MiB",
 		Promise: "Its batch is stored in pieces before its claim check, and read back whole, also after a kill; nothing stalls, and each change is there once",
 		Answer:  "nothing: the pieces are trimmed with the entries that they belong to",

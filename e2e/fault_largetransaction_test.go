@@ -14,6 +14,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -28,7 +30,7 @@ func largeRows(t *testing.T) int {
 	t.Helper()
 	text := os.Getenv("LANTERNIST_E2E_LARGE_ROWS")
 	if text == "" {
-		return 2_000_000
+		return testsize.Pick(200_000, 2_000_000)
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < sensors {
@@ -183,12 +185,12 @@ func (in *installation) compareSensors() {
 }
 
 func TestFaultTransactionOfTwoMillionRows(t *testing.T) {
+	testplan.Subject(t, "faults-large")
 	result := faults.Cause(t, faults.Fault{
 		ID: "transaction-two-million-rows", Area: "Source",
 		Fault:   "One transaction writes 2,000,000 rows while two views in both sinks follow.",
 		Promise: "The daemon stays under 300 MiB of memory, no view shows a part of the transaction, and afterwards every row is in the journal once and in every document.",
 		Answer:  "nothing: it takes as long as its size; see how far it is with `lanternist status`.",
-		Heavy:   true,
 	})
 	rows := largeRows(t)
 	in := installMeasurements(t, options{})
@@ -214,19 +216,21 @@ func TestFaultTransactionOfTwoMillionRows(t *testing.T) {
 }
 
 func TestFaultKilledInsideALargeTransaction(t *testing.T) {
+	testplan.Subject(t, "faults-large")
 	result := faults.Cause(t, faults.Fault{
 		ID: "killed-inside-large-transaction", Area: "Source",
 		Fault:   "The daemon is killed twice while it journals one transaction of 2,000,000 rows.",
 		Promise: "It goes on inside the transaction where the journal ends: each row is journaled once, in order, no view shows a part, and memory stays under 300 MiB.",
 		Answer:  "nothing: a supervisor starts it again; see how far it is with `lanternist status`.",
-		Heavy:   true,
 	})
 	rows := largeRows(t)
-	in := installMeasurements(t, options{})
+	in := installMeasurements(t, options{batch: testsize.Pick("32KiB", "1MiB")})
 	audit := in.startAudit([]string{"public.sensors", "public.measurements"})
-	d := in.start()
+	disk := diskFaults{t, t.TempDir()}
+	d := in.startFaulty(disk)
 	d.ready()
 	head := in.journalHead()
+	disk.set("journal", "200ms") // so that the transaction outlasts both kills
 	in.measure(rows)
 	peak := int64(0)
 	for kill := range 2 {
@@ -241,11 +245,12 @@ func TestFaultKilledInsideALargeTransaction(t *testing.T) {
 		})
 		head = now
 		peak = max(peak, d.peakMemory())
-		d.kill()
+		d.Kill()
 		t.Logf("kill %d at batch %d", kill, head)
-		d = in.start()
+		d = in.startFaulty(disk)
 		d.ready()
 	}
+	disk.end("journal")
 	began := time.Now()
 	d.reachLarge()
 	took := time.Since(began)

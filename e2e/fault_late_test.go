@@ -2,7 +2,6 @@ package e2e
 
 import (
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -13,22 +12,21 @@ import (
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestFaultLateOldWrite pauses a daemon that has a write to send, and replaces it. Meanwhile the document is deleted
 // and its shard restarts, so Elasticsearch no longer remembers the deletion. Then the first daemon continues.
 func TestFaultLateOldWrite(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "late-old-write", Area: "Sinks", Heavy: true,
+		ID: "late-old-write", Area: "Sinks",
 		Fault: "A daemon that was replaced while it was paused wakes up with an old write to make, the document was deleted meanwhile, and the shard has restarted",
 		Promise: "The document does not come back: a process that has not been the journal's only writer a few seconds ago asks the journal before it writes, " +
 			"and stops when another one has appended.",
 		Answer: "nothing: stop the first for good, `systemctl disable --now lanternist` on its machine",
 	})
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{"wal_sender_timeout": senderTimeout.String()}})
 	database := server.Database()
 	database.Exec(ledgerTable, "INSERT INTO ledger VALUES (1, 1, 'first'), (2, 1, 'stays')")
@@ -72,8 +70,8 @@ func TestFaultLateOldWrite(t *testing.T) {
 	}
 	woke := time.Now()
 	first.signal(syscall.SIGCONT)
-	if !first.log.find(readyWithin, "another process has taken this one's place") {
-		t.Errorf("the first daemon goes on writing:\n%s", tail(first.log.text(), 20))
+	if !first.AwaitLog(readyWithin, "another process has taken this one's place") {
+		t.Errorf("the first daemon goes on writing:\n%s", first.Tail(20))
 	}
 	result.Notef("refused %v after it woke", time.Since(woke).Round(time.Millisecond))
 	if docs := elsewhere.searchDocuments("ledger"); docs["1"] != nil || docs["2"] == nil {
@@ -82,7 +80,7 @@ func TestFaultLateOldWrite(t *testing.T) {
 	if n := elsewhere.compare(func(string) string { return ledgerTruth }); n == 0 {
 		t.Error("nothing was compared")
 	}
-	first.kill()
+	first.Kill()
 	second.nothingParked()
 	second.stop()
 }
@@ -90,14 +88,11 @@ func TestFaultLateOldWrite(t *testing.T) {
 // replace replaces a text in the configuration.
 func (in *installation) replace(text, by string) {
 	in.t.Helper()
-	content, err := os.ReadFile(in.file)
-	if err != nil {
-		in.t.Fatal(err)
-	}
-	if !strings.Contains(string(content), text) {
+	content := in.configuration()
+	if !strings.Contains(content, text) {
 		in.t.Fatalf("%s is not in %s", text, content)
 	}
-	in.write(filepath.Base(in.file), []byte(strings.ReplaceAll(string(content), text, by)))
+	in.write(filepath.Base(in.file), []byte(strings.ReplaceAll(content, text, by)))
 }
 
 // forget restarts the shard of the ledger. Elasticsearch then no longer remembers deletions, and accepts an older write

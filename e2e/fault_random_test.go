@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // variableFaultsFor is the environment variable for how long random faults are caused.
@@ -24,14 +26,11 @@ const (
 	quietAfterMin = 15 * time.Second
 )
 
-// TestFaultRandom causes a random fault every twenty seconds, and sometimes several at once. Meanwhile there are 300
-// transactions per second, and readers check each answer. It runs only if LANTERNIST_FAULTS_FOR says for how long.
+// TestFaultRandom causes a random fault every 7 to 20 seconds, and sometimes several at once. Meanwhile there is
+// traffic, and readers check each answer. It runs for 30 seconds, or for LANTERNIST_FAULTS_FOR.
 func TestFaultRandom(t *testing.T) {
-	text := os.Getenv(variableFaultsFor)
-	if text == "" {
-		t.Skipf("long: set %s=5m", variableFaultsFor)
-	}
-	long, err := time.ParseDuration(text)
+	testplan.Subject(t, "faults-storms")
+	long, err := time.ParseDuration(cmp.Or(os.Getenv(variableFaultsFor), "30s"))
 	if err != nil {
 		t.Fatalf("%s: %v", variableFaultsFor, err)
 	}
@@ -41,7 +40,7 @@ func TestFaultRandom(t *testing.T) {
 		Answer:  "nothing: whatever ended is started again by the service manager",
 	})
 	random := randomSource(t)
-	s := newStorm(t, random)
+	s := newStorm(t, random, true)
 	s.blow()
 	c := &chaos{storm: s, random: random, done: make(chan caused), busy: map[string]bool{}, tally: map[string]int{}}
 	// The requested time does not include the quiet points.

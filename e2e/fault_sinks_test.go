@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 const (
@@ -25,9 +26,7 @@ const (
 
 // TestFaultElasticsearch causes faults of a cluster, from refused writes to one that does not answer.
 func TestFaultElasticsearch(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skip("heavy: set LANTERNIST_FAULTS=all")
-	}
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
 	stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Settings: []string{"http.max_content_length=1mb"}}})
 	address, err := url.Parse(stack.Elasticsearch())
@@ -67,7 +66,7 @@ func TestFaultElasticsearch(t *testing.T) {
 	tryFaults(t, in, stack, []sinkFault{
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-dead", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-dead", Area: "Sinks",
 				Fault:   "Elasticsearch is dead for a while, and the daemon is stopped and started meanwhile",
 				Promise: allWritten + ". The cluster is probed with one document at a time; reads are refused at once with 503 and Retry-After", Answer: nothingToDo,
 			},
@@ -80,7 +79,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-hangs", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-hangs", Area: "Sinks",
 				Fault: "Elasticsearch accepts connections and does not answer (SIGSTOP), also while the daemon stops", Answer: nothingToDo,
 				Promise: allWritten + ". Reads do not pile up: they are refused at once",
 			},
@@ -93,7 +92,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-429", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-429", Area: "Sinks",
 				Fault: "Elasticsearch answers 429 to all writes for a while (its circuit breaker)", Answer: nothingToDo,
 				Promise: allWritten + ". Requests shrink, and the circuit opens",
 			},
@@ -103,7 +102,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-429-large", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-429-large", Area: "Sinks",
 				Fault: "Elasticsearch answers 429 when requests together have more than 64 KiB", Answer: nothingToDo,
 				Promise: allWritten + ". Requests shrink until they are taken, and grow back",
 			},
@@ -122,7 +121,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-times-out", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-times-out", Area: "Sinks",
 				Fault: "Elasticsearch takes writes, and the answers come after the timeout", Answer: nothingToDo,
 				Promise: allWritten + ". What was written twice has the same version, and changes nothing",
 			},
@@ -132,7 +131,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-slow", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-slow", Area: "Sinks",
 				Fault: "Elasticsearch is a hundred times slower (0.5 s for each answer)", Answer: "nothing: raise `elasticsearch.bulk_timeout` only if `lanternist status` shows timeouts",
 				Promise: allWritten + ". The projectors go on, with fewer and larger rounds",
 			},
@@ -145,7 +144,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-flood-stage", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-flood-stage", Area: "Sinks",
 				Fault: "Elasticsearch makes its indices read-only, as it does when its disk is full (flood stage)", Answer: "free disk space on the cluster; it lifts the block by itself. `lanternist status` names it",
 				Promise: allWritten + ". The projectors do not stop, nothing is parked, and what is there is found",
 			},
@@ -158,7 +157,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-write-block", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-write-block", Area: "Sinks",
 				Fault: "Somebody sets index.blocks.write", Answer: "remove the block: `lanternist status` names it",
 				Promise: allWritten + ". The projectors do not stop, and nothing is parked",
 			},
@@ -168,7 +167,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-mapping-conflict", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-mapping-conflict", Area: "Sinks",
 				Fault: "Elasticsearch refuses one document for good (mapping conflict)", Answer: mendTheRow,
 				Promise: "The document is parked after three attempts, with its payload; all others are written, and go on being written",
 			},
@@ -179,7 +178,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-half-refused", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-half-refused", Area: "Sinks",
 				Fault: "Elasticsearch refuses half of the documents of each bulk request for good", Answer: mendTheRow,
 				Promise: "Exactly those are parked, each once; the other half is written",
 			},
@@ -190,7 +189,7 @@ func TestFaultElasticsearch(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "elasticsearch-document-too-large", Area: "Sinks", Heavy: true,
+				ID: "elasticsearch-document-too-large", Area: "Sinks",
 				Fault: "A document is larger than Elasticsearch takes in one request (http.max_content_length)", Answer: mendTheRow + ", or raise http.max_content_length",
 				Promise: "It is parked after three attempts, and not sent again and again in ever smaller requests; all others are written",
 			},
@@ -225,9 +224,7 @@ func refused(x *sinkTrial) (n int) {
 
 // TestFaultRedis causes faults of a Redis that keeps its data.
 func TestFaultRedis(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skip("heavy: set LANTERNIST_FAULTS=all")
-	}
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
 	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{}})
 	in := installShop(t, options{cache: stack.Redis()}, small)
@@ -246,7 +243,7 @@ func TestFaultRedis(t *testing.T) {
 	tryFaults(t, in, stack, []sinkFault{
 		{
 			Fault: faults.Fault{
-				ID: "redis-out-of-memory", Area: "Sinks", Heavy: true,
+				ID: "redis-out-of-memory", Area: "Sinks",
 				Fault: "Redis is out of memory (maxmemory, noeviction)", Answer: "raise maxmemory; `lanternist status` names it",
 				Promise: allWritten + ". What is there is read; nothing is parked",
 			},
@@ -261,7 +258,7 @@ func TestFaultRedis(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "redis-read-only", Area: "Sinks", Heavy: true,
+				ID: "redis-read-only", Area: "Sinks",
 				Fault: "Redis has become a replica, and is read-only", Answer: "promote it, or point redis.url to the primary (redis+sentinel:// follows it by itself); `lanternist status` names it",
 				Promise: allWritten + ". What is there is read",
 			},
@@ -276,7 +273,7 @@ func TestFaultRedis(t *testing.T) {
 		},
 		{
 			Fault: faults.Fault{
-				ID: "redis-hangs", Area: "Sinks", Heavy: true,
+				ID: "redis-hangs", Area: "Sinks",
 				Fault: "Redis accepts connections and does not answer (SIGSTOP), also while the daemon stops", Answer: nothingToDo,
 				Promise: allWritten + ". Reads do not pile up: they are refused at once with 503 and Retry-After",
 			},

@@ -11,19 +11,18 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestFaultStop stops the daemon at unfavourable moments.
 func TestFaultStop(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skip("heavy: set LANTERNIST_FAULTS=all")
-	}
+	testplan.Subject(t, "faults-process")
 	t.Parallel()
 	const answer = "nothing: start it again; give the supervisor's stop timeout 60s"
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	installed := installShop(t, options{database: server.Database()}, small)
 	trial := func(f faults.Fault, test func(x *sinkTrial)) {
-		f.Area, f.Heavy, f.Answer = "Process", true, answer
+		f.Area, f.Answer = "Process", answer
 		t.Run(f.ID, func(t *testing.T) {
 			own := *installed
 			own.t = t
@@ -113,7 +112,7 @@ func TestFaultStop(t *testing.T) {
 				x.t.Errorf("%s has generation %d, had %d", projector, generation, before[projector])
 			}
 		}
-		check(x.t, again.cmd.Process.Signal(syscall.SIGTERM))
+		check(x.t, again.Signal(syscall.SIGTERM))
 		again.exit(stopWithin)
 	})
 }

@@ -20,6 +20,8 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // storm is an installation of the shop and a ledger under traffic. It has its own services, with a proxy before each.
@@ -45,14 +47,14 @@ type storm struct {
 	failed  chan error         // their errors that no fault explains
 }
 
-// The rates of a storm. Transactions of the shop, the ledger and the readers are 300 per second in total.
-const (
-	stormShopRate    = 235
-	stormLedgerRate  = 50
-	stormReaders     = 2
-	stormReaderEvery = 130 * time.Millisecond
-	stormRate        = 300
+// The rates of a storm. At full size, the shop, the ledger and the readers commit 300 transactions per second.
+var (
+	stormShopRate    = testsize.Pick(35, 235)
+	stormLedgerRate  = testsize.Pick(15.0, 50)
+	stormReaderEvery = testsize.Pick(250*time.Millisecond, 130*time.Millisecond)
 )
+
+const stormReaders = 2
 
 // variableFaultsState is the environment variable for where a storm stores journal and control store.
 const variableFaultsState = "LANTERNIST_FAULTS_STATE"
@@ -64,20 +66,23 @@ const senderTimeout = 5 * time.Second
 // after a minute, and a machine may be slow.
 const settleWithin = 5 * time.Minute
 
-// newStorm starts everything except the traffic.
-func newStorm(t *testing.T, random *rand.Rand) *storm {
+// newStorm starts everything except the traffic. Only with ownSearch can a fault stop Elasticsearch itself.
+func newStorm(t *testing.T, random *rand.Rand, ownSearch bool) *storm {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	s := &storm{failed: make(chan error, 64), seed: random.Uint64()}
 	s.server = devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{
 		"wal_sender_timeout": senderTimeout.String(), "checkpoint_timeout": "30s",
 	}})
-	s.stack = devstack.PrivateStack(t, devstack.Options{
-		Elasticsearch: &devstack.ElasticsearchOptions{}, Redis: &devstack.RedisOptions{Persist: true},
-	})
-	s.source, s.search, s.cache = proxyTo(t, s.server.URL()), proxyTo(t, s.stack.Elasticsearch()), proxyTo(t, s.stack.Redis())
+	services, search := devstack.Options{Redis: &devstack.RedisOptions{Persist: true}}, ""
+	if ownSearch {
+		services.Elasticsearch = &devstack.ElasticsearchOptions{}
+	}
+	if s.stack = devstack.PrivateStack(t, services); ownSearch {
+		search = s.stack.Elasticsearch()
+	} else {
+		search = devstack.Elasticsearch(t).URL()
+	}
+	s.source, s.search, s.cache = proxyTo(t, s.server.URL()), proxyTo(t, search), proxyTo(t, s.stack.Redis())
 	database, state := s.server.Database(), ""
 	switch place := os.Getenv(variableFaultsState); place {
 	case "":
@@ -87,8 +92,8 @@ func newStorm(t *testing.T, random *rand.Rand) *storm {
 		t.Fatalf("%s is %q; want %s, or nothing for folders", variableFaultsState, place, inPostgres)
 	}
 	s.installation = installShop(t, options{
-		database: database, state: state, search: s.stack.Elasticsearch(), cache: s.stack.Redis(),
-		source: throughProxy(t, database.URL(), s.source), toSearch: throughProxy(t, s.stack.Elasticsearch(), s.search),
+		database: database, state: state, search: ifElse(ownSearch, search, ""), cache: s.stack.Redis(),
+		source: throughProxy(t, database.URL(), s.source), toSearch: throughProxy(t, search, s.search),
 		toCache: throughProxy(t, s.stack.Redis(), s.cache), extra: map[string]string{"public.ledger": ledgerView},
 	}, small)
 	database.Exec(ledgerTable)
@@ -98,15 +103,12 @@ func newStorm(t *testing.T, random *rand.Rand) *storm {
 		t.Fatal(err)
 	}
 	s.pool = pool
-	path, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	path := harness.Binary(t)
 	s.keeper = s.keep(path)
 	t.Cleanup(func() {
 		s.keeper.abandon()
 		if d := s.keeper.current(); t.Failed() && d != nil {
-			t.Logf("the last daemon's log ends:\n%s", tail(d.log.text(), 60))
+			t.Logf("the last daemon's log ends:\n%s", d.Tail(60))
 		}
 		pool.Close()
 	})
@@ -205,7 +207,7 @@ func (s *storm) settle(t *testing.T) {
 		}
 		for _, view := range s.views {
 			for _, path := range []string{"/none", "/search"} {
-				a, err := s.ask(http.MethodGet, "/v1/views/"+view+path, url.Values{"after": {token}, "wait": {"20s"}})
+				a, err := s.askSink("/v1/views/"+view+path, token, "20s")
 				if err != nil {
 					return err
 				}
@@ -300,7 +302,7 @@ type stormTraffic struct {
 }
 
 // trafficSlice is how long the shop's traffic runs before it checks the gate again.
-const trafficSlice = 3 * time.Second
+var trafficSlice = testsize.Pick(time.Second, 3*time.Second)
 
 func (s *stormTraffic) run(ctx context.Context) {
 	for n := uint64(0); ctx.Err() == nil; n++ {
@@ -390,6 +392,8 @@ func (r *stormReader) read(ctx context.Context, serial int64, token string) erro
 	if r.fromSearch {
 		path = "/v1/views/ledger/search"
 		query.Set("filter", "id:"+id)
+	} else if serial%2 == 0 {
+		maps.Copy(query, fromSink)
 	}
 	a, err := r.ask(http.MethodGet, path, query)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 var entryView = map[string][]byte{"entry": []byte(`view: entry
@@ -169,8 +170,9 @@ func (d *daemon) releaseSlot(want func(slotHeld) bool) (said string, took time.D
 }
 
 func TestFaultSessionHoldsSlot(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	result := faults.Cause(t, faults.Fault{
-		ID: "session-holds-slot", Area: "Source", Heavy: true,
+		ID: "session-holds-slot", Area: "Source",
 		Fault:   "A session that has written leaves its transaction open (idle in transaction), so that Postgres has to keep its log",
 		Promise: "Everything else flows, the status names the session's pid and prints the command that ends it, and after that command the slot moves on",
 		Answer:  "`lanternist status` names it: run the `SELECT pg_terminate_backend(PID)` that it prints",
@@ -194,8 +196,9 @@ func TestFaultSessionHoldsSlot(t *testing.T) {
 }
 
 func TestFaultPreparedTransactionHoldsSlot(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	result := faults.Cause(t, faults.Fault{
-		ID: "prepared-transaction-holds-slot", Area: "Source", Heavy: true,
+		ID: "prepared-transaction-holds-slot", Area: "Source",
 		Fault:   "A transaction was prepared (PREPARE TRANSACTION) and forgotten, so that Postgres has to keep its log",
 		Promise: "Everything else flows, the status names the prepared transaction and prints the command that ends it, and after that command the slot moves on",
 		Answer:  "`lanternist status` names it: run the `ROLLBACK PREPARED 'NAME'` that it prints, or COMMIT PREPARED",
@@ -215,8 +218,9 @@ func TestFaultPreparedTransactionHoldsSlot(t *testing.T) {
 }
 
 func TestFaultTransactionOpenAcrossRestarts(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	result := faults.Cause(t, faults.Fault{
-		ID: "transaction-open-across-restarts", Area: "Source", Heavy: true,
+		ID: "transaction-open-across-restarts", Area: "Source",
 		Fault:   "A transaction stays open while the daemon is stopped and started three times and killed once, and many others commit",
 		Promise: "The others are shown at once; the long one is journaled once, where it commits, and no view shows anything of it before",
 		Answer:  "nothing: `lanternist status` names the transaction while it holds the slot",
@@ -244,7 +248,7 @@ func TestFaultTransactionOpenAcrossRestarts(t *testing.T) {
 		d.others(10000 + 1000*i)
 		d.in.compare(func(string) string { return entryTruth })
 		if i == 2 {
-			d.kill()
+			d.Kill()
 		} else {
 			d.stop()
 		}
@@ -263,8 +267,9 @@ func TestFaultTransactionOpenAcrossRestarts(t *testing.T) {
 }
 
 func TestFaultPreparedTransactions(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	result := faults.Cause(t, faults.Fault{
-		ID: "prepared-transactions", Area: "Source", Heavy: true,
+		ID: "prepared-transactions", Area: "Source",
 		Fault:   "Transactions are prepared, and committed or rolled back much later, with the daemon killed in between",
 		Promise: "What is committed is journaled once, where COMMIT PREPARED is in the order of commits; nothing of it is shown before, and nothing ever of what is rolled back",
 		Answer:  "nothing: `lanternist status` names a prepared transaction that holds the slot",
@@ -286,7 +291,7 @@ func TestFaultPreparedTransactions(t *testing.T) {
 	exec("COMMIT PREPARED 'committed'", "ROLLBACK PREPARED 'rolled back'")
 	d.reach()
 	in.compare(func(string) string { return entryTruth })
-	d.kill()
+	d.Kill()
 	in.database.Exec("UPDATE entries SET n = n + 1 WHERE id <= 50")
 	exec("COMMIT PREPARED 'committed later'", "ROLLBACK PREPARED 'rolled back later'")
 	d = in.start()

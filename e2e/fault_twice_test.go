@@ -12,6 +12,9 @@ import (
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // TestFaultDaemonStartedTwice starts a second daemon on the folders of a running one.
@@ -39,20 +42,21 @@ func (in *installation) refuseSecond() {
 	if code := second.exit(readyWithin); code != 1 {
 		in.t.Errorf("the second daemon exited with %d, want 1", code)
 	}
-	if text := second.log.text(); !strings.Contains(text, "locked") && !strings.Contains(text, "open in process") && !strings.Contains(text, "in use") {
+	if text := second.Log(); !strings.Contains(text, "locked") && !strings.Contains(text, "open in process") && !strings.Contains(text, "in use") {
 		in.t.Errorf("the second daemon does not say why it ended:\n%s", text)
 	}
 }
 
 // pausedFor is how long a daemon is paused before it is replaced.
-const pausedFor = 60 * time.Second
+var pausedFor = testsize.Pick(3*senderTimeout, time.Minute)
 
-// TestFaultPausedDaemonKeepsItsFolders pauses a daemon for a minute. No other daemon can use its folders meanwhile, and
+// TestFaultPausedDaemonKeepsItsFolders pauses a daemon. No other daemon can use its folders meanwhile, and
 // it continues afterwards.
 func TestFaultPausedDaemonKeepsItsFolders(t *testing.T) {
+	testplan.Subject(t, "faults-process")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "daemon-paused-second-refused", Area: "Process", Heavy: true,
+		ID: "daemon-paused-second-refused", Area: "Process",
 		Fault:   "The daemon is paused for 60 s (SIGSTOP), and a second is started on its folders meanwhile",
 		Promise: "The second refuses as long as the first exists. The first goes on when it wakes, over a new connection.",
 		Answer:  "nothing; or end the paused one with `kill -KILL PID`, which the second names",
@@ -92,7 +96,7 @@ func (d *daemon) pause(long time.Duration) (resume func()) {
 
 func (d *daemon) signal(signal syscall.Signal) {
 	d.in.t.Helper()
-	if err := d.cmd.Process.Signal(signal); err != nil {
+	if err := d.Signal(signal); err != nil {
 		d.in.t.Fatalf("%v to the daemon: %v", signal, err)
 	}
 }
@@ -100,9 +104,10 @@ func (d *daemon) signal(signal syscall.Signal) {
 // TestFaultPausedDaemonReplaced pauses a daemon whose journal is on a NATS server. A second one replaces it with the
 // folders of another machine, and then the first continues.
 func TestFaultPausedDaemonReplaced(t *testing.T) {
+	testplan.Subject(t, "faults-process")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
-		ID: "daemon-paused-replaced-resumed", Area: "Process", Heavy: true,
+		ID: "daemon-paused-replaced-resumed", Area: "Process",
 		Fault: "The daemon is paused for 60 s (SIGSTOP, a paused VM), a second on another machine takes its place, and the first wakes up",
 		Promise: "The second waits for the slot until the source has given the first one's connection up, and goes on. The first may not append to the journal any more: " +
 			"it writes nothing wrong and nothing twice, and ends with an error.",
@@ -125,10 +130,10 @@ func TestFaultPausedDaemonReplaced(t *testing.T) {
 	// Both run now, under traffic. The first detects this when it appends, or when it has waited for the slot for
 	// too long.
 	code := first.exit(3 * time.Minute)
-	if text := first.log.text(); code != 1 || !strings.Contains(text, "fenced") && !strings.Contains(text, "in use") && !strings.Contains(text, "another") {
+	if text := first.Log(); code != 1 || !strings.Contains(text, "fenced") && !strings.Contains(text, "in use") && !strings.Contains(text, "another") {
 		t.Errorf("the first daemon exited with %d, want 1 and the reason:\n%s", code, tail(text, 20))
 	}
-	result.Notef("the first: %s", reason(first.log.text()))
+	result.Notef("the first: %s", reason(first.Log()))
 	began := time.Now()
 	second.reach()
 	result.Recovered(time.Since(began))
@@ -148,13 +153,10 @@ func (in *installation) elsewhere() *installation {
 	other := *in
 	other.dir = in.t.TempDir()
 	other.file = filepath.Join(other.dir, "lanternist.yaml")
-	address := freeAddress(in.t)
-	text, err := os.ReadFile(in.file)
-	if err != nil {
-		in.t.Fatal(err)
-	}
+	address := harness.Address(in.t)
+	text := in.configuration()
 	other.base = "http://" + address
-	other.write("lanternist.yaml", []byte(strings.Replace(string(text), strings.TrimPrefix(in.base, "http://"), address, 1)))
+	other.write("lanternist.yaml", []byte(strings.Replace(text, strings.TrimPrefix(in.base, "http://"), address, 1)))
 	for _, view := range in.views {
 		text, err := os.ReadFile(filepath.Join(in.dir, "views", view+".yaml"))
 		if err != nil {

@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // schemaFault is a change of a table that has two views. One of them uses the changed part. In texts, %[1]s is the
@@ -47,7 +47,7 @@ const schemaParts = "CREATE TABLE %[1]s (id int PRIMARY KEY, n int, body text, n
 
 func schemaFaults() []schemaFault {
 	f := func(id, fault, promise, answer string) faults.Fault {
-		return faults.Fault{ID: "schema-" + id, Area: "Schema", Fault: fault, Promise: promise, Answer: answer, Heavy: true}
+		return faults.Fault{ID: "schema-" + id, Area: "Schema", Fault: fault, Promise: promise, Answer: answer}
 	}
 	const nothing = "nothing: the views go on"
 	const loaded = "nothing: the daemon reads the table again, and corrects its views"
@@ -114,19 +114,10 @@ func schemaFaults() []schemaFault {
 // compares all documents with SQL on the source. All tables belong to one deployment, and a change of one must not
 // disturb the others.
 func TestFaultSchemaChanges(t *testing.T) {
-	if !faults.Heavy() {
-		t.Skipf("heavy: set %s=all", faults.VariableSize)
-	}
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
-	schemaChanges(t, nil, nil)
-}
-
-func schemaChanges(t *testing.T, db *devstack.Database, only []string) {
 	list := schemaFaults()
-	if only != nil {
-		list = slices.DeleteFunc(list, func(f schemaFault) bool { return !slices.Contains(only, f.table) })
-	}
-	o := options{database: db, views: map[string][]byte{}}
+	o := options{views: map[string][]byte{}}
 	for i := range list {
 		f := &list[i]
 		if f.used == "" {
@@ -139,7 +130,7 @@ func schemaChanges(t *testing.T, db *devstack.Database, only []string) {
 		}
 	}
 	in := install(t, o)
-	in.configure(in.configuration(), "  batch_bytes", "  schema_check: 300ms\n  schema_change_except: [public.halted]\n  batch_bytes")
+	in.setInSource(evolve, "schema_check: 300ms", "schema_change_except: [public.halted]")
 	for _, f := range list {
 		if f.create == "" {
 			f.create = "CREATE TABLE %[1]s (id int PRIMARY KEY, n int, body text, note text); ALTER TABLE %[1]s ALTER body SET STORAGE EXTERNAL"
@@ -150,7 +141,7 @@ func schemaChanges(t *testing.T, db *devstack.Database, only []string) {
 	d := in.start()
 	d.ready()
 	for i, f := range list {
-		end := []func(){func() { d.kill(); d = in.start() }, func() { d.stop(); d = in.start() }, func() {}}[i%3]
+		end := []func(){func() { d.Kill(); d = in.start() }, func() { d.stop(); d = in.start() }, func() {}}[i%3]
 		if f.down {
 			end = func() { d = in.start() }
 		}
@@ -251,7 +242,7 @@ func (s *schemaRun) judge(d **daemon) {
 	in, used, plain := s.in, s.table+"_used", s.table+"_plain"
 	if s.paused != "" {
 		s.isPaused(used)
-		(*d).kill()
+		(*d).Kill()
 		*d = (*d).in.start()
 		s.isPaused(used)
 		if s.both {

@@ -18,15 +18,14 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // startWithFiles starts a daemon with a limit of open files.
 func (in *installation) startWithFiles(most int) *daemon {
 	in.t.Helper()
-	path, err := binaryPath()
-	if err != nil {
-		in.t.Fatal(err)
-	}
+	path := harness.Binary(in.t)
 	script := filepath.Join(in.t.TempDir(), "limited")
 	text := fmt.Sprintf("#!/bin/sh\nulimit -n %d && exec '%s' \"$@\"\n", most, path)
 	if err := os.WriteFile(script, []byte(text), 0o700); err != nil {
@@ -38,7 +37,7 @@ func (in *installation) startWithFiles(most int) *daemon {
 // openFiles returns the number of files that the process has open.
 func (d *daemon) openFiles() int {
 	d.in.t.Helper()
-	files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", d.cmd.Process.Pid))
+	files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", d.PID()))
 	if err != nil {
 		d.in.t.Fatal(err)
 	}
@@ -85,6 +84,8 @@ func (c *crowd) leave() {
 }
 
 func TestFaultFewFiles(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
+	t.Parallel()
 	const most, places = 128, 16
 	result := faults.Cause(t, faults.Fault{
 		ID: "few-file-descriptors", Area: "Resources",
@@ -92,7 +93,6 @@ func TestFaultFewFiles(t *testing.T) {
 		Promise: "Clients get 16 places, an eighth of the files (half of them when there are many); more wait in the system's queue and are answered when others leave. Journal, mirror and sinks go on " +
 			"meanwhile, without ever lacking a descriptor.",
 		Answer: "Raise the limit of the service (`ulimit -n`, or `LimitNOFILE=` of the unit) to twice the clients' connections, and 512 at least.",
-		Heavy:  true,
 	})
 	in := installNotes(t, options{})
 	audit := in.startAudit([]string{"public.notes"})
@@ -130,7 +130,7 @@ func TestFaultFewFiles(t *testing.T) {
 	crowd.leave()
 	d.reach()
 	result.Recovered(time.Since(began))
-	if strings.Contains(d.log.text(), "disk operation waits") || strings.Contains(d.log.text(), "too many open files") {
+	if strings.Contains(d.Log(), "disk operation waits") || strings.Contains(d.Log(), "too many open files") {
 		t.Error("files were lacking")
 	}
 	in.compareNotes()

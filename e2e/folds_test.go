@@ -9,6 +9,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/migrations"
 )
 
@@ -16,9 +17,6 @@ import (
 // after their fold was changed by a restart and by apply.
 func TestFoldsAreTablesOfViews(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	database := devstack.Postgres(t)
 	conn := database.Conn(t.Context())
 	defer conn.Close(t.Context())
@@ -98,7 +96,7 @@ func (in *installation) foldWas(before string) {
 }
 
 // foldRounds is the number of appends whose answers must contain the resulting document.
-const foldRounds = 200
+var foldRounds = testsize.Pick(50, 200)
 
 // foldAnswers places orders. Each answer must contain the placed order.
 func (in *installation) foldAnswers(rounds int) {

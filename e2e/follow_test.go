@@ -13,6 +13,8 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // following is an installation whose only sink is Postgres, with one view v.
@@ -45,9 +47,9 @@ func (f *following) restart(statements ...string) {
 // shows waits until a read with a token has a text in its answer.
 func (f *following) shows(id, want string) {
 	f.t.Helper()
-	query := url.Values{"after": {f.position()}, "wait": {"1s"}}
+	token := f.position()
 	devstack.Eventually(f.t, readyWithin, func() error {
-		a, err := f.ask(http.MethodGet, "/v1/views/v/"+id, query)
+		a, err := f.askSink("/v1/views/v/"+id, token, "1s")
 		if err == nil && !strings.Contains(string(a.body), want) {
 			err = fmt.Errorf("%s is %s, want %s", id, a.body, want)
 		}
@@ -141,7 +143,7 @@ func TestFileAheadOfItsMigration(t *testing.T) {
 	t.Parallel()
 	const rule = "access: [{rule: r, rows: all, fields: all}]\n"
 	admin, user := access.NewKey(), access.NewKey()
-	f := startFollowing(t, "evolve", followedTables, followedView+rule, "public.*")
+	f := startFollowing(t, "follow", followedTables, followedView+rule, "public.*")
 	f.configure(f.configuration(), "views: [", fmt.Sprintf(
 		"access:\n  keys:\n    admin: {sha256: [%x], scopes: [admin]}\n    user: {sha256: [%x], claims: {color: red}}\nviews: [",
 		sha256.Sum256([]byte(admin)), sha256.Sum256([]byte(user))))
@@ -228,10 +230,7 @@ func (f *following) rowVersions() (text string) {
 // Adding, migrating and dropping a tenant fails no read of another, and writes none of its documents.
 func TestFollowTenants(t *testing.T) {
 	t.Parallel()
-	count := 5
-	if faults.Heavy() {
-		count = 200
-	}
+	count := testsize.Pick(5, 200)
 	f := startTenants(t, "follow", count)
 	before := f.rowVersions()
 	ctx, stop := context.WithCancel(t.Context())
@@ -302,8 +301,10 @@ func (f *following) awaitDocuments(want int) {
 
 // A follower compiles the view with the leader's aliases, and the next leader continues with them.
 func TestFaultClusterFollowsMigrations(t *testing.T) {
+	testplan.Subject(t, "faults-cluster-changes")
+	t.Parallel()
 	faults.Cause(t, faults.Fault{
-		ID: "cluster-follows-migrations", Area: "Schema", Heavy: true,
+		ID: "cluster-follows-migrations", Area: "Schema",
 		Fault:   "A migration renames what a view on a follower uses, and the leader changes",
 		Promise: "The view continues with the new names.",
 		Answer:  "nothing: the nodes share the names",
@@ -312,9 +313,6 @@ func TestFaultClusterFollowsMigrations(t *testing.T) {
 		tables: []string{"public.brands", "public.items"}, views: map[string][]byte{"v": []byte(followedView + "cache:\n")},
 	})
 	c.database.Exec(followedTables)
-	for _, n := range c.nodes {
-		n.configure(n.configuration(), "  batch_bytes", "  schema_change: follow\n  batch_bytes")
-	}
 	a, b := c.nodes[0], c.nodes[1]
 	c.start()
 	c.stepDownTo(a)

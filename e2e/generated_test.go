@@ -8,10 +8,8 @@ import (
 	"os"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -50,39 +48,17 @@ func TestDifferencesAreListed(t *testing.T) {
 // TestEnginesAgree generates tables, views, rows, servers and requests. It runs each request on Postgres, on Elasticsearch
 // and on an evaluator. For the searches of a catalogue, with text and places, the evaluator is SQL on the source.
 //
-// It runs one round. At full size it starts rounds for a minute, or for LANTERNIST_ENGINES_FOR. The name of a round is its
-// seed. The first is 1, or with LANTERNIST_E2E_SEED a random one. LANTERNIST_ENGINES_ROUND=SEED repeats one round alone.
+// It runs one round. At full size it starts rounds for a minute, or for LANTERNIST_ENGINES_FOR.
 func TestEnginesAgree(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
-	inTime(t, roomForAny)
-	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_ENGINES_FOR"), testsize.Pick("0s", "1m")))
-	check(t, err)
-	seed := uint64(1) // so that a change is not refused for a fault that it has not made
-	if os.Getenv("LANTERNIST_E2E_SEED") != "" {
-		seed = randomSource(t).Uint64()
-	}
-	if text := os.Getenv("LANTERNIST_ENGINES_ROUND"); text != "" {
-		seed, err = strconv.ParseUint(text, 10, 64)
-		check(t, err)
-		length = 0
-	}
-	_, err = binaryPath() // the build does not count toward the time
-	check(t, err)
-	rounds, requests, failed := 0, 0, 0
-	for end := time.Now().Add(length); rounds == 0 || time.Now().Before(end) && failed < failedRoundsMax; rounds++ {
-		if !t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { requests += generatedRound(t, rand.New(rand.NewPCG(seed, 0))) }) {
-			failed++
-		}
-		seed++
-	}
+	length := cmp.Or(os.Getenv("LANTERNIST_ENGINES_FOR"), testsize.Pick("0s", "1m"))
+	rounds, requests := runRounds(t, length, func(t *testing.T, seed uint64) int {
+		return generatedRound(t, rand.New(rand.NewPCG(seed, 0)))
+	})
 	devstack.Cases(t, requests, fmt.Sprintf("generated searches of %d views, each on Postgres, Elasticsearch and an evaluator", rounds))
 }
 
 const (
-	failedRoundsMax  = 10
 	requestsPerStage = 60
 	reportsPerStage  = 4
 )
@@ -100,7 +76,7 @@ func generatedRound(t *testing.T, r *rand.Rand) (requests int) {
 	for _, d := range daemons {
 		for _, view := range []string{"generated", "catalogue"} {
 			promoted := `"generation promoted" projector=` + view
-			if d.log.find(readyWithin, "level=ERROR", "msg=retrying", promoted); !strings.Contains(d.log.text(), promoted) {
+			if d.AwaitLog(readyWithin, "level=ERROR", "msg=retrying", promoted); !strings.Contains(d.Log(), promoted) {
 				t.Fatalf("%s has not built the view %s", w.nameOf(d.in), view)
 			}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // hostileSettings are settings of a database or role that change the text of a value or the result of a query, or that end
@@ -91,7 +92,7 @@ func (w *generatedWorld) changeSettings(databases ...*devstack.Database) string 
 
 // install writes the configuration of a deployment with one sink.
 func (w *generatedWorld) install(source *devstack.Database, suffix, sink string) *installation {
-	address := freeAddress(w.t)
+	address := harness.Address(w.t)
 	in := &installation{t: w.t, dir: w.t.TempDir(), base: "http://" + address, database: source}
 	in.environment = append(os.Environ(), "DATABASE_URL="+source.URL())
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
@@ -105,8 +106,9 @@ views: [views/*.yaml]
 }
 
 func (w *generatedWorld) writeViews() {
-	w.postgres.write("views/generated.yaml", w.schema.view(true))
-	w.search.write("views/generated.yaml", w.schema.view(false))
+	// The evaluator describes a view without values: sql, which compares the texts of all types.
+	w.postgres.writeVerbatim("views/generated.yaml", w.schema.view(true))
+	w.search.writeVerbatim("views/generated.yaml", w.schema.view(false))
 	for _, in := range []*installation{w.postgres, w.search} {
 		in.write("views/catalogue.yaml", w.catalogue.view())
 	}

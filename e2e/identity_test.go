@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // smallInstallation is a small installation whose services are changed without the daemon's knowledge. It has one table and one view
@@ -30,9 +32,6 @@ const wardView = "view: parcels\nfrom: public.parcels\nfields: {id: , state: {as
 // newWard creates one with 200 rows.
 func newWard(t *testing.T, o options) *smallInstallation {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	o.tables, o.views = []string{"public.parcels"}, map[string][]byte{"parcels": []byte(wardView)}
 	if o.database == nil {
 		o.database = devstack.Postgres(t)
@@ -111,7 +110,7 @@ func (w *smallInstallation) refuses(code, command string) {
 	if exit := w.d.exit(readyWithin); exit != 2 {
 		w.t.Errorf("the daemon exits with %d, want 2", exit)
 	}
-	w.says("run", w.d.log.text(), code, command)
+	w.says("run", w.d.Log(), code, command)
 	exit, stdout, _ := w.run("source", "show")
 	if exit != 2 {
 		w.t.Errorf("source show exits with %d, want 2", exit)
@@ -238,6 +237,9 @@ func (w *smallInstallation) replace(name, with string) {
 	}
 }
 
+// outlastedGaps lists the codes of gapCases that end a start only with on_gap: exit.
+var outlastedGaps = []string{"slot-missing", "slot-recreated", "publication-missing", "publication-recreated"}
+
 // gapCase is a fault that ends when a gap is accepted.
 type gapCase struct {
 	faults.Fault
@@ -259,6 +261,9 @@ func (c gapCase) run(t *testing.T) {
 		o = c.options(t)
 	}
 	w := newWard(t, o)
+	if slices.Contains(outlastedGaps, c.code) {
+		w.setInSource(exitAtGap)
+	}
 	w.begin()
 	w.d.stop()
 	if c.prepare != nil {
@@ -283,7 +288,8 @@ func TestFaultSlotDropped(t *testing.T) {
 }
 
 func TestFaultSlotRecreated(t *testing.T) {
-	gapCase{code: "slot-recreated", Fault: faults.Fault{ID: "slot-recreated", Area: "Source", Heavy: true,
+	testplan.Subject(t, "faults-source")
+	gapCase{code: "slot-recreated", Fault: faults.Fault{ID: "slot-recreated", Area: "Source",
 		Fault: "Somebody drops the replication slot, writes, and creates one of the same name.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) {
 			w.database.Exec(`SELECT pg_drop_replication_slot('`+w.slot+`')`, `UPDATE parcels SET state = 'unseen' WHERE id = 9`,
@@ -293,7 +299,8 @@ func TestFaultSlotRecreated(t *testing.T) {
 }
 
 func TestFaultSlotMovedByAnotherReader(t *testing.T) {
-	gapCase{code: "slot-ahead", Fault: faults.Fault{ID: "slot-ahead", Area: "Source", Heavy: true,
+	testplan.Subject(t, "faults-source")
+	gapCase{code: "slot-ahead", Fault: faults.Fault{ID: "slot-ahead", Area: "Source",
 		Fault: "Another reader takes changes from our slot, which is then ahead of the journal.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) {
 			w.database.Exec(`UPDATE parcels SET state = 'stolen' WHERE id = 10`,
@@ -303,7 +310,8 @@ func TestFaultSlotMovedByAnotherReader(t *testing.T) {
 }
 
 func TestFaultPublicationRecreated(t *testing.T) {
-	gapCase{code: "publication-recreated", Fault: faults.Fault{ID: "publication-recreated", Area: "Source", Heavy: true,
+	testplan.Subject(t, "faults-source")
+	gapCase{code: "publication-recreated", Fault: faults.Fault{ID: "publication-recreated", Area: "Source",
 		Fault: "Somebody drops the publication, writes, and creates it again.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) {
 			w.database.Exec(`DROP PUBLICATION `+w.slot, `UPDATE parcels SET state = 'unseen' WHERE id = 9`, `CREATE PUBLICATION `+w.slot+` FOR TABLE parcels`)
@@ -312,29 +320,33 @@ func TestFaultPublicationRecreated(t *testing.T) {
 }
 
 func TestFaultPublicationDropped(t *testing.T) {
-	gapCase{code: "publication-missing", Fault: faults.Fault{ID: "publication-dropped", Area: "Source", Heavy: true,
+	testplan.Subject(t, "faults-source")
+	gapCase{code: "publication-missing", Fault: faults.Fault{ID: "publication-dropped", Area: "Source",
 		Fault: "Somebody drops the publication and writes.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) { w.database.Exec(`DROP PUBLICATION ` + w.slot) },
 	}.run(t)
 }
 
 func TestFaultControlStoreDeleted(t *testing.T) {
-	gapCase{code: "control-lost", Fault: faults.Fault{ID: "control-store-deleted", Area: "Journal", Heavy: true,
+	testplan.Subject(t, "faults-journal")
+	gapCase{code: "control-lost", Fault: faults.Fault{ID: "control-store-deleted", Area: "Journal",
 		Fault: "The control store's folder is deleted, journal and mirror are not.", Promise: promiseGap, Answer: "restore the folder, or " + answerGap},
 		cause: func(w *smallInstallation) { w.replace("control", "") },
 	}.run(t)
 }
 
 func TestFaultJournalDeleted(t *testing.T) {
-	gapCase{code: "journal-lost", Fault: faults.Fault{ID: "journal-deleted", Area: "Journal", Heavy: true,
+	testplan.Subject(t, "faults-journal")
+	gapCase{code: "journal-lost", Fault: faults.Fault{ID: "journal-deleted", Area: "Journal",
 		Fault: "The journal's folder is deleted.", Promise: promiseGap, Answer: "restore the folder, or " + answerGap},
 		cause: func(w *smallInstallation) { w.replace("journal", "") },
 	}.run(t)
 }
 
 func TestFaultJournalRestoredFromAnOlderCopy(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	var old string
-	gapCase{code: "journal-older", Fault: faults.Fault{ID: "journal-older-copy", Area: "Journal", Heavy: true,
+	gapCase{code: "journal-older", Fault: faults.Fault{ID: "journal-older-copy", Area: "Journal",
 		Fault: "The journal's folder is restored from an older copy.", Promise: promiseGap, Answer: "restore the newer copy, or " + answerGap},
 		prepare: func(w *smallInstallation) {
 			old = w.copyOf("journal")
@@ -349,7 +361,8 @@ func TestFaultJournalRestoredFromAnOlderCopy(t *testing.T) {
 }
 
 func TestFaultJournalOfAnotherDeployment(t *testing.T) {
-	gapCase{code: "journal-other", Fault: faults.Fault{ID: "journal-of-another", Area: "Journal", Heavy: true,
+	testplan.Subject(t, "faults-journal")
+	gapCase{code: "journal-other", Fault: faults.Fault{ID: "journal-of-another", Area: "Journal",
 		Fault: "journal.dir is another deployment's.", Promise: promiseGap, Answer: "point journal.dir back, or " + answerGap},
 		cause: func(w *smallInstallation) {
 			other := newWard(w.t, options{})
@@ -362,6 +375,8 @@ func TestFaultJournalOfAnotherDeployment(t *testing.T) {
 
 // TestFaultWithJetStream tests the faults that differ if journal and control store are on a NATS server.
 func TestFaultWithJetStream(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
+	t.Parallel()
 	for _, c := range []struct {
 		gapCase
 		remove string // what is deleted on the server
@@ -374,11 +389,8 @@ func TestFaultWithJetStream(t *testing.T) {
 			Fault: "Journal in JetStream: the bucket of the control store is deleted, the stream is not."}}, "KV_wards"},
 	} {
 		t.Run(c.ID, func(t *testing.T) {
-			if testing.Short() {
-				t.Skip("needs real services; run without -short")
-			}
 			var server *natstest.Server
-			c.Heavy, c.Promise, c.Answer = true, promiseGap, answerGap
+			c.Promise, c.Answer = promiseGap, answerGap
 			c.options = func(t *testing.T) options {
 				server = natstest.Start(t, 8<<20)
 				return options{journal: `{url: "` + server.URL() + `", stream: wards}`}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // heals checks that everything becomes right without help after a fault of a running daemon.
@@ -37,13 +38,14 @@ func TestFaultMirrorDeleted(t *testing.T) {
 	w.replace("mirror", "")
 	w.d = w.start()
 	w.d.ready()
-	w.says("run", w.d.log.text(), "mirror-lost")
+	w.says("run", w.d.Log(), "mirror-lost")
 	w.heals(r)
 }
 
 func TestFaultMirrorRestoredFromAnOlderCopy(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "mirror-older-copy", Area: "Mirror", Heavy: true, Fault: "The mirror's folder is restored from an older copy.",
+	r := faults.Cause(t, faults.Fault{ID: "mirror-older-copy", Area: "Mirror", Fault: "The mirror's folder is restored from an older copy.",
 		Promise: "It catches up from the journal, across an accepted gap, too: there its tables are loaded again.",
 		Answer:  "nothing: it heals by itself"})
 	w := newWard(t, options{})
@@ -88,8 +90,9 @@ func (w *smallInstallation) printedCommand(text, begins string) string {
 }
 
 func TestFaultMirrorOfAnotherDeployment(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "mirror-of-another", Area: "Mirror", Heavy: true, Fault: "mirror.dir holds another deployment's mirror.",
+	r := faults.Cause(t, faults.Fault{ID: "mirror-of-another", Area: "Mirror", Fault: "mirror.dir holds another deployment's mirror.",
 		Promise: "The daemon does not start, names both journals, and prints the command; the journal is not touched.",
 		Answer:  "point mirror.dir back, or `rm -r` of that folder, as printed"})
 	w, other := newWard(t, options{}), newWard(t, options{})
@@ -103,7 +106,7 @@ func TestFaultMirrorOfAnotherDeployment(t *testing.T) {
 	if exit, _, stderr := w.run("source", "accept-gap"); exit != 2 || !strings.Contains(stderr, "mirror-other") {
 		t.Errorf("accept-gap exits with %d: %s", exit, stderr)
 	}
-	folder := strings.TrimPrefix(w.printedCommand(w.d.log.text(), "rm -r "), "rm -r ")
+	folder := strings.TrimPrefix(w.printedCommand(w.d.Log(), "rm -r "), "rm -r ")
 	if err := os.RemoveAll(folder); err != nil {
 		t.Fatal(err)
 	}
@@ -146,8 +149,9 @@ func TestFaultIndexDeleted(t *testing.T) {
 }
 
 func TestFaultIndexReplacedByAForeignOne(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "index-replaced", Area: "Sinks", Heavy: true, Fault: "Somebody deletes the live index and creates one of the alias' name, as a client does that writes to it.",
+	r := faults.Cause(t, faults.Fault{ID: "index-replaced", Area: "Sinks", Fault: "Somebody deletes the live index and creates one of the alias' name, as a client does that writes to it.",
 		Promise: "The projector stops, names the index, and prints the command; nothing is written into it, and nothing of it is deleted by us.",
 		Answer:  "another `elasticsearch.prefix`, or `lanternist rebuild VIEW` once the name is free, as printed"})
 	w := newWard(t, options{})
@@ -165,8 +169,9 @@ func TestFaultIndexReplacedByAForeignOne(t *testing.T) {
 }
 
 func TestFaultAliasPointsElsewhere(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "alias-elsewhere", Area: "Sinks", Heavy: true, Fault: "Somebody points the view's alias to an index of their own.",
+	r := faults.Cause(t, faults.Fault{ID: "alias-elsewhere", Area: "Sinks", Fault: "Somebody points the view's alias to an index of their own.",
 		Promise: "The projector stops, names the index, and prints the command; the other index is left alone.",
 		Answer:  "`curl -X POST …/_aliases` to take the alias away, then `lanternist rebuild VIEW`, as printed"})
 	w := newWard(t, options{})
@@ -187,8 +192,9 @@ func TestFaultAliasPointsElsewhere(t *testing.T) {
 }
 
 func TestFaultAliasDeleted(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "alias-deleted", Area: "Sinks", Heavy: true, Fault: "Somebody deletes the view's alias; the index stays.",
+	r := faults.Cause(t, faults.Fault{ID: "alias-deleted", Area: "Sinks", Fault: "Somebody deletes the view's alias; the index stays.",
 		Promise: "Within ten seconds readers are sent to the same index again: nothing is built anew.",
 		Answer:  "nothing: it heals by itself"})
 	w := newWard(t, options{})
@@ -267,8 +273,9 @@ func TestFaultRedisFlushed(t *testing.T) {
 }
 
 func TestFaultRedisFailedOverToAnOlderCopy(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "redis-older-copy", Area: "Sinks", Heavy: true, Fault: "Redis fails over to a copy that lacks the last writes.",
+	r := faults.Cause(t, faults.Fault{ID: "redis-older-copy", Area: "Sinks", Fault: "Redis fails over to a copy that lacks the last writes.",
 		Promise: "It is noticed by the count of writes; the projector goes on from the checkpoint that the copy has, and writes what is missing again.",
 		Answer:  "nothing: it heals by itself"})
 	w := newWard(t, options{})
@@ -304,18 +311,16 @@ func TestFaultRedisFailedOverToAnOlderCopy(t *testing.T) {
 }
 
 func TestFaultTwoDeploymentsUnderOnePrefix(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "two-deployments-one-prefix", Area: "Sinks", Heavy: true,
+	r := faults.Cause(t, faults.Fault{ID: "two-deployments-one-prefix", Area: "Sinks",
 		Fault:   "A second deployment, with a database of its own, is started with the prefixes of the first.",
 		Promise: "The second's projectors stop before they write anything, and name the first; the first is not disturbed. When the sinks are taken over by the command, it is the first that stops.",
 		Answer:  "give one of them another prefix, or, when the other is gone: `lanternist rebuild VIEW`"})
 	first, second := newWard(t, options{}), newWard(t, options{})
 	first.begin()
-	text, err := os.ReadFile(second.file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	changed := strings.ReplaceAll(strings.ReplaceAll(string(text), second.searchPrefix, first.searchPrefix), second.cachePrefix, first.cachePrefix)
+	text := second.configuration()
+	changed := strings.ReplaceAll(strings.ReplaceAll(text, second.searchPrefix, first.searchPrefix), second.cachePrefix, first.cachePrefix)
 	second.write("lanternist.yaml", []byte(changed))
 	second.searchPrefix, second.cachePrefix = first.searchPrefix, first.cachePrefix
 	second.database.Exec(`UPDATE parcels SET state = 'second'`)

@@ -13,14 +13,12 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // ownServer creates a ward with its own server.
 func ownServer(t *testing.T, opts devstack.PostgresOptions) (*smallInstallation, *devstack.Server) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	server := devstack.PostgresServer(t, opts)
 	return newWard(t, options{database: server.Database()}), server
 }
@@ -32,10 +30,12 @@ func (w *smallInstallation) sourceURL(database *devstack.Database, url string) {
 }
 
 func TestFaultSlotLostItsLog(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "slot-lost", Area: "Source", Heavy: true,
+	r := faults.Cause(t, faults.Fault{ID: "slot-lost", Area: "Source",
 		Fault: "The daemon is stopped for so long that the server removes WAL that the slot needs (max_slot_wal_keep_size).", Promise: promiseGap, Answer: answerGap})
 	w, _ := ownServer(t, devstack.PostgresOptions{Settings: map[string]string{"max_slot_wal_keep_size": "1MB", "min_wal_size": "32MB", "max_wal_size": "32MB", "wal_keep_size": "0"}})
+	w.setInSource(exitAtGap)
 	w.begin()
 	w.d.stop()
 	w.meanwhile()
@@ -58,8 +58,9 @@ func TestFaultSlotLostItsLog(t *testing.T) {
 
 // TestFaultSlotMovedBackByACrash kills the server, so that the slot's position is again that of the last checkpoint.
 func TestFaultSlotMovedBackByACrash(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "slot-moved-back", Area: "Source", Heavy: true,
+	r := faults.Cause(t, faults.Fault{ID: "slot-moved-back", Area: "Source",
 		Fault:   "The server crashes and comes back with the slot at an older position.",
 		Promise: "The daemon connects again by itself; what comes again is skipped by its position. The journal has every transaction once.",
 		Answer:  "nothing: it heals by itself"})
@@ -125,8 +126,9 @@ func (w *smallInstallation) once() {
 }
 
 func TestFaultSourceReplaced(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "source-replaced", Area: "Source", Heavy: true,
+	r := faults.Cause(t, faults.Fault{ID: "source-replaced", Area: "Source",
 		Fault: "source.url leads to another cluster, as after dump and restore or a major upgrade.", Promise: promiseGap, Answer: "point source.url back, or " + answerGap})
 	w := newWard(t, options{})
 	w.begin()
@@ -139,8 +141,9 @@ func TestFaultSourceReplaced(t *testing.T) {
 }
 
 func TestFaultDatabaseDroppedAndCreated(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	t.Parallel()
-	r := faults.Cause(t, faults.Fault{ID: "database-recreated", Area: "Source", Heavy: true,
+	r := faults.Cause(t, faults.Fault{ID: "database-recreated", Area: "Source",
 		Fault: "The database is dropped, created under its old name, and filled from a dump, in the same cluster.", Promise: promiseGap, Answer: answerGap})
 	w, server := ownServer(t, devstack.PostgresOptions{})
 	w.begin()
@@ -161,6 +164,8 @@ func TestFaultDatabaseDroppedAndCreated(t *testing.T) {
 }
 
 func TestFaultSourceRestoredFromAnOlderCopy(t *testing.T) {
+	testplan.Subject(t, "faults-source")
+	t.Parallel()
 	for _, c := range []struct {
 		code     string
 		recovery bool
@@ -171,9 +176,10 @@ func TestFaultSourceRestoredFromAnOlderCopy(t *testing.T) {
 	} {
 		t.Run(c.code, func(t *testing.T) {
 			t.Parallel()
-			c.f.Area, c.f.Heavy, c.f.Promise, c.f.Answer = "Source", true, promiseGap, answerGap
+			c.f.Area, c.f.Promise, c.f.Answer = "Source", promiseGap, answerGap
 			r := faults.Cause(t, c.f)
 			w, server := ownServer(t, devstack.PostgresOptions{})
+			w.setInSource(exitAtGap)
 			w.begin()
 			w.d.stop()
 			older := server.Copy()
@@ -198,6 +204,8 @@ func (w *smallInstallation) filler() {
 // TestFaultSourceRestoredAndWrittenTo restores the source and writes until its log is longer than the part that was
 // read before. Then only the data that it sends shows that its positions have another meaning.
 func TestFaultSourceRestoredAndWrittenTo(t *testing.T) {
+	testplan.Subject(t, "faults-source")
+	t.Parallel()
 	for name, c := range map[string]struct {
 		undone []string
 		f      faults.Fault
@@ -209,9 +217,10 @@ func TestFaultSourceRestoredAndWrittenTo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			c.f.Area, c.f.Heavy, c.f.Promise, c.f.Answer = "Source", true, "The daemon stops before it journals anything of it. "+promiseGap, answerGap
+			c.f.Area, c.f.Promise, c.f.Answer = "Source", "The daemon stops before it journals anything of it. "+promiseGap, answerGap
 			r := faults.Cause(t, c.f)
 			w, server := ownServer(t, devstack.PostgresOptions{})
+			w.setInSource(exitAtGap)
 			w.begin()
 			w.d.stop()
 			older := server.Copy()
@@ -229,7 +238,7 @@ func TestFaultSourceRestoredAndWrittenTo(t *testing.T) {
 			if exit := w.d.exit(readyWithin); exit == 0 {
 				t.Error("the daemon exits with 0")
 			}
-			w.says("run", w.d.log.text(), "source-went-back", acceptGap)
+			w.says("run", w.d.Log(), "source-went-back", acceptGap)
 			w.refuses("source-went-back", acceptGap)
 			w.accept(r, "source-went-back")
 		})
@@ -251,10 +260,12 @@ func hosts(t *testing.T, a, b *devstack.Database) string {
 }
 
 func TestFaultPrimaryFailsAndAStandbyIsPromoted(t *testing.T) {
+	testplan.Subject(t, "faults-source")
+	t.Parallel()
 	for _, version := range []string{"17", "18"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			r := faults.Cause(t, faults.Fault{ID: "failover-" + version, Area: "Source", Heavy: true,
+			r := faults.Cause(t, faults.Fault{ID: "failover-" + version, Area: "Source",
 				Fault:   "The primary (Postgres " + version + ") is killed under writes and its standby, which keeps the failover slot, is promoted; source.url has both hosts.",
 				Promise: "The daemon goes on with the new primary by itself, under its timeline: what was committed before and after is there once, and no view is built anew. Tokens of the old timeline are answered 410.",
 				Answer:  "nothing: it heals by itself"})

@@ -15,6 +15,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // startIdle starts a daemon with default settings and no views on a server of its own, and waits until it has loaded
@@ -29,12 +31,12 @@ func startIdle(t *testing.T, tables int, more string) (*daemon, *pgx.Conn) {
 		}
 		db.Exec(strings.ReplaceAll(sql, "@", fmt.Sprint("t_", tenant)))
 	}
-	address := freeAddress(t)
+	address := harness.Address(t)
 	in := &installation{t: t, dir: t.TempDir(), database: db, base: "http://" + address, environment: append(os.Environ(), "DATABASE_URL="+db.URL())}
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	in.write("lanternist.yaml", fmt.Appendf(nil, "source: {url: \"${DATABASE_URL}\", tables: [\"t_*.*\"]}\nhttp: {listen: %q}\nevents: {consumers: {}}\n%s", address, more))
 	d := in.start()
-	if !d.log.find(readyWithin+time.Duration(tables)*100*time.Millisecond, "load finished") {
+	if !d.AwaitLog(readyWithin+time.Duration(tables)*100*time.Millisecond, "load finished") {
 		t.Fatal("the tables were not loaded")
 	}
 	d.ready()
@@ -72,10 +74,8 @@ func TestIdleDaemonHoldsNothing(t *testing.T) {
 
 // TestIdleCost prints the CPU time of all processes of Postgres beside an idle daemon. It needs Linux.
 func TestIdleCost(t *testing.T) {
+	testplan.Manual(t, "LANTERNIST_IDLE_TABLES", "make idle-cost")
 	counts := strings.Fields(os.Getenv("LANTERNIST_IDLE_TABLES"))
-	if len(counts) == 0 {
-		t.Skip("heavy: set LANTERNIST_IDLE_TABLES")
-	}
 	state := cmp.Or(os.Getenv("LANTERNIST_IDLE_STATE"), "folders")
 	more, known := map[string]string{"folders": "", "source": "journal: {url: \"${DATABASE_URL}\"}\n"}[state]
 	if !known {

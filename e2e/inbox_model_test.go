@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // TestInboxModel changes the members, teams, shares and tasks of the guide's application. After each step, every
 // user's reads, searches, facets and open live queries must equal what Postgres' row-level security gives that user.
 //
-// A run lasts until it has covered each case. LANTERNIST_E2E_SEED repeats it.
+// A run lasts until it has covered each case. LANTERNIST_SEED repeats it.
 func TestInboxModel(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -32,25 +33,28 @@ func TestInboxModel(t *testing.T) {
 			runInboxModel(t, c.options, c.cached)
 		})
 	}
-	t.Run("cluster", func(t *testing.T) {
-		t.Parallel()
-		c := modelOfInboxGuide(t, true).installCluster()
-		a, b := c.nodes[0], c.nodes[1]
-		c.start()
-		m := newInboxModel(t, true, a.installation, b.installation, c.nodes[2].installation)
-		// The leader holds the claims. In further runs at full size, it holds the tasks, and then neither.
-		for _, leader := range testsize.Pick([]*node{b}, []*node{b, a, c.nodes[2]}) {
-			c.stepDownTo(leader)
-			c.runsOn("tasks", a)
-			c.runsOn("users", b)
-			m.run()
-		}
-	})
+}
+
+// TestInboxModelInACluster is TestInboxModel for three nodes.
+func TestInboxModelInACluster(t *testing.T) {
+	testplan.Subject(t, "access")
+	t.Parallel()
+	c := modelOfInboxGuide(t, true).installCluster()
+	a, b := c.nodes[0], c.nodes[1]
+	c.start()
+	m := newInboxModel(t, true, a.installation, b.installation, c.nodes[2].installation)
+	// The leader holds the claims, then the tasks, and then neither.
+	for _, leader := range []*node{b, a, c.nodes[2]} {
+		c.stepDownTo(leader)
+		c.runsOn("tasks", a)
+		c.runsOn("users", b)
+		m.run()
+	}
 }
 
 // TestInboxModelOnOtherReleases is TestInboxModel for the other search engines.
 func TestInboxModelOnOtherReleases(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "access")
 	for _, release := range []string{"elasticsearch-9", "opensearch-2", "opensearch-3"} {
 		t.Run(release, func(t *testing.T) {
 			stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Release: release}})

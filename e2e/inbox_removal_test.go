@@ -9,13 +9,14 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/livetest"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // TestInboxRemoval removes a member of a large organization. That writes one user and no task, refuses the member's
 // reads with the commit's token, and empties their open window.
 func TestInboxRemoval(t *testing.T) {
 	t.Parallel()
-	const tasks = 100_000
+	tasks := testsize.Pick(12_000, 100_000)
 	in := readInboxGuide(t).install(options{search: "none", cache: "none"})
 	in.database.Exec("DELETE FROM tasks", fmt.Sprintf(`INSERT INTO tasks
 		SELECT i, 1, 'manager', 'Task', 'open', to_timestamp(i) FROM generate_series(1, %d) i`, tasks))

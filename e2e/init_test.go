@@ -6,29 +6,23 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // TestInitWritesWhatRuns does the first steps of a new user: it runs init on a database, then check, then the daemon,
 // and reads a document.
 func TestInitWritesWhatRuns(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	db := devstack.Postgres(t)
 	if err := shop.Create(t.Context(), db.Conn(t.Context()), small); err != nil {
 		t.Fatal(err)
 	}
-	path, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	path := harness.Binary(t)
 	dir := t.TempDir()
 	out, err := exec.CommandContext(t.Context(), path, "init", "--url", db.URL(), "--dir", dir).CombinedOutput()
 	if err != nil {
@@ -58,8 +52,7 @@ func TestInitWritesWhatRuns(t *testing.T) {
 
 	in := install(t, options{database: db, tables: shop.Tables(), views: views})
 	// The configuration from init needs only the database. The test changes slot and port.
-	starter := strings.NewReplacer("slot: lanternist_", "publication: "+in.slot+"\n  slot: "+in.slot+" #", "listen: ", "listen: "+strconv.Quote(strings.TrimPrefix(in.base, "http://"))+"} # {").Replace(string(text))
-	in.write("lanternist.yaml", []byte(starter))
+	in.useFileOfInit(string(text))
 	if code, problems := in.check(); code != 0 {
 		t.Errorf("check of the starter configuration: exit code %d, %v", code, problems)
 	}

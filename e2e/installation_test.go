@@ -4,17 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // options configure an installation. Zero values select the services of the shared stack.
@@ -44,6 +42,7 @@ type installation struct {
 	base        string // of the API
 	credential  string // that ask sends; default: none
 	environment []string
+	verbatim    bool // write adds no settings, because the files are those of init or of an earlier release
 
 	database     *devstack.Database
 	search       string
@@ -59,10 +58,6 @@ type installation struct {
 // install writes the configuration. It does not change the database: the daemon creates slot and publication.
 func install(t *testing.T, o options) *installation {
 	t.Helper()
-	inTime(t, roomForAny)
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	if o.database == nil {
 		o.database = devstack.Postgres(t)
 	}
@@ -99,10 +94,7 @@ func install(t *testing.T, o options) *installation {
 	if o.more == "" {
 		o.more = fmt.Sprintf("snapshot: {workers: %d}\n", o.workers)
 	}
-	if !strings.Contains(o.more, "mirror:") {
-		o.more = "mirror: {index_columns: true}\n" + o.more // as init writes it
-	}
-	address := freeAddress(t)
+	address := harness.Address(t)
 	in.base = "http://" + address
 	in.environment = append(os.Environ(), "DATABASE_URL="+o.source, "REDIS_URL="+o.toCache, "STATE_URL="+o.state, "GORACE=halt_on_error=1")
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
@@ -112,7 +104,6 @@ func install(t *testing.T, o options) *installation {
   publication: %[1]s
   tables: [%[2]s]
   batch_bytes: %[9]s
-  spool: 1GiB
 journal: %[3]s
 elasticsearch: {url: %[4]q, prefix: %[5]q}
 redis: {url: "${REDIS_URL}", prefix: %[6]q}
@@ -130,8 +121,45 @@ projectors: {backoff_max: 1s}
 // natsStream is the name of a journal's stream.
 const natsStream = "shop"
 
-// write writes a file of the installation.
+// ownSettings is a file with the configuration as the test has written it. Edits start from this text, so they can name
+// any setting of init without repeating a key.
+const ownSettings = "lanternist.own"
+
+// write writes a file of the installation. The configuration and the views get the settings of init that they lack.
 func (in *installation) write(name string, text []byte) {
+	in.t.Helper()
+	switch {
+	case in.verbatim:
+	case name == "lanternist.yaml":
+		in.writeVerbatim(ownSettings, text)
+		text = []byte(harness.MustConfig(in.t, string(text)))
+	case filepath.Dir(name) == "views":
+		text = []byte(harness.MustView(in.t, string(text)))
+	}
+	in.writeVerbatim(name, text)
+}
+
+// configuration returns the text of the configuration, without the settings that write has added.
+func (in *installation) configuration() string {
+	in.t.Helper()
+	text, err := os.ReadFile(ifElse(in.verbatim, in.file, filepath.Join(in.dir, ownSettings)))
+	check(in.t, err)
+	return string(text)
+}
+
+// The defaults of the daemon that init replaces. Only a test of such a default names it.
+const (
+	evolve    = "schema_change: evolve"
+	exitAtGap = "on_gap: exit"
+)
+
+// setInSource adds settings to the section source, as install and installCluster write it.
+func (in *installation) setInSource(settings ...string) {
+	in.t.Helper()
+	in.edit("source:\n", strings.Join(append([]string{"source:"}, settings...), "\n  ")+"\n")
+}
+
+func (in *installation) writeVerbatim(name string, text []byte) {
 	in.t.Helper()
 	file := filepath.Join(in.dir, name)
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -151,45 +179,16 @@ func (in *installation) run(args ...string) (code int, stdout, stderr string) {
 // runWithin is run with another time limit.
 func (in *installation) runWithin(limit time.Duration, args ...string) (code int, stdout, stderr string) {
 	in.t.Helper()
-	path, err := binaryPath()
-	if err != nil {
-		in.t.Fatal(err)
-	}
+	path := harness.Binary(in.t)
 	ctx, cancel := context.WithTimeout(in.t.Context(), limit)
 	defer cancel()
 	var out, errs strings.Builder
 	cmd := exec.CommandContext(ctx, path, append(args, "--config", in.file)...)
 	cmd.Env, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = in.environment, &out, &errs, child()
-	err = cmd.Run()
+	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) || ctx.Err() != nil {
 		in.t.Fatalf("lanternist %s: %v, %v\n%s", strings.Join(args, " "), err, ctx.Err(), errs.String())
 	}
 	return cmd.ProcessState.ExitCode(), out.String(), errs.String()
-}
-
-// givenAddresses has all addresses that freeAddress has returned. It returns none twice, because its daemon may be
-// down.
-var givenAddresses sync.Map
-
-// freeAddress returns a loopback address whose port is free. The port is below the ephemeral range, so that no outgoing
-// connection takes it while the daemon is down. It is also outside the range of the stack's servers.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	for range 100 {
-		address := fmt.Sprintf("127.0.0.1:%d", 10000+rand.IntN(10000))
-		if _, given := givenAddresses.LoadOrStore(address, true); given {
-			continue
-		}
-		listener, err := net.Listen("tcp", address)
-		if err != nil {
-			continue
-		}
-		if err := listener.Close(); err != nil {
-			t.Fatal(err)
-		}
-		return address
-	}
-	t.Fatal("no port is free")
-	return ""
 }

@@ -177,9 +177,6 @@ func joinedTruthOf(view string) string { return joinedTruth[view] }
 
 func installJoined(t *testing.T, more string, workers int, source func(*devstack.Database) string) *installation {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	database := devstack.Postgres(t)
 	database.Exec(joinedSchema, more, `CREATE TABLE `+lastTable+` (id int PRIMARY KEY); INSERT INTO `+lastTable+` VALUES (1)`)
 	o := options{database: database, views: joinedViews, workers: workers}

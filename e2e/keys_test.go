@@ -93,7 +93,7 @@ func TestKeys(t *testing.T) {
 	operator.want(t, 0, "~ key.worker", "apply", "--dry-run")
 	check(t, in.answersWith(http.StatusUnauthorized, second, pull))
 	d.signal(syscall.SIGHUP)
-	if !d.log.find(readyWithin, "msg=audit phase=end operation=SIGHUP accepted=true") {
+	if !d.AwaitLog(readyWithin, "msg=audit phase=end operation=SIGHUP accepted=true") {
 		t.Error("the signal was not audited")
 	}
 	check(t, errors.Join(in.answersWith(http.StatusOK, worker, pull), in.answersWith(http.StatusOK, second, pull)))
@@ -118,7 +118,7 @@ func TestKeys(t *testing.T) {
 	check(t, errors.Join(in.answersWith(http.StatusUnauthorized, "", read), in.answersWith(http.StatusUnauthorized, admin, read)))
 	d.stop()
 	for _, private := range []string{secret, user, admin, metrics, worker, second, third} {
-		if strings.Contains(shown+d.log.text(), private) {
+		if strings.Contains(shown+d.Log(), private) {
 			t.Errorf("an answer, the stored state or the log has %s", private)
 		}
 	}

@@ -16,7 +16,7 @@ const kills = 20
 // TestFaultKilledAtRandomMoments kills the daemon at random moments under traffic: while it loads, while it
 // builds views, while it starts and while it follows.
 func TestFaultKilledAtRandomMoments(t *testing.T) {
-	long(t)
+	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "daemon-killed-twenty-times", Area: "Process", Fault: "The daemon is killed twenty times under traffic: while it starts, loads, builds and follows",
 		Promise: "Every view is right afterwards, and the journal has each transaction once, in the order of the commits, also those that are larger than a batch.",
@@ -33,7 +33,7 @@ func TestFaultKilledAtRandomMoments(t *testing.T) {
 	for i := range kills {
 		d := in.start()
 		d.killAtRandom(random, i, loaded)
-		text := d.log.text()
+		text := d.Log()
 		loaded = loaded || strings.Contains(text, `msg="load finished"`)
 		moments[moment(text, loaded)]++
 	}
@@ -66,10 +66,10 @@ func (d *daemon) killAtRandom(random *rand.Rand, kill int, loaded bool) {
 	further := 2500 * time.Millisecond
 	switch {
 	case kill < kills/4 && !loaded:
-		d.log.find(readyWithin, `msg="snapshot opened"`)
+		d.AwaitLog(readyWithin, `msg="snapshot opened"`)
 		further = 60 * time.Millisecond
 	case kill < kills/2:
-		d.log.find(readyWithin, `msg="generation created"`, `msg="generation opened"`)
+		d.AwaitLog(readyWithin, `msg="generation created"`, `msg="generation opened"`)
 		further = 200 * time.Millisecond
 	case kill >= kills*3/4:
 		d.ready()
@@ -79,10 +79,10 @@ func (d *daemon) killAtRandom(random *rand.Rand, kill int, loaded bool) {
 	defer timer.Stop()
 	select {
 	case <-timer.C: // the random moment
-	case <-d.ended:
+	case <-d.Ended():
 	}
 	d.alive()
-	d.kill()
+	d.Kill()
 }
 
 // moment returns what the daemon was doing when it was killed, according to its log. A view is built as soon as its own

@@ -7,14 +7,13 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"testing"
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestStopAndRestartGoesOnWhereItWas(t *testing.T) {
@@ -25,7 +24,7 @@ func TestStopAndRestartGoesOnWhereItWas(t *testing.T) {
 	built := in.status()
 	tr := in.startTraffic(randomSource(t).Uint64(), busyRate())
 	d.stop()
-	inOrder(t, d.log.text(), "msg=stopping", "msg=stopped")
+	inOrder(t, d.Log(), "msg=stopping", "msg=stopped")
 
 	again := in.start()
 	again.ready()
@@ -38,7 +37,7 @@ func TestStopAndRestartGoesOnWhereItWas(t *testing.T) {
 			t.Errorf("%s has generation %d after the restart, before %d", projector, now.generations()[projector], generation)
 		}
 	}
-	if strings.Contains(again.log.text(), `msg="load started"`) {
+	if strings.Contains(again.Log(), `msg="load started"`) {
 		t.Error("the restart loaded tables again")
 	}
 	for _, p := range now.Projectors {
@@ -138,11 +137,8 @@ func TestChangedViewIsBuiltAnewAndPromoted(t *testing.T) {
 // autoRebuild sets views.auto_rebuild.
 func (in *installation) autoRebuild(on bool) {
 	in.t.Helper()
-	text, err := os.ReadFile(in.file)
-	if err != nil {
-		in.t.Fatal(err)
-	}
-	kept, _, found := strings.Cut(string(text), "views: ")
+	text := in.configuration()
+	kept, _, found := strings.Cut(text, "views: ")
 	if !found {
 		in.t.Fatalf("no views in %s", text)
 	}
@@ -166,6 +162,8 @@ func (in *installation) readWithTokens(view string, stop <-chan struct{}) error 
 			query := url.Values{}
 			if strings.HasSuffix(path, "search") {
 				query.Set("filter", "id:1")
+			} else if n%2 == 0 {
+				query = fromSink
 			}
 			a, err := in.readAfter(path, token, query)
 			if err != nil || a.status != http.StatusOK {
@@ -182,7 +180,7 @@ func (in *installation) readWithTokens(view string, stop <-chan struct{}) error 
 }
 
 func TestRebuildUnderTraffic(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "views")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	d := in.start()

@@ -14,7 +14,7 @@ import (
 // subscriber must have the documents of an SQL query and of an ordinary read. No subscriber may ever get a document that
 // its caller could not see after some transaction.
 //
-// Each step runs once, or repeatedly for LANTERNIST_LIVE_FOR. LANTERNIST_E2E_SEED repeats the steps and the sequence of
+// Each step runs once, or repeatedly for LANTERNIST_LIVE_FOR. LANTERNIST_SEED repeats the steps and the sequence of
 // their transactions, but not their timing.
 func TestLiveModel(t *testing.T) {
 	t.Parallel()
@@ -212,6 +212,6 @@ func (m *liveModel) changeAndRollBack() {
 
 // kill ends the daemon among writes. They continue while it is down, but not after its start.
 func (m *liveModel) kill() {
-	m.whileWriting(m.r, m.daemons[len(m.daemons)-1].kill)
+	m.whileWriting(m.r, m.daemons[len(m.daemons)-1].Kill)
 	m.start()
 }

@@ -315,7 +315,7 @@ func (w *liveWorld) answer(at *installation, caller, path, token string, query u
 func (w *liveWorld) keepsSecrets(daemons ...*daemon) {
 	w.t.Helper()
 	for _, d := range daemons {
-		text := d.log.text()
+		text := d.Log()
 		for _, secret := range slices.AppendSeq(slices.Clone(w.tickets), maps.Values(w.credentials)) {
 			if strings.Contains(text, secret) {
 				w.t.Errorf("the log has %q", secret)

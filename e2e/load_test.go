@@ -21,16 +21,16 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 const (
-	loadRowsDefault = 60_000
-	loadKills       = 10
-	loadKillsFew    = 4   // in a run of all tests, because each kill needs another start
-	loadRate        = 200 // lowest rate during the load, in transactions per second
-	loadWriters     = 8   // connections of the traffic
-	loadSession     = 2 * time.Second
-	loadMemory      = 500 << 20
+	loadKills    = 10
+	loadKillsFew = 4   // below full size, because each kill needs another start
+	loadRate     = 200 // lowest rate during the load, in transactions per second
+	loadWriters  = 8   // connections of the traffic
+	loadSession  = 2 * time.Second
+	loadMemory   = 500 << 20
 )
 
 // loadTables has a table for each kind of key, with its share of the rows in percent.
@@ -58,6 +58,8 @@ var loadTables = []struct {
 		`INSERT INTO large SELECT gen_random_uuid(), i, repeat(md5(i::text), 200) FROM generate_series(1, $1::int) i`},
 }
 
+var loadRowsDefault = testsize.Pick(30_000, 60_000)
+
 // TestFaultFirstLoadKilled loads tables while they are changed, and kills the daemon repeatedly.
 func TestFaultFirstLoadKilled(t *testing.T) {
 	total := loadRowsDefault
@@ -68,7 +70,7 @@ func TestFaultFirstLoadKilled(t *testing.T) {
 		}
 	}
 	if total == loadRowsDefault {
-		long(t)
+		t.Parallel()
 	}
 	result := faults.Cause(t, faults.Fault{
 		ID: "first-load-killed", Area: "Source", Fault: "The daemon is killed ten times during the first load of tables that are being changed",
@@ -81,7 +83,7 @@ func TestFaultFirstLoadKilled(t *testing.T) {
 	longest := in.watchSnapshots()
 
 	kills := loadKillsFew
-	if faults.Heavy() || total != loadRowsDefault {
+	if testsize.Full() || total != loadRowsDefault {
 		kills = loadKills
 	}
 	loading := 0
@@ -89,18 +91,18 @@ func TestFaultFirstLoadKilled(t *testing.T) {
 	var logs []string
 	for i := range kills {
 		d := in.start()
-		d.log.find(readyWithin, `msg="snapshot opened"`, `msg="generation created"`)
+		d.AwaitLog(readyWithin, `msg="snapshot opened"`, `msg="generation created"`)
 		timer := time.NewTimer(time.Duration(random.Int64N(int64(time.Second))))
 		select {
 		case <-timer.C: // the random moment
-		case <-d.ended:
+		case <-d.Ended():
 		}
 		d.alive()
 		memory = max(memory, d.peakMemory())
-		d.kill()
+		d.Kill()
 		read.left(in, i)
-		logs = append(logs, d.log.text())
-		if !strings.Contains(d.log.text(), `msg="load finished"`) && strings.Contains(d.log.text(), `msg="load started"`) {
+		logs = append(logs, d.Log())
+		if !strings.Contains(d.Log(), `msg="load finished"`) && strings.Contains(d.Log(), `msg="load started"`) {
 			loading++
 		}
 	}
@@ -111,7 +113,7 @@ func TestFaultFirstLoadKilled(t *testing.T) {
 	d := in.start()
 	devstack.Eventually(t, 10*time.Minute, func() error {
 		d.alive()
-		text := d.log.text()
+		text := d.Log()
 		if in.loadedBefore(append(logs, text)) {
 			return nil
 		}
@@ -148,7 +150,7 @@ func TestFaultFirstLoadKilled(t *testing.T) {
 	if held == 0 {
 		t.Error("no snapshot was seen on the source")
 	}
-	slowest, line := onceEach(t, append(logs, d.log.text()))
+	slowest, line := onceEach(t, append(logs, d.Log()))
 	t.Logf("longest snapshot held on the source %v, of sessions of %v; slowest range %v: %s", held.Round(time.Millisecond), loadSession, slowest.Round(time.Millisecond), line)
 }
 
@@ -166,9 +168,6 @@ func (in *installation) loadedBefore(logs []string) bool {
 // what the daemon reads of them.
 func installLoad(t *testing.T, total int) (*installation, *copies) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	o := options{database: devstack.Postgres(t), views: map[string][]byte{}}
 	conn := o.database.Conn(t.Context())
 	defer conn.Close(t.Context())

@@ -164,7 +164,7 @@ func TestCopiesSeeWhatIsReadAgain(t *testing.T) {
 // peakMemory returns the highest resident memory of the process in bytes, or 0 if the system does not report it.
 func (d *daemon) peakMemory() int64 {
 	d.in.t.Helper()
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", d.cmd.Process.Pid))
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", d.PID()))
 	if err != nil {
 		return 0
 	}

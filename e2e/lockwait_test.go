@@ -10,7 +10,7 @@ import (
 
 func TestDaemonWaitsForTheLockOfACommand(t *testing.T) {
 	t.Parallel()
-	f := startFollowing(t, "evolve", "CREATE TABLE u (id int PRIMARY KEY)", "view: v\nfrom: u\nfields: {id: }\nsearch: {}\n", "public.u")
+	f := startFollowing(t, "follow", "CREATE TABLE u (id int PRIMARY KEY)", "view: v\nfrom: u\nfields: {id: }\nsearch: {}\n", "public.u")
 	f.d.stop()
 	store, err := control.OpenPebble(filepath.Join(f.dir, "data", "control"), slog.New(slog.DiscardHandler))
 	check(t, err)

@@ -1,7 +1,6 @@
 package e2e
 
 import (
-	"context"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -11,7 +10,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -19,25 +17,17 @@ import (
 
 	"github.com/lanternist/lanternist/internal/base/gobuild"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // where there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
 func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "lanternist-e2e-")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "e2e:", err)
-		os.Exit(1)
-	}
-	binaryDir = dir
 	if err := moreAtOnce(); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
 		os.Exit(1)
 	}
 	code := m.Run()
 	client.CloseIdleConnections()
-	if err := os.RemoveAll(dir); err != nil {
-		fmt.Fprintln(os.Stderr, "e2e:", err)
-		code = max(code, 1)
-	}
 	if code == 0 {
 		if err := goleak.Find(
 			// The embedded nats-server keeps these for the life of a process.
@@ -66,40 +56,40 @@ func moreAtOnce() error {
 	return flag.Set("test.parallel", strconv.Itoa(atOnce))
 }
 
-var binaryDir string // of this run; removed at its end
-
-// binaryPath returns the path of the daemon's binary. It has fault points and safeguards that can be turned off, which
-// do nothing unless its environment names them. The first call builds it, unless LANTERNIST_E2E_BINARY names it.
-var binaryPath = sync.OnceValues(func() (string, error) {
-	if file := os.Getenv("LANTERNIST_E2E_BINARY"); file != "" {
-		return file, nil
-	}
-	return buildBinary(binaryDir, "-tags=faultpoint,sabotage")
-})
-
-// buildBinary builds the daemon in a folder and returns its path.
-func buildBinary(dir string, flags ...string) (string, error) {
-	file := filepath.Join(dir, "lanternist")
-	args := slices.Concat([]string{"-buildvcs=false"}, buildFlags, flags) // answers contain the version
-	build := gobuild.Command(context.Background(), "github.com/lanternist/lanternist/cmd/lanternist", file, args...)
+// buildBinary builds a daemon that differs from that of the harness, and returns its path.
+func buildBinary(t *testing.T, flags ...string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "lanternist")
+	args := slices.Concat([]string{"-buildvcs=false", "-trimpath", "-ldflags=-w"}, buildFlags, flags)
+	build := gobuild.Command(t.Context(), "github.com/lanternist/lanternist/cmd/lanternist", file, args...)
 	if out, err := build.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the binary: %w\n%s", err, out)
+		t.Fatalf("build the binary: %v\n%s", err, out)
 	}
-	return file, nil
+	return file
 }
 
 // randomSource returns the test's random numbers. Their seed is printed, and can be set to repeat a run.
 func randomSource(t *testing.T) *rand.Rand {
 	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("LANTERNIST_E2E_SEED"); text != "" {
-		var err error
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatalf("LANTERNIST_E2E_SEED: %v", err)
+	return rand.New(rand.NewPCG(testseed.Get(t), 0))
+}
+
+// runRounds starts rounds until length has passed, and at least one. The name of a round is its seed, so
+// LANTERNIST_SEED makes it the first one. It returns the number of rounds, and the sum of their results.
+func runRounds(t *testing.T, length string, round func(t *testing.T, seed uint64) int) (rounds, sum int) {
+	t.Helper()
+	const failedMax = 10
+	duration, err := time.ParseDuration(length)
+	check(t, err)
+	harness.Binary(t) // the build does not count toward the time
+	seed, failed := testseed.Get(t), 0
+	for end := time.Now().Add(duration); rounds == 0 || time.Now().Before(end) && failed < failedMax; rounds++ {
+		if !t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) { sum += round(t, seed) }) {
+			failed++
 		}
+		seed++
 	}
-	t.Logf("seed %d (LANTERNIST_E2E_SEED)", seed)
-	return rand.New(rand.NewPCG(seed, 0))
+	return rounds, sum
 }
 
 // tail returns the last lines of a text.

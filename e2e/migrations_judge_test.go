@@ -228,7 +228,7 @@ func (r *migrationRun) settle(a migrationgen.Action) error {
 			return table.Compare(events, want)
 		}); err != nil {
 			_, bodies := r.receiver.received()
-			fmt.Fprint(r.daemon.log, "-- the relay has sent:\n", bodies)
+			r.notef("-- the relay has sent:\n%s", bodies)
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/migrationgen"
 )
 
@@ -34,7 +35,8 @@ type migrationRun struct {
 	receiver *migrationReceiver
 
 	daemon  *daemon // the latest
-	logs    string  // of the earlier ones
+	logs    string  // of all daemons with the notes, up to the last note
+	noted   int     // bytes of the latest daemon's log that are in logs
 	commits int
 	token   string              // of the last commit
 	ids     map[string][]string // of past and present documents, by view
@@ -44,8 +46,7 @@ type migrationRun struct {
 const migrationRegion = "v1"
 
 func newMigrationRun(t *testing.T, s migrationgen.Sequence, counts *migrationCounts) *migrationRun {
-	inTime(t, roomForAny)
-	db, cache, address := devstack.Postgres(t), devstack.Redis(t), freeAddress(t)
+	db, cache, address := devstack.Postgres(t), devstack.Redis(t), harness.Address(t)
 	in := &installation{t: t, dir: t.TempDir(), database: db, base: "http://" + address, credential: access.NewKey()}
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	in.environment = append(os.Environ(), "DATABASE_URL="+db.URL(), "REDIS_URL="+cache.URL(), "TOKEN="+in.credential)
@@ -110,14 +111,14 @@ func (r *migrationRun) run() error {
 	r.writeFiles(script.Files)
 	for i, a := range script.Actions {
 		if r.daemon != nil {
-			fmt.Fprintf(r.daemon.log, "-- %s action %d: %s\n%s", time.Now().UTC().Format("15:04:05.000"), i, a.Verb,
+			r.notef("-- %s action %d: %s\n%s", time.Now().UTC().Format("15:04:05.000"), i, a.Verb,
 				strings.ReplaceAll(a.SQL, migrationgen.Secret, "…"))
 		}
 		if err := r.perform(a); err != nil {
 			return fmt.Errorf("action %d (%s): %w", i, a.Verb, err)
 		}
 	}
-	r.daemon.kill()
+	r.daemon.Close()
 	_, bodies := r.receiver.received()
 	for place, text := range map[string]string{"an event": bodies, "the log": r.log(), "a file": filesIn(r.t, r.in.dir)} {
 		if strings.Contains(text, migrationgen.Secret) {
@@ -146,7 +147,7 @@ func (r *migrationRun) perform(a migrationgen.Action) error {
 	if err == nil && a.Verb == migrationgen.Stop {
 		r.daemon.stop()
 	}
-	r.daemon.kill()
+	r.daemon.Kill()
 	return err
 }
 
@@ -171,26 +172,31 @@ func (r *migrationRun) commit(sql string) error {
 
 // start starts the daemon, and waits until it has compiled the views. It may still be loading.
 func (r *migrationRun) start() error {
-	path, err := binaryPath()
-	check(r.t, err)
 	if r.daemon != nil {
-		r.logs = r.log()
+		r.logs, r.noted = r.log(), 0
 	}
-	r.daemon, err = r.in.launch(path)
+	var err error
+	r.daemon, err = r.in.launch(harness.Binary(r.t))
 	check(r.t, err)
-	r.t.Cleanup(r.daemon.kill)
+	r.t.Cleanup(r.daemon.Close)
 	return r.await(faultNoDaemon, func() error {
 		_, err := r.in.projectorsOf(r.in.views[0])
 		return err
 	})
 }
 
-func (r *migrationRun) log() string { return r.logs + r.daemon.log.text() }
+func (r *migrationRun) log() string { return r.logs + r.daemon.Log()[r.noted:] }
+
+// notef adds a text at the present end of the log.
+func (r *migrationRun) notef(format string, args ...any) {
+	text := r.daemon.Log()
+	r.logs, r.noted = r.logs+text[r.noted:]+fmt.Sprintf(format, args...), len(text)
+}
 
 func (r *migrationRun) alive() error {
 	select {
-	case <-r.daemon.ended:
-		return fmt.Errorf("%w: it exited with %d:\n%s", faultNoDaemon, r.daemon.code, tail(r.log(), 4))
+	case <-r.daemon.Ended():
+		return fmt.Errorf("%w: it exited with %d:\n%s", faultNoDaemon, r.daemon.State().ExitCode(), tail(r.log(), 4))
 	default:
 		return nil
 	}

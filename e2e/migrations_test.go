@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/migrationgen"
+	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -24,10 +25,10 @@ import (
 //   - The copy that the consumer of a relay keeps equals the tables.
 //   - No value of the excluded column is in an event, a file or the log.
 //
+// The first generated sequence has the seed LANTERNIST_SEED, and each further one the next.
 // These variables control it. Their names begin with LANTERNIST_MIGRATIONS_, which `make migrations` adds.
 //
 //	COUNT     the number of sequences. Without it, the test runs those of testdata/migrations.txt and a few seeds
-//	SEED      the seed of the first; 1 by default. Each further one has the next seed
 //	KINDS     the steps: all (the default), or a list such as columns,daemon,-retype-column
 //	SEQUENCE  sequences to run instead, one on each line, as a failure prints them
 //	SEARCH    the engine for searches: postgres (the default) or elasticsearch
@@ -74,8 +75,7 @@ func eachSequence(t *testing.T, file, defaultCount string, run func(name string,
 			run(fmt.Sprint("line-", i+1), s)
 		}
 	}
-	first, err := strconv.ParseUint(migrationSetting("SEED", "1"), 10, 64)
-	check(t, err)
+	first := testseed.Get(t)
 	seeds, err := strconv.ParseUint(count, 10, 64)
 	check(t, err)
 	for i := range seeds {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
@@ -29,7 +30,7 @@ type mirrorSetup struct {
 	toSource, toSink func(*devstack.Database) string
 }
 
-// newMirrorReads creates an installation with wait_for: mirror, and the view book in Postgres.
+// newMirrorReads creates an installation with and the view book in Postgres.
 func newMirrorReads(t *testing.T, setup mirrorSetup) *saboteur {
 	t.Helper()
 	in := install(t, options{search: "unused", cache: "unused", views: map[string][]byte{"book": []byte(mirrorBookView)}})
@@ -43,14 +44,13 @@ func newMirrorReads(t *testing.T, setup mirrorSetup) *saboteur {
 	}
 	in.environment = append(in.environment, "SOURCE_URL="+source, "SINK_URL="+sink, "MASTER_KEY="+base64.StdEncoding.EncodeToString(make([]byte, 32)))
 	in.write("lanternist.yaml", fmt.Appendf(nil, `source: {url: "${SOURCE_URL}", slot: %[1]s, publication: %[1]s, tables: [public.shelves, public.books]%[3]s}
-http: {listen: %[2]q, wait_for: mirror, read_timeout: 60s}
+http: {listen: %[2]q, read_timeout: 60s}
 postgres: {url: "${SINK_URL}"}
 projectors: {backoff_max: 1s}
 views: {files: [views/*.yaml], auto_rebuild: false}
 privacy: {keys: {dir: data/keys, key: "${MASTER_KEY}"}, subjects: {shelf: {public.shelves: {id: id, columns: [name]}}}}
 `, in.slot, strings.TrimPrefix(in.base, "http://"), setup.source))
-	binary, err := binaryPath()
-	check(t, err)
+	binary := harness.Binary(t)
 	return &saboteur{installation: in, binary: binary, off: setup.off, holds: t.TempDir()}
 }
 
@@ -100,7 +100,6 @@ func TestReadsFromTheMirror(t *testing.T) {
 	s.running()
 	conn := s.database.Conn(t.Context())
 	defer conn.Close(t.Context())
-	fromSink := url.Values{"wait_for": {"sink"}}
 
 	// The sink is blocked.
 	s.blockSink()
@@ -202,7 +201,7 @@ func TestPositionsNeverGoBack(t *testing.T) {
 	for range 2 {
 		s.blockSink()
 		answers(&composed)
-		d.kill() // the clients have seen more than the sink has
+		d.Kill() // the clients have seen more than the sink has
 		s.release(mirrorBookSink, "write")
 		d = s.running()
 		answers(&stored)

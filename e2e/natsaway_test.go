@@ -29,7 +29,7 @@ func TestNATSAwayWhileIdle(t *testing.T) {
 	// This is more than the daemon acknowledges in one step.
 	in.database.Exec("INSERT INTO other SELECT repeat(md5(n::text), 32) FROM generate_series(1, 4000) n")
 	for _, waits := range []string{"control store does not answer", "journal not trimmed"} {
-		if !d.log.find(time.Minute, waits) {
+		if !d.AwaitLog(time.Minute, waits) {
 			t.Fatalf("the daemon does not log %q", waits)
 		}
 	}

@@ -6,13 +6,14 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // TestDeploymentWithoutViews runs a queue and a relay without a view or a sink, and then renames both.
 func TestDeploymentWithoutViews(t *testing.T) {
 	t.Parallel()
 	in, c := installQueue(t, "{queue: {}}", "")
-	away := freeAddress(t)
+	away := harness.Address(t)
 	configure := func(queue, relay, types string) {
 		in.write("lanternist.yaml", fmt.Appendf(nil, `source: {url: "${DATABASE_URL}", slot: %[1]s, publication: %[1]s, tables: [public.jobs]}
 http: {listen: %[2]q}
@@ -59,8 +60,8 @@ events: {consumers: {tasks: {types: {public.jobs.*: }, queue: {}}}}
 	wantAll([]string{lost[0], lost[1], "queue.tasks does not continue", "did you mean jobs.*?", "Found no problem, but"}, "check")
 	d = in.start()
 	for _, text := range []string{lost[0], lost[1], "did you mean jobs.*?"} {
-		if !d.log.find(readyWithin, text) {
-			t.Errorf("the log lacks %q:\n%s", text, d.log.text())
+		if !d.AwaitLog(readyWithin, text) {
+			t.Errorf("the log lacks %q:\n%s", text, d.Log())
 		}
 	}
 }

@@ -44,7 +44,7 @@ func TestOneURL(t *testing.T) {
 
 	db.Exec("ALTER ROLE "+db.Name()+" PASSWORD 'second'", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = current_database()")
 	for _, n := range c.nodes {
-		if !n.last.log.find(reachWithin, "password authentication failed") {
+		if !n.last.AwaitLog(reachWithin, "password authentication failed") {
 			t.Fatalf("node %s does not report the refused login", n.name)
 		}
 	}
@@ -70,7 +70,7 @@ func (n *node) useEveryConnection(id int) {
 	check(t, n.database.Conn(t.Context()).QueryRow(t.Context(), "SELECT 'xid:' || pg_current_xact_id()").Scan(&token))
 	devstack.Eventually(t, reachWithin, func() error {
 		n.last.alive()
-		a, err := n.ask(http.MethodGet, fmt.Sprint("/v1/views/notes/", id), url.Values{"after": {token}})
+		a, err := n.askSink(fmt.Sprint("/v1/views/notes/", id), token, "5s")
 		if err != nil || a.status != http.StatusOK {
 			return fmt.Errorf("read: %d %s: %w", a.status, a.body, err)
 		}

@@ -158,7 +158,7 @@ func (c gapCluster) wantHealed() {
 
 func TestLostSlotIsRecovered(t *testing.T) {
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover"})
+	c := startGapCluster(t, clusterOptions{alone: true})
 	c.database.Exec("CREATE TABLE mark AS SELECT 1")
 	stop := c.keepReading()
 	c.withoutSource(c.loseSlot)
@@ -175,7 +175,7 @@ func TestStreamLeavesAFormerPrimary(t *testing.T) {
 	t.Parallel()
 	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	standby := primary.Standby(t)
-	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover", database: primary.Database(), backend: onJetStream})
+	c := startGapCluster(t, clusterOptions{alone: true, database: primary.Database(), backend: onJetStream})
 	c.awaitRows(1, "pg_stat_replication WHERE application_name = 'walreceiver' AND flush_lsn >= '"+c.position()+"'")
 	standby.Promote()
 	former := c.database
@@ -190,7 +190,7 @@ func TestStreamLeavesAFormerPrimary(t *testing.T) {
 
 func TestClusterWaitsAtAGap(t *testing.T) {
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{onGap: "wait"})
+	c := startGapCluster(t, clusterOptions{settings: []string{"on_gap: wait"}})
 	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
 	c.want(t, 0, "no gap", "source", "accept-gap")
 	c.awaitCheck()
@@ -219,7 +219,7 @@ func TestClusterWaitsAtAGap(t *testing.T) {
 
 func TestStartWithoutTheSource(t *testing.T) {
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{alone: true, onGap: "wait"})
+	c := startGapCluster(t, clusterOptions{alone: true, settings: []string{"on_gap: wait"}})
 	c.nodes[0].stop()
 	stopped := time.Now()
 	var stop func()
@@ -244,7 +244,7 @@ func TestStartWithoutTheSource(t *testing.T) {
 
 func TestKilledRecoveryLosesNothing(t *testing.T) {
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover"})
+	c := startGapCluster(t, clusterOptions{alone: true})
 	n := c.nodes[0]
 	n.stop()
 	c.loseSlot()
@@ -266,12 +266,9 @@ func TestKilledRecoveryLosesNothing(t *testing.T) {
 
 // startOnServer starts a gapCluster whose source has a standby.
 func startOnServer(t *testing.T, o clusterOptions) (c gapCluster, primary, standby *devstack.Server) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	primary = devstack.PostgresServer(t, devstack.PostgresOptions{})
 	standby = primary.Standby(t)
-	o.database, o.onGap = primary.Database(), "recover"
+	o.database = primary.Database()
 	return startGapCluster(t, o), primary, standby
 }
 
@@ -315,7 +312,7 @@ func TestSwitchoverWithTheStateInTheSource(t *testing.T) {
 
 func TestRecoveryLeavesAnotherDatabaseAlone(t *testing.T) {
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover"})
+	c := startGapCluster(t, clusterOptions{alone: true})
 	other := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	admin, err := pgx.Connect(t.Context(), other.URL())
 	check(t, err)
@@ -347,7 +344,7 @@ func TestFormerPrimaryIsNoRestore(t *testing.T) {
 	former := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	database := former.Database()
 	promoted := former.Standby(t)
-	c := gapCluster{installBooks(t, clusterOptions{alone: true, onGap: "recover", database: database, backend: onJetStream})}
+	c := gapCluster{installBooks(t, clusterOptions{alone: true, database: database, backend: onJetStream})}
 	c.awaitRows(1, "pg_stat_replication WHERE application_name = 'walreceiver' AND flush_lsn >= '"+c.position()+"'")
 	promoted.Promote()
 	c.moveTo(promoted)
@@ -376,7 +373,7 @@ func TestFormerPrimaryIsNoRestore(t *testing.T) {
 
 func TestDroppedPublicationIsAnOutage(t *testing.T) {
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{alone: true, onGap: "recover"})
+	c := startGapCluster(t, clusterOptions{alone: true})
 	stop := c.keepReading()
 	c.database.Exec(`DO $$ BEGIN EXECUTE format('DROP PUBLICATION %I', (SELECT pubname FROM pg_publication)); END $$`)
 	c.database.Exec("DELETE FROM books WHERE id = 3")

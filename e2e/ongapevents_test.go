@@ -46,7 +46,7 @@ type trips struct{ gapCluster }
 // startTrips starts the daemon. Trips 98 and 99 are older than the process, and must never start.
 func startTrips(t *testing.T, database *devstack.Database, backend string) trips {
 	c := trips{gapCluster{installBooks(t, clusterOptions{
-		alone: true, onGap: "recover", database: database, tables: []string{"public.letters", "public.jobs", "lanternist.events"},
+		alone: true, database: database, tables: []string{"public.letters", "public.jobs", "lanternist.events"},
 		backend: backend, more: tripsSection, files: map[string][]byte{"processes/trip.yaml": []byte(tripProcess)},
 	})}}
 	_, err := migrations.Apply(t.Context(), c.database.Conn(t.Context()))
@@ -211,7 +211,7 @@ func TestSagasOutlastTheSource(t *testing.T) {
 
 	c.withoutSource(func() { n.proxies[toSource][0].SetTarget(address.Host) })
 	c.awaitOutage("source-other-system", "source.url")
-	if code, stdout, stderr := c.run("processes", "pause", "trip", "--why", "test"); code == 0 || !n.last.log.find(reachWithin, "another database than the recorded source") {
+	if code, stdout, stderr := c.run("processes", "pause", "trip", "--why", "test"); code == 0 || !n.last.AwaitLog(reachWithin, "another database than the recorded source") {
 		t.Errorf("a pause exits with %d: %s%s", code, stdout, stderr)
 	}
 	c.withoutSource(func() { n.proxies[toSource][0].SetTarget(fmt.Sprintf("%s:%d", login.Host, login.Port)) })
@@ -227,7 +227,7 @@ func TestSagasOutlastTheSource(t *testing.T) {
 
 func TestRecoveryIsShownByEveryNode(t *testing.T) {
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{onGap: "recover"})
+	c := startGapCluster(t, clusterOptions{})
 	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
 	c.awaitCheck()
 	c.withoutSource(c.loseSlot)

@@ -19,6 +19,8 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // oscarPackages are django-oscar, its driver for Postgres, and all that they need.
@@ -44,9 +46,7 @@ type oscarWrite struct {
 // TestDjangoOscar takes the first steps of a user beside a real application, whose schema we did not choose. It also
 // builds the application's search page on the API.
 func TestDjangoOscar(t *testing.T) {
-	if os.Getenv("LANTERNIST_OSCAR") != "1" {
-		t.Skip("installs django-oscar from PyPI and runs its migrations, which takes minutes: set LANTERNIST_OSCAR=1")
-	}
+	testplan.Subject(t, "applications")
 	t.Parallel()
 	s := newOscarShop(t)
 	loaded, streamed := rand.Text(), rand.Text() // last names: as random as a hash, but captured
@@ -86,7 +86,7 @@ func TestDjangoOscar(t *testing.T) {
 	s.wantNoHash("the files", filesIn(t, s.dir), streamed)
 	s.wantNoHash("the mirror", storeIn(t, filepath.Join(data, "mirror")), loaded, streamed)
 	s.wantNoHash("the control store", storeIn(t, filepath.Join(data, "control")), "last_name")
-	s.wantNoHash("the log", d.log.text(), "generation promoted")
+	s.wantNoHash("the log", d.Log(), "generation promoted")
 	_, journal, _ := s.run("journal", "dump", "--events", "--json")
 	s.wantNoHash("the journal", journal, streamed)
 }
@@ -94,7 +94,7 @@ func TestDjangoOscar(t *testing.T) {
 // newOscarShop creates the shop's tables with its own migrations.
 func newOscarShop(t *testing.T) *oscarShop {
 	db := devstack.Postgres(t)
-	in := &installation{t: t, dir: t.TempDir(), database: db, slot: db.Name(), base: "http://" + freeAddress(t)}
+	in := &installation{t: t, dir: t.TempDir(), database: db, slot: db.Name(), base: "http://" + harness.Address(t)}
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	in.environment = append(os.Environ(), "DATABASE_URL="+db.URL(), "ELASTICSEARCH_URL=", "REDIS_URL=",
 		"PYTHONPATH=testdata/oscar", "DJANGO_SETTINGS_MODULE=settings", "PYTHONPYCACHEPREFIX="+t.TempDir())
@@ -128,19 +128,24 @@ func (s *oscarShop) orm(args ...string) (w oscarWrite) {
 // runInit runs init, and returns its output. Of its files, it changes only the slot and the port.
 func (in *installation) runInit(flags ...string) []byte {
 	in.t.Helper()
-	path, err := binaryPath()
-	check(in.t, err)
+	in.verbatim = true
+	path := harness.Binary(in.t)
 	report := in.output(path, append([]string{"init", "--dir", in.dir}, flags...)...)
 	files, err := filepath.Glob(filepath.Join(in.dir, "views", "*.yaml"))
 	check(in.t, err)
 	for _, file := range files {
 		in.views = append(in.views, strings.TrimSuffix(filepath.Base(file), ".yaml"))
 	}
-	text := in.configuration()
+	in.useFileOfInit(in.configuration())
+	return report
+}
+
+// useFileOfInit writes a configuration from init with the slot and the port of the installation.
+func (in *installation) useFileOfInit(text string) {
+	in.t.Helper()
 	text = regexp.MustCompile(`slot: \w+`).ReplaceAllString(text, "slot: "+in.slot)
 	text = regexp.MustCompile(`listen: ".*"`).ReplaceAllString(text, fmt.Sprintf("listen: %q", strings.TrimPrefix(in.base, "http://")))
-	in.write("lanternist.yaml", []byte(text))
-	return report
+	in.writeVerbatim("lanternist.yaml", []byte(text))
 }
 
 // initialize runs init, and checks its choice of tables and views.

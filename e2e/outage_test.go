@@ -25,7 +25,7 @@ const retainedMax = 64 << 20
 // TestFaultDeadElasticsearchHoldsNobodyBack stops Elasticsearch under traffic. Meanwhile the source's slot must
 // advance, and Redis must be up to date and readable. Afterwards all documents must be right.
 func TestFaultDeadElasticsearchHoldsNobodyBack(t *testing.T) {
-	long(t)
+	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "elasticsearch-dead-under-traffic", Area: "Sinks", Fault: "Elasticsearch is dead for a while, under traffic",
 		Promise: "The slot advances and the source keeps no WAL for it; Redis is kept up to date and read with tokens; afterwards Elasticsearch is caught up.",
@@ -132,7 +132,7 @@ func (d *daemon) writeAndReadCache(conn *pgx.Conn, round int) time.Duration {
 		t.Fatal(err)
 	}
 	began := time.Now()
-	a, err := d.in.readAfter("/v1/views/order_summary/-1", token, nil)
+	a, err := d.in.readAfter("/v1/views/order_summary/-1", token, fromSink)
 	took := time.Since(began)
 	if err != nil || a.status != http.StatusOK {
 		t.Fatalf("round %d: status %d %s %v", round, a.status, a.body, err)

@@ -39,8 +39,6 @@ func TestPastAcrossARewrite(t *testing.T) {
 	}
 
 	in.database.Exec("ALTER TABLE readings ALTER n TYPE text")
-	devstack.Eventually(t, readyWithin, func() error { return in.shows("/v1/status", "is now text") })
-	run("schemas", "ack", "public.readings")
 	devstack.Eventually(t, readyWithin, func() error { return in.shows(path, `"n":"7",`) })
 	run("rebuild", "reading", "--as-of", before, "--into", "earlier")
 	check(t, in.shows("/v1/views/earlier/1:2025-12-31", `"n":1,`))

@@ -74,7 +74,7 @@ func TestPostgresAlone(t *testing.T) {
 	in.want(t, 0, "", "check")
 	d := in.start()
 	d.ready()
-	traffic := in.startTraffic(7, busyRate())
+	traffic := in.startTraffic(randomSource(t).Uint64(), busyRate())
 	for round := range 20 { // an application reads what it wrote
 		number := round%small.Orders + 1
 		in.database.Exec(fmt.Sprintf("UPDATE orders SET note = 'written %d' WHERE id = %d", round, number))

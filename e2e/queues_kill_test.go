@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // jobOwners is the number of keys. Job n has the key n % jobOwners.
@@ -93,7 +94,7 @@ func (c *jobChecker) work(ctx context.Context, q *lanternist.Queue, random *rand
 func TestQueueKilled(t *testing.T) {
 	t.Parallel()
 	const jobsPerKill = 400
-	random, kills := randomSource(t), 4
+	random, kills := randomSource(t), testsize.Pick(2, 4)
 	if n, err := strconv.Atoi(os.Getenv("LANTERNIST_QUEUE_KILLS")); err == nil {
 		kills = n
 	}
@@ -112,7 +113,7 @@ func TestQueueKilled(t *testing.T) {
 	for before := 0; before < kills*jobsPerKill; before += jobsPerKill {
 		in.database.Exec(fmt.Sprintf("INSERT INTO jobs SELECT n, n %% %d FROM generate_series(%d, %d) n", jobOwners, before+1, before+jobsPerKill))
 		c.await(before + 1 + random.IntN(jobsPerKill/2))
-		d.kill()
+		d.Kill()
 		d = in.start()
 		d.ready()
 	}

@@ -68,7 +68,7 @@ func TestQueue(t *testing.T) {
 	d.ready()
 	in.database.Exec("INSERT INTO jobs VALUES (1, 1, 'private'), (2, 1, 'private'), (3, 2, ''), (4, 9, ''), (5, 2, 'kept')")
 	first := pullJob(t, q, 1)
-	d.kill()
+	d.Kill()
 	in.start().ready()
 	must(q.Ack(ctx, pullJob(t, q, 5))) // the key of jobs 1 and 2 is still leased
 	must(q.Extend(ctx, time.Millisecond, first))

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // shellBlock matches a block of shell commands in Markdown that TestExamples in package docs does not run.
@@ -26,12 +26,8 @@ func TestReadme(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs real services; run without -short")
 	}
-	path, err := buildBinary(t.TempDir()) // while no other test runs
-	if err != nil {
-		t.Fatal(err)
-	}
+	path := buildBinary(t) // while no other test runs
 	t.Parallel()
-	inTime(t, roomForAny)
 	text, err := os.ReadFile("../README.md")
 	if err != nil {
 		t.Fatal(err)
@@ -68,7 +64,7 @@ func newReadmeRun(t *testing.T, path string) *readmeRun {
 			devstack.Missing(t, tool, err)
 		}
 	}
-	r := &readmeRun{t: t, dir: t.TempDir(), demo: freeAddress(t), terminals: map[string]*terminal{}}
+	r := &readmeRun{t: t, dir: t.TempDir(), demo: harness.Address(t), terminals: map[string]*terminal{}}
 	cluster := devstack.Elasticsearch(t).URL()
 	t.Cleanup(func() { deleteDemoIndices(t, cluster) })
 	home := t.TempDir() // curl reads its options there; with them, an error answer is a failure
@@ -123,7 +119,7 @@ func (r *readmeRun) do(line string) {
 	case strings.HasPrefix(line, "curl -N "): // it never ends
 		stream := r.open("stream", line)
 		stream.await("data:")
-		stream.kill()
+		stream.Kill()
 	default:
 		out := r.run(line)
 		isRead := strings.HasPrefix(line, "curl ")
@@ -155,32 +151,22 @@ func (r *readmeRun) run(line string) string {
 
 // terminal is a command that keeps running.
 type terminal struct {
-	t     *testing.T
-	line  string
-	cmd   *exec.Cmd
-	log   *daemonLog
-	ended chan struct{}
+	*harness.Daemon
+	t    *testing.T
+	line string
 }
 
 // open starts a command in its own terminal.
 func (r *readmeRun) open(name, line string) *terminal {
 	r.t.Helper()
-	w := &terminal{t: r.t, line: line, log: newDaemonLog(), ended: make(chan struct{})}
-	w.cmd = r.shell(context.WithoutCancel(r.t.Context()), "exec "+line)
-	w.cmd.Stdout, w.cmd.Stderr = w.log, w.log
-	if err := w.cmd.Start(); err != nil {
-		r.t.Fatalf("%s: %v", line, err)
-	}
-	go func() {
-		defer close(w.ended)
-		_ = w.cmd.Wait() // the state has the exit code
-		w.log.end()
-	}()
+	d, err := harness.LaunchCmd(r.shell(context.WithoutCancel(r.t.Context()), "exec "+line), nil)
+	check(r.t, err)
+	w := &terminal{d, r.t, line}
 	r.terminals[name] = w
 	r.t.Cleanup(func() {
-		w.kill()
+		w.Kill()
 		if r.t.Failed() {
-			r.t.Logf("%s ends with:\n%s", line, tail(w.log.text(), 30))
+			r.t.Logf("%s ends with:\n%s", line, w.Tail(30))
 		}
 	})
 	return w
@@ -189,28 +175,18 @@ func (r *readmeRun) open(name, line string) *terminal {
 // await waits until the command has printed a text.
 func (w *terminal) await(text string) {
 	w.t.Helper()
-	if !w.log.find(readyWithin, text) {
-		w.t.Fatalf("%s does not print %q:\n%s", w.line, text, tail(w.log.text(), 30))
+	if !w.AwaitLog(readyWithin, text) {
+		w.t.Fatalf("%s does not print %q:\n%s", w.line, text, w.Tail(30))
 	}
-}
-
-func (w *terminal) kill() {
-	_ = w.cmd.Process.Kill() // it may have ended
-	<-w.ended
 }
 
 // end sends the signal of Ctrl-C. The command must exit with 0.
 func (w *terminal) end() {
 	w.t.Helper()
-	if err := w.cmd.Process.Signal(os.Interrupt); err != nil {
+	if err := w.Signal(os.Interrupt); err != nil {
 		w.t.Fatalf("%s: %v", w.line, err)
 	}
-	select {
-	case <-w.ended:
-	case <-time.After(stopWithin):
-		w.t.Fatalf("%s does not end:\n%s", w.line, tail(w.log.text(), 30))
-	}
-	if code := w.cmd.ProcessState.ExitCode(); code != 0 {
-		w.t.Errorf("%s: exit code %d after Ctrl-C\n%s", w.line, code, tail(w.log.text(), 30))
+	if code, err := w.Wait(stopWithin); err != nil || code != 0 {
+		w.t.Errorf("%s: exit code %d after Ctrl-C: %v", w.line, code, err)
 	}
 }

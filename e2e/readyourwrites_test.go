@@ -31,7 +31,7 @@ const (
 // TestReadYourWrites writes and reads over HTTP. It reads from the cache and from search, a changed row and a joined
 // one, with positions and with transaction ids, with and without other traffic. No answer may be older than the write.
 func TestReadYourWrites(t *testing.T) {
-	long(t)
+	t.Parallel()
 	rounds := roundsOf(t, testsize.Pick(roundsSmall, roundsDefault))
 	// The test has its own server, so that without traffic nothing else advances the positions.
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
@@ -190,6 +190,8 @@ func (d *daemon) read(id int, word, token string, fromSearch bool) ([]byte, erro
 	if fromSearch {
 		path = "/v1/views/order_summary/search"
 		query.Set("q", word)
+	} else if id%2 == 0 { // the mirror may answer the other clients
+		query = fromSink
 	}
 	a, err := d.in.readAfter(path, token, query)
 	if err != nil {

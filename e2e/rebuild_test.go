@@ -61,7 +61,7 @@ fields:
 // views, and clients read random documents. None may be missing or older than a token, and no request may fail. The
 // test prints the rate of the rebuild and that of bulk requests with the same documents.
 func TestRebuildAndRollbackWhileReadersWatch(t *testing.T) {
-	long(t)
+	t.Parallel()
 	articles, rate := testsize.Pick(4000, 10_000), busyRate() // documents of each view
 	if text := os.Getenv("LANTERNIST_E2E_REBUILD_DOCUMENTS"); text != "" {
 		var err error
@@ -165,7 +165,7 @@ func (d *daemon) change(kind, view string) (s speed) {
 	}
 	took := c.Finished.Sub(c.Started)
 	s.whole = float64(done) / took.Seconds()
-	for _, m := range filled.FindAllStringSubmatch(d.log.text(), -1) {
+	for _, m := range filled.FindAllStringSubmatch(d.Log(), -1) {
 		rows, _ := strconv.ParseFloat(m[2], 64)                   // the pattern matches digits
 		if filling, err := time.ParseDuration(m[3]); err == nil { // the last one counts
 			s.filling = rows / filling.Seconds()

@@ -36,17 +36,18 @@ func pullUntilCreated(t *testing.T, q *lanternist.Queue) (got []string) {
 }
 
 func TestWhoGetsTheDifferencesOfAMigration(t *testing.T) {
+	t.Parallel()
 	in, c := installQueue(t, "{queue: {}}", "")
 	in.write("lanternist.yaml", in.onlyConsumers("*",
 		"{copy: {queue: {}, recovered: true, types: [jobs.*]}, plain: {queue: {}, types: [jobs.*]}, other: {queue: {}, types: [tags.*]}}", ""))
 	in.database.Exec(`CREATE TABLE tags (id int PRIMARY KEY); INSERT INTO jobs VALUES (1, 1, 'not "JSON')`)
 	d := in.start()
 	d.ready()
-	if !d.log.find(readyWithin, `"table loaded" table=public.jobs`) {
+	if !d.AwaitLog(readyWithin, `"table loaded" table=public.jobs`) {
 		t.Fatal("the table is not loaded")
 	}
 	in.database.Exec("ALTER TABLE jobs ALTER note TYPE jsonb USING to_jsonb(note)")
-	if !d.log.find(readyWithin, `"table compared"`) {
+	if !d.AwaitLog(readyWithin, `"table compared"`) {
 		t.Fatal("the table is not compared")
 	}
 	in.database.Exec("INSERT INTO jobs VALUES (3); INSERT INTO tags VALUES (1)")

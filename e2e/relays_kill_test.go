@@ -17,7 +17,7 @@ import (
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 const (
@@ -29,6 +29,7 @@ const (
 // TestRelaysKilled kills the daemon and the servers of its relays, and breaks connections in the middle of messages, in
 // random order while rows change. No target may miss an event or get the events of a row in another order.
 func TestRelaysKilled(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	rounds := 1
 	if text := os.Getenv("LANTERNIST_E2E_RELAY_FAULTS"); text != "" {
@@ -36,8 +37,6 @@ func TestRelaysKilled(t *testing.T) {
 		if rounds, err = strconv.Atoi(text); err != nil {
 			t.Fatalf("LANTERNIST_E2E_RELAY_FAULTS: %v", err)
 		}
-	} else {
-		testsize.SkipUnlessFull(t)
 	}
 	random := randomSource(t)
 	targets := startTargets(t, newKafkaTarget, newRabbitMQTarget, newNATSTarget, newRedisTarget, newHookTarget)
@@ -110,7 +109,7 @@ func (f *relayFaults) killDaemon() {
 	f.t.Logf("kill the daemon while it sends to %s", r.name)
 	f.whileSending(r, func() {
 		f.daemon.alive()
-		f.daemon.kill()
+		f.daemon.Kill()
 		f.daemon = f.in.start()
 	})
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // relayTarget is a server that a relay sends to, through a proxy. The test reads from the server itself.
@@ -91,7 +92,7 @@ type hookRequest struct {
 
 func newHookTarget(t *testing.T) *relayTarget {
 	t.Helper()
-	h := &hookServer{address: freeAddress(t)}
+	h := &hookServer{address: harness.Address(t)}
 	h.relayTarget = behindProxy(t, "webhook", "http://"+h.address, "/events")
 	h.start, h.kill, h.read = h.listen, h.close, h.take
 	if err := h.listen(); err != nil {
@@ -230,7 +231,7 @@ func newNATSTarget(t *testing.T) *relayTarget {
 // newKafkaTarget starts a Kafka, which tells the relay to connect to the proxy.
 func newKafkaTarget(t *testing.T) *relayTarget {
 	t.Helper()
-	r := behindProxy(t, "kafka", "kafka://"+freeAddress(t), "/items") // the server gets its own address below
+	r := behindProxy(t, "kafka", "kafka://"+harness.Address(t), "/items") // the server gets its own address below
 	server := devstack.KafkaBehind(t, r.proxy.Address())
 	r.proxy.SetTarget(strings.TrimPrefix(server.URL(), "kafka://"))
 	login, err := url.Parse(server.LoginURL())

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // releasedKey encrypts the personal data of the stored installation.
@@ -33,7 +34,6 @@ func TestReleasedInstallation(t *testing.T) {
 	if testing.Short() {
 		t.Skip("needs real services; run without -short")
 	}
-	inTime(t, roomForAny)
 	began := time.Now()
 	in := installReleased(t)
 	t.Logf("services are up after %s", time.Since(began))
@@ -65,7 +65,7 @@ func TestReleasedInstallation(t *testing.T) {
 	if err := asking.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	for line := range strings.Lines(d.log.text()) {
+	for line := range strings.Lines(d.Log()) {
 		if loadedAgain.MatchString(line) && !strings.Contains(line, "retrying") { // allowed on a slow machine
 			t.Errorf("the daemon does not just continue: %s", line)
 		}
@@ -144,9 +144,9 @@ func installReleased(t *testing.T) *installation {
 		Elasticsearch: &devstack.ElasticsearchOptions{Data: filepath.Join(services, "elasticsearch", "data")},
 		Redis:         &devstack.RedisOptions{Data: filepath.Join(services, "redis")},
 	})
-	address := freeAddress(t)
+	address := harness.Address(t)
 	in := &installation{
-		t: t, dir: filepath.Join(dir, "lanternist"), base: "http://" + address, database: stack.Database(t, "postgres"),
+		verbatim: true, t: t, dir: filepath.Join(dir, "lanternist"), base: "http://" + address, database: stack.Database(t, "postgres"),
 		environment: append(os.Environ(), "FROZEN_POSTGRES="+stack.Postgres(), "FROZEN_ELASTICSEARCH="+stack.Elasticsearch(),
 			"FROZEN_REDIS="+stack.Redis(), "FROZEN_LISTEN="+address, "FROZEN_KEY="+releasedKey, "GORACE=halt_on_error=1"),
 	}

@@ -25,7 +25,7 @@ func TestRemove(t *testing.T) {
 	w.begin()
 	w.removal(1, "the daemon of this deployment is running")
 	w.d.stop()
-	lines := strings.Split(strings.TrimSpace(w.d.log.text()), "\n")
+	lines := strings.Split(strings.TrimSpace(w.d.Log()), "\n")
 	w.says("the last line of the log", lines[len(lines)-1], w.slot, "lanternist remove")
 
 	w.neighbour()
@@ -37,16 +37,13 @@ func TestRemove(t *testing.T) {
 	}
 
 	// If a service is down, the rest is removed, and the next run finishes.
-	text, err := os.ReadFile(w.file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	w.write("lanternist.yaml", []byte(strings.Replace(string(text), w.search, "http://127.0.0.1:1", 1)))
+	text := w.configuration()
+	w.write("lanternist.yaml", []byte(strings.Replace(text, w.search, "http://127.0.0.1:1", 1)))
 	w.removal(1, "Elasticsearch", "--yes")
 	if w.slots() != "" {
 		t.Error("the slot is left although Postgres answered")
 	}
-	w.write("lanternist.yaml", text)
+	w.write("lanternist.yaml", []byte(text))
 	for range 2 { // the second time there is nothing left
 		w.removal(0, `what is listed under "Kept"`, "--yes")
 	}
@@ -89,7 +86,7 @@ func TestNothingIsLeftWhereNothingRuns(t *testing.T) {
 	if code := d.exit(readyWithin); code != 1 {
 		t.Errorf("the daemon exits with %d, want 1", code)
 	}
-	w.says("run", d.log.text(), "address already in use", "http.listen")
+	w.says("run", d.Log(), "address already in use", "http.listen")
 	if err := listener.Close(); err != nil {
 		t.Fatal(err)
 	}

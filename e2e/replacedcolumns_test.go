@@ -39,10 +39,8 @@ func installJoins(t *testing.T, o clusterOptions) *testCluster {
 	for name, v := range joinViews {
 		o.views[name] = fmt.Appendf(nil, "view: %s\n%scache:\npostgres:\n", name, v[0])
 	}
+	o.settings = append(o.settings, "schema_check: 300ms")
 	c := installCluster(t, o)
-	for _, n := range c.nodes {
-		n.configure(n.configuration(), "  batch_bytes", "  schema_check: 300ms\n  batch_bytes")
-	}
 	c.database.Exec(`CREATE TABLE teams (id int PRIMARY KEY, code int, parent int, name text);
 		CREATE TABLE tasks (id serial PRIMARY KEY, team int, tag text, other int DEFAULT 20);
 		INSERT INTO teams VALUES (1, 10, NULL, 'a'), (2, 20, 1, 'b'), (3, 30, 1, 'c');
@@ -96,7 +94,7 @@ func (c *testCluster) changeJoins() map[string]int {
 // TestJoinColumnsAreReplaced replaces the columns of joins and groups while a leader and a follower run views.
 func TestJoinColumnsAreReplaced(t *testing.T) {
 	t.Parallel()
-	c := installJoins(t, clusterOptions{section: "views: {team: b}"})
+	c := installJoins(t, clusterOptions{section: "views: {team: b}", settings: []string{evolve}})
 	a, b := c.nodes[0], c.nodes[1]
 	c.start()
 	c.stepDownTo(a)
@@ -137,7 +135,7 @@ func TestJoinColumnsAreReplaced(t *testing.T) {
 // TestJoinsAsOfAfterSwap makes a view as of a moment while it is paused, and again when it uses the other column.
 func TestJoinsAsOfAfterSwap(t *testing.T) {
 	t.Parallel()
-	c := installJoins(t, clusterOptions{alone: true, more: withArchive})
+	c := installJoins(t, clusterOptions{alone: true, more: withArchive, settings: []string{evolve}})
 	c.start()
 	generations := c.reach()
 	remember := func() (moment string, then documents) {
@@ -166,7 +164,7 @@ func TestJoinsAsOfAfterSwap(t *testing.T) {
 // them, unless LANTERNIST_E2E_STALE_INDEXES names a binary of 2bf3bd0.
 func TestUpgradeRepairsJoins(t *testing.T) {
 	t.Parallel()
-	c := installJoins(t, clusterOptions{alone: true})
+	c := installJoins(t, clusterOptions{alone: true, verbatim: true})
 	n, release := c.nodes[0], os.Getenv("LANTERNIST_E2E_STALE_INDEXES")
 	present := n.binary
 	if release != "" {
@@ -194,7 +192,7 @@ func TestUpgradeRepairsJoins(t *testing.T) {
 	d := n.start()
 	c.awaitJoins()
 	devstack.Eventually(t, readyWithin, func() error {
-		if done := strings.Count(crashed.log.text()+d.log.text(), "documents checked after the upgrade"); done != len(generations) {
+		if done := strings.Count(crashed.Log()+d.Log(), "documents checked after the upgrade"); done != len(generations) {
 			return fmt.Errorf("%d of %d repairs have ended", done, len(generations))
 		}
 		return nil
@@ -205,7 +203,7 @@ func TestUpgradeRepairsJoins(t *testing.T) {
 	if now := c.changeJoins(); !maps.Equal(now, generations) {
 		t.Errorf("the generations are %v, want %v", now, generations)
 	}
-	if n.stop(); strings.Contains(d.log.text(), "documents are being checked") {
+	if n.stop(); strings.Contains(d.Log(), "documents are being checked") {
 		t.Error("the repair was repeated")
 	}
 }

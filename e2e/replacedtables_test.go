@@ -113,7 +113,7 @@ func TestNamesOfTablesMeanOthers(t *testing.T) {
 	// In the shared server, the open transactions of other tests would delay each load.
 	o.database = devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
 	in := install(t, o)
-	in.configure(in.configuration(), "  batch_bytes", "  schema_check: 300ms\n  schema_change_except: ["+strings.Join(halted, ", ")+"]\n  batch_bytes")
+	in.setInSource(evolve, "schema_check: 300ms", "schema_change_except: ["+strings.Join(halted, ", ")+"]")
 	in.database.Exec("CREATE TYPE st AS ENUM ('new', 'paid', 'void')")
 	for _, r := range replacements {
 		in.database.Exec(fmt.Sprintf("CREATE TABLE %s (%s)", r.name, r.table), fmt.Sprintf("INSERT INTO %s %s", r.name, r.rows))
@@ -208,7 +208,7 @@ func (r *replacement) reads(in *installation) {
 
 func (in *installation) readsByID(view, token string, want map[string]any) error {
 	for _, id := range []string{"1", "2", "3", "4", "5", "6", "7", "3000000000"} {
-		a, err := in.ask(http.MethodGet, "/v1/views/"+view+"/"+id, url.Values{"after": {token}, "wait": {"1s"}})
+		a, err := in.askSink("/v1/views/"+view+"/"+id, token, "1s")
 		if err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func TestRestoreTakesTheStateBack(t *testing.T) {
 	for _, alone := range []bool{true, false} {
 		t.Run(fmt.Sprint("alone=", alone), func(t *testing.T) {
 			t.Parallel()
-			c, server, backup := backUpAndContinue(t, clusterOptions{alone: alone, onGap: "recover"})
+			c, server, backup := backUpAndContinue(t, clusterOptions{alone: alone})
 			server.Restore(backup, !alone)
 			c.send("missed")
 			c.wantSurvivors()
@@ -73,7 +73,7 @@ func TestRestoreTakesTheStateBack(t *testing.T) {
 
 func TestKilledRewindWaitsForConsent(t *testing.T) {
 	t.Parallel()
-	c, server, backup := backUpAndContinue(t, clusterOptions{alone: true, onGap: "wait"})
+	c, server, backup := backUpAndContinue(t, clusterOptions{alone: true, settings: []string{"on_gap: wait"}})
 	n := c.nodes[0]
 	n.stop()
 	server.Restore(backup, true)
@@ -110,7 +110,7 @@ func (c gapCluster) emptyTwin() (server *devstack.Server, address string) {
 func TestJournalContinuesInARestoredDump(t *testing.T) {
 	t.Parallel()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
-	c := startGapCluster(t, clusterOptions{onGap: "recover", database: server.Database()})
+	c := startGapCluster(t, clusterOptions{database: server.Database()})
 	dump, err := exec.CommandContext(t.Context(), "pg_dump", "--create", "--clean", c.database.URL()).Output()
 	check(t, err)
 	drop := "DROP DATABASE " + c.database.Name()
@@ -131,7 +131,7 @@ func TestJournalContinuesInARestoredDump(t *testing.T) {
 
 func TestEmptyDatabaseGetsNoState(t *testing.T) {
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{onGap: "recover"})
+	c := startGapCluster(t, clusterOptions{})
 	right := c.database
 	other, address := c.emptyTwin()
 	follower := c.follower()
@@ -150,7 +150,7 @@ func TestEmptyDatabaseGetsNoState(t *testing.T) {
 	}
 	lead(other.URL())
 	follower.want(t, 2, "without a state", "run")
-	if !leader.last.log.find(reachWithin, "heartbeat not acknowledged") {
+	if !leader.last.AwaitLog(reachWithin, "heartbeat not acknowledged") {
 		t.Fatal("the leader has not noticed the other database")
 	}
 	lead(right.URL())

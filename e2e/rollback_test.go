@@ -16,7 +16,7 @@ import (
 // TestRollbackUnderTraffic rolls back a rebuild, and then rolls forward again, with a restart in between. Meanwhile the
 // shop is changed and read.
 func TestRollbackUnderTraffic(t *testing.T) {
-	long(t)
+	t.Parallel()
 	in := installShop(t, options{}, small)
 	in.database.Exec("INSERT INTO orders (id, customer_id, status, note) SELECT " + watched + ", min(id), 'paid', '' FROM customers")
 	d := in.start()
@@ -31,7 +31,7 @@ func TestRollbackUnderTraffic(t *testing.T) {
 	d.listed("kept for rollback", "live", "g1", "g2")
 
 	// The replaced generation is newer than the live one. A restart must not confuse them.
-	d.kill()
+	d.Kill()
 	d = in.start()
 	d.ready()
 	d.reach()
@@ -158,12 +158,15 @@ func (d *daemon) neverOlder(stop <-chan struct{}) error {
 	}
 }
 
-// readMaybeAfter reads with a token, or without one if it is "".
+// readMaybeAfter reads from the sink with a token, or without one if it is "".
 func (in *installation) readMaybeAfter(path, token string) (answer, error) {
 	if token == "" {
 		return in.ask(http.MethodGet, path, nil)
 	}
-	return in.readAfter(path, token, nil)
+	if strings.HasSuffix(path, "/search") {
+		return in.readAfter(path, token, nil)
+	}
+	return in.readAfter(path, token, fromSink)
 }
 
 // listed checks that the list of order_summary's generations contains the texts.

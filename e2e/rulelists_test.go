@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // TestRuleOnOneList has a rule that invoice 1 meets only through two different elements of a list.
@@ -21,10 +22,7 @@ func TestRuleOnOneList(t *testing.T) {
 	in.want(t, 2, refusal, "check")
 
 	in.daemon.stop()
-	binary, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := harness.Binary(t)
 	in.daemon = in.startBinary(binary)
 	devstack.Eventually(t, readyWithin, func() error {
 		in.daemon.alive()

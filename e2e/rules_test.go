@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/jwttest"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
@@ -60,10 +61,7 @@ func startInvoices(t *testing.T, off []sabotage.Safeguard) *invoices {
 	in.environment = append(in.environment, "API_TOKEN="+invoicesToken)
 	in.database.Exec(invoicesSchema)
 	in.writeView("", "tenant: user.tenant", "id, status, note")
-	binary, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := harness.Binary(t)
 	var names []string
 	for _, name := range off {
 		names = append(names, string(name))
@@ -122,7 +120,7 @@ func (in *invoices) after(sql string) string {
 // still reads of it.
 func (in *invoices) parkMoved() (problems []string) {
 	after := in.after(`UPDATE invoices SET tenant = 'zenith', parts = 0 WHERE id = 4`)
-	in.wantRead(invoicesToken, "/4"+after, "503")
+	in.wantRead(invoicesToken, "/4"+after+"&wait_for=sink", "503")
 	in.wantRead(in.acme, "/4"+after, "404")
 	in.wantRead(in.zenith, "/4"+after+"&wait_for=mirror", "404")
 	for _, path := range []string{"/4", "?status=open"} {

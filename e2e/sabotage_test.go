@@ -3,7 +3,6 @@ package e2e
 import (
 	"fmt"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -15,8 +14,9 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
-	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // These tests prove that the suite can fail. Each scenario causes the situation that a safeguard protects against, and
@@ -75,9 +75,6 @@ type saboteur struct {
 // newSaboteur creates an installation. source may return the URL of a proxy for the daemon; may be nil.
 func newSaboteur(t *testing.T, off []sabotage.Safeguard, source func(*devstack.Database) string, more ...string) *saboteur {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	database := devstack.Postgres(t)
 	database.Exec(booksSchema)
 	o := options{database: database, tables: []string{"public.shelves", "public.books"},
@@ -85,10 +82,7 @@ func newSaboteur(t *testing.T, off []sabotage.Safeguard, source func(*devstack.D
 	if source != nil {
 		o.source = source(database)
 	}
-	binary, err := binaryPath()
-	if err != nil {
-		t.Fatal(err)
-	}
+	binary := harness.Binary(t)
 	return &saboteur{installation: install(t, o), binary: binary, off: off, holds: t.TempDir()}
 }
 
@@ -203,11 +197,11 @@ func (s *saboteur) arrives(d *daemon) (problem string) {
 		for _, path := range []string{"/v1/views/" + view + "/none", "/v1/views/" + view + "/search"} {
 			for {
 				select {
-				case <-d.ended:
-					return fmt.Sprintf("the daemon ended with %d: %s", d.code, tail(d.log.text(), 2))
+				case <-d.Ended():
+					return fmt.Sprintf("the daemon ended with %d: %s", d.State().ExitCode(), d.Tail(2))
 				default:
 				}
-				a, err := s.ask(http.MethodGet, path, url.Values{"after": {token}, "wait": {"1s"}})
+				a, err := s.askSink(path, token, "1s")
 				if err == nil && (a.status == http.StatusOK || a.status == http.StatusNotFound) && a.header.Get("Lanternist-Position") != "" {
 					break
 				}
@@ -244,49 +238,45 @@ func (s *saboteur) journalProblems() []string {
 
 // scenario causes a situation that needs safeguards.
 type scenario struct {
-	name  string
-	off   []sabotage.Safeguard
-	heavy bool // only with LANTERNIST_FAULTS=all
-	run   func(*testing.T, []sabotage.Safeguard) []string
+	name string
+	off  []sabotage.Safeguard
+	run  func(*testing.T, []sabotage.Safeguard) []string
 }
 
 var scenarios = []scenario{
-	{"acknowledged before it is in the journal", []sabotage.Safeguard{sabotage.AppendFirst}, true, killedBeforeAppend},
-	{"acknowledged before it is in the journal, slot not looked at", []sabotage.Safeguard{sabotage.AppendFirst, sabotage.SlotAhead}, false, killedBeforeAppend},
-	{"writes without a version", []sabotage.Safeguard{sabotage.Versions}, false, oldWriteAfterDelete},
-	{"checkpoint before the write", []sabotage.Safeguard{sabotage.WriteFirst}, false, killedBeforeWrite},
-	{"unchanged values not filled in", []sabotage.Safeguard{sabotage.Fill}, true, largeValueLeftAlone},
-	{"unchanged values neither filled in nor refused", []sabotage.Safeguard{sabotage.Fill, sabotage.UnknownValue}, false, largeValueLeftAlone},
-	{"before-image ignored", []sabotage.Safeguard{sabotage.BeforeImage}, false, childMoved},
-	{"delivered again", []sabotage.Safeguard{sabotage.Resume}, true, killedBeforeAcknowledge},
-	{"delivered again and not refused", []sabotage.Safeguard{sabotage.Resume, sabotage.CommitOrder}, true, killedBeforeAcknowledge},
-	{"position of an idle source not durable", []sabotage.Safeguard{sabotage.IdleDurable}, true, killedAfterForeignTraffic},
-	{"keepalives ignored", []sabotage.Safeguard{sabotage.Keepalives}, true, foreignTraffic},
-	{"loaded rows replace newer ones", []sabotage.Safeguard{sabotage.LoadOrder}, true, changedWhileLoading},
-	{"refused and forgotten", []sabotage.Safeguard{sabotage.Park}, true, refusedDocument},
-	{"read composed with the configured definition", []sabotage.Safeguard{sabotage.ReadLive}, false, readWithChangedDefinition},
-	{"read composed for a paused view", []sabotage.Safeguard{sabotage.ReadUnpaused}, false, readWhilePaused},
-	{"read composed from an incomplete table", []sabotage.Safeguard{sabotage.ReadLoaded}, false, readWhileLoading},
-	{"process forgets ignored events", []sabotage.Safeguard{sabotage.Heard}, false, ignoredBeforeCrash},
-	{"process calls without a lease", []sabotage.Safeguard{sabotage.Lease}, false, sagaKilledAt("leased")},
-	{"process checkpoint before the decision", []sabotage.Safeguard{sabotage.DecideFirst}, false, sagaKilledAt("decided")},
-	{"process stores calls after their events", []sabotage.Safeguard{sabotage.PendingTogether}, false, sagaKilledAt("advanced")},
-	{"replaced node sends without a lease", []sabotage.Safeguard{sabotage.LeaseCheck}, true, relayOfReplacedLeader},
-	{"node with other settings takes over", []sabotage.Safeguard{sabotage.DigestCheck}, true, outdatedProcess},
-	{"follower keeps a table that was loaded again", []sabotage.Safeguard{sabotage.LoadNumber}, true, rewrittenUnderFollower},
-	{"dead letter keeps the document of its former owner", []sabotage.Safeguard{sabotage.RuleParkDelete}, true, movedAndParked},
+	{"acknowledged before it is in the journal", []sabotage.Safeguard{sabotage.AppendFirst}, killedBeforeAppend},
+	{"acknowledged before it is in the journal, slot not looked at", []sabotage.Safeguard{sabotage.AppendFirst, sabotage.SlotAhead}, killedBeforeAppend},
+	{"writes without a version", []sabotage.Safeguard{sabotage.Versions}, oldWriteAfterDelete},
+	{"checkpoint before the write", []sabotage.Safeguard{sabotage.WriteFirst}, killedBeforeWrite},
+	{"unchanged values not filled in", []sabotage.Safeguard{sabotage.Fill}, largeValueLeftAlone},
+	{"unchanged values neither filled in nor refused", []sabotage.Safeguard{sabotage.Fill, sabotage.UnknownValue}, largeValueLeftAlone},
+	{"before-image ignored", []sabotage.Safeguard{sabotage.BeforeImage}, childMoved},
+	{"delivered again", []sabotage.Safeguard{sabotage.Resume}, killedBeforeAcknowledge},
+	{"delivered again and not refused", []sabotage.Safeguard{sabotage.Resume, sabotage.CommitOrder}, killedBeforeAcknowledge},
+	{"position of an idle source not durable", []sabotage.Safeguard{sabotage.IdleDurable}, killedAfterForeignTraffic},
+	{"keepalives ignored", []sabotage.Safeguard{sabotage.Keepalives}, foreignTraffic},
+	{"loaded rows replace newer ones", []sabotage.Safeguard{sabotage.LoadOrder}, changedWhileLoading},
+	{"refused and forgotten", []sabotage.Safeguard{sabotage.Park}, refusedDocument},
+	{"read composed with the configured definition", []sabotage.Safeguard{sabotage.ReadLive}, readWithChangedDefinition},
+	{"read composed for a paused view", []sabotage.Safeguard{sabotage.ReadUnpaused}, readWhilePaused},
+	{"read composed from an incomplete table", []sabotage.Safeguard{sabotage.ReadLoaded}, readWhileLoading},
+	{"process forgets ignored events", []sabotage.Safeguard{sabotage.Heard}, ignoredBeforeCrash},
+	{"process calls without a lease", []sabotage.Safeguard{sabotage.Lease}, sagaKilledAt("leased")},
+	{"process checkpoint before the decision", []sabotage.Safeguard{sabotage.DecideFirst}, sagaKilledAt("decided")},
+	{"process stores calls after their events", []sabotage.Safeguard{sabotage.PendingTogether}, sagaKilledAt("advanced")},
+	{"replaced node sends without a lease", []sabotage.Safeguard{sabotage.LeaseCheck}, relayOfReplacedLeader},
+	{"node with other settings takes over", []sabotage.Safeguard{sabotage.DigestCheck}, outdatedProcess},
+	{"follower keeps a table that was loaded again", []sabotage.Safeguard{sabotage.LoadNumber}, rewrittenUnderFollower},
+	{"dead letter keeps the document of its former owner", []sabotage.Safeguard{sabotage.RuleParkDelete}, movedAndParked},
 }
 
-// TestSabotage checks for each safeguard that the suite finds a problem without it. With LANTERNIST_FAULTS=all it also
-// runs heavy scenarios, and checks that the suite finds none with the safeguard.
+// TestSabotage checks for each safeguard that the suite finds a problem without it, and none with it.
 func TestSabotage(t *testing.T) {
+	testplan.Subject(t, "sabotage")
 	t.Parallel()
 	for _, sc := range scenarios {
 		t.Run(strings.ReplaceAll(sc.name, " ", "_"), func(t *testing.T) {
 			t.Parallel()
-			if sc.heavy && !faults.Heavy() {
-				t.Skipf("set %s=all", faults.VariableSize)
-			}
 			t.Run("off", func(t *testing.T) {
 				t.Parallel()
 				found := sc.run(t, sc.off)
@@ -297,9 +287,6 @@ func TestSabotage(t *testing.T) {
 			})
 			t.Run("on", func(t *testing.T) {
 				t.Parallel()
-				if !faults.Heavy() {
-					t.Skipf("set %s=all", faults.VariableSize)
-				}
 				if found := sc.run(t, nil); len(found) > 0 {
 					t.Fatalf("with every safeguard: %s", strings.Join(found, "; "))
 				}
@@ -348,7 +335,7 @@ func killedBeforeAppend(t *testing.T, off []sabotage.Safeguard) []string {
 	if s.confirmed(wait, lost) != (len(off) > 0) {
 		t.Fatalf("acknowledged: %t", len(off) == 0)
 	}
-	d.kill()
+	d.Kill()
 	return s.problems(s.start())
 }
 
@@ -359,9 +346,9 @@ func killedBeforeAcknowledge(t *testing.T, off []sabotage.Safeguard) []string {
 	s.hold("ingest", "acknowledge")
 	s.database.Exec(`INSERT INTO books VALUES (101, 1, 'Twice', '1', '')`)
 	s.held("ingest", "acknowledge")
-	d.kill()
+	d.Kill()
 	d = s.start()
-	if d.log.find(readyWithin, `msg=stopping error=`, `msg="replication started"`); d.log.find(time.Second, `msg=stopping error=`) {
+	if d.AwaitLog(readyWithin, `msg=stopping error=`, `msg="replication started"`); d.AwaitLog(time.Second, `msg=stopping error=`) {
 		d.exit(readyWithin)
 	}
 	problems := s.problems(d)
@@ -393,7 +380,7 @@ func oldWriteAfterDelete(t *testing.T, off []sabotage.Safeguard) []string {
 		s.release(sink, "write")
 		s.held(sink, "wrote")
 	}
-	paused.kill()
+	paused.Kill()
 	return next.problems(d)
 }
 
@@ -407,12 +394,9 @@ func (s *saboteur) successor() *saboteur {
 		s.t.Fatal(err)
 	}
 	other.file = filepath.Join(other.dir, "lanternist.yaml")
-	text, err := os.ReadFile(other.file)
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	address := freeAddress(s.t)
-	other.write("lanternist.yaml", []byte(strings.ReplaceAll(string(text), strings.TrimPrefix(s.base, "http://"), address)))
+	text := other.configuration()
+	address := harness.Address(s.t)
+	other.write("lanternist.yaml", []byte(strings.ReplaceAll(text, strings.TrimPrefix(s.base, "http://"), address)))
 	other.base = "http://" + address
 	s.database.Exec(fmt.Sprintf(`SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots WHERE slot_name = '%s' AND active_pid IS NOT NULL`, s.slot))
 	return &saboteur{installation: &other, binary: s.binary, off: s.off, holds: s.t.TempDir()}
@@ -427,7 +411,7 @@ func killedBeforeWrite(t *testing.T, off []sabotage.Safeguard) []string {
 	s.database.Exec(`UPDATE books SET title = 'Skipped' WHERE id = 5`)
 	s.held("book.search", "write")
 	s.held("book.cache", "write")
-	d.kill()
+	d.Kill()
 	return s.problems(s.start())
 }
 
@@ -437,7 +421,7 @@ func largeValueLeftAlone(t *testing.T, off []sabotage.Safeguard) []string {
 	d := s.running()
 	s.database.Exec(`UPDATE books SET title = 'Blurb untouched' WHERE id = 1`)
 	problems := s.problems(d)
-	if strings.Contains(d.log.text(), tableFailedMessage) {
+	if strings.Contains(d.Log(), tableFailedMessage) {
 		problems = append(problems, "the mirror met an unchanged value that it does not know")
 	}
 	return problems
@@ -474,7 +458,7 @@ func killedAfterForeignTraffic(t *testing.T, off []sabotage.Safeguard) []string 
 	if !s.confirmed(readyWithin, (before + 1).String()) { // past the end of the journal
 		t.Fatal("foreign traffic was not acknowledged")
 	}
-	d.kill()
+	d.Kill()
 	return s.problems(s.start())
 }
 

@@ -34,7 +34,7 @@ func TestChangeThatLosesDocuments(t *testing.T) {
 	}
 	read := func(id string, status int, text string) {
 		t.Helper()
-		a, err := in.ask(http.MethodGet, "/v1/views/product/"+id, map[string][]string{"after": {in.position()}, "wait": {"30s"}})
+		a, err := in.askSink("/v1/views/product/"+id, in.position(), "30s")
 		if err != nil || a.status != status || !strings.Contains(string(a.body), text) {
 			t.Errorf("product %s: %v, %d %s", id, err, a.status, a.body)
 		}
@@ -59,6 +59,7 @@ func TestChangeThatLosesDocuments(t *testing.T) {
 
 // TestOpenReaderDoesNotFreezeAView keeps a transaction open on the SQL view while the view is changed.
 func TestOpenReaderDoesNotFreezeAView(t *testing.T) {
+	t.Parallel()
 	in := installStock(t, devstack.Postgres(t))
 	d := in.start()
 	d.ready()
@@ -76,7 +77,7 @@ func TestOpenReaderDoesNotFreezeAView(t *testing.T) {
 	}()
 	devstack.Eventually(t, reachWithin, func() error { return in.shows("/v1/apply", "blocked by another transaction") })
 	in.database.Exec(changeStock)
-	if a, err := in.readAfter("/v1/views/stock/1", in.position(), nil); err != nil || !strings.Contains(string(a.body), `"items":11`) {
+	if a, err := in.readAfter("/v1/views/stock/1", in.position(), fromSink); err != nil || !strings.Contains(string(a.body), `"items":11`) {
 		t.Errorf("%v, %d %s", err, a.status, a.body)
 	}
 	in.want(t, 0, "blocked by another transaction", "status")

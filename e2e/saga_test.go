@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/process/processtest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 )
 
 // sagas is an installation with processes, and with Postgres as its only sink.
@@ -20,8 +21,7 @@ type sagas struct {
 // installSagas installs both example processes and a view of the instances of one.
 func installSagas(t *testing.T, database *devstack.Database) *sagas {
 	t.Helper()
-	inTime(t, roomForAny)
-	dir, address := t.TempDir(), freeAddress(t)
+	dir, address := t.TempDir(), harness.Address(t)
 	s := &sagas{Shop: processtest.New(t, database), installation: &installation{
 		t: t, dir: dir, file: filepath.Join(dir, "lanternist.yaml"), base: "http://" + address, database: database, slot: database.Name(),
 		environment: append(os.Environ(), "DATABASE_URL="+database.URL(), "GORACE=halt_on_error=1"),
@@ -128,13 +128,13 @@ func TestSagaTimersOutlastDowntimeAndFailover(t *testing.T) {
 	s.Exec(pass, "6 days 23:10", 4)
 	s.returns(d, "8", reminders)
 
-	d.kill()
+	d.Kill()
 	s.Send(1, "payment.received")
 	s.Exec(pass, "1 hour", 2)
 	d = s.start()
 	s.returns(d, "waiting_for_inventory waiting_for_payment waiting_for_payment", sagaStates)
 
-	d.kill()
+	d.Kill()
 	s.Send(3, "payment.received")
 	s.Exec(pass, "1 hour", 4)
 	s.failOver(primary, standby)

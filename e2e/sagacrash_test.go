@@ -8,16 +8,14 @@ import (
 	"github.com/lanternist/lanternist/internal/process/processtest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
 )
 
 // crashing starts a daemon that kills itself at a fault point of processes. It lacks at most one safeguard.
 func (s *sagas) crashing(place string, off []sabotage.Safeguard) *daemon {
 	s.t.Helper()
-	binary, err := binaryPath()
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	binary := harness.Binary(s.t)
 	environment := []string{faultpoint.Variable + "=process/" + place}
 	for _, safeguard := range off {
 		environment = append(environment, sabotage.Variable+"="+string(safeguard))
@@ -34,8 +32,8 @@ func (s *sagas) drive(d *daemon, paths []processtest.Path, within time.Duration)
 			return false, nil
 		}
 		select {
-		case <-d.ended:
-			return d.code == -1, err
+		case <-d.Ended():
+			return d.State().ExitCode() == -1, err
 		case <-limit:
 			return false, err
 		case <-time.After(50 * time.Millisecond):

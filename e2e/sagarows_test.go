@@ -1,8 +1,6 @@
 package e2e
 
 import (
-	"bytes"
-	"os"
 	"strings"
 	"testing"
 
@@ -26,11 +24,7 @@ completed: {emit: {customer.welcomed: , to: "'customer-' + key"}}
 	if code, stdout, stderr := s.run("check"); code == 0 || !strings.Contains(stdout+stderr, "the table shop.customers is not captured") {
 		t.Fatalf("check exits with %d:\n%s%s", code, stdout, stderr)
 	}
-	configuration, err := os.ReadFile(s.file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	s.write("lanternist.yaml", bytes.Replace(configuration, []byte("[lanternist.events]"), []byte("[lanternist.events, shop.customers]"), 1))
+	s.edit("[lanternist.events]", "[lanternist.events, shop.customers]")
 	d := s.start()
 	d.ready()
 	s.Exec("INSERT INTO shop.customers VALUES (7, 'a@example.com'); SELECT shop.send(7, 'customer.joined')")

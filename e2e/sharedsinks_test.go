@@ -13,9 +13,6 @@ import (
 // Two deployments have views of the same names under the same prefixes and in the same schema.
 func TestDocumentsOfAnotherDeployment(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	sections := map[string]string{"searched": "search", "cached": "cache", "tabled": "postgres"}
 	settings := map[string]string{"searched": "elasticsearch.prefix", "cached": "redis.prefix", "tabled": "postgres.schema"}
 	shared := devstack.Postgres(t)

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/process/inspect"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // processShop is a running shop with its processes and their partners. Its views are in Postgres.
@@ -92,7 +93,7 @@ func (s *processShop) awaitCounts(want map[string]int) {
 func TestShopProcesses(t *testing.T) {
 	t.Parallel()
 	const waves, first = 4, 1_000_000 // the traffic pays no order with such an ID
-	orders, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_PROCESS_ORDERS"), "160"))
+	orders, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_PROCESS_ORDERS"), testsize.Pick("80", "160")))
 	if err != nil || orders <= 0 || orders%(20*waves) != 0 {
 		t.Fatalf("LANTERNIST_PROCESS_ORDERS must be a multiple of %d", 20*waves)
 	}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -65,7 +64,7 @@ func (x *sinkTrial) run(f *sinkFault) {
 	began := time.Now()
 	x.d.stop()
 	x.result.Notef("stopped in %.1f s meanwhile", time.Since(began).Seconds())
-	inOrder(x.t, x.d.log.text(), `msg=stopping`, `msg="receiving stopped"`, `msg="projectors stopped"`, `msg=stopped`)
+	inOrder(x.t, x.d.Log(), `msg=stopping`, `msg="receiving stopped"`, `msg="projectors stopped"`, `msg=stopped`)
 	x.d = x.in.start()
 	devstack.Eventually(x.t, readyWithin, func() error {
 		x.d.alive()
@@ -214,14 +213,11 @@ func (x *sinkTrial) call(method, path, body string) {
 // edit replaces text in the configuration.
 func (in *installation) edit(replacements ...string) {
 	in.t.Helper()
-	text, err := os.ReadFile(in.file)
-	if err != nil {
-		in.t.Fatal(err)
-	}
+	text := in.configuration()
 	for i := 0; i+1 < len(replacements); i += 2 {
-		if !bytes.Contains(text, []byte(replacements[i])) {
+		if !strings.Contains(text, replacements[i]) {
 			in.t.Fatalf("the configuration has no %q:\n%s", replacements[i], text)
 		}
 	}
-	in.write("lanternist.yaml", []byte(strings.NewReplacer(replacements...).Replace(string(text))))
+	in.write("lanternist.yaml", []byte(strings.NewReplacer(replacements...).Replace(text)))
 }

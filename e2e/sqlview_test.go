@@ -13,9 +13,6 @@ import (
 // The daemon, which writes through a pooler here, repairs what an application's tools do to the SQL view.
 func TestSQLViewIsRepaired(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	db := devstack.Postgres(t)
 	db.Exec(`CREATE TABLE parcels (id int PRIMARY KEY, qty int)`, `INSERT INTO parcels VALUES (1, 2)`)
 	const view = "view: parcels\nfrom: public.parcels\nfields: {id: , qty: %s}\npostgres: {}\n"
@@ -45,7 +42,7 @@ func TestSQLViewIsRepaired(t *testing.T) {
 	db.Exec(`CREATE VIEW report AS SELECT qty FROM lanternist_views.parcels`,
 		`TRUNCATE parcels, lanternist_views._generations, lanternist_views._writers, lanternist_views._parcels_1`, `INSERT INTO parcels VALUES (1, 3)`)
 	shows("report", "3")
-	if a, err := in.readAfter("/v1/views/parcels/1", in.position(), nil); err != nil || a.status != http.StatusOK {
+	if a, err := in.readAfter("/v1/views/parcels/1", in.position(), fromSink); err != nil || a.status != http.StatusOK {
 		t.Fatalf("read after the truncation: %v, %d %s", err, a.status, a.body)
 	}
 

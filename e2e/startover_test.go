@@ -26,7 +26,7 @@ func TestSecondDaemonOnTheSameSlot(t *testing.T) {
 	if exit != 2 {
 		t.Errorf("accept-gap exits with %d, want 2", exit)
 	}
-	for _, text := range []string{d.log.text(), stdout + stderr} {
+	for _, text := range []string{d.Log(), stdout + stderr} {
 		w.says("the second daemon", text, "slot-in-use", "another daemon is reading this slot")
 		for _, advice := range []string{acceptGap, "gap accepted", "pg_terminate_backend"} {
 			if strings.Contains(text, advice) {

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"net/url"
-	"os"
 	"reflect"
 	"slices"
 	"strconv"
@@ -18,6 +16,8 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -71,14 +71,10 @@ fields:
 `
 )
 
-// inBothSinks reports whether the daemon is killed at each place in both sinks. Otherwise each place is tested in one
-// of them.
-var inBothSinks = os.Getenv("LANTERNIST_E2E_KILLS") == "all"
-
-// TestFaultKilledAtEveryStep kills the daemon at each step of a rebuild and of a rollback. Each step is tested in one
-// of the sinks, or in both with LANTERNIST_E2E_KILLS=all. The next start must find or build one complete live
-// generation, and remove everything that was half done.
+// TestFaultKilledAtEveryStep kills the daemon at each step of a rebuild and of a rollback, in both sinks. The next
+// start must find or build one complete live generation, and remove everything that was half done.
 func TestFaultKilledAtEveryStep(t *testing.T) {
+	testplan.Subject(t, "faults-process")
 	t.Parallel()
 	sections := map[string]string{"search": "search: {mappings: {qty: {type: integer}}}\n", "cache": "cache: {}\n"}
 	for sink, section := range sections {
@@ -96,10 +92,7 @@ func TestFaultKilledAtEveryStep(t *testing.T) {
 				INSERT INTO makers SELECT i, 'maker ' || i FROM generate_series(1, 20) i;
 				INSERT INTO parts SELECT i, 'part ' || i, i %% 9, i %% 25 FROM generate_series(1, %d) i;
 				UPDATE parts SET qty = 'many' WHERE id = %s`, partRows, poisonedID))
-			path, err := binaryPath()
-			if err != nil {
-				t.Fatal(err)
-			}
+			path := harness.Binary(t)
 			k := killing{installation: in, binary: path, sink: sink}
 			// From now on an older generation is kept, for rollbacks and to be retired.
 			k.start("").changeUninterrupted(projectors.KindRebuild)
@@ -129,11 +122,11 @@ func (k *killing) start(place string) *killing {
 // everywhere kills the daemon at every place of every kind of change. The daemon that starts after a kill is killed at
 // the next place.
 func (k *killing) everywhere() (kills int) {
-	k.d.kill()
+	k.d.Kill()
 	for _, kind := range []projectors.Kind{projectors.KindRebuild, projectors.KindRollback} {
-		for _, place := range k.share(kind) {
+		for _, place := range moments(kind, k.sink) {
 			if !strings.HasPrefix(place, "part.") { // a place of the sink: first remove the rest of the last kill
-				k.start("").d.kill()
+				k.start("").d.Kill()
 			}
 			k.start(place)
 			k.write()
@@ -158,25 +151,6 @@ func (k *killing) everywhere() (kills int) {
 	k.checkComplete()
 	k.d.stop()
 	return kills
-}
-
-// share returns the places where this installation is killed. Places that both sinks have are divided between the two
-// installations.
-func (k *killing) share(kind projectors.Kind) []string {
-	own := moments(kind, k.sink)
-	if inBothSinks {
-		return own
-	}
-	inSink := func(sink, place string) string {
-		return strings.Replace(place, "part."+k.sink+"/", "part."+sink+"/", 1)
-	}
-	return slices.DeleteFunc(own, func(place string) bool {
-		search := slices.Index(moments(kind, "search"), inSink("search", place))
-		if search < 0 || !slices.Contains(moments(kind, "cache"), inSink("cache", place)) {
-			return false // only this sink has it
-		}
-		return (search%2 == 0) != (k.sink == "search")
-	})
 }
 
 // changeUninterrupted makes a change that is not interrupted.
@@ -261,7 +235,7 @@ func (k *killing) settle() {
 	devstack.Eventually(k.t, reachWithin, func() error {
 		k.d.alive()
 		// A waiting request makes the source send its position.
-		if _, err := k.ask(http.MethodGet, "/v1/views/part/none", url.Values{"after": {token.String()}, "wait": {"1s"}}); err != nil {
+		if _, err := k.askSink("/v1/views/part/none", token.String(), "1s"); err != nil {
 			return err
 		}
 		for _, p := range k.status().Projectors {

@@ -75,7 +75,7 @@ func TestStoryOfTheShop(t *testing.T) {
 			var writing errgroup.Group
 			writing.Go(func() error { return s.write(version, storyRound/2) })
 			if killed {
-				d.kill()
+				d.Kill()
 				kills++
 			} else {
 				d.stop()

@@ -46,7 +46,7 @@ func TestTableChanges(t *testing.T) {
 	// In the shared server, the open transactions of other tests would delay each load.
 	o.database = devstack.PostgresServer(t, devstack.PostgresOptions{}).Database()
 	in := install(t, o)
-	in.configure(in.configuration(), "  batch_bytes", fmt.Sprintf("  schema_check: 300ms\n  schema_change_except: [%s]\n  batch_bytes", strings.Join(halted, ", ")))
+	in.setInSource(evolve, "schema_check: 300ms", "schema_change_except: ["+strings.Join(halted, ", ")+"]")
 	for _, c := range cases {
 		in.database.Exec("CREATE SCHEMA "+c.schema, c.sql(c.create))
 	}
@@ -437,7 +437,7 @@ func (c *tableChange) lookedUp(view string, m momentOfTruth) (documents, error) 
 func (c *tableChange) byID(view string, m momentOfTruth) (documents, error) {
 	found := documents{}
 	for _, id := range append(slices.Sorted(maps.Keys(m.truth[view])), "404") {
-		a, err := c.read("/v1/views/"+view+"/"+url.PathEscape(id), m, nil)
+		a, err := c.read("/v1/views/"+view+"/"+url.PathEscape(id), m, maps.Clone(fromSink))
 		if err != nil {
 			return nil, err
 		}

@@ -12,7 +12,7 @@ import (
 func awaitLog(t *testing.T, d *daemon, text string) {
 	t.Helper()
 	devstack.Eventually(t, readyWithin, func() error {
-		if !strings.Contains(d.log.text(), text) {
+		if !strings.Contains(d.Log(), text) {
 			return fmt.Errorf("the log has no %q", text)
 		}
 		return nil
@@ -26,7 +26,7 @@ func TestRenamesThatHideEventsAreNamed(t *testing.T) {
 	in.write("lanternist.yaml", in.onlyConsumers("jobs", "{work: {types: [jobs.*], when: data.after.urgent, queue: {}}}", ""))
 	d := in.start()
 	d.ready()
-	if log := d.log.text(); strings.Contains(log, "column not known") {
+	if log := d.Log(); strings.Contains(log, "column not known") {
 		t.Errorf("a warning before the migration:\n%s", log)
 	}
 

@@ -11,6 +11,8 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 const tenantView = `view: all_orders
@@ -65,19 +67,20 @@ func (in *installation) changeAndReadTenants(ctx context.Context, tenantCount in
 // TestTenants adds a tenant under traffic, truncates the table of one, and drops one.
 func TestTenants(t *testing.T) { testTenants(t, 4) }
 
-// TestFaultManyTenants is TestTenants with 200 tenants.
+// TestFaultManyTenants is TestTenants with many tenants.
 func TestFaultManyTenants(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	faults.Cause(t, faults.Fault{
-		ID: "many-tenants-change", Area: "Schema", Heavy: true,
+		ID: "many-tenants-change", Area: "Schema",
 		Fault:   "Of 200 tenants, one is added under traffic, one truncates a table, and one is dropped",
 		Promise: "The documents of all tenants stay right.",
 		Answer:  "`lanternist apply`",
 	})
-	testTenants(t, 200)
+	testTenants(t, testsize.Pick(40, 200))
 }
 
 func testTenants(t *testing.T, tenantCount int) {
-	long(t)
+	t.Parallel()
 	database := devstack.Postgres(t)
 	// Compiling the query of compareTenants takes many seconds, and DROP DATABASE in other tests waits for it.
 	database.Exec("ALTER DATABASE " + database.Name() + " SET jit = off")
@@ -90,6 +93,7 @@ func testTenants(t *testing.T, tenantCount int) {
 		database: database, tables: []string{"public.countries", `"tenant_*.orders"`},
 		views: map[string][]byte{"all_orders": []byte(tenantView)}, more: "postgres: {url: \"${DATABASE_URL}\"}\n",
 	})
+	in.setInSource(evolve) // tenants need apply; TestFollowTenants has those that do not
 	d := in.start()
 	d.ready()
 	d.compareTenants(1, tenantCount)

@@ -29,7 +29,7 @@ func TestSecretsOfTenants(t *testing.T) {
 	d.ready()
 	awaitLog(t, d, "t_*.users.password")
 	d.stop()
-	in.configure(in.configuration(), "  batch_bytes", "  exclude_columns: [t_*.users.password if exists]\n  batch_bytes")
+	in.setInSource("exclude_columns: [t_*.users.password if exists]")
 	d = in.start()
 	d.ready()
 	awaitLog(t, d, "table is loaded again without excluded columns")
@@ -55,7 +55,7 @@ func TestSecretsOfTenants(t *testing.T) {
 	in.want(t, 0, "in t_c.users", "erase", "t_c.user", "1", "--dry-run")
 
 	in.want(t, 0, "t_*.users.totp_secret", "apply", "--wait")
-	in.configure(in.configuration(), "  batch_bytes", "  reviewed_columns: [t_*.users.totp_secret]\n  batch_bytes")
+	in.setInSource("reviewed_columns: [t_*.users.totp_secret]")
 	if code, stdout, _ := in.run("apply", "--wait"); code != 0 || strings.Contains(stdout, "totp_secret") {
 		t.Errorf("apply exited with %d:\n%s", code, stdout)
 	}

@@ -54,8 +54,8 @@ func TestTokensAfterMigrations(t *testing.T) {
 		CREATE TABLE t (id int PRIMARY KEY, price int, mood mood); INSERT INTO t VALUES (1, 5, 'sad');
 		CREATE TABLE p (id int PRIMARY KEY) PARTITION BY LIST (id);
 		CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1); CREATE TABLE p2 PARTITION OF p DEFAULT; INSERT INTO p VALUES (1), (2)`, "public.t, public.p", user)
-	in.edit("  batch_bytes", "  schema_check: 1h\n  batch_bytes")
-	in.put("t", "view: t\nfrom: t\nfields: {id: , price: , mood: }\ncache: {lookups: [id]}\nsearch: {}\naccess: [{rule: any, rows: all, fields: all}]\n")
+	in.setInSource("schema_check: 1h")
+	in.put("t", "view: t\nfrom: t\nwhere: row.price > 0\nfields: {id: , price: , mood: }\ncache: {lookups: [id]}\nsearch: {}\naccess: [{rule: any, rows: all, fields: all}]\n")
 	in.put("p", "view: p\nfrom: p\nfields: {id: }\nsearch: {}\n")
 	in.start().ready()
 	const rewrite = "ALTER TABLE t ALTER price TYPE int USING price + 1"
@@ -66,7 +66,7 @@ func TestTokensAfterMigrations(t *testing.T) {
 	}{
 		{"SELECT", "t/1", 200, `"price":5`},
 		{rewrite, "t/1", 200, `"price":6`},
-		{rewrite, "t/1?wait_for=mirror", 200, `"price":7`},
+		{rewrite, "t/1?wait_for=sink", 200, `"price":7`},
 		{rewrite, "t?id=1", 200, `"price":8`},
 		{"ALTER TYPE mood RENAME VALUE 'sad' TO 'glad'", "t/search", 200, "glad"},
 		{`CREATE TABLE copy (LIKE t INCLUDING ALL); INSERT INTO copy TABLE t; DROP TABLE t; ALTER TABLE copy RENAME TO t;
@@ -90,13 +90,14 @@ func TestTokensAfterMigrations(t *testing.T) {
 	in.database.Exec(publish+"')", "UPDATE t SET price = 23", publish+", update, delete, truncate')")
 	in.firstAnswers(in.position(), 200, `"price":23`, "t/1")
 
-	paths := withToken(in.commitWithToken("ALTER TABLE t RENAME price TO cost"), "300ms", "t/1", "t/1?wait_for=mirror", "t/search")
+	paths := withToken(in.commitWithToken("ALTER TABLE t DROP price"), "300ms", "t/1", "t/1?wait_for=sink", "t/search")
 	check(t, in.viewAnswers(in.credential, 504, "", paths...))
-	in.awaitViewAnswers(in.credential, 504, "was renamed", paths...)
+	in.awaitViewAnswers(in.credential, 504, "no longer exists", paths...)
 	in.awaitViewAnswers(user.key, 504, `"view t is paused, and has not reached the position in time"`, paths...)
 	check(t, in.answersWith(504, in.credential, "GET /v1/live/"+paths[0]))
 }
 
+// Only with on_gap: exit does a token without its @ part pass while the source is away.
 func TestTokensWhileTheSourceIsAway(t *testing.T) {
 	t.Parallel()
 	in := installStock(t, devstack.Postgres(t))
@@ -106,7 +107,7 @@ func TestTokensWhileTheSourceIsAway(t *testing.T) {
 	check(t, err)
 	t.Cleanup(func() { proxy.Close() })
 	source.Host = proxy.Address()
-	in.edit(`source: {url: "${DATABASE_URL}"`, `source: {schema_check: 1h, url: "${PROXY_URL}"`)
+	in.edit(`source: {url: "${DATABASE_URL}"`, `source: {`+exitAtGap+`, schema_check: 1h, url: "${PROXY_URL}"`)
 	in.environment = append(in.environment, "PROXY_URL="+source.String())
 	in.start().ready()
 	_, open := in.session()
@@ -129,14 +130,14 @@ func TestTokensOnAFollower(t *testing.T) {
 	t.Parallel()
 	c := installBooks(t, clusterOptions{nodes: 2, section: "views: {book: b}"})
 	for _, n := range c.nodes {
-		n.edit("  batch_bytes", "  schema_check: 1h\n  batch_bytes")
+		n.setInSource("schema_check: 1h")
 	}
 	c.start()
 	c.stepDownTo(c.nodes[0])
 	c.runsOn("book", c.nodes[1])
 	c.firstAnswers(c.commitWithToken("UPDATE books SET title = 'written'"), 200, "written", "book/1")
 	c.firstAnswers(c.commitWithToken("ALTER TABLE books ALTER title TYPE text USING upper(title)"), 200, "WRITTEN", "book/1", "book/search")
-	paths := withToken(c.commitWithToken("ALTER TABLE books RENAME title TO name"), "300ms", "book/1")
+	paths := withToken(c.commitWithToken("DROP TABLE books"), "300ms", "book/1")
 	check(t, c.viewAnswers(c.credential, http.StatusGatewayTimeout, "", paths...))
 	c.awaitViewAnswers(c.credential, http.StatusGatewayTimeout, "is paused", paths...)
 }

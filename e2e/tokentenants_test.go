@@ -6,23 +6,20 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // TestTokensOfTenants adds, migrates, pauses and drops a tenant, while the others read their writes.
 func TestTokensOfTenants(t *testing.T) {
 	t.Parallel()
-	others := 3
-	if faults.Heavy() {
-		others = 200
-	}
+	others := testsize.Pick(3, 200)
 	var setup []string
 	for n := range others {
 		setup = append(setup, createTenant(n+1))
 	}
 	user, pausedUser := tenantCaller("tenant_1"), tenantCaller("tenant_0")
 	in := installForClaimants(t, strings.Join(setup, ";"), `"tenant_*.orders"`, user, pausedUser)
-	in.edit("  batch_bytes", "  schema_check: 1h\n  schema_change: follow\n  batch_bytes")
+	in.setInSource("schema_check: 1h")
 	in.put("all_orders", `view: all_orders
 schemas: {like: "tenant_*", field: tenant}
 from: orders

@@ -84,6 +84,7 @@ telemetry: {traces: {url: %q, headers: {Authorization: "Bearer ${COLLECTOR_KEY}"
 }
 
 func TestTraceFromTransactionToDocuments(t *testing.T) {
+	t.Parallel()
 	collector := &spanCollector{t: t}
 	d := startTraced(t, collector)
 	d.in.database.Exec(changeStock, "SELECT "+strings.Replace(traceContext, `-01"`, `-00"`, 1)+changeStock) // not traced
@@ -114,6 +115,7 @@ func TestTraceFromTransactionToDocuments(t *testing.T) {
 
 // TestTracesToHangingCollector causes three times as many spans as the queue holds. The collector never answers.
 func TestTracesToHangingCollector(t *testing.T) {
+	t.Parallel()
 	d := startTraced(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		io.Copy(io.Discard, r.Body)
 		<-r.Context().Done()

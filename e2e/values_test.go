@@ -19,7 +19,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
-	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // oddSettings are settings of a database and its role. They change the text of values unless a session sets its own.
@@ -53,16 +53,16 @@ func valuesRows(t *testing.T) int {
 
 // TestValuesRoundTrip writes random values of every type through first load and stream. It compares documents in both
 // sinks, and the results of filters, with Postgres: as JSON, and numbers digit by digit. Database and role have unusual
-// settings. With heavy faults it runs on every supported version.
+// settings.
 func TestValuesRoundTrip(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
-	t.Run("default", func(t *testing.T) { valuesRoundTrip(t, devstack.Postgres(t)) })
-	if !faults.Heavy() {
-		return
-	}
+	valuesRoundTrip(t, devstack.Postgres(t))
+}
+
+// TestValuesRoundTripOnOtherVersions is TestValuesRoundTrip for the other supported versions of Postgres.
+func TestValuesRoundTripOnOtherVersions(t *testing.T) {
+	testplan.Subject(t, "views")
+	t.Parallel()
 	for _, version := range []string{"14", "16", "17", "18"} {
 		t.Run(version, func(t *testing.T) { valuesRoundTrip(t, devstack.Postgres(t, devstack.Version(version))) })
 	}
@@ -77,6 +77,9 @@ func valuesRoundTrip(t *testing.T, database *devstack.Database) {
 		w.insert(random, id)
 	}
 	in := install(t, options{database: w.database, tables: []string{"public.every"}, views: map[string][]byte{"every": w.view()}})
+	// Without values: sql, a filter compares the text of any type.
+	in.writeVerbatim("views/as_text.yaml", bytes.Replace(w.view(), []byte("view: every"), []byte("view: as_text"), 1))
+	in.views = append(in.views, "as_text")
 	d := in.start()
 	d.ready()
 	for id := rows / 2; id < rows; id++ {
@@ -228,7 +231,10 @@ func (w *valuesWorld) truth() string {
 // compare compares every document in both sinks with the truth of a session with the reader's settings.
 func (w *valuesWorld) compare(in *installation) {
 	w.t.Helper()
-	sinks := map[string]map[string]shop.Documents{"every": {"Elasticsearch": in.searchDocuments("every"), "Redis": in.cacheDocuments("every")}}
+	sinks := map[string]map[string]shop.Documents{}
+	for _, view := range in.views {
+		sinks[view] = map[string]shop.Documents{"Elasticsearch": in.searchDocuments(view), "Redis": in.cacheDocuments(view)}
+	}
 	var result shop.Comparison
 	err := pgx.BeginTxFunc(w.t.Context(), w.conn, pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}, func(tx pgx.Tx) (err error) {
 		result, err = shop.CompareWith(w.t.Context(), tx, func(string) string { return w.truth() }, sinks)
@@ -317,7 +323,7 @@ func (in *installation) compareFilters(random *rand.Rand, w *valuesWorld, rows i
 				in.t.Fatal(err)
 			}
 			quoted := `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(text) + `"`
-			if got := in.findIDs("every", c.name+operator+quoted); !slices.Equal(got, want) {
+			if got := in.findIDs("as_text", c.name+operator+quoted); !slices.Equal(got, want) {
 				in.t.Errorf("%s %s %.80q finds %v, in Postgres %v", c.name, operator, text, got, want)
 			}
 			tried++

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // valueFault is a fault with values that a service cannot store. It has one table t and one view of it in both sinks.
@@ -36,9 +37,6 @@ const (
 // startValueFault creates and fills a table, starts a daemon with it, and waits until both sinks have the rows.
 func startValueFault(t *testing.T, f faults.Fault, schema, fields, truth string) *valueFault {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	f.Area = "Values"
 	v := &valueFault{Result: faults.Cause(t, f), t: t, truth: "SELECT id::text, " + truth + " FROM t"}
 	database := devstack.Postgres(t)
@@ -170,9 +168,10 @@ func (v *valueFault) notIndexed(id string) []string {
 }
 
 func TestFaultDateOutOfRange(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-date-out-of-range", Fault: "dates and timestamps that Elasticsearch has no number for (infinity), and dates BC and after the year 9999",
+		ID: "values-date-out-of-range", Fault: "dates and timestamps that Elasticsearch has no number for (infinity), and dates BC and after the year 9999",
 		Promise: "every document is in both sinks with Postgres' value; BC and far years are found and sorted; documents with an infinity are found by their other fields, and searches name the field that is not indexed",
 		Answer:  notIndexedAnswer,
 	}, `CREATE TABLE t (id int PRIMARY KEY, label text, ends_at timestamptz, day date);
@@ -198,9 +197,10 @@ func TestFaultDateOutOfRange(t *testing.T) {
 }
 
 func TestFaultNumberBeyondDouble(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-number-beyond-double", Fault: "numerics of thousands of digits, beyond the range of a double, NaN and infinities",
+		ID: "values-number-beyond-double", Fault: "numerics of thousands of digits, beyond the range of a double, NaN and infinities",
 		Promise: "documents have every digit in both sinks; what a double can hold is found, and searches name the field of the others",
 		Answer:  notIndexedAnswer,
 	}, `CREATE TABLE t (id int PRIMARY KEY, n numeric, f float8, m int8);
@@ -227,9 +227,10 @@ func TestFaultNumberBeyondDouble(t *testing.T) {
 }
 
 func TestFaultTextTooLongToIndex(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-keyword-too-long", Fault: "texts, keys of json and hstore values that are longer than the 32,766 bytes that Elasticsearch takes as a term",
+		ID: "values-keyword-too-long", Fault: "texts, keys of json and hstore values that are longer than the 32,766 bytes that Elasticsearch takes as a term",
 		Promise: "every document is taken whole, is found by its other fields, and searches name the field that is not indexed",
 		Answer:  notIndexedAnswer,
 	}, `CREATE TABLE t (id int PRIMARY KEY, code text, note text, raw jsonb);
@@ -246,9 +247,10 @@ func TestFaultTextTooLongToIndex(t *testing.T) {
 }
 
 func TestFaultPlaceOutOfBounds(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-place-out-of-bounds", Fault: "a point whose latitude is beyond 90 degrees, in a field that is a geo_point",
+		ID: "values-place-out-of-bounds", Fault: "a point whose latitude is beyond 90 degrees, in a field that is a geo_point",
 		Promise: "the document is parked with the reason and never indexed at another place; Redis has it; the others flow; it resolves itself when the row is corrected",
 		Answer:  valueParkedFix,
 	}, `CREATE TABLE t (id int PRIMARY KEY, place point, label text); INSERT INTO t VALUES (1, '(10.75,59.9)', 'a'), (2, NULL, 'a')`,
@@ -265,9 +267,10 @@ func TestFaultPlaceOutOfBounds(t *testing.T) {
 }
 
 func TestFaultVectorOfAnotherDimension(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-vector-dimension", Fault: "vectors with another number of elements than the index was made for, or too long for a float",
+		ID: "values-vector-dimension", Fault: "vectors with another number of elements than the index was made for, or too long for a float",
 		Promise: "their documents are parked with the reason, in Redis they are; vectors of zeros are taken; each letter resolves itself when the row has a vector that fits, or is gone",
 		Answer:  valueParkedFix,
 	}, `CREATE TABLE t (id int PRIMARY KEY, embedding real[]); INSERT INTO t VALUES (1, '{1,2,3}'), (2, '{0,0,0}'), (3, NULL)`,
@@ -279,9 +282,10 @@ func TestFaultVectorOfAnotherDimension(t *testing.T) {
 }
 
 func TestFaultJSONThatElasticsearchCannotRead(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-json-unreadable", Fault: "json with the same key twice, with a number of more than 1,000 digits, or nested deeper than 1,000: valid for Postgres, refused by Elasticsearch",
+		ID: "values-json-unreadable", Fault: "json with the same key twice, with a number of more than 1,000 digits, or nested deeper than 1,000: valid for Postgres, refused by Elasticsearch",
 		Promise: "the document is parked with Elasticsearch's reason, Redis has it byte by byte, documents in the same bulk are taken; the letter resolves itself when the row is corrected",
 		Answer:  valueParkedFix,
 	}, `CREATE TABLE t (id int PRIMARY KEY, raw json); INSERT INTO t VALUES (1, '{"a": 1e400, "b": [1e40000]}'), (2, '{"a": 1, "a": 2}')`,
@@ -303,9 +307,10 @@ func TestFaultJSONThatElasticsearchCannotRead(t *testing.T) {
 }
 
 func TestFaultIDTooLong(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-id-too-long", Fault: "a primary key of more than the 512 bytes that the id of a document in Elasticsearch may have",
+		ID: "values-id-too-long", Fault: "a primary key of more than the 512 bytes that the id of a document in Elasticsearch may have",
 		Promise: "the document is parked with the reason, Redis has it, and its deletion resolves the letter; shorter keys flow, whatever characters they have",
 		Answer:  "`lanternist deadletters list` names the documents; drop `search:` from views of such tables, or give them a shorter key",
 	}, `CREATE TABLE t (id text PRIMARY KEY, label text); INSERT INTO t VALUES (repeat('k', 512), 'a'), (E'\t/ø:%\n"\\', 'b')`,
@@ -317,12 +322,10 @@ func TestFaultIDTooLong(t *testing.T) {
 }
 
 func TestFaultDatabaseSettingsChanged(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	f := faults.Cause(t, faults.Fault{
-		ID: "values-settings-changed", Area: "Values", Heavy: true,
+		ID: "values-settings-changed", Area: "Values",
 		Fault:   "DateStyle, IntervalStyle, bytea_output, TimeZone, extra_float_digits, lc_monetary and others are changed for database and role, and the connections are lost",
 		Promise: "not a byte of a document changes, whether its row was written before or after",
 		Answer:  "nothing: every session of Lanternist has its own settings",
@@ -357,9 +360,10 @@ func TestFaultDatabaseSettingsChanged(t *testing.T) {
 }
 
 func TestFaultEnumLabelAdded(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-enum-label-added", Fault: "a label is added to an enum while rows flow, before, between and after the others",
+		ID: "values-enum-label-added", Fault: "a label is added to an enum while rows flow, before, between and after the others",
 		Promise: "rows with the new label arrive and are found by it, with no restart and no rebuild",
 		Answer:  "nothing: labels are texts",
 	}, `CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE TABLE t (id int PRIMARY KEY, mood mood, moods mood[]); INSERT INTO t VALUES (1, 'sad', '{ok,sad}')`,
@@ -378,9 +382,10 @@ func TestFaultEnumLabelAdded(t *testing.T) {
 }
 
 func TestFaultEnumLabelRenamed(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-enum-label-renamed", Fault: "a label of an enum is renamed: every row has another text, and Postgres sends none of them",
+		ID: "values-enum-label-renamed", Fault: "a label of an enum is renamed: every row has another text, and Postgres sends none of them",
 		Promise: "the table is compared with the source, and all documents get the new label without a rebuild",
 		Answer:  "nothing: the daemon notices the new label",
 	}, `CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE TABLE t (id int PRIMARY KEY, mood mood); INSERT INTO t VALUES (1, 'sad'), (2, 'ok')`,
@@ -402,9 +407,10 @@ func TestFaultEnumLabelRenamed(t *testing.T) {
 }
 
 func TestFaultDomainChanged(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
 	v := startValueFault(t, faults.Fault{
-		Heavy: true, ID: "values-domain-changed", Fault: "a domain's constraint is dropped and another one made, the domain is renamed, and a domain over it is put in its place, while rows flow",
+		ID: "values-domain-changed", Fault: "a domain's constraint is dropped and another one made, the domain is renamed, and a domain over it is put in its place, while rows flow",
 		Promise: "every row arrives with its value, and both sinks are right, before and after a restart",
 		Answer:  "nothing: a value of a domain is one of its base",
 	}, `CREATE DOMAIN price AS numeric(12,2) CONSTRAINT positive CHECK (VALUE > 0); CREATE TABLE t (id int PRIMARY KEY, p price, ps price[]); INSERT INTO t VALUES (1, 1.5, '{1,2.5}')`,
@@ -428,12 +434,10 @@ func TestFaultDomainChanged(t *testing.T) {
 }
 
 func TestFaultTextThatIsNotUTF8(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	f := faults.Cause(t, faults.Fault{
-		ID: "values-not-utf8", Area: "Values", Heavy: true,
+		ID: "values-not-utf8", Area: "Values",
 		Fault:   "a database without an encoding (SQL_ASCII) has texts, and json, that are not UTF-8",
 		Promise: "first load and stream go on, rows behind them arrive; in documents each run of such bytes is U+FFFD; check warns of the database",
 		Answer:  "`lanternist check` names it; restore the database into one made with `ENCODING 'UTF8'`",
@@ -497,12 +501,10 @@ func TestFaultTextThatIsNotUTF8(t *testing.T) {
 }
 
 func TestFaultGeneratedColumnNamed(t *testing.T) {
+	testplan.Subject(t, "faults-schema")
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	f := faults.Cause(t, faults.Fault{
-		ID: "values-generated-column", Area: "Values", Heavy: true,
+		ID: "values-generated-column", Area: "Values",
 		Fault:   "a view names a generated column, which Postgres does not send; from Postgres 18 on it does when the publication says so",
 		Promise: "check and start refuse the view and say why, instead of documents with null; where the column is published it is in documents like any other",
 		Answer:  "`lanternist check` names file, line and column; write the expression as a `cel` field, or publish generated columns",
@@ -520,7 +522,7 @@ func TestFaultGeneratedColumnNamed(t *testing.T) {
 		t.Errorf("check: exit code %d, %+v", code, problems)
 	}
 	d := in.start()
-	if code := d.exit(readyWithin); code == 0 || !strings.Contains(d.log.text(), "is generated") {
+	if code := d.exit(readyWithin); code == 0 || !strings.Contains(d.Log(), "is generated") {
 		t.Errorf("run: exit code %d", code)
 	}
 

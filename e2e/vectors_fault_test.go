@@ -11,17 +11,20 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/projectors"
 )
 
 // TestFaultVectorsKilled kills the daemon at each step of a pass, and changes the texts again while it is down.
 func TestFaultVectorsKilled(t *testing.T) {
+	testplan.Subject(t, "faults-process")
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		faults.Cause(t, faults.Fault{
 			ID: "vectors-killed-" + filepath.Base(t.Name()), Area: "Process",
 			Fault:   "The daemon is killed at each step of computing vectors for " + filepath.Base(t.Name()),
 			Promise: "No document has the vector of an older text, and all get their vectors after the next start.",
-			Answer:  "`lanternist run`", Heavy: true,
+			Answer:  "`lanternist run`",
 		})
 		n := g.nodes[0]
 		d := n.startBinary(n.binary)
@@ -65,12 +68,13 @@ func TestFaultVectorsKilled(t *testing.T) {
 
 // TestFaultEmbedderStopped reports the delay of tokens while the embedder works, hangs and fails.
 func TestFaultEmbedderStopped(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		result := faults.Cause(t, faults.Fault{
 			ID: "embedder-stopped-" + filepath.Base(t.Name()), Area: "Process",
 			Fault:   "The embedder of a view in " + filepath.Base(t.Name()) + " hangs, and then fails",
 			Promise: "Documents and tokens do not wait for it. All documents get their vectors when it works again.",
-			Answer:  "Repair the embedder; `lanternist status` has its error", Heavy: true,
+			Answer:  "Repair the embedder; `lanternist status` has its error",
 		})
 		g.nodes[0].start().ready()
 		g.settle()
@@ -90,11 +94,11 @@ func TestFaultEmbedderStopped(t *testing.T) {
 // tokenDelay returns the median time from a commit that changes a text to the answer of a read with its token.
 func (g *wares) tokenDelay(name string) time.Duration {
 	var delays []time.Duration
-	for i := range 300 {
+	for i := range testsize.Pick(50, 300) {
 		token, err := g.commit(fmt.Sprintf("UPDATE goods SET name = '%s%d' WHERE id = %d", name, i, 1+i))
 		check(g.t, err)
 		began := time.Now()
-		if a, err := g.readAfter(fmt.Sprint("/v1/views/good/", 1+i), token, nil); err != nil || a.status != http.StatusOK {
+		if a, err := g.readAfter(fmt.Sprint("/v1/views/good/", 1+i), token, fromSink); err != nil || a.status != http.StatusOK {
 			g.t.Fatalf("read with a token: %v, %s", err, a.body)
 		}
 		delays = append(delays, time.Since(began))

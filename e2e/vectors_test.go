@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/internal/testing/filescan"
+	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -66,9 +67,6 @@ type wares struct {
 // installWares writes the files, and starts no daemon. o.search chooses the engine.
 func installWares(t *testing.T, o clusterOptions) *wares {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	g := &wares{embedder: embedtest.New(t, waresDimensions), projector: map[bool]string{true: "good.search", false: "good.postgres"}[o.search]}
 	g.embedder.RequireKey(waresKey)
 	o.database, o.tables = devstack.Postgres(t, devstack.WithVectors()), []string{"public.goods", "public.labels"}
@@ -253,7 +251,7 @@ func TestVectors(t *testing.T) {
 			g.database.Exec("UPDATE labels SET name = 'again' WHERE id = 7")
 			g.wantEmbedded("a renamed label in two engines", waresRows/30)
 		}
-		if strings.Contains(d.log.text(), waresKey) {
+		if strings.Contains(d.Log(), waresKey) {
 			t.Error("the log has the embedder's key")
 		}
 	})
@@ -270,7 +268,7 @@ func (g *wares) refuseOneText() {
 	if check(t, g.get("/v1/deadletters", &letters)); bytes.Count(letters, []byte(`"class":"unembedded"`)) != 1 {
 		t.Errorf("the dead letters are %s, want one of a text", letters)
 	}
-	if a, err := g.readAfter("/v1/views/good/3", g.position(), nil); err != nil || !bytes.Contains(a.body, []byte("!renewed3")) {
+	if a, err := g.readAfter("/v1/views/good/3", g.position(), fromSink); err != nil || !bytes.Contains(a.body, []byte("!renewed3")) {
 		t.Errorf("the document of the refused text: %v, %s", err, a.body)
 	}
 	g.embedder.Heal()
@@ -313,13 +311,13 @@ func (g *wares) eraseDuringOutage() {
 	g.wantEmbedded("the end of the outage", 1)
 }
 
-// TestVectorsOfOwnWrites finds each of 1,000 new texts with its token.
+// TestVectorsOfOwnWrites finds each of many new texts with its token.
 func TestVectorsOfOwnWrites(t *testing.T) {
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		g.nodes[0].start().ready()
 		var writers errgroup.Group
 		writers.SetLimit(50)
-		for id := 1001; id <= 2000; id++ {
+		for id := 1001; id <= 1000+testsize.Pick(200, 1000); id++ {
 			writers.Go(func() error {
 				token, err := g.commit(fmt.Sprintf("INSERT INTO goods VALUES (%d, 'new%[1]d', 1, 1)", id))
 				if err != nil {
@@ -395,7 +393,7 @@ func TestModelChange(t *testing.T) {
 		g.fails("embedders.small: generation 1 of "+g.projector+" needs it", "apply")
 		check(t, n.succeeds("rebuild", "good", "--retire"))
 		n.apply("--wait")
-		if !n.last.log.find(readyWithin, "deleting vectors that no generation needs") {
+		if !n.last.AwaitLog(readyWithin, "deleting vectors that no generation needs") {
 			t.Error("the vectors of the first model were not deleted")
 		}
 

@@ -17,7 +17,7 @@ import (
 
 // TestFaultTamperedDocuments changes documents in both sinks by hand. verify must find exactly those, and repair them.
 func TestFaultTamperedDocuments(t *testing.T) {
-	long(t)
+	t.Parallel()
 	faults.Cause(t, faults.Fault{
 		ID: "documents-tampered-with", Area: "Sinks", Fault: "Somebody changes, deletes and adds documents in Elasticsearch and Redis by hand",
 		Promise: "verify names exactly those, against the mirror and against the source, also under traffic, and mends them.",

@@ -14,9 +14,6 @@ func TestPostgresVersions(t *testing.T) {
 	for _, version := range []string{"14", "16", "17", "18"} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
-			if testing.Short() {
-				t.Skip("needs real services; run without -short")
-			}
 			smoke(t, options{database: devstack.Postgres(t, devstack.Version(version))})
 		})
 	}
@@ -24,9 +21,6 @@ func TestPostgresVersions(t *testing.T) {
 
 func TestJetStreamJournal(t *testing.T) {
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	smoke(t, options{journal: `{url: "` + natstest.Start(t, 8<<20).URL() + `", stream: shop}`})
 }
 
@@ -36,7 +30,7 @@ func smoke(t *testing.T, o options) {
 	tr := in.startTraffic(randomSource(t).Uint64(), busyRate())
 	d := in.start()
 	d.ready()
-	d.kill()
+	d.Kill()
 	d = in.start()
 	d.ready()
 	d.stop()

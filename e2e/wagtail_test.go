@@ -20,15 +20,15 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestWagtail upgrades Wagtail through the releases in testdata/wagtail/releases.txt, beside a daemon with the files of
 // init. A page is written and read during the migrations, and an editor works after each upgrade. A view may need a
 // command only if a column of one of its joins no longer exists.
 func TestWagtail(t *testing.T) {
-	if os.Getenv("LANTERNIST_WAGTAIL") != "1" {
-		t.Skip("installs Wagtail from PyPI and runs its migrations, which takes minutes: set LANTERNIST_WAGTAIL=1")
-	}
+	testplan.Subject(t, "applications")
 	t.Parallel()
 	t.Run("default tables", func(t *testing.T) { upgradeWagtail(t) })
 	t.Run("most migrated tables", func(t *testing.T) {
@@ -69,7 +69,7 @@ type wagtailSite struct {
 
 func newWagtailSite(t *testing.T) *wagtailSite {
 	db := devstack.Postgres(t)
-	in := &installation{t: t, dir: t.TempDir(), database: db, slot: db.Name(), base: "http://" + freeAddress(t)}
+	in := &installation{t: t, dir: t.TempDir(), database: db, slot: db.Name(), base: "http://" + harness.Address(t)}
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	in.environment = append(os.Environ(), "DATABASE_URL="+db.URL(), "ELASTICSEARCH_URL=", "REDIS_URL=",
 		"PYTHONPATH=testdata/wagtail", "DJANGO_SETTINGS_MODULE=settings", "PYTHONPYCACHEPREFIX="+t.TempDir())

@@ -29,7 +29,7 @@ func TestPublishedTableLosesItsReplicaIdentity(t *testing.T) {
 		}
 		return nil
 	})
-	w.says("the log", w.d.log.text(), "table taken out of the publication", why)
+	w.says("the log", w.d.Log(), "table taken out of the publication", why)
 
 	// Changes made meanwhile arrive when the table can be published again.
 	w.database.Exec(`ALTER TABLE parcels REPLICA IDENTITY DEFAULT`)
