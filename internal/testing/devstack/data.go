@@ -53,11 +53,11 @@ func (c cluster) copyIn(ctx context.Context, h *host, from string) error {
 	if err := os.Chmod(c.data, 0o700); err != nil { // the server refuses a folder that others can read
 		return err
 	}
-	access := "host all,replication all 127.0.0.1/32 scram-sha-256\n"
+	access := "local all,replication all scram-sha-256\nhost all,replication all 127.0.0.1/32 scram-sha-256\n"
 	if err := c.write(h, "pg_hba.conf", access); err != nil {
 		return err
 	}
-	cmd := exec.Command(filepath.Join(c.bin, "postgres"), "--single", "-D", c.data, "-c", "wal_level=logical", "postgres")
+	cmd := exec.Command(filepath.Join(c.bin, "postgres"), "--single", "-D", c.data, "-F", "-c", "wal_level=logical", "postgres")
 	cmd.Dir, cmd.Env = c.dir, serviceEnv(c.dir)
 	cmd.Stdin = strings.NewReader("ALTER ROLE postgres PASSWORD '" + c.password + "'\n")
 	return h.runAsService(ctx, cmd)

@@ -76,7 +76,14 @@ func Postgres(t testing.TB, opts ...DatabaseOption) *Database {
 	if c.version != "" || c.vectors {
 		variable = ""
 	}
-	d := newDatabase(t, sharedService(t, request{Service: "postgres", Version: c.version, Vectors: c.vectors}, variable), c)
+	// Packages that run side by side get different servers. A slot reads the log of all databases, and its creation waits
+	// for their open transactions.
+	self, err := thisProcess()
+	if err != nil {
+		t.Fatal(err)
+	}
+	req := request{Service: "postgres", Version: c.version, Vectors: c.vectors, Client: self}
+	d := newDatabase(t, sharedService(t, req, variable), c)
 	d.dropAtCleanup()
 	return d
 }

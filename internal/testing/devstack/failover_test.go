@@ -1,7 +1,3 @@
-//go:build failovers
-
-// These tests take minutes: go test -tags failovers -run 'TestPatroni|TestRedisGroups' ./internal/testing/devstack
-
 package devstack
 
 import (
@@ -12,9 +8,12 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/redis/go-redis/v9"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestPatroni(t *testing.T) {
+	testplan.Subject(t, "tools")
 	t.Parallel()
 	ctx := t.Context()
 	p := Patroni(t, PatroniOptions{Version: "15"})
@@ -74,6 +73,7 @@ func TestPatroni(t *testing.T) {
 }
 
 func TestRedisGroups(t *testing.T) {
+	testplan.Subject(t, "tools")
 	t.Parallel()
 	for name, start := range map[string]func(testing.TB) *RedisGroup{"sentinel": RedisSentinel, "cluster": RedisCluster} {
 		t.Run(name, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 )
 
 // host has everything that the servers of one stack share: the folder, the unprivileged user, the thread that starts
@@ -20,6 +21,8 @@ type host struct {
 	log      *slog.Logger
 	progress func(line string)
 	spawner  *spawner
+
+	postgresServers atomic.Int32 // numbers their folders
 
 	mu     sync.Mutex
 	closed bool

@@ -114,6 +114,20 @@ func TestPackagesInParallelShareOneStack(t *testing.T) {
 	mustVanish(t, all[0].Dir)
 }
 
+func TestServerPassesToTheNextClient(t *testing.T) {
+	v := &supervisor{services: map[request][]*shared{}}
+	of := func(client process) *shared { return v.assign(request{Service: "postgres", Client: client}) }
+	self, _ := lookUp(os.Getpid())
+	parent, _ := lookUp(os.Getppid())
+	first := of(process{PID: self.PID, Started: "earlier"})
+	if of(self) != first {
+		t.Error("the server of an ended client was not used again")
+	}
+	if of(parent) == first || of(self) != first {
+		t.Error("two running clients do not each keep their own server")
+	}
+}
+
 // TestHeldByAnotherTest is not a test itself. TestRunsOfGoTest runs it in another process.
 func TestHeldByAnotherTest(t *testing.T) {
 	hold := os.Getenv("DEVSTACK_TEST_HOLD")

@@ -26,6 +26,10 @@ func runOwner() (process, error) {
 	if parent, ok := lookUp(os.Getppid()); ok && parent.name == "go" {
 		return parent, nil
 	}
+	return thisProcess()
+}
+
+func thisProcess() (process, error) {
 	self, ok := lookUp(os.Getpid())
 	if !ok {
 		return process{}, fmt.Errorf("process %d: cannot read when it started", os.Getpid())

@@ -1,10 +1,12 @@
 package devstack
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"strconv"
+	"sync"
 )
 
 // Ports are below the ephemeral range of every system. Within that range, an outgoing connection of a client could take
@@ -14,7 +16,11 @@ const (
 	portLimit = 32000
 )
 
-// FreePorts returns n different loopback ports that were free a moment ago.
+// reservations keeps the sockets of reserve open.
+var reservations sync.Map
+
+// FreePorts returns n free TCP ports of the loopback address. While this process runs, no other call returns them,
+// here or in another process. So a server can stop, and start again on its port.
 func FreePorts(n int) ([]int, error) {
 	ports := make([]int, 0, n)
 	var last error
@@ -23,15 +29,26 @@ func FreePorts(n int) ([]int, error) {
 			return ports, nil
 		}
 		port := portFirst + rand.IntN(portLimit-portFirst)
-		listener, err := net.Listen("tcp4", loopback(port))
-		if err != nil {
-			last = err
-			continue
+		if last = reserve(port); last == nil {
+			ports = append(ports, port)
 		}
-		defer listener.Close() // held until all are chosen, so that they differ
-		ports = append(ports, port)
 	}
 	return nil, fmt.Errorf("find %d free ports on 127.0.0.1: %w", n, last)
+}
+
+// reserve checks that a TCP port is free. It binds the UDP port of the same number as a lock, which the kernel releases
+// when this process ends.
+func reserve(port int) error {
+	socket, err := net.ListenPacket("udp4", loopback(port))
+	if err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp4", loopback(port))
+	if err != nil {
+		return errors.Join(err, socket.Close())
+	}
+	reservations.Store(port, socket)
+	return listener.Close()
 }
 
 func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }

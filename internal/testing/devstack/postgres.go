@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -75,14 +76,20 @@ func newPostgres(ctx context.Context, h *host, opts PostgresOptions) (server, er
 	if opts.Version != "" {
 		name += "-" + opts.Version
 	}
+	if n := h.postgresServers.Add(1); n > 1 {
+		name += fmt.Sprintf(".%d", n)
+	}
 	dir, err := h.subdir(name)
 	if err != nil {
 		return nil, err
 	}
 	c := cluster{bin: bin, dir: dir, data: filepath.Join(dir, "data"), password: rand.Text()}
-	if opts.Data != "" {
+	switch {
+	case opts.Data != "":
 		err = c.copyIn(ctx, h, opts.Data)
-	} else {
+	case testing.Testing(): // the demo starts only one server
+		err = c.copyPrepared(ctx, h)
+	default:
 		err = c.init(ctx, h)
 	}
 	if err != nil {
@@ -126,6 +133,8 @@ type cluster struct {
 	bin, dir, data, password string
 }
 
+var initOptions = []string{"--username", "postgres", "--auth", "scram-sha-256", "--encoding", "UTF8", "--locale", "C", "--no-sync"}
+
 // init creates the data folder. The password keeps other users of this machine out. It also lets a client verify that
 // it is connected to this server.
 func (c cluster) init(ctx context.Context, h *host, options ...string) error {
@@ -136,9 +145,8 @@ func (c cluster) init(ctx context.Context, h *host, options ...string) error {
 	if err := h.account.own(passwordFile); err != nil {
 		return err
 	}
-	cmd := exec.Command(filepath.Join(c.bin, "initdb"), "--pgdata", c.data, "--username", "postgres",
-		"--pwfile", passwordFile, "--auth", "scram-sha-256", "--encoding", "UTF8", "--locale", "C", "--no-sync")
-	cmd.Args = append(cmd.Args, options...)
+	cmd := exec.Command(filepath.Join(c.bin, "initdb"), "--pgdata", c.data, "--pwfile", passwordFile)
+	cmd.Args = slices.Concat(cmd.Args, initOptions, options)
 	cmd.Dir, cmd.Env = c.dir, serviceEnv(c.dir)
 	return errors.Join(h.runAsService(ctx, cmd), os.Remove(passwordFile))
 }

@@ -20,6 +20,8 @@ func needServices(t testing.TB) {
 	if testing.Short() {
 		t.Skip("needs real services; run without -short")
 	}
+	// `make test` sets this to a hash of the installed servers. Reading it adds it to the key of Go's test cache.
+	_ = os.Getenv("LANTERNIST_PROGRAMS")
 }
 
 // requireService fails the test if starting a service returned an error. With LANTERNIST_REQUIRE_SERVICES=0, a service

@@ -17,7 +17,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestPostgresIsFreshLogicalAndDropped(t *testing.T) {
@@ -110,6 +110,31 @@ func TestPostgresServerHasItsOwnSettingsAndSurvivesAKill(t *testing.T) {
 	}
 }
 
+func TestPostgresServersHaveDifferentIdentifiers(t *testing.T) {
+	t.Parallel()
+	var identifiers [2]int64
+	for i := range identifiers {
+		conn := devstack.PostgresServer(t, devstack.PostgresOptions{}).Database().Conn(t.Context())
+		if err := conn.QueryRow(t.Context(), "SELECT system_identifier FROM pg_control_system()").Scan(&identifiers[i]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if identifiers[0] == identifiers[1] {
+		t.Errorf("both servers have the identifier %d", identifiers[0])
+	}
+}
+
+func TestFreePortsNeverRepeat(t *testing.T) {
+	seen := map[int]bool{}
+	for range 500 {
+		ports, err := devstack.FreePorts(1)
+		if err != nil || seen[ports[0]] {
+			t.Fatalf("after %d ports: %v, error %v", len(seen), ports, err)
+		}
+		seen[ports[0]] = true
+	}
+}
+
 func TestRedisKeysAreDeleted(t *testing.T) {
 	var prefix, url string
 	t.Run("use", func(t *testing.T) {
@@ -160,7 +185,7 @@ func TestElasticsearchIndicesAreDeleted(t *testing.T) {
 }
 
 func TestElasticsearchKeepsPortAndDataOverAKill(t *testing.T) {
-	testsize.SkipUnlessFull(t)
+	testplan.Subject(t, "tools")
 	t.Parallel()
 	stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Heap: "256m"}})
 	url := stack.Elasticsearch()

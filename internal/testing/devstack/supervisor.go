@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"time"
@@ -36,6 +37,8 @@ type request struct {
 	Service string // postgres, elasticsearch, redis
 	Version string // of postgres
 	Vectors bool   // of postgres
+	// Client is the process that needs the server for itself, until it ends. Default: all processes share one server.
+	Client process
 }
 
 // answer is a line of progress, or the last line, which has the result.
@@ -67,7 +70,7 @@ func supervise(spec string) error {
 	if err != nil {
 		return err
 	}
-	v := &supervisor{waiting: map[chan string]bool{}, services: map[request]*shared{}}
+	v := &supervisor{waiting: map[chan string]bool{}, services: map[request][]*shared{}}
 	v.host, err = newHost(dir, slog.New(slog.NewTextHandler(os.Stderr, nil)), v.broadcast)
 	if err != nil {
 		return errors.Join(err, dir.remove())
@@ -110,17 +113,18 @@ func awaitEnd(ctx context.Context, owner process) {
 	}
 }
 
-// supervisor starts each service once, at the first request for it.
+// supervisor starts each server once, at the first request for it.
 type supervisor struct {
 	host *host
 
 	mu       sync.Mutex
-	services map[request]*shared
+	services map[request][]*shared // by requests without their Client
 	waiting  map[chan string]bool
 }
 
 // shared is a service that was requested.
 type shared struct {
+	client process
 	once   sync.Once
 	server server
 	err    error
@@ -171,18 +175,31 @@ func (v *supervisor) handle(ctx context.Context, conn net.Conn) error {
 
 // answer starts the service if it has not been started, and waits for it.
 func (v *supervisor) answer(ctx context.Context, req request) answer {
-	v.mu.Lock()
-	s := v.services[req]
-	if s == nil {
-		s = &shared{}
-		v.services[req] = s
-	}
-	v.mu.Unlock()
+	s := v.assign(req)
 	s.once.Do(func() { s.server, s.err = v.start(ctx, req) })
 	if s.err != nil {
 		return answer{Error: s.err.Error(), Unavailable: errors.Is(s.err, ErrUnavailable)}
 	}
 	return answer{URL: s.server.url()}
+}
+
+// assign returns the server that the client already has, or else one whose client has ended, or else a new one.
+func (v *supervisor) assign(req request) *shared {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	client := req.Client
+	req.Client = process{}
+	servers := v.services[req]
+	i := slices.IndexFunc(servers, func(s *shared) bool { return s.client == client })
+	if i < 0 {
+		i = slices.IndexFunc(servers, func(s *shared) bool { return !s.client.runs() })
+	}
+	if i < 0 {
+		i, servers = len(servers), append(servers, &shared{})
+		v.services[req] = servers
+	}
+	servers[i].client = client
+	return servers[i]
 }
 
 func (v *supervisor) start(ctx context.Context, req request) (server, error) {
