@@ -4,13 +4,23 @@ LINTER   := github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
 FUZZTIME ?= 30s
 FUZZFLAGS ?=
 
+# Everything is built with the flags of a release, so that all targets and all clones share Go's build cache. Only the
+# race detector needs cgo. The linter has the checks of vet.
+export CGO_ENABLED := 0
+export GOFLAGS     := $(sort $(shell $(GO) env GOFLAGS) -trimpath -vet=off)
+
 E2E_BINARY := $(abspath build/e2e/lanternist)
 ENGINES    := $(abspath build/engines)
 CASES      := $(abspath build/cases)
-TESTRUN     = LANTERNIST_E2E_BINARY=$(E2E_BINARY) $(GO) run ./internal/tools/testrun
+COVERAGE   := build/coverage
+# Servers and daemons of tests keep their files in memory if 8 GB are free there, and TMPDIR is not set.
+TEST_TMPDIR = $(or $(TMPDIR),$(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | awk '$$1 > 8e9 && !/noexec/ {print "/dev/shm"; exit}'))
+# The build id and the hash of the programs become part of the keys of cached results.
+TESTRUN = TMPDIR=$(TEST_TMPDIR) LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_E2E_BUILD_ID=$$($(GO) tool buildid $(E2E_BINARY) | sed 's,.*/,,') \
+	LANTERNIST_PROGRAMS=$$(.ci/programs hash) $(if $(SIZE),LANTERNIST_SIZE=$(SIZE)) $(if $(SEED),LANTERNIST_SEED=$(SEED) RAPID_SEED=$(SEED)) \
+	$(if $(CI),LANTERNIST_REQUIRE_SERVICES=1 LANTERNIST_CASES=$(CASES)) \
+	$(GO) run ./internal/tools/testrun $(if $(CI),-strict) $(if $(SIZE),-timeout 3h) $(TESTFLAGS)
 
-# Releases have no cgo, so tests and benchmarks have none. Only the race detector needs it.
-export CGO_ENABLED := 0
 WITH_RACE   = GOFLAGS="$(GOFLAGS) -race" $(MAKE) --no-print-directory CGO_ENABLED=1 E2E_BINARY=$(abspath build/race/lanternist)
 RACE_WHOLE := ./journal ./internal/cluster/... ./internal/access/...
 RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine $(addprefix ./internal/engine/,callers capture confirm kind sinkreader sinks)
@@ -21,34 +31,34 @@ RACE_SKIP  := ^Test(CrashAtEveryStep(OfChanged.*|BetweenRandomTargets)|CrashAtEv
 MEASURED := receive,raw-redis,raw-bulk,load-redis,load-elasticsearch,journal,redis,elasticsearch,postgres,load-postgres,raw-postgres
 MEASURED := $(MEASURED),live-elasticsearch,live-postgres,live-redis,wait,recovery,joined,rebuild,debezium,pgsync
 
-.PHONY: help build test test-full programs e2e-binary examples fixtures short race race-core race-compile vet lint fuzz engines engines-table values relays bench performance idle-cost relevance demo verify release clean
+.PHONY: help build test test-full coverage programs e2e-binary examples short race race-core race-compile vet lint fuzz engines values relays bench performance idle-cost relevance demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 build: ## build the binary
-	$(GO) build -trimpath -o lanternist ./cmd/lanternist
+	$(GO) build -o lanternist ./cmd/lanternist
 
-test: programs e2e-binary ## all tests, on real services; ONLY names stages, lanes or packages, RUN tests
-	@rm -f $(CASES)
-	$(if $(CI),LANTERNIST_REQUIRE_SERVICES=1) LANTERNIST_CASES=$(CASES) LANTERNIST_ENGINES_DIR=$(ENGINES) \
-		$(TESTRUN) $(if $(CI),-strict) $(if $(value RUN),-run '$(value RUN)') .ci/test.plan $(ONLY)
+test: programs e2e-binary ## the core, or a SUBJECT of .ci/subjects; ONLY names packages, RUN tests; takes SEED and SIZE=full
+	@$(TESTRUN) $(if $(value RUN),-run '$(value RUN)') $(SUBJECT:%='%') $(ONLY)
 
-test-full: ## make test with more rows, seeds and traffic, and with the slow tests
-	LANTERNIST_SIZE=full $(MAKE) --no-print-directory test CI=
+test-full: ## the core and all subjects
+	@$(MAKE) --no-print-directory test SUBJECT='*'
+
+coverage: ## make test-full with counters, also in daemons; prints how much of its coverage the core has
+	rm -rf $(COVERAGE)
+	$(MAKE) --no-print-directory test-full TESTFLAGS='-cover $(COVERAGE)' DAEMONFLAGS=-cover E2E_BINARY=$(abspath build/cover/lanternist)
+	@.ci/coverage $(COVERAGE)
 
 programs: ## install the programs that the tests need, or print the commands that do
 	@.ci/programs
 
 e2e-binary: ## build the daemon with fault points, for the end-to-end tests
-	$(GO) build -buildvcs=false -tags=faultpoint,sabotage -o $(E2E_BINARY) ./cmd/lanternist
+	$(GO) build -buildvcs=false -ldflags=-w -tags=faultpoint,sabotage $(DAEMONFLAGS) -o $(E2E_BINARY) ./cmd/lanternist
 
 examples: e2e-binary ## run the examples of the manual; PAGE names pages, UPDATE=1 writes the real outputs into them
 	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_PAGES='$(PAGE)' \
-		$(GO) test ./docs -count=1 -timeout=20m -run '^Test(YAML)?Examples$$' $(if $(UPDATE),-update)
-
-fixtures: e2e-binary ## the clients' fixtures in a Django and a Vitest project; needs PyPI and npm
-	LANTERNIST_E2E_BINARY=$(E2E_BINARY) LANTERNIST_FIXTURES=1 $(GO) test ./internal/testing/clienttest -count=1 -timeout=20m -v -run '^TestFixtures$$'
+		$(GO) test ./docs -count=1 -timeout=20m -run '^Test(YAML)?Examples' $(if $(UPDATE),-update)
 
 short: ## the tests that need no service
 	$(GO) test -short ./...
@@ -79,15 +89,12 @@ fuzz: ## fuzz every target in turn, for FUZZTIME each
 include faults.mk
 
 engines: ## run the suites on every search engine, and write down in docs/views/engines.md where they differ
-	LANTERNIST_SIZE=full LANTERNIST_ENGINES_DIR=$(ENGINES) $(TESTRUN) -record build/engines.json \
-		-run '^Test(Engines|Differences|StoreSuite|SearchSuite)$$' .ci/test.plan ./projectors/postgres ./projectors/search
-	$(MAKE) --no-print-directory engines-table
-
-engines-table: ## write docs/views/engines.md from the results of make test or make engines
+	LANTERNIST_ENGINES_DIR=$(ENGINES) $(GO) test -count=1 -timeout=1h \
+		-run '^Test(Engines|Differences|StoreSuite|SearchSuite)$$' ./projectors/postgres ./projectors/search
 	$(GO) run ./internal/tools/doctables engines $(ENGINES) docs/views/engines.md
 
 values: ## compare every type in every use and locale with Postgres; SEED chooses the random values
-	LANTERNIST_VALUES=all LANTERNIST_VALUES_SEED='$(SEED)' $(GO) test -count=1 -timeout=1h -v ./internal/testing/valuetest
+	LANTERNIST_VALUES=all LANTERNIST_SEED='$(SEED)' $(GO) test -count=1 -timeout=1h -v ./internal/testing/valuetest
 
 relays: ## run the suite on every target of relays, and write down the results in docs/events/targets.md
 	rm -rf build/relays

@@ -9,6 +9,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // claimantsSection returns an access section with a key for each caller, and without limits.
@@ -62,6 +63,7 @@ func ruledBy(field, claim string, shape projectShape) string {
 }
 
 func TestRuleWaitsForItsDefinition(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	c := projectMember()
 	in := installForClaimants(t, projectsSchema, "public.*", c)
@@ -90,6 +92,7 @@ func TestRuleWaitsForItsDefinition(t *testing.T) {
 }
 
 func TestRollbackKeepsFixOfAccess(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	c := projectMember()
 	in := installForClaimants(t, projectsSchema, "public.*", c)
@@ -119,6 +122,7 @@ func TestRollbackKeepsFixOfAccess(t *testing.T) {
 }
 
 func TestStaleViewRefusesEndUsers(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	c, staff := projectMember(), &claimant{key: access.NewKey(), claims: map[string]any{"role": 1}}
 	in := installForClaimants(t, projectsSchema, "public.*", c, staff)
@@ -165,6 +169,7 @@ func tenantCaller(schema string) *claimant {
 }
 
 func TestRenamedTenantIsNotServed(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	other, heir := tenantCaller("tenant_1"), tenantCaller("tenant_2")
 	in := installForClaimants(t, createTenant(1)+";"+createTenant(2), `"tenant_*.orders"`, other, heir)
@@ -199,6 +204,7 @@ func TestRenamedTenantIsNotServed(t *testing.T) {
 
 // TestClusterAccessChanges reads through a follower, which answers from the sinks.
 func TestClusterAccessChanges(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	member, other := projectMember(), tenantCaller("tenant_1")
 	c := installCluster(t, clusterOptions{

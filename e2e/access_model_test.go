@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/livetest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestAccessModel changes generated definitions and rules while callers with generated claims read. SQL decides what
@@ -28,6 +29,7 @@ import (
 //
 // Each step runs twice, or repeatedly for LANTERNIST_ACCESS_FOR. LANTERNIST_SEED repeats the steps.
 func TestAccessModel(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_ACCESS_FOR"), "0s"))
 	check(t, err)

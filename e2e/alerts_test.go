@@ -17,6 +17,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // alertRule is a rule of examples/monitoring/alerts.yaml.
@@ -67,6 +68,7 @@ func TestAlertRulesAreComplete(t *testing.T) {
 // TestAlertsFire records a daemon's metrics before a fault, during it, and after its repair. The rule must fire in the
 // second phase only.
 func TestAlertsFire(t *testing.T) {
+	testplan.Subject(t, "commands")
 	requirePromtool(t)
 	t.Parallel()
 	var running sync.WaitGroup // the faults mostly wait, so together they count as one parallel test
@@ -101,6 +103,7 @@ func testAlertRule(t *testing.T, rule alertRule) {
 // TestNoAlertInHealthyDemo records a small demo for five seconds. With LANTERNIST_ALERTS_FOR=10m it records the full
 // demo for ten minutes. It uses --once, because the interactive demo leaves stuck orders for its user.
 func TestNoAlertInHealthyDemo(t *testing.T) {
+	testplan.Subject(t, "commands")
 	requirePromtool(t)
 	address := harness.Address(t)
 	args := []string{"--for=1h", "--listen", address}

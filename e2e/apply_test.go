@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 const (
@@ -41,6 +42,7 @@ func changedShop(view string) string {
 // removes a view and its table. The projectors of the other views must continue undisturbed, and readers of the changed
 // view must get only correct answers.
 func TestApply(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	in.database.Exec(reviews)

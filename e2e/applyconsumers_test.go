@@ -20,6 +20,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // jobFlow inserts the jobs 1, 2 and so on, and records which of them each consumer gets.
@@ -106,6 +107,7 @@ func (f *jobFlow) reaches(consumer string, first, last int64) (got []int64) {
 
 // TestApplyConsumers adds, changes and removes a relay and a queue under traffic. Another relay must not notice it.
 func TestApplyConsumers(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	f := &jobFlow{t: t, got: map[string][]int64{}}
 	hooks := httptest.NewServer(f)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // onlyConsumers returns a configuration that captures one table, and has no views.
@@ -22,6 +23,7 @@ events: {consumers: %[4]s}
 
 // TestDaemonAppliesItsOwnFile covers what depends on the daemon's file and environment, not on those of the command.
 func TestDaemonAppliesItsOwnFile(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	in, _ := installQueue(t, "{queue: {}}", "")
 	own, other := in.file, filepath.Join(in.dir, "other.yaml")
@@ -79,6 +81,7 @@ func TestDaemonAppliesItsOwnFile(t *testing.T) {
 
 // TestAppliedQueueOutlastsFailover adds a queue to a daemon, which then opens everything again for a new primary.
 func TestAppliedQueueOutlastsFailover(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
 	w := &smallInstallation{installation: install(t, options{search: "unused", cache: "unused", database: primary.Database()})}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // jobProcess books a job with an SQL step, collects its letters until it is closed, and reports them to a service.
@@ -121,6 +122,7 @@ func (j *jobs) reported(process string) (job int64, report string) {
 // Under traffic, apply adds the first processes, changes one with its table and its service, and adds and removes
 // another. Every job is booked once and reported once, with its letters in order.
 func TestApplyChangesProcesses(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	j := &jobs{sagas: installSagas(t, devstack.Postgres(t)), reports: map[string][]string{}}
 	partner := httptest.NewServer(j)

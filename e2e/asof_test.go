@@ -230,6 +230,7 @@ const withArchive = "archive: {url: file://data/archive, file_size: 1MiB}\n"
 // TestAsOf keeps SQL copies of the shop at several moments, under traffic. Later, when the journal has dropped most
 // events of that time, it builds views as of these moments. All documents must be those of the copies.
 func TestAsOf(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	in := installShop(t, options{more: withArchive, journal: "{dir: data/journal, retention: {size: 1MiB}}"}, small)
 	in.only("order_summary", "customer_profile")

@@ -8,11 +8,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestAnswersDuringBuild delays the build of a view by a Redis that does not answer. Meanwhile the daemon must answer
 // status, acknowledge a changed table and accept a second apply. Then the build must end.
 func TestAnswersDuringBuild(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	space := devstack.Redis(t)
 	redis, toCache := faultproxy.ForURL(t, space.URL())

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // found is one problem that check prints.
@@ -114,6 +115,7 @@ func TestCheckNamesEverythingAtOnce(t *testing.T) {
 }
 
 func TestCheckNamesAWrongPassword(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	database := devstack.Postgres(t)
 	database.Exec(shopLikeSchema)
@@ -133,6 +135,7 @@ func TestCheckNamesAWrongPassword(t *testing.T) {
 }
 
 func TestCheckOfARightConfiguration(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	if code, problems := in.check(); code != 0 || len(problems) != 0 {

@@ -4,11 +4,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // Commands beside a running daemon find nothing wrong with it. They need only the environment variables that they use,
 // and do not use the daemon of another deployment.
 func TestCommandsBesideADaemon(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.begin()

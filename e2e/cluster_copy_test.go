@@ -10,10 +10,12 @@ import (
 	"github.com/lanternist/lanternist/internal/cluster/pgstate"
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // A node is started on a copy of source and state, with the role, the settings and the sinks of production.
 func TestNodeOnACopy(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	t.Parallel()
 	c := installBooks(t, clusterOptions{})
 	a, b := c.nodes[0], c.nodes[1]

@@ -258,6 +258,7 @@ func (c peopleCluster) eraseWithLetters(id int) {
 }
 
 func TestClusterErasure(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	t.Parallel()
 	c := installPeople(t, inPostgres)
 	c.start()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -25,6 +26,7 @@ import (
 //
 // It starts rounds for 15 seconds, at full size for a minute, or for LANTERNIST_RELAYS_FOR.
 func TestCopiesEqualTables(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	length := cmp.Or(os.Getenv("LANTERNIST_RELAYS_FOR"), testsize.Pick("15s", "1m"))
 	rounds, events := runRounds(t, length, func(t *testing.T, seed uint64) int {

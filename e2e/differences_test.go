@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // installReadings installs a view in Postgres of a table with a partition of 100 rows, and one with the others.
@@ -49,6 +50,7 @@ func (in *installation) countRows(from string) (n int) {
 
 // LANTERNIST_READINGS sets the size of the table, to measure how long each migration takes.
 func TestMigrationsWriteOnlyWhatChanged(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	rows, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_READINGS"), "2000"))
 	if err != nil {
@@ -82,6 +84,7 @@ func TestMigrationsWriteOnlyWhatChanged(t *testing.T) {
 }
 
 func TestKilledComparisonLosesNoDifference(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	in := installReadings(t, 1500)
 	path := harness.Binary(t)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/filescan"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // filesWith returns the files under a folder that contain a text.
@@ -18,6 +19,7 @@ func filesWith(t *testing.T, dir, text string) []string {
 
 // A captured column is excluded, renamed while the daemon is stopped, and captured again.
 func TestExcludeColumns(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	w := newWard(t, options{})
 	before, after := rand.Text(), rand.Text()

@@ -23,6 +23,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // installGoods returns an installation that captures the tables goods and marks. It needs only Postgres.
@@ -148,6 +149,7 @@ func changeGoods(ctx context.Context, conn *pgx.Conn, random *rand.Rand, rows in
 // TestExistingRowsKilled begins a relay with the rows of a table that is still to be loaded and keeps changing. The
 // daemon is killed twice. LANTERNIST_EXISTING_ROWS sets the number of rows.
 func TestExistingRowsKilled(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	rows, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_EXISTING_ROWS"), "6000"))
 	if err != nil || rows < 6000 {
@@ -271,6 +273,7 @@ func TestExistingRowsOnRequest(t *testing.T) {
 
 // TestExistingRowErasedInADeadLetter redrives a rejected row after its erasure.
 func TestExistingRowErasedInADeadLetter(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	accepted := make(chan string, 16)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, q *http.Request) {

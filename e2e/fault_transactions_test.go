@@ -304,6 +304,7 @@ func TestFaultPreparedTransactions(t *testing.T) {
 }
 
 func TestFaultSubtransactionsRolledBack(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	result := faults.Cause(t, faults.Fault{
 		ID: "subtransactions-rolled-back", Area: "Source",
 		Fault:   "Savepoints, nested ones and hundreds of exceptions in PL/pgSQL are rolled back inside of transactions that commit",

@@ -19,6 +19,7 @@ import (
 
 // TestFaultDaemonStartedTwice starts a second daemon on the folders of a running one.
 func TestFaultDaemonStartedTwice(t *testing.T) {
+	testplan.Subject(t, "faults-process")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "daemon-started-twice", Area: "Process", Fault: "A second daemon is started on the same folders",

@@ -9,6 +9,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/migrations"
 )
@@ -16,6 +17,7 @@ import (
 // Event streams are root and join of views. The views are compared with a copy of the source while events arrive, and
 // after their fold was changed by a restart and by apply.
 func TestFoldsAreTablesOfViews(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	database := devstack.Postgres(t)
 	conn := database.Conn(t.Context())

@@ -140,6 +140,7 @@ func testFollowMigrations(t *testing.T, stopped bool) {
 
 // The stored definition is served with the rules of the file, until the migration has run.
 func TestFileAheadOfItsMigration(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	const rule = "access: [{rule: r, rows: all, fields: all}]\n"
 	admin, user := access.NewKey(), access.NewKey()
@@ -166,6 +167,7 @@ func TestFileAheadOfItsMigration(t *testing.T) {
 }
 
 func TestFailedAckNamesWhatStillBlocks(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	f := startFollowing(t, "evolve", followedTables, followedView, "public.*")
 	f.database.Exec("ALTER TABLE items ALTER a TYPE text, DROP b")
@@ -189,6 +191,7 @@ func startTenants(t *testing.T, mode string, count int) *following {
 const halfMadeTenant = "CREATE SCHEMA tenant_x; CREATE TABLE tenant_x.orders (id int PRIMARY KEY); INSERT INTO tenant_x.orders VALUES (1)"
 
 func TestWaitingTenants(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	f := startTenants(t, "evolve", 1)
 	f.restart(halfMadeTenant)
@@ -229,6 +232,7 @@ func (f *following) rowVersions() (text string) {
 
 // Adding, migrating and dropping a tenant fails no read of another, and writes none of its documents.
 func TestFollowTenants(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	count := testsize.Pick(5, 200)
 	f := startTenants(t, "follow", count)

@@ -3,9 +3,12 @@ package e2e
 import (
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestPersonalDataFollowsRenames(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	f := startFollowing(t, "follow", "CREATE TABLE users (id int PRIMARY KEY, email text)",
 		"view: v\nfrom: users\nfields: {email: }\nsearch: {}\n", "public.users")

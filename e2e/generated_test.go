@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -50,6 +51,7 @@ func TestDifferencesAreListed(t *testing.T) {
 //
 // It runs one round. At full size it starts rounds for a minute, or for LANTERNIST_ENGINES_FOR.
 func TestEnginesAgree(t *testing.T) {
+	testplan.Subject(t, "search")
 	t.Parallel()
 	length := cmp.Or(os.Getenv("LANTERNIST_ENGINES_FOR"), testsize.Pick("0s", "1m"))
 	rounds, requests := runRounds(t, length, func(t *testing.T, seed uint64) int {

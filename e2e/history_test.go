@@ -8,10 +8,12 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestDocumentWas reads an order as it was before its customer was renamed, through the API and with commands.
 func TestDocumentWas(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	in := installShop(t, options{}, shop.Size{Customers: 9, Products: 5, Orders: 9})
 	in.only("order_summary")

@@ -281,6 +281,7 @@ const (
 )
 
 func TestFaultSlotDropped(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	gapCase{code: "slot-missing", Fault: faults.Fault{ID: "slot-dropped", Area: "Source",
 		Fault: "Somebody drops the replication slot while the daemon is stopped, and writes.", Promise: promiseGap, Answer: answerGap},
 		cause: func(w *smallInstallation) { w.database.Exec(`SELECT pg_drop_replication_slot('` + w.slot + `')`) },

@@ -28,6 +28,7 @@ func (w *smallInstallation) heals(r *faults.Result) {
 }
 
 func TestFaultMirrorDeleted(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "mirror-deleted", Area: "Mirror", Fault: "The mirror's folder is deleted.",
 		Promise: "The daemon says so and loads all tables again; the journal goes on, and readers keep what there is until the views are built anew.",
@@ -134,6 +135,7 @@ func (w *smallInstallation) index() string {
 }
 
 func TestFaultIndexDeleted(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "index-deleted", Area: "Sinks", Fault: "Somebody deletes the live index.",
 		Promise: "The projector notices at its next write, at the latest after ten seconds, and builds the view anew by itself; a bulk never makes an index. Redis is not concerned.",
@@ -255,6 +257,7 @@ func (w *smallInstallation) redis() *redis.Client {
 }
 
 func TestFaultRedisFlushed(t *testing.T) {
+	testplan.Subject(t, "faults-sinks")
 	t.Parallel()
 	r := faults.Cause(t, faults.Fault{ID: "redis-flushed", Area: "Sinks", Fault: "Somebody flushes Redis (here: deletes all keys of the prefix).",
 		Promise: "It is noticed at the next write or read, at the latest after ten seconds: reads with a token answer 503, not 404, until the view is filled again by itself.",

@@ -19,6 +19,7 @@ import (
 //
 // A run lasts until it has covered each case. LANTERNIST_SEED repeats it.
 func TestInboxModel(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	for name, c := range map[string]struct {
 		options

@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestOnlyAFlagDeletesMessages(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	in, c := installQueue(t, "{}", "")
 	configure := func(consumers string) { in.write("lanternist.yaml", in.onlyConsumers("jobs", consumers, "")) }

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/filescan"
 	"github.com/lanternist/lanternist/internal/testing/jwttest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // withCredential returns a copy of the installation whose requests have a credential. Its commands get it as their key.
@@ -144,6 +145,7 @@ func (in *installation) allTexts(paths ...string) string {
 
 // TestClusterKeys changes a rule and revokes a key while a follower has outdated files.
 func TestClusterKeys(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	const token, first, second = "the-token-of-the-cluster", "GET /v1/views/shelf/1", "GET /v1/views/shelf/2"
 	reader, rotated := access.NewKey(), access.NewKey()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // kills is the number of times that the daemon is killed.
@@ -16,6 +17,7 @@ const kills = 20
 // TestFaultKilledAtRandomMoments kills the daemon at random moments under traffic: while it loads, while it
 // builds views, while it starts and while it follows.
 func TestFaultKilledAtRandomMoments(t *testing.T) {
+	testplan.Subject(t, "faults-process")
 	t.Parallel()
 	result := faults.Cause(t, faults.Fault{
 		ID: "daemon-killed-twenty-times", Area: "Process", Fault: "The daemon is killed twenty times under traffic: while it starts, loads, builds and follows",

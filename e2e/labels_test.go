@@ -1,6 +1,10 @@
 package e2e
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+)
 
 const (
 	labeledTables = `CREATE TYPE level AS ENUM ('low', 'high');
@@ -19,6 +23,7 @@ postgres:
 )
 
 func TestOrdersFollowLabelsAndCollations(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	for _, mode := range []string{"evolve", "follow"} {
 		t.Run(mode, func(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 )
 
 func TestStopAndRestartGoesOnWhereItWas(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	in := installShop(t, options{}, small)
 	d := in.start()
@@ -243,6 +244,7 @@ func (d *daemon) readThroughout(stop <-chan struct{}) error {
 }
 
 func TestFaultSecondSignal(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	faults.Cause(t, faults.Fault{
 		ID: "second-signal", Area: "Process", Fault: "Somebody presses Ctrl-C twice",

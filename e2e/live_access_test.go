@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/livetest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // awaitEnd waits until a client has ended, and returns its state.
@@ -107,6 +108,7 @@ func (w *liveWorld) expire(q taskQuery) {
 
 // TestFirstRule adds rules to a view that is searched in Elasticsearch. Only the first rule causes a rebuild.
 func TestFirstRule(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	users := newTaskUsers(t)
 	w := newLiveWorld(t, users, users.install(t, true, map[string][]byte{"task": fmt.Appendf(nil, taskView, "task", taskSinks)}))

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/base/jsondiff"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestClusterLive reads as end users through both nodes, each of which holds one view. It then kills the follower.
 func TestClusterLive(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	users, r := newTaskUsers(t), randomSource(t)
 	// Nodes need http.token to reach each other.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestLiveModel changes tasks at random while subscribers follow them, and disturbs both. After each step, every
@@ -17,6 +19,7 @@ import (
 // Each step runs once, or repeatedly for LANTERNIST_LIVE_FOR. LANTERNIST_SEED repeats the steps and the sequence of
 // their transactions, but not their timing.
 func TestLiveModel(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("LANTERNIST_LIVE_FOR"), "0s"))
 	check(t, err)

@@ -21,6 +21,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -62,6 +63,7 @@ var loadRowsDefault = testsize.Pick(30_000, 60_000)
 
 // TestFaultFirstLoadKilled loads tables while they are changed, and kills the daemon repeatedly.
 func TestFaultFirstLoadKilled(t *testing.T) {
+	testplan.Subject(t, "faults-source")
 	total := loadRowsDefault
 	if text := os.Getenv("LANTERNIST_E2E_LOAD_ROWS"); text != "" {
 		var err error

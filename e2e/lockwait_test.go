@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestDaemonWaitsForTheLockOfACommand(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	f := startFollowing(t, "follow", "CREATE TABLE u (id int PRIMARY KEY)", "view: v\nfrom: u\nfields: {id: }\nsearch: {}\n", "public.u")
 	f.d.stop()

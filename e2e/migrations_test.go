@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/migrationgen"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
@@ -36,10 +37,8 @@ import (
 //	REDUCE    the time in which a failed sequence is made shorter; 0s by default
 //	DIR       a folder for the SQL and the daemon's log of each failure; by default they are printed
 func TestMigrations(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	counts := &migrationCounts{}
 	t.Cleanup(func() {
 		devstack.Cases(t, int(counts.sequences.Load()), fmt.Sprintf(

@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 const (
@@ -144,6 +145,7 @@ func TestReadsFromTheMirror(t *testing.T) {
 // TestPositionsNeverGoBack lets clients pass their positions on, while the daemon is killed and generations are promoted.
 // One client always waits for the sink after an answer from the mirror.
 func TestPositionsNeverGoBack(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	s := newMirrorReads(t, mirrorSetup{})
 	d := s.running()

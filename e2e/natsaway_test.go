@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestNATSAwayWhileIdle stops the journal's NATS server while only tables are written that are not captured. The daemon
 // and its periodic work must wait, and continue when the server is back.
 func TestNATSAwayWhileIdle(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	server := natstest.Start(t, 8<<20)
 	in := install(t, options{

@@ -7,10 +7,12 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestDeploymentWithoutViews runs a queue and a relay without a view or a sink, and then renames both.
 func TestDeploymentWithoutViews(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	in, c := installQueue(t, "{queue: {}}", "")
 	away := harness.Address(t)

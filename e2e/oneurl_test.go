@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestOneURL gives every setting of a cluster the same URL. It has a standby as its first host, parameters of libpq,
 // and a user with a default role. Then the password changes, first on the server and later in the file.
 func TestOneURL(t *testing.T) {
+	testplan.Subject(t, "cluster")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	db := primary.Database()

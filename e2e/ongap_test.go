@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // gapCluster has the books, and a queue of the outbox letters.
@@ -172,6 +173,7 @@ func TestLostSlotIsRecovered(t *testing.T) {
 
 // A fast shutdown ends all sessions but the stream, which then waits for the reader.
 func TestStreamLeavesAFormerPrimary(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	standby := primary.Standby(t)
@@ -189,6 +191,7 @@ func TestStreamLeavesAFormerPrimary(t *testing.T) {
 }
 
 func TestClusterWaitsAtAGap(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{settings: []string{"on_gap: wait"}})
 	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
@@ -218,6 +221,7 @@ func TestClusterWaitsAtAGap(t *testing.T) {
 }
 
 func TestStartWithoutTheSource(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true, settings: []string{"on_gap: wait"}})
 	c.nodes[0].stop()
@@ -243,6 +247,7 @@ func TestStartWithoutTheSource(t *testing.T) {
 }
 
 func TestKilledRecoveryLosesNothing(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
 	n := c.nodes[0]
@@ -273,6 +278,7 @@ func startOnServer(t *testing.T, o clusterOptions) (c gapCluster, primary, stand
 }
 
 func TestFailoverThatLosesCommits(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c, primary, standby := startOnServer(t, clusterOptions{alone: true, backend: onJetStream})
 	at := c.position()
@@ -300,6 +306,7 @@ func TestFailoverThatLosesCommits(t *testing.T) {
 }
 
 func TestSwitchoverWithTheStateInTheSource(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c, primary, standby := startOnServer(t, clusterOptions{})
 	check(t, primary.Stop(t.Context()))
@@ -311,6 +318,7 @@ func TestSwitchoverWithTheStateInTheSource(t *testing.T) {
 }
 
 func TestRecoveryLeavesAnotherDatabaseAlone(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
 	other := devstack.PostgresServer(t, devstack.PostgresOptions{})
@@ -340,6 +348,7 @@ func TestRecoveryLeavesAnotherDatabaseAlone(t *testing.T) {
 }
 
 func TestFormerPrimaryIsNoRestore(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	former := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	database := former.Database()
@@ -372,6 +381,7 @@ func TestFormerPrimaryIsNoRestore(t *testing.T) {
 }
 
 func TestDroppedPublicationIsAnOutage(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
 	stop := c.keepReading()

@@ -14,6 +14,7 @@ import (
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/migrations"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -104,6 +105,7 @@ func (c gapCluster) awaitRecovery(number int) httpapi.Recovery {
 }
 
 func TestSagasAfterLostCommits(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	standby := primary.Standby(t)
@@ -142,6 +144,7 @@ func TestSagasAfterLostCommits(t *testing.T) {
 }
 
 func TestGapWithoutOldRowsRepeatsEvents(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	for name, lose := range map[string]func(trips){
 		"lost mirror": func(c trips) {
@@ -175,6 +178,7 @@ func TestGapWithoutOldRowsRepeatsEvents(t *testing.T) {
 }
 
 func TestSagasOutlastTheSource(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startTrips(t, nil, inPostgres)
 	n := c.nodes[0]
@@ -226,6 +230,7 @@ func TestSagasOutlastTheSource(t *testing.T) {
 }
 
 func TestRecoveryIsShownByEveryNode(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{})
 	devstack.Eventually(t, readyWithin, func() error { return c.follower().get("/readyz?for=takeover", &struct{}{}) })
@@ -245,6 +250,7 @@ func TestRecoveryIsShownByEveryNode(t *testing.T) {
 }
 
 func TestNewJournalDoesNotBlockAQueue(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{alone: true})
 	devstack.Eventually(t, reachWithin, func() error {

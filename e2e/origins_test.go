@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // wantPage checks whether the daemon lets a web page of an origin read its answers.
@@ -23,6 +25,7 @@ func (in *installation) wantPage(origin string, allowed bool) {
 }
 
 func TestOriginsAndIssuersOfAChangedFile(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	const page, pattern = "https://acme.app.example", `cors: ["https://*.app.example"], `
 	in := startInvoices(t, nil)

@@ -5,11 +5,13 @@ import (
 	"testing"
 
 	lanternist "github.com/lanternist/lanternist/client"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestOutboxOfAnApplication captures a table with the default layout of Debezium's event router and additional columns.
 // This needs three lines of configuration.
 func TestOutboxOfAnApplication(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	in := install(t, options{
 		tables: []string{"public.orders", "public.outbox"}, more: "snapshot: {workers: 1}\nevents:\n  outbox:\n    table: public.outbox\n",

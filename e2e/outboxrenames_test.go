@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	lanternist "github.com/lanternist/lanternist/client"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func startWithOutbox(t *testing.T, mode string) *following {
@@ -18,6 +19,7 @@ func startWithOutbox(t *testing.T, mode string) *following {
 }
 
 func TestOutboxFollowsRenames(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	f := startWithOutbox(t, "follow")
 	wantEvents := func(want string) {
@@ -51,6 +53,7 @@ func TestOutboxFollowsRenames(t *testing.T) {
 }
 
 func TestOutboxChangesAreReported(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	f := startWithOutbox(t, "evolve")
 	f.database.Exec("ALTER TABLE ob RENAME payload TO body")

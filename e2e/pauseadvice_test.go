@@ -3,9 +3,12 @@ package e2e
 import (
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestAdviceForPausedViews(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	f := startFollowing(t, "follow", followedTables, followedView, "public.*")
 	f.database.Exec("ALTER TABLE brands REPLICA IDENTITY NOTHING")

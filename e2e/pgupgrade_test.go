@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // startBeforeUpgrade starts a gapCluster with its state in a Postgres 17. Autovacuum is off, because pg_upgrade counts
@@ -17,6 +18,7 @@ func startBeforeUpgrade(t *testing.T, o clusterOptions) (gapCluster, *devstack.S
 }
 
 func TestPreparedUpgradeKeepsSlotAndEvents(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c, server := startBeforeUpgrade(t, clusterOptions{})
 	before := c.eventIDs()
@@ -46,6 +48,7 @@ func TestPreparedUpgradeKeepsSlotAndEvents(t *testing.T) {
 }
 
 func TestPreparedUpgradeSkipsNoChange(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c, _ := startBeforeUpgrade(t, clusterOptions{alone: true})
 	n := c.nodes[0]

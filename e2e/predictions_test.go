@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/migrationgen"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -22,10 +23,8 @@ import (
 // It has the variables of TestMigrations, except REDUCE and DIR; `make predictions` sets them. Each sequence runs with
 // each value of source.schema_change.
 func TestPredictions(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	counts := &predictionCounts{byOutcome: map[string]int{}}
 	t.Cleanup(func() { counts.report(t) })
 	eachSequence(t, "testdata/predictions.txt", testsize.Pick("0", "6"), func(name string, s migrationgen.Sequence) {

@@ -13,10 +13,12 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/process/locks"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestProcessCommands follows an operator through 60 orders. Order 4 is stuck, and 10, 30 and 50 are not paid.
 func TestProcessCommands(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	partners := &shop.Partners{LeaveOpen: true}
 	s := startProcessShop(t, partners, "60s")

@@ -14,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -92,6 +93,7 @@ func (c *jobChecker) work(ctx context.Context, q *lanternist.Queue, random *rand
 
 // TestQueueKilled kills the daemon while four workers compete. LANTERNIST_QUEUE_KILLS sets how often.
 func TestQueueKilled(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	const jobsPerKill = 400
 	random, kills := randomSource(t), testsize.Pick(2, 4)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // realProducts have no word in common with the searches of TestRealModel.
@@ -29,6 +30,7 @@ INSERT INTO goods VALUES
 
 // TestRealModel searches by meaning with a real model behind llama.cpp, on Postgres and on Elasticsearch.
 func TestRealModel(t *testing.T) {
+	testplan.Subject(t, "search")
 	t.Parallel()
 	model, sink := devstack.Model(t), devstack.Postgres(t, devstack.WithVectors())
 	sink.Exec("CREATE EXTENSION vector")

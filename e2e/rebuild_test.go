@@ -24,6 +24,7 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -61,6 +62,7 @@ fields:
 // views, and clients read random documents. None may be missing or older than a token, and no request may fail. The
 // test prints the rate of the rebuild and that of bulk requests with the same documents.
 func TestRebuildAndRollbackWhileReadersWatch(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	articles, rate := testsize.Pick(4000, 10_000), busyRate() // documents of each view
 	if text := os.Getenv("LANTERNIST_E2E_REBUILD_DOCUMENTS"); text != "" {

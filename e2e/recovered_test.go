@@ -10,6 +10,7 @@ import (
 
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // pullUntilCreated acknowledges the messages of a queue until a row is created, and describes those before.
@@ -36,6 +37,7 @@ func pullUntilCreated(t *testing.T, q *lanternist.Queue) (got []string) {
 }
 
 func TestWhoGetsTheDifferencesOfAMigration(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	in, c := installQueue(t, "{queue: {}}", "")
 	in.write("lanternist.yaml", in.onlyConsumers("*",

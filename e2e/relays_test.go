@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // receiver is a service that gets events by webhook.
@@ -58,6 +59,7 @@ func (r *receiver) has(texts ...string) (found []string) {
 // TestRelay sends selected events to a webhook, through an outage and a restart. A refused event holds back only its own
 // row, until it is redriven.
 func TestRelay(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	var hook receiver
 	server := httptest.NewServer(&hook)

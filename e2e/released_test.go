@@ -18,6 +18,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // releasedKey encrypts the personal data of the stored installation.
@@ -30,10 +31,8 @@ var loadedAgain = regexp.MustCompile(`level=(WARN|ERROR)|load started|table divi
 // services. Every answer must be the same as from the released version. Nothing may be loaded or built again, and new
 // changes must arrive. The installation then becomes a cluster.
 func TestReleasedInstallation(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	began := time.Now()
 	in := installReleased(t)
 	t.Logf("services are up after %s", time.Since(began))

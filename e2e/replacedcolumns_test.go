@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // joinViews use every kind of index. Each has its definition and its SQL.
@@ -93,6 +94,7 @@ func (c *testCluster) changeJoins() map[string]int {
 
 // TestJoinColumnsAreReplaced replaces the columns of joins and groups while a leader and a follower run views.
 func TestJoinColumnsAreReplaced(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	c := installJoins(t, clusterOptions{section: "views: {team: b}", settings: []string{evolve}})
 	a, b := c.nodes[0], c.nodes[1]
@@ -134,6 +136,7 @@ func TestJoinColumnsAreReplaced(t *testing.T) {
 
 // TestJoinsAsOfAfterSwap makes a view as of a moment while it is paused, and again when it uses the other column.
 func TestJoinsAsOfAfterSwap(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	c := installJoins(t, clusterOptions{alone: true, more: withArchive, settings: []string{evolve}})
 	c.start()
@@ -163,6 +166,7 @@ func TestJoinsAsOfAfterSwap(t *testing.T) {
 // TestUpgradeRepairsJoins starts on documents that an earlier release wrote through a stale index. The test imitates
 // them, unless LANTERNIST_E2E_STALE_INDEXES names a binary of 2bf3bd0.
 func TestUpgradeRepairsJoins(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	c := installJoins(t, clusterOptions{alone: true, verbatim: true})
 	n, release := c.nodes[0], os.Getenv("LANTERNIST_E2E_STALE_INDEXES")
@@ -210,6 +214,7 @@ func TestUpgradeRepairsJoins(t *testing.T) {
 
 // TestVerifyFindsDamagedIndex removes all index entries, so that the documents agree with the mirror's wrong answers.
 func TestVerifyFindsDamagedIndex(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	c := installJoins(t, clusterOptions{alone: true})
 	c.start()

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // replacement is a change after which a name belongs to another table, column or type. In SQL, %[1]s is the table's
@@ -88,6 +89,7 @@ var replacements = []replacement{
 // TestNamesOfTablesMeanOthers gives the names that views use to other tables, columns and types. It reads the views in
 // every way.
 func TestNamesOfTablesMeanOthers(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	o := options{tables: []string{"public.*"}, views: map[string][]byte{}}
 	var halted []string

@@ -15,6 +15,7 @@ import (
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // takeUntil acknowledges the messages of a queue until each wanted type has arrived. It returns all received types in
@@ -59,6 +60,7 @@ func backUpAndContinue(t *testing.T, o clusterOptions) (gapCluster, *devstack.Se
 }
 
 func TestRestoreTakesTheStateBack(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	for _, alone := range []bool{true, false} {
 		t.Run(fmt.Sprint("alone=", alone), func(t *testing.T) {
@@ -72,6 +74,7 @@ func TestRestoreTakesTheStateBack(t *testing.T) {
 }
 
 func TestKilledRewindWaitsForConsent(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c, server, backup := backUpAndContinue(t, clusterOptions{alone: true, settings: []string{"on_gap: wait"}})
 	n := c.nodes[0]
@@ -108,6 +111,7 @@ func (c gapCluster) emptyTwin() (server *devstack.Server, address string) {
 }
 
 func TestJournalContinuesInARestoredDump(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	c := startGapCluster(t, clusterOptions{database: server.Database()})
@@ -130,6 +134,7 @@ func TestJournalContinuesInARestoredDump(t *testing.T) {
 }
 
 func TestEmptyDatabaseGetsNoState(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	c := startGapCluster(t, clusterOptions{})
 	right := c.database

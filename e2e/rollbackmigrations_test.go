@@ -2,9 +2,12 @@ package e2e
 
 import (
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestRollbackSurvivesMigrations(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	for _, mode := range []string{"follow", "evolve"} {
 		t.Run(mode, func(t *testing.T) {

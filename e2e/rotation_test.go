@@ -8,10 +8,12 @@ import (
 	"github.com/redis/go-redis/v9"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestStoppedRelayGetsNewPassword changes a password at the broker, and in the file only after the relay has stopped.
 func TestStoppedRelayGetsNewPassword(t *testing.T) {
+	testplan.Subject(t, "relays")
 	t.Parallel()
 	stack := devstack.PrivateStack(t, devstack.Options{Redis: &devstack.RedisOptions{Program: "redis-server"}})
 	address := strings.TrimPrefix(stack.Redis(), "redis://")

@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestRowFilterPausesViews filters a table's rows in the publication while the daemon runs.
 func TestRowFilterPausesViews(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	in := installStock(t, devstack.Postgres(t, devstack.Version("17")))
 	in.edit("tables: [", "schema_check: 1s, tables: [")

@@ -5,10 +5,12 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestRuleOnOneList has a rule that invoice 1 meets only through two different elements of a list.
 func TestRuleOnOneList(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	const (
 		peers   = "peers: {many: public.invoices, on: {region: region}, fields: [id, tenant]}"

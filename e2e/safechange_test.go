@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestChangeThatLosesDocuments follows docs/views/changing-views.md: a changed view cannot compose most of its documents.
 func TestChangeThatLosesDocuments(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	const view = "view: product\nfrom: public.product\npostgres:\nfields:\n  title:\n"
 	in := installStock(t, devstack.Postgres(t))
@@ -59,6 +61,7 @@ func TestChangeThatLosesDocuments(t *testing.T) {
 
 // TestOpenReaderDoesNotFreezeAView keeps a transaction open on the SQL view while the view is changed.
 func TestOpenReaderDoesNotFreezeAView(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	in := installStock(t, devstack.Postgres(t))
 	d := in.start()

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/process/processtest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // sagas is an installation with processes, and with Postgres as its only sink.
@@ -64,6 +65,7 @@ const sagaStates = "SELECT state FROM lanternist.instances ORDER BY stream"
 
 // A definition that would strand instances is refused by check, by apply and at the start, until it has moved.
 func TestSagaDefinitionChanges(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	says := func(succeeds bool, want string, args ...string) {
@@ -115,6 +117,7 @@ func TestSagaDefinitionChanges(t *testing.T) {
 // Timers outlast SIGKILL, downtime and a failover. A payment made meanwhile wins over its deadline, also if the slot
 // was lost with the primary. Time passes by moving the timers back.
 func TestSagaTimersOutlastDowntimeAndFailover(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	primary := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	standby := primary.Standby(t)

@@ -10,6 +10,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/faultpoint"
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/sabotage"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // crashing starts a daemon that kills itself at a fault point of processes. It lacks at most one safeguard.
@@ -44,6 +45,7 @@ func (s *sagas) drive(d *daemon, paths []processtest.Path, within time.Duration)
 // The daemon is killed before and after it stores decisions, and before and after it sends requests, again and again,
 // until all paths of both examples have ended. executor.TestEveryCrashPoint enumerates single crashes.
 func TestSagasSurviveKills(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	s, random := installSagas(t, devstack.Postgres(t)), randomSource(t)
 	places := []string{"decided", "advanced", "leased", "called"}

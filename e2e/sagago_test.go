@@ -14,6 +14,7 @@ import (
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/eventstore/decider"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 type goOrder struct {
@@ -82,6 +83,7 @@ func (s *sagas) runInGo(p *decider.Process[goOrder]) (runner *decider.Runner[goO
 }
 
 func TestSagaInGo(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	s := installSagas(t, devstack.Postgres(t))
 	d := s.start()

@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // Two deployments have views of the same names under the same prefixes and in the same schema.
 func TestDocumentsOfAnotherDeployment(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	sections := map[string]string{"searched": "search", "cached": "cache", "tabled": "postgres"}
 	settings := map[string]string{"searched": "elasticsearch.prefix", "cached": "redis.prefix", "tabled": "postgres.schema"}

@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/process/inspect"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -91,6 +92,7 @@ func (s *processShop) awaitCounts(want map[string]int) {
 // TestShopProcesses runs both processes beside the shop's traffic, while services fail 10% of the calls and do not
 // answer 2%. LANTERNIST_PROCESS_ORDERS sets the number of orders; three in four of them reach the second process.
 func TestShopProcesses(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	const waves, first = 4, 1_000_000 // the traffic pays no order with such an ID
 	orders, err := strconv.Atoi(cmp.Or(os.Getenv("LANTERNIST_PROCESS_ORDERS"), testsize.Pick("80", "160")))

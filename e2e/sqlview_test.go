@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // The daemon, which writes through a pooler here, repairs what an application's tools do to the SQL view.
 func TestSQLViewIsRepaired(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	db := devstack.Postgres(t)
 	db.Exec(`CREATE TABLE parcels (id int PRIMARY KEY, qty int)`, `INSERT INTO parcels VALUES (1, 2)`)

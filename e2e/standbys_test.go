@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // standbyNameForms are values of synchronous_standby_names that a standby with the default name satisfies.
@@ -26,6 +27,7 @@ var standbyNameForms = []string{
 
 // TestCommitsWaitOnlyForTheStandby changes the setting under a daemon that has connected before the standby.
 func TestCommitsWaitOnlyForTheStandby(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	for name, journal := range map[string]string{"folders": "{dir: data/journal}", "source": `{url: "${DATABASE_URL}"}`} {
 		t.Run(name, func(t *testing.T) {

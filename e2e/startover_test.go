@@ -10,10 +10,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // A second daemon with its own folders must not be advised to take the slot of the first.
 func TestSecondDaemonOnTheSameSlot(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.begin()
@@ -40,6 +42,7 @@ func TestSecondDaemonOnTheSameSlot(t *testing.T) {
 
 // After the folders are removed, events and relays report a gap, and continue with what the slot still has.
 func TestStartingOverRecordsAGap(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	var mu sync.Mutex
 	var received strings.Builder

@@ -22,6 +22,7 @@ import (
 
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestTableChanges changes tables as migration tools do, with one running daemon for each value of
@@ -30,6 +31,7 @@ import (
 //
 // LANTERNIST_TABLE_CHANGES names the changes to run, separated by commas.
 func TestTableChanges(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	cases := selectedChanges()
 	o := options{views: map[string][]byte{}, more: "snapshot: {workers: 2}\n"}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // awaitLog blocks until the daemon has logged a text.
@@ -20,6 +21,7 @@ func awaitLog(t *testing.T, d *daemon, text string) {
 }
 
 func TestRenamesThatHideEventsAreNamed(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	in, _ := installQueue(t, "{}", "")
 	in.database.Exec("ALTER TABLE jobs ADD urgent bool")

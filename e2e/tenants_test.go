@@ -65,7 +65,10 @@ func (in *installation) changeAndReadTenants(ctx context.Context, tenantCount in
 }
 
 // TestTenants adds a tenant under traffic, truncates the table of one, and drops one.
-func TestTenants(t *testing.T) { testTenants(t, 4) }
+func TestTenants(t *testing.T) {
+	testplan.Subject(t, "migrations")
+	testTenants(t, 4)
+}
 
 // TestFaultManyTenants is TestTenants with many tenants.
 func TestFaultManyTenants(t *testing.T) {

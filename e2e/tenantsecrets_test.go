@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // A tenant that is added to a running daemon has the exclusions of the others, and subjects of its own.
 func TestSecretsOfTenants(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	secret := rand.Text()
 	in := install(t, options{

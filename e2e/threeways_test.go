@@ -14,6 +14,7 @@ import (
 	lanternist "github.com/lanternist/lanternist/client"
 	"github.com/lanternist/lanternist/examples/readyourwrites"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
@@ -23,6 +24,7 @@ var threeWaysRounds = testsize.Pick(200, 1000)
 // TestThreeWaysToReadYourWrites runs the example of docs/reading/tokens.md. No way may ever show a balance older than
 // the one written.
 func TestThreeWaysToReadYourWrites(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	rounds := int64(roundsOf(t, threeWaysRounds))
 	database := devstack.Postgres(t)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // The daemons of these tests check the catalog only once an hour, so only a token can make them find a migration.
@@ -48,6 +49,7 @@ func (in *installation) firstAnswers(token string, status int, text string, path
 }
 
 func TestTokensAfterMigrations(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	user := tenantCaller("a")
 	in := installForClaimants(t, `CREATE TYPE mood AS ENUM ('sad');
@@ -99,6 +101,7 @@ func TestTokensAfterMigrations(t *testing.T) {
 
 // Only with on_gap: exit does a token without its @ part pass while the source is away.
 func TestTokensWhileTheSourceIsAway(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	in := installStock(t, devstack.Postgres(t))
 	source, err := url.Parse(in.database.URL())
@@ -127,6 +130,7 @@ func TestTokensWhileTheSourceIsAway(t *testing.T) {
 }
 
 func TestTokensOnAFollower(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	c := installBooks(t, clusterOptions{nodes: 2, section: "views: {book: b}"})
 	for _, n := range c.nodes {

@@ -6,11 +6,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // TestTokensOfTenants adds, migrates, pauses and drops a tenant, while the others read their writes.
 func TestTokensOfTenants(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	others := testsize.Pick(3, 200)
 	var setup []string

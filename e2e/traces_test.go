@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/tracing"
 )
 
@@ -84,6 +85,7 @@ telemetry: {traces: {url: %q, headers: {Authorization: "Bearer ${COLLECTOR_KEY}"
 }
 
 func TestTraceFromTransactionToDocuments(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	collector := &spanCollector{t: t}
 	d := startTraced(t, collector)
@@ -115,6 +117,7 @@ func TestTraceFromTransactionToDocuments(t *testing.T) {
 
 // TestTracesToHangingCollector causes three times as many spans as the queue holds. The collector never answers.
 func TestTracesToHangingCollector(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	d := startTraced(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		io.Copy(io.Discard, r.Body)

@@ -20,6 +20,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/embedtest"
 	"github.com/lanternist/lanternist/internal/testing/filescan"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/projectors"
 )
@@ -313,6 +314,7 @@ func (g *wares) eraseDuringOutage() {
 
 // TestVectorsOfOwnWrites finds each of many new texts with its token.
 func TestVectorsOfOwnWrites(t *testing.T) {
+	testplan.Subject(t, "search")
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		g.nodes[0].start().ready()
 		var writers errgroup.Group
@@ -361,6 +363,7 @@ func (g *wares) traffic() (stop func() int) {
 
 // TestModelChange replaces the embedder under traffic, while the new one is down at first.
 func TestModelChange(t *testing.T) {
+	testplan.Subject(t, "search")
 	onBothEngines(t, func(t *testing.T, g *wares) {
 		n := g.nodes[0]
 		n.start().ready()
@@ -416,6 +419,7 @@ func TestModelChange(t *testing.T) {
 
 // TestCheckEmbedders covers what check says about embedders.
 func TestCheckEmbedders(t *testing.T) {
+	testplan.Subject(t, "search")
 	t.Parallel()
 	g := installWares(t, clusterOptions{alone: true})
 	settings := g.options.more
@@ -437,6 +441,7 @@ func TestCheckEmbedders(t *testing.T) {
 
 // TestClusterVectors runs the view on a follower, and then on the leader.
 func TestClusterVectors(t *testing.T) {
+	testplan.Subject(t, "search")
 	t.Parallel()
 	g := installWares(t, clusterOptions{section: "views: {good: b}"})
 	a, b := g.nodes[0], g.nodes[1]

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/verify"
 )
 
@@ -37,6 +38,7 @@ postgres:
 // TestVerifyQuery compares a view with its SQL under writes, and then with SQL that differs in three rows. With
 // LANTERNIST_VERIFY_DOCUMENTS, the view has that many documents, and is only in Postgres.
 func TestVerifyQuery(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Parallel()
 	count, view, sinks := 1200, parcelView+"search:\ncache:\n", 3
 	if text := os.Getenv("LANTERNIST_VERIFY_DOCUMENTS"); text != "" {

@@ -6,10 +6,12 @@ import (
 	"github.com/lanternist/lanternist/examples/shop"
 	"github.com/lanternist/lanternist/internal/cloud/natsconn/natstest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestPostgresVersions runs the shop with the supported versions of Postgres, except the one of all other tests.
 func TestPostgresVersions(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	for _, version := range []string{"14", "16", "17", "18"} {
 		t.Run(version, func(t *testing.T) {
@@ -20,6 +22,7 @@ func TestPostgresVersions(t *testing.T) {
 }
 
 func TestJetStreamJournal(t *testing.T) {
+	testplan.Subject(t, "recovery")
 	t.Parallel()
 	smoke(t, options{journal: `{url: "` + natstest.Start(t, 8<<20).URL() + `", stream: shop}`})
 }

@@ -7,11 +7,13 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // If a published table loses its replica identity while the daemon runs, its application can soon write again. All
 // reports say why the views wait.
 func TestPublishedTableLosesItsReplicaIdentity(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.begin()
@@ -46,6 +48,7 @@ func TestPublishedTableLosesItsReplicaIdentity(t *testing.T) {
 
 // With a deferrable key, two rows can have the same key within a transaction. Documents must show the state after it.
 func TestRowsExchangeDeferrableKeys(t *testing.T) {
+	testplan.Subject(t, "migrations")
 	t.Parallel()
 	w := newWard(t, options{})
 	w.database.Exec(`UPDATE parcels SET state = 'parcel ' || id`, `ALTER TABLE parcels DROP CONSTRAINT parcels_pkey, ADD PRIMARY KEY (id) DEFERRABLE`,

@@ -2,9 +2,6 @@
 // calls Cause with both descriptions. When the test ends, the package stores the result, and the command in
 // faults/report prints a page of all results. The tests themselves cause the faults and check the outcome.
 // docs/about/reliability.md summarizes the promises for users.
-//
-//	LANTERNIST_FAULTS=all       heavy faults are caused as well: long, large, or in need of the machine for themselves
-//	LANTERNIST_FAULTS_DIR=DIR   where results are kept, a file for each fault; without it they are only logged
 package faults
 
 import (
@@ -21,11 +18,8 @@ import (
 	"time"
 )
 
-// Environment variables.
-const (
-	VariableSize = "LANTERNIST_FAULTS"
-	VariableDir  = "LANTERNIST_FAULTS_DIR"
-)
+// VariableDir names the folder for the results, with a file for each fault. Without it, they are only logged.
+const VariableDir = "LANTERNIST_FAULTS_DIR"
 
 // Areas are the parts of the table, in its order.
 var Areas = []string{"Source", "Journal", "Mirror", "Schema", "Values", "Sinks", "Process", "Resources", "API", "Archive"}
@@ -37,7 +31,6 @@ type Fault struct {
 	Fault   string // what happens, in the words of an operator
 	Promise string // what the product does then
 	Answer  string // what the operator does: a text with a command in backquotes, or "nothing: " and the reason
-	Heavy   bool   // caused only with LANTERNIST_FAULTS=all
 }
 
 // Result is what a test measured. It is safe for concurrent use.
@@ -58,8 +51,8 @@ type Result struct {
 
 var idPattern = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)*$`)
 
-// Cause declares that the test causes the fault. Heavy faults are skipped unless LANTERNIST_FAULTS is "all". The result
-// is stored when the test ends. A test may cause several faults, but a fault belongs to one test.
+// Cause declares that the test causes the fault. The result is stored when the test ends. A test may cause several
+// faults, but a fault belongs to one test.
 func Cause(t testing.TB, f Fault) *Result {
 	t.Helper()
 	if !idPattern.MatchString(f.ID) || !slices.Contains(Areas, f.Area) || f.Fault == "" || f.Promise == "" || f.Answer == "" {
@@ -67,9 +60,6 @@ func Cause(t testing.TB, f Fault) *Result {
 	}
 	if !strings.Contains(f.Answer, "`") && !strings.HasPrefix(f.Answer, "nothing: ") {
 		t.Fatalf("fault %q: the answer %q has no command", f.ID, f.Answer)
-	}
-	if f.Heavy && os.Getenv(VariableSize) != "all" {
-		t.Skipf("heavy: set %s=all", VariableSize)
 	}
 	r := &Result{Fault: f, Package: caller(2), Test: t.Name()}
 	t.Cleanup(func() {
@@ -79,9 +69,6 @@ func Cause(t testing.TB, f Fault) *Result {
 	})
 	return r
 }
-
-// Heavy reports whether heavy faults are caused.
-func Heavy() bool { return os.Getenv(VariableSize) == "all" }
 
 // Recovered adds the time from the fault's end until everything worked again. The longest time is stored.
 func (r *Result) Recovered(d time.Duration) {

@@ -17,15 +17,12 @@ type Sabotage struct {
 	Sign   string // text in the output of the failure; "" accepts any failure of the test
 }
 
-// WantFailures runs each test without its safeguard. It compiles the tests again, so it is heavy.
+// WantFailures runs each test without its safeguard. It compiles the tests again, so it belongs to a subject.
 func WantFailures(t *testing.T, all ...Sabotage) {
 	t.Helper()
-	if !Heavy() {
-		t.Skipf("heavy: set %s=all", VariableSize)
-	}
 	for _, s := range all {
 		t.Run(string(s.Off), func(t *testing.T) {
-			cmd := exec.CommandContext(t.Context(), "go", "test", "-tags", "sabotage", "-count=1", "-failfast", "-run", "^"+s.Test+"$")
+			cmd := exec.CommandContext(t.Context(), "go", "test", "-tags=faultpoint,sabotage", "-count=1", "-failfast", "-run", "^"+s.Test+"$")
 			cmd.Dir, cmd.Env = s.Folder, append(os.Environ(), sabotage.Variable+"="+string(s.Off))
 			out, err := cmd.CombinedOutput()
 			if err == nil || !bytes.Contains(out, []byte("--- FAIL: "+s.Test)) || !bytes.Contains(out, []byte(s.Sign)) {

@@ -71,7 +71,7 @@ func ownerView() *definition {
 		clause{
 			"best: {" + items + ", order_by: [-<items.rank>, code], limit: 1, fields: {code: , title: {column: <items.title?>}}}",
 			list("SELECT jsonb_build_object('code', code, 'title', title) FROM items WHERE owner_id = r.id " +
-				"ORDER BY rank DESC NULLS LAST, code LIMIT 1"),
+				"ORDER BY rank DESC, code LIMIT 1"),
 		},
 		clause{
 			"worth: {sum: stocked.<items.price~>}\nstocked: {" + items + `, where: "row.<items.stock> != 2", hidden: true}`,

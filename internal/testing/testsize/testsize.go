@@ -1,11 +1,8 @@
 // Package testsize selects the size of tests. By default they are small enough for CI. With LANTERNIST_SIZE=full, as in
-// `make test-full`, they use more rows, seeds and repetitions, and the slow tests run too.
+// `make test SIZE=full`, they use more rows, seeds and repetitions. The size never decides whether a test runs.
 package testsize
 
-import (
-	"os"
-	"testing"
-)
+import "os"
 
 const variable = "LANTERNIST_SIZE"
 
@@ -24,12 +21,4 @@ func Pick[T any](small, full T) T {
 		return full
 	}
 	return small
-}
-
-// SkipUnlessFull skips a slow test, unless tests have their full size. A heavy line of .ci/test.plan must name the test.
-func SkipUnlessFull(t testing.TB) {
-	t.Helper()
-	if !Full() {
-		t.Skipf("slow: set %s=full", variable)
-	}
 }

@@ -23,6 +23,7 @@ type test struct {
 	seconds   float64
 	reason    string // why it was skipped, or the message that it most likely failed with
 
+	excluded    bool // skipped, because it belongs to another run
 	paused      bool // waits in t.Parallel
 	childFailed bool
 	output      strings.Builder
@@ -44,7 +45,6 @@ type events struct {
 	partial []byte // a line without its end
 	running map[string]*running
 	ended   map[string]bool
-	tests   int  // how many have started
 	failed  bool // a failure was reported
 }
 
@@ -87,7 +87,6 @@ func (e *events) handle(ev event) {
 	t := p.byName[ev.Test]
 	switch ev.Action {
 	case "run":
-		e.tests++
 		p.start(ev)
 	case "pause", "cont":
 		if t != nil {
@@ -134,7 +133,7 @@ func (e *events) endTest(p *running, t *test, outcome, detail string) {
 		fmt.Fprintf(e.out, "--- FAIL: %s (%s)\n%s", t.name, detail, o.excerpt())
 	}
 	t.output.Reset()
-	e.results.add(t)
+	e.results.tests = append(e.results.tests, t)
 }
 
 // endPackage prints the line of a package. A test that started and has not ended is a failure.
@@ -167,7 +166,11 @@ func (e *events) endPackage(ev event) {
 			e.results.fail(ev.Package + " failed outside of its tests: " + o.headline())
 		}
 	case len(p.tests) > 0:
-		fmt.Fprintf(e.out, "ok  \t%s\t%.3fs\t%s\n", ev.Package, ev.Elapsed, count(p.tests))
+		took := fmt.Sprintf("%.3fs", ev.Elapsed)
+		if strings.Contains(p.output.String(), "\t(cached)") {
+			took = "(cached)"
+		}
+		fmt.Fprintf(e.out, "ok  \t%s\t%s\t%s\n", ev.Package, took, count(p.tests))
 	}
 }
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// module makes a module the current folder. files has the plan, and for each package the functions of its tests.
+// module makes a module the current folder. files has the subjects, and for each package the functions of its tests.
 func module(t *testing.T, files map[string]string) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -21,8 +21,9 @@ func module(t *testing.T, files map[string]string) {
 		}
 	}
 	write("go.mod", "module example.com/m\n\ngo 1.26\n")
+	write(subjectsFile, "")
 	for name, text := range files {
-		if name != "plan" {
+		if name != subjectsFile {
 			text = "package " + name + "\nimport (\"fmt\"; \"os\"; \"testing\")\nvar _, _ = fmt.Print, os.Exit\n" + text
 			name += "/a_test.go"
 		}
@@ -53,16 +54,22 @@ func inOrder(t *testing.T, output string, texts ...string) {
 }
 
 func TestRunWithSkips(t *testing.T) {
+	marks, err := os.ReadFile("../../testing/testplan/testplan.go")
+	if err != nil {
+		t.Fatal(err)
+	}
 	module(t, map[string]string{
-		"plan": "stage first\nlane one\ntest SIZE=small ./a\nstage second\nlane two\ntest others\n" +
-			"heavy ./a TestLarge 'SIZE=large' 'make large'\n",
-		"a": `func TestSmall(t *testing.T) { if os.Getenv("SIZE") != "small" { t.Fail() }; t.Run("x", func(*testing.T) {}) }
-			func TestLarge(t *testing.T) { t.Log("seed 1"); t.Skip("set SIZE=large") }`,
+		subjectsFile: "large 2m a",
+		"a": `var testplan = struct{ Subject func(*testing.T, string) }{Subject}
+			func TestSmall(t *testing.T) { t.Log("seed 1"); t.Run("x", func(*testing.T) {}) }
+			func TestLarge(t *testing.T) { testplan.Subject(t, "large") }`,
 		"b": `func TestTool(t *testing.T) { t.Skip("no tool") }`,
 	})
-	expect(t, "plan", 0, "== compile", "== stage first", "ok  \texample.com/m/a\t", "2 passed, 0 failed, 1 skipped",
-		"== stage second", "ok  \texample.com/m/b\t", "Slowest:", "a.TestSmall\n",
-		"Skipped:", "1  heavy; run with: make large\n        a.TestLarge", "1  no tool\n        b.TestTool",
+	if err := os.WriteFile("a/a.go", []byte(strings.Replace(string(marks), "package testplan", "package a", 1)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, "", 0, "== core", "ok  \texample.com/m/a\t", "2 passed, 0 failed, 1 skipped", "Slowest:", "a.TestSmall\n",
+		"Skipped:", "1  no tool\n        b.TestTool", "1  not in the core; run: make test SUBJECT=large\n\n",
 		"2 passed, 0 failed, 2 skipped", "build/test.json", "PASS")
 	record, err := os.ReadFile("build/test.json")
 	if err != nil || !strings.Contains(string(record), "seed 1") {
@@ -73,15 +80,26 @@ func TestRunWithSkips(t *testing.T) {
 			t.Errorf("the record has the line %q", line)
 		}
 	}
-	expect(t, "-strict plan", 1, "b.TestTool was skipped, and the plan does not list it as heavy: no tool", "FAIL")
-	expect(t, "-strict -run Small plan one", 0, "2 passed, 0 failed, 0 skipped")
-	expect(t, "-run Misspelt plan ./b", 1, "no test ran")
+	expect(t, "./a", 0, "example.com/m/a\t(cached)")
+	expect(t, "-strict", 1, "Failed:\n  b.TestTool was skipped, and no other run has it: no tool\n\n", "FAIL")
+	expect(t, "-strict large", 0, "a.TestLarge", "1 passed, 0 failed, 0 skipped")
+	expect(t, "-strict -run Small|Large ./a", 0, "3 passed, 0 failed, 0 skipped")
+	expect(t, "-run Misspelt ./b", 1, "no test ran")
+
+	for _, args := range []string{"init", "add a", "-c user.name=test -c user.email=test@example.com commit --no-gpg-sign -m a"} {
+		if _, err := outputOf(t.Context(), "git", strings.Fields(args)...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if h, err := readHistory(t.Context()); err != nil || h.commits != 1 || strings.Join(h.changed, " ") != "a/a.go a/a_test.go" {
+		t.Errorf("history %v, error %v", h, err)
+	}
+	expect(t, "-within 1m", 0, "No time was left for: make test SUBJECT='large'")
+	expect(t, "-within 2m", 0, "== large", "1 passed, 0 failed, 0 skipped")
 }
 
 func TestRunWithEveryKindOfFailure(t *testing.T) {
 	module(t, map[string]string{
-		"plan": "stage all\nlane one\ntest others\ntest -timeout=2s ./hangs\nlane two\ntest -run=Misspelt ./passes\n" +
-			"test -timeout=soon ./passes\ntest ./passes\n",
 		"asserts": `func TestNoisy(t *testing.T) { t.Run("sub", func(t *testing.T) {
 			for i := range 500 { fmt.Fprintf(t.Output(), "time=now level=ERROR msg=parked n=%d\n", i) }
 			t.Error("got 1, want 2") }) }`,
@@ -91,27 +109,33 @@ func TestRunWithEveryKindOfFailure(t *testing.T) {
 		"hangs":  `func TestWaits(t *testing.T) { t.Parallel() }; func TestHang(t *testing.T) { select {} }`,
 		"passes": `func TestFine(*testing.T) {}`,
 	})
-	out := expect(t, "plan", 1,
+	out := expect(t, "-timeout 3s", 1,
 		"--- FAIL: TestNoisy/sub (", ": got 1, want 2\n", "[490 earlier lines of the log", "n=499\n", "FAIL\texample.com/m/asserts\t",
-		"--- FAIL: TestExit (never ended)", "FAIL\texample.com/m/exits\t",
-		"a goroutine is left\nFAIL\texample.com/m/leaks\t",
-		"--- FAIL: TestPanic (", "panic: boom", "FAIL\texample.com/m/panics\t",
-		"--- FAIL: TestHang (never ended)", "panic: test timed out after 2s", "FAIL\texample.com/m/hangs\t",
 		"Failed:", "asserts.TestNoisy/sub: a_test.go:6: got 1, want 2\n", "2 passed, 5 failed, 0 skipped", "FAIL\n")
+	inOrder(t, out, "--- FAIL: TestExit (never ended)", "FAIL\texample.com/m/exits\t")
+	inOrder(t, out, "a goroutine is left\nFAIL\texample.com/m/leaks\t",
+		"Failed:", "example.com/m/leaks failed outside of its tests: a goroutine is left")
+	inOrder(t, out, "--- FAIL: TestPanic (", "panic: boom", "FAIL\texample.com/m/panics\t")
+	inOrder(t, out, "--- FAIL: TestHang (never ended)", "panic: test timed out after 3s", "FAIL\texample.com/m/hangs\t",
+		"Failed:", "example.com/m/hangs: 1 parallel tests never got their turn")
 	inOrder(t, out, "ok  \texample.com/m/passes")
-	inOrder(t, out, "Failed:", "plan:6: the step ran no test", "go test ended without a result for 1 packages")
-	inOrder(t, out, "Failed:", "example.com/m/leaks failed outside of its tests: a goroutine is left",
-		"example.com/m/hangs: 1 parallel tests never got their turn")
+
+	t.Setenv("GOFLAGS", "-count=often")
+	expect(t, "./passes", 1, "go test ended without a result for 1 packages")
 }
 
 func TestRunThatDoesNotCompile(t *testing.T) {
-	module(t, map[string]string{"plan": "stage all\nlane one\ntest others\n", "a": `func TestA(t *testing.T) { missing() }`})
-	expect(t, "plan", 1, "undefined: missing", "[build failed]", "the build failed, so no test ran", "FAIL\n")
+	module(t, map[string]string{"a": `func TestA(t *testing.T) { missing() }`})
+	expect(t, "", 1, "the build failed, so no test ran", "undefined: missing", "FAIL\n")
 }
 
 func TestRunThatCannotBegin(t *testing.T) {
-	module(t, map[string]string{"plan": "stage all\nlane one\ntest ./a\n", "a": `func TestA(*testing.T) {}`})
-	expect(t, "", 2, "usage:")
-	expect(t, "missing", 2, "no such file")
-	expect(t, "plan two ./b", 2, "the plan has no part two, ./b; name a ./PACKAGE or one of: all, one")
+	module(t, map[string]string{"a": `func TestA(*testing.T) {}`})
+	expect(t, "-unknown", 2, "Usage")
+	expect(t, "two", 2, "two is not the core, a subject of .ci/subjects or a ./PACKAGE")
+	expect(t, "./b", 2, "./b is not")
+	expect(t, "-run A core", 2, "name either subjects or tests")
+	expect(t, "-within 1m ./a", 2, "-within chooses the subjects")
+	t.Chdir("a")
+	expect(t, "", 2, "no such file")
 }

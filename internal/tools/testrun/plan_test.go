@@ -2,94 +2,106 @@ package main
 
 import (
 	"fmt"
-	"path/filepath"
-	"slices"
+	"go/build"
+	"os"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
-var example = packages{module: "m", paths: []string{"m/a", "m/a/x", "m/ab", "m/b", "m/c"}}
-
-const examplePlan = `# a comment
-stage first
-  lane light
-    test others  # another
-  lane servers
-    test A='one two' -run='^Test(A|B)#$' \
-      ./a/...
-stage second
-  lane alone
-    test ./b
-`
-
 func TestPlan(t *testing.T) {
+	p := plan{subjects: []subject{{name: "faults-a"}, {name: "faults-b"}}, packages: []*pkg{
+		{ImportPath: "/a", tests: map[string]string{"TestA": core, "TestB": "faults-a", "TestC": "faults-b"}},
+		{ImportPath: "/a/x", tests: map[string]string{"TestD": "faults-a", "TestE": manual}},
+		{ImportPath: "/ab", tests: map[string]string{"TestF": core}},
+	}}
 	for parts, want := range map[string]string{
-		"":              "[m/ab m/c] [m/a m/a/x] [m/b]",
-		"first":         "[m/ab m/c] [m/a m/a/x]",
-		"alone ./a":     "[m/a] [m/b]",
-		"./c/ ./a/...":  "[m/c] [m/a m/a/x]",
-		"servers ./a/x": "[m/a m/a/x]",
+		"":               " /a /ab;",
+		"./a/...":        " /a;",
+		"./ab/":          " /ab;",
+		"faults-a":       "^(TestB|TestD)$ /a /a/x;",
+		"faults-* ./a/x": "^(TestD)$ /a/x;",
+		"*":              " /a /ab;^(TestB|TestD)$ /a /a/x;^(TestC)$ /a;",
 	} {
-		p, err := parsePlan("plan", examplePlan)
-		if err != nil {
-			t.Fatal(err)
+		steps, err := p.steps(strings.Fields(parts), "")
+		got := ""
+		for _, s := range steps {
+			got += s.run
+			for _, p := range s.packages {
+				got += " " + p.ImportPath
+			}
+			got += ";"
 		}
-		if s := p.steps()[1]; !slices.Equal(s.env, []string{"A=one two"}) || !slices.Equal(s.flags, []string{"-run=^Test(A|B)#$"}) {
-			t.Errorf("environment %q, flags %q", s.env, s.flags)
-		}
-		if err := p.resolve(example); err != nil {
-			t.Fatal(err)
-		}
-		if err := p.keep(strings.Fields(parts), example); err != nil {
-			t.Fatal(err)
-		}
-		var got []string
-		for _, s := range p.steps() {
-			got = append(got, fmt.Sprint(s.packages))
-		}
-		if strings.Join(got, " ") != want {
-			t.Errorf("parts %q: %v, want %s", parts, got, want)
+		if err != nil || got != want {
+			t.Errorf("parts %q: %q, %v; want %q", parts, got, err, want)
 		}
 	}
 }
 
 func TestPlanWithProblems(t *testing.T) {
-	_, err := parsePlan("plan", "lane a\ntest ./a\nstage\nstage s\nlane l\ntest -run X ./a\ntest -v\nheavy ./a X\nheavy ./a ( b c\nrun\ntest 'a")
-	inOrder(t, fmt.Sprint(err), "plan:1: write lane", "plan:2: a test needs", "plan:3: write stage", `plan:6: "X" is not`,
-		"plan:7: the test names no package", "plan:8: write heavy", "plan:9: error parsing regexp", `plan:10: unknown word "run"`,
-		"plan:11: a quote is not closed")
-	_, err = parsePlan("plan", "stage s\n")
-	inOrder(t, fmt.Sprint(err), "no line that begins with test")
+	_, err := parseSubjects("a 1m\nb 16m .\nb 1m .\nc 1m moved # a comment\ncore 1m .")
+	inOrder(t, fmt.Sprint(err), "subjects:1: write a new name", "subjects:2: write a time of at most 15m", "subjects:3: write a new name",
+		"subjects:4: no folder or file matches moved", "subjects:5: write a new name")
 
-	p, err := parsePlan("plan", "stage s\nlane l\ntest ./moved\nheavy ./gone/... T r c")
-	if err != nil {
-		t.Fatal(err)
-	}
-	inOrder(t, fmt.Sprint(p.resolve(example)), "plan:3: there is no package ./moved", "plan:4: there is no package ./gone/...")
+	module(t, map[string]string{
+		subjectsFile: "one 1m a\ntwo 1m a\nempty 1m a",
+		"a":          `func TestA(t *testing.T) { testplan.Subject(t, "on") }; func TestB(t *testing.T) { testplan.Subject(t, "one") }`,
+		"b":          `func TestB(t *testing.T) { testplan.Subject(t, "two") }`,
+	})
+	expect(t, "", 2, "a.TestA: add its subject on to", "b.TestB: rename it", "the subject empty has no test")
+
+	module(t, map[string]string{subjectsFile: "one 1m a", "a": `func helper(t *testing.T) { testplan.Subject(t, "one") }
+		func TestA(t *testing.T) { t.Run("x", func(t *testing.T) { testplan.Subject(t, "one") }) }
+		func TestB(t *testing.T) { testplan.Subject(t, name) }
+		func TestC(t *testing.T) { testplan.Subject(t, "core") }`})
+	expect(t, "", 2, "a_test.go:4:", "call testplan in the first statement", "a_test.go:5:", "a_test.go:6:", "a_test.go:7:")
 }
 
-// TestPlansOfTheRepository also checks that `make test` leaves no package out.
-func TestPlansOfTheRepository(t *testing.T) {
+// otherBuilds has the packages with tests that the normal build leaves out, and the tag that adds them.
+var otherBuilds = map[string]string{
+	"./internal/testing/faultpoint": "faultpoint", "./internal/testing/sabotage": "sabotage", "./internal/engine/resources": "cgo",
+}
+
+func TestOtherBuilds(t *testing.T) {
+	testplan.Subject(t, "tools")
 	t.Chdir("../../..")
-	all, err := listPackages(t.Context())
+	for dir, tag := range otherBuilds {
+		testplan.DependsOn(t, dir)
+		cmd := command(t.Context(), "go", "test", "-tags="+tag, dir)
+		if tag == "cgo" {
+			cmd.Env = append(os.Environ(), "CGO_ENABLED=1")
+		}
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Errorf("%v: %v\n%s", cmd.Args, err, out)
+		}
+	}
+}
+
+// TestEveryTestIsReached fails for a test that belongs to neither the core nor a subject. Only the listed tests may be
+// manual. A test that skips itself in any other way fails a run with -strict.
+func TestEveryTestIsReached(t *testing.T) {
+	t.Chdir("../../..")
+	testplan.DependsOn(t, ".")
+	p, err := readPlan(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := filepath.Glob(".ci/*.plan")
-	if err != nil || !slices.Contains(files, ".ci/test.plan") {
-		t.Fatalf("plans %v, %v", files, err)
-	}
-	for _, file := range files {
-		p, err := readPlan(file)
-		if err == nil {
-			err = p.resolve(all)
+	for _, p := range p.packages {
+		for name, subject := range p.tests {
+			if subject == manual && name != "TestIdleCost" && name != "TestCostOfPipelineScreen" && !strings.HasPrefix(name, "TestRelease") {
+				t.Errorf("%s.%s is manual; give it a subject, unless it needs root, hours or a quiet machine", p.ImportPath, name)
+			}
 		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, path := range all.paths {
-			if file == ".ci/test.plan" && !slices.ContainsFunc(p.steps(), func(s *step) bool { return slices.Contains(s.packages, path) }) {
-				t.Errorf("%s does not run %s", file, path)
+		ci := build.Default
+		ci.GOOS, ci.GOARCH, ci.BuildTags = "linux", "amd64", []string{otherBuilds["."+strings.TrimPrefix(p.ImportPath, p.Module.Path)]}
+		for _, file := range p.IgnoredGoFiles {
+			ignored := pkg{Dir: p.Dir, tests: map[string]string{}}
+			if err := ignored.readTests(file); err != nil {
+				t.Fatal(err)
+			}
+			if built, err := ci.MatchFile(p.Dir, file); err != nil || !built && len(ignored.tests) > 0 {
+				t.Errorf("%s/%s: CI does not build its tests (error: %v); replace its build tag by a subject", p.ImportPath, file, err)
 			}
 		}
 	}

@@ -2,112 +2,123 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
-	"slices"
+	"path/filepath"
+	"runtime"
 	"strings"
-	"sync"
 	"time"
 )
 
 // stopWithin is how long go test may take to end after an interrupt, or to close its output after it has ended.
 const stopWithin = 30 * time.Second
 
-// runner runs the steps of a plan and collects their results.
+// runner runs steps and collects their results.
 type runner struct {
 	options
-	out, raw io.Writer // safe for concurrent use
+	out, raw io.Writer
 	results  results
 }
 
-// runStages compiles the packages and runs the stages. A failed step does not stop the others.
-func (r *runner) runStages(ctx context.Context, p *plan) {
-	start := time.Now()
-	announce := func(text string) { fmt.Fprintf(r.out, "== %s (%.0fs)\n", text, time.Since(start).Seconds()) }
-	announce("compile")
-	if !r.compile(ctx, p) {
-		return
-	}
-	for _, s := range p.stages {
-		announce("stage " + s.name)
-		var lanes sync.WaitGroup
-		for _, l := range s.lanes {
-			lanes.Go(func() {
-				for _, st := range l.steps {
-					r.runStep(ctx, st)
-				}
-				announce("lane " + l.name + " has ended")
-			})
+// runSteps runs one step after another. A failed test does not stop the later steps.
+func (r *runner) runSteps(ctx context.Context, steps []step) {
+	b := budget{limit: r.within}
+	for _, s := range steps {
+		if !b.allows(s.subject) {
+			r.results.leftOut = append(r.results.leftOut, s.name)
+			continue
 		}
-		lanes.Wait()
-		if ctx.Err() != nil {
-			r.results.fail("the run was interrupted")
+		fmt.Fprintf(r.out, "== %s\n", s.name)
+		start := time.Now()
+		if err := errors.Join(r.runStep(ctx, s), context.Cause(ctx)); err != nil {
+			r.results.fail(s.name + ": " + err.Error())
 			return
 		}
+		took := time.Since(start)
+		b.expected, b.used = b.expected+s.takes, b.used+took
+		fmt.Fprintf(r.out, "== %s took %v\n", s.name, took.Round(time.Second))
 	}
 }
 
-// compile fills the build cache with the packages and their tests, on all processors. It links nothing. Without it,
-// the lanes would compile the same packages at the same time, beside tests that have time limits.
-func (r *runner) compile(ctx context.Context, p *plan) bool {
+func (r *runner) runStep(ctx context.Context, s step) error {
 	var paths []string
-	for _, s := range p.steps() {
-		paths = append(paths, s.packages...)
+	for _, p := range s.packages {
+		paths = append(paths, p.ImportPath)
 	}
-	slices.Sort(paths)
-	var stderr strings.Builder
-	cmd := goCommand(ctx, append([]string{"list", "-export", "-test"}, slices.Compact(paths)...))
-	cmd.Stderr = &stderr
-	if err := cmd.Run(); err != nil {
-		fmt.Fprintf(r.out, "%sFAIL\t[build failed]\n", stderr.String())
-		r.results.fail("the build failed, so no test ran: " + err.Error())
-		return false
+	args, err := r.testArgs(s, paths)
+	if err != nil {
+		return err
 	}
-	return true
-}
-
-// runStep runs go test. Results are never taken from its cache, which does not know about servers or about the binary
-// that a test builds. The linker runs under nice, so that it uses the time in which the tests of other lanes wait.
-func (r *runner) runStep(ctx context.Context, s *step) {
-	if ctx.Err() != nil {
-		return
+	// Compile first, so that the compiler does not run beside tests that have time limits. Coverage has its own build.
+	if r.cover == "" {
+		if _, err := outputOf(ctx, "go", append([]string{"list", "-export", "-test"}, paths...)...); err != nil {
+			return fmt.Errorf("the build failed, so no test ran: %w", err)
+		}
 	}
-	args := append([]string{"test", "-json", "-count=1", "-p=1", "-vet=off", "-toolexec=nice"}, s.flags...)
-	if r.run != "" {
-		args = append(args, "-run="+r.run)
-	}
+	first := len(r.results.tests)
 	events := newEvents(r.out, r.raw, &r.results)
-	cmd := goCommand(ctx, append(args, s.packages...))
-	cmd.Env = append(os.Environ(), s.env...)
-	cmd.Stdout, cmd.Stderr = events, r.out
-	err := cmd.Run()
-	events.finish(s.packages)
-	switch {
-	case events.failed:
-	case err != nil:
-		r.results.fail(fmt.Sprintf("%s: go test: %v", s.place, err))
-	case events.tests == 0 && r.whole():
-		r.results.fail(s.place + ": the step ran no test")
+	cmd := command(ctx, "go", args...)
+	cmd.Stdout, cmd.Stderr = events, events
+	err = cmd.Run()
+	events.finish(paths)
+	if err != nil && !events.failed {
+		r.results.fail(fmt.Sprintf("%s: go test: %v", s.name, err))
 	}
+	for _, t := range r.results.tests[first:] {
+		t.excluded = t.outcome == "skip" && s.excludes(t)
+	}
+	return nil
 }
 
-func goCommand(ctx context.Context, args []string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, "go", args...)
+// excludes reports whether the plan leaves a test to another run.
+func (s step) excludes(t *test) bool {
+	for _, p := range s.packages {
+		if subject := p.tests[t.name]; p.ImportPath == t.pkg && subject != "" {
+			return subject == manual || s.name == core && subject != core
+		}
+	}
+	return false
+}
+
+// testArgs returns the arguments of go test. Tests often wait for services, so more run at a time than there are
+// processors. The linker needs less time without its garbage collector.
+func (r *runner) testArgs(s step, paths []string) ([]string, error) {
+	args := append([]string{
+		"test", "-json", "-vet=off", "-toolexec=env GOGC=off GOMEMLIMIT=2GiB", "-run=" + s.run, fmt.Sprint("-timeout=", r.timeout),
+		fmt.Sprint("-p=", runtime.GOMAXPROCS(0)+1), fmt.Sprint("-parallel=", max(4, runtime.GOMAXPROCS(0))),
+	}, paths...)
+	if r.strict {
+		args = append(args, "-count=1")
+	}
+	if r.cover == "" {
+		return args, nil
+	}
+	dir, err := filepath.Abs(filepath.Join(r.cover, s.name))
+	if err != nil {
+		return nil, err
+	}
+	// Daemons inherit the variable.
+	return append(args, "-coverpkg=./...", "-exec=env 'GOCOVERDIR="+dir+"'", "-args", "-test.gocoverdir="+dir), os.MkdirAll(dir, 0o755)
+}
+
+func command(ctx context.Context, program string, args ...string) *exec.Cmd {
+	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = stopWithin
 	return cmd
 }
 
-// syncWriter lets several lanes write whole lines to one writer.
-type syncWriter struct {
-	mu sync.Mutex
-	w  io.Writer
-}
-
-func (s *syncWriter) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.w.Write(p)
+// outputOf returns the standard output of a subcommand. An error includes its standard error.
+func outputOf(ctx context.Context, program string, args ...string) (string, error) {
+	var stderr strings.Builder
+	cmd := command(ctx, program, args...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return "", fmt.Errorf("%s %s: %w\n%s", program, args[0], err, stderr.String())
+	}
+	return string(out), nil
 }

@@ -7,49 +7,32 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 )
 
-const (
-	slowestShown = 30
-	namesShown   = 3 // of the heavy tests that one command runs
-	heavyTitle   = "heavy; run with: "
-)
+const slowestShown = 30
 
-// results are the outcomes of all lanes. add and fail are safe for concurrent use.
+// results are the outcomes of all steps.
 type results struct {
-	mu       sync.Mutex
 	tests    []*test
 	packages []*test  // that have run tests; these have no name
 	problems []string // failures that belong to no single test
-}
-
-func (r *results) add(t *test) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.tests = append(r.tests, t)
+	leftOut  []string // subjects for which no time was left
 }
 
 func (r *results) addPackage(path string, seconds float64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
 	r.packages = append(r.packages, &test{pkg: path, seconds: seconds})
 }
 
-func (r *results) fail(problem string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.problems = append(r.problems, problem)
-}
+func (r *results) fail(problem string) { r.problems = append(r.problems, problem) }
 
 // summarize prints the end of the report, with the failures last. It reports whether the run has passed.
-func (r *results) summarize(out io.Writer, heavy []*heavy, o options, took time.Duration) bool {
+func (r *results) summarize(out io.Writer, o options, took time.Duration) bool {
 	r.printPackages(out)
 	r.printSlowest(out)
-	r.printSkipped(out, heavy, o.strict)
-	if o.strict && o.whole() {
-		r.checkHeavy(heavy)
+	r.printSkipped(out, o.strict)
+	if len(r.leftOut) > 0 {
+		fmt.Fprintf(out, "\nNo time was left for: make test SUBJECT='%s'\n", strings.Join(r.leftOut, " "))
 	}
 	var failures []string
 	for _, t := range r.tests {
@@ -58,7 +41,7 @@ func (r *results) summarize(out io.Writer, heavy []*heavy, o options, took time.
 		}
 	}
 	failures = append(failures, r.problems...)
-	if len(failures) == 0 && len(r.tests) == 0 {
+	if len(failures) == 0 && len(r.tests) == 0 && len(r.leftOut) == 0 {
 		failures = []string{"no test ran"}
 	}
 	if len(failures) > 0 {
@@ -113,44 +96,27 @@ func (r *results) printSlowest(out io.Writer) {
 	}
 }
 
-// printSkipped groups the skipped tests by reason. If strict is set, each that is not heavy fails the run.
-func (r *results) printSkipped(out io.Writer, list []*heavy, strict bool) {
-	groups := map[string][]string{}
+// printSkipped counts the skipped tests by reason. It names those that were selected; with strict, they fail the run.
+func (r *results) printSkipped(out io.Writer, strict bool) {
+	counts, names := map[string]int{}, map[string]string{}
 	for _, t := range r.tests {
 		if t.outcome != "skip" {
 			continue
 		}
-		title := t.reason
-		if i := slices.IndexFunc(list, func(h *heavy) bool { return h.matches(t) }); i >= 0 {
-			title = heavyTitle + list[i].command
-		} else if strict {
-			r.fail(fmt.Sprintf("%s was skipped, and the plan does not list it as heavy: %s", t, t.reason))
+		counts[t.reason]++
+		if t.excluded {
+			continue
 		}
-		groups[title] = append(groups[title], t.String())
+		names[t.reason] += fmt.Sprintf("        %s\n", t)
+		if strict {
+			r.fail(fmt.Sprintf("%s was skipped, and no other run has it: %s", t, t.reason))
+		}
 	}
-	if len(groups) > 0 {
+	if len(counts) > 0 {
 		fmt.Fprintln(out, "\nSkipped:")
 	}
-	for _, title := range slices.Sorted(maps.Keys(groups)) {
-		names := groups[title]
-		more := ""
-		if len(names) > namesShown && strings.HasPrefix(title, heavyTitle) {
-			names, more = names[:namesShown], fmt.Sprintf(" and %d more", len(names)-namesShown)
-		}
-		fmt.Fprintf(out, "%6d  %s\n        %s%s\n", len(groups[title]), title, strings.Join(names, ", "), more)
-	}
-}
-
-// checkHeavy fails the run for each heavy line that matches no skipped test. After another failure it checks nothing,
-// because a panic or a build failure may be why a test was not reached.
-func (r *results) checkHeavy(list []*heavy) {
-	if len(r.problems) > 0 || slices.ContainsFunc(r.tests, func(t *test) bool { return t.outcome == "fail" }) {
-		return
-	}
-	for _, h := range list {
-		if !slices.ContainsFunc(r.tests, func(t *test) bool { return t.outcome == "skip" && h.matches(t) }) {
-			r.fail(h.place + ": this heavy line matches no skipped test; correct or remove it")
-		}
+	for _, reason := range slices.Sorted(maps.Keys(counts)) {
+		fmt.Fprintf(out, "%6d  %s\n%s", counts[reason], reason, names[reason])
 	}
 }
 

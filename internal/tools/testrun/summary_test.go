@@ -6,36 +6,6 @@ import (
 	"testing"
 )
 
-func TestHeavyLines(t *testing.T) {
-	const stale, unlisted = "plan:4: this heavy line matches no skipped test", "does not list it as heavy"
-	for _, c := range []struct {
-		pkg, name, outcome, reason string
-		parts                      []string
-		want                       string
-	}{
-		{"m/a", "TestFaultDisk/full", "skip", "heavy: set FAULTS=all", nil, "PASS"},
-		{"m/a", "TestFaultDisk", "skip", "cannot mount", nil, unlisted},
-		{"m/a", "TestNoFault", "skip", "set FAULTS=all", nil, unlisted},
-		{"m/b", "TestFaultDisk", "skip", "set FAULTS=all", nil, unlisted},
-		{"m/a", "TestFaultDisk", "pass", "", nil, stale},
-		{"m/a", "TestFaultDisk", "pass", "", []string{"./a"}, "PASS"},
-	} {
-		p, err := parsePlan("plan", "stage s\nlane l\ntest others\nheavy ./a TestFault.* FAULTS=all 'make faults'")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := p.resolve(example); err != nil {
-			t.Fatal(err)
-		}
-		r := results{tests: []*test{{pkg: c.pkg, name: c.name, outcome: c.outcome, reason: c.reason}}}
-		var out strings.Builder
-		passed := r.summarize(&out, p.heavy, options{strict: true, parts: c.parts}, 0)
-		if passed != (c.want == "PASS") || !strings.Contains(out.String(), c.want) {
-			t.Errorf("%+v: passed %v\n%s", c, passed, out.String())
-		}
-	}
-}
-
 func TestTimesOfPackages(t *testing.T) {
 	var r results
 	for path, seconds := range map[string]float64{"m/a": 0.2, "m/b": 3, "m/c": 70, "m/d": 0.5} {
