@@ -63,8 +63,8 @@ func TestBenchmark(t *testing.T) {
 // clusterWorkloads need only Postgres and Redis.
 var clusterWorkloads = []string{"state", "failover", "failover-jetstream", "nodes"}
 
-// TestCluster runs the workloads of clusters with small numbers and a short timeout.
-func TestCluster(t *testing.T) {
+// TestBenchmarkOfCluster runs the workloads of clusters with small numbers and a short timeout.
+func TestBenchmarkOfCluster(t *testing.T) {
 	testplan.Subject(t, "bench")
 	defer func(counts []int, views int) { nodeCounts, nodeViews, failoverSection = counts, views, "" }(nodeCounts, nodeViews)
 	nodeCounts, nodeViews, failoverSection = []int{1, 3}, 3, "timeout: 1s"
@@ -78,8 +78,8 @@ func TestEndUsers(t *testing.T) {
 	wantOnRedis(t, "-only access,live -users 20", "open read, read with a rule of open, claims from a view of open, one subscriber, subscribe, all subscribers of one subscriber")
 }
 
-// TestVectors runs the workload of vectors with small numbers.
-func TestVectors(t *testing.T) {
+// TestBenchmarkOfVectors runs the workload of vectors with small numbers.
+func TestBenchmarkOfVectors(t *testing.T) {
 	testplan.Subject(t, "bench")
 	devstack.NeedMicromamba(t, "pgvector")
 	t.Setenv("LANTERNIST_ELASTICSEARCH_URL", devstack.Elasticsearch(t).URL())
@@ -116,8 +116,8 @@ func wantOnRedis(t *testing.T, flags, want string) {
 	}
 }
 
-// TestRelays sends a few events to each broker. The workers check what has arrived.
-func TestRelays(t *testing.T) {
+// TestBenchmarkOfRelays sends a few events to each broker. The workers check what has arrived.
+func TestBenchmarkOfRelays(t *testing.T) {
 	testplan.Subject(t, "bench")
 	if _, err := exec.LookPath("mvn"); err != nil {
 		devstack.Missing(t, "mvn", err)
