@@ -25,13 +25,13 @@ WITH_RACE   = GOFLAGS="$(GOFLAGS) -race" $(MAKE) --no-print-directory CGO_ENABLE
 RACE_WHOLE := ./journal ./internal/cluster/... ./internal/access/...
 RACE_SHORT := ./mirror ./projectors ./httpapi ./internal/engine $(addprefix ./internal/engine/,callers capture confirm kind sinkreader sinks)
 # These repeat the same concurrent code for minutes, or have only one goroutine. make race runs them.
-RACE_SKIP  := ^Test(CrashAtEveryStep(OfChanged.*|BetweenRandomTargets)|CrashAtEveryOperationOf.*|SummariesFollowRandomChanges|NonInterference.*|LoadMeetsTheStream|RowsSwapTheirKeys|RecordsAreSorted|MirrorEqualsSourceWhateverTheOrder)$$
+RACE_SKIP  := ^Test(CrashAtEveryStepBetweenRandomTargets|CrashAtEveryOperationOf.*|SummariesFollowRandomChanges|NonInterference.*|LoadMeetsTheStream|RowsSwapTheirKeys|RecordsAreSorted|MirrorEqualsSourceWhateverTheOrder)$$
 
 # The workloads of make performance that run at the default sizes.
 MEASURED := receive,raw-redis,raw-bulk,load-redis,load-elasticsearch,journal,redis,elasticsearch,postgres,load-postgres,raw-postgres
 MEASURED := $(MEASURED),live-elasticsearch,live-postgres,live-redis,wait,recovery,joined,rebuild,debezium,pgsync
 
-.PHONY: help build test test-full coverage programs e2e-binary examples short race race-core race-compile vet lint fuzz engines values relays bench performance idle-cost relevance demo verify release clean
+.PHONY: help build test test-full coverage programs e2e-binary examples short race race-core vet lint fuzz engines values relays bench performance idle-cost relevance demo verify release clean
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / {printf "  %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -69,9 +69,6 @@ race: ## make test with the race detector, also in the daemon
 race-core: ## the race detector on the packages with the most concurrency, as in CI
 	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=20m $(RACE_WHOLE)
 	CGO_ENABLED=1 $(GO) test -race -count=1 -timeout=20m -short -skip '$(RACE_SKIP)' $(RACE_SHORT)
-
-race-compile: ## only compile the packages of race-core
-	CGO_ENABLED=1 $(GO) list -race -export -test $(RACE_WHOLE) $(RACE_SHORT) >/dev/null
 
 vet: ## go vet
 	$(GO) vet ./...

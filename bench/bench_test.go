@@ -75,6 +75,7 @@ func TestBenchmarkOfCluster(t *testing.T) {
 
 // TestEndUsers runs the workloads of end users with small numbers. They check every document that they get.
 func TestEndUsers(t *testing.T) {
+	testplan.Subject(t, "bench")
 	wantOnRedis(t, "-only access,live -users 20", "open read, read with a rule of open, claims from a view of open, one subscriber, subscribe, all subscribers of one subscriber")
 }
 

@@ -1,9 +1,14 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
+)
 
 // TestSmallTransactions runs the workloads of small transactions with small numbers. They check their documents.
 func TestSmallTransactions(t *testing.T) {
+	testplan.Subject(t, "bench")
 	wantOnRedis(t, "-only pgbench,other-views -views 2",
 		"pgbench subscription, pgbench of subscription, pgbench, sessions of subscription, pgbench gathered of subscription, "+
 			"pgbench gathered, sessions of subscription, one view of 1, one view of 2 of few views")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func succeed(t testing.TB, err error) {
@@ -71,6 +72,7 @@ func (n planNode) work() float64 {
 }
 
 func TestCatalogQueriesAreLinear(t *testing.T) {
+	testplan.Subject(t, "source")
 	t.Parallel()
 	// A query that compares each tenant with each other one handles more rows than this allows.
 	const tenants, rowsPerTenant, rowsOfSystem, mostQueries = 400, 300, 20_000, 60
@@ -123,6 +125,7 @@ func TestCatalogQueriesAreLinear(t *testing.T) {
 }
 
 func TestWatchesMissNoChange(t *testing.T) {
+	testplan.Subject(t, "source")
 	t.Parallel()
 	// Roles belong to the server, so other tests would change the catalog of a shared one.
 	s := newSource(t, devstack.PostgresServer(t, devstack.PostgresOptions{Version: "18"}).Database(), `

@@ -6,11 +6,13 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestSlotIsKeptOnStandbys checks that from Postgres 17 on a slot is created so that standbys keep it, and that an
 // existing one is altered. Before version 17, a note reports that standbys do not keep it.
 func TestSlotIsKeptOnStandbys(t *testing.T) {
+	testplan.Subject(t, "source")
 	s := newSource(t, devstack.Postgres(t, devstack.Version("17")), plainTable)
 	s.setup()
 	if !s.slot().Failover {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // acknowledgeAll acknowledges the whole log, and waits until the slot has moved there.
@@ -91,6 +92,7 @@ func TestStreamSurvivesTheEndOfIdleSessions(t *testing.T) {
 
 // A standby that hangs stays connected, so only its position shows that the server waits for it.
 func TestHangingStandbyIsNamed(t *testing.T) {
+	testplan.Subject(t, "source")
 	primary := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "17"})
 	standby := primary.Standby(t)
 	s := newSource(t, primary.Database(), plainTable)

@@ -8,10 +8,12 @@ import (
 
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/row"
 )
 
 func TestCopyYieldsToAMigration(t *testing.T) {
+	testplan.Subject(t, "source")
 	t.Parallel()
 	// The rows exceed the buffers of the sockets, so that the server waits for its client.
 	s := newSource(t, devstack.Postgres(t), plainTable, `INSERT INTO t SELECT g, repeat('x', 100000) FROM generate_series(1, 400) g`)

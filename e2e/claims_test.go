@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/livetest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 const (
@@ -284,6 +285,7 @@ func TestClaimsOfTenants(t *testing.T) {
 
 // TestClusterClaims runs one of the two views on the follower, reads through both nodes, and kills the leader.
 func TestClusterClaims(t *testing.T) {
+	testplan.Subject(t, "access")
 	t.Parallel()
 	for _, placed := range []string{"chore", "sailor"} {
 		t.Run(placed, func(t *testing.T) {

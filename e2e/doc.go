@@ -17,7 +17,7 @@
 //	LANTERNIST_FAULTS_STATE          postgres: TestFaultRandom and TestFaultAlone… have their journal in Postgres
 //	LANTERNIST_E2E_BINARY            absolute path of the daemon, from `make e2e-binary`; default: it is built
 //	LANTERNIST_E2E_FOREIGN           how long only other tables are written; default 30s, at full size 5m
-//	LANTERNIST_E2E_LARGE_ROWS        rows of a large transaction; default 200000, at full size 2000000
+//	LANTERNIST_E2E_LARGE_ROWS        rows of a large transaction; default 2000000
 //	LANTERNIST_E2E_LOAD_ROWS         rows of the first load that is interrupted; default 30000, at full size 60000
 //	LANTERNIST_E2E_LOGS              folder for the logs of daemons that were ended by faults
 //	LANTERNIST_E2E_OPEN              how long a transaction stays open across restarts; default: as long as they take

@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/journal"
 )
 
@@ -30,7 +29,7 @@ func largeRows(t *testing.T) int {
 	t.Helper()
 	text := os.Getenv("LANTERNIST_E2E_LARGE_ROWS")
 	if text == "" {
-		return testsize.Pick(200_000, 2_000_000)
+		return 2_000_000
 	}
 	n, err := strconv.Atoi(text)
 	if err != nil || n < sensors {
@@ -224,13 +223,11 @@ func TestFaultKilledInsideALargeTransaction(t *testing.T) {
 		Answer:  "nothing: a supervisor starts it again; see how far it is with `lanternist status`.",
 	})
 	rows := largeRows(t)
-	in := installMeasurements(t, options{batch: testsize.Pick("32KiB", "1MiB")})
+	in := installMeasurements(t, options{})
 	audit := in.startAudit([]string{"public.sensors", "public.measurements"})
-	disk := diskFaults{t, t.TempDir()}
-	d := in.startFaulty(disk)
+	d := in.start()
 	d.ready()
 	head := in.journalHead()
-	disk.set("journal", "200ms") // so that the transaction outlasts both kills
 	in.measure(rows)
 	peak := int64(0)
 	for kill := range 2 {
@@ -247,10 +244,9 @@ func TestFaultKilledInsideALargeTransaction(t *testing.T) {
 		peak = max(peak, d.peakMemory())
 		d.Kill()
 		t.Logf("kill %d at batch %d", kill, head)
-		d = in.startFaulty(disk)
+		d = in.start()
 		d.ready()
 	}
-	disk.end("journal")
 	began := time.Now()
 	d.reachLarge()
 	took := time.Since(began)

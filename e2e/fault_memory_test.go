@@ -10,7 +10,6 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/faultproxy"
 	"github.com/lanternist/lanternist/internal/testing/faults"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
-	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
 
 // The memory that the configuration of these tests allows a daemon to use.
@@ -83,7 +82,7 @@ func (in *installation) fillWide(from, rows, rowBytes int) {
 
 // TestFaultMemory makes much data wait for the sinks, and measures the daemon's memory.
 func TestFaultMemory(t *testing.T) {
-	testplan.Subject(t, "faults-large")
+	testplan.Subject(t, "faults-memory")
 	const answer = "nothing: bound it with `projectors.memory` and `mirror.cache`; `lanternist status` shows who waits for memory"
 	for _, c := range []struct {
 		faults.Fault
@@ -93,15 +92,15 @@ func TestFaultMemory(t *testing.T) {
 		{faults.Fault{
 			ID: "memory-fifty-views", Area: "Resources", Fault: "Fifty views of one table, in both sinks, are built and followed at once: a hundred projectors", Answer: answer,
 			Promise: "The daemon's memory stays within what follows from the configuration, whatever the number of views is",
-		}, 50, testsize.Pick(500, 1500), 2 << 10, 0},
+		}, 50, 1500, 2 << 10, 0},
 		{faults.Fault{
 			ID: "memory-wide-rows", Area: "Resources", Fault: "Six views of rows of 1 MiB are built and followed in both sinks at once", Answer: answer,
 			Promise: "The daemon's memory stays within what follows from the configuration, whatever the width of rows is",
-		}, 6, testsize.Pick(40, 80), 1 << 20, 0},
+		}, 6, 80, 1 << 20, 0},
 		{faults.Fault{
 			ID: "memory-slow-sinks", Area: "Resources", Fault: "Both sinks are a hundred times slower while twelve views fall behind", Answer: answer,
 			Promise: "The daemon's memory stays within what follows from the configuration, however much waits for the sinks",
-		}, 12, testsize.Pick(500, 1000), 8 << 10, 300 * time.Millisecond},
+		}, 12, 1000, 8 << 10, 300 * time.Millisecond},
 	} {
 		t.Run(c.ID, func(t *testing.T) {
 			result := faults.Cause(t, c.Fault)
@@ -133,7 +132,7 @@ func TestFaultMemory(t *testing.T) {
 			Fault:   "A document has the totals and the latest of a million orders, which change before and after a restart",
 			Promise: "The daemon's memory stays within what follows from the configuration, however many rows a document sums up",
 		})
-		peak := installLargeParent(t, testsize.Pick(100_000, 1_000_000)).followLargeParent()
+		peak := installLargeParent(t, 1_000_000).followLargeParent()
 		result.Notef("%d MiB at most, %d follow from the configuration", peak/mib, memoryBound/mib)
 		if peak > memoryBound {
 			t.Errorf("the daemon took %d MiB, want at most %d", peak/mib, memoryBound/mib)

@@ -31,7 +31,7 @@ type mirrorSetup struct {
 	toSource, toSink func(*devstack.Database) string
 }
 
-// newMirrorReads creates an installation with and the view book in Postgres.
+// newMirrorReads creates an installation with the view book in Postgres.
 func newMirrorReads(t *testing.T, setup mirrorSetup) *saboteur {
 	t.Helper()
 	in := install(t, options{search: "unused", cache: "unused", views: map[string][]byte{"book": []byte(mirrorBookView)}})

@@ -16,6 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 const (
@@ -94,6 +95,7 @@ func requirePromtool(t *testing.T) {
 
 func promtool(t *testing.T, args ...string) {
 	t.Helper()
+	testplan.DependsOn(t, monitoringDir)
 	if out, err := exec.CommandContext(t.Context(), "promtool", args...).CombinedOutput(); err != nil {
 		t.Errorf("promtool %v: %v\n%s", args, err, out)
 	}

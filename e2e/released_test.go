@@ -31,7 +31,7 @@ var loadedAgain = regexp.MustCompile(`level=(WARN|ERROR)|load started|table divi
 // services. Every answer must be the same as from the released version. Nothing may be loaded or built again, and new
 // changes must arrive. The installation then becomes a cluster.
 func TestReleasedInstallation(t *testing.T) {
-	testplan.Subject(t, "recovery")
+	testplan.Subject(t, "upgrades")
 	t.Parallel()
 	began := time.Now()
 	in := installReleased(t)

@@ -166,7 +166,7 @@ func TestJoinsAsOfAfterSwap(t *testing.T) {
 // TestUpgradeRepairsJoins starts on documents that an earlier release wrote through a stale index. The test imitates
 // them, unless LANTERNIST_E2E_STALE_INDEXES names a binary of 2bf3bd0.
 func TestUpgradeRepairsJoins(t *testing.T) {
-	testplan.Subject(t, "migrations")
+	testplan.Subject(t, "upgrades")
 	t.Parallel()
 	c := installJoins(t, clusterOptions{alone: true, verbatim: true})
 	n, release := c.nodes[0], os.Getenv("LANTERNIST_E2E_STALE_INDEXES")

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/views"
@@ -107,6 +108,7 @@ func mixedSearch(t *testing.T, random *rand.Rand) url.Values {
 
 // TestNonInterferenceOfText is TestNonInterference for text, meaning and the other parameters of a search page.
 func TestNonInterferenceOfText(t *testing.T) {
+	testplan.Subject(t, "access")
 	seed := testseed.Get(t)
 	for name, sink := range map[string]ticketSink{"postgres": inPostgresWithVectors, "elasticsearch": inElasticsearch} {
 		t.Run(name, func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/row"
@@ -31,6 +32,7 @@ var killTables = []string{"public.t0", "public.t1", "public.t2"}
 // TestKilledWhileTablesComeAndGo kills a process that adds and removes tables, and their indexes, under traffic. The
 // process that continues in its folder must have exactly what is captured then.
 func TestKilledWhileTablesComeAndGo(t *testing.T) {
+	testplan.Subject(t, "source")
 	t.Parallel()
 	db := devstack.Postgres(t)
 	seed := testseed.Get(t)

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/row"
 )
@@ -341,6 +342,7 @@ func (d *deployment) checkOnce() (changes int) {
 // TestTablesComeAndGoUnderTraffic adds and removes tables, with restarts, while many transactions, short and long, with
 // subtransactions and rollbacks, write to them. After each round the mirror must equal the source.
 func TestTablesComeAndGoUnderTraffic(t *testing.T) {
+	testplan.Subject(t, "source")
 	t.Parallel()
 	versions(t, func(t *testing.T, db *devstack.Database) {
 		rounds := 4

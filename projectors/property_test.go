@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
 )
@@ -48,6 +49,7 @@ func (h *history) stale(mark pglogrepl.LSN, id, body string) bool {
 // No document is older than the watermark read before it, and in the end all are correct. Rows are changed, moved,
 // removed and truncated meanwhile; the runner is killed, and its sink fails.
 func TestNoDocumentIsOlderThanTheWatermark(t *testing.T) {
+	testplan.Subject(t, "views")
 	t.Run("joined", func(t *testing.T) { testNoDocumentIsOlder(t, compile(t, customerView), (*rowSet).documents) })
 	t.Run("by row", func(t *testing.T) { testNoDocumentIsOlder(t, compile(t, plainOrderView), (*rowSet).plain) })
 }

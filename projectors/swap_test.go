@@ -17,6 +17,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	_ "github.com/lanternist/lanternist/internal/testing/devstack/imitation" // used if there is no redis-server
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/mirror"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/cache"
@@ -183,9 +184,7 @@ func (w *swap) pages(ctx context.Context, customer string, want int) error {
 // A view is redefined repeatedly, back and forth, while it is read in every way, with and without tokens. Readers get
 // the new definition long after the promotion. No read may fail, miss a document or return one older than its token.
 func TestReadersWhileAViewIsRedefined(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
+	testplan.Subject(t, "views")
 	w := newSwap(t)
 	stopSearch, stopCache := w.source.Run(w.searching), w.source.Run(w.caching)
 	defer func() {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -61,6 +62,7 @@ func newChart(t *testing.T, flags ...string) *chart {
 	t.Helper()
 	path, err := filepath.Abs("chart")
 	must(t, err)
+	testplan.DependsOn(t, path)
 	c := &chart{t: t, helm: devstack.Helm(t), path: path, dir: t.TempDir()}
 	c.env = []string{"HOME=" + c.dir, "HELM_NAMESPACE=shop"} // no kubeconfig of the user
 	c.flags = append([]string{"--values=values.yaml", "--set-file=config=" + configFile, "--set-file=views.orders=" + viewFile}, flags...)

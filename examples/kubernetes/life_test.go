@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // expectProbes waits until the startup and liveness probes succeed, and the readiness probe has the status.
@@ -96,6 +97,7 @@ func TestLifeOfOnePod(t *testing.T) {
 
 // TestLifeOfThePods follows docs/guides/kubernetes.md on the sample database.
 func TestLifeOfThePods(t *testing.T) {
+	testplan.Subject(t, "commands")
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{})
 	db := server.Database()
 	loadSample(t, db)

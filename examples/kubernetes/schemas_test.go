@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // validatorPackages are kubernetes-validate, which contains the schemas, and the libraries that it needs.
@@ -27,6 +28,7 @@ for resource in yaml.safe_load_all(sys.stdin):
 `
 
 func TestSchemas(t *testing.T) {
+	testplan.Subject(t, "commands")
 	python := devstack.Virtualenv(t, "kubernetes-validate", validatorPackages...)
 	chart := newChart(t, allValues...)
 	manifest := chart.template()

@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/internal/process/executor"
 	"github.com/lanternist/lanternist/internal/process/processtest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/plan"
 )
 
@@ -160,6 +161,7 @@ const statesOfProcess = "SELECT DISTINCT state FROM lanternist.instances WHERE s
 
 // The daemon is killed one crash point later each time. The next one must complete the change, and lose no input.
 func TestCrashAtEveryStepOfChangedProcesses(t *testing.T) {
+	testplan.Subject(t, "processes")
 	first := modelProcesses{"same": waits, "changed": waits, "gone": endsAtOnce}
 	second := modelProcesses{"same": waits, "changed": parks, "added": endsAtOnce}
 	m := newProcessModel(t)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/lanternist/lanternist/deadletter"
 	"github.com/lanternist/lanternist/internal/engine/kind"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/plan"
@@ -40,6 +41,7 @@ var (
 // The process is killed one crash point later each time. The next one must complete the change, and lose no event.
 // Below full size, the test takes every fourth point, and other ones in each run.
 func TestCrashAtEveryStepOfChangedConsumers(t *testing.T) {
+	testplan.Subject(t, "relays")
 	random, stride := rand.New(rand.NewPCG(testseed.Get(t), 0)), testsize.Pick(4, 1)
 	for _, by := range []string{"apply", "restart"} {
 		t.Run(by, func(t *testing.T) {

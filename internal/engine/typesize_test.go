@@ -127,6 +127,9 @@ func (x typeIndex) folder(file *ast.File, name string) string {
 	for _, spec := range file.Imports {
 		imported := strings.Trim(spec.Path.Value, `"`)
 		if spec.Name != nil && spec.Name.Name == name || spec.Name == nil && path.Base(imported) == name {
+			if dir, ok := strings.CutPrefix(imported, "github.com/lanternist/lanternist/"); ok {
+				return path.Join("../..", dir)
+			}
 			found, err := exec.CommandContext(x.t.Context(), "go", "list", "-find", "-f", "{{.Dir}}", imported).Output()
 			if err != nil {
 				x.t.Fatal(err)

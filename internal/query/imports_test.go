@@ -4,9 +4,12 @@ import (
 	"os/exec"
 	"regexp"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestUsersNeedNoClientOfElasticsearchOrRedis(t *testing.T) {
+	testplan.DependsOn(t, "../..")
 	list := exec.CommandContext(t.Context(), "go", "list", "-deps", "./projectors/postgres", "./internal/text/searchbox")
 	list.Dir, list.Stderr = "../..", t.Output()
 	packages, err := list.Output()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors"
 	"github.com/lanternist/lanternist/projectors/storetest"
 )
@@ -40,6 +41,7 @@ func TestIsCopy(t *testing.T) {
 }
 
 func TestUpgradeAndFailoverMakeNoCopy(t *testing.T) {
+	testplan.Subject(t, "upgrades")
 	t.Parallel()
 	ctx := t.Context()
 	server := devstack.PostgresServer(t, devstack.PostgresOptions{Version: "15"})

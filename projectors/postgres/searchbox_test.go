@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 	"github.com/lanternist/lanternist/internal/text/typed"
 	"github.com/lanternist/lanternist/projectors"
@@ -33,6 +34,7 @@ func openIn(options ...devstack.DatabaseOption) searchboxtest.Open {
 func TestSearchBox(t *testing.T) { searchboxtest.Run(t, openIn()) }
 
 func TestSearchBoxInOtherEncoding(t *testing.T) {
+	testplan.Subject(t, "search")
 	searchboxtest.Run(t, openIn(devstack.Encoding("SQL_ASCII")))
 }
 
@@ -43,7 +45,10 @@ func TestSpellingWithFirstTerms(t *testing.T) {
 	})
 }
 
-func TestMeaning(t *testing.T) { searchboxtest.RunMeaning(t, openIn(devstack.WithVectors())) }
+func TestMeaning(t *testing.T) {
+	testplan.Subject(t, "search")
+	searchboxtest.RunMeaning(t, openIn(devstack.WithVectors()))
+}
 
 // namedProducts is a live generation of products that have only names.
 type namedProducts struct {

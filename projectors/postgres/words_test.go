@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/query"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/text/analysis"
 	"github.com/lanternist/lanternist/projectors"
@@ -140,6 +141,7 @@ func TestRefusedTexts(t *testing.T) {
 
 // TestEveryWordFindsItsDocument has a document for each script of Unicode.
 func TestEveryWordFindsItsDocument(t *testing.T) {
+	testplan.Subject(t, "search")
 	t.Parallel()
 	random := rand.New(rand.NewPCG(testseed.Get(t), 0))
 	letters := map[string][]rune{}

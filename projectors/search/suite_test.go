@@ -7,6 +7,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/restrictedtest"
 	"github.com/lanternist/lanternist/internal/testing/searchboxtest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors/search"
 	"github.com/lanternist/lanternist/projectors/storetest"
 	"github.com/lanternist/lanternist/views"
@@ -62,9 +63,15 @@ func TestSearchSuite(t *testing.T) { storetest.RunSearch(t, engineOf(open)) }
 
 func TestRestrictedSuite(t *testing.T) { restrictedtest.Run(t, engineOf(open)) }
 
-func TestSearchBox(t *testing.T) { searchboxtest.Run(t, engineOf(open)) }
+func TestSearchBox(t *testing.T) {
+	testplan.Subject(t, "search")
+	searchboxtest.Run(t, engineOf(open))
+}
 
-func TestMeaning(t *testing.T) { searchboxtest.RunMeaning(t, engineOf(open)) }
+func TestMeaning(t *testing.T) {
+	testplan.Subject(t, "search")
+	searchboxtest.RunMeaning(t, engineOf(open))
+}
 
 func engineOf(open func(*testing.T, *views.View) *search.Store) func(*testing.T, *views.View) storetest.Engine {
 	return func(t *testing.T, view *views.View) storetest.Engine {

@@ -77,6 +77,7 @@ func TestResets(t *testing.T) {
 }
 
 func TestKilledRuns(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	p, cache := newProject(t), devstack.Redis(t)
 	withRedis := settings + fmt.Sprintf("redis: {url: %q, prefix: %q}\n", cache.URL(), cache.Prefix())
@@ -135,6 +136,7 @@ func TestIndexesAreRemoved(t *testing.T) {
 }
 
 func TestBesideDaemon(t *testing.T) {
+	testplan.Subject(t, "commands")
 	t.Parallel()
 	p := newProject(t)
 	p.save("lanternist.yaml", strings.NewReplacer("127.0.0.1:0", harness.Address(t), "tables:", "slot: "+p.db.Name()+", tables:").Replace(settings))

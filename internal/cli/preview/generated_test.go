@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/lanternist/lanternist/internal/cli/preview"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 	"github.com/lanternist/lanternist/internal/testing/viewgen"
@@ -17,6 +18,7 @@ import (
 
 // TestGenerated compares the documents of generated views with the results of their SQL.
 func TestGenerated(t *testing.T) {
+	testplan.Subject(t, "views")
 	db := database(t)
 	db.Exec(viewgen.Types, "ALTER DATABASE "+db.Name()+" SET jit = off")
 	conn, compared := db.Conn(t.Context()), 0

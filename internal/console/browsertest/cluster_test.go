@@ -56,9 +56,6 @@ func (u *user) seeNode(name string, texts ...string) {
 
 // TestNodes watches a take-over at the node that takes over.
 func TestNodes(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
 	program := findChromium(t)
 	d := &deployment{db: devstack.Postgres(t)}
 	d.db.Exec("CREATE TABLE notes (id int PRIMARY KEY)")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/lanternist/lanternist/examples/shop"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // designView creates a view with two joins and reads its documents. It types no YAML until that is done.
@@ -113,9 +114,7 @@ func keepShortFieldsAndGroups(u *user) {
 
 // TestDesignerWithManyTables opens the designer on a schema of 90 tables. Most of them join the same table.
 func TestDesignerWithManyTables(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
+	testplan.Subject(t, "console")
 	program := findChromium(t)
 	schema := `CREATE TABLE catalogue_product (id int PRIMARY KEY, title text, upc text, structure text, rating float8);
 		INSERT INTO catalogue_product SELECT i, 'The Shellcoder''s Handbook, part ' || i, '978-0-7645-4468-' || i, 'standalone',

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // listsPage follows six different queries, and shows the ids of each result. The fragment of its URL has further
@@ -34,9 +36,7 @@ const (
 // TestTeamInbox uses the TypeScript client with the application of the guide for a team inbox. The daemon has its
 // default limits and no TLS, so Chromium uses HTTP/1.1, with six connections for all tabs. Each subtest can run alone.
 func TestTeamInbox(t *testing.T) {
-	if testing.Short() {
-		t.Skip("needs real services; run without -short")
-	}
+	testplan.Subject(t, "console")
 	program := findChromium(t)
 	d, site := openInbox(t)
 	browser := startChromium(t, program)

@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/testing/harness"
 	"github.com/lanternist/lanternist/internal/testing/jwttest"
 	"github.com/lanternist/lanternist/internal/testing/pagetest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // openInbox runs the files of the guide for a team inbox, with other ports and another slot. It returns the daemon and
@@ -54,6 +55,7 @@ func openInbox(t *testing.T) (d *deployment, site string) {
 func buildClient(t *testing.T, dir string) {
 	source, err := filepath.Abs("../../../clients/typescript")
 	must(t, err)
+	testplan.DependsOn(t, source)
 	text, err := os.ReadFile(filepath.Join(source, "package.json"))
 	must(t, err)
 	var manifest struct{ DevDependencies struct{ TypeScript string } }

@@ -5,11 +5,13 @@ import (
 
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/processtest"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // TestEveryCrashPoint runs all paths of both examples side by side, and crashes after the n-th step, for every n. A
 // step stores decisions, saves the checkpoint, takes leases, sends requests, stores results or fires timers.
 func TestEveryCrashPoint(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	r := newRig(t, examples)
 	r.Exec("CREATE INDEX ON lanternist.events (position)")

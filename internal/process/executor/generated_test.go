@@ -14,6 +14,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 	"github.com/lanternist/lanternist/internal/testing/testsize"
 )
@@ -26,6 +27,7 @@ import (
 // and load changes nothing. Both tests together start rounds for 15 seconds, at full size for a minute, or for
 // LANTERNIST_PROCESSES_FOR. If that is 0, each runs only the round of LANTERNIST_SEED.
 func TestGeneratedProcesses(t *testing.T) {
+	testplan.Subject(t, "processes")
 	t.Parallel()
 	generate(t, newPostgresSystem(t), 0.8, 12, "generated instances of processes, on Postgres")
 }

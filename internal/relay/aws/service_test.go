@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/internal/relay/requests"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors"
 )
 
@@ -86,6 +87,7 @@ func (q *queue) received(ctx context.Context) ([]relay.Message, error) {
 }
 
 func TestSQS(t *testing.T) {
+	testplan.Subject(t, "brokers")
 	server := devstack.ElasticMQ(t)
 	isolate(t)
 	for _, suffix := range []string{".fifo", ""} {
@@ -164,6 +166,7 @@ func checkFinds(t *testing.T, existing *target) {
 }
 
 func TestOthers(t *testing.T) {
+	testplan.Subject(t, "brokers")
 	server := devstack.Moto(t)
 	isolate(t)
 	t.Run("SNS", func(t *testing.T) { testSNS(t, server) })

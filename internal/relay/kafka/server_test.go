@@ -16,11 +16,13 @@ import (
 	"github.com/lanternist/lanternist/internal/relay"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors"
 )
 
 // TestKafka runs the suite on a server. The interruption is a kill.
 func TestKafka(t *testing.T) {
+	testplan.Subject(t, "brokers")
 	server := devstack.Kafka(t)
 	broker := []string{strings.TrimPrefix(server.URL(), "kafka://")}
 	topics := 0

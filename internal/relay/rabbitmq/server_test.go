@@ -17,11 +17,13 @@ import (
 	"github.com/lanternist/lanternist/internal/relay/headertest"
 	"github.com/lanternist/lanternist/internal/relay/relaytest"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/projectors"
 )
 
 // TestRabbitMQ runs the suite and the tests of the server's answers, because a server takes long to start.
 func TestRabbitMQ(t *testing.T) {
+	testplan.Subject(t, "brokers")
 	s := newServer(t)
 	relaytest.Run(t, func(t *testing.T) relaytest.Service {
 		exchange := s.exchange(t)

@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine"
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // service is a server of one kind of target.
@@ -37,6 +38,7 @@ func must(t *testing.T, err error) {
 }
 
 func TestNoSettingIsIgnored(t *testing.T) {
+	testplan.Subject(t, "brokers")
 	d := newDeployment(t)
 	services := httpServices(t)
 	services["kafka"], services["nats"], services["rabbitmq"], services["redis"] = kafkaService(t), natsService(t), rabbitService(t), redisService(t)

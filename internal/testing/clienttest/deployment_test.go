@@ -13,6 +13,7 @@ import (
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/harness"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // The longest times that a test waits. They allow for slow machines.
@@ -35,6 +36,8 @@ type deployment struct {
 // deploy starts a daemon and a backend, and returns when the views can be read. It skips the test with -short.
 func deploy(t *testing.T) *deployment {
 	t.Helper()
+	testplan.DependsOn(t, repository+"/clients")
+	testplan.DependsOn(t, "testdata")
 	d := &deployment{db: devstack.Postgres(t), binary: harness.Binary(t), dir: t.TempDir(), secret: rand.Text() + rand.Text()}
 	copyFolder(t, "testdata/views", filepath.Join(d.dir, "views"))
 	config := filepath.Join(d.dir, "lanternist.yaml")

@@ -7,9 +7,12 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 func TestNothingIsLeftOfAPrivateStack(t *testing.T) {
+	testplan.Subject(t, "tools")
 	needServices(t)
 	t.Parallel()
 	for name, scene := range map[string]struct {
@@ -152,6 +155,7 @@ func TestHeldByAnotherTest(t *testing.T) {
 }
 
 func TestRunsOfGoTest(t *testing.T) {
+	testplan.Subject(t, "tools")
 	needServices(t)
 	t.Parallel()
 	dir := t.TempDir()

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
 // runText runs a page that does not call lanternist. It returns the page's text afterwards.
@@ -71,6 +73,7 @@ $ echo >>attempts; grep -c '' attempts
 }
 
 func TestFailuresNameTheirPlace(t *testing.T) {
+	testplan.Subject(t, "tools")
 	const before = "~~~console background=other\n$ echo first; echo last; exec tail -f /dev/null\nlast\n~~~\n"
 	for name, c := range map[string]struct{ block, want string }{
 		"output": {

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/lanternist/lanternist/internal/testing/devstack"
+	"github.com/lanternist/lanternist/internal/testing/testplan"
 	"github.com/lanternist/lanternist/internal/testing/testseed"
 )
 
@@ -41,6 +42,7 @@ type run struct {
 }
 
 func TestValuesMeanWhatTheyMeanInPostgres(t *testing.T) {
+	testplan.Subject(t, "views")
 	r := &run{whole: os.Getenv("LANTERNIST_VALUES") == "all", rows: 20, outcomes: newOutcomes()}
 	if r.whole {
 		r.rows = 32

@@ -67,7 +67,6 @@ func TestOtherBuilds(t *testing.T) {
 	testplan.Subject(t, "tools")
 	t.Chdir("../../..")
 	for dir, tag := range otherBuilds {
-		testplan.DependsOn(t, dir)
 		cmd := command(t.Context(), "go", "test", "-tags="+tag, dir)
 		if tag == "cgo" {
 			cmd.Env = append(os.Environ(), "CGO_ENABLED=1")

@@ -90,7 +90,7 @@ func (r *runner) testArgs(s step, paths []string) ([]string, error) {
 		"test", "-json", "-vet=off", "-toolexec=env GOGC=off GOMEMLIMIT=2GiB", "-run=" + s.run, fmt.Sprint("-timeout=", r.timeout),
 		fmt.Sprint("-p=", runtime.GOMAXPROCS(0)+1), fmt.Sprint("-parallel=", max(4, runtime.GOMAXPROCS(0))),
 	}, paths...)
-	if r.strict {
+	if r.strict || s.name != core { // other tests build programs and fetch packages, which the cache does not notice
 		args = append(args, "-count=1")
 	}
 	if r.cover == "" {
