@@ -73,10 +73,11 @@ func newStorm(t *testing.T, random *rand.Rand, ownSearch bool) *storm {
 	s.server = devstack.PostgresServer(t, devstack.PostgresOptions{Settings: map[string]string{
 		"wal_sender_timeout": senderTimeout.String(), "checkpoint_timeout": "30s",
 	}})
-	services, search := devstack.Options{Redis: &devstack.RedisOptions{Persist: true}}, ""
+	services := devstack.Options{Redis: &devstack.RedisOptions{Persist: true}}
 	if ownSearch {
 		services.Elasticsearch = &devstack.ElasticsearchOptions{}
 	}
+	var search string
 	if s.stack = devstack.PrivateStack(t, services); ownSearch {
 		search = s.stack.Elasticsearch()
 	} else {

@@ -55,7 +55,7 @@ func TestInboxModelInACluster(t *testing.T) {
 
 // TestInboxModelOnOtherReleases is TestInboxModel for the other search engines.
 func TestInboxModelOnOtherReleases(t *testing.T) {
-	testplan.Subject(t, "access")
+	testplan.Subject(t, "engines")
 	for _, release := range []string{"elasticsearch-9", "opensearch-2", "opensearch-3"} {
 		t.Run(release, func(t *testing.T) {
 			stack := devstack.PrivateStack(t, devstack.Options{Elasticsearch: &devstack.ElasticsearchOptions{Release: release}})

@@ -252,7 +252,22 @@ func TestRecoveryIsShownByEveryNode(t *testing.T) {
 func TestNewJournalDoesNotBlockAQueue(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	c := startGapCluster(t, clusterOptions{alone: true})
+	t.Run("recover", func(t *testing.T) {
+		c := loseJournalOfQueue(t)
+		c.awaitRecovery(1)
+		c.send("later")
+		c.wantEvents("gap", "gap", "waiting", "later") // the recovery repeats the outbox, after a gap of its table
+	})
+	t.Run("exit", func(t *testing.T) {
+		c := loseJournalOfQueue(t, exitAtGap)
+		c.send("later")
+		c.wantEvents("gap", "later")
+	})
+}
+
+// loseJournalOfQueue deletes the journal while a message is leased, accepts the gap, and starts the daemon again.
+func loseJournalOfQueue(t *testing.T, settings ...string) gapCluster {
+	c := startGapCluster(t, clusterOptions{alone: true, settings: settings})
 	devstack.Eventually(t, reachWithin, func() error {
 		if messages, err := c.api().Queue("work").Pull(t.Context(), lanternist.PullOptions{}); len(messages) == 0 {
 			return errors.Join(err, errors.New("the queue has no message"))
@@ -264,6 +279,5 @@ func TestNewJournalDoesNotBlockAQueue(t *testing.T) {
 	c.want(t, 2, "queue.work: 1 unacknowledged message", "source", "show")
 	c.want(t, 0, "queue.work: 1 unacknowledged message", "source", "accept-gap")
 	c.nodes[0].start().ready()
-	c.send("later")
-	c.wantEvents("gap", "later")
+	return c
 }
