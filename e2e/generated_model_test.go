@@ -213,6 +213,8 @@ func (m engineModel) meets(f modelFilter, v modelValue, text string) bool {
 		return outer.Contains(inner.Addr()) && outer.Bits() <= inner.Bits()
 	case f.Op == search.In && l.index != "ip" && slices.Contains(parsedTypes, strings.TrimSuffix(l.sql, "[]")):
 		return strings.EqualFold(v.text, strings.TrimSpace(text))
+	case f.Op == search.In && strings.HasPrefix(l.sql, "tsvector"):
+		return v.text == strings.TrimSpace(text)
 	case f.Op == search.In && strings.HasPrefix(l.sql, "character("):
 		return strings.TrimRight(v.text, " ") == strings.TrimRight(text, " ")
 	case integerBits[l.index] > 0:
@@ -357,4 +359,7 @@ func decodeExactly(text []byte, into any) error {
 }
 
 // parsedTypes are indexed as texts, but a filter finds their values in any case, and with blanks around them.
-var parsedTypes = strings.Fields("uuid time timetz interval inet cidr macaddr macaddr8")
+var parsedTypes = []string{
+	"uuid", "time", "timetz", "interval", "inet", "cidr", "macaddr", "macaddr8", "bit(5)", "bit varying",
+	"pg_lsn", "xid", "xid8", "cid", "tid", "int4range", "daterange", "tstzrange",
+}
