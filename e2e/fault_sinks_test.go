@@ -81,7 +81,7 @@ func TestFaultElasticsearch(t *testing.T) {
 			Fault: faults.Fault{
 				ID: "elasticsearch-hangs", Area: "Sinks",
 				Fault: "Elasticsearch accepts connections and does not answer (SIGSTOP), also while the daemon stops", Answer: nothingToDo,
-				Promise: allWritten + ". Reads do not pile up: they are refused at once",
+				Promise: allWritten + ". Reads do not pile up: one at a time tries the sink, and the others are refused",
 			},
 			cause: func(x *sinkTrial) { check(x.t, stack.PauseElasticsearch()) },
 			during: func(x *sinkTrial) {
@@ -275,7 +275,7 @@ func TestFaultRedis(t *testing.T) {
 			Fault: faults.Fault{
 				ID: "redis-hangs", Area: "Sinks",
 				Fault: "Redis accepts connections and does not answer (SIGSTOP), also while the daemon stops", Answer: nothingToDo,
-				Promise: allWritten + ". Reads do not pile up: they are refused at once with 503 and Retry-After",
+				Promise: allWritten + ". Reads do not pile up: one at a time tries the sink, and the others are refused with 503 and Retry-After",
 			},
 			cause: func(x *sinkTrial) { check(x.t, stack.PauseRedis()) },
 			during: func(x *sinkTrial) {

@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -140,15 +143,27 @@ func (x *sinkTrial) flows(besides string) {
 	x.d.reachIn(path, x.in.position())
 }
 
-// readsFail waits until reads of a sink are refused at once with a Retry-After header.
+// readsFail waits until reads of a sink are refused with a Retry-After header. One read at a time is the probe of the
+// circuit and waits for the sink, so it sends several.
 func (x *sinkTrial) readsFail(path string) {
 	x.t.Helper()
 	devstack.Eventually(x.t, reachWithin, func() error {
-		a, err := x.in.ask(http.MethodGet, path, nil)
-		if err == nil && (a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" || !bytes.Contains(a.body, []byte("has not answered since"))) {
-			err = fmt.Errorf("status %d: %s", a.status, a.body)
+		var readers sync.WaitGroup
+		errs := make([]error, 4)
+		for i := range errs {
+			readers.Go(func() {
+				a, err := x.in.ask(http.MethodGet, path, nil)
+				if err == nil && (a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" || !bytes.Contains(a.body, []byte("has not answered since"))) {
+					err = fmt.Errorf("status %d: %s", a.status, a.body)
+				}
+				errs[i] = err
+			})
 		}
-		return err
+		readers.Wait()
+		if errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil }); len(errs) > 1 {
+			return errors.Join(errs...)
+		}
+		return nil
 	})
 }
 
