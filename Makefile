@@ -86,7 +86,7 @@ fuzz: ## fuzz every target in turn, for FUZZTIME each
 include faults.mk
 
 engines: ## run the suites on every search engine, and write down in docs/views/engines.md where they differ
-	LANTERNIST_ENGINES_DIR=$(ENGINES) $(GO) test -count=1 -timeout=1h \
+	LANTERNIST_SIZE=full LANTERNIST_ENGINES_DIR=$(ENGINES) $(GO) test -count=1 -timeout=1h \
 		-run '^Test(Engines|Differences|StoreSuite|SearchSuite)$$' ./projectors/postgres ./projectors/search
 	$(GO) run ./internal/tools/doctables engines $(ENGINES) docs/views/engines.md
 
