@@ -86,6 +86,20 @@ func TestFaultElasticsearch(t *testing.T) {
 			cause: func(x *sinkTrial) { check(x.t, stack.PauseElasticsearch()) },
 			during: func(x *sinkTrial) {
 				x.open("search", "")
+				x.otherReadsFail(search)
+			},
+			heal: func(x *sinkTrial) { check(x.t, stack.ResumeElasticsearch()) },
+		},
+		{
+			Fault: faults.Fault{
+				ID: "elasticsearch-hangs-on-gap-exit", Area: "Sinks",
+				Fault: "Elasticsearch accepts connections and does not answer (SIGSTOP), with on_gap: exit", Answer: nothingToDo,
+				Promise: allWritten + ". Reads do not pile up: they are refused at once",
+			},
+			settings: []string{exitAtGap},
+			cause:    func(x *sinkTrial) { check(x.t, stack.PauseElasticsearch()) },
+			during: func(x *sinkTrial) {
+				x.open("search", "")
 				x.readsFail(search)
 			},
 			heal: func(x *sinkTrial) { check(x.t, stack.ResumeElasticsearch()) },
@@ -278,6 +292,20 @@ func TestFaultRedis(t *testing.T) {
 				Promise: allWritten + ". Reads do not pile up: one at a time tries the sink, and the others are refused with 503 and Retry-After",
 			},
 			cause: func(x *sinkTrial) { check(x.t, stack.PauseRedis()) },
+			during: func(x *sinkTrial) {
+				x.open("cache", "")
+				x.otherReadsFail(order)
+			},
+			heal: func(x *sinkTrial) { check(x.t, stack.ResumeRedis()) },
+		},
+		{
+			Fault: faults.Fault{
+				ID: "redis-hangs-on-gap-exit", Area: "Sinks",
+				Fault: "Redis accepts connections and does not answer (SIGSTOP), with on_gap: exit", Answer: nothingToDo,
+				Promise: allWritten + ". Reads do not pile up: they are refused at once with 503 and Retry-After",
+			},
+			settings: []string{exitAtGap},
+			cause:    func(x *sinkTrial) { check(x.t, stack.PauseRedis()) },
 			during: func(x *sinkTrial) {
 				x.open("cache", "")
 				x.readsFail(order)

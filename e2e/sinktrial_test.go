@@ -25,6 +25,8 @@ type sinkFault struct {
 	during func(*sinkTrial) // checks during the fault
 	heal   func(*sinkTrial)
 	quiet  bool // no traffic, because the fault is in the rows
+
+	settings []string // of the section source, only for this fault
 }
 
 // sinkTrial is the run of one fault.
@@ -43,6 +45,8 @@ func tryFaults(t *testing.T, in *installation, stack *devstack.Stack, list []sin
 			result := faults.Cause(t, f.Fault)
 			own := *in
 			own.t = t
+			defer own.write("lanternist.yaml", []byte(own.configuration()))
+			own.setInSource(f.settings...)
 			x := &sinkTrial{t: t, in: &own, stack: stack, result: result}
 			x.run(&f)
 		})
@@ -143,21 +147,29 @@ func (x *sinkTrial) flows(besides string) {
 	x.d.reachIn(path, x.in.position())
 }
 
-// readsFail waits until reads of a sink are refused with a Retry-After header. One read at a time is the probe of the
-// circuit and waits for the sink, so it sends several.
+// refusal returns an error unless the open circuit refuses a read, with a Retry-After header.
+func (x *sinkTrial) refusal(path string) error {
+	a, err := x.in.ask(http.MethodGet, path, nil)
+	if err == nil && (a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" || !bytes.Contains(a.body, []byte("has not answered since"))) {
+		err = fmt.Errorf("status %d: %s", a.status, a.body)
+	}
+	return err
+}
+
+// readsFail waits until the reads of a single reader are refused.
 func (x *sinkTrial) readsFail(path string) {
+	x.t.Helper()
+	devstack.Eventually(x.t, reachWithin, func() error { return x.refusal(path) })
+}
+
+// otherReadsFail waits until concurrent reads are refused, except for the one that is the probe of the circuit.
+func (x *sinkTrial) otherReadsFail(path string) {
 	x.t.Helper()
 	devstack.Eventually(x.t, reachWithin, func() error {
 		var readers sync.WaitGroup
 		errs := make([]error, 4)
 		for i := range errs {
-			readers.Go(func() {
-				a, err := x.in.ask(http.MethodGet, path, nil)
-				if err == nil && (a.status != http.StatusServiceUnavailable || a.header.Get("Retry-After") == "" || !bytes.Contains(a.body, []byte("has not answered since"))) {
-					err = fmt.Errorf("status %d: %s", a.status, a.body)
-				}
-				errs[i] = err
-			})
+			readers.Go(func() { errs[i] = x.refusal(path) })
 		}
 		readers.Wait()
 		if errs = slices.DeleteFunc(errs, func(err error) bool { return err == nil }); len(errs) > 1 {
