@@ -26,6 +26,9 @@ type call struct {
 	numeric            numberOperator                  // or nil
 	own                function                        // or nil
 	comparer           *comparer                       // or nil
+	estimate           estimate                        // or nil
+	searches           bool                            // see searches
+	loops              bool                            // the expression has a loop
 	takesNull          bool                            // a null argument does not make the result null
 	byName, byOverload *functions.Overload             // cel-go's implementations; each may be nil
 }
@@ -83,6 +86,13 @@ func (c *call) Eval(variables interpreter.Activation) ref.Val {
 
 // Exec evaluates the call. An error of an argument comes before a null of another.
 func (c *call) Exec(f *frame) ref.Val {
+	if c.loops {
+		return c.execInLoop(f)
+	}
+	return c.exec(f)
+}
+
+func (c *call) exec(f *frame) ref.Val {
 	if c.lazy != nil {
 		return c.lazy(c, f)
 	}
@@ -110,6 +120,7 @@ func (c *call) Exec(f *frame) ref.Val {
 
 // apply computes the call from its arguments, and charges what cel-go charges for it.
 func (c *call) apply(f *frame, args []ref.Val) ref.Val {
+	c.admit(f, args)
 	var result ref.Val
 	if c.own != nil {
 		result = c.own(c, f, args)
@@ -124,6 +135,7 @@ func (c *call) apply(f *frame, args []ref.Val) ref.Val {
 			result = c.original(args)
 		}
 	}
+	c.hold(f, result)
 	if costs := f.CostTracker(); costs != nil {
 		costs.EvalVarArgs(f, c.id, c, args, result)
 	}

@@ -19,6 +19,7 @@ type planner struct {
 	cfg       *Config
 	sites     map[int64]site
 	comparers map[int64]*comparer
+	loops     bool
 }
 
 // decorate returns the node that is evaluated in place of n. The arguments of n are decorated already. cel-go's
@@ -29,14 +30,18 @@ func (p *planner) decorate(n node) (node, error) {
 		return n, nil
 	}
 	name := planned.Function()
-	c := &call{id: n.ID(), name: name, overload: planned.OverloadID(), args: planned.Args(), site: p.sites[n.ID()], cfg: p.cfg}
+	c := &call{id: n.ID(), name: name, overload: planned.OverloadID(), args: planned.Args(), site: p.sites[n.ID()], cfg: p.cfg, loops: p.loops}
 	if c.lazy = lazyFunctions[name]; c.lazy != nil {
 		return c, nil
 	}
 	c.numeric, c.own, c.takesNull = numberOperators[name], ownFunctions[name], slices.Contains(takeNull, name)
 	c.byName, c.byOverload = originals()[name], originals()[c.overload]
+	c.estimate, c.searches = estimates[name], slices.Contains(searches, name)
 	if c.comparer = p.comparers[n.ID()]; c.comparer != nil {
 		c.numeric = nil
+		if p.loops { // a comparer copies texts, and a loop can put one text into a list many times
+			c.estimate = whole
+		}
 		if _, ok := orderOperators[name]; ok {
 			c.own = ordered
 		}

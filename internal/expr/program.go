@@ -39,7 +39,7 @@ func newProgram(env *cel.Env, checked *ast.AST, text string, cfg *Config) (*Prog
 	}
 	r := newRewriter(checked, text, t.casts)
 	tree := r.tree()
-	planned, err := env.PlanProgram(tree, cel.CustomDecoratorV2((&planner{cfg, r.sites, t.comparers}).decorate),
+	planned, err := env.PlanProgram(tree, cel.CustomDecoratorV2((&planner{cfg, r.sites, t.comparers, r.loops}).decorate),
 		cel.CostLimit(cfg.CostLimit), cel.EvalOptions(cel.OptOptimize), cel.InterruptCheckFrequency(interruptEvery))
 	if err != nil {
 		return nil, err
@@ -131,6 +131,9 @@ func (p *Program) run(ctx context.Context, e *evaluation) (result Result, err er
 	if cost := details.ActualCost(); cost != nil {
 		result.Cost = *cost
 	}
+	if err == nil && p.loops && addWhole(0, result.Value) > maxBytes {
+		return Result{Cost: result.Cost}, errMemory
+	}
 	if result.Value == types.NullValue {
 		result.null = e.null
 	}
@@ -181,6 +184,7 @@ func (Variables) Parent() cel.Activation { return nil }
 type evaluation struct {
 	variables cel.Activation
 	null      string // the operand that caused the latest null, until a test or coalesce takes that null
+	held      int    // the bytes of the values that were made, and may still be needed
 	mixed     bool   // an integer was used as a double
 	lossy     bool   // with ExactQuotients: an operation on integers truncated its result, or failed
 	again     bool   // such operations are done with decimals

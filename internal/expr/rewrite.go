@@ -19,6 +19,7 @@ import (
 type site struct {
 	operands []string // for each argument its path, such as "row.total", or ""
 	integer  bool     // an operand asks for integer arithmetic
+	appended int      // the bytes that + adds to a list, as each step of map and filter does
 }
 
 // rewriter copies a checked tree into the one that is planned. Nodes keep their ids.
@@ -117,6 +118,9 @@ func (r *rewriter) call(id int64, c ast.CallExpr) ast.Expr {
 	s := site{integer: slices.ContainsFunc(operands, asksForInteger)}
 	for _, operand := range operands {
 		s.operands = append(s.operands, pathOf(operand))
+	}
+	if name == operators.Add {
+		s.appended = appendedBytes(operands[1])
 	}
 	r.sites[id] = s
 	if c.IsMemberFunction() {

@@ -61,9 +61,12 @@ func Append(dst []byte, v ref.Val) ([]byte, error) {
 	return dst, fmt.Errorf("%w: a value of type %s", ErrNoForm, v.Type().TypeName())
 }
 
+// MaxBytes bounds a list. It can have one large row many times.
+const MaxBytes = 256 << 20
+
 func appendList(dst []byte, list traits.Lister) ([]byte, error) {
 	dst = append(dst, '[')
-	first := true
+	first, start := true, len(dst)
 	for it := list.Iterator(); it.HasNext() == types.True; first = false {
 		if !first {
 			dst = append(dst, ',')
@@ -71,6 +74,9 @@ func appendList(dst []byte, list traits.Lister) ([]byte, error) {
 		var err error
 		if dst, err = Append(dst, it.Next()); err != nil {
 			return dst, err
+		}
+		if len(dst)-start > MaxBytes {
+			return dst, fmt.Errorf("%w: a list of more than %d MiB", ErrNoForm, MaxBytes>>20)
 		}
 	}
 	return append(dst, ']'), nil
