@@ -2,10 +2,12 @@ package httpapi
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
+	"slices"
 	"strconv"
 	"time"
 
@@ -58,12 +60,37 @@ func problem(code errorCode, format string, args ...any) *Problem {
 	}
 }
 
-// addCode is a huma.Transformer. It gives a code to the errors that huma makes itself, such as those of invalid bodies.
-func addCode(_ huma.Context, _ string, body any) (any, error) {
+// finishProblem is a huma.Transformer. It gives a code to the errors that huma makes itself, such as those of invalid
+// bodies, and keeps the answer to an invalid request short.
+func finishProblem(_ huma.Context, _ string, body any) (any, error) {
 	if model, ok := body.(*huma.ErrorModel); ok {
-		return &Problem{ErrorModel: *model, Code: generalCode(model.Status).name}, nil
+		body = &Problem{ErrorModel: *model, Code: generalCode(model.Status).name}
+	}
+	if p, ok := body.(*Problem); ok && p.Code == generalCode(p.Status).name {
+		return p.brief(), nil
 	}
 	return body, nil
+}
+
+// Limits of Problem.Errors. huma makes an error for each unknown member of an object, and each has the whole object.
+const (
+	maxErrors     = 20
+	maxErrorValue = 1 << 10
+)
+
+// brief returns the problem with its first errors, and without their large values.
+func (p *Problem) brief() *Problem {
+	short := *p
+	short.Errors = slices.Clone(p.Errors[:min(len(p.Errors), maxErrors)])
+	if len(p.Errors) > maxErrors {
+		short.Detail += fmt.Sprintf("; %d of %d errors are listed", maxErrors, len(p.Errors))
+	}
+	for i, detail := range short.Errors {
+		if value, err := json.Marshal(detail.Value); err != nil || len(value) > maxErrorValue {
+			short.Errors[i] = &huma.ErrorDetail{Location: detail.Location, Message: detail.Message}
+		}
+	}
+	return &short
 }
 
 // badQuery returns the problem of one query parameter.

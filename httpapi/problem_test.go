@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"fmt"
+	"net/http"
 	"reflect"
 	"strings"
 	"testing"
@@ -34,5 +36,25 @@ func TestProblemSchema(t *testing.T) {
 		if described[name] == nil {
 			t.Errorf("%s has no member %s", ref, name)
 		}
+	}
+}
+
+func TestManyMistakesGetAShortAnswer(t *testing.T) {
+	members := make([]string, 2000)
+	for i := range members {
+		members[i] = fmt.Sprintf(`"k%d":0`, i)
+	}
+	w := newWorld(t, nil)
+	for _, path := range []string{"/v1/views/orders/sync", "/v1/live"} {
+		p := into[Problem](t, w.send(http.MethodPost, path, "{"+strings.Join(members, ",")+"}").want(t, 422))
+		if len(p.Errors) != 20 || !strings.Contains(p.Detail, "20 of 200") {
+			t.Fatalf("%s: %d errors: %s", path, len(p.Errors), p.Detail)
+		}
+		if last := p.Errors[19]; last.Value != nil || !strings.HasPrefix(last.Location, "body.k") {
+			t.Errorf("%s: the last error is %.200s", path, last)
+		}
+	}
+	if p := into[Problem](t, w.send(http.MethodPost, "/v1/views/orders/sync", `{"token": 7}`).want(t, 422)); fmt.Sprint(p.Errors[0].Value) != "7" {
+		t.Errorf("a small value is left out: %v", p.Errors)
 	}
 }

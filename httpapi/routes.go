@@ -89,7 +89,7 @@ func apiConfig(cfg *Config) huma.Config {
 	conf.Info.License = &huma.License{Name: "Apache-2.0", Identifier: "Apache-2.0"}
 	conf.DocsPath, conf.SchemasPath = "", ""
 	conf.OnAddOperation = append(conf.OnAddOperation, describeAnswers)
-	conf.Transformers = append(conf.Transformers, addCode)
+	conf.Transformers = append(conf.Transformers, finishProblem)
 	conf.CreateHooks = nil // no $schema in bodies
 	if cfg.Prefix != "" {
 		conf.Servers = []*huma.Server{{URL: cfg.Prefix}}
