@@ -20,6 +20,16 @@ import (
 // migration can change rows without events. The journal then lacks these changes from some time after the table's last
 // check until the end of its comparison.
 func CheckDoubts(ctx context.Context, m *mirror.Mirror, j *journal.Journal, v *views.View, at Moment, offset event.Offset) error {
+	return checkDoubts(ctx, m, j, v, at, offset, func(mirror.Doubt) bool { return true })
+}
+
+// CheckReplacements is CheckDoubts for only those migrations before which no moment is known, such as one that has
+// given the name of a column to another.
+func CheckReplacements(ctx context.Context, m *mirror.Mirror, j *journal.Journal, v *views.View, at Moment, offset event.Offset) error {
+	return checkDoubts(ctx, m, j, v, at, offset, func(d mirror.Doubt) bool { return d.Right == 0 })
+}
+
+func checkDoubts(ctx context.Context, m *mirror.Mirror, j *journal.Journal, v *views.View, at Moment, offset event.Offset, counts func(mirror.Doubt) bool) error {
 	for _, table := range v.Schemas() {
 		last := m.Doubt(table.OID)
 		doubts := slices.Clip(last.Past)
@@ -32,6 +42,9 @@ func CheckDoubts(ctx context.Context, m *mirror.Mirror, j *journal.Journal, v *v
 			}
 			if !hasFormerColumns(table, d) {
 				d.Right = 0 // the new columns do not have the values of earlier documents
+			}
+			if !counts(d) {
+				continue
 			}
 			if inside, err := isInside(ctx, j, d, at, offset); err != nil {
 				return err

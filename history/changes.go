@@ -126,6 +126,9 @@ func (w *walk) changes(ctx context.Context, after Document, from event.Offset, l
 			return err
 		}
 		if !before.same(&after) {
+			if err := w.checkBefore(ctx, tx, at); err != nil {
+				return err
+			}
 			if full { // only now is it known that another visible change follows
 				page.Next = page.Changes[len(page.Changes)-1].Offset - 1
 				return nil
@@ -137,6 +140,19 @@ func (w *walk) changes(ctx context.Context, after Document, from event.Offset, l
 	}
 }
 
+// checkBefore returns asof.ErrUnavailable if the state before a transaction, which ends at last, must not be listed.
+// Between a migration and its differences, a state may have rows from before the migration. Those must not grant access.
+func (w *walk) checkBefore(ctx context.Context, tx *transaction, last event.Offset) error {
+	check := asof.CheckReplacements
+	if w.admit != nil {
+		check = asof.CheckDoubts
+	}
+	if tx.offset != 0 {
+		last = tx.offset - 1
+	}
+	return check(ctx, w.mirror, w.journal, w.tenant(), asof.Moment{Time: tx.CommitTime}, last)
+}
+
 // end returns the reason why no older changes are known, if that is what an error means.
 func (w *walk) end(err error) (string, error) {
 	switch {
@@ -144,7 +160,7 @@ func (w *walk) end(err error) (string, error) {
 		return "", nil
 	case errors.Is(err, io.EOF):
 		return "the journal and its archive begin here", nil
-	case errors.Is(err, mirror.ErrNotKnown), errors.Is(err, views.ErrMisfit), errors.Is(err, views.ErrIncomplete):
+	case errors.Is(err, mirror.ErrNotKnown), errors.Is(err, views.ErrMisfit), errors.Is(err, views.ErrIncomplete), errors.Is(err, asof.ErrUnavailable):
 		return err.Error(), nil
 	case errors.Is(err, ErrTooFar):
 		return fmt.Sprintf("%v; request a range that ends earlier, or make the whole view as of an earlier time with: lanternist rebuild %s --as-of TIME --into NAME",
@@ -162,6 +178,8 @@ func summarize(err error) string {
 		return "Older changes are not known, because a table of the view was loaded or truncated then."
 	case errors.Is(err, views.ErrMisfit):
 		return "Older changes cannot be shown, because a table of the view had other columns then."
+	case errors.Is(err, asof.ErrUnavailable):
+		return "Older changes are not known, because a migration has changed a table of the view without events."
 	case errors.Is(err, ErrTooFar):
 		return "Older changes are too far back for one request. A view as of an earlier moment can show them."
 	}

@@ -12,7 +12,8 @@
 //     transactions in commit order. If the state of a table is not known, the document is refused and the error names
 //     the table. It is not known before the table was loaded or truncated, or before the journal and its archive begin.
 //     Nor is it known between a migration that sent no events and its differences (asof.CheckDoubts). A list of changes
-//     has these differences at the time when they were found.
+//     has these differences at the time when they were found. It ends where a column was replaced, and for a
+//     restricted reader at each state that is not known.
 //   - The number of events, the memory and the number of requests at once are bounded. For a moment that is too far
 //     back, package asof can make the whole view.
 package history

@@ -67,8 +67,7 @@ const clockSlack = time.Minute
 // document goes back to a place and returns the document there.
 func (w *walk) document(ctx context.Context, p place) (*Past, error) {
 	if p.offset != present {
-		tenant := w.view.Tenant(w.view.TenantOf(w.view.ID(w.key)))
-		if err := asof.CheckDoubts(ctx, w.mirror, w.journal, tenant, p.Moment, p.offset); err != nil {
+		if err := asof.CheckDoubts(ctx, w.mirror, w.journal, w.tenant(), p.Moment, p.offset); err != nil {
 			return nil, err
 		}
 	}

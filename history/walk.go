@@ -84,6 +84,9 @@ func (s *Service) begin(ctx context.Context, v *views.View, id string) (w *walk,
 
 func (w *walk) close() error { return w.release() }
 
+// tenant returns the part of the view that has the document.
+func (w *walk) tenant() *views.View { return w.view.Tenant(w.view.TenantOf(w.view.ID(w.key))) }
+
 // back undoes the newest transaction that is not undone yet. At the beginning of the journal it returns io.EOF.
 func (w *walk) back(ctx context.Context) (*transaction, error) {
 	tx := &transaction{}
