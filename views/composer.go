@@ -26,6 +26,7 @@ type settings struct {
 	ctx      context.Context
 	view     *View
 	max      int
+	spare    int // bytes that rows may have besides those that max allows
 	snapshot *mirror.Snapshot
 	reads    *Reads   // where to note what is read; or nil
 	preview  *Preview // reads the rows of joins in place of the mirror's indexes; or nil
@@ -258,7 +259,7 @@ func (c *Composer) rowBytes() int {
 	return len(c.arena) + len(c.values)*valueBytes + len(c.instances)*instanceBytes
 }
 
-func (c *Composer) maxRowBytes() int { return 2*c.max + minRows }
+func (c *Composer) maxRowBytes() int { return 2*c.max + minRows + c.spare }
 
 func (c *Composer) tooManyRows() error {
 	return fmt.Errorf("%w: its rows have more than %d bytes", ErrTooLarge, c.maxRowBytes())
@@ -266,6 +267,9 @@ func (c *Composer) tooManyRows() error {
 
 // minRows is how many bytes of rows a document may be made of, whatever its limit.
 const minRows = 64 << 10
+
+// spareRows is the memory for the rows of a document with a low limit. A row needs far more than its few bytes in a list.
+const spareRows = 20 << 20
 
 // instanceBytes and valueBytes are the approximate sizes, in bytes, of an instance and of each of its values, without
 // the texts.

@@ -10,8 +10,8 @@ import (
 // If they exceed a limit, the error wraps ErrTooLarge. An id without a document gets no Body. The
 // other errors are those of Compose.
 func (c *Composer) ComposeWithin(s *mirror.Snapshot, ids []string, rows, bytes int) ([]Document, error) {
-	defer func(limit int) { c.max, c.onRead = limit, nil }(c.max)
-	c.max = bytes
+	defer func(limit int) { c.max, c.spare, c.onRead = limit, 0, nil }(c.max)
+	c.max, c.spare = bytes, spareRows
 	rowsLeft := rows
 	take := func() error {
 		if rowsLeft--; rowsLeft < 0 {

@@ -26,7 +26,7 @@ func (v *View) Preview(ctx context.Context, s *mirror.Snapshot, maxRows, maxByte
 	p := &Preview{composer: v.Composer(), snapshot: s, stopped: ctx.Err, rowsLeft: maxRows, indexes: map[*object]map[string][]string{}}
 	p.composer.preview = p
 	p.composer.SetContext(ctx)
-	p.composer.Limit(maxBytes)
+	p.composer.max, p.composer.spare = maxBytes, spareRows
 	return p
 }
 
