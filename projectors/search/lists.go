@@ -146,7 +146,7 @@ func (s *Store) nearestAmong(ctx context.Context, p *plan, selected object, cand
 
 // unionClause selects and scores the documents of Query.Union.
 func (p *plan) unionClause() object {
-	either := []object{matchClause(p.Words.Match, p.Scope.Marks()), {"ids": object{"values": p.Query.Union.IDs}}}
+	either := []object{matchClause(p.Words.Match.Shallow(), p.Scope.Marks()), {"ids": object{"values": p.Query.Union.IDs}}}
 	score := listClause(p.Query.List)
 	if p.Query.HasUnlisted() {
 		words := object{"function_score": object{"query": p.wordsClause(), "weight": query.UnlistedWeight}}

@@ -10,7 +10,7 @@ import (
 
 // wordsClause returns the clause that finds and scores the words of a view with a text section.
 func (p *plan) wordsClause() object {
-	boolean := object{"filter": matchClause(p.Words.Match, p.Scope.Marks())}
+	boolean := object{"filter": matchClause(p.Words.Match.Shallow(), p.Scope.Marks())}
 	if p.scored() && !p.Query.NoHits || p.Query.Step() == typed.AnyWord {
 		boolean["should"] = p.scoreClauses()
 	}

@@ -110,6 +110,8 @@ func (s *shop) syntax(t *testing.T) {
 	for q, want := range map[string]string{
 		"cafe": "3", "red -sofa": "4", "lamp | chess": "6 8 9", `"television set"`: "5", `"set television"`: "", "runni*": "4", "lamps*": "8 9",
 		"couch": "2", "lether": "", "-red -set -lamp": "2 3 7", "*": "1 2 3 4 5 6 7 8 9", `"sofa leather"`: "", `"sofa nord"`: "", "AB-10*": "4", "€": "",
+		// The most words, with a level for each.
+		"sofa " + strings.Repeat("red | zzz ", 63) + "| chess": "1 6",
 	} {
 		wantSame(t, "q="+q, described(s.find(t, searchbox.Request{Query: query.Query{Text: q}}), ""), want)
 	}
