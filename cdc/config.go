@@ -46,8 +46,8 @@ type Config struct {
 	// and returns nil only if this process is still the one that may read the slot. Default none: the Reader waits for
 	// SlotTimeout.
 	TakeSlot func(context.Context) error `yaml:"-"`
-	// LeaveAtShutdown makes a Reader disconnect if the server shuts down while a delivery blocks. It is needed if
-	// deliveries may be stored on that server. Default false.
+	// LeaveAtShutdown makes a Reader disconnect after one second instead of three if the server shuts down while a
+	// delivery blocks. It suits deliveries that may be stored on that server. Default false.
 	LeaveAtShutdown bool `yaml:"-"`
 
 	// CreateSlot lets Setup create the slot when it does not exist. Default in DefaultConfig: true.

@@ -1,6 +1,7 @@
 package cdc
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -176,10 +177,12 @@ func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, m 
 	running, cancel := context.WithCancelCause(ctx)
 	defer cancel(errDone)
 	q := newQueue(r.cfg.QueueBytes)
-	received, sent := make(chan struct{}), make(chan struct{})
+	m.requests = statusRequests{within: interval, repeated: make(chan struct{}, 1)}
+	received, sent, decoded := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(received)
-		q.close(r.receive(running, conn, wire, q))
+		err := r.receive(running, conn, wire, q, &m.requests)
+		q.close(cmp.Or(context.Cause(running), err))
 	}()
 	go func() {
 		defer close(sent)
@@ -188,17 +191,9 @@ func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, m 
 		}
 	}()
 	var watching sync.WaitGroup
-	watching.Go(func() {
-		if err := m.run(running); err != nil {
-			cancel(err)
-		}
-	})
-	decoding, decoded := context.WithCancel(ctx)
-	if r.cfg.LeaveAtShutdown {
-		watching.Go(func() { r.leaveAtShutdown(decoding, running, conn, q) })
-	}
+	watching.Go(func() { m.watch(running, cancel, conn, q, decoded) })
 	err := r.decode(ctx, running, q)
-	decoded()
+	close(decoded)
 	cancel(errDone)
 	watching.Wait()
 	// Reading is interrupted; writing ends by itself, within its deadline.
@@ -217,7 +212,7 @@ func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, m 
 }
 
 // receive moves frames from the connection to the queue until the connection or ctx ends. It returns why.
-func (r *Reader) receive(ctx context.Context, conn *pgconn.PgConn, wire *wire, q *queue) error {
+func (r *Reader) receive(ctx context.Context, conn *pgconn.PgConn, wire *wire, q *queue, requests *statusRequests) error {
 	rc := receiver{read: wire.stream}
 	for {
 		if err := conn.Conn().SetReadDeadline(time.Now().Add(r.cfg.ReceiveTimeout)); err != nil {
@@ -229,7 +224,7 @@ func (r *Reader) receive(ctx context.Context, conn *pgconn.PgConn, wire *wire, q
 		frames, err := rc.next()
 		if len(frames) > 0 {
 			r.feedback.heard.Store(true)
-			r.answerKeepalives(frames)
+			r.answerKeepalives(frames, requests)
 			if !q.push(ctx.Done(), frames) {
 				return context.Cause(ctx)
 			}
@@ -241,11 +236,12 @@ func (r *Reader) receive(ctx context.Context, conn *pgconn.PgConn, wire *wire, q
 }
 
 // answerKeepalives triggers a status message if the server asks for one. That cannot wait until the frame is decoded.
-func (r *Reader) answerKeepalives(frames []byte) {
+func (r *Reader) answerKeepalives(frames []byte, requests *statusRequests) {
 	for len(frames) > 0 {
 		kind, body, rest := splitFrame(frames)
 		frames = rest
 		if kind == frameCopyData && len(body) == 18 && body[0] == pglogrepl.PrimaryKeepaliveMessageByteID && body[17] != 0 {
+			requests.note(microsToTime(int64(binary.BigEndian.Uint64(body[9:]))))
 			r.feedback.status()
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -51,6 +50,8 @@ type monitor struct {
 	sender      int       // process id of the stream on the server
 	server      time.Time // when the stream's server has started
 	application string    // application_name of the stream
+
+	requests statusRequests // noted by the goroutine that receives
 }
 
 // monitorMemory is the state of a monitor that lasts across connections.
@@ -77,17 +78,10 @@ const monitorQuery = `
 	         WHERE a.received < $3::text::pg_lsn AND (to_jsonb(s) ->> 'failover')::bool)
 	  FROM pg_replication_slots s WHERE slot_name = $1 AND active_pid = $2`
 
-// run checks the server until ctx ends or the stream must be closed, and returns the reason. It returns nil if the
-// server shuts down.
+// run checks the server until ctx ends or the stream must be closed, and returns the reason.
 func (m *monitor) run(ctx context.Context) error {
 	for {
-		err := m.check(ctx)
-		if isShuttingDown(err) {
-			// No session is left whose commit could wait, and the server stops only when its whole log is confirmed.
-			m.feedback.permit(math.MaxUint64)
-			return nil
-		}
-		if err != nil {
+		if err := m.check(ctx); err != nil {
 			return err
 		}
 		if err := delay.For(ctx, monitorGapMin); err != nil {
