@@ -44,6 +44,8 @@ type assembler struct {
 	walEnd  pglogrepl.LSN // 0, or the highest position of a keepalive or a transaction without changes
 	urgent  bool          // a keepalive asked for an answer
 
+	estimates int // how many of the last closed transactions have an estimated time that can still be lowered
+
 	open *openTransaction // nil outside of a transaction
 	room openTransaction  // what open points to
 }
@@ -70,6 +72,8 @@ type openTransaction struct {
 	ordinal   uint32 // of the next change
 	waiting   int    // the number of its changes in assembler.changes
 	bytes     int    // the size of these changes
+	estimated bool   // see replaceOriginTime
+	undone    error  // its time is not the delivered one; returned unless an Origin message follows
 }
 
 // connected resets the state of the previous connection. The server sends again what the slot has not confirmed.
@@ -77,13 +81,19 @@ func (a *assembler) connected(confirmed pglogrepl.LSN) {
 	a.reached = min(a.reached, confirmed)
 	// A message outside of a transaction has XID 0. It is not sent again, because the stream starts inside its record.
 	a.expectLast = a.position.XID != 0 && !a.position.Gap && confirmed <= a.position.CommitLSN
-	a.tables = map[uint32]*described{}
+	a.tables, a.estimates = map[uint32]*described{}, 0
 	a.closed, a.lengths, a.changes, a.bytes, a.walEnd, a.urgent, a.open = nil, nil, nil, 0, 0, false, nil
 }
 
 // message processes one decoded message. at is the position of its record in the log, and size is its encoded length.
 // sent is the server's clock when it was sent, in microseconds since 2000.
 func (a *assembler) message(ctx context.Context, m *message, at pglogrepl.LSN, size int, sent int64) error {
+	if m.kind == kindOrigin {
+		a.replaceOriginTime(microsToTime(sent))
+	}
+	if a.open != nil && a.open.undone != nil {
+		return a.open.undone
+	}
 	switch m.kind {
 	case kindInsert, kindUpdate, kindDelete, kindTruncate, kindMessage:
 		if a.place.LSN != at {
@@ -125,12 +135,14 @@ func (a *assembler) begin(tx event.Transaction) error {
 	if a.open != nil {
 		return fmt.Errorf("%w: transaction %d begins inside transaction %d", ErrProtocol, tx.XID, a.open.XID)
 	}
-	if err := a.recognize(&tx); err != nil {
-		return err
+	undone := a.recognize(&tx)
+	if undone != nil && (tx.CommitLSN != a.position.CommitLSN || tx.XID != a.position.XID) {
+		return undone
 	}
+	a.expectLast = false
 	skip, delivered := a.position.has(tx.CommitLSN)
 	resumed := !skip && tx.CommitLSN == a.position.CommitLSN
-	a.room = openTransaction{Transaction: tx, skip: skip, delivered: delivered, resumed: resumed, replaying: resumed}
+	a.room = openTransaction{Transaction: tx, skip: skip, delivered: delivered, resumed: resumed, replaying: resumed, undone: undone}
 	a.open, a.place = &a.room, event.LogPlace{}
 	return nil
 }
@@ -164,7 +176,6 @@ func (a *assembler) recognize(tx *event.Transaction) error {
 	if tx.CommitLSN != a.position.CommitLSN || !a.position.is(tx) {
 		return fmt.Errorf("received transaction %d at %s instead of transaction %d at %s: %w", tx.XID, tx.CommitLSN, a.position.XID, a.position.CommitLSN, ErrUndone)
 	}
-	a.expectLast = false
 	return nil
 }
 
@@ -193,6 +204,7 @@ func (a *assembler) commit(commit, end pglogrepl.LSN) error {
 
 // close moves a transaction that has ended to the closed ones.
 func (a *assembler) close(tx *openTransaction) {
+	a.boundEstimates(tx)
 	first := tx.ordinal - uint32(tx.waiting)
 	a.closed = append(a.closed, Transaction{Transaction: tx.Transaction, First: first, Last: true})
 	a.lengths = append(a.lengths, tx.waiting)
@@ -372,7 +384,7 @@ func (a *assembler) flush(ctx context.Context, cut bool) error {
 func (a *assembler) restart(rest []Change) {
 	a.closed, a.lengths, a.walEnd, a.urgent, a.bytes = nil, a.lengths[:0], 0, false, 0
 	a.hint = max(len(a.changes), 2*len(rest))
-	a.changes = nil
+	a.changes, a.estimates = nil, 0
 	if len(rest) > 0 {
 		a.changes = append(make([]Change, 0, a.hint), rest...)
 		a.bytes = a.open.bytes

@@ -462,7 +462,9 @@ func TestAssemblerRecognizesTheLastTransaction(t *testing.T) {
 				if err := decodeMessage(c.comes, &m); err != nil {
 					t.Fatal(err)
 				}
-				err = a.message(t.Context(), &m, 0, len(c.comes), 0)
+				if err = a.message(t.Context(), &m, 0, len(c.comes), 0); err == nil { // an origin could still follow
+					err = a.message(t.Context(), &message{kind: kindRelation}, 0, 0, 0)
+				}
 			} else {
 				err = a.keepalive(c.walEnd, false)
 			}
@@ -470,6 +472,27 @@ func TestAssemblerRecognizesTheLastTransaction(t *testing.T) {
 				t.Errorf("got %v, want that it was undone: %t", err, c.undone)
 			}
 		})
+	}
+}
+
+func TestNextCommitBoundsTheTimeOfAnOrigin(t *testing.T) {
+	a := newTestAssembler(100, 1<<20, nil)
+	a.connected(0)
+	change := message{kind: kindMessage, transactional: true}
+	for _, m := range []message{
+		{kind: kindBegin, lsn: 10, micros: 8}, change, {kind: kindCommit, lsn: 10},
+		{kind: kindBegin, lsn: 20, micros: 1}, {kind: kindOrigin}, change, {kind: kindCommit, lsn: 20},
+		{kind: kindBegin, lsn: 30, micros: 7}, change, {kind: kindCommit, lsn: 30},
+		{kind: kindBegin, lsn: 40, micros: 1}, {kind: kindOrigin}, change, {kind: kindCommit, lsn: 40},
+	} {
+		if err := a.message(t.Context(), &m, 0, 0, 99); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i, want := range []int64{8, 7, 7, 99} {
+		if got := a.closed[i].CommitTime; !got.Equal(microsToTime(want)) {
+			t.Errorf("transaction %d is dated %s, want microsecond %d", i, got, want)
+		}
 	}
 }
 

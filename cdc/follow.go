@@ -335,7 +335,7 @@ func (r *Reader) decodeData(ctx context.Context, b []byte, m *message) error {
 	highest.Raise(&r.received, lsn)
 	highest.Raise(&r.walEnd, binary.BigEndian.Uint64(b[8:]))
 	if r.streamed.takes(b[header:]) {
-		return r.streamed.receive(ctx, b[header:], pglogrepl.LSN(lsn))
+		return r.streamed.receive(ctx, b[header:], pglogrepl.LSN(lsn), sent)
 	}
 	if err := decodeMessage(b[header:], m); err != nil {
 		return fmt.Errorf("at %s: %w", pglogrepl.LSN(lsn), err)

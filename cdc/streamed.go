@@ -39,6 +39,7 @@ type streamed struct {
 // streamedTransaction is a transaction that the server has begun to stream, and has not yet committed or aborted.
 type streamedTransaction struct {
 	xid     uint32
+	origin  bool // it has a replication origin
 	spool   spool
 	aborted map[uint32]bool   // has each subtransaction with spooled changes; true if it was rolled back
 	tables  map[uint32]uint64 // by OID, the described.order of the last Relation message
@@ -49,8 +50,8 @@ func (s *streamed) takes(b []byte) bool {
 	return s != nil && len(b) > 0 && (s.block != nil || b[0] == kindStreamStart || b[0] == kindStreamAbort || b[0] == kindStreamCommit)
 }
 
-// receive processes one message. at is the position of its record in the log.
-func (s *streamed) receive(ctx context.Context, b []byte, at pglogrepl.LSN) error {
+// receive processes one message. at is the position of its record in the log, and sent the server's clock.
+func (s *streamed) receive(ctx context.Context, b []byte, at pglogrepl.LSN, sent int64) error {
 	if s.block != nil {
 		return s.inBlock(b, at)
 	}
@@ -68,7 +69,7 @@ func (s *streamed) receive(ctx context.Context, b []byte, at pglogrepl.LSN) erro
 		s.abort(m.xid, m.subXID)
 		return nil
 	default:
-		return s.commit(ctx, &m)
+		return s.commit(ctx, &m, sent)
 	}
 }
 
@@ -95,7 +96,10 @@ func (s *streamed) inBlock(b []byte, at pglogrepl.LSN) error {
 	case kindStreamStop:
 		s.block = nil
 		return nil
-	case kindOrigin, kindType:
+	case kindOrigin:
+		tx.origin = true
+		return nil
+	case kindType:
 		return nil
 	case kindMessage:
 		// It has the XID of the whole transaction. So it would outlive the rollback of its subtransaction.
@@ -149,7 +153,7 @@ func (s *streamed) abort(xid, sub uint32) {
 	}
 }
 
-func (s *streamed) commit(ctx context.Context, m *message) error {
+func (s *streamed) commit(ctx context.Context, m *message, sent int64) error {
 	tx := s.open[m.xid]
 	if tx == nil {
 		return fallBack{fmt.Errorf("transaction %d ends without a block", m.xid)}
@@ -159,6 +163,12 @@ func (s *streamed) commit(ctx context.Context, m *message) error {
 		return err
 	}
 	if err := s.to.begin(m.transaction()); err != nil {
+		return err
+	}
+	if tx.origin || m.micros == 0 { // an origin that was set after the first block is not sent
+		s.to.replaceOriginTime(microsToTime(sent))
+	}
+	if err := s.to.open.undone; err != nil {
 		return err
 	}
 	// The server describes each table again for each streamed transaction. After the commit, it may rely on that in other
