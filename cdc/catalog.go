@@ -287,7 +287,7 @@ func loadDefinitions(ctx context.Context, conn *pgx.Conn, publication string, oi
 // reads the primary key of each table, or else its replica identity index.
 func columnsQuery(version int) string {
 	published := `a.attgenerated = ''`
-	join := ``
+	join, notNull := ``, `a.attnotnull`
 	if version >= 150000 {
 		published += ` AND (pr.prattrs IS NULL OR a.attnum = ANY(pr.prattrs::int2[]))`
 		join = `LEFT JOIN pg_publication p ON p.pubname = $2
@@ -297,12 +297,15 @@ func columnsQuery(version int) string {
 		published = `CASE WHEN pr.prattrs IS NOT NULL THEN a.attnum = ANY(pr.prattrs::int2[]) AND a.attgenerated <> 'v'
 		                  WHEN a.attgenerated = 's' THEN coalesce(p.pubgencols = 's', false)
 		                  ELSE a.attgenerated = '' END`
+		// NOT NULL … NOT VALID leaves the nulls of existing rows.
+		notNull += ` AND (SELECT count(*) = 0 FROM pg_constraint
+		                   WHERE conrelid = c.oid AND contype = 'n' AND NOT convalidated AND conkey[1] = a.attnum)`
 	}
 	return `
 		SELECT c.oid, n.nspname, c.relname, c.relreplident::text, c.relkind = 'p', c.relnatts,
 		       (SELECT array_agg(k.number ORDER BY k.place)
 		          FROM unnest(i.indkey::int2[]) WITH ORDINALITY AS k(number, place) WHERE k.place <= i.indnkeyatts),
-		       a.attnum, a.attname, a.atttypid, a.atttypmod, a.attcollation, a.attnotnull,
+		       a.attnum, a.attname, a.atttypid, a.atttypmod, a.attcollation, ` + notNull + `,
 		       CASE WHEN a.atthasmissing THEN array_to_string(a.attmissingval, '') END,
 		       (` + published + `), a.attgenerated <> ''
 		  FROM pg_class c

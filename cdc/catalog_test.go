@@ -174,3 +174,15 @@ func TestCatalogHasDefaultsOfAddedColumns(t *testing.T) {
 		}
 	}
 }
+
+func TestNotNullCountsOnlyWhenItIsValid(t *testing.T) {
+	s := newSource(t, devstack.Postgres(t, devstack.Version("18")), `CREATE TABLE t (id int PRIMARY KEY, a text)`,
+		`INSERT INTO t VALUES (1)`, `ALTER TABLE t ADD CONSTRAINT filled NOT NULL a NOT VALID`)
+	if c := s.catalog("t")[0].Columns; !c[0].NotNull || c[1].NotNull {
+		t.Errorf("only id is never null: %+v", c)
+	}
+	s.Exec(`UPDATE t SET a = ''`, `ALTER TABLE t VALIDATE CONSTRAINT filled`)
+	if !s.catalog("t")[0].Columns[1].NotNull {
+		t.Error("a can be null after the validation")
+	}
+}
