@@ -130,12 +130,9 @@ func (g *generation) call(version event.Offset, seen int64, docs []views.Documen
 // send sends the calls together and reads the counts of writes that Redis answers. When Redis does not have the script,
 // it is sent, and the calls are repeated: those that were applied change nothing the second time.
 func (g *generation) send(ctx context.Context, seen int64, calls []call) error {
-	answers, err := g.pipeline(ctx, calls)
+	answers, err := g.pipeline(ctx, calls, false)
 	if isNoScript(err) {
-		if err := calls[0].script.Load(ctx, g.store.client.redis).Err(); err != nil {
-			return err
-		}
-		answers, err = g.pipeline(ctx, calls)
+		answers, err = g.pipeline(ctx, calls, true)
 	}
 	if err != nil {
 		return g.refused(refusal(err, g.term))
@@ -158,11 +155,17 @@ func (g *generation) send(ctx context.Context, seen int64, calls []call) error {
 	return nil
 }
 
-func (g *generation) pipeline(ctx context.Context, calls []call) ([]*redis.Cmd, error) {
+// pipeline sends calls on one connection. With load, the first has the script's source: after a failover, another
+// connection may lead to another server.
+func (g *generation) pipeline(ctx context.Context, calls []call, load bool) ([]*redis.Cmd, error) {
 	answers := make([]*redis.Cmd, len(calls))
 	p := g.store.client.redis.Pipeline()
 	for i, c := range calls {
-		answers[i] = p.EvalSha(ctx, c.script.Hash(), c.keys, c.args...)
+		if load && i == 0 {
+			answers[i] = c.script.Eval(ctx, p, c.keys, c.args...)
+		} else {
+			answers[i] = p.EvalSha(ctx, c.script.Hash(), c.keys, c.args...)
+		}
 	}
 	_, err := p.Exec(ctx)
 	return answers, err
