@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/event"
+	"github.com/lanternist/lanternist/internal/base/walpage"
 	"github.com/lanternist/lanternist/journal"
 	"github.com/lanternist/lanternist/mirror/checkpoint"
 	"github.com/lanternist/lanternist/views"
@@ -134,7 +135,7 @@ func (s *Service) Locate(ctx context.Context, m Moment) (event.Offset, error) {
 
 // await waits until everything that committed before the moment has been received, for Config.Patience at most.
 func (s *Service) await(ctx context.Context, m Moment) error {
-	lsn := m.LSN
+	lsn := walpage.TrimHeader(m.LSN)
 	if lsn == 0 {
 		end, err := s.seek(ctx, m)
 		if err != nil && !errors.Is(err, journal.ErrTrimmed) {

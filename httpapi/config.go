@@ -15,6 +15,7 @@ import (
 	"github.com/lanternist/lanternist/internal/access"
 	"github.com/lanternist/lanternist/internal/access/rules"
 	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/base/walpage"
 	"github.com/lanternist/lanternist/internal/text/embedding"
 	"github.com/lanternist/lanternist/internal/text/searchbox"
 )
@@ -247,6 +248,7 @@ func (c *Config) token(text string) (Token, error) {
 		p.Wanted = text
 		return Token{}, p
 	}
+	token.LSN = walpage.TrimHeader(token.LSN)
 	return token, nil
 }
 

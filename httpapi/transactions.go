@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/secret"
+	"github.com/lanternist/lanternist/internal/base/walpage"
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 	"github.com/lanternist/lanternist/journal"
 )
@@ -240,8 +241,7 @@ func widen(xid uint32, next uint64) uint64 {
 // end returns the end of the log. It leaves out the header of a page that has nothing else yet, because a quiet source
 // would never flush that.
 func (w wal) end() pglogrepl.LSN {
-	const page, headerMax = 8192, 40
-	if w.inserted-w.flushed <= headerMax && w.flushed%page == 0 {
+	if walpage.TrimHeader(w.inserted) == w.flushed {
 		return w.flushed
 	}
 	return w.inserted

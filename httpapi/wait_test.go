@@ -35,6 +35,17 @@ func TestTokenAlreadyReached(t *testing.T) {
 	}
 }
 
+// After a commit that fills a page, pg_current_wal_insert_lsn() is behind the header of the next one.
+func TestTokenAfterAPageHeader(t *testing.T) {
+	w := newWorld(t, nil)
+	w.docs.get = anything
+	w.cache.advance(0x1002000, 9)
+	w.get("/v1/views/orders/1?wait=0s&after=0/1002018").want(t, 200)
+	w.get("/v1/views/orders/1?wait=0s&after=0/1002030").want(t, 504)
+	w.cache.advance(0x2000000, 9)
+	w.get("/v1/views/orders/1?wait=0s&after=0/2000028@"+epoch).want(t, 200)
+}
+
 // TestWaitOnQuietSource: nothing moves the watermark but keepalives, and the first ones are answered too early.
 func TestWaitOnQuietSource(t *testing.T) {
 	w := newWorld(t, nil)
