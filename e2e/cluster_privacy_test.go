@@ -79,11 +79,11 @@ func (c peopleCluster) add(id int) (name string) {
 }
 
 // erase erases a person through a node, and returns the command's output.
-func (c peopleCluster) erase(at *node, id int) (output string) {
+func (c peopleCluster) erase(at *node, id, exitCode int) (output string) {
 	c.t.Helper()
 	devstack.Eventually(c.t, readyWithin, func() error { // on a loaded machine, the leader can change meanwhile
 		code, stdout, stderr := at.run("erase", "person", fmt.Sprint(id))
-		if output = stdout; code != 0 {
+		if output = stdout; code != exitCode || stdout == "" {
 			return fmt.Errorf("erase exited with %d: %s%s", code, stdout, stderr)
 		}
 		return nil
@@ -176,7 +176,7 @@ func (c peopleCluster) eraseWhileStopped(erased, kept string) {
 	})
 	b.stop()
 	c.database.Exec("UPDATE people SET name = 'Anonymous' WHERE id = 1")
-	if report := c.erase(a, 1); !strings.Contains(report, "node b is down") || strings.Contains(report, "node a") {
+	if report := c.erase(a, 1, 1); !strings.Contains(report, "node b is down") || strings.Contains(report, "node a") {
 		t.Errorf("the report must list only node b:\n%s", report)
 	}
 	b.start()
@@ -246,14 +246,14 @@ func (c peopleCluster) eraseWithLetters(id int) {
 		}
 		return nil
 	})
-	if report := c.erase(c.nodes[1], id); !strings.Contains(report, "2 mirrors") || strings.Contains(report, "nodes:") {
+	if report := c.erase(c.nodes[1], id, 0); !strings.Contains(report, "2 mirrors") || strings.Contains(report, "nodes:") {
 		t.Errorf("both nodes must confirm:\n%s", report)
 	}
 	if text := letters(); strings.Contains(text, age) || !strings.Contains(text, size) || !strings.Contains(text, "person.postgres") {
 		t.Errorf("only the letters of the view person must lose their values: %s", text)
 	}
 	c.database.Exec(fmt.Sprintf("DELETE FROM people WHERE id = %d", id), "DELETE FROM towns WHERE id = 2")
-	c.erase(a, id)
+	c.erase(a, id, 0)
 	c.gone(age)
 }
 

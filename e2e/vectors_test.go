@@ -301,7 +301,7 @@ func (g *wares) eraseDuringOutage() {
 	g.projectorStatus(func(s projectors.Status) bool {
 		return s.State == projectors.StateRunning && strings.Contains(s.Vectors.Error, "answered 502") && s.Vectors.LagSeconds > 0 && s.Parked == 0
 	})
-	if output := (peopleCluster{g.testCluster}).erase(n, 20); !strings.Contains(output, "embedder small has received") {
+	if output := (peopleCluster{g.testCluster}).erase(n, 20, 0); !strings.Contains(output, "embedder small has received") {
 		t.Errorf("the report does not name the embedder:\n%s", output)
 	}
 	if files := filesWithVector(n, embedtest.Model, text); len(files) > 0 {
@@ -476,7 +476,7 @@ func TestClusterVectors(t *testing.T) {
 		t.Fatal("no file of node b has the vector before the erasure")
 	}
 	g.database.Exec("DELETE FROM goods WHERE id = 1")
-	peopleCluster{g.testCluster}.erase(b, 1)
+	peopleCluster{g.testCluster}.erase(b, 1, 0)
 	for _, n := range g.nodes {
 		if files := slices.Concat(filesWithVector(n, embedtest.Model, "firstb label1"), filesWithVector(n, "other", "secondb label1")); len(files) > 0 {
 			t.Errorf("after the erasure, a vector is in %q", files)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
+	"github.com/lanternist/lanternist/internal/cluster/erasing"
 )
 
 type eraseCmd struct {
@@ -75,6 +77,17 @@ func (c *eraseCmd) print(a *app, e *httpapi.Erasure) error {
 	if e.Error != "" {
 		return fmt.Errorf("%s; the daemon finishes what was begun when it is started again, and so does: %s", e.Error, again)
 	}
+	if err := c.printReport(a, e, again); err != nil {
+		return err
+	}
+	unconfirmed := func(s httpapi.ErasureStore) bool { return s.Store == erasing.StoreName && len(s.Left) > 0 }
+	if !e.DryRun && slices.ContainsFunc(e.Stores, unconfirmed) {
+		return fmt.Errorf("the keys are destroyed, but the nodes in the report have not confirmed the erasure; when they run, repeat: %s", again)
+	}
+	return nil
+}
+
+func (c *eraseCmd) printReport(a *app, e *httpapi.Erasure, again string) error {
 	if c.JSON {
 		return output.JSON(a.stdout, e)
 	}

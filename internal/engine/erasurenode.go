@@ -115,6 +115,6 @@ func (e *nodeErasures) lead(ctx context.Context, local localVectors, parts *eras
 		})
 	}
 	letters := slices.IndexFunc(parts.Stores, func(s erasure.Store) bool { return s.Name == lettersStore })
-	parts.Stores = slices.Insert(parts.Stores, letters, erasure.Store{Name: "nodes", Eraser: leader})
+	parts.Stores = slices.Insert(parts.Stores, letters, erasure.Store{Name: erasing.StoreName, Eraser: leader})
 	return []func(context.Context) error{leader.Run, leader.RecordNodes}, nil
 }

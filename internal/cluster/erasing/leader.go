@@ -12,6 +12,9 @@ import (
 	"github.com/lanternist/lanternist/privacy"
 )
 
+// StoreName names the nodes in the report of an erasure.
+const StoreName = "nodes"
+
 const (
 	// followLimit is how long an erasure waits for the other nodes' mirrors before it destroys keys.
 	followLimit = 3 * time.Second
