@@ -292,7 +292,7 @@ func TestFaultControlDiskFull(t *testing.T) {
 		Fault: "The disk of the control store (positions, dead letters, table definitions) is full when the daemon starts.",
 		Promise: "The start waits, names the store, and goes on by itself when there is room, with every transaction journaled once; " +
 			"a daemon stopped meanwhile ends with exit code 1.",
-		Answer: "Make room on the disk; nothing has to be started again. Until then the log names the file: `lanternist run`.",
+		Answer: "Make room on the disk; nothing has to be started again. Which store it is: `lanternist status`.",
 	})
 	t.Parallel()
 	in := installNotes(t, options{})
@@ -325,4 +325,26 @@ func TestFaultControlDiskFull(t *testing.T) {
 	d.nothingParked()
 	d.stop()
 	audit.compare()
+}
+
+func TestStartNamesTheFullDisk(t *testing.T) {
+	testplan.Subject(t, "faults-journal")
+	t.Parallel()
+	db := devstack.Postgres(t)
+	in := installMemos(t, db, db.URL(), "")
+	disk := in.mountSmall("control", 20)
+	startMemos(in).stop()
+	disk.fill()
+	d := in.start()
+	if !d.AwaitLog(readyWithin, "disk operation waits") {
+		t.Fatal("the daemon started on a full disk as if it had room")
+	}
+	if store := in.waitingDisk(); store != "control" {
+		t.Fatalf("the status names the store %q", store)
+	}
+	in.awaitAnswer("/healthz", http.StatusOK, `"waiting for a disk","disks":[{"store":"control"`)
+	in.want(t, 0, "no space left", "status")
+	disk.free()
+	d.ready()
+	d.stop()
 }

@@ -30,6 +30,7 @@ type Entrance struct {
 	http     *http.Server
 	listener *net.TCPListener
 	reason   atomic.Pointer[string]
+	disks    disk.Watch
 	served   chan error
 	lobby    *Lobby // may be nil
 }
@@ -85,6 +86,12 @@ func (e *Entrance) Report(reason string) {
 	e.reason.Store(&reason)
 }
 
+// Disks returns the disks whose waits the Entrance shows. Such a wait replaces any other reason.
+func (e *Entrance) Disks() *disk.Watch { return &e.disks }
+
+// why returns why the daemon has not started yet.
+func (e *Entrance) why() string { return cmp.Or(disk.Reason(e.disks.Waiting()), *e.reason.Load()) }
+
 // Leave stops answering and returns the listener, which stays open.
 func (e *Entrance) Leave() (net.Listener, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveTimeout)
@@ -127,9 +134,13 @@ func (e *Entrance) routes() http.Handler {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(e.gate.metrics.requests, e.gate.metrics.durations, newGauge(readyMetric, readyHelp, func() float64 { return 0 }))
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET "+healthPath, func(w http.ResponseWriter, _ *http.Request) { writeBody(w, healthBody{Status: "starting"}) })
+	mux.HandleFunc("GET "+healthPath, func(w http.ResponseWriter, r *http.Request) {
+		writeBody(w, healthOf(r.Context(), e.gate.cfg, e.disks.Waiting(), "starting").Body)
+	})
 	mux.HandleFunc("GET /v1/status", func(w http.ResponseWriter, _ *http.Request) {
-		writeBody(w, unknownStatus(e.gate.cfg, e.started, *e.reason.Load()))
+		status := unknownStatus(e.gate.cfg, e.started, e.why())
+		status.Disks = append(status.Disks, e.disks.Waiting()...)
+		writeBody(w, status)
 	})
 	mux.HandleFunc("GET "+whoamiPath, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "no-store")
@@ -147,7 +158,7 @@ func (e *Entrance) routes() http.Handler {
 		}
 		reason := ""
 		if !e.gate.cfg.authenticates() { // else this page needs no credential, and the reason may name users
-			reason = ": " + *e.reason.Load()
+			reason = ": " + e.why()
 		}
 		writeProblem(w, problem(codeNotReady, "not ready: the daemon is starting%s", reason))
 	})
@@ -155,7 +166,7 @@ func (e *Entrance) routes() http.Handler {
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		reason := ""
 		if e.gate.cfg.allows(r.Context(), access.Monitor) {
-			reason = ": " + *e.reason.Load()
+			reason = ": " + e.why()
 		}
 		writeProblem(w, problem(codeUnavailable, "the daemon is starting%s", reason).retryAfter(time.Second).notRun(NotRun))
 	})

@@ -37,9 +37,9 @@ type healthBody struct {
 }
 
 // healthOf returns the status ok, or the stores that wait for their disk.
-func (s *Server) healthOf(ctx context.Context, ok string) *healthOutput {
-	if waiting := s.disks(); len(waiting) > 0 {
-		if !s.cfg.allows(ctx, access.Monitor) {
+func healthOf(ctx context.Context, cfg *Config, waiting []disk.Waiting, ok string) *healthOutput {
+	if len(waiting) > 0 {
+		if !cfg.allows(ctx, access.Monitor) {
 			waiting = nil
 		}
 		return &healthOutput{Body: healthBody{Status: "waiting for a disk", Disks: waiting}}
@@ -50,7 +50,7 @@ func (s *Server) healthOf(ctx context.Context, ok string) *healthOutput {
 func (s *Server) registerHealth(api huma.API) {
 	health := get("get-health", healthPath, "operation", "Whether the process answers")
 	huma.Register(api, health, func(ctx context.Context, _ *struct{}) (*healthOutput, error) {
-		return s.healthOf(ctx, "ok"), nil
+		return healthOf(ctx, s.cfg, s.disks(), "ok"), nil
 	})
 	ready := get("get-readiness", readyPath, "operation", "Whether every view can be read and is kept up to date", 422, 503)
 	huma.Register(api, ready, func(ctx context.Context, in *readyInput) (*healthOutput, error) {
@@ -68,7 +68,7 @@ func (s *Server) registerHealth(api huma.API) {
 			}
 			return nil, problem(codeNotReady, "not ready: %v", reasons)
 		}
-		return s.healthOf(ctx, "ready"), nil
+		return healthOf(ctx, s.cfg, s.disks(), "ready"), nil
 	})
 }
 

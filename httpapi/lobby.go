@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
 // lobbyWait is how long a request waits for the next Server before it is answered with 503.
@@ -19,6 +21,7 @@ type Lobby struct {
 	cfg       Config
 	log       *slog.Logger
 	starting  http.Handler // of the Entrance
+	disks     *disk.Watch  // of the Entrance
 	address   net.Addr
 	handlers  *handlerGroup
 	strangers strangers
@@ -39,7 +42,7 @@ func (e *Entrance) Lobby(ctx context.Context, log *slog.Logger) (_ *Lobby, err e
 	ctx = context.WithoutCancel(ctx)
 	l := &Lobby{
 		cfg: *e.gate.cfg, log: log, starting: e.http.Handler, address: e.listener.Addr(), next: make(chan struct{}),
-		handlers: newHandlerGroup(ctx), strangers: strangers{idle: strangerIdleTimeout},
+		handlers: newHandlerGroup(ctx), strangers: strangers{idle: strangerIdleTimeout}, disks: &e.disks,
 	}
 	l.cfg.Listener = e.listener
 	listener, err := l.cfg.listen(ctx, log)
@@ -85,6 +88,9 @@ func (l *Lobby) serve(w http.ResponseWriter, r *http.Request) {
 
 // await is enter after the next Server has begun. It returns nil if none does in time.
 func (l *Lobby) await(w http.ResponseWriter, r *http.Request, next <-chan struct{}) (*Server, <-chan struct{}) {
+	if len(l.disks.Waiting()) > 0 { // a person must make room first
+		return nil, nil
+	}
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(lobbyWait + l.http.WriteTimeout)) // fails only on a closed connection
 	select {
 	case <-next:

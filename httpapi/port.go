@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/lanternist/lanternist/internal/base/disk"
 )
 
 // NodesPath begins the paths of the routes between the nodes of a cluster.
@@ -27,6 +29,7 @@ type Port struct {
 	started   time.Time
 	gate      *gate
 	general   *Server
+	disks     *disk.Watch
 	listener  net.Listener
 	handlers  *handlerGroup
 	strangers strangers
@@ -42,12 +45,13 @@ func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Re
 	}
 	valid := cfg
 	valid.Epoch = cmp.Or(valid.Epoch, unknownEpoch)
-	general, err := New(valid, Parts{Node: node, Metrics: prometheus.NewRegistry()}, log)
+	disks := &disk.Watch{}
+	general, err := New(valid, Parts{Node: node, Disks: disks.Waiting, Metrics: prometheus.NewRegistry()}, log)
 	if err != nil {
 		return nil, err
 	}
 	p := &Port{
-		cfg: cfg, log: log, started: time.Now(), general: general, gate: newGate(&cfg, log, newRequestMetrics(), node),
+		cfg: cfg, log: log, started: time.Now(), general: general, disks: disks, gate: newGate(&cfg, log, newRequestMetrics(), node),
 		handlers: newHandlerGroup(context.WithoutCancel(ctx)), strangers: strangers{idle: strangerIdleTimeout},
 	}
 	ready := newGauge(readyMetric, readyHelp, func() float64 { return truth(len(node.NotReady(false)) == 0) })
@@ -66,6 +70,9 @@ func OpenPort(ctx context.Context, cfg Config, node Node, registry prometheus.Re
 // Config returns the configuration with its defaults.
 func (p *Port) Config() Config { return p.cfg }
 
+// Disks returns the disks whose waits the port shows.
+func (p *Port) Disks() *disk.Watch { return p.disks }
+
 // Address returns the address that the port listens on.
 func (p *Port) Address() net.Addr { return p.listener.Addr() }
 
@@ -77,7 +84,7 @@ func (p *Port) General() http.Handler { return p.general.Handler() }
 // Status returns the status of a node that knows nothing but the reason why.
 func (p *Port) Status(reason string) Status {
 	status := unknownStatus(&p.cfg, p.started, reason)
-	status.NotReady = []string{reason}
+	status.NotReady, status.Disks = []string{reason}, p.general.disks()
 	return status
 }
 

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/badinput"
 	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/internal/cluster"
 	"github.com/lanternist/lanternist/internal/engine/capture"
 	"github.com/lanternist/lanternist/internal/engine/events"
@@ -151,6 +153,7 @@ func (f *follower) runOnce(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	disks := stores.NewDisks(now.cfg, f.log)
+	f.front.Disks().Set(disks.Waiting)
 	done := make(chan error, 1)
 	go func() { done <- f.openAndRun(ctx, now.cfg, disks) }()
 	for tick := time.Tick(stuckEvery); ; {
@@ -233,7 +236,7 @@ func (f *follower) openAndRun(ctx context.Context, cfg *config.Config, disks sto
 func (f *follower) readiness() (ready bool, why string) {
 	s := f.open.Load()
 	if s == nil {
-		return false, *f.problem.Load()
+		return false, cmp.Or(disk.Reason(f.front.Disks().Waiting()), *f.problem.Load())
 	}
 	if ready, why := s.capture.Readiness(); !ready {
 		return false, why

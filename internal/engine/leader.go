@@ -91,7 +91,9 @@ func (n *node) runLeader(ctx context.Context, l *leadership) error {
 			n.log.Warn("the replication slot is not created yet", "why", reason)
 		}
 	})
-	d, err := openUnlessStuck(starting, cfg, n.log, o)
+	disks := stores.NewDisks(cfg, n.log)
+	n.front.Disks().Set(disks.Waiting)
+	d, err := openUnlessStuck(starting, cfg, n.log, disks, o)
 	_, mismatch := errors.AsType[identity.Findings](err) // it names its own remedy
 	switch {
 	case err == nil:

@@ -86,7 +86,9 @@ func Serve(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options)
 // serveOnce is Serve until everything is opened again. applied is the configuration of the last apply, or nil.
 func serveOnce(ctx context.Context, cfg *config.Config, entrance *startupAPI, o Options) (applied *config.Config, err error) {
 	log := entrance.log
-	d, err := openUnlessStuck(entrance.watch(ctx), cfg, log, o)
+	disks := stores.NewDisks(cfg, log)
+	entrance.Disks().Set(disks.Waiting)
+	d, err := openUnlessStuck(entrance.watch(ctx), cfg, log, disks, o)
 	if err != nil {
 		if ctx.Err() != nil && !errors.Is(err, stores.ErrWaits) && !errors.Is(err, stores.ErrDisk) {
 			log.Info("stopped while starting", "slot", cfg.Source.Slot, "note", "Postgres retains WAL for this slot if it was created already; "+removeHint(cfg))
@@ -148,8 +150,7 @@ const stuckEvery = 100 * time.Millisecond
 
 // openUnlessStuck opens a deployment, which can wait for a disk without limit. It gives up if a disk fails, or if the
 // daemon is stopped while a disk is full. The stores are then left as they are.
-func openUnlessStuck(ctx context.Context, cfg *config.Config, log *slog.Logger, o Options) (d *Deployment, err error) {
-	disks := stores.NewDisks(cfg, log)
+func openUnlessStuck(ctx context.Context, cfg *config.Config, log *slog.Logger, disks stores.Disks, o Options) (d *Deployment, err error) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

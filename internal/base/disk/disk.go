@@ -36,6 +36,15 @@ type Waiting struct {
 	Error string    `json:"error" doc:"What is missing: room on the disk, or a file descriptor."`
 }
 
+// Reason describes the first of the operations, or returns "" if there is none.
+func Reason(waiting []Waiting) string {
+	if len(waiting) == 0 {
+		return ""
+	}
+	w := waiting[0]
+	return fmt.Sprintf("%s waits for %s since %s: %s", w.Store, w.Path, w.Since.Format(time.RFC3339), w.Error)
+}
+
 // New returns a disk for the store with this name.
 func New(store string, log *slog.Logger) *Disk {
 	return &Disk{store: store, log: log, lost: make(chan struct{})}

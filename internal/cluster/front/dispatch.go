@@ -70,7 +70,7 @@ func (f *Front) try(q *request, s *state) bool {
 	case s.serves(duty):
 		return f.serveLocal(q, s, duty)
 	case h.self:
-		q.why = fmt.Sprintf("node %s holds the duty %s, but cannot answer yet: %s", h.name, duty, *f.reason.Load())
+		q.why = fmt.Sprintf("node %s holds the duty %s, but cannot answer yet: %s", h.name, duty, f.why())
 	case q.origin != "":
 		refuseForwarded(q.w, fmt.Sprintf("node %s does not hold the duty %s", f.peers.self, duty))
 		return true

@@ -1,6 +1,7 @@
 package front
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/disk"
 	"github.com/lanternist/lanternist/internal/cluster"
 )
 
@@ -154,6 +156,12 @@ func (f *Front) Report(reason string) {
 	}
 	f.reason.Store(&reason)
 }
+
+// Disks returns the disks whose waits the node shows. Such a wait replaces the reason of Report.
+func (f *Front) Disks() *disk.Watch { return f.port.Disks() }
+
+// why returns what the node waits for.
+func (f *Front) why() string { return cmp.Or(disk.Reason(f.Disks().Waiting()), *f.reason.Load()) }
 
 // Handle adds a route between nodes. The path of the pattern must begin with InternalPath.
 func (f *Front) Handle(pattern string, handler http.Handler) {

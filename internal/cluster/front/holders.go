@@ -31,7 +31,7 @@ type ownKey struct{}
 func (f *Front) serveOwn(w http.ResponseWriter, r *http.Request, path string) {
 	local := f.state.Load().local
 	if local == nil {
-		httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, *f.reason.Load())
+		httpapi.Refuse(w, http.StatusServiceUnavailable, time.Second, f.why())
 		return
 	}
 	r = r.Clone(context.WithValue(r.Context(), ownKey{}, true))

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"time"
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/internal/base/disk"
@@ -74,7 +73,5 @@ func (d *Disks) Stuck() error {
 	if len(waiting) == 0 {
 		return nil
 	}
-	w := waiting[0]
-	return fmt.Errorf("%w: %s waits for %s since %s: %s; nothing is lost, the next start goes on from what is on the disk",
-		ErrWaits, w.Store, w.Path, w.Since.Format(time.RFC3339), w.Error)
+	return fmt.Errorf("%w: %s; nothing is lost, the next start goes on from what is on the disk", ErrWaits, disk.Reason(waiting))
 }
