@@ -12,8 +12,8 @@ import (
 	"github.com/lanternist/lanternist/backoff"
 )
 
-// ErrUnanswered in the chain of an error means that the sink gave no answer: it could not be reached, or took too long.
-// Any answer of a sink, even a refusal, shows that it can still be read.
+// ErrUnanswered in the chain of an error means that the sink gave no answer: it could not be reached, took too long, or
+// gave no usable session. Any other answer, even a refusal, shows that it can still be read.
 var ErrUnanswered = errors.New("no answer")
 
 // Unanswered puts ErrUnanswered into the chain of an error, and leaves its text as it is.

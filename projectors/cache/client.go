@@ -68,7 +68,7 @@ func classify(operation string, err error) error {
 	case err == nil:
 		return nil
 	case redis.IsAuthError(err):
-		return projectors.Fatalf("check user and password in redis.url", "%s: %w", operation, err)
+		return projectors.Fatalf("check user and password in redis.url", "%s: %w", operation, projectors.Unanswered(err))
 	case redis.IsPermissionError(err):
 		return projectors.Fatalf("give the user the commands on keys with the prefix (+@all ~prefix*)", "%s: %w", operation, err)
 	case redis.HasErrorPrefix(err, "Protocol error: invalid bulk length"), redis.HasErrorPrefix(err, "string exceeds maximum allowed size"):
@@ -81,7 +81,7 @@ func classify(operation string, err error) error {
 		return projectors.Fatalf("this Redis is a cluster: write redis+cluster:// in redis.url", "%s: %w", operation, err)
 	}
 	err = fmt.Errorf("%s: %w", operation, err)
-	if !answered(err) {
+	if !answered(err) || redis.IsLoadingError(err) || redis.IsMasterDownError(err) { // these refuse every read
 		return projectors.Unanswered(err)
 	}
 	return err

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
+	"github.com/lanternist/lanternist/projectors"
 )
 
 // pool runs statements with fixedSettings. It is safe for concurrent use.
@@ -128,18 +129,19 @@ func (l lease) end(ctx context.Context, err error) error {
 	return err
 }
 
-// acquire returns a connection that has the settings. The caller must call its end.
+// acquire returns a connection that has the settings. The caller must call its end. A server that gives no usable
+// session cannot be read, so every error is projectors.ErrUnanswered.
 func (p *pool) acquire(ctx context.Context) (lease, error) {
 	conn, err := p.conns.Acquire(ctx)
 	if err != nil {
-		return lease{}, p.url.Explain(err)
+		return lease{}, projectors.Unanswered(p.url.Explain(err))
 	}
 	l := lease{conn}
 	if l.isDirect() {
 		return l, nil
 	}
 	if err := p.begin(ctx, conn.Conn()); err != nil {
-		return lease{}, l.end(ctx, err)
+		return lease{}, projectors.Unanswered(l.end(ctx, err))
 	}
 	return l, nil
 }
@@ -280,7 +282,13 @@ func (p *pool) vacuum(ctx context.Context, table string) error {
 }
 
 // Ping returns an error if the server does not answer.
-func (p *pool) Ping(ctx context.Context) error { return p.url.Explain(p.conns.Ping(ctx)) }
+func (p *pool) Ping(ctx context.Context) error {
+	l, err := p.acquire(ctx)
+	if err != nil {
+		return err
+	}
+	return l.end(ctx, l.Ping(ctx))
+}
 
 // Close closes all connections.
 func (p *pool) Close() { p.conns.Close() }
