@@ -27,6 +27,8 @@ type servedViews struct {
 	log    *slog.Logger
 	warned sync.Map // when each refusal of restricted reads was last logged
 
+	sourceLag func() float64 // see Server.SourceLag; nil without a source
+
 	decisions decisions
 	claims    *viewclaims.Store // nil without Parts.Claims
 	wait      *waiter           // set with claims
@@ -184,6 +186,9 @@ func (s *servedViews) statuses() []ProjectorStatus {
 	all := []ProjectorStatus{}
 	for _, p := range s.projectors() {
 		status := p.Status()
+		if s.sourceLag != nil {
+			status.LagSeconds = max(status.LagSeconds, s.sourceLag())
+		}
 		all = append(all, ProjectorStatus{Status: status, LSN: status.LSN.String()})
 	}
 	sortProjectors(all)

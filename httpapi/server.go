@@ -211,6 +211,9 @@ func New(cfg Config, parts Parts, log *slog.Logger) (*Server, error) {
 	if cfg.Ages != nil && parts.Journal != nil {
 		s.views.clock.inherit(cfg.Ages, parts.Journal.Identity())
 	}
+	if parts.Source != nil {
+		s.views.sourceLag = s.SourceLag
+	}
 	s.withheld = parts.WithheldClaims
 	if parts.Claims != nil {
 		s.views.claims, s.views.wait = viewclaims.New(parts.Mirror, parts.Journal, parts.Claims, log), s.wait

@@ -242,6 +242,20 @@ func (s *Server) Status() Status {
 	return status
 }
 
+// SourceLag returns for how many seconds the journal may have missed changes, because the source is not connected or
+// holds them back. Otherwise it returns 0.
+func (s *Server) SourceLag() float64 {
+	stats := s.source.Stats()
+	if stats.Connected && stats.HeldBy == "" {
+		return 0
+	}
+	since := stats.CurrentAt()
+	if since.IsZero() {
+		since = s.started
+	}
+	return max(0, time.Since(since).Seconds())
+}
+
 // shareSinkErrors gives projectors that wait for the circuit of their sink an error that refers to it. The error that
 // opened the circuit is that of one projector, and names its view.
 func shareSinkErrors(status *Status) {

@@ -9,14 +9,21 @@ import (
 // Collector exports the status of projectors as Prometheus metrics, labelled by projector and sink. It reads the status
 // at each collection, so nothing is counted twice.
 type Collector struct {
-	runners func() []*Runner
-	others  func() []Status
+	runners   func() []*Runner
+	others    func() []Status
+	sourceLag func() float64
 }
 
 // Register registers a Collector. It calls runners at each collection, because runners may be added and removed. others
 // returns the statuses of projectors without a Runner; it may be nil.
 func Register(registerer prometheus.Registerer, runners func() []*Runner, others func() []Status) error {
-	if err := registerer.Register(&Collector{runners: runners, others: others}); err != nil {
+	return RegisterWithLag(registerer, runners, others, func() float64 { return 0 })
+}
+
+// RegisterWithLag is Register for a journal that can be behind its source. sourceLag returns by how many seconds, which
+// is the least lag of each projector.
+func RegisterWithLag(registerer prometheus.Registerer, runners func() []*Runner, others func() []Status, sourceLag func() float64) error {
+	if err := registerer.Register(&Collector{runners: runners, others: others, sourceLag: sourceLag}); err != nil {
 		return fmt.Errorf("register projector metrics: %w", err)
 	}
 	return nil
@@ -48,7 +55,7 @@ var (
 		gauge("watermark_lsn", "LSN before which everything committed is applied or parked.", func(s *Status) float64 { return float64(s.LSN) }),
 		gauge("lag_events", "Events in the journal that are not applied, estimated.", func(s *Status) float64 { return float64(s.LagEvents) }),
 		gauge("lag_bytes", "WAL between the watermark and the journal's end, in bytes.", func(s *Status) float64 { return float64(s.LagBytes) }),
-		gauge("lag_seconds", "Age of the oldest batch that is not applied.", func(s *Status) float64 { return s.LagSeconds }),
+		gauge("lag_seconds", "Age of the oldest batch that is not applied, or the time for which the source has not been read.", func(s *Status) float64 { return s.LagSeconds }),
 	}
 	parkedDesc = describe("parked_total", "Documents parked.")
 	stateDesc  = prometheus.NewDesc("lanternist_projector_state", "1 for the state that the projector is in.", append(metricLabels, "state"), nil)
@@ -81,14 +88,15 @@ func (c *Collector) Describe(out chan<- *prometheus.Desc) {
 
 // Collect implements prometheus.Collector.
 func (c *Collector) Collect(out chan<- prometheus.Metric) {
+	sourceLag := c.sourceLag()
 	if c.others != nil {
 		for _, s := range c.others() {
-			s.collect(out)
+			s.collect(out, sourceLag)
 		}
 	}
 	for _, r := range c.runners() {
 		s := r.Status()
-		s.collect(out)
+		s.collect(out, sourceLag)
 		s.collectVectors(out)
 		out <- prometheus.MustNewConstMetric(parkedDesc, prometheus.CounterValue, float64(r.counters.parked.Load()), s.Projector, s.Sink)
 		for _, reason := range s.Paused {
@@ -100,7 +108,8 @@ func (c *Collector) Collect(out chan<- prometheus.Metric) {
 }
 
 // collect sends the metrics that every kind of projector has.
-func (s *Status) collect(out chan<- prometheus.Metric) {
+func (s *Status) collect(out chan<- prometheus.Metric, sourceLag float64) {
+	s.LagSeconds = max(s.LagSeconds, sourceLag)
 	for _, m := range metrics {
 		out <- prometheus.MustNewConstMetric(m.desc, m.kind, m.value(s), s.Projector, s.Sink)
 	}

@@ -44,7 +44,8 @@ type Status struct {
 	LagEvents int64 `json:"lag_events"`
 	// LagBytes is how much WAL is between the watermark and the journal's end.
 	LagBytes int64 `json:"lag_bytes"`
-	// LagSeconds is the age of the oldest batch in the journal that is not applied; 0 when all are.
+	// LagSeconds is the age of the oldest batch in the journal that is not applied; 0 when all are. The API and the
+	// metrics show at least the time for which the source has not been read.
 	LagSeconds float64 `json:"lag_seconds"`
 
 	// Since this process started:

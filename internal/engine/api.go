@@ -20,9 +20,6 @@ import (
 func newAPI(n *Daemon) (*httpapi.Server, error) {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	if err := projectors.Register(registry, n.Projectors, n.services.statuses); err != nil {
-		return nil, err
-	}
 	if err := deadletter.Register(registry, n.stores.Letters); err != nil {
 		return nil, err
 	}
@@ -80,6 +77,9 @@ func newAPI(n *Daemon) (*httpapi.Server, error) {
 	}
 	api, err := httpapi.New(cfg, parts, n.log)
 	if err != nil {
+		return nil, err
+	}
+	if err := projectors.RegisterWithLag(registry, n.Projectors, n.services.statuses, api.SourceLag); err != nil {
 		return nil, err
 	}
 	served.api, n.reconciler.runners.serving = api, served.serve

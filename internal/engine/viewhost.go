@@ -186,7 +186,7 @@ func (h *viewHost) newAPI(ctx context.Context, claims *hostedClaims) (*httpapi.S
 		return nil, err
 	}
 	translator, err := events.NewTranslator(s.cfg, s.contracts, lineage.Source, s.Journal, s.Registry, s.capture.Tables)
-	err = errors.Join(err, projectors.Register(registry, h.state.heldProjectors, func() []projectors.Status { return nil }),
+	err = errors.Join(err,
 		deadletter.Register(registry, s.Letters), projectors.RegisterSinks(registry, s.Sinks.Statuses), RegisterSummaries(registry, s.Mirror))
 	if err != nil {
 		return nil, err
@@ -200,6 +200,9 @@ func (h *viewHost) newAPI(ctx context.Context, claims *hostedClaims) (*httpapi.S
 		Claims:   declaredClaims(h.settings.access.Control, claims.source),
 		Personal: func(table *row.Schema) []string { return s.Sealing.Rules.Columns(table, s.Registry) },
 	}, h.log)
+	if err != nil {
+		return nil, err
+	}
 	h.runners.lineage, h.runners.serving = lineage, (&servedViews{log: h.log, stores: s.Stores, state: h.state, api: api}).serve
-	return api, err
+	return api, projectors.RegisterWithLag(registry, h.state.heldProjectors, nil, api.SourceLag)
 }
