@@ -192,6 +192,7 @@ func (r *Reader) stream(ctx context.Context, conn *pgconn.PgConn, wire *wire, m 
 	}()
 	var watching sync.WaitGroup
 	watching.Go(func() { m.watch(running, cancel, conn, q, decoded) })
+	watching.Go(func() { m.leaveFrozen(running, conn) })
 	err := r.decode(ctx, running, q)
 	close(decoded)
 	cancel(errDone)

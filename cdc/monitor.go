@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pglogrepl"
@@ -51,7 +52,8 @@ type monitor struct {
 	server      time.Time // when the stream's server has started
 	application string    // application_name of the stream
 
-	requests statusRequests // noted by the goroutine that receives
+	requests statusRequests            // noted by the goroutine that receives
+	asked    atomic.Pointer[time.Time] // when the running query began; nil between queries
 }
 
 // monitorMemory is the state of a monitor that lasts across connections.
@@ -149,6 +151,8 @@ func (m *monitor) observe(ctx context.Context) (o observation, err error) {
 	ctx, cancel := context.WithTimeout(ctx, m.cfg.ReceiveTimeout)
 	defer cancel()
 	query := func() error {
+		m.asked.Store(new(time.Now()))
+		defer m.asked.Store(nil)
 		return m.conn.QueryRow(ctx, monitorQuery, m.cfg.Slot, m.sender, m.memory.backlog.oldest().String()).
 			Scan(&o.standbyNames, &o.flushed, &o.restart, &o.confirmed, &o.heldBy)
 	}

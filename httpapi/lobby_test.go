@@ -52,7 +52,7 @@ func TestLobbyRepeatsAReadThatAServerLeaves(t *testing.T) {
 		stop()
 		begin(func(w http.ResponseWriter, r *http.Request) {
 			reader := &viewReader{view: &View{Patient: true}, views: &servedViews{cfg: &Config{ReadTimeout: time.Minute}, ending: stopped}, began: time.Now()}
-			if reader.awaitRepeat(r.Context(), problem(codeUnavailable, "lost").passesWithin(reopenPatience)) {
+			if reader.awaitRepeat(r.Context(), problem(codeUnavailable, "lost").passesWithin(reopenPatience), time.Now()) {
 				t.Error("a server that stops repeats the read itself")
 			}
 			Refuse(w, http.StatusServiceUnavailable, time.Second, "the sink has lost documents")

@@ -8,7 +8,8 @@ import (
 	"github.com/lanternist/lanternist/internal/query"
 )
 
-// How long a read of a View.Patient is repeated, from the beginning of its request.
+// How long a read of a View.Patient is repeated, from its first failure. That can be late: a frozen server is left
+// only after seconds.
 const (
 	// reconnectPatience covers dead connections to a sink that answers again.
 	reconnectPatience = time.Second
@@ -27,9 +28,9 @@ func (p *Problem) passesWithin(d time.Duration) *Problem {
 
 // awaitRepeat reports whether a failed read is repeated, and pauses before that. The projectors of a server that stops
 // open nothing more, so it leaves the read to its successor.
-func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem) bool {
-	spent := time.Since(r.began)
-	if !r.view.Patient || spent >= min(p.patience, r.views.cfg.ReadTimeout) {
+func (r *viewReader) awaitRepeat(ctx context.Context, p *Problem, failed time.Time) bool {
+	spent := time.Since(failed)
+	if !r.view.Patient || spent >= p.patience || time.Since(r.began) >= r.views.cfg.ReadTimeout {
 		return false
 	}
 	if r.views.isEnding() {

@@ -28,6 +28,7 @@ func readViewAfter[T any](ctx context.Context, views *servedViews, name string, 
 	if err := views.awaitClaims(ctx, access.FromContext(ctx), f, least); err != nil {
 		return nil, err
 	}
+	var failed time.Time // when read has first returned a problem that may pass
 	for regrants := 0; regrants <= regrantsMax; {
 		r, err := views.open(ctx, name)
 		if err != nil {
@@ -41,7 +42,11 @@ func readViewAfter[T any](ctx context.Context, views *servedViews, name string, 
 			regrants++
 			continue
 		}
-		if p, ok := errors.AsType[*Problem](err); !ok || views.own(name) == nil || !p.replaced && !r.awaitRepeat(ctx, p) {
+		p, ok := errors.AsType[*Problem](err)
+		if ok && !p.replaced && failed.IsZero() {
+			failed = time.Now()
+		}
+		if !ok || views.own(name) == nil || !p.replaced && !r.awaitRepeat(ctx, p, failed) {
 			return out, r.conceal(err)
 		}
 	}

@@ -1,6 +1,7 @@
 package pgconnect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -69,7 +70,7 @@ func (c *Config) connectAs(ctx context.Context, text string) (*pgx.Conn, error) 
 	}
 	attempt.ConnectTimeout = c.HostTimeout()
 	hosts := len(Addresses(&c.Config))
-	if deadline, ok := ctx.Deadline(); ok && hosts > 1 { // a silent host must leave time for the others
+	if deadline, ok := ctx.Deadline(); ok && hosts > 1 && c.only == "" { // a silent host must leave time for the others
 		attempt.ConnectTimeout = min(attempt.ConnectTimeout, time.Until(deadline)/time.Duration(hosts))
 	}
 	if !c.url.IsStored(text) { // a pooler reports the server's refusal only at the first statement
@@ -86,6 +87,7 @@ func (c *Config) connectAs(ctx context.Context, text string) (*pgx.Conn, error) 
 func (c *Config) Pool(configure func(*pgxpool.Config)) (*pgxpool.Pool, error) {
 	pool := c.pool.Copy()
 	pool.ConnConfig.ConnectTimeout = c.HostTimeout()
+	pool.PingTimeout = cmp.Or(pool.PingTimeout, c.HostTimeout())
 	pool.ConnConfig.AfterConnect = func(context.Context, *pgconn.PgConn) error {
 		c.url.MarkAccepted()
 		return nil

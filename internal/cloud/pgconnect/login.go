@@ -11,6 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/lanternist/lanternist/internal/base/secret"
 )
 
 // errUnusable is part of the error for a later text of the secret that cannot be tried.
@@ -25,11 +27,14 @@ func (c *Config) setLogin(attempt *pgx.ConnConfig, text string) error {
 	}
 	first := parsed.ConnConfig
 	attempt.TLSConfig, attempt.Fallbacks, attempt.Password = first.TLSConfig, first.Fallbacks, first.Password
+	var choice *secret.Value
 	if c.only != "" {
 		keepOnly(&attempt.Config, c.only)
 	} else if len(Addresses(&attempt.Config)) > 1 {
 		trySilentLast(&attempt.Config)
+		choice = c.url
 	}
+	watchDials(&attempt.Config, choice)
 	if text == c.url.First() {
 		return nil
 	}

@@ -1,0 +1,35 @@
+package cdc
+
+import (
+	"context"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/lanternist/lanternist/internal/base/delay"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
+)
+
+// leaveFrozen breaks all connections to the stream's server if the monitor gets no answer, and the URL leads to another
+// primary. A proxy or a DNS name does that without a second host in the URL. It returns when ctx ends.
+func (m *monitor) leaveFrozen(ctx context.Context, stream *pgconn.PgConn) {
+	for delay.For(ctx, pgconnect.FrozenAfter/4) == nil {
+		if asked := m.asked.Load(); asked != nil && time.Since(*asked) > pgconnect.FrozenAfter && m.isReplaced(ctx) {
+			pgconnect.Abandon(stream)
+			return
+		}
+	}
+}
+
+// isReplaced reports whether a new connection reaches another primary in time.
+func (m *monitor) isReplaced(ctx context.Context) (replaced bool) {
+	ctx, cancel := context.WithTimeout(ctx, pgconnect.FrozenAfter)
+	defer cancel()
+	conn, err := Connect(ctx, m.cfg)
+	if err != nil {
+		return false
+	}
+	defer closeConn(conn.PgConn())
+	err = conn.QueryRow(ctx, `SELECT pg_postmaster_start_time() <> $1 AND NOT pg_is_in_recovery()`, m.server).Scan(&replaced)
+	return err == nil && replaced
+}
