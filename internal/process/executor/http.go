@@ -137,11 +137,12 @@ func (c *client) secretsOf(req *http.Request) (secrets []string) {
 	return slices.DeleteFunc(secrets, func(s string) bool { return s == "" })
 }
 
-// readOutcome reads the response to a call. Its reason does not repeat the secrets.
+// readOutcome reads the response to a call. The status counts even if the body is unreadable. The reason does not
+// repeat the secrets.
 func readOutcome(resp *http.Response, one *call, secrets []string) outcome {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	if err != nil {
-		return outcome{class: failed, reason: "read the response: " + err.Error()}
+		body = nil // it may end within a secret
 	}
 	o := outcome{class: classify(resp.StatusCode), answer: body, wait: retryafter.Parse(resp.Header, time.Now(), maxRetryAfter)}
 	o.status = resp.StatusCode
@@ -153,6 +154,11 @@ func readOutcome(resp *http.Response, one *call, secrets []string) outcome {
 			body = bytes.ReplaceAll(body, []byte(s), []byte("****"))
 		}
 		o.reason = strings.TrimSuffix(resp.Status+": "+string(body[:min(len(body), maxExcerpt)]), ": ")
+	} else if err != nil {
+		o.reason = "read the response: " + err.Error()
+		if one.usesAnswer() && one.attempt < one.Retry.Attempts {
+			o.class = failed // a repetition may bring the whole answer
+		}
 	} else if len(body) > maxAnswer {
 		o.reason = fmt.Sprintf("it has more than %d bytes", maxAnswer)
 	}
