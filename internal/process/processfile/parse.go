@@ -51,8 +51,9 @@ func Parse(file string, data []byte) ([]*process.Process, error) {
 type parser struct {
 	yamlfile.Walker
 
-	process *process.Process // that is being read, or tested
-	inCall  bool             // the body or the arguments of a call are being read
+	process  *process.Process // that is being read, or tested
+	tooLarge bool             // the process has too many states or columns, so the rest of it is not read
+	inCall   bool             // the body or the arguments of a call are being read
 }
 
 // name returns a name of lower-case letters, digits and _.
@@ -121,7 +122,7 @@ var (
 // definition reads one process.
 func (p *parser) definition(n *yaml.Node) *process.Process {
 	made := &process.Process{File: p.File, Line: n.Line, Keys: map[string]*process.Expression{}, Endings: process.NewEndings(), ColumnText: columnText}
-	p.process = made
+	p.process, p.tooLarge = made, false
 	sum := sha256.New()
 	writeNode(sum, n)
 	made.Digest = hex.EncodeToString(sum.Sum(nil)[:8])
@@ -135,6 +136,9 @@ func (p *parser) definition(n *yaml.Node) *process.Process {
 		made.Name = p.name(name, "process")
 	}
 	p.Pairs(n, "a process", processKeys, func(key, value *yaml.Node) {
+		if p.tooLarge {
+			return
+		}
 		switch key.Value {
 		case "start":
 			made.Start = p.eventType(value, "start")
@@ -153,7 +157,7 @@ func (p *parser) definition(n *yaml.Node) *process.Process {
 			p.ending(process.Undone, value)
 		}
 	})
-	if n.Kind != yaml.MappingNode {
+	if n.Kind != yaml.MappingNode || p.tooLarge {
 		return made
 	}
 	for _, k := range needed {
@@ -190,6 +194,9 @@ func writeNode(to hash.Hash, n *yaml.Node) {
 
 // column reads a column: its name and its type.
 func (p *parser) column(key, value *yaml.Node) {
+	if p.tooLarge {
+		return
+	}
 	if p.name(key, "columns"); slices.Contains(ownColumns, key.Value) {
 		p.Addf(key.Line, "columns: every process has a column %q already", key.Value)
 	}
@@ -201,7 +208,7 @@ func (p *parser) column(key, value *yaml.Node) {
 	// The column is added without a type, too, so that its uses are not reported as further mistakes.
 	p.process.Columns = append(p.process.Columns, row.Column{Name: key.Value, Type: t})
 	p.process.ColumnTypes = append(p.process.ColumnTypes, text)
-	if len(p.process.Columns) == maxColumns+1 {
+	if p.tooLarge = len(p.process.Columns) > maxColumns; p.tooLarge {
 		p.Addf(key.Line, "a process has at most %d columns", maxColumns)
 	}
 }

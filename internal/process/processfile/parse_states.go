@@ -31,7 +31,8 @@ func (p *parser) newState(key *yaml.Node, what string) *process.State {
 		p.Addf(key.Line, "%s: %q has a meaning of its own as the target of a transition; choose another name", what, s.Name)
 	case s.Name == process.WaitingForLock:
 		p.Addf(key.Line, "%s: %q is the state in which an instance waits for its lock; choose another name", what, s.Name)
-	case len(p.process.AllStates()) == process.MaxStates:
+	}
+	if p.tooLarge = len(p.process.AllStates()) >= process.MaxStates; p.tooLarge {
 		p.Addf(key.Line, "a process has at most %d states or steps", process.MaxStates)
 	}
 	return s
@@ -40,6 +41,9 @@ func (p *parser) newState(key *yaml.Node, what string) *process.State {
 // states reads the states. The first is the initial one.
 func (p *parser) states(n *yaml.Node) {
 	p.Pairs(n, "states", nil, func(key, value *yaml.Node) {
+		if p.tooLarge {
+			return
+		}
 		s := p.addState(key, "states")
 		what := "states." + key.Value
 		p.Pairs(value, what, []string{"do", "on", "after", "at"}, func(key, value *yaml.Node) {

@@ -40,6 +40,9 @@ func (p *parser) stepList(n *yaml.Node, what string, visit func(key, value *yaml
 		return
 	}
 	for _, item := range yamlfile.Items(n) {
+		if p.tooLarge {
+			return
+		}
 		if item.Kind != yaml.MappingNode || len(item.Content) != 2 {
 			p.Addf(item.Line, "a step is a mapping with its name as the only key; indent the rest below it")
 			continue
