@@ -1,8 +1,10 @@
 package domain
 
 import (
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/views"
@@ -43,7 +45,29 @@ func (f *Fold) Warnings() views.Problems {
 			programs = append(programs, a.program)
 		}
 	}
-	return warningsOf(f.file, programs)
+	return append(warningsOf(f.file, programs), f.versionWarnings()...)
+}
+
+// versionWarnings returns the cases whose expressions can get data of another version than they are written for.
+func (f *Fold) versionWarnings() (warnings views.Problems) {
+	if f.contracts == nil {
+		return nil
+	}
+	for _, t := range f.contracts.Types() {
+		c := f.cases[t.Name]
+		if c == nil || len(t.Versions) < 2 || !slices.ContainsFunc(c.set, func(a *assignment) bool { return strings.Contains(a.text, "data") }) {
+			continue
+		}
+		err := fmt.Errorf("the type has %d versions, and events are read as they were written; "+
+			"name the version that the expressions are written for, as in version: %[1]d", len(t.Versions))
+		if c.version != 0 {
+			err = t.Gives(c.version)
+		}
+		if err != nil {
+			warnings = append(warnings, views.Problem{File: f.file, Line: c.line, Text: fmt.Sprintf("on.%s: %v", t.Name, err)})
+		}
+	}
+	return warnings
 }
 
 // warningsOf returns the warnings of a file's programs. It skips nil programs.

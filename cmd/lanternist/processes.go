@@ -160,19 +160,34 @@ func configuredProcess(cfg *config.Config, name string) (*process.Process, error
 	}
 	for _, p := range all {
 		if p.Name == name {
-			return p, nil
+			return p, useContracts(cfg, p)
 		}
 	}
 	return nil, fmt.Errorf("events.processes has no process %q", name)
 }
 
+// useContracts gives processes the contracts of a configuration.
+func useContracts(cfg *config.Config, all ...*process.Process) error {
+	registry, err := events.LoadContracts(cfg)
+	if err == nil {
+		err = processfile.UseContracts(registry, all...)
+	}
+	if err != nil {
+		return badInput(err)
+	}
+	return nil
+}
+
 // compareHistory makes the decisions of recorded instances again.
 func (c *processesTestCmd) compareHistory(a *app) error {
-	_, client, err := c.connect()
+	cfg, client, err := c.connect()
 	if err != nil {
 		return err
 	}
 	all, err := parseProcesses(c.Files...)
+	if err == nil {
+		err = useContracts(cfg, all...)
+	}
 	if err != nil {
 		return err
 	}

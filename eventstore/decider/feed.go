@@ -106,7 +106,7 @@ func (f *feed) follow(ctx context.Context) error {
 			}
 			select {
 			case events <- event.Envelope{
-				ID: e.ID, Type: e.Type, Time: e.Time, Subject: e.Subject, Key: e.Key, Data: e.Data, Metadata: e.Metadata,
+				ID: e.ID, Type: e.Type, Version: e.Version, Time: e.Time, Subject: e.Subject, Key: e.Key, Data: e.Data, Metadata: e.Metadata,
 				CorrelationID: e.CorrelationID, TraceParent: e.TraceParent, Place: place, Recovered: e.Recovered,
 			}:
 				return nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/process"
 )
 
@@ -21,6 +22,12 @@ type Process[S any] struct {
 	On []string
 	// Early is how long an event is kept that arrives before its instance. Default: it is ignored.
 	Early time.Duration
+	// Versions has the versions of event types that the process is written for. It reads and emits these. Default: it
+	// reads events as they were written, and emits version 1.
+	Versions map[string]int
+	// Cast converts an event to its version in Versions. Use the method Cast of a contracts.Registry. Default: an event
+	// of another version makes its instance stuck.
+	Cast func(e *event.Envelope, to int) error
 	// Key returns the key of the instance that an event belongs to. Required.
 	Key func(Input) (string, error)
 	// Decide returns what an input causes, and may change data. state is "" for the first event. Decide must have no
@@ -41,6 +48,7 @@ type Input struct {
 	Time    time.Time // of the commit
 	Timer   string    // its name, for Fired
 	Data    json.RawMessage
+	Version int // of the type that Data has; 0 if it has none, or that is unknown
 }
 
 // The targets of a Move that end an instance.
@@ -101,6 +109,7 @@ const dataColumn = "data"
 
 func (p *Process[S]) compile() (*process.Process, error) {
 	code := process.Code{Name: p.Name, Start: p.Start, On: p.On, Early: p.Early}
+	code.Versions = process.Versions{Named: p.Versions, Cast: p.Cast}
 	if p.Key != nil && p.Decide != nil {
 		code.Key = func(in *process.Input) (string, error) { return p.Key(inputOf(in, "")) }
 		code.Decide = p.transition
@@ -109,7 +118,7 @@ func (p *Process[S]) compile() (*process.Process, error) {
 }
 
 func inputOf(in *process.Input, timer string) Input {
-	return Input{Type: in.Type, Subject: in.Subject, Time: in.Time, Timer: timer, Data: in.Data}
+	return Input{Type: in.Type, Subject: in.Subject, Time: in.Time, Timer: timer, Data: in.Data, Version: in.Version}
 }
 
 func dataOf[S any](at *process.Instance) (data S, err error) {
@@ -128,11 +137,21 @@ func (p *Process[S]) transition(at *process.Instance, in process.Input, timer st
 	if err != nil {
 		return t, err
 	}
-	t = process.Transition{To: m.To, Reason: m.Reason, After: m.After, Do: m.Do.request, Undo: m.Undo.request, Keep: m.Keep, Attempts: m.Attempts}
+	t = process.Transition{To: m.To, Reason: m.Reason, After: m.After, Do: p.requestOf(m.Do), Undo: p.requestOf(m.Undo), Keep: m.Keep, Attempts: m.Attempts}
 	if t.Do != nil && t.Do.Emit != nil {
 		t.Emit, t.Do = t.Do.Emit, nil
 	}
 	text, err := json.Marshal(data)
 	t.Columns = map[string]json.RawMessage{dataColumn: text}
 	return t, errors.Join(err, m.Do.err, m.Undo.err)
+}
+
+// requestOf returns the request of an action. It labels a copy of an event, because instances may share the action.
+func (p *Process[S]) requestOf(a Action) *process.Request {
+	if a.request == nil || a.request.Emit == nil {
+		return a.request
+	}
+	e := a.request.Emit[0]
+	e.Version = p.Versions[e.Type]
+	return &process.Request{Emit: []process.Emitted{e}}
 }

@@ -74,8 +74,12 @@ func (w *testWriter) input(was *Instance, in *Input, d *pastDecision) error {
 		// A trial delivers the instance's own events by itself.
 		if !slices.ContainsFunc(w.recording.Events, func(e eventstore.Recorded) bool { return e.ID.String() == in.ID }) &&
 			!slices.ContainsFunc(w.elsewhere, func(r Reference) bool { return r.ID.String() == in.ID }) {
+			read, err := w.process.Versions.Read(*in) // the events of a test are not cast
+			if err != nil {
+				return err
+			}
 			w.prepare(was, in)
-			w.line(in.Type, in.Data)
+			w.line(in.Type, read.Data)
 		}
 		return nil
 	}

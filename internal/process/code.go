@@ -18,6 +18,7 @@ type Code struct {
 	Name, Start string
 	On          []string // further types that it reads
 	Early       time.Duration
+	Versions    Versions
 	Key         func(*Input) (string, error)
 	// Decide must not change the instance. timer is the name of the timer that has fired, or "". For process.answered,
 	// the input's data is the answer.
@@ -41,7 +42,14 @@ func FromCode(c Code) (*Process, error) {
 	if !ident.Valid(c.Name) || c.Start == "" || c.Key == nil || c.Decide == nil {
 		return nil, fmt.Errorf("process %q needs a name of lower-case letters, digits and _, Start, Key and Decide", c.Name)
 	}
-	return &Process{Name: c.Name, Start: c.Start, Early: c.Early, File: "Go", Digest: "go", Endings: NewEndings(), code: &c}, nil
+	for typ, version := range c.Versions.Named {
+		if version < 1 {
+			return nil, fmt.Errorf("process %q: the version of %s must be a number from 1", c.Name, typ)
+		}
+	}
+	return &Process{
+		Name: c.Name, Start: c.Start, Early: c.Early, Versions: c.Versions, File: "Go", Digest: "go", Endings: NewEndings(), code: &c,
+	}, nil
 }
 
 // catch turns a panic into an error, so that one instance cannot stop all others.
@@ -68,6 +76,10 @@ func (d *decider) transition() (t Transition, err error) {
 		timer = timerName(in.done())
 	case answered:
 		if in.Data, err = valueAt(in.Data, []string{"answer"}); err != nil {
+			return t, err
+		}
+	default:
+		if in, err = d.process.Versions.Read(in); err != nil {
 			return t, err
 		}
 	}

@@ -24,6 +24,8 @@ type Input struct {
 	Time          time.Time       `json:"time"` // of its commit
 	Data          json.RawMessage `json:"data,omitempty"`
 	CorrelationID string          `json:"correlation_id,omitempty"`
+	// Version is that of the type in which Data was written. With 0 it is unknown, and Data is never cast.
+	Version int `json:"type_version,omitempty"`
 	// AfterCall reports that an "unless" event has arrived after the result of its step's call.
 	AfterCall bool `json:"after_call,omitempty"`
 	// Overflow reports that the input has failed because too many earlier ones were kept.

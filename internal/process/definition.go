@@ -26,6 +26,8 @@ type Process struct {
 	FromBeginning bool
 	// SQLValues reports that the definition has "values: sql", which refuses a key whose equal values can look different.
 	SQLValues bool
+	// Versions is completed by processfile.UseContracts, before the process is used.
+	Versions Versions
 
 	File               string
 	Line               int
@@ -266,6 +268,8 @@ type Emitted struct {
 	Type string          `json:"type"`
 	Data json.RawMessage `json:"data"`
 	To   string          `json:"to,omitempty"` // the stream; "" for that of the instance
+	// Version is the one that the definition named when it evaluated Data, or 0.
+	Version int `json:"type_version,omitempty"`
 }
 
 // HTTPRequest is a request to a configured service.

@@ -40,7 +40,7 @@ func CheckTarget(stream string, processes ...string) error {
 
 func evaluateEvents(all []*Emission, v *Values) (events []Emitted, err error) {
 	for _, e := range all {
-		made := Emitted{Type: e.Type}
+		made := Emitted{Type: e.Type, Version: v.Process.Versions.Named[e.Type]}
 		if made.Data, err = e.Data.JSON(v); err != nil {
 			return nil, err
 		}
@@ -79,7 +79,8 @@ func (d *decider) emit(events []Emitted) {
 			continue
 		}
 		d.event(e.Type, e.Data)
-		d.made.Events[len(d.made.Events)-1].Metadata = metadata
+		made := &d.made.Events[len(d.made.Events)-1]
+		made.TypeVersion, made.Metadata = d.process.Versions.label(e), metadata
 		d.at.Version++
 	}
 }
@@ -87,7 +88,7 @@ func (d *decider) emit(events []Emitted) {
 // emitTo adds an event for another stream, and a reference to it to the last record.
 func (d *decider) emitTo(emitted Emitted, metadata json.RawMessage) {
 	e := d.newEvent("to/"+strconv.Itoa(d.appended), emitted.Type, emitted.Data)
-	e.Metadata = metadata
+	e.TypeVersion, e.Metadata = d.process.Versions.label(emitted), metadata
 	d.appended++
 	if n := len(d.made.Appends); n == 0 || d.made.Appends[n-1].Stream != emitted.To {
 		d.made.Appends = append(d.made.Appends, Append{Stream: emitted.To})

@@ -72,7 +72,11 @@ func (e *Expression) json(v *Values) (json.RawMessage, error) { return e.encode(
 func (e *Expression) encode(v *Values, required bool) (json.RawMessage, error) {
 	switch {
 	case e.Root == "data" && v.Input != nil:
-		return valueAt(v.Input.Data, e.Path)
+		data, err := v.Data()
+		if err != nil {
+			return nil, err
+		}
+		return valueAt(data, e.Path)
 	case e.Root == "answer":
 		return valueAt(v.Answer, e.Path)
 	case e.Root == "state" && len(e.Path) == 1:

@@ -11,6 +11,7 @@ import (
 //	2  adds withdrawn calls, inputs that wait for an answer, omitted steps, parallel groups and timers that move
 //
 // Format 2 only adds members, and one that is absent means what format 1 did. So Apply reads both, also in one stream.
+// Kept inputs and undos have the optional member "type_version", which older readers of format 2 ignore.
 const recordFormat = 2
 
 // noteFormat remembers the format of a record if this release cannot read it. The rest of the data may have any form.

@@ -2,6 +2,7 @@ package process
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 
@@ -17,6 +18,17 @@ func (p *Process) Key(in *Input) (string, error) {
 // KeyAndNumber is Key. If the key is a number, it also returns that as it is written, which is the key that releases gave to
 // the instance.
 func (p *Process) KeyAndNumber(in *Input) (key, number string, err error) {
+	read, uncast := p.Versions.Read(*in)
+	if uncast != nil {
+		read.Version = 0 // the data as it was written may name the instance, which then becomes stuck
+	}
+	if key, number, err = p.keyOf(&read); err != nil {
+		return "", "", errors.Join(uncast, err)
+	}
+	return key, number, nil
+}
+
+func (p *Process) keyOf(in *Input) (key, number string, err error) {
 	if p.code != nil {
 		key, err = p.code.key(in)
 		return key, "", err

@@ -159,6 +159,11 @@ func (p *Process) effectsOf(e eventstore.Event) []string {
 		effects = append(effects, r.timers()...)
 	}
 	if r.Undo != nil {
+		if request := r.Undo.Request; request != nil {
+			for i := range request.Emit {
+				request.Emit[i].Version = 0
+			}
+		}
 		effects = append(effects, "to undo: "+SortedJSON(r.Undo.Request))
 	}
 	return effects

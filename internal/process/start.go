@@ -63,12 +63,16 @@ func (d *decider) ensureStarted(columns map[string]json.RawMessage) {
 
 // columnsByName returns the members of the input that have the names of columns. Those of a changed row come first.
 func (d *decider) columnsByName() (map[string]json.RawMessage, error) {
+	data, err := d.values().Data()
+	if err != nil {
+		return nil, err
+	}
 	columns := map[string]json.RawMessage{}
 	var errs []error
-	changed := changedRow(d.in.Data)
+	changed := changedRow(data)
 	for i := range d.process.Columns {
 		c := &d.process.Columns[i]
-		value, err := valueAt(d.in.Data, []string{c.Name})
+		value, err := valueAt(data, []string{c.Name})
 		if changed[c.Name] != nil {
 			value = changed[c.Name]
 		}

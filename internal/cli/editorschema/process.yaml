@@ -24,6 +24,10 @@ properties:
     additionalProperties: {$ref: "#/definitions/pairs"}
   moved: {$ref: "#/definitions/pairs", description: "Renamed states and steps, as {OLD: NEW}."}
   values: {enum: [sql], description: "With sql, the key cannot be a column whose equal values can look different, such as a citext."}
+  versions:
+    description: "The versions of event types that the process reads and emits, as {TYPE: number}."
+    type: object
+    additionalProperties: {type: integer, minimum: 1}
   start_from: {enum: [beginning, end], description: "Where a new process begins to read the journal. With beginning, past events start instances too."}
 
 definitions:

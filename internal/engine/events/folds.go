@@ -37,6 +37,9 @@ func DeclaredFolds(cfg *config.Config, types *contracts.Registry, tables []*row.
 	}
 	processes, err := DeclaredProcesses(cfg)
 	errs = append(errs, err)
+	if types != nil {
+		errs = append(errs, processfile.UseContracts(types, processes...))
+	}
 	setting := "folds"
 	if len(parsed) == 0 {
 		setting = "processes"

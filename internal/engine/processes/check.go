@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/row"
 	"github.com/lanternist/lanternist/suggest"
 )
@@ -84,8 +85,8 @@ func definitionWarnings(p *process.Process) (warnings []kind.Problem) {
 	return warnings
 }
 
-// checkProcessTypes reports emitted types that strict contracts refuse, and awaited types that nothing declares or
-// emits. It reports only those of checked, which are among all.
+// checkProcessTypes reports emitted types that strict contracts refuse, awaited types that nothing declares or
+// emits, and versions. It reports only those of checked, which are among all.
 func checkProcessTypes(cfg *config.Config, checked, all []*process.Process) (problems []kind.Problem) {
 	registry, err := events.LoadContracts(cfg)
 	if err != nil || len(registry.Types()) == 0 {
@@ -107,6 +108,10 @@ func checkProcessTypes(cfg *config.Config, checked, all []*process.Process) (pro
 		}
 	}
 	for _, p := range checked {
+		refusals, warnings := processfile.CheckVersions(registry, p)
+		for i, problem := range slices.Concat(refusals, warnings) {
+			problems = append(problems, kind.Problem{Where: "processes", What: problem.Error(), Warning: i >= len(refusals)})
+		}
 		for _, typ := range p.Types() {
 			ofTable := slices.Contains([]string{"created", "updated", "deleted"}, typ[strings.LastIndexByte(typ, '.')+1:])
 			if !ofTable && !slices.Contains(known, typ) {

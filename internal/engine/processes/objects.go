@@ -16,6 +16,7 @@ import (
 	"github.com/lanternist/lanternist/internal/engine/kind"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/internal/process/executor"
+	"github.com/lanternist/lanternist/internal/process/processfile"
 	"github.com/lanternist/lanternist/plan"
 )
 
@@ -100,7 +101,7 @@ func (p *processObjects) wantedServices(_ context.Context, t kind.Target) (all [
 // instances.
 func (p *processObjects) wanted(ctx context.Context, t kind.Target) (all []*kind.Definition, err error) {
 	declared, invalid := events.DeclaredProcesses(t.Config)
-	if invalid != nil {
+	if errors.Join(invalid, processfile.UseContracts(p.Contracts, declared...)) != nil {
 		return nil, nil //nolint:nilerr // the kind of folds reports it
 	}
 	if p.executor == nil {

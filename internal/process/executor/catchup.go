@@ -69,7 +69,8 @@ func (d *Decider) Recover(ctx context.Context, since time.Time) error {
 		return err
 	}
 	for position := int64(0); ; {
-		rows, err := d.x.pool.Query(ctx, `SELECT e.position, e.event_id::text, e.type, e.stream, e.recorded_at, e.data, e.metadata, coalesce(e.correlation_id, '')
+		rows, err := d.x.pool.Query(ctx, `SELECT e.position, e.event_id::text, e.type, e.type_version, e.stream, e.recorded_at,
+				e.data, e.metadata, coalesce(e.correlation_id, '')
 			FROM unnest($1::text[]) t, LATERAL (SELECT * FROM lanternist.events
 				WHERE type = t AND (recorded_at, position) > ($2, $3) AND recorded_at <= $4 ORDER BY recorded_at, position LIMIT $5) e
 			ORDER BY e.recorded_at, e.position LIMIT $5`, d.Inputs(), since, position, until, maxChanges)
@@ -77,7 +78,7 @@ func (d *Decider) Recover(ctx context.Context, since time.Time) error {
 			return fmt.Errorf("read inputs from the event store: %w", err)
 		}
 		events, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (e event.Envelope, err error) {
-			if err := row.Scan(&position, &e.ID, &e.Type, &e.Subject, &e.Time, &e.Data, &e.Metadata, &e.CorrelationID); err != nil {
+			if err := row.Scan(&position, &e.ID, &e.Type, &e.Version, &e.Subject, &e.Time, &e.Data, &e.Metadata, &e.CorrelationID); err != nil {
 				return e, err
 			}
 			e.Key, err = json.Marshal(map[string]string{"stream": e.Subject})

@@ -114,6 +114,7 @@ func (d *Decider) route(e *event.Envelope) routed {
 	if own {
 		return routed{key: key, input: in}
 	}
+	in.Version = e.Version
 	in.Order = fmt.Sprintf("%016x%04x", uint64(e.Place.Offset), e.Place.Index)
 	var metadata struct {
 		Depth int `json:"process_depth"`

@@ -90,10 +90,10 @@ func (r *rig) pass(d time.Duration) {
 }
 
 func (r *rig) events(where string, args ...any) ([]event.Envelope, error) {
-	rows, _ := r.Pool.Query(r.t.Context(), `SELECT position, event_id::text, type, stream, recorded_at, data, metadata FROM lanternist.events
+	rows, _ := r.Pool.Query(r.t.Context(), `SELECT position, event_id::text, type, type_version, stream, recorded_at, data, metadata FROM lanternist.events
 		WHERE `+where+` ORDER BY position`, args...)
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (e event.Envelope, err error) {
-		err = row.Scan((*uint64)(&e.Place.Offset), &e.ID, &e.Type, &e.Subject, &e.Time, (*[]byte)(&e.Data), (*[]byte)(&e.Metadata))
+		err = row.Scan((*uint64)(&e.Place.Offset), &e.ID, &e.Type, &e.Version, &e.Subject, &e.Time, (*[]byte)(&e.Data), (*[]byte)(&e.Metadata))
 		e.Key, e.Time = []byte(`{"stream":""}`), e.Time.Add(r.ahead)
 		return e, err
 	})

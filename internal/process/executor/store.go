@@ -94,7 +94,7 @@ func (x *Executor) advance(ctx context.Context, changes ...*change) ([]string, e
 	if slices.ContainsFunc(changes, func(c *change) bool { return c.Withdraw != nil }) {
 		return x.advanceAndWithdraw(ctx, query, changes)
 	}
-	if query == advanceQuery && len(changes) > 1 && !x.noBatches.Load() {
+	if query == advanceQuery && len(changes) > 1 && !x.noBatches.Load() && !slices.ContainsFunc(changes, (*change).hasVersions) {
 		skipped, err := x.advanceBatch(ctx, changes)
 		if !isMissing(err) {
 			return skipped, err
@@ -108,6 +108,11 @@ func (x *Executor) advance(ctx context.Context, changes ...*change) ([]string, e
 		return nil, err
 	}
 	return x.querySkipped(ctx, query, text)
+}
+
+// hasVersions reports whether an event has a later version of its type than 1, which advanceBatch cannot store.
+func (c *change) hasVersions() bool {
+	return slices.ContainsFunc(c.Events, func(e eventstore.Event) bool { return e.TypeVersion > 1 })
 }
 
 // querySkipped calls a function that stores changes, and returns the streams that it skipped.

@@ -44,14 +44,14 @@ func (i *Inspector) AddInputs(ctx context.Context, d *InstanceDetail, find FindE
 			return fmt.Errorf("find input %s: %w", effect.Cause, err)
 		}
 		if e != nil {
-			d.Inputs = append(d.Inputs, process.Input{ID: e.ID, Type: e.Type, Subject: e.Subject, Time: e.Time, Data: e.Data})
+			d.Inputs = append(d.Inputs, process.Input{ID: e.ID, Type: e.Type, Version: e.Version, Subject: e.Subject, Time: e.Time, Data: e.Data})
 		}
 	}
 	return nil
 }
 
 func (i *Inspector) storedInputs(ctx context.Context, ids []uuid.UUID) (map[string]process.Input, error) {
-	rows, err := i.executor.Pool().Query(ctx, `SELECT event_id::text, type, stream, recorded_at, coalesce(data::text, 'null')
+	rows, err := i.executor.Pool().Query(ctx, `SELECT event_id::text, type, type_version, stream, recorded_at, coalesce(data::text, 'null')
 		FROM lanternist.events WHERE event_id = ANY ($1)`, ids)
 	if err != nil {
 		return nil, err
@@ -59,7 +59,7 @@ func (i *Inspector) storedInputs(ctx context.Context, ids []uuid.UUID) (map[stri
 	found := map[string]process.Input{}
 	var in process.Input
 	var data string
-	_, err = pgx.ForEachRow(rows, []any{&in.ID, &in.Type, &in.Subject, &in.Time, &data}, func() error {
+	_, err = pgx.ForEachRow(rows, []any{&in.ID, &in.Type, &in.Version, &in.Subject, &in.Time, &data}, func() error {
 		in.Data = []byte(data)
 		found[in.ID] = in
 		return nil

@@ -104,7 +104,11 @@ func variablesOf(v *process.Values, names []string) (variables expr.Variables, e
 		variables["event"] = map[string]any{"id": v.Input.ID, "type": v.Input.Type, "subject": v.Input.Subject, "time": v.Input.Time}
 	}
 	if v.Input != nil && slices.Contains(names, "data") {
-		if variables["data"], err = decode(v.Input.Data); err != nil {
+		data, err := v.Data()
+		if err != nil {
+			return nil, err
+		}
+		if variables["data"], err = decode(data); err != nil {
 			return nil, fmt.Errorf("data of %s: %w", v.Input.Type, err)
 		}
 	}

@@ -1,18 +1,21 @@
 package processfile
 
 import (
+	"slices"
+	"strconv"
 	"time"
 
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/internal/process"
+	"github.com/lanternist/lanternist/suggest"
 )
 
 // maxLocks is how many locks an instance may take.
 const maxLocks = 16
 
-// options reads lock, early, moved, start_from and values. The states must have been read.
+// options reads lock, early, moved, start_from, values and versions. The states must have been read.
 func (p *parser) options(n *yaml.Node) {
 	if early := yamlfile.Find(n, "early"); early != nil {
 		p.process.Early = p.duration(early, "early")
@@ -29,6 +32,9 @@ func (p *parser) options(n *yaml.Node) {
 		}
 		p.process.SQLValues = true
 	}
+	if versions := yamlfile.Find(n, "versions"); versions != nil {
+		p.versions(versions)
+	}
 	if names := yamlfile.Find(n, "moved"); names != nil {
 		p.moved(names)
 	}
@@ -44,6 +50,22 @@ func (p *parser) options(n *yaml.Node) {
 			p.process.Waiting.Later[typ] = true
 		}
 	}
+}
+
+// versions reads the versions of the event types that the process reads or emits.
+func (p *parser) versions(n *yaml.Node) {
+	p.process.Versions = process.Versions{Named: map[string]int{}, Line: n.Line}
+	types := p.process.AllTypes()
+	p.Pairs(n, "versions", nil, func(key, value *yaml.Node) {
+		if !slices.Contains(types, key.Value) {
+			p.Addf(key.Line, "versions: the process neither reads nor emits %q%s", key.Value, suggest.Hint(key.Value, types))
+		}
+		version, err := strconv.ParseInt(value.Value, 10, 32)
+		if err != nil || version < 1 || value.ShortTag() != "!!int" {
+			p.Addf(value.Line, "versions.%s must be a number from 1", key.Value)
+		}
+		p.process.Versions.Named[key.Value] = int(version)
+	})
 }
 
 // moved reads the new names of states and steps.
