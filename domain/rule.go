@@ -27,6 +27,7 @@ type Rule struct {
 	subject expression // empty: that of the change
 	data    template
 	with    []*withRows
+	values  comparison
 }
 
 // String names the rule in messages: "rule order.shipped (events/shop.yaml:3)".
@@ -48,11 +49,12 @@ type template struct {
 
 // withRows are rows of another table that the same transaction wrote. They become a list in the data.
 type withRows struct {
-	name  string // of the list
-	line  int
-	table string
-	on    []joined
-	data  template // over "row"; empty: the whole row
+	name   string // of the list
+	line   int
+	table  string
+	on     []joined
+	data   template   // over "row"; empty: the whole row
+	values comparison // that of the rule
 }
 
 // joined is a column of the other table that must have the same value as a column of the rule's.

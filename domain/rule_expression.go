@@ -19,15 +19,24 @@ import (
 	"github.com/lanternist/lanternist/suggest"
 )
 
+// comparison is how expressions compare the values of columns.
+type comparison int
+
+const (
+	asTexts comparison = iota // a rule without "values: sql"
+	asSQL                     // a rule with it
+	inFold                    // as texts; a fold has no such setting
+)
+
 // scope has the variables that expressions can name.
 type scope struct {
-	env  *expr.Env
-	rows map[string]tableVersions // by variable
+	env   *expr.Env
+	typed *expr.Env                // finds where "values: sql" would matter; nil unless values are compared asTexts
+	rows  map[string]tableVersions // by variable
 }
 
-// newScope returns the scope of rows and of other variables. If the rows are captured, their values are compared as in
-// Postgres.
-func newScope(rows map[string]tableVersions, others map[string]*cel.Type, captured bool) *scope {
+// newScope returns the scope of rows and of other variables.
+func newScope(rows map[string]tableVersions, others map[string]*cel.Type, values comparison) *scope {
 	provider := &rowTypes{Provider: expr.StandardTypes(), tables: map[string]tableVersions{}}
 	declared := map[string]*cel.Type{}
 	maps.Copy(declared, others)
@@ -35,11 +44,16 @@ func newScope(rows map[string]tableVersions, others map[string]*cel.Type, captur
 		provider.tables[rowType(v.then)] = v
 		declared[name] = types.NewObjectType(rowType(v.then))
 	}
-	cfg := expr.Config{Variables: declared, Types: provider}
-	if captured {
-		cfg.Columns, cfg.AllTimes = &expr.Columns{Origin: provider.origin}, true
+	plain := expr.Config{Variables: declared, Types: provider, AllTimes: values != inFold}
+	typed := plain
+	typed.Columns = &expr.Columns{Origin: provider.origin, SQL: values == asSQL}
+	switch values {
+	case asSQL:
+		return &scope{env: expr.NewEnv(typed), rows: rows}
+	case asTexts:
+		return &scope{env: expr.NewEnv(plain), typed: expr.NewEnv(typed), rows: rows}
 	}
-	return &scope{env: expr.NewEnv(cfg), rows: rows}
+	return &scope{env: expr.NewEnv(plain), rows: rows}
 }
 
 // program is a compiled expression. It is safe for concurrent use.
@@ -70,6 +84,7 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 	for _, warning := range slices.Concat(compiled.Warnings(nil), compiled.Findings().Impossible) {
 		p.warnings = append(p.warnings, ruleMistake{e.line + warning.Line, what + ": " + warning.String()})
 	}
+	p.warnings = append(p.warnings, s.differencesFromSQL(e, what)...)
 	if root := compiled.Tree(); root.Kind() == ast.SelectKind && !root.AsSelect().IsTestOnly() {
 		variable, member := expr.Selection(root)
 		if v, ok := s.rows[variable]; ok {
@@ -77,6 +92,26 @@ func (s *scope) compile(e expression, what string) (*program, []ruleMistake) {
 		}
 	}
 	return p, nil
+}
+
+// differencesFromSQL returns the warnings about an expression that compares texts where SQL would not.
+func (s *scope) differencesFromSQL(e expression, what string) (warnings []ruleMistake) {
+	if s.typed == nil {
+		return nil
+	}
+	compiled, problems := s.typed.Compile(e.text)
+	if compiled != nil {
+		found := compiled.Findings()
+		isComparison := func(rule string) bool { return strings.HasPrefix(rule, "expressions ") }
+		if problems = found.Impossible; len(found.Unlike) > 0 || slices.ContainsFunc(found.Rules, isComparison) {
+			warnings = append(warnings, ruleMistake{e.line, what + ": values are compared by their texts, and SQL can give another result; " +
+				`to compare them by their types, add "values: sql" to the rule`})
+		}
+	}
+	for _, problem := range problems {
+		warnings = append(warnings, ruleMistake{e.line + problem.Line, what + ": " + problem.String()})
+	}
+	return warnings
 }
 
 // ruleMistake is one mistake of a rule, on a line of its file.

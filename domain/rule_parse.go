@@ -51,7 +51,7 @@ func (p *ruleParser) expression(n *yaml.Node, what string) expression {
 	return expression{p.Text(n, what), n.Line}
 }
 
-var ruleKeys = []string{"event", "version", "name", "on", "when", "subject", "data", "with"}
+var ruleKeys = []string{"event", "version", "name", "on", "when", "subject", "data", "with", "values"}
 
 // rule reads one rule.
 func (p *ruleParser) rule(n *yaml.Node) *Rule {
@@ -63,6 +63,10 @@ func (p *ruleParser) rule(n *yaml.Node) *Rule {
 		case "version":
 			if err := value.Decode(&r.Version); err != nil || r.Version < 1 {
 				p.Addf(value.Line, "version must be a number from 1")
+			}
+		case "values":
+			if r.values = asSQL; value.Value != "sql" {
+				p.Addf(value.Line, "values must be sql; without the key, the texts of values are compared")
 			}
 		case "name":
 			r.Name = p.Text(value, "name")
@@ -92,6 +96,7 @@ func (p *ruleParser) rule(n *yaml.Node) *Rule {
 		p.Addf(n.Line, `the rule has no "data": expressions by member, for example {order_id: after.id}, or one for all, as in data: after`)
 	}
 	for _, w := range r.with {
+		w.values = r.values
 		if slices.ContainsFunc(r.data.members, func(t template) bool { return t.name == w.name }) {
 			p.Addf(w.line, "data has %q already", w.name)
 		}

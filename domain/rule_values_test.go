@@ -23,7 +23,7 @@ func TestRuleComparesAsPostgres(t *testing.T) {
 		"after.owner == 'ann'": true, "after.level >= 'high'": false, "after.level != before.level": true,
 		"after.due > timestamp('2026-01-01T00:00:00Z')": true,
 	} {
-		rule := &Rule{when: expression{text: when}}
+		rule := &Rule{when: expression{text: when}, values: asSQL}
 		rule.data.text = "after.owner"
 		compiled, mistakes := rule.compile(then, &now)
 		if len(mistakes) > 0 {
@@ -36,5 +36,33 @@ func TestRuleComparesAsPostgres(t *testing.T) {
 	rule := &Rule{Table: "public.tickets", when: expression{text: "after.level == 'hihg'", line: 4}}
 	if warnings := rule.Warnings([]*row.Schema{&now}); len(warnings) != 1 || warnings[0].Line != 4 {
 		t.Errorf("warnings: %v", warnings)
+	}
+}
+
+func TestRuleComparesTextsWithoutValuesSQL(t *testing.T) {
+	users := &row.Schema{Namespace: "public", Name: "users", Key: []int{0}, Columns: []row.Column{
+		{Name: "email", Type: row.Type{OID: 1, Name: "email", Base: "citext", Class: row.String}},
+	}}
+	ev := &event.Event{Op: event.Update, Schema: users, Before: row.Of(new("ann")), BeforeComplete: true, After: row.Of(new("Ann"))}
+	for _, c := range []struct {
+		when     string
+		made     bool
+		warnings int
+	}{
+		{"before.email != after.email", true, 1},
+		{"string(before.email) != string(after.email)", true, 0},
+		{"lower(before.email) != lower(after.email)", false, 0},
+		{"before.email != after.email\nvalues: sql", false, 0},
+	} {
+		rules, err := ParseRules("r.yaml", []byte("event: a.b\non: public.users\ndata: after\nwhen: "+c.when))
+		if err != nil {
+			t.Fatal(err)
+		}
+		compiled, _ := rules[0].compile(users, nil)
+		_, made, err := (&Translator{}).apply(t.Context(), compiled, ev, variablesOf(ev))
+		warnings := rules[0].Warnings([]*row.Schema{users})
+		if made != c.made || err != nil || len(warnings) != c.warnings || c.warnings > 0 && warnings[0].Line != 4 {
+			t.Errorf("%s: %t, %v, %v", c.when, made, err, warnings)
+		}
 	}
 }
