@@ -34,8 +34,9 @@ type observation struct {
 	want         []byte // nil: no document; valid during the visit
 	held         Held
 	uncomposable bool
-	reason       error // why it is uncomposable
-	certain      bool  // if it is wrong, it need not have been so in the same way before
+	reason       error   // why it is uncomposable
+	certain      bool    // if it is wrong, it need not have been so in the same way before
+	fields       []Field // that are certainly wrong; nil for all that differ
 }
 
 // observer is called with each observation, from several goroutines.

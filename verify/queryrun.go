@@ -92,15 +92,22 @@ func (r *queryRun) compareSink(ctx context.Context, sink int, rows *spool.Spool,
 // conclude compares the suspects again, and counts.
 func (r *queryRun) conclude(ctx context.Context) error {
 	found, first := make([][]finding, len(r.sinks)), r.cloneSuspects()
+	steady := steadyDifferences{seen: map[suspect][]uint64{}}
 	for round := 1; round <= settleSource && !r.settled(); round++ {
 		again := r.recordAgain(r.cloneSuspects(), found)
-		saw := again
-		if round == settleSource {
-			// A row may change at each point, as with now(). If its document was never written meanwhile, it differs.
-			saw = func(t task, sink int, s *observation) error {
-				s.certain = s.held.Version != 0 && s.held.Version == first[sink][t.id].version
+		saw := func(t task, sink int, s *observation) error {
+			if !s.wrong() {
 				return again(t, sink, s)
 			}
+			fields, isSteady := steady.observe(suspect{sink, t.id}, s.difference(t.id))
+			switch {
+			case round < settleSource:
+			case s.held.Version != 0 && s.held.Version == first[sink][t.id].version:
+				s.certain = true // its row changes at each point, as with now(), but the document was never written
+			case isSteady:
+				s.certain, s.fields = true, fields
+			}
+			return again(t, sink, s)
 		}
 		if err := r.compareSuspects(ctx, saw); err != nil {
 			return err

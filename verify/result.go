@@ -34,13 +34,14 @@ func (r *Result) Compared() bool {
 	return r.Against == AgainstSource || !slices.ContainsFunc(r.Indexes, func(ix WrongIndex) bool { return !ix.Summary && !ix.Repaired })
 }
 
-// Equal reports whether no wrong document, index or summary is left, and a query has the fields of the view.
+// Equal reports whether no wrong document, index or summary is left. A query must also have the fields of the view,
+// and leave no document unsettled.
 func (r *Result) Equal() bool {
 	if len(r.FieldsWithoutColumn)+len(r.ColumnsWithoutField) > 0 {
 		return false
 	}
 	for i := range r.Sinks {
-		if r.Sinks[i].Left() > 0 {
+		if r.Sinks[i].Left() > 0 || r.Against == AgainstQuery && r.Sinks[i].Unsettled > 0 {
 			return false
 		}
 	}

@@ -166,6 +166,8 @@ func (s *observation) difference(id string) Difference {
 	case s.held.Foreign != "":
 	case s.held.Body == nil:
 		d.Kind = Missing
+	case len(s.fields) > 0:
+		d.Fields = s.fields
 	default:
 		d.Fields = jsondiff.Fields(s.held.Body, s.want)
 	}

@@ -137,7 +137,7 @@ func (c *verifyCmd) printResult(w io.Writer, answer *verifyAnswer) {
 		case wrong == 0 && len(answer.Result.FieldsWithoutColumn)+len(answer.Result.ColumnsWithoutField) > 0:
 			fmt.Fprint(w, "the other fields are right")
 		case wrong == 0 && len(s.UnsettledIDs) > 0:
-			fmt.Fprint(w, "no difference was confirmed")
+			fmt.Fprint(w, "not proved equal, so compare again under fewer writes")
 		case wrong == 0 && s.Uncomposable == 0:
 			fmt.Fprint(w, "all are right")
 		case wrong == 0:
