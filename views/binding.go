@@ -35,7 +35,7 @@ func bindingOf(v *View) string {
 	h := hasher{sha256.New()}
 	for _, o := range v.objects {
 		h.add("table", o.schema.OID)
-		for _, s := range o.slots {
+		for _, s := range o.declaredSlots() {
 			h.add("column", s.column.Number)
 			if t := s.typ.Element(); t.Class == row.Enum && o.tracksTypes {
 				h.add("enum", t.OID, t.Labels == "") // another one of the same name may have another order

@@ -237,6 +237,9 @@ func (c *Composer) newInstance(o *object, rec mirror.Record, stays bool) (*insta
 	from := len(c.values)
 	c.values = o.appendSlots(c.values, rec.Row, rec.Schema)
 	values := c.values[from:len(c.values):len(c.values)]
+	if err := o.checkFold(values); err != nil {
+		return nil, err
+	}
 	for i := range values {
 		switch {
 		case values[i].Kind == row.Unchanged:

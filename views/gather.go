@@ -230,6 +230,9 @@ func (c *Composer) onLink(rec mirror.Record) error {
 	c.values = c.reading.appendSlots(c.values, rec.Row, rec.Schema)
 	link := c.values[values:]
 	c.values = c.values[:values]
+	if err := c.reading.checkFold(link); err != nil {
+		return err
+	}
 	if c.linkDown.several {
 		return c.wantSeveral(j.target, link)
 	}

@@ -26,7 +26,7 @@ func (h hasher) view(v *View, def *Definition) string {
 		for _, i := range o.schema.Key {
 			h.add("key", o.schema.Columns[i].Name)
 		}
-		for _, s := range o.slots {
+		for _, s := range o.declaredSlots() {
 			h.add("column", s.name, shownAs(&s.typ), s.typ.Mod, s.typ.Class)
 			for e := s.typ.Elem; e != nil; e = e.Elem {
 				if e.Class > row.Network { // newer than the hash; older classes differ by name

@@ -319,7 +319,7 @@ func (o *outliner) table(of *object, branch string) {
 	o.lines = append(o.lines, Line{Path: "key of " + at, Text: strings.Join(key, ", "), Follows: true})
 	names := make([]string, 0, len(of.slots))
 	types := map[string]string{}
-	for _, s := range of.slots {
+	for _, s := range of.declaredSlots() {
 		names, types[s.name] = append(names, s.name), fullType(&s.typ)
 	}
 	slices.Sort(names)

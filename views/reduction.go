@@ -39,6 +39,9 @@ func (c *compiler) reduce(v *View) {
 			}
 		}
 	}
+	for _, o := range v.objects {
+		o.guardFold() // after the last other slot, and before summaries take their signatures
+	}
 	c.summarize(v)
 }
 
