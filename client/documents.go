@@ -14,7 +14,7 @@ type Document struct {
 	ID      string          `json:"id"`
 	Version uint64          `json:"version"`  // the journal offset that it was written with
 	Body    json.RawMessage `json:"document"` // as the view declares it
-	// Outdated reports, in a lookup or a search, that a newer version of the document is a dead letter.
+	// Outdated reports that a newer version of the document is a dead letter, or was discarded.
 	Outdated bool `json:"outdated,omitempty"`
 }
 
@@ -76,6 +76,7 @@ func (c *Client) Get(ctx context.Context, view, id string, options ...Option) (*
 		return nil, err
 	}
 	r.Position, r.FromMirror = header.Get("Lanternist-Position"), fromMirror(header)
+	r.Outdated = header.Get("Lanternist-Outdated") == "true"
 	r.Version, err = strconv.ParseUint(header.Get("Lanternist-Version"), 10, 64)
 	return r, err
 }

@@ -17,7 +17,7 @@ const (
 // DiscardAll removes the letters that the filter matches and for which which returns true. It returns how many it has
 // removed. which may be nil. each may be nil, and is called with the number so far. After an error, the letters that
 // are left can be discarded again. If another node writes some of the letters, it removes the others and returns
-// ErrElsewhere.
+// ErrElsewhere. Letters of documents leave stubs, unless the filter has WithStubs.
 func (s *Store) DiscardAll(ctx context.Context, f Filter, which func(*Letter) bool, each func(n int)) (int, error) {
 	elsewhere := map[string]bool{} // by view
 	own := func(l *Letter) bool {
@@ -30,7 +30,7 @@ func (s *Store) DiscardAll(ctx context.Context, f Filter, which func(*Letter) bo
 		}
 		return true
 	}
-	n, err := s.bulk(ctx, f, own, each, func(ids []string) (int, error) { return s.discard(ctx, ids) })
+	n, err := s.bulk(ctx, f, own, each, func(ids []string) (int, error) { return s.discard(ctx, ids, f.WithStubs) })
 	if err == nil && len(elsewhere) > 0 {
 		views := strings.Join(slices.Sorted(maps.Keys(elsewhere)), ", ")
 		err = fmt.Errorf("discard the dead letters of %s: %w; name one view at a time", views, ErrElsewhere)
@@ -39,17 +39,23 @@ func (s *Store) DiscardAll(ctx context.Context, f Filter, which func(*Letter) bo
 }
 
 // discard removes the letters with these ids, and returns how many it has removed.
-func (s *Store) discard(ctx context.Context, ids []string) (n int, err error) {
+func (s *Store) discard(ctx context.Context, ids []string, withStubs bool) (n int, err error) {
 	all, err := s.heads(ctx, ids)
 	if err != nil {
 		return 0, err
 	}
 	for _, gone := range s.byWriter(all) {
-		if err := s.write(ctx, gone, nil); err != nil {
+		var stubs []Letter
+		if !withStubs {
+			stubs = stubsOf(gone)
+		}
+		if err := s.write(ctx, gone, stubs); err != nil {
 			return n, fmt.Errorf("discard %d dead letters: %w", len(gone), err)
 		}
 		for i := range gone {
-			s.changes.add(Discarded, &gone[i])
+			if !gone[i].IsStub() {
+				s.changes.add(Discarded, &gone[i])
+			}
 		}
 		n += len(gone)
 	}
@@ -62,7 +68,7 @@ func (s *Store) Move(ctx context.Context, f Filter, to string, which func(*Lette
 	return s.bulk(ctx, f, which, nil, func(ids []string) (int, error) {
 		var put []Letter
 		for _, id := range ids {
-			l, ok, err := s.Get(ctx, id)
+			l, ok, err := s.get(ctx, id)
 			if err != nil {
 				return 0, err
 			}

@@ -19,11 +19,13 @@ type Filter struct {
 	Until      time.Time // parked then or before
 	After      string    // the id of the last letter already seen
 	Limit      int       // at most so many; 0 is no limit
+	// WithStubs also chooses the stubs that discarded letters of documents have left. DiscardAll then leaves none.
+	WithStubs bool
 }
 
 // All reports whether the filter matches every letter.
 func (f Filter) All() bool {
-	f.After, f.Limit = "", 0
+	f.After, f.Limit, f.WithStubs = "", 0, false
 	return f == Filter{}
 }
 
@@ -51,6 +53,7 @@ func (f Filter) Validate() error {
 // Matches reports whether the filter matches a letter, wherever it is in the list.
 func (f *Filter) Matches(l *Letter) bool {
 	return (f.ID == "" || f.ID == l.ID) &&
+		(f.WithStubs || !l.IsStub()) &&
 		(f.Projector == "" || f.Projector == l.Projector) &&
 		(f.View == "" || f.View == l.View) &&
 		(f.DocumentID == "" || f.DocumentID == l.DocumentID) &&

@@ -94,7 +94,7 @@ func (s *Store) park(ctx context.Context, l Letter, replaces func(e, other entry
 	defer unlock()
 	var gone []Letter
 	err := s.lettersOf(ctx, l.Projector, l.DocumentID, func(e entry) bool { return replaces(entryOf(&l), e) }, func(old Letter) error {
-		if old.Time.Before(l.Time) {
+		if old.Time.Before(l.Time) && !old.IsStub() {
 			l.Time = old.Time
 		}
 		l.Attempts += old.Attempts
@@ -135,6 +135,15 @@ func (s *Store) Update(ctx context.Context, id string, change func(*Letter)) (bo
 
 // Get returns the letter with the id. It returns false if no letter has this id.
 func (s *Store) Get(ctx context.Context, id string) (Letter, bool, error) {
+	l, ok, err := s.get(ctx, id)
+	if l.IsStub() {
+		return Letter{}, false, nil
+	}
+	return l, ok, err
+}
+
+// get is Get, and also returns a stub.
+func (s *Store) get(ctx context.Context, id string) (Letter, bool, error) {
 	l, ok, err := s.head(ctx, id)
 	if err != nil || !ok {
 		return Letter{}, false, err
@@ -146,7 +155,7 @@ func (s *Store) Get(ctx context.Context, id string) (Letter, bool, error) {
 		if now, still, _ := s.head(ctx, id); !still {
 			return Letter{}, false, nil // removed meanwhile
 		} else if now.Pieces.Set != l.Pieces.Set {
-			return s.Get(ctx, id) // written again meanwhile
+			return s.get(ctx, id) // written again meanwhile
 		}
 		return Letter{}, false, fmt.Errorf("get dead letter %q: %w", id, err)
 	}
@@ -220,22 +229,24 @@ func (s *Store) Resolve(ctx context.Context, projector, documentID string, versi
 		return fmt.Errorf("resolve dead letters of %s of %s: %w", documentID, projector, err)
 	}
 	for i := range gone {
-		s.changes.add(Resolved, &gone[i])
+		if !gone[i].IsStub() {
+			s.changes.add(Resolved, &gone[i])
+		}
 	}
 	return nil
 }
 
-// Discard removes the letter with the id and reports whether there was one.
+// Discard removes the letter with the id and reports whether there was one. The letter of a document leaves a stub.
 func (s *Store) Discard(ctx context.Context, id string) (bool, error) {
 	l, ok, err := s.head(ctx, id)
 	if err != nil || !ok {
 		return false, err
 	}
 	defer s.lock(digest(l.DocumentID))()
-	if l, ok, err = s.head(ctx, id); err != nil || !ok {
+	if l, ok, err = s.head(ctx, id); err != nil || !ok || l.IsStub() {
 		return false, err
 	}
-	if err := s.write(ctx, []Letter{l}, nil); err != nil {
+	if err := s.write(ctx, []Letter{l}, stubsOf([]Letter{l})); err != nil {
 		return false, fmt.Errorf("discard dead letter %s: %w", id, err)
 	}
 	s.changes.add(Discarded, &l)
@@ -245,10 +256,15 @@ func (s *Store) Discard(ctx context.Context, id string) (bool, error) {
 // Parked returns the newest parked version of a document, and reports whether there is one. It
 // costs as much as Resolve. A letter of the class Unembedded does not count, because the sink has that version.
 func (s *Store) Parked(ctx context.Context, projector, documentID string) (newest event.Offset, parked bool, err error) {
+	return s.newest(ctx, projector, documentID, func(e entry) bool { return e.class != stubClass })
+}
+
+// newest is Parked for the chosen letters and stubs.
+func (s *Store) newest(ctx context.Context, projector, documentID string, choose func(entry) bool) (newest event.Offset, parked bool, err error) {
 	if !s.may(projector, documentID) {
 		return 0, false, nil
 	}
-	err = s.lettersOf(ctx, projector, documentID, func(entry) bool { return true }, func(l Letter) error {
+	err = s.lettersOf(ctx, projector, documentID, choose, func(l Letter) error {
 		if l.Class != Unembedded {
 			newest, parked = max(newest, l.Offset), true
 		}

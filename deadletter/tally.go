@@ -186,8 +186,10 @@ func (t *tallies) any(projector string) bool {
 func (t *tallies) count(projector string) (n int) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	for _, c := range t.of[projector] {
-		n += c.letters
+	for class, c := range t.of[projector] {
+		if class != stubClass {
+			n += c.letters
+		}
 	}
 	return n
 }
@@ -198,6 +200,9 @@ func (t *tallies) depths() ([]Depth, error) {
 	var all []Depth
 	for projector, classes := range t.of {
 		for class, c := range classes {
+			if class == stubClass {
+				continue
+			}
 			d := Depth{Letters: c.letters, Oldest: time.UnixMicro(c.oldest).UTC(), Generation: c.inactive}
 			var err error
 			if d.Projector, err = unescape(projector); err != nil {

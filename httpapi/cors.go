@@ -21,7 +21,7 @@ var (
 	corsRequestHeaders  = []string{"Authorization", "Content-Type", "Accept", "If-None-Match", "Last-Event-ID"}
 	corsResponseHeaders = []string{
 		"ETag", "Location", "Retry-After", "Lanternist-Position", "Lanternist-Offset", "Lanternist-Staleness-Ms", "Lanternist-As-Of", "Lanternist-Version", "Lanternist-Next",
-		"Lanternist-Read-From",
+		"Lanternist-Read-From", "Lanternist-Outdated",
 	}
 )
 

@@ -56,6 +56,7 @@ type getOutput struct {
 	ETag        string `header:"ETag" doc:"Changes with the document."`
 	Version     string `header:"Lanternist-Version" doc:"The journal offset that the document was written with, or composed at."`
 	ReadFrom    string `header:"Lanternist-Read-From" doc:"Where the document came from: sink or mirror. Absent with as_of."`
+	Outdated    string `header:"Lanternist-Outdated" doc:"true if a newer version of the document is a dead letter, or was discarded. Otherwise absent."`
 	PositionHeaders
 	Body []byte
 }
@@ -65,7 +66,7 @@ type DocumentEntry struct {
 	ID       string          `json:"id"`
 	Version  event.Offset    `json:"version" doc:"The journal offset that the document was written with."`
 	Document json.RawMessage `json:"document" doc:"As the view declares it."`
-	Outdated bool            `json:"outdated,omitempty" doc:"A newer version of the document is a dead letter."`
+	Outdated bool            `json:"outdated,omitempty" doc:"A newer version of the document is a dead letter, or was discarded."`
 }
 
 type lookupInput struct {
@@ -136,6 +137,12 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithTimeout(ctx, s.cfg.ReadTimeout)
+	defer cancel()
+	outdated, err := r.outdatedHeader(ctx, in.ID, got)
+	if err != nil {
+		return nil, err
+	}
 	doc := got.docs[0]
 	if doc.Body == nil {
 		missing := problem(codeDocumentNotFound, "view %s has no document %q", r.name(), in.ID).at(got.pos)
@@ -143,10 +150,13 @@ func (s *documentRoutes) getPresentDocument(ctx context.Context, r *viewReader, 
 			missing.Detail += "; its ids are compared by their exact text, so an equal value in another spelling finds nothing"
 		}
 		missing.headers.Set("Lanternist-Read-From", got.from)
+		if outdated != "" {
+			missing.headers.Set("Lanternist-Outdated", outdated)
+		}
 		return nil, missing
 	}
 	out := &getOutput{
-		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(doc), ReadFrom: got.from,
+		Status: http.StatusOK, ContentType: "application/json", ETag: r.etag(doc), ReadFrom: got.from, Outdated: outdated,
 		Version: strconv.FormatUint(uint64(doc.Version), 10), PositionHeaders: got.pos.headers(), Body: doc.Body,
 	}
 	if matches(in.IfNoneMatch, out.ETag) {

@@ -52,7 +52,7 @@ func (r *viewReader) markOutdated(ctx context.Context, p Projector, n int, entry
 		return 0, nil, nil
 	}
 	u, err := r.unwritten(p)
-	if err != nil || u.Count == 0 {
+	if err != nil || u.Empty() {
 		return 0, nil, err
 	}
 	for i := range n {
@@ -61,6 +61,22 @@ func (r *viewReader) markOutdated(ctx context.Context, p Projector, n int, entry
 			return 0, nil, err
 		}
 	}
+	if u.Count == 0 {
+		return 0, nil, nil
+	}
 	note := fmt.Sprintf("the view has dead letters, so documents may be outdated or missing; see: lanternist deadletters list --view %s", r.name())
 	return u.Count, []string{note}, nil
+}
+
+// outdatedHeader returns the value of Lanternist-Outdated for a document that was read by its id, or is missing. Its
+// error is a Problem.
+func (r *viewReader) outdatedHeader(ctx context.Context, id string, got readResult) (string, error) {
+	if got.from != fromSink {
+		return "", nil
+	}
+	e := DocumentEntry{ID: id, Version: got.docs[0].Version}
+	if _, _, err := r.markOutdated(ctx, r.projector(), 1, func(int) *DocumentEntry { return &e }); !e.Outdated {
+		return "", err
+	}
+	return "true", nil
 }

@@ -23,7 +23,7 @@ func (r *viewReader) withheld(p Projector) (deadletter.Unwritten, error) {
 // withhold removes the Body of an outdated document. It reads no letter of a forbidden one, because a failure would
 // show that it exists. Its error is a Problem.
 func (r *viewReader) withhold(ctx context.Context, u deadletter.Unwritten, doc *document) error {
-	if u.Count == 0 || r.admit(doc.Body) == nil {
+	if u.Empty() || r.admit(doc.Body) == nil {
 		return nil
 	}
 	outdated, err := r.isOutdated(ctx, u, doc.ID, doc.Version)
@@ -63,7 +63,7 @@ func (r *viewReader) lookUpCurrent(ctx context.Context, lookup, value, after str
 // withholdHits removes the withheld documents from the hits and the total of a search. Its error is a Problem.
 func (r *viewReader) withholdHits(ctx context.Context, p Projector, result *searchbox.Answer) error {
 	u, err := r.withheld(p)
-	if err != nil || u.Count == 0 {
+	if err != nil || u.Empty() {
 		return err
 	}
 	current := result.Hits[:0]

@@ -135,6 +135,6 @@ func Erase(ctx context.Context, projector string, store Store, letters *deadlett
 	if err := d.Drop(ctx); err != nil {
 		return fmt.Errorf("erase %s: %w", projector, err)
 	}
-	_, err := letters.DiscardAll(ctx, deadletter.Filter{Projector: projector}, nil, nil)
+	_, err := letters.DiscardAll(ctx, deadletter.Filter{Projector: projector, WithStubs: true}, nil, nil)
 	return err
 }

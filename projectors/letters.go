@@ -49,7 +49,7 @@ func (b letterbox) park(ctx context.Context, from *views.View, d views.Document,
 }
 
 // empty reports whether there is nothing to resolve.
-func (b letterbox) empty() bool { return b.set.letters.Count(b.name) == 0 }
+func (b letterbox) empty() bool { return b.set.letters.Empty(b.name) }
 
 // resolve removes the document's letters up to a version that was applied, or parked again.
 func (b letterbox) resolve(ctx context.Context, documentID string, version event.Offset) error {
@@ -86,7 +86,7 @@ func (b letterbox) adopt(ctx context.Context) error {
 			if _, held := r.inventory.get(generation); held {
 				err = r.moveLetters(ctx, r.cfg.Name, r.generationName(generation), of)
 			} else {
-				_, err = r.letters.DiscardAll(ctx, deadletter.Filter{Projector: r.cfg.Name}, of, nil)
+				_, err = r.letters.DiscardAll(ctx, deadletter.Filter{Projector: r.cfg.Name, WithStubs: true}, of, nil)
 			}
 			if err != nil {
 				return err
@@ -98,10 +98,10 @@ func (b letterbox) adopt(ctx context.Context) error {
 
 // moveLetters moves letters to another projector name.
 func (gs *generationSet) moveLetters(ctx context.Context, from, to string, which func(*deadletter.Letter) bool) error {
-	if gs.letters.Count(from) == 0 {
+	if gs.letters.Empty(from) {
 		return nil
 	}
-	_, err := gs.letters.Move(ctx, deadletter.Filter{Projector: from}, to, which)
+	_, err := gs.letters.Move(ctx, deadletter.Filter{Projector: from, WithStubs: true}, to, which)
 	gs.status.change.partDone()
 	return err
 }
@@ -109,24 +109,24 @@ func (gs *generationSet) moveLetters(ctx context.Context, from, to string, which
 // discard removes the letters of a generation that no longer exists or is being given up.
 func (b letterbox) discard(ctx context.Context) error {
 	r := b.set
-	if r.letters.Count(r.generationName(b.generation)) == 0 {
+	if r.letters.Empty(r.generationName(b.generation)) {
 		return nil
 	}
-	_, err := r.letters.DiscardAll(ctx, deadletter.Filter{Projector: r.generationName(b.generation)}, nil, nil)
+	_, err := r.letters.DiscardAll(ctx, deadletter.Filter{Projector: r.generationName(b.generation), WithStubs: true}, nil, nil)
 	return err
 }
 
 func (gs *generationSet) visitLetters(ctx context.Context, name string, visit func(deadletter.Letter) error) error {
-	if gs.letters.Count(name) == 0 {
+	if gs.letters.Empty(name) {
 		return nil
 	}
-	return gs.letters.List(ctx, deadletter.Filter{Projector: name}, visit)
+	return gs.letters.List(ctx, deadletter.Filter{Projector: name, WithStubs: true}, visit)
 }
 
 // visitParked calls visit with the document of each letter under a projector's name, up to an offset. visit may resolve
 // letters.
 func (gs *generationSet) visitParked(ctx context.Context, name string, upTo event.Offset, visit func(id string) error) error {
-	for next := (deadletter.Filter{Projector: name, Limit: compareBatch}); gs.letters.Count(name) > 0; {
+	for next := (deadletter.Filter{Projector: name, Limit: compareBatch, WithStubs: true}); !gs.letters.Empty(name); {
 		var ids []string
 		var last string
 		err := gs.repeat(ctx, "list dead letters", func() error {

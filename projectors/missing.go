@@ -107,6 +107,9 @@ func (c *missingCount) run(ctx context.Context) error {
 	size := int(max(1, min(verifyBatch, verifyBytes/max(1, gs.documentSizes.largest.Load()))))
 	var batch []deadletter.Letter
 	err := gs.visitLetters(ctx, c.next.letters.name, func(l deadletter.Letter) error {
+		if l.IsStub() {
+			return nil
+		}
 		if batch = append(batch, l); len(batch) < size {
 			return nil
 		}

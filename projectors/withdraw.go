@@ -76,7 +76,7 @@ func (f *follower) withdrawLive(ctx context.Context) error {
 // deletions returns a deletion for each of the next letters after the one with an id. last is the id of the last one, or
 // "" at the end.
 func (b letterbox) deletions(ctx context.Context, after string) (deletions []views.Document, last string, err error) {
-	next := deadletter.Filter{Projector: b.name, After: after, Limit: b.set.cfg.PieceDocuments}
+	next := deadletter.Filter{Projector: b.name, After: after, Limit: b.set.cfg.PieceDocuments, WithStubs: true}
 	err = b.set.repeat(ctx, "list dead letters", func() error {
 		deletions, last = nil, ""
 		return b.set.letters.List(ctx, next, func(l deadletter.Letter) error {

@@ -160,7 +160,7 @@ func (rs *runners) retire(ctx context.Context, p plan.Projector, keep bool) erro
 			return fmt.Errorf("retire %s: %w", p.Name, err)
 		}
 	}
-	_, err := rs.stores.Letters.DiscardAll(ctx, deadletter.Filter{View: p.View}, func(l *deadletter.Letter) bool {
+	_, err := rs.stores.Letters.DiscardAll(ctx, deadletter.Filter{View: p.View, WithStubs: true}, func(l *deadletter.Letter) bool {
 		return l.Projector == p.Name || strings.HasPrefix(l.Projector, p.Name+"-g")
 	}, nil)
 	if err != nil {

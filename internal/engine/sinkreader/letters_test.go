@@ -18,6 +18,7 @@ func TestListsMarkOutdatedDocuments(t *testing.T) {
 	must(t, store.Park(t.Context(), deadletter.Letter{Projector: "orders.postgres", Generation: 1, DocumentID: "1", Offset: 50}))
 	w.await("orders?status=new", 200, `"outdated":true`, `"dead_letters":1`)
 	w.await("orders/search", 200, `"outdated":true`, `"dead_letters":1`)
+	w.await("orders/1", 200, "Lanternist-Outdated")
 	if _, complete, err := deadletter.ReadUnwritten(t.Context(), w.store, "orders.postgres", 0); complete || err != nil {
 		t.Errorf("more letters than the limit: complete %t, %v", complete, err)
 	}
