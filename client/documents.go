@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/lanternist/lanternist/internal/base/docpath"
 )
 
 // Document is one document of a view.
@@ -70,8 +72,8 @@ func fromMirror(header http.Header) bool { return header.Get("Lanternist-Read-Fr
 
 // Get reads a document by id. It returns ErrNotFound if the view has no document with this id.
 func (c *Client) Get(ctx context.Context, view, id string, options ...Option) (*Read, error) {
-	r := &Read{Document: Document{ID: id}}
-	header, err := c.call(ctx, http.MethodGet, viewPath(view, id), queryOf(options), nil, &r.Body)
+	r, query := &Read{Document: Document{ID: id}}, queryOf(options)
+	header, err := c.call(ctx, http.MethodGet, docpath.Of(view, id, query), query, nil, &r.Body)
 	if err != nil {
 		return nil, err
 	}
@@ -79,11 +81,6 @@ func (c *Client) Get(ctx context.Context, view, id string, options ...Option) (*
 	r.Outdated = header.Get("Lanternist-Outdated") == "true"
 	r.Version, err = strconv.ParseUint(header.Get("Lanternist-Version"), 10, 64)
 	return r, err
-}
-
-// viewPath is the path of a view, and of something in it.
-func viewPath(view, rest string) string {
-	return "/v1/views/" + url.PathEscape(view) + "/" + url.PathEscape(rest)
 }
 
 // Page is some of the documents that were asked for.

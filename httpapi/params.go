@@ -105,6 +105,7 @@ func readQuery(registry huma.Registry) func(ctx huma.Context, next func(huma.Con
 			q.parameter(name)
 		}
 		q.missing()
+		q.documentID(r)
 		if len(q.problems) > 0 {
 			p := problem(codeInvalidRequest, "validation failed")
 			p.Errors = q.problems

@@ -271,7 +271,11 @@ func (r parameterRequest) want(mistake string, want answer, values ...string) {
 func (r parameterRequest) send(query url.Values) (int, string) {
 	t := r.world.t
 	t.Helper()
-	path := strings.NewReplacer("{view}", "orders", "{id}", "1", "{projector}", "orders.cache", "{stream}", "order-42", "{table}", "orders").Replace(r.path)
+	id := "1"
+	if query.Has("document_id") {
+		id = "-"
+	}
+	path := strings.NewReplacer("{view}", "orders", "{id}", id, "{projector}", "orders.cache", "{stream}", "order-42", "{table}", "orders").Replace(r.path)
 	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, r.world.http.URL+path+"?"+query.Encode(), nil)
 	must(t, err)
 	resp, err := r.world.http.Client().Do(req)

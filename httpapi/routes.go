@@ -88,7 +88,7 @@ func apiConfig(cfg *Config) huma.Config {
 	conf.Info.Description = description
 	conf.Info.License = &huma.License{Name: "Apache-2.0", Identifier: "Apache-2.0"}
 	conf.DocsPath, conf.SchemasPath = "", ""
-	conf.OnAddOperation = append(conf.OnAddOperation, describeAnswers)
+	conf.OnAddOperation = append(conf.OnAddOperation, describeDocumentID, describeAnswers)
 	conf.Transformers = append(conf.Transformers, finishProblem)
 	conf.CreateHooks = nil // no $schema in bodies
 	if cfg.Prefix != "" {

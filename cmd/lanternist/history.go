@@ -16,6 +16,7 @@ import (
 
 	"github.com/lanternist/lanternist/asof"
 	"github.com/lanternist/lanternist/httpapi"
+	"github.com/lanternist/lanternist/internal/base/docpath"
 	"github.com/lanternist/lanternist/internal/base/escape"
 	"github.com/lanternist/lanternist/internal/base/output"
 	"github.com/lanternist/lanternist/internal/cli/remote"
@@ -150,7 +151,7 @@ func (f configFlag) askPast(ctx context.Context, view, id, what string, query ur
 	if err != nil {
 		return err
 	}
-	err = client.Get(ctx, "/v1/views/"+url.PathEscape(view)+"/"+url.PathEscape(id)+"/"+what, query, answer)
+	err = client.Get(ctx, docpath.Of(view, id, query)+"/"+what, query, answer)
 	if errors.Is(err, remote.ErrNoDaemon) {
 		return fmt.Errorf("%w; the history of documents is read by the daemon; start it: lanternist run", err)
 	}

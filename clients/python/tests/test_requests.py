@@ -74,6 +74,10 @@ class AnswerTest(Scripted):
         self.assertEqual(self.requests[-1].url.raw_path.split(b"?")[0], b"/prefix/v1/views/orders/%3F%23%25%20%C3%A9")
         self.client().view("orders").history("..")
         self.assertEqual(self.requests[-1].url.raw_path.split(b"?")[0], b"/prefix/v1/views/orders/%2E%2E/history")
+        self.script.append(answer({"changes": []}))
+        self.client().view("orders").history("")
+        self.assertEqual(self.requests[-1].url.path, "/prefix/v1/views/orders/-/history")
+        self.assertEqual(self.requests[-1].url.params["document_id"], "")
 
     def test_a_missing_document_differs_from_a_missing_view(self) -> None:
         orders = self.client(answer(status=404), problem(404)).view("orders")

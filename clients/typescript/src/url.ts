@@ -42,6 +42,11 @@ export function segment(text: string, what: string): string {
   return escape(text);
 }
 
+/** Returns the segment and the query that name a document in the path of its history. */
+export function placeOf(id: string): [string, Query] {
+  return noSegments.has(id) ? ["-", { document_id: id }] : [escape(id), {}];
+}
+
 /** The routes beside /v1/views/{view}/{id}. */
 const routeNames = new Set(["asof", "generations", "rebuild", "retire", "rollback", "search", "sync", "verify"]);
 

@@ -7,7 +7,7 @@ import { searchParameters, withNumericStats } from "./search.js";
 import { liveTarget } from "./target.js";
 import type { Tokens } from "./tokens.js";
 import type { Call, Transport } from "./transport.js";
-import { fitsUrl, freshness, idText, lookupQuery, type Query, segment, textOf } from "./url.js";
+import { fitsUrl, freshness, idText, lookupQuery, placeOf, type Query, segment, textOf } from "./url.js";
 import { duration } from "./wait.js";
 
 /** The token that sync takes if there is no write to wait for. */
@@ -78,9 +78,10 @@ export class View<T extends ViewTypes> {
 
   /** Returns a page of the changes of a document, newest first. */
   async history(id: T["history"] extends false ? never : Id, options: HistoryOptions = {}): Promise<HistoryPage<T["document"]>> {
-    const path = `/v1/views/${this.#name}/${segment(idText(id), "id")}/history`;
+    const [place, named] = placeOf(idText(id));
+    const path = `/v1/views/${this.#name}/${place}/history`;
     const moment = (name: "from" | "to") => (options[name] === undefined ? undefined : textOf(options[name], name));
-    const query = { from: moment("from"), to: moment("to"), limit: options.limit, cursor: options.cursor, documents: options.documents };
+    const query = { ...named, from: moment("from"), to: moment("to"), limit: options.limit, cursor: options.cursor, documents: options.documents };
     // The route takes no token.
     if (!options.cursor) await this.#withToken(options, async (after) => after && this.#sync(after, [], options));
     return this.#json({ path, query, signal: options.signal });

@@ -26,7 +26,8 @@ test("ids reach the daemon unchanged", async () => {
   }
   await assert.rejects(orders.get(2 ** 53), RangeError);
   await assert.rejects(orders.get(undefined), TypeError);
-  await assert.rejects(orders.history(".."), TypeError);
+  await orders.history("..");
+  assert.equal(requests.at(-1).path, "/prefix/v1/views/orders/-/history");
 });
 
 test("a missing document is null, and a missing view is an error", async () => {

@@ -93,6 +93,8 @@ class AsyncView(Generic[Document, LookupT, FilterT, FieldT, SortT]):
         """Return a page of the changes of a document. since and until are positions, or times with a zone."""
         text = id_text(id)
         query = parameters({"from": since, "to": until, "limit": limit, "cursor": cursor, "documents": documents})
+        if text in ("", "/"):  # no path can have these
+            query["document_id"], text = text, "-"
         call = Call(path("views", self.name, text, "history"), query)
         if not cursor and self._caller.tokens.all():  # the route takes no token
             checked(await self._caller.sync(self.name, ()))

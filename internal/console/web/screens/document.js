@@ -15,22 +15,31 @@ const fieldsShown = 8; // of one change
 
 const rowID = (row) => JSON.stringify([row.table, row.key]);
 
+/** The ids that are no segment of a path, or name another route. */
+const unfitIDs = ["", ".", "..", "/", "asof", "generations", "rebuild", "retire", "rollback", "search", "verify"];
+
+/** Returns the URL of a route of a document, such as "/history". */
+function documentURL(view, id, route = "", values = {}) {
+  if (!unfitIDs.includes(id)) return path`/v1/views/${view}/${id}` + route + query(values);
+  return path`/v1/views/${view}/-` + route + path`?document_id=${id}` + query(values).replace("?", "&");
+}
+
 /** A document beside the rows that it is composed from, and the changes that led to it. */
 export function Document({ args: [name, id], params, views, status }) {
   const paused = status?.projectors.filter((p) => p.view === name && p.paused) ?? [];
   const view = views.find((v) => v.name === name);
-  const at = path`/v1/views/${name}/${id}`;
+  const at = (route, values) => documentURL(name, id, route, values);
   const inspects = useScopes()("inspect");
   const lead = view?.as_of ? "This view shows an earlier moment, whose rows are not kept." : "Its rows need the scope inspect.";
   return html`
     <${view?.as_of || !inspects ? Alone : Current} ...${{ name, id, at, lead, paused }} moment=${params.get("at")} personal=${view?.personal} />
-    <${Commands} of=${[cli("history", name, id), curl(at + query({ as_of: params.get("at") })), curl(`${at}/sources`)]} />`;
+    <${Commands} of=${[cli("history", name, id), curl(at("", { as_of: params.get("at") })), curl(at("/sources"))]} />`;
 }
 
 function Alone({ name, id, at, lead, personal }) {
   return html`
     <${Page} title="${name} / ${id}" lead=${lead}>
-      <${Card} title="Document"><${Stored} at=${at} personal=${personal} /><//>
+      <${Card} title="Document"><${Stored} at=${at()} personal=${personal} /><//>
     <//>`;
 }
 
@@ -40,7 +49,7 @@ function Stored({ at, personal }) {
 }
 
 function Current({ name, id, at, moment, personal, paused }) {
-  const sources = useResource(`${at}/sources`, { every: 1000 });
+  const sources = useResource(at("/sources"), { every: 1000 });
   const [pane, setPane] = useState(0);
   const [selected, select] = useState({});
   useEffect(() => setPane(0), [moment]);
@@ -67,7 +76,7 @@ function Current({ name, id, at, moment, personal, paused }) {
         <div class="scroll" tabindex="0">
           ${
             moment
-              ? html`<${Stored} at=${at + query({ as_of: moment })} personal=${personal} />`
+              ? html`<${Stored} at=${at("", { as_of: moment })} personal=${personal} />`
               : html`<${Composed} ...${{ data, personal, selected, select }} />`
           }
         </div>
@@ -125,7 +134,7 @@ function Source({ row, selected: { field, row: chosen }, select }) {
 
 function History({ at, href, personal, paused, version }) {
   const [cursor, setCursor] = useState();
-  const history = useResource(`${at}/history${query({ limit: 20, cursor })}`, { version, every: 1000 });
+  const history = useResource(at("/history", { limit: 20, cursor }), { version, every: 1000 });
   if (paused && history.error?.code === "history_unavailable")
     return html`<${Empty}>The history cannot be read while the view is paused.<//>`;
   const difference = ({ path, was, is }) => html`
