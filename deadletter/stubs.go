@@ -1,7 +1,7 @@
 package deadletter
 
 // stubClass is the class of a stub: the rest of a discarded letter whose document is still outdated. A stub is no dead
-// letter, so it is neither listed nor counted. Unwritten finds it, and it is resolved, replaced and moved like a letter.
+// letter, so it is neither listed nor counted. Unwritten finds it. It is resolved, replaced and moved like a letter.
 const stubClass = "discarded"
 
 // IsStub reports whether the letter was discarded, and only shows its document as outdated. See Filter.WithStubs.
