@@ -3,8 +3,6 @@ package e2e
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -74,12 +72,10 @@ func TestClusterRestored(t *testing.T) {
 	runAndStop("INSERT INTO jobs VALUES (2, 1)", 8) // more batches are lost than are added later
 	c.stateServer.Restore(backup, false)
 
-	a.want(t, 2, "mirror-ahead", "source", "accept-gap")
-	for _, n := range c.nodes {
-		check(t, os.RemoveAll(filepath.Join(n.dir, "data", "mirror")))
-	}
+	a.want(t, 2, "mirror-ahead", "source", "show")
 	a.want(t, 0, "Accepted", "source", "accept-gap")
 	c.start()
+	gapCluster{c}.awaitRecovery(1)
 	c.database.Exec("INSERT INTO jobs VALUES (3, 1)")
 	var subjects []string
 	q := a.api().Queue("work")
@@ -90,13 +86,13 @@ func TestClusterRestored(t *testing.T) {
 				subjects = append(subjects, messages[0].Event.Subject)
 			}
 		}
-		if len(subjects) < 3 {
+		if len(subjects) < 4 {
 			return errors.Join(err, fmt.Errorf("the queue has delivered only %q", subjects))
 		}
 		return nil
 	})
-	if !strings.HasSuffix(subjects[0], "1") || subjects[1] != "lanternist.gap" || !strings.HasSuffix(subjects[2], "3") {
-		t.Errorf("the queue has delivered %q, want job 1, the gap and job 3", subjects)
+	if !strings.HasSuffix(subjects[0], "1") || subjects[1] != "lanternist.gap" || subjects[2] != subjects[1] || !strings.HasSuffix(subjects[3], "3") {
+		t.Errorf("the queue has delivered %q, want job 1, the gap, that of its table, and job 3", subjects)
 	}
 	c.moveBooks()
 	var s struct {

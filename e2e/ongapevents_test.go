@@ -252,17 +252,14 @@ func TestRecoveryIsShownByEveryNode(t *testing.T) {
 func TestNewJournalDoesNotBlockAQueue(t *testing.T) {
 	testplan.Subject(t, "recovery")
 	t.Parallel()
-	t.Run("recover", func(t *testing.T) {
-		c := loseJournalOfQueue(t)
-		c.awaitRecovery(1)
-		c.send("later")
-		c.wantEvents("gap", "gap", "waiting", "later") // the recovery repeats the outbox, after a gap of its table
-	})
-	t.Run("exit", func(t *testing.T) {
-		c := loseJournalOfQueue(t, exitAtGap)
-		c.send("later")
-		c.wantEvents("gap", "later")
-	})
+	for _, onGap := range []string{"recover", "exit"} {
+		t.Run(onGap, func(t *testing.T) {
+			c := loseJournalOfQueue(t, "on_gap: "+onGap)
+			c.awaitRecovery(1)
+			c.send("later")
+			c.wantEvents("gap", "gap", "waiting", "later") // the recovery repeats the outbox, after a gap of its table
+		})
+	}
 }
 
 // loseJournalOfQueue deletes the journal while a message is leased, accepts the gap, and starts the daemon again.

@@ -364,7 +364,7 @@ func (f *Facts) slot() *Finding {
 			known = min(known, left) // positions beyond are of the timeline that was left
 		}
 	}
-	accept := AcceptCommand + "   (creates a new slot, records the gap in the journal and loads all tables)"
+	accept := AcceptCommand + "   (creates a new slot, records the gap in the journal and reads all tables)"
 	switch {
 	case !f.Begun():
 		return f.Reader()

@@ -79,7 +79,7 @@ func lostFrom(ctx context.Context, source cdc.Config, epoch string) (pglogrepl.L
 // requestResend makes consumers get the rows of tables that are loaded instead of compared. It selects outboxes, the
 // event store, and the tables of consumers with "recovered: true".
 func (p *PendingGap) requestResend(ctx context.Context, s *Source, tables []*row.Schema) error {
-	if p.Bridged || !s.cfg.Source.Waits() {
+	if p.Bridged {
 		return nil
 	}
 	wanted, err := recoveredTypes(s.cfg)

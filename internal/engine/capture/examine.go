@@ -54,7 +54,7 @@ func Examine(ctx context.Context, cfg *config.Config) (report StoredIdentity, er
 	pending, err := readPending(ctx, s.Control)
 	report = StoredIdentity{Record: facts.Record, Findings: compareFor(cfg, facts), Pending: pending != nil, Begun: facts.Begun()}
 	if _, anew := report.Findings.Gap(); anew && err == nil {
-		report.Undelivered, err = undelivered(ctx, s.Control, newPending(cfg, facts, report.Findings).Before-1)
+		report.Undelivered, err = undelivered(ctx, s.Control, newPending(facts, report.Findings).Before-1)
 	}
 	if report.Findings == nil {
 		report.Findings = identity.Findings{}

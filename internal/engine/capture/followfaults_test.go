@@ -202,11 +202,12 @@ func TestFaultFollowerAcrossAGapAndANewJournal(t *testing.T) {
 	b.equals(a, "one")
 	first := a.load("one")
 	a.stop()
-	b.await(func() error {
-		_, err := w.conn.Exec(t.Context(), "SELECT pg_drop_replication_slot($1)", w.db.Name())
+	w.db.Exec("DELETE FROM one WHERE id < 10")
+	b.await(func() error { // after a dropped slot, the table would be compared instead
+		_, err := w.conn.Exec(t.Context(), `SELECT FROM pg_publication,
+			pg_logical_slot_get_binary_changes($1, NULL, NULL, 'proto_version', '1', 'publication_names', pubname)`, w.db.Name())
 		return err
 	})
-	w.db.Exec("DELETE FROM one WHERE id < 10")
 	a.leadWith(SetUpOptions{AcceptGap: true})
 	second := a.loaded("one", first)
 	a.equalsSource("one")

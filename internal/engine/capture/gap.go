@@ -11,7 +11,6 @@ import (
 	"github.com/jackc/pglogrepl"
 
 	"github.com/lanternist/lanternist/cdc"
-	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/identity"
@@ -120,7 +119,7 @@ func (p *PendingGap) write(ctx context.Context, store control.Store) error {
 }
 
 // newPending returns the gap that resolves findings.
-func newPending(cfg *config.Config, facts *identity.Facts, findings identity.Findings) *PendingGap {
+func newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
 	p := &PendingGap{Journal: facts.Journal.ID, SameDatabase: true, Database: databaseOf(facts.Source)}
 	_, p.Anew = findings.Gap()
 	p.Info = event.GapInfo{Accepted: time.Now().UTC().Truncate(time.Second), From: pglogrepl.LSN(0).String()}
@@ -133,11 +132,10 @@ func newPending(cfg *config.Config, facts *identity.Facts, findings identity.Fin
 	}
 	if r := facts.Record; r != nil {
 		p.Info.Before = r.Source.Epoch()
-		continues := cfg.Source.Waits() && !p.Anew
-		upgraded := continues && facts.SameTables
+		upgraded := !p.Anew && facts.SameTables
 		p.SameDatabase = (r.Source.SystemID == facts.Source.SystemID || upgraded) && r.Source.DatabaseOID == facts.Source.DatabaseOID
 		// Another reader may also have written to the sinks, which a comparison with the mirror would not show.
-		p.Bridged = continues && p.SameDatabase && r.Journal.ID != "" && !findings.Has(identity.SlotAhead)
+		p.Bridged = !p.Anew && p.SameDatabase && r.Journal.ID != "" && !findings.Has(identity.SlotAhead)
 	}
 	p.Before = max(facts.Journal.Head.Sequence(), facts.Mirror.Offset.Sequence(), facts.Rewind.To)
 	if r := facts.Record; r != nil {
@@ -160,7 +158,7 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 		return badinput.Mark(identity.Findings{*reader})
 	}
 	if p == nil {
-		p = newPending(s.cfg, facts, findings)
+		p = newPending(facts, findings)
 	}
 	if err := s.settleColumns(ctx, p.SameDatabase); err != nil {
 		return err
@@ -203,7 +201,7 @@ func (s *Source) renewSlot(ctx context.Context, cfg cdc.Config, facts *identity.
 	if err := cdc.DropSlot(ctx, cfg); err != nil {
 		return nil, err
 	}
-	if !p.Anew && (s.cfg.Source.Waits() || facts.Rewind.Open) {
+	if !p.Anew {
 		// Watermarks may be beyond what was acknowledged.
 		progress, _ := s.stores.Mirror.Progress()
 		if err := cdc.PadLog(ctx, cfg, max(reached(facts), progress.LSN)); err != nil {

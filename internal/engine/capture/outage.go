@@ -169,7 +169,7 @@ func (w *outageWatch) checkUsable(ctx context.Context, e *examination) (err erro
 	e.config = s.Config()
 	e.config.SystemID = e.facts.Source.ControlID
 	e.config.Columns = &cdc.ColumnMemory{}
-	if cmp.Or(e.pending, newPending(s.cfg, e.facts, e.findings)).SameDatabase { // otherwise the stored OIDs mean nothing
+	if cmp.Or(e.pending, newPending(e.facts, e.findings)).SameDatabase { // otherwise the stored OIDs mean nothing
 		if e.config.Tables, err = s.namesInSource(ctx, e.config.Tables); err != nil {
 			return err
 		}
@@ -199,7 +199,7 @@ func (w *outageWatch) accept(ctx context.Context, e *examination) error {
 	if err := w.countRecovery(ctx, e.facts); err != nil {
 		return err
 	}
-	e.pending = newPending(s.cfg, e.facts, e.findings)
+	e.pending = newPending(e.facts, e.findings)
 	e.pending.Current = w.stats().CurrentAt()
 	return e.pending.write(ctx, s.stores.Control)
 }

@@ -38,10 +38,10 @@ var ofOtherSources = []identity.Code{identity.SourceOtherSystem, identity.Source
 // reached returns the highest position in the source that the journal has, or had before a rewind.
 func reached(facts *identity.Facts) pglogrepl.LSN { return max(facts.Durable(), facts.Rewind.Reached) }
 
-// compareFor is identity.Compare with the remedies of source.on_gap.
+// compareFor is identity.Compare with the remedies that keep the journal, where the source's log can be padded.
 func compareFor(cfg *config.Config, facts *identity.Facts) identity.Findings {
 	findings := identity.Compare(facts)
-	if !cfg.Source.Waits() || facts.Source == nil || facts.Record == nil {
+	if facts.Source == nil || facts.Record == nil {
 		return findings
 	}
 	const continues = identity.AcceptCommand + "   (creates a new slot, records the gap in the journal and reads all tables)"
@@ -53,7 +53,7 @@ func compareFor(cfg *config.Config, facts *identity.Facts) identity.Findings {
 		case f.Code == identity.StateWentBack && !canPad:
 			f.Anew, f.Next = true, identity.AcceptCommand+"   (begins a new journal and loads all tables)"
 		case !canPad:
-		case slices.Contains(ofLostChanges, f.Code):
+		case f.Anew && slices.Contains(ofLostChanges, f.Code):
 			f.Anew, f.Next = false, continues
 		case slices.Contains(ofOtherSources, f.Code):
 			otherwise, _, _ := strings.Cut(f.Next, identity.AcceptCommand)

@@ -49,7 +49,7 @@ func TestWhichGapsKeepTheJournal(t *testing.T) {
 		"lost slot":           {"recover", "1", known + 1, true},
 		"restored":            {"recover", "1", known - maxPadding, true},
 		"restored too far":    {"recover", "1", known - maxPadding - 1, false},
-		"restored, with exit": {"exit", "1", known - 1, false},
+		"restored, with exit": {"exit", "1", known - 1, true},
 		"another system":      {"recover", "2", known + 1, false},
 	} {
 		findings := compareFor(&config.Config{Source: config.Source{OnGap: c.onGap}}, &identity.Facts{

@@ -26,7 +26,7 @@ const (
 // notice begins a rewind if a state in Postgres has gone back, or may have. It then updates facts.
 func (r rewinder) notice(ctx context.Context, facts *identity.Facts) error {
 	record := facts.Record
-	if !r.source.cfg.Source.Waits() || !r.source.cfg.Journal.InPostgres() || record == nil || record.Journal.ID == "" || record.Journal.ID != facts.Journal.ID {
+	if !r.source.cfg.Journal.InPostgres() || record == nil || record.Journal.ID == "" || record.Journal.ID != facts.Journal.ID {
 		return nil
 	}
 	seen := record.Journal.Head
@@ -86,8 +86,8 @@ func (r rewinder) skip(ctx context.Context, seen func() event.Offset) error {
 		return err
 	}
 	head := open.Journal.Head().Offset.Sequence()
-	promoted := r.source.cfg.Journal.InPostgres() && r.source.findings.Has(identity.SourcePromoted)
-	if r.source.cfg.Source.Waits() && (head < rewind.To || r.source.Gap != nil && !r.source.Gap.Anew || promoted) {
+	promoted := r.source.cfg.Source.Waits() && r.source.cfg.Journal.InPostgres() && r.source.findings.Has(identity.SourcePromoted)
+	if head < rewind.To || r.source.Gap != nil && !r.source.Gap.Anew || promoted {
 		if highest := max(seen().Sequence(), r.lastArchived()); highest > max(head, rewind.To) {
 			if err := r.begin(ctx, &rewind, head, highest+marginOfOthers); err != nil {
 				return err

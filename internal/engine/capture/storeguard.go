@@ -17,11 +17,8 @@ type storeGuard struct {
 	timeline int32
 }
 
-// GuardOf returns the guard of a source that is set up, or nil if the daemon exits at a gap.
+// GuardOf returns the guard of a source that is set up.
 func GuardOf(s *Source) kind.SourceGuard {
-	if !s.cfg.Source.Waits() {
-		return nil
-	}
 	return storeGuard{s, sourceguard.New(s.stores.Control), s.source.Timeline}
 }
 

@@ -28,14 +28,14 @@ type Host struct {
 	Epoch       string       // of the source's history
 	Deployments []string     // the present and the earlier names of this deployment
 	StartedOver bool         // this start has begun the journal with a gap, because all earlier state was removed
-	Guard       SourceGuard  // nil if the daemon exits at a gap
+	Guard       SourceGuard  // may be nil
 
 	// These are nil without a cluster.
 	Lease   projectors.Lease            // of the leader
 	Confirm func(context.Context) error // of that lease
 }
 
-// SourceGuard keeps a daemon that outlasts gaps from writing into another database than its source.
+// SourceGuard keeps a daemon from writing into another database than its source.
 type SourceGuard interface {
 	// Admit returns an error unless a connection leads to the database that the journal follows.
 	Admit(context.Context, *pgx.Conn) error
