@@ -415,7 +415,7 @@ func (f *Facts) Reader() *Finding {
 }
 
 // slotAhead distinguishes a slot that was created again from one that another reader has moved. A slot that still holds
-// log from before the known position cannot be new. A slot from which less was read than before is new.
+// log from before the known position cannot be new. A slot from which nothing was read, or less than before, is new.
 func (f *Facts) slotAhead(known pglogrepl.LSN, accept string) *Finding {
 	now := f.Source.Slot
 	missing := fmt.Sprintf("transactions from %s to %s cannot be read", known, now.ConfirmedFlush)
@@ -424,10 +424,10 @@ func (f *Facts) slotAhead(known pglogrepl.LSN, accept string) *Finding {
 		before = f.Record.Slot.Decoded
 	}
 	switch {
-	case now.RestartLSN > known && now.Decoded >= 0 && now.Decoded < before:
+	case now.RestartLSN > known && now.Decoded >= 0 && now.Decoded < max(before, 1): // only an orderly stop records the count
 		return &Finding{Code: SlotRecreated, Gap: true, Next: accept,
-			What: fmt.Sprintf("replication slot %s was dropped and created again (%d transactions were read from it, %d before): it begins at %s, and the journal has everything up to %s; %s",
-				f.Slot, now.Decoded, before, now.ConfirmedFlush, known, missing)}
+			What: fmt.Sprintf("replication slot %s was dropped and created again (%d transactions were read from it): it begins at %s, and the journal has everything up to %s; %s",
+				f.Slot, now.Decoded, now.ConfirmedFlush, known, missing)}
 	case now.RestartLSN > known && (now.Decoded < 0 || before < 0 || before == 0):
 		return &Finding{Code: SlotAhead, Gap: true, Next: accept,
 			What: fmt.Sprintf("replication slot %s is at %s, ahead of the journal, which has everything up to %s: the slot was created again, another reader used it, or journal and control store are older copies; %s",

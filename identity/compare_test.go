@@ -81,6 +81,10 @@ func TestCompare(t *testing.T) {
 		"slot recreated": {func(f *identity.Facts) {
 			f.Source.Slot.ConfirmedFlush, f.Source.Slot.RestartLSN, f.Source.Slot.Decoded = 1200, 1190, 0
 		}, "slot-recreated", "from 0/3E8 to 0/4B0"},
+		"slot created on a promoted standby, before any stop": {func(f *identity.Facts) {
+			f.Source.Timeline, f.Source.History, f.Record.Slot.Decoded = 3, []cdc.Switch{{Timeline: 2, End: 1100}}, 0
+			f.Source.Slot.ConfirmedFlush, f.Source.Slot.RestartLSN, f.Source.Slot.Decoded = 1200, 1190, 0
+		}, "source-promoted slot-recreated", "from 0/3E8 to 0/4B0"},
 		"slot moved by a daemon that still reads": {func(f *identity.Facts) {
 			f.Source.Slot.ConfirmedFlush, f.Source.Slot.ActivePID = 1200, 7
 		}, "slot-in-use", "another daemon is reading this slot"},
