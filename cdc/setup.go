@@ -105,6 +105,9 @@ func createSlotBy(ctx context.Context, cfg Config, conn *pgconn.PgConn, name str
 		result pglogrepl.CreateReplicationSlotResult
 		err    error
 	}
+	if err := endWithClient(ctx, conn); err != nil {
+		return newSlot{}, fmt.Errorf("create slot %s: %w", name, err)
+	}
 	answered := make(chan answer, 1)
 	defer reportWait(ctx, cfg, conn.PID())()
 	go func() {
@@ -136,6 +139,17 @@ func createSlotBy(ctx context.Context, cfg Config, conn *pgconn.PgConn, name str
 		return newSlot{}, fmt.Errorf("create slot %s: consistent point %q: %w", name, got.result.ConsistentPoint, err)
 	}
 	return newSlot{point: point, snapshot: got.result.SnapshotName}, nil
+}
+
+// endWithClient makes the server end the next command if this process dies. It would otherwise hold an unfinished slot
+// for as long as it waits for open transactions.
+func endWithClient(ctx context.Context, conn *pgconn.PgConn) error {
+	// Only SQL starts the server's timer, and no replication command does. Hence the second statement.
+	_, err := conn.Exec(ctx, "SET client_connection_check_interval = '1s'; SELECT").ReadAll()
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && (refusal.Code == "22023" || refusal.Code == "42704") {
+		return nil // the server's platform or version lacks the setting
+	}
+	return err
 }
 
 // cancelCreation cancels a creation and returns its answer, which may be that it succeeded.

@@ -368,7 +368,7 @@ func (f *Facts) slot() *Finding {
 	switch {
 	case !f.Begun():
 		return f.Reader()
-	case now == nil:
+	case now == nil || isBeingCreated(now):
 		return &Finding{Code: SlotMissing, Gap: true, Next: accept,
 			What: fmt.Sprintf("replication slot %s does not exist any more; the journal has everything up to %s, the source's log ends at %s: what was committed in between cannot be read", f.Slot, known, f.Source.Flush)}
 	case now.Lost():
@@ -409,9 +409,18 @@ func (f *Facts) Reader() *Finding {
 		return &Finding{Code: SlotInUse, Next: "give this daemon its own source.slot",
 			What: fmt.Sprintf("another daemon is reading this slot: replication slot %s is in use for database %q", f.Slot, other)}
 	}
+	if pid := f.Source.Slot.ActivePID; isBeingCreated(f.Source.Slot) {
+		return &Finding{Code: SlotInUse,
+			What: fmt.Sprintf("server process %d is creating replication slot %s, and waits for open transactions", pid, f.Slot),
+			Next: fmt.Sprintf("if no other daemon is starting, run: SELECT pg_terminate_backend(%d)", pid)}
+	}
 	return &Finding{Code: SlotInUse,
 		What: fmt.Sprintf("another daemon is reading this slot: replication slot %s is in use by server process %d", f.Slot, f.Source.Slot.ActivePID),
 		Next: "run one daemon for each slot: stop the other one, or give this one its own source.slot; if the other one's machine is gone, the server releases the slot after its wal_sender_timeout"}
+}
+
+func isBeingCreated(s *cdc.Slot) bool {
+	return s.Type == "logical" && s.ActivePID != 0 && s.ConfirmedFlush == 0
 }
 
 // slotAhead distinguishes a slot that was created again from one that another reader has moved. A slot that still holds

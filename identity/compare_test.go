@@ -85,6 +85,12 @@ func TestCompare(t *testing.T) {
 			f.Source.Timeline, f.Source.History, f.Record.Slot.Decoded = 3, []cdc.Switch{{Timeline: 2, End: 1100}}, 0
 			f.Source.Slot.ConfirmedFlush, f.Source.Slot.RestartLSN, f.Source.Slot.Decoded = 1200, 1190, 0
 		}, "source-promoted slot-recreated", "from 0/3E8 to 0/4B0"},
+		"slot being created again": {func(f *identity.Facts) {
+			f.Source.Slot = &cdc.Slot{Type: "logical", ActivePID: 7}
+		}, "slot-missing", ""},
+		"first slot being created": {func(f *identity.Facts) {
+			*f = identity.Facts{Source: &cdc.State{Slot: &cdc.Slot{Type: "logical", ActivePID: 7}}}
+		}, "slot-in-use", "pg_terminate_backend(7)"},
 		"slot moved by a daemon that still reads": {func(f *identity.Facts) {
 			f.Source.Slot.ConfirmedFlush, f.Source.Slot.ActivePID = 1200, 7
 		}, "slot-in-use", "another daemon is reading this slot"},
