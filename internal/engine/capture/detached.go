@@ -30,6 +30,11 @@ func (s *Source) AllowOutage(ctx context.Context, again bool) error {
 	if err != nil || facts.Record == nil || facts.Record.Journal.ID == "" {
 		return err
 	}
+	if again && s.cfg.Cluster != nil { // the node has recognized the source as a follower, which stores nothing
+		if err := s.recordAddresses(ctx); err != nil {
+			return err
+		}
+	}
 	limited, cancel := context.WithTimeout(ctx, detachAfter)
 	defer cancel()
 	away := s.lookAtIdleSource(limited, facts)

@@ -12,7 +12,6 @@ import (
 
 	"github.com/lanternist/lanternist/config"
 	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
 )
 
 // maxPadding is how far the source's log may have gone back if the journal is to continue. The daemon writes that much
@@ -132,27 +131,9 @@ func (w *outageWatch) mayRecover(ctx context.Context, e examination) (next strin
 	if e.facts.Record.Slot.Name != e.facts.Slot {
 		return fmt.Sprintf("set source.slot to %s again, or run: %s", e.facts.Record.Slot.Name, identity.AcceptCommand), nil
 	}
-	if next, err := w.rivalPrimaries(ctx, e.facts); err != nil || next != "" {
+	if next, err := w.source.suspectCopy(ctx, e.facts); err != nil || next != "" {
 		return next, err
 	}
 	r, err := w.readRecoveries(ctx, e.facts)
 	return r.obstacle(time.Now()), err
-}
-
-// rivalPrimaries returns what must happen if the source may be a former primary that was started again, or "". Such a
-// server looks like a restored backup, but another host of the URL has the newer rows.
-func (w *outageWatch) rivalPrimaries(ctx context.Context, facts *identity.Facts) (next string, err error) {
-	recorded := facts.Record.Source.Timeline
-	if _, descends := facts.Source.Left(recorded); descends || facts.Source.Timeline == recorded {
-		return "", nil
-	}
-	url, err := pgconnect.Parse(w.source.cfg.Source.URL.Renewable())
-	if err != nil {
-		return "", err
-	}
-	if primaries := url.Primaries(ctx); len(primaries) > 1 {
-		return fmt.Sprintf("%s accept writes: stop the former primary or, to continue with the one on timeline %d, run: %s",
-			strings.Join(primaries, " and "), facts.Source.Timeline, identity.AcceptCommand), nil
-	}
-	return "", nil
 }

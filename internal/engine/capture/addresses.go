@@ -1,0 +1,81 @@
+package capture
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/lanternist/lanternist/control"
+	"github.com/lanternist/lanternist/identity"
+	"github.com/lanternist/lanternist/internal/cloud/pgconnect"
+	"github.com/lanternist/lanternist/internal/engine/follow"
+)
+
+const (
+	keyAddresses    = "identity/addresses"
+	addressesFormat = 1
+)
+
+// usedAddresses has the hosts and ports that source.url has named while it led to the source. Only they distinguish a
+// restored source from a copy for staging.
+type usedAddresses struct {
+	Format    int      `json:"format"`
+	Addresses []string `json:"addresses"`
+}
+
+// readAddresses returns none for the state of an earlier release.
+func readAddresses(ctx context.Context, store control.Store) ([]string, error) {
+	var used usedAddresses
+	text, ok, err := store.Get(ctx, keyAddresses)
+	if err == nil && ok {
+		err = json.Unmarshal(text, &used)
+	}
+	if used.Format > addressesFormat {
+		err = fmt.Errorf("format %d, this version reads %d: run the version that wrote it", used.Format, addressesFormat)
+	}
+	return used.Addresses, wrapError("read "+keyAddresses, err)
+}
+
+// recordAddresses adds those of source.url, which is known to lead to the source.
+func (s *Source) recordAddresses(ctx context.Context) error {
+	url, err := pgconnect.Parse(s.cfg.Source.URL.Renewable())
+	if err != nil {
+		return err
+	}
+	used, err := readAddresses(ctx, s.stores.Control)
+	all := follow.Union(used, pgconnect.Addresses(&url.Config))
+	if err != nil || len(all) == len(used) {
+		return err
+	}
+	text, err := json.Marshal(usedAddresses{addressesFormat, all})
+	if err == nil {
+		err = s.stores.Control.Put(ctx, keyAddresses, text)
+	}
+	return wrapError("write "+keyAddresses, err)
+}
+
+// suspectCopy returns what must happen if a source with a gap may be a copy or a former primary, or "". Such a server
+// looks like a restored backup, but another one has the newer rows. Only the hosts of source.url are asked.
+func (s *Source) suspectCopy(ctx context.Context, facts *identity.Facts) (next string, err error) {
+	url, err := pgconnect.Parse(s.cfg.Source.URL.Renewable())
+	if err != nil {
+		return "", err
+	}
+	reached := url.Primaries(ctx)
+	if len(reached) > 1 {
+		return fmt.Sprintf("%s accept writes: stop the former primary or, to continue with the one on timeline %d, run: %s",
+			strings.Join(reached, " and "), facts.Source.Timeline, identity.AcceptCommand), nil
+	}
+	if len(reached) == 0 {
+		reached = pgconnect.Addresses(&url.Config)
+	}
+	used, err := readAddresses(ctx, s.stores.Control)
+	unknown := slices.IndexFunc(reached, func(address string) bool { return !slices.Contains(used, address) })
+	if err != nil || len(used) == 0 || unknown < 0 {
+		return "", err
+	}
+	return fmt.Sprintf("this deployment has never used %s: for a staging copy, start with an empty state, and its own slot and sinks; "+
+		"or, if this server replaces the source, run: %s", reached[unknown], identity.AcceptCommand), nil
+}
