@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	lanternist "github.com/lanternist/lanternist/client"
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -64,4 +65,14 @@ func TestOutboxChangesAreReported(t *testing.T) {
 	f.database.Exec("ALTER TABLE ob RENAME TO sent")
 	f.reports("its rows arrive as row events")
 	f.d.stop()
+}
+
+func TestReplacedOutboxMarksRepeatedEvents(t *testing.T) {
+	testplan.Subject(t, "migrations")
+	t.Parallel()
+	f := startWithOutbox(t, "follow")
+	f.database.Exec(`CREATE TABLE copied (LIKE ob, day int, PRIMARY KEY (id, day)) PARTITION BY LIST (day);
+		CREATE TABLE rest PARTITION OF copied DEFAULT; INSERT INTO copied SELECT *, 1 FROM ob;
+		DROP TABLE ob; ALTER TABLE copied RENAME TO ob`)
+	devstack.Eventually(t, reachWithin, func() error { return f.installation.shows("/v1/events", `"lanternist.repeated":true`) })
 }
