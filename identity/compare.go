@@ -369,7 +369,7 @@ func (f *Facts) slot() *Finding {
 	case !f.Begun():
 		return f.Reader()
 	case now == nil || isBeingCreated(now):
-		return &Finding{Code: SlotMissing, Gap: true, Next: accept,
+		return &Finding{Code: SlotMissing, Gap: true, Next: accept + "; Patroni drops an unused slot unless its ignore_slots names it",
 			What: fmt.Sprintf("replication slot %s does not exist any more; the journal has everything up to %s, the source's log ends at %s: what was committed in between cannot be read", f.Slot, known, f.Source.Flush)}
 	case now.Lost():
 		why := now.Invalidation

@@ -75,9 +75,10 @@ func TestCompare(t *testing.T) {
 		"promoted without the slot": {func(f *identity.Facts) {
 			f.Source.Timeline, f.Source.History, f.Source.Slot = 3, []cdc.Switch{{Timeline: 2, End: 1500}}, nil
 		}, "source-promoted slot-missing", "0/3E8"},
-		"slot dropped":     {func(f *identity.Facts) { f.Source.Slot = nil }, "slot-missing", "up to 0/3E8"},
-		"slot lost":        {func(f *identity.Facts) { f.Source.Slot.WALStatus = "lost" }, "slot-lost", "from 0/3E8 to 0/7D0"},
-		"slot invalidated": {func(f *identity.Facts) { f.Source.Slot.Invalidation = "idle_timeout" }, "slot-lost", "idle_replication_slot_timeout to 0"},
+		"slot dropped":            {func(f *identity.Facts) { f.Source.Slot = nil }, "slot-missing", "up to 0/3E8"},
+		"slot unknown to Patroni": {func(f *identity.Facts) { f.Source.Slot = nil }, "slot-missing", "ignore_slots"},
+		"slot lost":               {func(f *identity.Facts) { f.Source.Slot.WALStatus = "lost" }, "slot-lost", "from 0/3E8 to 0/7D0"},
+		"slot invalidated":        {func(f *identity.Facts) { f.Source.Slot.Invalidation = "idle_timeout" }, "slot-lost", "idle_replication_slot_timeout to 0"},
 		"slot recreated": {func(f *identity.Facts) {
 			f.Source.Slot.ConfirmedFlush, f.Source.Slot.RestartLSN, f.Source.Slot.Decoded = 1200, 1190, 0
 		}, "slot-recreated", "from 0/3E8 to 0/4B0"},
