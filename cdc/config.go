@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/lanternist/lanternist/internal/base/secret"
 )
 
@@ -39,6 +41,8 @@ type Config struct {
 	// SystemID is the State.ControlID that the server must have. Connections for queries to another server fail with
 	// ErrSourceChanged. Default: any server.
 	SystemID string `yaml:"-"`
+	// Admit is called with each new connection for queries, which fails with its error. Default: none.
+	Admit func(context.Context, *pgx.Conn) error `yaml:"-"`
 	// ApplicationName is the application_name of all connections. One in URL is appended to it. Default: that of URL, or
 	// lanternist.
 	ApplicationName string `yaml:"-"`

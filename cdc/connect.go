@@ -93,6 +93,9 @@ func Connect(ctx context.Context, cfg Config) (*pgx.Conn, error) {
 	if err == nil {
 		err = checkSystem(ctx, conn, cfg.SystemID)
 	}
+	if err == nil && cfg.Admit != nil {
+		err = cfg.Admit(ctx, conn)
+	}
 	if err != nil {
 		closeConn(conn.PgConn())
 		return nil, err

@@ -68,6 +68,9 @@ func (t *Tables) claimName(ctx context.Context, table *row.Schema) error {
 	}
 	if former != 0 || t.isOfNewTenant(table) {
 		task := recoveryTask{Why: "another table has taken its name", Hole: true, Resend: true, Replaces: former}
+		if former == endedHolder {
+			task.Why, task.Replaces, task.AfterGap = "the source may have lost one of its migrations", 0, true
+		}
 		if former == 0 {
 			task.Why, task.New = "it is a new table of a tenant", !slices.ContainsFunc(t.registry.Versions(table.OID), t.holdsName)
 		}

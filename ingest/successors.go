@@ -16,7 +16,7 @@ func (w *watcher) successors(ctx context.Context, states []TableState) error {
 	former := map[uint32][]*row.Schema{}
 	var all []*row.Schema
 	for _, state := range states {
-		for _, s := range w.registry.Versions(state.OID) {
+		for _, s := range w.registry.Lineage(state.OID) {
 			if state.Now == nil || s.QualifiedName() != state.Now.QualifiedName() {
 				former[state.OID], all = append(former[state.OID], s), append(all, s)
 			}

@@ -105,6 +105,9 @@ type Schema struct {
 	// Unsent has the columns of the table that the stream does not send, if they are known. It explains why a column is
 	// missing, and is not part of the definition.
 	Unsent []Unsent `json:"-"`
+	// Era counts the earlier tables with this OID, which the source has lost in a failover, a restore or a move.
+	// Definitions of two eras are of different tables. The registry sets it.
+	Era int `json:"-"`
 	// Incomplete reports that the definition is from a release whose types had no Base, Labels and Collation.
 	Incomplete bool `json:"-"`
 }

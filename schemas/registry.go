@@ -53,6 +53,9 @@ type definitions struct {
 	latest map[uint32]*row.Schema   // by relation OID, the one registered last
 
 	renames []Rename
+
+	ends       map[uint32][]eraEnd    // by OID and era
+	endsByName map[TableName][]eraEnd // by the last name of the table
 }
 
 // Open reads what the store holds.
@@ -69,13 +72,16 @@ func Open(ctx context.Context, store control.Store) (*Registry, error) {
 // read adds the stored definitions that d does not have, and reads which one is the latest of each table.
 func (d *definitions) read(ctx context.Context, store control.Store) error {
 	// These are read first, because they must not name a definition that another process stores during the call.
-	latest := map[string]string{}
+	latest, had := map[string]string{}, len(d.byID)
 	err := store.List(ctx, latestPrefix, func(key string, value []byte) error {
 		latest[key] = string(value)
 		return nil
 	})
 	if err == nil {
 		err = control.ListAfter(ctx, store, prefix, schemaKey(uint32(len(d.byID)-1)), d.addStored)
+	}
+	if err == nil && len(d.byID) > had {
+		err = d.readEnds(ctx, store, d.byID[had:])
 	}
 	if err != nil {
 		return fmt.Errorf("read schemas: %w", err)
@@ -85,7 +91,9 @@ func (d *definitions) read(ctx context.Context, store control.Store) error {
 		if err != nil || id == 0 || id >= uint64(len(d.byID)) {
 			return fmt.Errorf("read schemas: %s names schema %q, which does not exist: the control store is damaged", key, value)
 		}
-		d.latest[d.byID[id].OID] = d.byID[id]
+		if s := d.byID[id]; s.Era == d.latest[s.OID].Era { // the first definition of an era is stored before this key
+			d.latest[s.OID] = s
+		}
 	}
 	return nil
 }
@@ -122,7 +130,7 @@ func (d *definitions) add(s *row.Schema) {
 // clone copies d so that adding to the copy does not change d.
 func (d *definitions) clone() *definitions {
 	c := &definitions{byID: slices.Clone(d.byID), tables: make(map[uint32][]*row.Schema, len(d.tables)+1), latest: maps.Clone(d.latest)}
-	c.renames = slices.Clip(d.renames)
+	c.renames, c.ends, c.endsByName = slices.Clip(d.renames), d.ends, d.endsByName
 	for oid, list := range d.tables {
 		c.tables[oid] = slices.Clip(list)
 	}
@@ -145,11 +153,11 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known := r.known.Load()
-	s = withMissing(s, known.tables[s.OID])
+	s = withMissing(s, known.current(s.OID))
 	if r.follows {
 		return known.latestLike(s)
 	}
-	for _, old := range known.tables[s.OID] {
+	for _, old := range known.current(s.OID) {
 		if !identical(old, s) {
 			continue
 		}
@@ -158,16 +166,16 @@ func (r *Registry) Register(ctx context.Context, s *row.Schema) (*row.Schema, er
 		}
 	}
 	known = r.known.Load()
-	if latest := known.latest[s.OID]; latest != nil && identical(latest, s) && sameDetails(latest, s) {
+	if latest := known.latest[s.OID]; latest != nil && !r.Ended(latest) && identical(latest, s) && sameDetails(latest, s) {
 		return latest, nil
 	}
-	for _, old := range known.tables[s.OID] {
+	for _, old := range known.current(s.OID) {
 		if identical(old, s) && sameDetails(old, s) {
 			return old, r.setLatest(ctx, known.clone(), old)
 		}
 	}
 	added := clone(s)
-	added.ID = uint32(len(known.byID))
+	added.ID, added.Era = uint32(len(known.byID)), len(known.ends[s.OID])
 	added.Version = versionOf(known.tables[s.OID], s)
 	value, err := json.Marshal(added)
 	if err != nil {
@@ -248,7 +256,7 @@ func (r *Registry) Latest(oid uint32) (*row.Schema, bool) {
 	return s, ok
 }
 
-// Versions returns every definition of a table, in the order in which they were first registered.
+// Versions returns every definition with an OID, of all eras, in the order in which they were first registered.
 func (r *Registry) Versions(oid uint32) []*row.Schema {
 	return slices.Clone(r.known.Load().tables[oid])
 }

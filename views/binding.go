@@ -35,6 +35,9 @@ func bindingOf(v *View) string {
 	h := hasher{sha256.New()}
 	for _, o := range v.objects {
 		h.add("table", o.schema.OID)
+		if o.schema.Era > 0 {
+			h.add("era", o.schema.Era)
+		}
 		for _, s := range o.declaredSlots() {
 			h.add("column", s.column.Number)
 			if t := s.typ.Element(); t.Class == row.Enum && o.tracksTypes {

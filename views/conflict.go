@@ -31,7 +31,7 @@ func (c Conflicts) All() Problems { return slices.Concat(c.Open, c.Replaced) }
 func (v *View) Conflicts(latest map[uint32]*row.Schema) Conflicts {
 	c := conflicts{view: v, latest: latest}
 	for _, o := range v.objects {
-		if now, known := latest[o.schema.OID]; known && now != o.schema && o.group == nil {
+		if now, known := o.tableIn(latest); known && now != o.schema && o.group == nil {
 			c.table(o, now)
 		}
 	}
@@ -46,9 +46,9 @@ type conflicts struct {
 }
 
 // taken reports whether another table has the qualified name.
-func (c *conflicts) taken(name string, oid uint32) bool {
-	for other, s := range c.latest {
-		if other != oid && s != nil && s.QualifiedName() == name {
+func (c *conflicts) taken(name string, own *row.Schema) bool {
+	for _, s := range c.latest {
+		if s != own && s != nil && s.QualifiedName() == name {
 			return true
 		}
 	}
@@ -57,7 +57,7 @@ func (c *conflicts) taken(name string, oid uint32) bool {
 
 func (c *conflicts) table(o *object, now *row.Schema) {
 	file, was := c.view.file, o.schema.QualifiedName()
-	taken := c.taken(was, o.schema.OID)
+	taken := c.taken(was, now)
 	switch {
 	case now == nil && taken:
 		c.replaced.Addf(file, o.line, "table %s was dropped and created again", was)

@@ -22,7 +22,7 @@ func (v *View) Stale(latest map[uint32]*row.Schema) map[string]Problems {
 	v.eachTable(func(tenant string, o *object) {
 		var list diag.List
 		name := o.schema.QualifiedName()
-		switch now, known := latest[o.schema.OID]; {
+		switch now, known := o.tableIn(latest); {
 		case !known:
 		case (now == nil || now.QualifiedName() != name) && owners[name] != 0:
 			list.Addf(v.file, o.line, "another table has taken the name %s", name)
@@ -69,7 +69,8 @@ func (v *View) Differences(latest map[uint32]*row.Schema) Problems {
 	var list diag.List
 	listed := map[string]bool{}
 	v.eachTable(func(tenant string, o *object) {
-		now, name := latest[o.schema.OID], o.schema.QualifiedName()
+		now, _ := o.tableIn(latest)
+		name := o.schema.QualifiedName()
 		if now == nil || tenant != "" && now.Namespace != tenant {
 			return
 		}

@@ -137,6 +137,10 @@ func (o *object) layout(s *row.Schema) *layout {
 	for i := range o.slots {
 		made.place(i, &o.slots[i])
 	}
+	if o.isOfOtherEra(s) {
+		made.gone = fmt.Errorf("%w: %s was replaced in a failover, a restore or a move", ErrMisfit, o.schema.QualifiedName())
+		made.misfit = made.gone
+	}
 	if made.misfit == nil && o.tracksTypes && o.hasNewerLabels(s) {
 		made.misfit = fmt.Errorf("%w: an enum of %s has a new label", ErrMisfit, s.QualifiedName())
 	}
@@ -147,6 +151,20 @@ func (o *object) layout(s *row.Schema) *layout {
 	next = append(next, made)
 	o.layouts.Store(&next) // a layout lost to a concurrent store is made again
 	return &made
+}
+
+// isOfOtherEra reports whether a definition has the OID of the object's table, but is of another table. Only registered
+// definitions have an era.
+func (o *object) isOfOtherEra(s *row.Schema) bool {
+	return s.Era != o.schema.Era && s.ID != 0 && o.schema.ID != 0
+}
+
+// tableIn returns the definition of the object's table among the newest ones, or nil if it no longer exists.
+func (o *object) tableIn(latest map[uint32]*row.Schema) (now *row.Schema, known bool) {
+	if now, known = latest[o.schema.OID]; now != nil && o.isOfOtherEra(now) {
+		return nil, true
+	}
+	return now, known
 }
 
 // place finds a slot's column.

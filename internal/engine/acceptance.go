@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/lanternist/lanternist/config"
-	"github.com/lanternist/lanternist/control"
 	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/internal/engine/shared"
 	"github.com/lanternist/lanternist/internal/engine/sinks"
@@ -98,14 +97,6 @@ func (c *compiler) storeAcceptance(ctx context.Context, view string, a acceptanc
 	return nil
 }
 
-// forgetAcceptances deletes all acceptances. After a gap they may name the definitions of another database.
-func (c *compiler) forgetAcceptances(ctx context.Context) error {
-	if err := control.DeleteAll(ctx, c.stores.Control, keyAccepted); err != nil {
-		return fmt.Errorf("forget what views go by: %w", err)
-	}
-	return nil
-}
-
 // readAcceptances returns what is stored, by name of view.
 func (c *compiler) readAcceptances(ctx context.Context) (map[string]acceptance, error) {
 	accepted := map[string]acceptance{}
@@ -115,6 +106,7 @@ func (c *compiler) readAcceptances(ctx context.Context) (map[string]acceptance, 
 			return fmt.Errorf("%s: %w", key, err)
 		}
 		a.Source = views.RepairSource(a.Source)
+		a.Rejected.Names = follow.WithoutReusedOIDs(a.Rejected.Names, c.stores.Registry)
 		accepted[strings.TrimPrefix(key, keyAccepted)] = a
 		return nil
 	})
@@ -164,6 +156,13 @@ func (c *compiler) compileAtStart(def *views.Definition, was acceptance, catalog
 	if earlier != nil && was.Rejected.Source == def.Source() && c.checkStandIn(earlier, def) == nil {
 		v.wanted, v.rejected = earlier, was.Rejected
 		return v, nil
+	}
+	if earlier != nil && slices.ContainsFunc(earlier.Schemas(), c.stores.Registry.Ended) { // as after a dump and restore
+		moved, misfit := c.compileViews([]*views.Definition{def.After(p)}, catalog)
+		if misfit == nil && moved[0].Hash() == earlier.Hash() {
+			v.wanted, v.unfit, v.accepted = moved[0], moved[0].Unfit(), acceptance{}
+			return v, nil
+		}
 	}
 	if earlier != nil && was.Source == def.Source() && (c.cfg.Source.Follows() || len(was.Aliases) > 0) {
 		v.wanted = follow.Completed(earlier, def.After(p), catalog) // reconcile continues from here

@@ -60,7 +60,7 @@ func (d *definitions) compileStored(built projectors.Info) (*views.View, error) 
 		v, registry := now.view(defs[0].Name), d.stores.Registry
 		all := []*views.Definition{defs[0], defs[0].After(views.Precedent{Names: v.startNames})}
 		if v.wanted != nil {
-			all = append(all, defs[0].After(views.Precedent{Names: follow.Merge(v.rejected.Names, v.wanted.Names(registry))}))
+			all = append(all, defs[0].After(views.Precedent{Names: follow.Merge(v.rejected.Names, follow.NamesOf(v.wanted, registry))}))
 		}
 		if found := follow.Reproduce(built.Hash, built.Binding, all, now.tables.usable(), follow.Definitions(v.accepted.Next, registry)); found != nil {
 			return found, nil

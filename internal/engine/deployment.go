@@ -126,17 +126,13 @@ func (d *Deployment) setUpSource(ctx context.Context, defs []*views.Definition) 
 			return err
 		}
 	}
-	names, err := d.source.CurrentNames(ctx)
-	if err != nil {
-		return err
-	}
-	d.state.update(func(next *state) { next.tables.names = names })
 	var confirm func(context.Context) error
 	if l := d.options.leader; l != nil {
 		confirm = l.lease.Confirm
 	}
 	return d.source.SetUp(ctx, capture.SetUpOptions{
 		AcceptGap: d.options.AcceptGap, Confirm: confirm, UsedTables: events.UsedTables(d.cfg, defs),
+		OnNames:         func(names []string) { d.state.update(func(next *state) { next.tables.names = names }) },
 		CheckFirstStart: func(tables []*row.Schema) error { return checkFirstStart(ctx, d.cfg, d.contracts, defs, tables) },
 	})
 }
@@ -161,11 +157,6 @@ func (d *Deployment) setFirstTarget(ctx context.Context, defs []*views.Definitio
 	}
 	if err := d.openFolds(ctx); err != nil {
 		return err
-	}
-	if gap := d.source.Gap; gap != nil && !gap.SameDatabase {
-		if err := r.compiler.forgetAcceptances(ctx); err != nil {
-			return err
-		}
 	}
 	if err := r.compiler.compileAccepted(ctx, defs); err != nil {
 		return badinput.Mark(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/lanternist/lanternist/cdc"
@@ -27,6 +28,7 @@ type Capture struct {
 	source *Source
 	loader *ingest.Loader
 	slots  slotWatch
+	server *serverWatch
 
 	current time.Time // when the journal last had all changes; set only by a detached start
 }
@@ -40,7 +42,8 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 		return nil, err
 	}
 	reader.Expect(*s.source)
-	c, pinned := &Capture{Reader: reader, source: s}, s.PinnedConfig()
+	c := &Capture{Reader: reader, source: s, server: &serverWatch{source: s, lost: make(chan struct{}, 1)}}
+	pinned := c.server.config()
 	c.outageWatch = &outageWatch{source: s, stats: c.Stats}
 	// A batch is one received piece with the rows before the changes, and never more than the log can store as one entry.
 	maxBatch := min(8*int(s.cfg.Source.BatchBytes), open.Journal.MaxInline()*9/10)
@@ -61,7 +64,7 @@ func New(ctx context.Context, s *Source, tables []*row.Schema, deriver ingest.De
 func (s *Source) roleOf(table *row.Schema) ingest.Role {
 	name := table.QualifiedName()
 	isNamed := func(o config.Outbox) bool {
-		return o.Table == name || s.cfg.Source.Follows() && (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Versions(table.OID))
+		return o.Table == name || s.cfg.Source.Follows() && (&domain.Outbox{Table: o.Table}).Names(s.stores.Registry.Lineage(table.OID))
 	}
 	switch {
 	case domain.IsEventStore(table):
@@ -137,8 +140,15 @@ func (c *Capture) read(ctx context.Context, hooks Hooks) error {
 			Every: s.cfg.Source.SchemaCheck.D(), Changed: hooks.OnTables, Gone: hooks.OnGone, Adopter: hooks.Adopter, Followed: s.cfg.Cluster != nil,
 		})
 	})
+	g.Go(func() error { return c.server.run(ctx) })
 	g.Go(func() error {
-		return c.slots.run(ctx, s.PinnedConfig(), c.warnOfHolder, (&writeGuard{source: s, tables: c.Tables}).look)
+		guard := &writeGuard{source: s, tables: c.Tables}
+		return c.slots.run(ctx, c.server.config(), c.warnOfHolder, func(ctx context.Context, conn *pgx.Conn) []string {
+			if err := c.server.mark(ctx, conn); err != nil && ctx.Err() == nil {
+				s.log.Warn("position of new table definitions not stored, trying again", "error", err)
+			}
+			return guard.look(ctx, conn)
+		})
 	})
 	return g.Wait()
 }

@@ -49,23 +49,15 @@ func (s *Source) Existing(ctx context.Context, tables []*row.Schema) (found []*r
 	return found, nil
 }
 
-// CurrentNames returns the configured tables with the names that they have now, and without captured ones that no
-// longer exist. The daemon starts nevertheless, and the views of these tables are paused, or follow them.
-func (s *Source) CurrentNames(ctx context.Context) ([]string, error) {
-	if s.isDetached() {
-		names, _ := follow.TablesOf(s.stores.Registry).Current(s.cfg.Source.Tables, s.stored)
-		return names, nil
-	}
-	return s.namesInSource(ctx, s.cfg.Source.Tables)
-}
-
-func (s *Source) namesInSource(ctx context.Context, configured []string) ([]string, error) {
-	since, err := ingest.CapturedSince(ctx, s.stores.Control)
-	if err != nil || len(since) == 0 {
-		return configured, err
+// namesInSource returns the configured tables with the names that they have now, and without captured ones that no
+// longer exist. The daemon starts nevertheless, and the views of these tables are paused, or follow them. The OIDs in
+// lost identify no table.
+func (s *Source) namesInSource(ctx context.Context, configured []string, lost []uint32) ([]string, error) {
+	if len(s.stores.Registry.Tables()) == 0 {
+		return configured, nil
 	}
 	if s.cfg.Source.Follows() {
-		names, differences, err := follow.TablesOf(s.stores.Registry).Read(ctx, s.Config(), configured)
+		names, differences, err := follow.TablesOf(s.stores.Registry, lost...).Read(ctx, s.Config(), configured)
 		for _, d := range differences {
 			s.log.Warn(d.What, "fix", d.Fix)
 		}
@@ -77,7 +69,7 @@ func (s *Source) namesInSource(ctx context.Context, configured []string) ([]stri
 	}
 	defer conn.Close(context.WithoutCancel(ctx))
 	var names []string
-	hadName := s.tablesByName()
+	hadName := s.tablesByName(lost)
 	for _, name := range configured {
 		now, err := cdc.CurrentName(ctx, conn, name, hadName[name])
 		if err != nil {
@@ -96,13 +88,18 @@ func (s *Source) namesInSource(ctx context.Context, configured []string) ([]stri
 	return names, nil
 }
 
-// tablesByName returns, for each name, the OIDs of the tables that ever had it while they were captured.
-func (s *Source) tablesByName() map[string][]uint32 {
+// tablesByName returns, for each name, the OIDs of the tables that ever had it while they were captured. Lost and
+// ended tables have the OID 0.
+func (s *Source) tablesByName(lost []uint32) map[string][]uint32 {
 	oids := map[string][]uint32{}
 	for _, latest := range s.stores.Registry.Tables() {
 		for _, t := range s.stores.Registry.Versions(latest.OID) {
-			if name := t.QualifiedName(); !slices.Contains(oids[name], t.OID) {
-				oids[name] = append(oids[name], t.OID)
+			oid := t.OID
+			if s.stores.Registry.Ended(t) || slices.Contains(lost, oid) {
+				oid = 0
+			}
+			if name := t.QualifiedName(); !slices.Contains(oids[name], oid) {
+				oids[name] = append(oids[name], oid)
 			}
 		}
 	}

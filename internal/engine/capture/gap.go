@@ -40,7 +40,7 @@ type PendingGap struct {
 	Before uint64 `json:"before"`
 	// Undelivered describes what the readers of events have lost with the old journal. OpenJournal sets it.
 	Undelivered []string `json:"-"`
-	// SameDatabase means that the OIDs of tables are still valid.
+	// SameDatabase means that the OIDs of tables are still valid, except for catalogLosses.
 	SameDatabase bool `json:"same_database"`
 	// Point is where the new slot begins; 0 until it exists.
 	Point pglogrepl.LSN `json:"point"`
@@ -150,7 +150,7 @@ func newPending(facts *identity.Facts, findings identity.Findings) *PendingGap {
 
 // acceptGap creates a new slot after a gap was accepted and, if the journal cannot continue, a new journal and mirror.
 // finishGap does the rest.
-func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings identity.Findings, p *PendingGap) (err error) {
+func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings identity.Findings, p *PendingGap, losses catalogLosses) (err error) {
 	if err := checkAcceptable(findings); err != nil {
 		return badinput.Mark(err)
 	}
@@ -164,6 +164,9 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 		return err
 	}
 	if err := p.write(ctx, s.stores.Control); err != nil {
+		return err
+	}
+	if err := s.releaseLost(ctx, losses); err != nil {
 		return err
 	}
 	if s.source, err = s.renewSlot(ctx, s.Config(), facts, p); err != nil {

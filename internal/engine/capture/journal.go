@@ -68,6 +68,9 @@ func (s *Source) OpenJournal(ctx context.Context, version string, tables []*row.
 	if err := s.openLoads(ctx); err != nil || s.isDetached() {
 		return err
 	}
+	if err := ingest.DropEnded(ctx, s.stores.Control, s.stores.Registry, s.stores.Mirror); err != nil {
+		return err
+	}
 	if err := s.Gap.bridge(ctx, s.stores, s.log); err != nil {
 		return err
 	}

@@ -172,6 +172,7 @@ func (n *node) leadWith(o SetUpOptions) {
 	s, err := OpenSource(ctx, n.cfg, open, n.world, n.log)
 	check(t, err)
 	o.CheckFirstStart, o.Confirm = func([]*row.Schema) error { return nil }, func(context.Context) error { return nil }
+	o.OnNames = func([]string) {}
 	check(t, s.SetUp(ctx, o))
 	tables, err := s.Load(ctx, n.CapturedNames())
 	check(t, err)

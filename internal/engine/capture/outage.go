@@ -18,6 +18,7 @@ import (
 	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster/pgstate"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 )
 
 // outageWatch waits while the stream has ended or has not begun, and the rest of the daemon runs.
@@ -127,6 +128,9 @@ func (w *outageWatch) tryToResume(ctx context.Context) (_ identity.Findings, nex
 	if err := s.stillLeads(ctx); err != nil {
 		return e.findings, "", err
 	}
+	if err := s.recordLosses(ctx, e.losses); err != nil { // the old slot is part of their evidence
+		return e.findings, "", err
+	}
 	ctx = cdc.WithWaitReport(ctx, func(reason string) {
 		if reason != "" {
 			s.setOutage(e.findings, errors.New(reason), "nothing: a new slot is being created")
@@ -142,6 +146,7 @@ type examination struct {
 	findings identity.Findings
 	pending  *PendingGap // may be nil
 	config   cdc.Config  // with the names that the tables have now
+	losses   catalogLosses
 }
 
 // examineOutage compares the source with the stores. It fails for the problems that an accepted gap would not end.
@@ -163,19 +168,29 @@ func (w *outageWatch) examineOutage(ctx context.Context) (e examination, err err
 	return e, w.checkUsable(ctx, &e)
 }
 
-// checkUsable returns the problems with which the next start would end. It sets e.config.
+// checkUsable returns the problems with which the next start would end. It sets e.config and e.losses.
 func (w *outageWatch) checkUsable(ctx context.Context, e *examination) (err error) {
 	s := w.source
 	e.config = s.Config()
 	e.config.SystemID = e.facts.Source.ControlID
 	e.config.Columns = &cdc.ColumnMemory{}
-	if cmp.Or(e.pending, newPending(e.facts, e.findings)).SameDatabase { // otherwise the stored OIDs mean nothing
-		if e.config.Tables, err = s.namesInSource(ctx, e.config.Tables); err != nil {
-			return err
-		}
+	if e.losses, err = s.findLosses(ctx, e.facts); err != nil {
+		return err
+	}
+	captured := e.config.Tables
+	if e.config.Tables, err = s.namesInSource(ctx, captured, e.losses.tables); err != nil {
+		return err
+	}
+	if cmp.Or(e.pending, newPending(e.facts, e.findings)).SameDatabase {
 		if e.config.Columns, err = ingest.ReadColumnMemory(ctx, s.stores.Control); err != nil { // a copy, which stores nothing
 			return err
 		}
+	} else { // a missing table was not dropped: the restore may be incomplete
+		stored, err := storedTables(ctx, s.stores)
+		if err != nil {
+			return err
+		}
+		e.config.Tables, _ = follow.TablesOf(s.stores.Registry).Current(captured, stored)
 	}
 	report, err := cdc.Preflight(ctx, e.config)
 	if err == nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/identity"
 	"github.com/lanternist/lanternist/internal/base/badinput"
+	"github.com/lanternist/lanternist/internal/engine/follow"
 	"github.com/lanternist/lanternist/row"
 )
 
@@ -19,6 +20,8 @@ import (
 type SetUpOptions struct {
 	AcceptGap  bool     // continue although changes are missing in the journal
 	UsedTables []string // that views and events need, in the form of cdc.Config.Tables
+	// OnNames is called with the present names of the configured tables, before Deployed is asked for them.
+	OnNames func(names []string)
 	// CheckFirstStart is called with the tables before a first start creates the slot. Its error is bad input.
 	CheckFirstStart func(tables []*row.Schema) error
 	// Confirm returns nil only while this process is the leader of a cluster. It is called before the publication is
@@ -30,6 +33,8 @@ type SetUpOptions struct {
 // once. Only then it creates the publication and the slot, begins an accepted gap, and records the source.
 func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	if s.confirm = o.Confirm; s.isDetached() {
+		names, _ := follow.TablesOf(s.stores.Registry).Current(s.cfg.Source.Tables, s.stored)
+		o.OnNames(names)
 		return nil
 	}
 	if err := s.renewForeignMirror(ctx); err != nil {
@@ -39,6 +44,16 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	if err != nil {
 		return err
 	}
+	var losses catalogLosses
+	unexamined := s.lookAtIdleSource(ctx, facts) // the report may explain it better
+	if unexamined == nil {
+		losses, unexamined = s.findLosses(ctx, facts)
+	}
+	names, err := s.namesInSource(ctx, s.cfg.Source.Tables, losses.tables)
+	if err != nil {
+		return err
+	}
+	o.OnNames(names)
 	source := s.Config()
 	report, err := cdc.Preflight(ctx, source, o.UsedTables...)
 	if err != nil {
@@ -48,10 +63,10 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	if err := s.dropKnownProblems(ctx, report); err != nil {
 		return err
 	}
-	if report.Source.SystemID != "" {
-		if err := s.lookAtIdleSource(ctx, facts); err != nil {
-			return fmt.Errorf("look at the source: %w", err)
-		}
+	if report.Source.SystemID == "" {
+		facts.Source = nil
+	} else if unexamined != nil {
+		return fmt.Errorf("look at the source: %w", unexamined)
 	}
 	if o.AcceptGap && facts.Source != nil && facts.Reader() == nil && problemsBesideIdentity(report) == nil {
 		if err := (rewinder{s}).notice(ctx, facts); err != nil {
@@ -76,7 +91,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 		}
 		return badinput.Mark(preflightError(report))
 	case pending != nil || findings.Stops() || o.AcceptGap && report.Has("slot-lost"):
-		return s.acceptGap(ctx, facts, findings, pending)
+		return s.acceptGap(ctx, facts, findings, pending, losses)
 	}
 	if !report.OK() {
 		return badinput.Mark(preflightError(report))
@@ -88,6 +103,9 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 		if err := o.CheckFirstStart(report.Tables); err != nil {
 			return badinput.Mark(err)
 		}
+	}
+	if err := s.releaseLost(ctx, losses); err != nil {
+		return err
 	}
 	if s.source, err = cdc.Setup(ctx, source); err != nil {
 		return fmt.Errorf("set up the source: %w", err)

@@ -19,7 +19,7 @@ func OutboxesOf(cfg *config.Config, registry *schemas.Registry) Outboxes {
 	for _, o := range cfg.Events.Outbox {
 		named := domain.Outbox{Table: o.Table}
 		for _, s := range registry.Tables() {
-			if versions := registry.Versions(s.OID); named.Names(versions) {
+			if versions := registry.Lineage(s.OID); named.Names(versions) {
 				all[s.OID] = versions
 			}
 		}
@@ -32,7 +32,7 @@ func Versions(cfg *config.Config, registry *schemas.Registry) func(uint32) []*ro
 	if !cfg.Source.Follows() {
 		return nil
 	}
-	return registry.Versions
+	return registry.Lineage
 }
 
 // Current returns the configuration with the names that outboxes use in some tables, and what migrations have changed.

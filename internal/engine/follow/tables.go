@@ -17,20 +17,25 @@ import (
 type Former struct {
 	Namespace string `json:"namespace"`
 	Name      string `json:"name"`
-	OID       uint32 `json:"oid"`  // of the last table that had it
+	OID       uint32 `json:"oid"`  // of the last table that had it; 0 if its era has ended
 	Last      string `json:"last"` // the last known qualified name of that table
 }
 
 // Tables has the past and present names of captured tables, by qualified name.
 type Tables map[string]Former
 
-// TablesOf returns the names in a registry.
-func TablesOf(registry *schemas.Registry) Tables {
+// TablesOf returns the names in a registry. The tables with the OIDs in lost count as ended.
+func TablesOf(registry *schemas.Registry, lost ...uint32) Tables {
 	all, ids := Tables{}, map[string]uint32{}
 	for _, latest := range registry.Tables() {
 		for _, s := range registry.Versions(latest.OID) {
 			if name := s.QualifiedName(); s.ID > ids[name] {
-				all[name], ids[name] = Former{s.Namespace, s.Name, s.OID, latest.QualifiedName()}, s.ID
+				_, last := registry.Era(s)
+				former := Former{s.Namespace, s.Name, s.OID, last.QualifiedName()}
+				if registry.Ended(s) || slices.Contains(lost, s.OID) {
+					former.OID = 0
+				}
+				all[name], ids[name] = former, s.ID
 			}
 		}
 	}
@@ -101,8 +106,8 @@ func (t Tables) vacant(existing []*row.Schema) (list []vacancy) {
 		}
 		v := vacancy{was: &row.Schema{Namespace: was.Namespace, Name: was.Name}}
 		// A dropped table passes its last name to a replacement, which may have been renamed, too.
-		for seen := map[uint32]bool{}; v.now == nil && !seen[was.OID]; was = t[was.Last] {
-			v.now, seen[was.OID] = cmp.Or(byOID[was.OID], byName[was.Last]), true
+		for seen := map[Former]bool{}; v.now == nil && !seen[was]; was = t[was.Last] {
+			v.now, seen[was] = cmp.Or(byOID[was.OID], byName[was.Last]), true
 		}
 		list = append(list, v)
 	}

@@ -22,7 +22,7 @@ func PrecedentOf(earlier *views.View, follows bool, registry *schemas.Registry) 
 		return views.Precedent{Lenient: follows}
 	}
 	if follows {
-		return views.Precedent{Names: earlier.NamesOfAllTenants(registry, registry.Tables()), Lenient: true, Earlier: earlier}
+		return views.Precedent{Names: NamesOf(earlier, registry), Lenient: true, Earlier: earlier}
 	}
 	_, hasTenants := earlier.Declared().Tenancy()
 	return views.Precedent{Lenient: hasTenants, Required: earlier.Branches()}
