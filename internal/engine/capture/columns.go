@@ -14,14 +14,11 @@ import (
 )
 
 // settleColumns checks source.exclude_columns, and from then on stores which columns are withheld. It is called when
-// the source is known to be the right one. What is stored about another database does not apply.
+// the source is known to be the right one.
 func (s *Source) settleColumns(ctx context.Context, sameDatabase bool) (err error) {
 	// The stored memory is read again, because the checks of the source have added this start's entries to s.columns.
-	s.columns = &cdc.ColumnMemory{}
-	if sameDatabase {
-		if s.columns, err = ingest.ReadColumnMemory(ctx, s.stores.Control); err != nil {
-			return err
-		}
+	if s.columns, err = s.readColumns(ctx, sameDatabase); err != nil {
+		return err
 	}
 	report, err := cdc.CheckExclusions(ctx, s.Config())
 	if err != nil {
@@ -37,6 +34,15 @@ func (s *Source) settleColumns(ctx context.Context, sameDatabase bool) (err erro
 	}
 	s.columns.LogTo(s.log)
 	return ingest.KeepColumnMemory(ctx, s.stores.Control, s.columns)
+}
+
+// readColumns returns a copy of what is stored about withheld columns. In another database, their names identify them.
+func (s *Source) readColumns(ctx context.Context, sameDatabase bool) (_ *cdc.ColumnMemory, err error) {
+	source := SourceConfig(s.cfg)
+	if source.Columns, err = ingest.ReadColumnMemory(ctx, s.stores.Control); err == nil && !sameDatabase {
+		err = wrapError("find the withheld columns in the new database", cdc.MoveColumns(ctx, source, s.stores.Registry.Latest))
+	}
+	return source.Columns, err
 }
 
 // StoredColumns returns what is stored about withheld columns, or nil if nothing has run. While a daemon has the

@@ -15,7 +15,6 @@ import (
 	"github.com/lanternist/lanternist/cdc"
 	"github.com/lanternist/lanternist/httpapi"
 	"github.com/lanternist/lanternist/identity"
-	"github.com/lanternist/lanternist/ingest"
 	"github.com/lanternist/lanternist/internal/base/delay"
 	"github.com/lanternist/lanternist/internal/cluster/pgstate"
 	"github.com/lanternist/lanternist/internal/engine/follow"
@@ -173,7 +172,6 @@ func (w *outageWatch) checkUsable(ctx context.Context, e *examination) (err erro
 	s := w.source
 	e.config = s.Config()
 	e.config.SystemID = e.facts.Source.ControlID
-	e.config.Columns = &cdc.ColumnMemory{}
 	if e.losses, err = s.findLosses(ctx, e.facts); err != nil {
 		return err
 	}
@@ -181,11 +179,11 @@ func (w *outageWatch) checkUsable(ctx context.Context, e *examination) (err erro
 	if e.config.Tables, err = s.namesInSource(ctx, captured, e.losses.tables); err != nil {
 		return err
 	}
-	if cmp.Or(e.pending, newPending(e.facts, e.findings)).SameDatabase {
-		if e.config.Columns, err = ingest.ReadColumnMemory(ctx, s.stores.Control); err != nil { // a copy, which stores nothing
-			return err
-		}
-	} else { // a missing table was not dropped: the restore may be incomplete
+	sameDatabase := cmp.Or(e.pending, newPending(e.facts, e.findings)).SameDatabase
+	if e.config.Columns, err = s.readColumns(ctx, sameDatabase); err != nil {
+		return err
+	}
+	if !sameDatabase { // a missing table was not dropped: the restore may be incomplete
 		stored, err := storedTables(ctx, s.stores)
 		if err != nil {
 			return err
