@@ -65,6 +65,8 @@ type described struct {
 // openTransaction is a transaction whose end has not been read.
 type openTransaction struct {
 	event.Transaction
+	inDoubt []uint32 // tables that the next transaction must resolve again: see hideSuccessors
+
 	skip      bool   // all of it has been delivered before
 	delivered uint32 // the number of its changes that were delivered before; 0 if skip is true
 	resumed   bool   // a part of it has been delivered
@@ -185,6 +187,9 @@ func (a *assembler) commit(commit, end pglogrepl.LSN) error {
 		return fmt.Errorf("%w: commit at %s of a transaction that did not begin", ErrProtocol, commit)
 	}
 	a.open = nil
+	for _, oid := range tx.inDoubt {
+		a.tables[oid].schema = nil
+	}
 	if tx.skip {
 		a.reached = max(a.reached, end)
 		return nil
@@ -285,7 +290,7 @@ func (a *assembler) table(ctx context.Context, oid uint32) (*described, error) {
 	return table, nil
 }
 
-// describe resolves a table. It is called a second time only for an unknown label.
+// describe resolves a table. It is called a second time only for an unknown label, or after a doubt.
 func (a *assembler) describe(ctx context.Context, table *described) error {
 	schema, hidden, err := a.resolve(ctx, table.definition, table.schema != nil)
 	if err == nil {

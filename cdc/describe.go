@@ -20,7 +20,9 @@ import (
 //
 // If only a known definition has the same columns, its labels are kept too, unless newLabels is true. The rows from before
 // a migration then need no further definition.
-func describe(ctx context.Context, conn *pgx.Conn, cfg Config, rel relation, known []*row.Schema, newLabels bool) (*row.Schema, hiddenColumns, error) {
+//
+// tx may be nil. If the result is valid only for tx, the table is added to tx.inDoubt.
+func describe(ctx context.Context, conn *pgx.Conn, cfg Config, tx *openTransaction, rel relation, known []*row.Schema, newLabels bool) (*row.Schema, hiddenColumns, error) {
 	definitions, err := loadDefinitions(ctx, conn, cfg.Publication, []uint32{rel.oid})
 	if err != nil {
 		return nil, nil, err
@@ -31,6 +33,13 @@ func describe(ctx context.Context, conn *pgx.Conn, cfg Config, rel relation, kno
 	}
 	excluded := all.of(rel.oid, rel.namespace, rel.name)
 	hidden := excluded.hide(rel, definitions[rel.oid], known)
+	if tx != nil && tx.XID != 0 {
+		if doubt, err := excluded.hideSuccessors(ctx, conn, hidden, tx.XID, rel, definitions[rel.oid], known); err != nil {
+			return nil, nil, err
+		} else if doubt {
+			tx.inDoubt = append(tx.inDoubt, rel.oid)
+		}
+	}
 	if !slices.Contains(hidden, true) {
 		hidden = nil
 	}

@@ -375,7 +375,7 @@ func (r *Reader) resolve(ctx context.Context, catalog *pgx.Conn, definition []by
 			return nil, nil, fmt.Errorf("wait until the change of %s.%s is visible, as after a synchronous standby has it: %w", rel.namespace, rel.name, err)
 		}
 	}
-	table, hidden, err := describe(asking, catalog, r.cfg, rel, known, newLabels)
+	table, hidden, err := describe(asking, catalog, r.cfg, r.assembler.open, rel, known, newLabels)
 	if err != nil {
 		return nil, nil, fmt.Errorf("describe %s.%s: %w", rel.namespace, rel.name, err)
 	}

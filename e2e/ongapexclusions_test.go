@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/lanternist/lanternist/internal/testing/devstack"
 	"github.com/lanternist/lanternist/internal/testing/testplan"
 )
 
@@ -33,4 +34,17 @@ func TestExclusionOutlastsADump(t *testing.T) {
 	r.wantNoSecret()
 	r.moveByDump("ALTER TABLE items RENAME legacy TO unseen")
 	r.wantNoSecret()
+}
+
+func TestExcludedColumnIsNotTakenForItsSuccessor(t *testing.T) {
+	testplan.Subject(t, "migrations")
+	t.Parallel()
+	r := startWithSecret(t)
+	r.put("v", "view: v\nfrom: items\nfields: {name: , note: }\ncache: {}\n")
+	r.restart("ALTER TABLE items RENAME secret TO note", "UPDATE items SET name = 'sofa'",
+		"ALTER TABLE items DROP note, ADD note text; INSERT INTO items VALUES (2, 'bed', 'in doubt')",
+		"INSERT INTO items VALUES (3, 'rug', 'certain')")
+	r.wantNoSecret()
+	r.shows("2", "in doubt")
+	devstack.Eventually(t, reachWithin, func() error { return r.installation.shows("/v1/events", "certain") })
 }

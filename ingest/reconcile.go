@@ -97,6 +97,8 @@ func (w *watcher) missed(ctx context.Context, was, now *cdc.Shape) (recoveryTask
 		return recoveryTask{Why: "a partition was added, written and removed between two checks"}, nil
 	case w.last[oid] == nil && len(now.Labels) > len(was.Labels) && len(was.LabelsWritten) > 0:
 		return recoveryTask{Why: "an enum got a label while the daemon was stopped, and may have renamed it since"}, nil
+	case replacesWithheld(was, now):
+		return recoveryTask{Why: "a withheld column was dropped, and earlier changes do not show whether they contain it or a newer one"}, nil
 	case was.Attributes != now.Attributes && w.confusable(now.Definition):
 		return recoveryTask{Why: "a column was dropped and a similar one was added, and earlier changes do not show which of the two they contain"}, nil
 	}
@@ -108,6 +110,24 @@ func (w *watcher) missed(ctx context.Context, was, now *cdc.Shape) (recoveryTask
 		found = cdc.Rewrite{Why: "a column has another type, and earlier changes may name one that was dropped", Columns: numbers}
 	}
 	return recoveryTask{Why: found.Why, Columns: found.Columns, Scope: found.Scope}, err
+}
+
+// replacesWithheld reports whether a column that was not captured was dropped, and a later one was added or altered.
+// The stream may then have left out values of the later one.
+func replacesWithheld(was, now *cdc.Shape) bool {
+	for number, written := range was.Written {
+		is := func(c row.Column) bool { return c.Number == number }
+		if now.Written[number] == written || slices.ContainsFunc(slices.Concat(was.Definition.Columns, now.Definition.Columns), is) ||
+			slices.ContainsFunc(now.Definition.Unsent, func(u row.Unsent) bool { return u.Number == number }) {
+			continue
+		}
+		if slices.ContainsFunc(now.Definition.Columns, func(c row.Column) bool {
+			return c.Number > number && now.Written[c.Number] != was.Written[c.Number]
+		}) {
+			return true
+		}
+	}
+	return false
 }
 
 // firstUserOID is the lowest OID of an object that is not built into Postgres.
