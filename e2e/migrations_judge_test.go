@@ -106,6 +106,9 @@ func documentsByID(list []decodedDocument) decodedDocuments {
 
 // decodeDocuments returns the documents of an answer with a list.
 func decodeDocuments(a answer, err error) (decodedDocuments, error) {
+	if bytes.Contains(a.body, []byte(migrationgen.Secret)) {
+		return nil, fmt.Errorf("%w: %w: %.300s", faultWrongRead, faultLeak, a.body)
+	}
 	if err != nil || a.status != http.StatusOK {
 		return nil, cmp.Or(err, fmt.Errorf("status %d: %s", a.status, bytes.TrimSpace(a.body)))
 	}

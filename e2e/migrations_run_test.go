@@ -32,6 +32,8 @@ type migrationRun struct {
 	in, user *installation // with the credentials of an operator and of an end user
 	sections string        // of the configuration, except source
 	source   *pgx.Conn
+	server   *devstack.Server // nil unless the sequence restores it
+	backup   devstack.DataCopy
 	receiver *migrationReceiver
 
 	daemon  *daemon // the latest
@@ -46,13 +48,21 @@ type migrationRun struct {
 const migrationRegion = "v1"
 
 func newMigrationRun(t *testing.T, s migrationgen.Sequence, counts *migrationCounts) *migrationRun {
-	db, cache, address := devstack.Postgres(t), devstack.Redis(t), harness.Address(t)
+	var server *devstack.Server
+	var db *devstack.Database
+	if s.Script().Has(migrationgen.Restore) {
+		server = devstack.PostgresServer(t, devstack.PostgresOptions{})
+		db = server.Database()
+	} else {
+		db = devstack.Postgres(t)
+	}
+	cache, address := devstack.Redis(t), harness.Address(t)
 	in := &installation{t: t, dir: t.TempDir(), database: db, base: "http://" + address, credential: access.NewKey()}
 	in.file = filepath.Join(in.dir, "lanternist.yaml")
 	in.environment = append(os.Environ(), "DATABASE_URL="+db.URL(), "REDIS_URL="+cache.URL(), "TOKEN="+in.credential)
 	r := &migrationRun{
 		t: t, sequence: s, counts: counts, patience: migrationDuration(t, "PATIENCE", "2m"), in: in, user: in.of(t),
-		source: db.Conn(t.Context()), receiver: &migrationReceiver{}, ids: map[string][]string{}, mode: "follow",
+		source: db.Conn(t.Context()), receiver: &migrationReceiver{}, ids: map[string][]string{}, mode: "follow", server: server,
 	}
 	r.user.credential = access.NewKey()
 	hook := httptest.NewServer(r.receiver)
@@ -142,6 +152,22 @@ func (r *migrationRun) perform(a migrationgen.Action) error {
 		return r.start()
 	case migrationgen.Rebuild:
 		return r.rebuild(a.Views)
+	case migrationgen.Edit:
+		r.writeFiles(a.Files)
+		return nil
+	case migrationgen.DropSlot:
+		return until(r.t.Context(), time.Now().Add(r.patience), func() error {
+			_, err := r.source.Exec(r.t.Context(), "SELECT pg_drop_replication_slot($1)", r.in.database.Name())
+			return err
+		})
+	case migrationgen.Backup:
+		r.backup = r.server.Copy()
+		r.source = r.in.database.Conn(r.t.Context())
+		return nil
+	case migrationgen.Restore:
+		r.server.Restore(r.backup, true)
+		r.source = r.in.database.Conn(r.t.Context())
+		return nil
 	}
 	err := r.alive()
 	if err == nil && a.Verb == migrationgen.Stop {

@@ -24,13 +24,13 @@ import (
 //   - Each read with a token equals SQL on the source, or is an error.
 //   - In the end each view equals SQL, or is paused because it cannot be compiled. The fix then resumes it.
 //   - The copy that the consumer of a relay keeps equals the tables.
-//   - No value of the excluded column is in an event, a file or the log.
+//   - No value of the excluded column is in an answer, an event, a file or the log.
 //
 // The first generated sequence has the seed LANTERNIST_SEED, and each further one the next.
 // These variables control it. Their names begin with LANTERNIST_MIGRATIONS_, which `make migrations` adds.
 //
 //	COUNT     the number of sequences. Without it, the test runs those of testdata/migrations.txt and a few seeds
-//	KINDS     the steps: all (the default), or a list such as columns,daemon,-retype-column
+//	KINDS     the steps: all (the default), or a list such as columns,daemon,-retype-column. all,source adds gaps
 //	SEQUENCE  sequences to run instead, one on each line, as a failure prints them
 //	SEARCH    the engine for searches: postgres (the default) or elasticsearch
 //	PATIENCE  how long the daemon may take to catch up; 2m by default

@@ -69,6 +69,7 @@ func (c *consumers) receive(w http.ResponseWriter, req *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	c.judgeSecret("an event of the relay", body)
 	c.ids.see("the relay", envelope(e))
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -49,6 +49,7 @@ func (d *documents) follow(nodes []*node) {
 			query += "?shop=1"
 		}
 		d.live[view] = livetest.Follow(d.t, livetest.Config{URL: query, Credential: customer, OnEvent: func(e *livetest.Event) {
+			d.judgeSecret("the live query of "+view, e.Data)
 			var put struct{ Document order }
 			if string(e.Name) == "put" && (json.Unmarshal(e.Data, &put) != nil || put.Document.isForbidden()) {
 				d.violated("the live query of %s shows the customer %s", view, e.Data)

@@ -32,10 +32,10 @@ func (y *world) awaitTokens() error {
 }
 
 // loseCommits lets cause lose writes that have reached the sinks, and checks that the source has lost them.
-func (y *world) loseCommits(cause func(write func() error) error, further ...func(*world) error) error {
+func (y *world) loseCommits(cause func(write func() error) error) error {
 	mark := y.shop.rev.Add(1)
 	err := cause(func() error {
-		return errors.Join(y.trade(further...), y.alter(fmt.Sprintf("INSERT INTO ledger.probes VALUES (%d)", mark)), y.awaitTokens())
+		return errors.Join(y.trade(), y.alter(fmt.Sprintf("INSERT INTO ledger.probes VALUES (%d)", mark)), y.awaitTokens())
 	})
 	if err != nil {
 		return err
@@ -49,19 +49,11 @@ func (y *world) switchover() error { return y.patroni.Switchover(y.ctx) }
 
 func (y *world) restartPostgres() error { return y.patroni.RestartPrimary(y.ctx) }
 
-func (y *world) failover() error {
-	return y.loseCommits(func(write func() error) error { return y.patroni.Failover(y.ctx, write) })
-}
+func (y *world) failover() error { return inFailover(y, func() error { return nil }) }
 
 func restore(undone ...func(*world) error) func(*world) error {
 	return func(y *world) error {
-		return y.loseCommits(func(write func() error) error {
-			backup, err := y.patroni.Backup(y.ctx)
-			if err = errors.Join(err, write()); err != nil {
-				return err
-			}
-			return y.patroni.Restore(y.ctx, backup)
-		}, undone...)
+		return inRestore(y, func() error { return errors.Join(y.trade(undone...), y.awaitTokens()) })
 	}
 }
 

@@ -208,6 +208,7 @@ func (n *node) request(caller, method, path string, body []byte, into any) error
 	if err != nil {
 		return fmt.Errorf("node %s: %s: %w", n.name, path, err)
 	}
+	n.judgeSecret(path, text)
 	if res.StatusCode != http.StatusOK {
 		return &statusError{res.StatusCode, fmt.Sprintf("node %s: %s: %s", n.name, path, bytes.TrimSpace(text))}
 	}

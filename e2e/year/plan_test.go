@@ -17,14 +17,14 @@ type kind struct {
 }
 
 var kinds = map[string]kind{
-	"switchover":        {cause: (*world).switchover, weight: 7, promotes: true},
-	"failover":          {cause: (*world).failover, weight: 6, promotes: true},
+	"switchover":        {cause: (*world).switchover, weight: 5, promotes: true},
+	"failover":          {cause: (*world).failover, weight: 3, promotes: true},
 	"postgres-restart":  {cause: (*world).restartPostgres, weight: 2, dropsSlot: true},
 	"invalidated-slot":  {cause: invalidateSlot(), weight: 4, dropsSlot: true},
 	"restore":           {cause: restore(), weight: 2, promotes: true},
 	"upgrade":           {cause: (*world).upgrade},
 	"password":          {cause: (*world).changePassword, weight: 8},
-	"migration":         {cause: (*world).migrate, weight: 19},
+	"migration":         {cause: (*world).migrate, weight: 16},
 	"dropped-partition": {cause: (*world).rotatePartitions, weight: 12},
 	"tenant":            {cause: (*world).addTenant, weight: 8},
 	"redis-failover":    {cause: (*world).failRedis, weight: 6},
@@ -35,6 +35,11 @@ var kinds = map[string]kind{
 
 	"invalidated-slot+migration": {cause: invalidateSlot((*world).migrate), weight: 2, dropsSlot: true},
 	"invalidated-slot+tenant":    {cause: invalidateSlot((*world).addTenant), weight: 1, dropsSlot: true},
+	"failover+migration":         {cause: migration(inFailover), weight: 2, promotes: true},
+	"failover+exclusion":         {cause: exclusion(inFailover), weight: 2, promotes: true},
+	"restore+migration":          {cause: migration(inRestore), weight: 1, promotes: true},
+	"restore+exclusion":          {cause: exclusion(inRestore), weight: 1, promotes: true},
+	"switchover+migration":       {cause: migration(inSwitchover), weight: 2, promotes: true},
 	"restore+dropped-partition":  {cause: restore((*world).rotatePartitions), weight: 1, promotes: true},
 	"failover+redis-failover":    {cause: together((*world).failover, (*world).failRedis), weight: 2, promotes: true},
 	"switchover+password":        {cause: together((*world).switchover, (*world).changePassword), weight: 2, promotes: true},

@@ -145,6 +145,7 @@ func (y *world) settle() (e Event) {
 	e.Written, e.Changed = y.documents.judge(n)
 	y.consumers.judgeCopy()
 	y.must(y.consumers.ids.readNew(n))
+	y.judgeStored()
 	e.TokenWait = y.tokens.takeLongestWait()
 	y.reads.judge(&e)
 	y.report.Reads, y.report.TokenReads = int(y.reads.count.Load()), int(y.tokens.count.Load())

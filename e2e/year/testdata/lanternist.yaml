@@ -1,6 +1,7 @@
 source:
   url: ${file:source-url}
   tables: [public.customers, public.orders, public.visits, tenant_*.invoices, lanternist.outbox, lanternist.events]
+  exclude_columns: [public.customers.password, public.customers.salary if exists]
 postgres: {url: "${file:database-url}"}
 redis: {url: "${YEAR_REDIS}"}
 elasticsearch: {url: "${YEAR_SEARCH}", prefix: "${YEAR_PREFIX}"}

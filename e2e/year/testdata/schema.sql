@@ -36,3 +36,17 @@ BEGIN
         RETURN QUERY EXECUTE format('SELECT %L::text, id, rev FROM %I.invoices', tenant, tenant);
     END LOOP;
 END $$;
+
+-- No node may show or store these values. The nodes' folders have this file, so it does not spell them out.
+ALTER TABLE customers ADD password text DEFAULT 'hush-' || 'hush';
+CREATE TABLE salaries (id integer PRIMARY KEY, name text);
+INSERT INTO salaries VALUES (1, 'hush-' || 'hush');
+
+CREATE FUNCTION ledger.tables_with(part text) RETURNS SETOF text LANGUAGE plpgsql AS $$
+DECLARE name text;
+BEGIN
+    FOR name IN SELECT format('%I.%I', schemaname, tablename) FROM pg_tables WHERE schemaname LIKE 'lanternist%' LOOP
+        RETURN QUERY EXECUTE format('SELECT %L::text FROM %1$s whole WHERE whole::text ~ $1 LIMIT 1', name)
+            USING part || '|' || encode(part::bytea, 'hex');
+    END LOOP;
+END $$;

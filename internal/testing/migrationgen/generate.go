@@ -21,6 +21,7 @@ type recipe struct {
 var recipes = map[string][]recipe{
 	"columns": columnRecipes, "keys": keyRecipes, "tables": tableRecipes, "types": typeRecipes,
 	"partitions": partitionRecipes, "tenants": tenantRecipes, "frameworks": frameworkRecipes, daemonKind: daemonRecipes,
+	sourceKind: sourceRecipes,
 }
 
 const daemonKind = "daemon"
@@ -28,7 +29,7 @@ const daemonKind = "daemon"
 // selectRecipes returns the recipes that a word names: "all", a kind, or a recipe.
 func selectRecipes(word string) (selected []recipe) {
 	for _, kind := range slices.Sorted(maps.Keys(recipes)) {
-		named := func(r recipe) bool { return word == "all" || word == kind || word == r.name }
+		named := func(r recipe) bool { return word == "all" && kind != sourceKind || word == kind || word == r.name }
 		selected = append(selected, filter(recipes[kind], named)...)
 	}
 	return selected
@@ -73,7 +74,7 @@ func draw(random *rand.Rand, allowed []recipe) (s Sequence) {
 		s.views = append(s.views, names[i])
 	}
 	s.options = filter(options, func(string) bool { return random.IntN(4) == 0 })
-	disturbances := filter(allowed, func(r recipe) bool { return r.in(daemonRecipes) })
+	disturbances := filter(allowed, func(r recipe) bool { return r.in(daemonRecipes) || r.in(sourceRecipes) })
 	m, length := newModel(s), 5+random.IntN(8)
 	favorite := pick(random, m.tables...) // most faults need several migrations of one table
 	for i := 0; i < attempts && len(s.steps) < length; i++ {

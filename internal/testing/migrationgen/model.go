@@ -16,7 +16,8 @@ type model struct {
 	enum, domain *sqlType
 	totalType    *sqlType // of the column total of a new tenant
 	running      bool
-	serial       int // of new names
+	excluded     []string // the entries that steps have added
+	serial       int      // of new names
 
 	step    step
 	random  *rand.Rand // for the details of the step

@@ -33,6 +33,12 @@ const (
 	Stop    Verb = "stop"    // send it SIGTERM
 	Kill    Verb = "kill"    // send it SIGKILL
 	Rebuild Verb = "rebuild" // begin to rebuild Views
+
+	// The daemon is stopped during these.
+	Edit     Verb = "edit"      // write Files
+	DropSlot Verb = "drop slot" // drop the daemon's slot
+	Backup   Verb = "backup"    // copy the server
+	Restore  Verb = "restore"   // return to that copy on a new timeline, as a failover to a standby does
 )
 
 // Action is one thing to do. Its verb decides which fields are set.
@@ -77,8 +83,8 @@ func (s Script) String() string {
 		switch a.Verb {
 		case Commit:
 			text += "BEGIN;\n" + a.SQL + "COMMIT;\n"
-		case Apply:
-			text += a.Files.comment() + "-- apply\n"
+		case Apply, Edit:
+			text += a.Files.comment() + "-- " + string(a.Verb) + "\n"
 		default:
 			text += "-- " + string(a.Verb) + "\n"
 		}

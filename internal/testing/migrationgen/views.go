@@ -138,6 +138,7 @@ func (m *model) files() Files {
 	if m.table("owners") != nil {
 		f.Excluded = []string{"public.owners.secret"}
 	}
+	f.Excluded = append(f.Excluded, m.excluded...)
 	for _, d := range m.views {
 		f.Views[d.name] = shortenFields(referencePattern.ReplaceAllStringFunc(d.yaml(), m.nameInFile))
 	}
