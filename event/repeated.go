@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 )
 
-// RepeatedMember is true in the metadata of a recovered outbox row if all rows of its table are sent after a gap. The
+// RepeatedMember is true in the metadata of a recovered outbox row if all rows of its table are sent again. The
 // reader may have had the row already, and the row may be older than the reader.
 const RepeatedMember = "lanternist.repeated"
 
