@@ -160,7 +160,7 @@ func (d *decider) record(typ string, r Record) eventstore.Event {
 		r.Trace = d.in.Trace
 	}
 	d.made.Withdraw = append(d.made.Withdraw, r.Withdrawn...)
-	r.Format = recordFormat
+	r.Format = r.format()
 	d.halted = d.halted || typ == stuck
 	e := d.event(typ, nil)
 	d.at.Version++

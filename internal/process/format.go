@@ -3,16 +3,28 @@ package process
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
-// recordFormat is the format of the records that this release writes.
+// recordFormat is the newest format of records.
 //
 //	1  has no member "format"
 //	2  adds withdrawn calls, inputs that wait for an answer, omitted steps, parallel groups and timers that move
+//	3  adds "type_version" to stored inputs and to the events of an undo
 //
-// Format 2 only adds members, and one that is absent means what format 1 did. So Apply reads both, also in one stream.
-// Kept inputs and undos have the optional member "type_version", which older readers of format 2 ignore.
-const recordFormat = 2
+// Each format only adds members, and an absent one means what it did before. So Apply reads all, also in one stream.
+const recordFormat = 3
+
+// format returns the oldest format whose readers understand the record. Those of format 2 take every event for
+// version 1, so other instances can continue on an older node during an upgrade.
+func (r *Record) format() int {
+	isLater := func(e Emitted) bool { return e.Version > 1 }
+	if r.Kept != nil && r.Kept.Version > 1 || r.Failed != nil && r.Failed.Version > 1 ||
+		r.Undo != nil && r.Undo.Request != nil && slices.ContainsFunc(r.Undo.Request.Emit, isLater) {
+		return recordFormat
+	}
+	return 2
+}
 
 // noteFormat remembers the format of a record if this release cannot read it. The rest of the data may have any form.
 func (i *Instance) noteFormat(data json.RawMessage) {

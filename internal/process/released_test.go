@@ -78,7 +78,7 @@ func TestNewerFormatIsRefused(t *testing.T) {
 	if data := string(trial.History[0].Data); !strings.Contains(data, `"format":2`) {
 		t.Errorf("the record is %s", data)
 	}
-	for _, data := range []string{`{"format": 3, "unknown": 1}`, `{"format": 3, "timers": []}`} {
+	for _, data := range []string{`{"format": 4, "unknown": 1}`, `{"format": 4, "timers": []}`} {
 		at := trial.At.Clone()
 		if err := at.Apply(eventstore.Event{Type: process.TypeHeard, Data: json.RawMessage(data), CausationID: "newer"}); (err != nil) != strings.Contains(data, "timers") {
 			t.Errorf("%s: %v", data, err)
@@ -89,7 +89,7 @@ func TestNewerFormatIsRefused(t *testing.T) {
 		}
 		made := p.Decide("1", at, process.Input{ID: "next", Type: "withdrawn"})
 		if after := made.After; len(made.Events) != 1 || after.Status != process.Stuck || len(after.Failed) != 1 ||
-			!strings.Contains(after.Reason, "events of format 3, and this release reads formats 1 to 2") {
+			!strings.Contains(after.Reason, "events of format 4, and this release reads formats 1 to 3") {
 			t.Errorf("%s: the next input results in %+v", data, after)
 		}
 		renamed := parsed(t, strings.Replace(approving, "- reserve:", "- hold:", 1)+"moved: {reserve: hold}")
