@@ -48,7 +48,7 @@ groups:
         annotations:
           summary: "Lanternist on {{ $labels.instance }} receives no changes from Postgres"
           description: |
-            Reads return old documents. The lag stays 0, because new changes are not known.
+            Reads return old documents, and the lag of every projector grows.
             1. Run `lanternist check`. It tests the connection, the privileges and the slot.
             2. Bring Postgres or the network back. The daemon reconnects within 15 seconds.
           manual: docs/operation/troubleshooting.md#unavailable-services
