@@ -112,7 +112,7 @@ func TestPacersShareFairly(t *testing.T) {
 				return ""
 			}
 		}
-		for step := range 4000 {
+		for step := range 42_000 { // enough halvings for chance to even out
 			time.Sleep(paceInterval / 2) //nolint:forbidigo // in a synctest bubble, in no time
 			for i, p := range all {
 				p.mu.Lock()
@@ -126,7 +126,7 @@ func TestPacersShareFairly(t *testing.T) {
 		if ratio := shares[0] / shares[1]; ratio < 0.8 || ratio > 1.25 {
 			t.Errorf("shares %v", shares)
 		}
-		if used := (shares[0] + shares[1]) / 2000; used < 6 {
+		if used := (shares[0] + shares[1]) / 40_000; used < 6 {
 			t.Errorf("they use %.1f of 12", used)
 		}
 	})
