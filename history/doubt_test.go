@@ -50,7 +50,7 @@ func TestChangesEndAtADoubt(t *testing.T) {
 			check(t, batch.Commit(w.mirror.Position(), ended.LSN, true))
 			w.at("1", w.do("UPDATE files SET body = 'more news'"))
 
-			guest := w.Service.Restricted(func(body []byte) []byte { return body })
+			guest := w.Restricted(func(body []byte) []byte { return body })
 			for reader, want := range map[*history.Service]int{w.Service: c.all, guest: 1} {
 				page, err := reader.Changes(t.Context(), w.view, "1", history.Range{Limit: 10})
 				check(t, err)
