@@ -38,28 +38,31 @@ func readAddresses(ctx context.Context, store control.Store) ([]string, error) {
 	return used.Addresses, wrapError("read "+keyAddresses, err)
 }
 
+// addressBook keeps the usedAddresses of a source.
+type addressBook struct{ source *Source }
+
 // recordAddresses adds those of source.url, which is known to lead to the source.
-func (s *Source) recordAddresses(ctx context.Context) error {
-	url, err := pgconnect.Parse(s.cfg.Source.URL.Renewable())
+func (b addressBook) recordAddresses(ctx context.Context) error {
+	url, err := pgconnect.Parse(b.source.cfg.Source.URL.Renewable())
 	if err != nil {
 		return err
 	}
-	used, err := readAddresses(ctx, s.stores.Control)
+	used, err := readAddresses(ctx, b.source.stores.Control)
 	all := follow.Union(used, pgconnect.Addresses(&url.Config))
 	if err != nil || len(all) == len(used) {
 		return err
 	}
 	text, err := json.Marshal(usedAddresses{addressesFormat, all})
 	if err == nil {
-		err = s.stores.Control.Put(ctx, keyAddresses, text)
+		err = b.source.stores.Control.Put(ctx, keyAddresses, text)
 	}
 	return wrapError("write "+keyAddresses, err)
 }
 
 // suspectCopy returns what must happen if a source with a gap may be a copy or a former primary, or "". Such a server
 // looks like a restored backup, but another one has the newer rows. Only the hosts of source.url are asked.
-func (s *Source) suspectCopy(ctx context.Context, facts *identity.Facts) (next string, err error) {
-	url, err := pgconnect.Parse(s.cfg.Source.URL.Renewable())
+func (b addressBook) suspectCopy(ctx context.Context, facts *identity.Facts) (next string, err error) {
+	url, err := pgconnect.Parse(b.source.cfg.Source.URL.Renewable())
 	if err != nil {
 		return "", err
 	}
@@ -71,7 +74,7 @@ func (s *Source) suspectCopy(ctx context.Context, facts *identity.Facts) (next s
 	if len(reached) == 0 {
 		reached = pgconnect.Addresses(&url.Config)
 	}
-	used, err := readAddresses(ctx, s.stores.Control)
+	used, err := readAddresses(ctx, b.source.stores.Control)
 	unknown := slices.IndexFunc(reached, func(address string) bool { return !slices.Contains(used, address) })
 	if err != nil || len(used) == 0 || unknown < 0 {
 		return "", err

@@ -31,7 +31,7 @@ func (s *Source) AllowOutage(ctx context.Context, again bool) error {
 		return err
 	}
 	if again && s.cfg.Cluster != nil { // the node has recognized the source as a follower, which stores nothing
-		if err := s.recordAddresses(ctx); err != nil {
+		if err := (addressBook{s}).recordAddresses(ctx); err != nil {
 			return err
 		}
 	}

@@ -166,7 +166,7 @@ func (s *Source) acceptGap(ctx context.Context, facts *identity.Facts, findings 
 	if err := p.write(ctx, s.stores.Control); err != nil {
 		return err
 	}
-	if err := s.releaseLost(ctx, losses); err != nil {
+	if err := (catalogCheck{s}).releaseLost(ctx, losses); err != nil {
 		return err
 	}
 	if s.source, err = s.renewSlot(ctx, s.Config(), facts, p); err != nil {

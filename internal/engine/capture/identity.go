@@ -133,7 +133,7 @@ func (s *Source) updateSourceRecord(ctx context.Context) error {
 	if now.Publication != nil {
 		s.source.PublicationOID = now.Publication.OID
 	}
-	if err := s.recordAddresses(ctx); err != nil {
+	if err := (addressBook{s}).recordAddresses(ctx); err != nil {
 		return err
 	}
 	// This is stored before a journal exists. A journal without a record then means that the control store was lost.

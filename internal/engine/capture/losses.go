@@ -20,13 +20,16 @@ type catalogLosses struct {
 	seen   *seenCatalog // to be stored; nil if the server is the recorded one
 }
 
+// catalogCheck finds and records the catalogLosses of a source.
+type catalogCheck struct{ source *Source }
+
 // findLosses compares the registered tables with the catalog if the server has changed. It stores nothing.
-func (s *Source) findLosses(ctx context.Context, facts *identity.Facts) (l catalogLosses, err error) {
-	seen, err := readSeen(ctx, s.stores.Control)
+func (c catalogCheck) findLosses(ctx context.Context, facts *identity.Facts) (l catalogLosses, err error) {
+	seen, err := readSeen(ctx, c.source.stores.Control)
 	if err != nil {
 		return l, err
 	}
-	conn, err := cdc.Connect(ctx, SourceConfig(s.cfg))
+	conn, err := cdc.Connect(ctx, SourceConfig(c.source.cfg))
 	if err != nil {
 		return l, err
 	}
@@ -35,7 +38,7 @@ func (s *Source) findLosses(ctx context.Context, facts *identity.Facts) (l catal
 	if err != nil || server == seen.Server {
 		return l, err
 	}
-	findings, registry := compareFor(s.cfg, facts), s.stores.Registry
+	findings, registry := compareFor(c.source.cfg, facts), c.source.stores.Registry
 	l.seen = new(seen.until(sharedLog(facts)))
 	l.seen.Server = server
 	if findings.Has(identity.SourceUpgraded) || seen.Server == "" && !hasOtherHistory(findings) {
@@ -108,23 +111,23 @@ func keepsNumbers(versions []*row.Schema, survived uint32, now *row.Schema) bool
 }
 
 // recordLosses ends the eras of the lost tables, and then records the server.
-func (s *Source) recordLosses(ctx context.Context, l catalogLosses) error {
+func (c catalogCheck) recordLosses(ctx context.Context, l catalogLosses) error {
 	if l.seen == nil {
 		return nil
 	}
-	if err := s.stores.Registry.End(ctx, l.tables); err != nil {
+	if err := c.source.stores.Registry.End(ctx, l.tables); err != nil {
 		return err
 	}
 	if len(l.tables) > 0 {
-		s.log.Warn("tables are matched by their last names, because the source may have lost their migrations", "oids", l.tables)
+		c.source.log.Warn("tables are matched by their last names, because the source may have lost their migrations", "oids", l.tables)
 	}
-	return l.seen.write(ctx, s.stores.Control)
+	return l.seen.write(ctx, c.source.stores.Control)
 }
 
 // releaseLost is recordLosses for a start, which also ends the capture of these tables.
-func (s *Source) releaseLost(ctx context.Context, l catalogLosses) error {
-	if err := s.recordLosses(ctx, l); err != nil {
+func (c catalogCheck) releaseLost(ctx context.Context, l catalogLosses) error {
+	if err := c.recordLosses(ctx, l); err != nil {
 		return err
 	}
-	return ingest.ReleaseEnded(ctx, s.stores.Control, s.stores.Registry)
+	return ingest.ReleaseEnded(ctx, c.source.stores.Control, c.source.stores.Registry)
 }

@@ -127,7 +127,7 @@ func (w *outageWatch) tryToResume(ctx context.Context) (_ identity.Findings, nex
 	if err := s.stillLeads(ctx); err != nil {
 		return e.findings, "", err
 	}
-	if err := s.recordLosses(ctx, e.losses); err != nil { // the old slot is part of their evidence
+	if err := (catalogCheck{s}).recordLosses(ctx, e.losses); err != nil { // the old slot is part of their evidence
 		return e.findings, "", err
 	}
 	ctx = cdc.WithWaitReport(ctx, func(reason string) {
@@ -172,7 +172,7 @@ func (w *outageWatch) checkUsable(ctx context.Context, e *examination) (err erro
 	s := w.source
 	e.config = s.Config()
 	e.config.SystemID = e.facts.Source.ControlID
-	if e.losses, err = s.findLosses(ctx, e.facts); err != nil {
+	if e.losses, err = (catalogCheck{s}).findLosses(ctx, e.facts); err != nil {
 		return err
 	}
 	captured := e.config.Tables

@@ -47,7 +47,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 	var losses catalogLosses
 	unexamined := s.lookAtIdleSource(ctx, facts) // the report may explain it better
 	if unexamined == nil {
-		losses, unexamined = s.findLosses(ctx, facts)
+		losses, unexamined = (catalogCheck{s}).findLosses(ctx, facts)
 	}
 	names, err := s.namesInSource(ctx, s.cfg.Source.Tables, losses.tables)
 	if err != nil {
@@ -104,7 +104,7 @@ func (s *Source) SetUp(ctx context.Context, o SetUpOptions) error {
 			return badinput.Mark(err)
 		}
 	}
-	if err := s.releaseLost(ctx, losses); err != nil {
+	if err := (catalogCheck{s}).releaseLost(ctx, losses); err != nil {
 		return err
 	}
 	if s.source, err = cdc.Setup(ctx, source); err != nil {

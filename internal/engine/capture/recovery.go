@@ -131,7 +131,7 @@ func (w *outageWatch) mayRecover(ctx context.Context, e examination) (next strin
 	if e.facts.Record.Slot.Name != e.facts.Slot {
 		return fmt.Sprintf("set source.slot to %s again, or run: %s", e.facts.Record.Slot.Name, identity.AcceptCommand), nil
 	}
-	if next, err := w.source.suspectCopy(ctx, e.facts); err != nil || next != "" {
+	if next, err := (addressBook{w.source}).suspectCopy(ctx, e.facts); err != nil || next != "" {
 		return next, err
 	}
 	r, err := w.readRecoveries(ctx, e.facts)

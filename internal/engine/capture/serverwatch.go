@@ -64,7 +64,7 @@ func (w *serverWatch) admit(ctx context.Context, conn *pgx.Conn) error {
 	if findings := compareFor(s.cfg, facts); findings.Stops() || hasOtherHistory(findings) {
 		return errOtherCatalog // the stream ends for the same reason
 	}
-	losses, err := s.findLosses(ctx, facts)
+	losses, err := (catalogCheck{s}).findLosses(ctx, facts)
 	if err != nil {
 		return err
 	}
