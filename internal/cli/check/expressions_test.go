@@ -27,7 +27,7 @@ func TestWarningOfADivision(t *testing.T) {
     hook: {to: {url: "redis://localhost/0", topic: "t{data.n / 2}"}}
 `,
 		"rule.yaml":                     "event: order.placed\non: public.sample\ndata: {a: after.j.i / 2, b: after.i / 3}\n",
-		"fold.yaml":                     "fold: orders\ncategory: order\ncolumns: {n: numeric}\non: {order.placed: {version: 2, n: data.n / 2 + state.n / 3}}\n",
+		"fold.yaml":                     "fold: orders\ncategory: order\ncolumns: {n: numeric}\non: {order.placed: {version: 1, n: data.n / 2 + state.n / 3}}\n",
 		"events/order.placed/v1.json":   `{"type": "object", "properties": {"any": {}, "n": {"type": "number"}}}`,
 		"events/order.placed/v2.json":   `{"type": "object", "properties": {"any": {}, "n": {"type": "number"}}}`,
 		"events/order.placed/type.yaml": "casts: [{from: 1, to: 2, set: {n: data.any / 2 + data.n / 3}}]\n",
