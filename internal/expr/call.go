@@ -27,7 +27,7 @@ type call struct {
 	own                function                        // or nil
 	comparer           *comparer                       // or nil
 	estimate           estimate                        // or nil
-	searches           bool                            // see searches
+	searches           bool                            // its work is checked before it runs
 	loops              bool                            // the expression has a loop
 	takesNull          bool                            // a null argument does not make the result null
 	byName, byOverload *functions.Overload             // cel-go's implementations; each may be nil

@@ -36,7 +36,7 @@ type Waiting struct {
 	Error string    `json:"error" doc:"What is missing: room on the disk, or a file descriptor."`
 }
 
-// Reason describes the first of the operations, or returns "" if there is none.
+// Reason returns a message with the store, the file and the error of waiting[0]. It returns "" for an empty list.
 func Reason(waiting []Waiting) string {
 	if len(waiting) == 0 {
 		return ""

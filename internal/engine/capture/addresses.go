@@ -25,7 +25,7 @@ type usedAddresses struct {
 	Addresses []string `json:"addresses"`
 }
 
-// readAddresses returns none for the state of an earlier release.
+// readAddresses returns the stored addresses. The state of an earlier release has none.
 func readAddresses(ctx context.Context, store control.Store) ([]string, error) {
 	var used usedAddresses
 	text, ok, err := store.Get(ctx, keyAddresses)
@@ -41,7 +41,7 @@ func readAddresses(ctx context.Context, store control.Store) ([]string, error) {
 // addressBook keeps the usedAddresses of a source.
 type addressBook struct{ source *Source }
 
-// recordAddresses adds those of source.url, which is known to lead to the source.
+// recordAddresses stores the addresses in source.url. The caller has checked that the URL leads to the source.
 func (b addressBook) recordAddresses(ctx context.Context) error {
 	url, err := pgconnect.Parse(b.source.cfg.Source.URL.Renewable())
 	if err != nil {

@@ -61,7 +61,7 @@ func Append(dst []byte, v ref.Val) ([]byte, error) {
 	return dst, fmt.Errorf("%w: a value of type %s", ErrNoForm, v.Type().TypeName())
 }
 
-// MaxBytes bounds a list. It can have one large row many times.
+// MaxBytes limits the JSON of a list, because a short list can repeat a large row.
 const MaxBytes = 256 << 20
 
 func appendList(dst []byte, list traits.Lister) ([]byte, error) {

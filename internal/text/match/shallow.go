@@ -61,7 +61,8 @@ func (n *Node) balanced() *Node {
 	return Join(Or, without.balanced(), Join(And, append(all, middle.withEach((*Node).balanced))...))
 }
 
-// divide returns the deepest node with more than half nodes, what n is if that is false, and what must hold beside it.
+// divide finds middle, the deepest subtree whose number of nodes exceeds half. without is n with middle replaced by
+// false. needed has the other operands of each And above middle.
 func (n *Node) divide(half int) (middle, without *Node, needed []*Node) {
 	i := slices.IndexFunc(n.Operands, func(operand *Node) bool { return operand.nodes() > half })
 	if i < 0 {
