@@ -2,6 +2,7 @@ package yamlfile
 
 import (
 	"bytes"
+	"sort"
 	"strings"
 	"unicode"
 
@@ -25,7 +26,22 @@ func explain(text []byte, err error) Error {
 			return mistake(i+1, "%s", cause)
 		}
 	}
+	if strings.HasPrefix(e.Text, "did not find expected") {
+		// The YAML package names the line before the enclosing mapping or list. The mistake is in the last line of the
+		// shortest text that has the same error.
+		e.Line = 1 + sort.Search(len(lines)-1, func(last int) bool {
+			return firstError(strings.Join(lines[:last+1], "\n")+"\n").Error() == err.Error()
+		})
+	}
 	return e
+}
+
+// firstError returns the syntax error of a text, or io.EOF if it has none.
+func firstError(text string) (err error) {
+	for decoder := yaml.NewDecoder(strings.NewReader(text)); err == nil; {
+		err = decoder.Decode(new(yaml.Node))
+	}
+	return err
 }
 
 // invisible returns what is wrong with a line, or "".
