@@ -115,7 +115,7 @@ func (p *parser) rootKey(def *Definition, key, value *yaml.Node) {
 	case "from":
 		def.from = p.table(value, "from")
 	case "fields":
-		def.fields = p.fieldList(value, 1)
+		def.fields = p.fieldList(value, 0)
 	case "where":
 		def.where = p.expr(value, "where")
 	}

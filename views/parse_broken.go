@@ -9,9 +9,12 @@ import (
 	"github.com/lanternist/lanternist/suggest"
 )
 
+// brokenExpression has no type, so that the uses of a broken field are not reported as well.
+const brokenExpression = "dyn(null)"
+
 // brokenField returns the replacement for a field whose mistake was reported.
 func brokenField(name word) *fieldDef {
-	return &fieldDef{name: name, kind: exprField, expr: &exprDef{text: "dyn(null)", line: name.line}, broken: true}
+	return &fieldDef{name: name, kind: exprField, expr: &exprDef{text: brokenExpression, line: name.line}, broken: true}
 }
 
 // fieldNamed returns the field with a name, or nil.

@@ -23,7 +23,7 @@ var (
 	fieldKeys     = slices.Concat(scalarKeys, exprKeys, aggregateKeys, joinKeys, mergeKeys)
 )
 
-// fieldList reads fields: a mapping, or its short form.
+// fieldList reads the fields below depth joins: a mapping, or its short form.
 func (p *parser) fieldList(n *yaml.Node, depth int) []*fieldDef {
 	switch {
 	case n.Kind == yaml.ScalarNode && n.Value == "*":

@@ -39,3 +39,30 @@ func TestRepeatedConflictIsReportedOnce(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestDepthOfJoins(t *testing.T) {
+	for joins, want := range map[int]string{16: "<nil>", 17: "v.yaml:1: joins nest deeper than 16"} {
+		fields := strings.Repeat("{k: {one: t, on: {id: id}, fields: ", joins) + "[id]" + strings.Repeat("}}", joins)
+		defs, err := Parse("v.yaml", []byte("{view: v, from: t, fields: "+fields+", search: }"))
+		if err == nil {
+			_, err = Compile(defs, []*row.Schema{tableOfIDs()})
+		}
+		if fmt.Sprint(err) != want {
+			t.Errorf("%d joins: got %v, want %s", joins, err, want)
+		}
+	}
+}
+
+func TestRefusedFieldIsNotCalledUntyped(t *testing.T) {
+	defs, err := Parse("v.yaml", []byte("{view: v, from: t, fields: {refused: {one: t, value: id}, untyped: {cel: dyn(1)}}, search: }"))
+	if err == nil {
+		t.Fatal("a join without on was accepted")
+	}
+	list, err := Compile(defs, []*row.Schema{tableOfIDs()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(list[0].UntypedFields()); got != "[untyped]" {
+		t.Errorf("untyped fields: %s", got)
+	}
+}

@@ -36,7 +36,7 @@ func (p *parser) grouping(def *Definition, keys map[string]*yaml.Node) bool {
 				def.group.where = p.expr(value, "where")
 				return
 			}
-			def.group.fields = p.fieldList(value, 2)
+			def.group.fields = p.fieldList(value, 1)
 		})
 	}
 	return len(def.group.keys) > 0

@@ -11,7 +11,7 @@ import (
 func (v *View) UntypedFields() (paths []string) {
 	for _, o := range v.objects {
 		for _, f := range o.fields {
-			if f.kind != exprField || f.prefix == nil || f.as != "" || f.keepsColumn() {
+			if f.kind != exprField || f.prefix == nil || f.as != "" || f.keepsColumn() || f.program.def.text == brokenExpression {
 				continue
 			}
 			path := joinPath(o.path, f.name)
