@@ -145,7 +145,7 @@ func TestHeldByAnotherTest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	Eventually(t, time.Minute, func() error {
+	Eventually(t, 9*time.Minute, func() error { // the other runs must be linked and started meanwhile
 		if !owner.runs() {
 			os.Exit(1) //nolint:forbidigo // nothing reads the result any more
 		}
