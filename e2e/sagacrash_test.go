@@ -65,14 +65,18 @@ func TestSagasSurviveKills(t *testing.T) {
 	}
 }
 
-// sagaKilledAt kills the daemon at a fault point of the first saga.
+// sagaKilledAt kills the daemon at a fault point of the first saga. It removes the bookmarks of the two processes,
+// because they are a second safeguard: the next daemon would repeat all inputs after them.
 func sagaKilledAt(place string) func(*testing.T, []sabotage.Safeguard) []string {
 	return func(t *testing.T, off []sabotage.Safeguard) []string {
 		s, paths := installSagas(t, devstack.Postgres(t)), processtest.Paths[:1]
 		d := s.crashing(place, off)
 		d.ready()
+		const bookmarks = "FROM lanternist.snapshots WHERE form LIKE 'process bookmark%'"
+		s.returns(d, "2", "SELECT count(*) "+bookmarks)
 		s.Start(1, paths)
 		d.exit(readyWithin)
+		s.Exec("DELETE " + bookmarks)
 		d = s.crashing("nowhere", off)
 		s.Start(2, paths) // its end shows that the daemon has read the first start
 		devstack.Eventually(t, readyWithin, func() error {
