@@ -215,7 +215,7 @@ func TestFaultTransactionOfTwoMillionRows(t *testing.T) {
 }
 
 func TestFaultKilledInsideALargeTransaction(t *testing.T) {
-	testplan.Subject(t, "faults-large")
+	testplan.Subject(t, "faults-large-killed")
 	result := faults.Cause(t, faults.Fault{
 		ID: "killed-inside-large-transaction", Area: "Source",
 		Fault:   "The daemon is killed twice while it journals one transaction of 2,000,000 rows.",

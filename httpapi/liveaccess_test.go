@@ -103,6 +103,6 @@ func TestLiveLimitsOfACaller(t *testing.T) {
 
 // TestSabotageOfLiveQueries checks that a test fails without the safeguard. Package live tests the others.
 func TestSabotageOfLiveQueries(t *testing.T) {
-	testplan.Subject(t, "sabotage")
+	testplan.Subject(t, "sabotage-packages")
 	faults.WantFailures(t, faults.Sabotage{Off: sabotage.LiveGrant, Test: "TestLiveEndsWithItsAccess/fewer_fields", Sign: "put 1"})
 }

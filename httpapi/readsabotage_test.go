@@ -11,7 +11,7 @@ import (
 
 // TestSabotageOfReads checks for each safeguard of restricted reads that tests fail without it.
 func TestSabotageOfReads(t *testing.T) {
-	testplan.Subject(t, "sabotage")
+	testplan.Subject(t, "sabotage-packages")
 	const random = "TestNonInterference/memory"
 	all := []faults.Sabotage{
 		{Off: sabotage.RulePrincipal, Test: "TestReadWithoutPrincipalIsRefused"},

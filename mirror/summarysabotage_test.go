@@ -10,7 +10,7 @@ import (
 
 // TestSabotageOfSummaries checks for each safeguard that a test fails without it.
 func TestSabotageOfSummaries(t *testing.T) {
-	testplan.Subject(t, "sabotage")
+	testplan.Subject(t, "sabotage-packages")
 	tests := map[sabotage.Safeguard]string{
 		sabotage.SummarySubtract: "TestSummariesFollowRandomChanges",
 		sabotage.SummaryCovered:  "TestSummariesFollowRandomChanges",

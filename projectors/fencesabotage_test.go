@@ -10,7 +10,7 @@ import (
 
 // TestSabotageOfFences checks for each fence that a test fails without it.
 func TestSabotageOfFences(t *testing.T) {
-	testplan.Subject(t, "sabotage")
+	testplan.Subject(t, "sabotage-packages")
 	faults.WantFailures(t,
 		faults.Sabotage{Off: sabotage.FenceFirst, Test: "TestHolderFencesBeforeItReads", Sign: "document 2 is"},
 		faults.Sabotage{Off: sabotage.FencePostgres, Folder: "postgres", Test: "TestFences", Sign: "write: got <nil>"},

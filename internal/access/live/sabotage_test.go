@@ -10,7 +10,7 @@ import (
 
 // TestSabotageOfLiveResults checks for each safeguard of this package that tests fail without it.
 func TestSabotageOfLiveResults(t *testing.T) {
-	testplan.Subject(t, "sabotage")
+	testplan.Subject(t, "sabotage-packages")
 	t.Setenv("LANTERNIST_SEED", "0") // these schedules of TestModel need both safeguards
 	faults.WantFailures(t,
 		faults.Sabotage{Off: sabotage.LiveWait, Test: "TestFirstReadWaitsForTheRunningRound"},

@@ -230,6 +230,6 @@ func (d *deployment) verify() {
 
 // TestSabotageOfFence checks that the suite fails if the control store accepts writes of an older term.
 func TestSabotageOfFence(t *testing.T) {
-	testplan.Subject(t, "sabotage")
+	testplan.Subject(t, "sabotage-packages")
 	faults.WantFailures(t, faults.Sabotage{Off: sabotage.FenceState, Test: "TestConformance", Sign: "batch: got <nil>"})
 }

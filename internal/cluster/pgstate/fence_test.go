@@ -98,7 +98,7 @@ func TestSwapEndsStoppedHolder(t *testing.T) {
 
 // TestSabotageOfFences checks for each safeguard that a test fails without it.
 func TestSabotageOfFences(t *testing.T) {
-	testplan.Subject(t, "sabotage")
+	testplan.Subject(t, "sabotage-packages")
 	faults.WantFailures(t,
 		faults.Sabotage{Off: sabotage.FenceState, Test: "TestOldTermWritesNothing", Sign: "put: <nil>"},
 		faults.Sabotage{Off: sabotage.FenceLock, Test: "TestSwapEndsStoppedHolder", Sign: "stored: true"})
