@@ -1,7 +1,6 @@
 package yamlfile
 
 import (
-	"bytes"
 	"sort"
 	"strings"
 	"unicode"
@@ -13,7 +12,7 @@ import (
 // package may report such an error a line too early, or at the next line with content.
 func explain(text []byte, err error) Error {
 	e := Split(err.Error())
-	lines := strings.Split(string(bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))), "\n")
+	lines := strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), "\n")
 	first := min(e.Line, len(lines)) - 1
 	for first > 0 {
 		first--

@@ -59,6 +59,7 @@ func TestReadNamesTheCause(t *testing.T) {
 		{"an open brace", "a:\n  b: 1\n  c: {d: 1\ne: 2\n", []Error{{3, "did not find expected ',' or '}'"}}},
 		{"too few blanks", "a:\n  b: 1\n  c: 2\n d: 3\ne: 4\n", []Error{{4, "did not find expected key"}}},
 		{"too few blanks, further in", "x: 1\na:\n  b:\n    c: 1\n    d: 2\n   e: 3\nf: 4\n", []Error{{6, "did not find expected key"}}},
+		{"lines that end with CR", "a:\r  b: 1\r  c: 2\r d: 3\r", []Error{{4, "did not find expected key"}}},
 		{"another mistake", "a: [1\nb: 2\n", []Error{{1, "did not find expected ',' or ']'"}}},
 	} {
 		if _, got := Read([]byte(c.text)); !slices.Equal(got, c.want) {
