@@ -302,8 +302,13 @@ func compareRandomWrites(t *testing.T, db *devstack.Database, seed uint64) {
 		s.exec(w.conn, "COMMIT")
 	}
 	s.compare(r)
+	// A server that streams open migrations sometimes fails to read its own catalog. The reader must fall back then.
+	needs := []string{"not reported a rollback", "catalog is missing"}
+	if messages {
+		needs = append(needs, "logical message")
+	}
 	for line := range strings.Lines(r.logged()) {
-		if strings.Contains(line, "spool suspended") && !strings.Contains(line, "not reported a rollback") && !(messages && strings.Contains(line, "logical message")) {
+		if strings.Contains(line, "spool suspended") && !slices.ContainsFunc(needs, func(need string) bool { return strings.Contains(line, need) }) {
 			t.Errorf("fell back without need: %s", line)
 		}
 	}
