@@ -18,7 +18,7 @@ const pagesAtOnce = 2
 // corePages lists the example pages that every run of the tests includes.
 var corePages = []string{
 	"README.md", "docs/start/tutorial.md",
-	"docs/guides/materialized-view.md", "docs/guides/read-your-writes.md", "docs/guides/schema-changes.md",
+	"docs/guides/materialized-view.md", "docs/guides/schema-changes.md",
 }
 
 // TestExamples runs the example pages of the core. With -update, it writes the real outputs into them.
