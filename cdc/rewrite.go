@@ -200,7 +200,7 @@ func (s *Shape) changedColumn(was *Shape, moved bool) string {
 			continue
 		}
 		old := &was.Definition.Columns[at]
-		if old.Type.OID != c.Type.OID && (moved || old.Type.Class != c.Type.Class) {
+		if old.Type.OID != c.Type.OID && (moved || !printAlike(&old.Type, &c.Type)) {
 			return fmt.Sprintf("column %s was %s and is now %s", c.Name, old.Type.Name, c.Type.Name)
 		}
 		if old.Name != c.Name && was.Definition.Column(c.Name) >= 0 {
@@ -208,6 +208,13 @@ func (s *Shape) changedColumn(was *Shape, moved bool) string {
 		}
 	}
 	return ""
+}
+
+// printAlike reports whether two types are known to give the same text for the same stored bytes. Those of one class
+// need not: cidr and inet, integer and oid, and xml and text do not.
+func printAlike(a, b *row.Type) bool {
+	x, y := a.Element().BaseName(), b.Element().BaseName()
+	return a.Class == b.Class && (x == y || a.Class == row.String && x != "xml" && y != "xml")
 }
 
 // searchedRows is how many rows hasRowFrom reads at most. A rewritten table begins with its oldest rows.
