@@ -109,8 +109,8 @@ func TestQueryFindings(t *testing.T) {
 		},
 		"groups of values that look different": {
 			fixed{Description{Fields: []string{"k"}, ID: views.IDFields{Names: []string{"k"}, Grouped: true, Spellings: []views.KeySpelling{{Lower: true}}}},
-				map[string]string{"%N": `{"k":null}`, "%E": `{"k":""}`, "ab": `{"k":"ab"}`}},
-			`SELECT unnest(ARRAY[NULL, '', 'Ab']) AS k`, "",
+				map[string]string{"%N": `{"k":null}`, "%E": `{"k":""}`, "ab": `{"k":"ab"}`, "cd": `{"k":"CD"}`, "e": `{"k":"F"}`}},
+			`SELECT unnest(ARRAY[NULL, '', 'Ab', 'Cd', 'E']) AS k`, "e different k",
 		},
 		"a union": {
 			fixed{Description{Fields: []string{"a", "b"}, Union: true}, map[string]string{"x:1": `{"a":1}`, "x:2": `{"a":1}`}},

@@ -70,7 +70,7 @@ func newLayout(view *Description, columns []row.Column) (*layout, error) {
 	return l, nil
 }
 
-// respell gives the keys the texts that the view shows for them.
+// respell gives the keys the texts that ids have.
 func (l *layout) respell(values [][]byte) {
 	for i, spelling := range l.view.ID.Spellings {
 		if column := l.keys[i]; column >= 0 {
@@ -115,9 +115,10 @@ func (l *layout) appendDocument(dst []byte, values [][]byte) []byte {
 }
 
 // align returns a stored document without the fields that the query lacks. In a union, it adds the nulls that the row
-// has for the fields of other branches. What is no JSON object stays as it is, and so differs from the row.
+// has for the fields of other branches. In a group, it respells the keys. What is no JSON object stays as it is, and
+// so differs from the row.
 func (l *layout) align(stored, want []byte) []byte {
-	if len(l.withoutColumn) == 0 && !l.view.Union || bytes.Equal(stored, want) {
+	if len(l.withoutColumn) == 0 && !l.view.Union && !l.view.ID.Grouped || bytes.Equal(stored, want) {
 		return stored
 	}
 	var members, wanted map[string]json.RawMessage
@@ -126,6 +127,12 @@ func (l *layout) align(stored, want []byte) []byte {
 	}
 	for _, name := range l.withoutColumn {
 		delete(members, name)
+	}
+	for i, spelling := range l.view.ID.Spellings {
+		var text *string
+		if name := l.view.ID.Names[i]; json.Unmarshal(members[name], &text) == nil && text != nil {
+			members[name] = row.AppendJSONString(nil, spelling.Of([]byte(*text)))
+		}
 	}
 	for name, value := range wanted {
 		if l.view.Union && members[name] == nil && string(value) == "null" {

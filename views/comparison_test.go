@@ -164,6 +164,26 @@ func (c *comparedTables) checkJoined(t *testing.T, v *View, each joinCase, id st
 	}
 }
 
+func TestGroupShowsTheSpellingOfARow(t *testing.T) {
+	c, types := newComparedTables(t), comparedTypes()
+	for _, each := range []struct{ typ, setting, want string }{
+		{"email", "", "AB"}, {"text COLLATE ci", "", "AB"}, {"citext", "values: sql,", "ab"}, {"citext", "", "ab"},
+		{"email", "rows: {where: row.id != 2},", "ab"},
+	} {
+		table := slices.IndexFunc(types, func(t comparedType) bool { return t.sql == each.typ })
+		v, err := compileFor(t, c.catalog, fmt.Sprintf("from: t%d, group_by: [v], %s fields: [v]", table, each.setting))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.mirror.EnsureIndexes(t.Context(), v.Indexes()); err != nil {
+			t.Fatal(err)
+		}
+		if got := c.compose(v, "ab"); got != `{"v":"`+each.want+`"}` || !slices.Equal(v.IDFields().Names, []string{"v"}) {
+			t.Errorf("%+v: got %s, with the id in %q", each, got, v.IDFields().Names)
+		}
+	}
+}
+
 func TestEqualityAgreesWithPostgres(t *testing.T) {
 	c, types := newComparedTables(t), comparedTypes()
 	var cases []joinCase

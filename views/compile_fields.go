@@ -30,6 +30,9 @@ func (c *compiler) fields(o *object, defs []*fieldDef) {
 			if !c.sqlAggregate(o, def, defs) {
 				compiled[i] = c.aggregateField(o, def, defs)
 			}
+		case columnField:
+			c.spellKey(o, compiled[i])
+			continue
 		case mergeField:
 			compiled[i] = c.mergeField(o, def, defs)
 		default:

@@ -14,7 +14,8 @@ type field struct {
 	as     string
 	prefix []byte // what stands before the value in JSON: `{"id":` or `,"total":`; nil when the field is hidden
 
-	slot      int        // columnField
+	slot      int        // columnField, and with spellsKey
+	spellsKey bool       // aggregateField that was declared as the key of a group in slot
 	join      *join      // joinField
 	aggregate *aggregate // aggregateField
 	program   *program   // exprField

@@ -80,7 +80,7 @@ func (c *compiler) groupKeys(table *row.Schema) *group {
 	return g
 }
 
-// groupKey compiles one key. A group shows the text that the key's form gives to all of its equal values.
+// groupKey compiles one key. The id of a group has the text that the key's form gives to all of its equal values.
 func (c *compiler) groupKey(table *row.Schema, def groupKeyDef) (term, bool) {
 	of, name, w := &object{schema: table, lines: map[string]int{}}, def.name.text, def.term
 	if join, _, dotted := strings.Cut(columnIn(of, w.text), "."); dotted && of.column(columnIn(of, w.text)) < 0 {
@@ -132,6 +132,21 @@ func (c *compiler) groupFields() []*fieldDef {
 		defs = append(defs, def)
 	}
 	return defs
+}
+
+// spellKey makes a field that shows a key of a group show it as a row does, if equal texts can have other letters. It
+// takes the first spelling in the order of bytes. A plain citext stays in lower case, as in every release.
+func (c *compiler) spellKey(o *object, f *field) {
+	if o.group == nil || f == nil || f.typ.Class != row.String || isNarrow(&f.typ) {
+		return
+	}
+	k, rows := o.group.keys[f.slot], o.joins[0]
+	if k.form != k.by || k.by.Rules() == "" {
+		return
+	}
+	f.kind, f.spellsKey = aggregateField, true
+	f.aggregate = &aggregate{op: "min", join: rows, joins: []*join{rows}, slot: rows.target.slot(k.column), of: f.typ, typ: f.typ}
+	c.dependsOn("spelling of " + f.name)
 }
 
 // connectRows joins the table to the virtual root on all keys, in their order. Unlike in other joins, null equals null.

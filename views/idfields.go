@@ -25,7 +25,7 @@ type KeySpelling struct {
 	Equal string `json:"equal,omitempty"`
 }
 
-// Of returns the text that a document shows for a value. SQL's GROUP BY shows any of the equal values. nil is null.
+// Of returns the text that an id has for a value. SQL's GROUP BY shows any of the equal values. nil is null.
 func (s KeySpelling) Of(text []byte) []byte {
 	if text == nil || s == (KeySpelling{}) {
 		return text
@@ -46,7 +46,7 @@ func (v *View) IDFields() IDFields {
 	found := IDFields{Grouped: v.group != nil}
 	for _, column := range o.schema.Key {
 		at := slices.IndexFunc(o.fields, func(f *field) bool {
-			return f.kind == columnField && f.prefix != nil && o.column(o.slots[f.slot].name) == column
+			return (f.kind == columnField || f.spellsKey) && f.prefix != nil && o.column(o.slots[f.slot].name) == column
 		})
 		if at < 0 {
 			return IDFields{}

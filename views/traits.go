@@ -85,7 +85,7 @@ func (o *object) traits(f *field) Traits {
 		return t
 	case aggregateField:
 		t.Count = f.aggregate.op == "count"
-		t.Null = !t.Count && !f.isList()
+		t.Null = !t.Count && !f.isList() && (!f.spellsKey || o.isNullable(f.slot))
 		if a := f.aggregate; f.isList() {
 			t.NullElements = a.slot < 0 || a.inputObject().isNullable(a.slot)
 		}
