@@ -73,10 +73,29 @@ var (
 	ownScript    = strings.Fields("ar as be bg bn el fa gu he hi hr kk kn ko ky ml mn mr ne or pa ps ru si ta te th ug uk ur yi zh")
 )
 
-// KnownDifference returns a message if the library and ICU sort the collation's language differently, and otherwise "".
+// libcDifferences has, by language or locale, how the order of glibc 2.36 differs from that of the library.
+var libcDifferences = map[string]string{
+	"en_CA": upperFirst, "fr_CA": upperFirst, "nb": upperFirst, "tr": upperFirst, "es": blanksCount, "pl": blanksCount,
+	"uk": upperFirst, "ko": "punctuation and upper case have another place", "zh": "Latin letters come first here, and glibc begins with Chinese",
+	"cs": "digits and punctuation have another place", "sv": "texts that differ only in case or punctuation can have another order",
+}
+
+const (
+	upperFirst  = "lower case comes first here, and glibc begins with upper case"
+	blanksCount = "blanks are skipped here, and glibc puts them before letters"
+)
+
+func languageOf(c row.Collation) string {
+	return strings.ToLower(c.Locale[:strings.IndexAny(c.Locale+".", "-_@.")])
+}
+
+// KnownDifference returns a message if the library and Postgres sort the collation's language differently, and otherwise "".
 func KnownDifference(c row.Collation) string {
-	name, _, _ := strings.Cut(strings.NewReplacer("_", "-", "@", "-", ".", "-").Replace(strings.ToLower(c.Locale)), "-")
-	switch {
+	name := languageOf(c)
+	locale, _, _ := strings.Cut(c.Locale, ".")
+	switch libc := cmp.Or(libcDifferences[locale], libcDifferences[name]); {
+	case !c.ICU && libc != "":
+		return libc
 	case slices.Contains(otherLetters, name), c.ICU && strings.Contains(strings.ToLower(c.Locale), "posix"):
 		return "some letters, or upper and lower case, have another place"
 	case slices.Contains(ownScript, name):
