@@ -276,7 +276,7 @@ func loadDefinitions(ctx context.Context, conn *pgx.Conn, publication string, oi
 		for i := range table.Columns {
 			t := &table.Columns[i].Type
 			*t = known.column(t.OID, t.Mod)
-			setCollation(t, collations[collated[oid][i]])
+			collations.set(t, collations.byOID[collated[oid][i]])
 		}
 		table.Key = indexesOf(keys[oid], table.Columns)
 	}

@@ -8,11 +8,15 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
 
-// catalogCollations has collations by OID. One that it lacks compares bytes.
-type catalogCollations map[uint32]row.Collation
+// catalogCollations has what a database compares texts by.
+type catalogCollations struct {
+	byOID  map[uint32]row.Collation // one that is missing compares bytes
+	casing sqlvalue.Casing          // of the database
+}
 
 // collationRow is a row of pg_collation together with that of the database. Each version of Postgres has only some of
 // these columns.
@@ -26,6 +30,7 @@ type collationRow struct {
 
 	DatabaseProvider  string `json:"datlocprovider"` // from Postgres 15 on
 	DatabaseCollate   string `json:"datcollate"`
+	DatabaseCType     string `json:"datctype"`
 	DatabaseICULocale string `json:"daticulocale"`
 	DatabaseLocale    string `json:"datlocale"`
 	DatabaseRules     string `json:"daticurules"`
@@ -38,23 +43,27 @@ const (
 	providerBuiltin  = "b"
 )
 
-// loadCollations reads collations from the catalog. The OID 0 stands for none.
+// defaultCollation is the OID that stands for the collation of the database.
+const defaultCollation = 100
+
+// loadCollations reads some collations and that of the database. The OID 0 stands for none.
 func loadCollations(ctx context.Context, conn *pgx.Conn, oids []uint32) (catalogCollations, error) {
 	rows, err := conn.Query(ctx, `
 		SELECT c.oid, to_jsonb(c) || to_jsonb(d) FROM pg_collation c, pg_database d
-		 WHERE c.oid = ANY($1::oid[]) AND d.datname = current_database()`, oids)
+		 WHERE c.oid = ANY($1::oid[]) AND d.datname = current_database()`, append([]uint32{defaultCollation}, oids...))
 	if err != nil {
-		return nil, fmt.Errorf("read collations: %w", err)
+		return catalogCollations{}, fmt.Errorf("read collations: %w", err)
 	}
-	collations := catalogCollations{}
+	collations := catalogCollations{byOID: map[uint32]row.Collation{}}
 	var oid uint32
 	var c collationRow
 	_, err = pgx.ForEachRow(rows, []any{&oid, &c}, func() error {
-		collations[oid], c = c.collation(), collationRow{}
+		collations.byOID[oid], collations.casing = c.collation(), c.databaseCasing()
+		c = collationRow{}
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read collations: %w", err)
+		return catalogCollations{}, fmt.Errorf("read collations: %w", err)
 	}
 	return collations, nil
 }
@@ -78,9 +87,30 @@ func (c collationRow) collation() row.Collation {
 	return row.Collation{Locale: c.Collate}
 }
 
-// setCollation gives a collation to a text, or to the texts of an array.
-func setCollation(t *row.Type, c row.Collation) {
-	if element := t.Element(); element.Class == row.String {
-		element.Collation = c
+// databaseCasing returns the casing of the database's default collation.
+func (c collationRow) databaseCasing() sqlvalue.Casing {
+	locale := c.DatabaseCType
+	if c.DatabaseProvider == providerICU || c.DatabaseProvider == providerBuiltin {
+		locale = cmp.Or(c.DatabaseLocale, c.DatabaseICULocale)
+	}
+	switch icu := c.DatabaseProvider == providerICU; {
+	case !icu && (locale == "C" || locale == "POSIX"):
+		return sqlvalue.ASCIICasing
+	case locale == "PG_UNICODE_FAST":
+		return sqlvalue.FullCasing
+	default:
+		return sqlvalue.CasingOf(row.Collation{Locale: locale, ICU: icu})
+	}
+}
+
+// set gives a collation to a text, or to the texts of an array, and the database's casing to the types that use it.
+func (c catalogCollations) set(t *row.Type, collation row.Collation) {
+	if t = t.Element(); t.Class == row.String {
+		t.Collation = collation
+	}
+	// lower() of JSON and enums must agree with that of texts, whose collation does not tell C from C.UTF-8.
+	asTexts := c.casing == sqlvalue.CasingOf(c.byOID[defaultCollation])
+	if sqlvalue.IsCaseless(t) || asTexts && (t.Class == row.JSON || t.Class == row.Enum) {
+		t.Casing = string(c.casing)
 	}
 }

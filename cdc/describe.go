@@ -84,7 +84,7 @@ func adoptDetails(table, from *row.Schema) {
 	table.Incomplete = from.Incomplete
 	for i := range table.Columns {
 		for t, f := &table.Columns[i].Type, &from.Columns[i].Type; t != nil && f != nil; t, f = t.Elem, f.Elem {
-			t.Base, t.Labels, t.Collation = f.Base, f.Labels, f.Collation
+			t.Base, t.Labels, t.Collation, t.Casing = f.Base, f.Labels, f.Collation, f.Casing
 		}
 	}
 }
@@ -100,14 +100,14 @@ func deduceCollations(ctx context.Context, conn *pgx.Conn, table *row.Schema, ty
 		return err
 	}
 	for i := range table.Columns {
-		c, collation := &table.Columns[i], ofTypes[oids[i]]
+		c, collation := &table.Columns[i], ofTypes.byOID[oids[i]]
 		for _, s := range candidates {
 			if at, _ := s.Place(c); at >= 0 && !s.Incomplete && s.Columns[at].Type.OID == c.Type.OID {
 				collation = s.Columns[at].Type.Element().Collation
 				break
 			}
 		}
-		setCollation(&c.Type, collation)
+		ofTypes.set(&c.Type, collation)
 	}
 	return nil
 }

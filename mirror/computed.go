@@ -56,10 +56,12 @@ func (d *declarations) format() byte {
 	format := byte(formatVersion)
 	for _, ix := range d.Indexes {
 		switch {
+		case slices.ContainsFunc(ix.Forms, func(f keyform.Form) bool { return f.Casing != "" }):
+			return formatCased
 		case len(ix.Include) > 0:
-			return formatIncluding
+			format = formatIncluding
 		case slices.ContainsFunc(ix.Forms, keyform.Form.Extended):
-			format = formatExtended
+			format = max(format, formatExtended)
 		case ix.Computed():
 			format = max(format, formatComputed)
 		}

@@ -187,6 +187,13 @@ func TestFormat2OpensAndIsRaisedOnlyByComputedIndexes(t *testing.T) {
 	must(t, m.Close())
 	m = openAt(t, dir, r)
 	want(t, "extended index", lookup(t, m, byEqualNote, "gift"), []string{`"1"`, `"2"`})
+
+	byCasedNote := Index{OID: 1, Columns: []string{"note"}, Forms: []keyform.Form{{Lower: true, Casing: sqlvalue.ASCIICasing}}}
+	must(t, m.EnsureIndexes(t.Context(), []Index{byCasedNote, byEqualNote}))
+	must(t, m.Close())
+	m = openAt(t, dir, r)
+	wantFormat(t, m, formatCased)
+	want(t, "index with a casing", lookup(t, m, byCasedNote, "gift"), []string{`"1"`, `"2"`})
 	must(t, m.EnsureIndexes(t.Context(), []Index{byLowerNote}))
 	wantFormat(t, m, formatComputed)
 

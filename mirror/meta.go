@@ -33,11 +33,13 @@ const (
 
 	// A mirror has formatComputed while it has a computed index, which versions that read only formatVersion would fill
 	// with wrong entries. For the same reason it has formatExtended while an index has a form that is
-	// keyform.Form.Extended, and formatIncluding while an index includes columns. Nothing else differs.
+	// keyform.Form.Extended, formatIncluding while an index includes columns, and formatCased while a form has a
+	// Casing. Nothing else differs.
 	formatVersion   = 2
 	formatComputed  = 3
 	formatExtended  = 4
 	formatIncluding = 5
+	formatCased     = 6
 )
 
 // position is how far the mirror has applied the journal and the stream.
@@ -118,9 +120,9 @@ func (m *Mirror) checkFormat() error {
 		}
 		return nil
 	}
-	if len(v) != 1 || v[0] < formatVersion || v[0] > formatIncluding {
+	if len(v) != 1 || v[0] < formatVersion || v[0] > formatCased {
 		return fmt.Errorf("%w %d in %s: this version reads %d to %d; remove the folder to load the tables again",
-			ErrFormat, v, m.cfg.Dir, formatVersion, formatIncluding)
+			ErrFormat, v, m.cfg.Dir, formatVersion, formatCased)
 	}
 	return nil
 }

@@ -52,6 +52,9 @@ type Type struct {
 	Labels string `json:"labels,omitempty"`
 	// Collation is that of the column, for a text.
 	Collation Collation `json:"collation,omitzero"`
+	// Casing names the way in which the database maps letters to lower case, for the types that use that and not their
+	// Collation: citext, JSON and enums. It is "" if each character is mapped by Unicode.
+	Casing string `json:"casing,omitempty"`
 }
 
 // Collation identifies the rules by which Postgres compares texts. The zero value means byte order.

@@ -3,11 +3,15 @@ package row
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 )
 
-// schemaFormat is the format of a Schema as JSON. Format 1 has no number, and its types lack Base, Labels and Collation.
+// The formats of a Schema as JSON. Format 1 has no number, and its types lack Base, Labels and Collation.
 // Releases that know only format 1 ignore the other members.
-const schemaFormat = 2
+const (
+	schemaFormat = 2
+	casedFormat  = 3 // a type has a Casing
+)
 
 // plainSchema is Schema without its methods.
 type plainSchema Schema
@@ -20,7 +24,11 @@ type storedSchema struct {
 // MarshalJSON writes the definition with the number of its format. An Incomplete one keeps format 1.
 func (s *Schema) MarshalJSON() ([]byte, error) {
 	stored := storedSchema{plainSchema: plainSchema(*s)}
-	if !s.Incomplete {
+	switch {
+	case s.Incomplete:
+	case slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Type.Element().Casing != "" }):
+		stored.Format = casedFormat
+	default:
 		stored.Format = schemaFormat
 	}
 	return json.Marshal(stored)
@@ -32,7 +40,7 @@ func (s *Schema) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return err
 	}
-	if stored.Format > schemaFormat {
+	if stored.Format > casedFormat {
 		return fmt.Errorf("the definition of a table has format %d, which is newer than this program; run the version that wrote it", stored.Format)
 	}
 	*s = Schema(stored.plainSchema)

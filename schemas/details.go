@@ -11,7 +11,7 @@ import (
 func sameDetails(a, b *row.Schema) bool {
 	return a.Incomplete == b.Incomplete && slices.EqualFunc(a.Columns, b.Columns, func(a, b row.Column) bool {
 		for x, y := &a.Type, &b.Type; x != nil && y != nil; x, y = x.Elem, y.Elem {
-			if x.Base != y.Base || x.Labels != y.Labels || x.Collation != y.Collation {
+			if x.Base != y.Base || x.Labels != y.Labels || x.Collation != y.Collation || x.Casing != y.Casing {
 				return false
 			}
 		}

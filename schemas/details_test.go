@@ -26,6 +26,7 @@ func TestDetailsGiveAnIDAndKeepTheVersion(t *testing.T) {
 		func(t *row.Type) { t.Collation.Locale = "en_US.UTF-8" },
 		func(t *row.Type) { t.Labels = "low\x00" },
 		func(t *row.Type) { t.Base = "text" },
+		func(t *row.Type) { t.Casing = "ascii" },
 	} {
 		s := orders("id")
 		change(s.Columns[0].Type.Elem)
@@ -61,7 +62,7 @@ func TestIncompleteDefinitionGetsTheValuesOfOlderRows(t *testing.T) {
 
 func TestDefinitionOfANewerFormatIsRefused(t *testing.T) {
 	kv := store(t)
-	if err := kv.Put(t.Context(), "schemas/0000000001", []byte(`{"id":1,"format":3}`)); err != nil {
+	if err := kv.Put(t.Context(), "schemas/0000000001", []byte(`{"id":1,"format":4}`)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := schemas.Open(t.Context(), kv); err == nil {

@@ -1,6 +1,7 @@
 package views
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -75,7 +76,8 @@ func compareNumbers(a, b *row.Type) (c comparison) {
 // character(n) also takes varchar, and then ignores its blanks at the end. All other pairs are cast to text.
 func compareStrings(a, b *row.Type) (c comparison) {
 	if sqlvalue.IsCaseless(a) && sqlvalue.IsCaseless(b) {
-		return comparison{left: keyform.Form{Lower: true}, right: keyform.Form{Lower: true}}
+		by := keyform.Form{Lower: true, Casing: sqlvalue.Casing(cmp.Or(a.Casing, b.Casing))}
+		return comparison{left: by, right: by}
 	}
 	c.left.Equal, c.inexact = collationEquality(a.Collation, b.Collation)
 	c.right.Equal = c.left.Equal
@@ -126,9 +128,9 @@ func (c *compiler) equate(line int, child *object, a *term, parent *object, b *t
 }
 
 // dependsOnComparisons notes how the terms of a join or of group_by are compared, unless releases compared them in the
-// same way. They only knew citext, and not under a domain.
+// same way. They only knew citext with the simple casing, and not under a domain.
 func (c *compiler) dependsOnComparisons(what string, terms []term) {
-	if !slices.ContainsFunc(terms, func(t term) bool { return !t.by.Plain() && (!t.by.Lower || t.typ.Base != "") }) {
+	if !slices.ContainsFunc(terms, func(t term) bool { return !t.by.Plain() && (!t.by.Lower || t.typ.Base != "" || t.by.Casing != "") }) {
 		return
 	}
 	for _, t := range terms {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/internal/query/fieldvalue"
 	"github.com/lanternist/lanternist/row"
 )
@@ -89,6 +90,9 @@ func (v *View) specOf(f *Field) *fieldvalue.Spec {
 	}
 	// The rest of a type, such as its OID, can change without an effect on searches.
 	compared := row.Type{Name: t.BaseName(), Class: t.Class, Labels: t.Labels, Collation: t.Collation}
+	if sqlvalue.IsCaseless(t) {
+		compared.Casing = t.Casing
+	}
 	if f.isDuration { // its text is a literal of an interval
 		compared = row.Type{Name: intervalType.Name, Class: row.Interval}
 	}

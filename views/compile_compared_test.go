@@ -26,7 +26,7 @@ func TestSearchesAndRulesUnlikeSQL(t *testing.T) {
 		"fields: [name, mail]\nsearch: {}\nvalues: sql":               "",
 		"fields: [name]\nsearch: {mappings: {name: {normalizer: a}}}": "",
 		"fields: [mail]\ncache: {}" + rule("mail"):                    `field "mail" must have the same bytes as the claim`,
-		"fields: [mail]\ncache: {}\nvalues: sql" + rule("mail"):       "this database may keep some apart",
+		"fields: [mail]\ncache: {}\nvalues: sql" + rule("mail"):       "",
 		"fields: {d: {cel: \"duration('90s')\"}}\nsearch: {}":         "compare the bytes of d",
 		"fields: [name]\ncache: {}" + rule("name"):                    "",
 		"fields: [odd]\ncache: {}\nvalues: sql" + rule("odd"):         `field "odd" cannot be compared as in SQL`,

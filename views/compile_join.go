@@ -110,7 +110,7 @@ func (on termPairs) givesKeyOf(o *object) bool {
 			return true
 		}
 		form := on.joined[at].form
-		form.Trim = false
+		form.Trim, form.Casing = false, sqlvalue.SimpleCasing
 		form.Lower = form.Lower && !sqlvalue.IsCaseless(&o.schema.Columns[column].Type)
 		return !form.Plain()
 	}

@@ -115,9 +115,6 @@ func (c *compiler) ruleEquality(rule string, path word, t *row.Type) {
 		c.notAsSQL(path.line, "rule %s: field %q cannot be compared as in SQL: %v; compute a text for the rule with cel", rule, path.text, err)
 	case equality != sqlvalue.Same && !c.def.sqlValues && (equality != sqlvalue.Trimmed || RuleWidth(c.made, t) == 0):
 		c.unlikeSQL(path.line, "rule %s: field %q must have the same bytes as the claim", rule, path.text)
-	case equality == sqlvalue.Lower && !sqlvalue.LowersAsUnicode(t.Collation):
-		c.warnf(path.line, "rule %s: field %q ignores the case of all letters of Unicode, and this database may keep some apart, such as İ and i; "+
-			"one user could then read the documents of another, so compare an id", rule, path.text)
 	}
 	// The equality of another branch would grant documents that SQL does not find.
 	if equality := RuleEquality(c.made, t); equality != sqlvalue.Same {

@@ -56,6 +56,9 @@ func (v *View) IDFields() IDFields {
 		if v.group != nil {
 			by := v.group.keys[column].by
 			spelling = KeySpelling{Trim: by.Trim, Lower: by.Lower, Equal: string(by.Equal)}
+			if by.Casing != sqlvalue.SimpleCasing {
+				spelling = KeySpelling{Equal: string(by.Casing.Equality())}
+			}
 		}
 		if o.schema.Columns[column].Type.Class == row.Int { // a query may give it as a numeric
 			spelling.Equal = string(sqlvalue.Number)

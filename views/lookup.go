@@ -83,6 +83,9 @@ func (c *compiler) checkLookupType(w word, part int, f *field) {
 	if e := lookupEquality(t, c.def.sqlValues); t.Class == row.String && !isNarrow(t) && e != sqlvalue.Same {
 		c.dependsOn(lookupRule + fmt.Sprintf("%d.%d: %s %s", len(c.made.lookups), part, e, e.Rules()))
 	}
+	if sqlvalue.IsCaseless(t) && t.Casing != "" {
+		c.dependsOn("lookup with casing " + t.Casing)
+	}
 }
 
 // lookupPart finds the field that a path names.

@@ -59,6 +59,8 @@ func comparisonChange(was, now *row.Type) string {
 		return "has another collation"
 	case sqlvalue.IsCaseless(was) != sqlvalue.IsCaseless(now) || sqlvalue.IsPadded(was) != sqlvalue.IsPadded(now):
 		return "was " + typeText(was) + " and is now " + typeText(now)
+	case was.Casing != now.Casing:
+		return "has other rules for lower case"
 	}
 	return ""
 }

@@ -120,6 +120,8 @@ func (c *condition) scalar(x string, t *row.Type, f keyform.Form, value string) 
 	switch {
 	case f.Period != "":
 		return c.period(x, f, value)
+	case f.Casing != sqlvalue.SimpleCasing:
+		return c.serversLower(x, t, f, value)
 	case f.Step > 0 && !f.Lower && !t.Collation.Nondeterministic:
 		return fmt.Sprintf("starts_with(%s::text, %s)", x, c.param(value))
 	case f.Step > 0:

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"unicode"
 
+	"github.com/lanternist/lanternist/internal/expr/keyform"
 	"github.com/lanternist/lanternist/internal/expr/sqlvalue"
 	"github.com/lanternist/lanternist/row"
 )
@@ -13,9 +14,24 @@ import (
 // maxSpellings is the largest number of texts that are sought in an index on lower().
 const maxSpellings = 1024
 
-// lower is the condition for lower(). The server's function depends on the locale, and that of views does not. So the
-// condition lists what any locale can make of a matching text. If that is too much, it maps the letters itself, which no
-// index serves.
+// serversLower is the condition for a form whose casing is known to be that of the server.
+func (c *condition) serversLower(x string, t *row.Type, f keyform.Form, value string) string {
+	text := x + "::text"
+	if sqlvalue.IsCaseless(t) && string(f.Casing) == t.Casing {
+		if operator := c.equals[t.BaseName()]; operator != "" && f.Step == 0 {
+			return fmt.Sprintf("%s %s %s::%s", x, operator, c.param(value), t.BaseName())
+		}
+		text += ` COLLATE "default"`
+	}
+	if f.Step > 0 {
+		return fmt.Sprintf(`starts_with(lower(%s) COLLATE "C", %s)`, text, c.param(value))
+	}
+	return fmt.Sprintf("lower(%s) = %s", text, c.param(value))
+}
+
+// lower is the condition for lower() with the simple casing, which the server's locale may not have. So the condition
+// lists what any locale can make of a matching text. If that is too much, it maps the letters itself, which no index
+// serves.
 func (c *condition) lower(x string, t *row.Type, value string) string {
 	texts := spellings(value)
 	if texts == nil || strings.HasPrefix(t.Collation.Locale, "lt") { // Lithuanian adds dots

@@ -19,6 +19,9 @@ var (
 func (f Form) For(t *row.Type) Form {
 	f.Trim = (f.Text || f.Lower || f.Step > 0) && sqlvalue.IsPadded(t.Element())
 	f.FromUTC = f.Zone != "" && t.Element().Class == row.Timestamp
+	if f.Lower {
+		f.Casing = sqlvalue.LowerCasing(t.Element())
+	}
 	return f
 }
 
@@ -30,7 +33,7 @@ func (f Form) Check(t *row.Type) (row.Type, error) {
 		if t.Class != row.JSON {
 			return row.Type{}, fmt.Errorf("json() takes json or jsonb, not %s", t.Name)
 		}
-		result = textType
+		result = textOf(t)
 	}
 	if f.Elements && !f.JSON {
 		switch {
@@ -71,6 +74,9 @@ func (f Form) Check(t *row.Type) (row.Type, error) {
 func textOf(t *row.Type) row.Type {
 	text := textType
 	text.Collation = t.Collation
+	if !sqlvalue.IsCaseless(t) {
+		text.Casing = t.Casing
+	}
 	return text
 }
 

@@ -31,6 +31,8 @@ type Form struct {
 	Zone     string `json:"zone,omitempty"`     // of Period; "" is UTC
 	FromUTC  bool   `json:"from_utc,omitempty"` // Zone applies to a timestamp without a zone, which holds UTC; see For
 
+	// Casing is that of Lower; see For.
+	Casing sqlvalue.Casing `json:"casing,omitempty"`
 	// Equal gives equal values the same text. A definition cannot write it; see Comparing.
 	Equal sqlvalue.Equality `json:"equal,omitempty"`
 }
@@ -55,9 +57,12 @@ func (f Form) Extended() bool {
 
 // Comparing returns the form followed by the steps Trim, Lower and Equal of another one.
 func (f Form) Comparing(by Form) Form {
+	if by.Lower {
+		f.Casing = by.Casing
+	}
 	f.Trim, f.Lower, f.Equal = f.Trim || by.Trim, f.Lower || by.Lower, cmp.Or(by.Equal, f.Equal)
 	if f.Lower && string(f.Equal.Append(nil, []byte("A"))) == "a" {
-		f.Lower = false // the collation ignores case, and knows more of it
+		f.Lower, f.Casing = false, sqlvalue.SimpleCasing // the collation ignores case, and knows more of it
 	}
 	return f
 }
@@ -67,8 +72,9 @@ func (f Form) Then(next Form) (Form, bool) {
 	if f.Plain() {
 		return next, true
 	}
-	onlyCompares := next.Untyped() == Form{Trim: next.Trim, Lower: next.Lower, Equal: next.Equal}
-	return f.Comparing(next), onlyCompares
+	onlyCompares := next.Untyped() == Form{Trim: next.Trim, Lower: next.Lower, Casing: next.Casing, Equal: next.Equal}
+	oneCasing := !f.Lower || !next.Lower || f.Casing == next.Casing || f.Casing == sqlvalue.ASCIICasing && next.Casing == sqlvalue.SimpleCasing
+	return f.Comparing(next), onlyCompares && oneCasing
 }
 
 // Compare orders forms. It returns 0 if they differ at most in text().
@@ -98,6 +104,9 @@ func (f Form) Describe(column string) string {
 	text := f.Format(column)
 	if f.Trim {
 		text += " without padding"
+	}
+	if f.Casing != sqlvalue.SimpleCasing {
+		text += " with casing " + string(f.Casing)
 	}
 	if f.FromUTC {
 		text += " from UTC"
@@ -172,9 +181,9 @@ func (f Form) appendScalar(dst, text []byte) ([]byte, bool) {
 	case !f.Lower:
 		return f.Equal.Append(dst, text), true
 	case f.Equal == sqlvalue.Same:
-		return sqlvalue.AppendLower(dst, text), true
+		return f.Casing.AppendLower(dst, text), true
 	}
-	return f.Equal.Append(dst, sqlvalue.AppendLower(nil, text)), true
+	return f.Equal.Append(dst, f.Casing.AppendLower(nil, text)), true
 }
 
 // Each calls visit with each value that is not null, in order, until visit returns false. A value can come more than

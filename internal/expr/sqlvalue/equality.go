@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/lanternist/lanternist/row"
 )
@@ -18,7 +17,7 @@ type Equality string
 // The equalities that have no parameter. That of a nondeterministic collation has its locale.
 const (
 	Same      Equality = ""         // equal values have the same text
-	Lower     Equality = "lower"    // citext
+	Lower     Equality = "lower"    // citext with SimpleCasing
 	Trimmed   Equality = "trim"     // character(n): blanks at the end do not count
 	Number    Equality = "number"   // zeros at the end of a fraction do not count
 	Unsigned0 Equality = "zero"     // floats: -0 is 0
@@ -28,6 +27,7 @@ const (
 
 const (
 	collatedPrefix = "collation:"
+	casedPrefix    = "lower:"
 	trimmedPrefix  = "trim,"
 )
 
@@ -69,7 +69,7 @@ func EqualityOf(t *row.Type) (Equality, error) {
 func plainEquality(t *row.Type) Equality {
 	switch {
 	case IsCaseless(t):
-		return Lower
+		return Casing(t.Casing).Equality()
 	case IsPadded(t):
 		return Trimmed
 	}
@@ -78,7 +78,7 @@ func plainEquality(t *row.Type) Equality {
 
 func textEquality(t *row.Type) (Equality, error) {
 	plain := plainEquality(t)
-	if !t.Collation.Nondeterministic || plain == Lower { // the = of citext ignores the collation
+	if !t.Collation.Nondeterministic || IsCaseless(t) { // the = of citext ignores the collation
 		return plain, nil
 	}
 	tag, err := tagOf(t.Collation)
@@ -98,7 +98,7 @@ func (e Equality) Append(dst, text []byte) []byte {
 	case Same:
 		return append(dst, text...)
 	case Lower:
-		return AppendLower(dst, text)
+		return SimpleCasing.AppendLower(dst, text)
 	case Trimmed:
 		return append(dst, bytes.TrimRight(text, " ")...)
 	case Number, Unsigned0:
@@ -114,6 +114,9 @@ func (e Equality) Append(dst, text []byte) []byte {
 	case Justified:
 		return appendJustified(dst, text)
 	}
+	if casing, ok := strings.CutPrefix(string(e), casedPrefix); ok {
+		return Casing(casing).AppendLower(dst, text)
+	}
 	name, trim := strings.CutPrefix(string(e), trimmedPrefix)
 	if trim {
 		text = bytes.TrimRight(text, " ")
@@ -124,30 +127,10 @@ func (e Equality) Append(dst, text []byte) []byte {
 // Rules identifies the tables that the results of Append depend on. It returns "" if there are none.
 func (e Equality) Rules() string {
 	switch {
-	case e == Lower:
+	case strings.HasPrefix(string(e), string(Lower)):
 		return "Unicode " + unicode.Version
 	case strings.Contains(string(e), collatedPrefix):
 		return "Unicode " + unicode.Version + " " + collationVersion
 	}
 	return ""
-}
-
-// LowersAsUnicode reports whether a database with this collation is known to map letters as AppendLower does. The locale C
-// maps only ASCII, and ICU and Turkish have special cases.
-func LowersAsUnicode(c row.Collation) bool {
-	return c.Locale != "" && !c.ICU && !strings.HasPrefix(c.Locale, "tr_") && !strings.HasPrefix(c.Locale, "az_")
-}
-
-// AppendLower maps each character to its lower case. Bytes that are not UTF-8 stay as they are.
-func AppendLower(dst, text []byte) []byte {
-	for len(text) > 0 {
-		r, size := utf8.DecodeRune(text)
-		if lower := unicode.ToLower(r); lower != r {
-			dst = utf8.AppendRune(dst, lower)
-		} else {
-			dst = append(dst, text[:size]...)
-		}
-		text = text[size:]
-	}
-	return dst
 }

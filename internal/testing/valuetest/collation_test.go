@@ -34,7 +34,7 @@ func (b *batch) removeListedDifferences() {
 		var kept [][]string
 		for _, r := range rows {
 			id, text, rank, lower, trimmed := b.integer(r[0]), r[1], b.integer(r[2]), r[3], r[4]
-			otherCase := string(sqlvalue.AppendLower(nil, []byte(trimmed))) != lower && caseDifference(typ.Collation, text) != ""
+			otherCase := string(sqlvalue.LowerCasing(typ).AppendLower(nil, []byte(trimmed))) != lower && caseDifference(typ.Collation, text) != ""
 			if otherCase || slices.ContainsFunc(kept, func(k []string) bool {
 				return order.Compare([]byte(text), []byte(k[1])) != cmp.Compare(rank, b.integer(k[2])) && orderDifference(typ.Collation, text, k[1]) != ""
 			}) {
@@ -118,7 +118,7 @@ func compareTexts(t *testing.T, typ *row.Type, texts []judgedText) {
 	for i, a := range texts {
 		keys[i], _ = order.AppendKey(nil, []byte(a.Text))
 		canonical[i] = string(equality.Append(nil, []byte(a.Text)))
-		if string(sqlvalue.AppendLower(nil, []byte(a.Text))) != a.Lower {
+		if string(sqlvalue.LowerCasing(typ).AppendLower(nil, []byte(a.Text))) != a.Lower {
 			differs("lower case", caseDifference(typ.Collation, a.Text), a.Text, a.Lower)
 		}
 		for j, b := range texts[:i] {

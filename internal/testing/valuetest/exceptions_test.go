@@ -65,11 +65,8 @@ func equalityDifference(c row.Collation, a, b string) string {
 
 // caseDifference returns the reason why a text may have another lower case than in Postgres, or "".
 func caseDifference(c row.Collation, text string) string {
-	switch {
-	case c.Locale == "" && strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsUpper(r) }):
+	if c.Locale == "" && strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII && unicode.IsUpper(r) }) {
 		return "in the locale C, Postgres has a lower case only for ASCII"
-	case c.ICU && strings.ContainsAny(text, "İΣ"):
-		return "ICU keeps the dot of İ, and ends a word with ς"
 	}
 	return ""
 }

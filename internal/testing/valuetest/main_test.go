@@ -78,6 +78,9 @@ var locales = []devstack.Locale{devstack.LocaleC, devstack.LocaleLibc, devstack.
 func (r *run) try(t *testing.T, server *devstack.Server, locale devstack.Locale, wanted func(*subject) bool) {
 	db := server.Database(devstack.WithLocale(locale))
 	db.Exec(ownTypes)
+	if locale == devstack.LocaleC { // with the key form's meaning, removeListedDifferences keeps É for all uses of citext
+		db.Exec("CREATE EXTENSION IF NOT EXISTS citext; CREATE FUNCTION lower(citext) RETURNS text RETURN lower($1::text COLLATE english)")
+	}
 	conn := db.Conn(t.Context())
 	var subjects []*subject
 	for _, s := range r.subjects {

@@ -22,7 +22,7 @@ var (
 	codeKind = &kind{name: "code", sql: "text", domain: "text", sorts: true, asText: true, cel: celString,
 		values: []string{"1", "1", "2", "01", "10", "a", "A", "ab", "abab", "aBé", "É", "sad", uuids[1], strings.ToUpper(uuids[1])},
 		keys:   []string{"1", "2", "01", "a", "ab", "aba", "abab", "b"}}
-	// caselessKind is citext that is joined. Its keys are ASCII, because the database knows no other cases.
+	// caselessKind is citext that is joined.
 	caselessKind = &kind{name: "login", sql: "citext", domain: "citext", sorts: true, asText: true,
 		values: []string{"a", "A", "A", "b", "B", "É", "é"}, keys: []string{"a", "A", "b", "B", "C"}}
 
@@ -35,7 +35,7 @@ func lower(sql string) string { return "lower(translate((" + sql + ")::text, 'É
 // comparable returns SQL whose values are equal exactly if views treat those of the kind as equal.
 func (k *kind) comparable(sql string) string {
 	if k.sql == "citext" {
-		return lower(sql)
+		return "lower((" + sql + ")::text)"
 	}
 	return sql
 }
