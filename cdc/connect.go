@@ -17,8 +17,8 @@ import (
 )
 
 // sessionSettings are set on every connection. The first group determines the text form of values, and must be the same
-// wherever rows are read. The others disable limits and filters of the server that would cut a copy short, and
-// compilation, which would slow queries down.
+// wherever rows are read; applySettings adds lc_monetary. The others disable limits and filters of the server that would
+// cut a copy short, and compilation, which would slow queries down.
 var sessionSettings = map[string]string{
 	"client_encoding":    "UTF8",
 	"DateStyle":          "ISO, MDY",
@@ -28,7 +28,6 @@ var sessionSettings = map[string]string{
 	"bytea_output":       "hex", //
 	"search_path":        "pg_catalog",
 	"xmloption":          "content",
-	"lc_monetary":        "C", // money: "-$1,234.56"
 
 	"quote_all_identifiers": "off", // affects regclass and similar types
 

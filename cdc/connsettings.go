@@ -3,6 +3,7 @@ package cdc
 import (
 	"context"
 	"fmt"
+	"strconv"
 
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -32,9 +33,12 @@ func applySettings(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) 
 	if err != nil {
 		return err
 	}
+	if err := readMoneyShift(ctx, conn); err != nil {
+		return err
+	}
 	// The publication must be changed also if transactions are read-only by default. This is not set while connecting,
 	// so that such a server still counts as read-only among several hosts.
-	statements := []string{"SET default_transaction_read_only = off"}
+	statements := []string{"SET default_transaction_read_only = off", "SET lc_monetary = 'C'"}
 	for _, s := range versionSettings {
 		if version >= s.since {
 			statements = append(statements, "SET "+s.name+" = 0")
@@ -49,4 +53,25 @@ func applySettings(ctx context.Context, pc *pgconn.Config, conn *pgconn.PgConn) 
 		}
 	}
 	return nil
+}
+
+// moneyShiftKey names the result of readMoneyShift in the custom data of a connection.
+const moneyShiftKey = "money shift"
+
+// readMoneyShift notes the currency of a connection while it still has the lc_monetary of the database.
+func readMoneyShift(ctx context.Context, conn *pgconn.PgConn) error {
+	results, err := conn.Exec(ctx, "SELECT 2 - scale('0'::money::numeric)").ReadAll()
+	if err == nil {
+		conn.CustomData()[moneyShiftKey], err = strconv.Atoi(string(results[0].Rows[0][0]))
+	}
+	if err != nil {
+		return fmt.Errorf("read the decimals of money: %w", err)
+	}
+	return nil
+}
+
+// moneyShift returns the row.Type.Shift of money. It is 0 for a connection that this package has not opened.
+func moneyShift(conn *pgconn.PgConn) int {
+	shift, _ := conn.CustomData()[moneyShiftKey].(int)
+	return shift
 }

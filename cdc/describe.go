@@ -84,7 +84,7 @@ func adoptDetails(table, from *row.Schema) {
 	table.Incomplete = from.Incomplete
 	for i := range table.Columns {
 		for t, f := &table.Columns[i].Type, &from.Columns[i].Type; t != nil && f != nil; t, f = t.Elem, f.Elem {
-			t.Base, t.Labels, t.Collation, t.Casing = f.Base, f.Labels, f.Collation, f.Casing
+			t.Base, t.Labels, t.Collation, t.Casing, t.Shift = f.Base, f.Labels, f.Collation, f.Casing, f.Shift
 		}
 	}
 }

@@ -30,13 +30,18 @@ type StatementError struct{ Refusal *pgconn.PgError }
 func (e *StatementError) Error() string { return e.Refusal.Error() }
 
 // Select runs a query in the snapshot, in a read-only transaction. The query has the search_path that the role has in
-// other programs. All other settings are those of Connect.
+// other programs, and its lc_monetary unless that has two decimals. All other settings are those of Connect.
 func (s *Session) Select(ctx context.Context, q Select) error {
 	path, err := usualSearchPath(ctx, s.cfg)
 	if err != nil {
 		return err
 	}
 	return s.in(ctx, func(conn *pgx.Conn) error {
+		if moneyShift(conn.PgConn()) != 0 {
+			if _, err := conn.Exec(ctx, "SET LOCAL lc_monetary TO DEFAULT"); err != nil {
+				return fmt.Errorf("set lc_monetary: %w", err)
+			}
+		}
 		columns, err := describeSelect(ctx, conn, q.SQL, path)
 		if err != nil {
 			return err

@@ -50,6 +50,7 @@ type typeInfo struct {
 	delim     string // between elements of this type in the text of an array
 	collation uint32 // of a column that names none
 	labels    []string
+	shift     int // applies only to money
 }
 
 // catalogTypes holds the types that some columns need, with their bases and elements.
@@ -83,7 +84,7 @@ func loadTypes(ctx context.Context, conn *pgx.Conn, oids []uint32) (catalogTypes
 			return nil, fmt.Errorf("read types: %w", err)
 		}
 		oids = nil
-		var t typeInfo
+		t := typeInfo{shift: moneyShift(conn.PgConn())}
 		targets := []any{&t.oid, &t.formatted, &t.namespace, &t.name, &t.kind, &t.base, &t.baseMod, &t.element, &t.delim, &t.collation, &t.labels}
 		_, err = pgx.ForEachRow(rows, targets, func() error {
 			types[t.oid] = t
@@ -113,6 +114,9 @@ func (types catalogTypes) column(oid uint32, mod int32) row.Type {
 		t.Base, t.Labels = base.BaseName(), base.Labels
 	} else if len(info.labels) > 0 {
 		t.Labels = strings.Join(info.labels, "\x00") + "\x00"
+	}
+	if class == row.Money {
+		t.Shift = info.shift
 	}
 	if info.delim != "" && info.delim != "," {
 		t.Delim = info.delim[0]

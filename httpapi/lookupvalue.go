@@ -50,7 +50,7 @@ func lookupValue(t *row.Type, text string) (string, error) {
 	case row.Numeric:
 		return lookupNumber(bare, scaleOf(t), "number such as 99.5")
 	case row.Money:
-		return lookupNumber(bare, 2, "number such as 99.50")
+		return lookupNumber(bare, 2-t.Shift, "number such as 99.50")
 	case row.Float:
 		f, err := strconv.ParseFloat(bare, 64)
 		if err != nil && !errors.Is(err, strconv.ErrRange) {

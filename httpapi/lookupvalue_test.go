@@ -31,6 +31,7 @@ func TestLookupValue(t *testing.T) {
 		{"integer", row.Type{Class: row.Int, Mod: -1}, map[string]string{"04": "4", "+4": "4", "4.0": "4", "-3": "-3", "4.5": "4.5"}, []string{"four", "NaN", "1,5"}},
 		{"double precision", row.Type{Class: row.Float}, map[string]string{"1.50": "1.5", "1e3": "1000", "1e15": "1e+15", "0.00001": "1e-05"}, []string{"1,5"}},
 		{"real", row.Type{Class: row.Float, Name: "real"}, map[string]string{"0.10": "0.1", "1000000": "1e+06"}, nil},
+		{"yen", row.Type{Class: row.Money, Shift: 2}, map[string]string{"990.0": "990"}, nil},
 		{"money", row.Type{Class: row.Money}, map[string]string{"9.9": "9.90"}, []string{"$9.90"}},
 		{"boolean", row.Type{Class: row.Bool}, map[string]string{"TRUE": "true", "t": "true", "0": "false", "No": "false"}, []string{"maybe"}},
 		{"date", row.Type{Class: row.Date}, map[string]string{"2026-01-31": "2026-01-31", "infinity": "infinity", "0044-03-15 BC": "0044-03-15 BC"}, []string{"31.01.2026", "2026-02-30", "2026-1-31"}},

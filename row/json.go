@@ -30,7 +30,7 @@ func AppendJSON(dst []byte, t *Type, text []byte) []byte {
 			return append(dst, text...)
 		}
 	case Money:
-		if out, ok := appendMoney(dst, text); ok {
+		if out, ok := appendMoney(dst, text, t.Shift); ok {
 			return out
 		}
 	case Bool:

@@ -1,9 +1,17 @@
 package row
 
-import "bytes"
+import (
+	"bytes"
+	"math"
+	"math/big"
+	"slices"
+)
 
 // appendMoney appends money ("-$1,234.56") as a number.
-func appendMoney(dst, text []byte) ([]byte, bool) {
+func appendMoney(dst, text []byte, shift int) ([]byte, bool) {
+	if shift != 0 {
+		return appendSmallestUnits(dst, text, 2-shift)
+	}
 	from := len(dst)
 	dst = AppendMoneyDigits(dst, text)
 	if !isJSONNumber(dst[from:]) {
@@ -12,7 +20,23 @@ func appendMoney(dst, text []byte) ([]byte, bool) {
 	return dst, true
 }
 
-// AppendMoneyDigits appends the decimal number of a money value, without currency sign and separators.
+// appendSmallestUnits appends the digits of money as a number with some decimals. The text may have the form of any
+// locale, because a user's query runs in that of the database.
+func appendSmallestUnits(dst, text []byte, decimals int) ([]byte, bool) {
+	digits := slices.DeleteFunc(slices.Clone(text), func(c byte) bool { return c < '0' || c > '9' })
+	units, ok := new(big.Int).SetString(string(digits), 10)
+	if !ok {
+		return dst, false
+	}
+	if bytes.ContainsAny(text, "-(") {
+		units.Neg(units)
+	}
+	number := new(big.Rat).SetFrac(units, big.NewInt(int64(math.Pow10(decimals))))
+	return append(dst, number.FloatString(decimals)...), true
+}
+
+// AppendMoneyDigits appends the decimal number of a money value, without currency sign and separators, and without
+// regard to Type.Shift.
 func AppendMoneyDigits(dst, text []byte) []byte {
 	for _, c := range text {
 		if c != '$' && c != ',' {

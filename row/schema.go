@@ -55,6 +55,9 @@ type Type struct {
 	// Casing names the way in which the database maps letters to lower case, for the types that use that and not their
 	// Collation: citext, JSON and enums. It is "" if each character is mapped by Unicode.
 	Casing string `json:"casing,omitempty"`
+	// Shift is by how many places the point in the text of money must move to the right. The text has two decimals in
+	// every currency, so it is 2 for yen, and -1 for dinars.
+	Shift int `json:"shift,omitempty"`
 }
 
 // Collation identifies the rules by which Postgres compares texts. The zero value means byte order.

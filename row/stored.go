@@ -10,7 +10,7 @@ import (
 // Releases that know only format 1 ignore the other members.
 const (
 	schemaFormat = 2
-	casedFormat  = 3 // a type has a Casing
+	localeFormat = 3 // a type has a Casing or a Shift
 )
 
 // plainSchema is Schema without its methods.
@@ -26,8 +26,8 @@ func (s *Schema) MarshalJSON() ([]byte, error) {
 	stored := storedSchema{plainSchema: plainSchema(*s)}
 	switch {
 	case s.Incomplete:
-	case slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Type.Element().Casing != "" }):
-		stored.Format = casedFormat
+	case slices.ContainsFunc(s.Columns, func(c Column) bool { return c.Type.Element().Casing != "" || c.Type.Element().Shift != 0 }):
+		stored.Format = localeFormat
 	default:
 		stored.Format = schemaFormat
 	}
@@ -40,7 +40,7 @@ func (s *Schema) UnmarshalJSON(text []byte) error {
 	if err := json.Unmarshal(text, &stored); err != nil {
 		return err
 	}
-	if stored.Format > casedFormat {
+	if stored.Format > localeFormat {
 		return fmt.Errorf("the definition of a table has format %d, which is newer than this program; run the version that wrote it", stored.Format)
 	}
 	*s = Schema(stored.plainSchema)

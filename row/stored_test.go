@@ -13,7 +13,10 @@ func TestStoredDefinitionKeepsItsFormat(t *testing.T) {
 			`{"name":"login","type":{"oid":16390,"mod":-1,"name":"public.citext","class":1`
 		end = `}}],"key":[0],"identity":100`
 	)
-	for _, stored := range []string{start + end + `}`, start + end + `,"format":2}`, start + `,"casing":"ascii"` + end + `,"format":3}`} {
+	for _, stored := range []string{
+		start + end + `}`, start + end + `,"format":2}`,
+		start + `,"casing":"ascii"` + end + `,"format":3}`, start + `,"shift":2` + end + `,"format":3}`,
+	} {
 		var s row.Schema
 		if err := json.Unmarshal([]byte(stored), &s); err != nil {
 			t.Fatal(err)

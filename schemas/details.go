@@ -7,11 +7,11 @@ import (
 )
 
 // sameDetails reports whether two identical definitions also agree in what decides how values compare: the bases of
-// domains, the labels of enums and the collations. Events show none of these.
+// domains, the labels of enums and the locales. The schemas of events show none of these.
 func sameDetails(a, b *row.Schema) bool {
 	return a.Incomplete == b.Incomplete && slices.EqualFunc(a.Columns, b.Columns, func(a, b row.Column) bool {
 		for x, y := &a.Type, &b.Type; x != nil && y != nil; x, y = x.Elem, y.Elem {
-			if x.Base != y.Base || x.Labels != y.Labels || x.Collation != y.Collation || x.Casing != y.Casing {
+			if x.Base != y.Base || x.Labels != y.Labels || x.Collation != y.Collation || x.Casing != y.Casing || x.Shift != y.Shift {
 				return false
 			}
 		}

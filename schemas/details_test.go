@@ -27,6 +27,7 @@ func TestDetailsGiveAnIDAndKeepTheVersion(t *testing.T) {
 		func(t *row.Type) { t.Labels = "low\x00" },
 		func(t *row.Type) { t.Base = "text" },
 		func(t *row.Type) { t.Casing = "ascii" },
+		func(t *row.Type) { t.Shift = 2 },
 	} {
 		s := orders("id")
 		change(s.Columns[0].Type.Elem)

@@ -175,3 +175,13 @@ func TestReadEndsAfterLargeDocuments(t *testing.T) {
 		t.Errorf("got %d documents, %v", len(held), err)
 	}
 }
+
+func TestQueryHasTheCurrencyOfTheDatabase(t *testing.T) {
+	database, compare := sourceFor(t)
+	database.Exec("ALTER DATABASE " + database.Name() + " SET lc_monetary = 'ja_JP.UTF-8'")
+	result, err := compare(keyed("id m n", map[string]string{"1": `{"id":1,"m":[-1234],"n":5}`}),
+		`SELECT 1 AS id, ARRAY[(-1234)::money] AS m, 5.2::money::numeric AS n`)
+	if err != nil || !result.Equal() {
+		t.Errorf("got %+v, %v", result, err)
+	}
+}

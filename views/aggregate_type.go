@@ -74,7 +74,9 @@ func sumType(t *row.Type) (row.Type, bool) {
 	case t.Class == row.Float:
 		return doubleType, true
 	case t.Class == row.Money:
-		return moneyType, true
+		sum := moneyType
+		sum.Shift = t.Shift
+		return sum, true
 	}
 	return intervalType, t.Class == row.Interval
 }

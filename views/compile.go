@@ -166,6 +166,7 @@ func (c *compiler) tableRoot(v *View, schema *row.Schema) {
 func (c *compiler) finish(v *View) {
 	for _, o := range v.objects {
 		o.includeSlots()
+		c.dependsOnCurrency(o)
 	}
 	v.tables, v.schemas, v.indexes = tablesOf(v.objects), schemasOf(v.objects), indexesOf(v.objects)
 	v.prepared = c.def.prepared()

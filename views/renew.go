@@ -61,6 +61,8 @@ func comparisonChange(was, now *row.Type) string {
 		return "was " + typeText(was) + " and is now " + typeText(now)
 	case was.Casing != now.Casing:
 		return "has other rules for lower case"
+	case was.Shift != now.Shift:
+		return "has another currency"
 	}
 	return ""
 }

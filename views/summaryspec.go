@@ -126,7 +126,7 @@ func signatureOf(j *join) string {
 		missing := s.column.Default()
 		add(s.name, s.column.Number, missing.Kind, string(missing.Text))
 		for t := &s.typ; t != nil; t = t.Elem {
-			add(t.OID, t.Mod, t.Name, t.Class, t.Base, t.Labels, t.Collation, t.Casing)
+			add(t.OID, t.Mod, t.Name, t.Class, t.Base, t.Labels, t.Collation, t.Casing, t.Shift)
 		}
 	}
 	if j.where != nil {

@@ -57,6 +57,15 @@ func (c *compiler) dependsOn(rule string) {
 	}
 }
 
+// dependsOnCurrency notes that an object reads money which has not the two decimals that releases gave to all of it.
+func (c *compiler) dependsOnCurrency(o *object) {
+	for _, s := range o.slots {
+		if shift := s.typ.Element().Shift; shift != 0 {
+			c.dependsOn("money shifted by " + strconv.Itoa(shift))
+		}
+	}
+}
+
 // nextPlace returns a name for the next order, distinct aggregate or expression of the definition. A rule begins with it,
 // because one place can lose a rule that another keeps. It cannot use line numbers, which differ in a stored definition.
 func (c *compiler) nextPlace() string {

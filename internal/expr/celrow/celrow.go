@@ -58,7 +58,7 @@ func Value(t *row.Type, v row.Value) (ref.Val, error) {
 	case row.Numeric:
 		return expr.Number(text)
 	case row.Money:
-		return expr.Number(string(row.AppendMoneyDigits(nil, v.Text)))
+		return expr.Number(string(row.AppendJSON(nil, t, v.Text)))
 	case row.Bool:
 		return types.Bool(text == "t"), nil
 	case row.Bytea:

@@ -1,6 +1,8 @@
 package sqlvalue
 
 import (
+	"math/big"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -29,7 +31,7 @@ func Stored(t *row.Type, literal string) string {
 	case row.Timestamp, row.TimestampTZ:
 		return storedTimestamp(literal, t.Class == row.TimestampTZ)
 	case row.Money:
-		return storedMoney(literal)
+		return storedMoney(literal, t.Shift)
 	case row.Bytea:
 		return strings.ToLower(literal)
 	case row.Bool:
@@ -72,12 +74,17 @@ func storedNumber(t *row.Type, literal string) string {
 }
 
 // storedMoney reads a number, which documents have, and writes it as "-$1,234.50".
-func storedMoney(literal string) string {
+func storedMoney(literal string, shift int) string {
 	cents := row.Type{Class: row.Numeric, Mod: modifierHeader + 2}
-	if _, ok := readNumeric(literal); !ok {
+	text, ok := readNumeric(literal)
+	if !ok {
 		return literal
 	}
-	return string(AppendMoney(nil, []byte(storedNumber(&cents, literal))))
+	if number, finite := new(big.Rat).SetString(text + "e" + strconv.Itoa(-shift)); finite {
+		decimals, _ := number.FloatPrec()
+		text = number.FloatString(decimals)
+	}
+	return string(AppendMoney(nil, []byte(storedNumber(&cents, text))))
 }
 
 // storedTimestamp reads the form of RFC 3339, which documents have, and that of Postgres.
