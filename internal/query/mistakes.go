@@ -213,7 +213,11 @@ var (
 // if it has none.
 func otherSyntax(value string) string {
 	if parts := bracketed.FindStringSubmatch(value); parts != nil {
-		return word(parts[1] + parts[2])
+		inner := parts[1] + parts[2]
+		if !alternatives.MatchString(inner) {
+			return word(inner)
+		}
+		value = inner
 	}
 	if alternatives.MatchString(value) {
 		return strings.Join(strings.FieldsFunc(value, func(c rune) bool { return c == '|' }), ",")
