@@ -17,6 +17,9 @@ import (
 
 // Config is the content of lanternist.yaml.
 type Config struct {
+	// Edition is 2027 if the file was read with the defaults of that edition, and else 0. The defaults that these
+	// comments name, and that SetDefaults fills in, are the older ones.
+	Edition int `yaml:"edition,omitempty"`
 	// Source is the Postgres database that is read.
 	Source Source `yaml:"source"`
 	// Journal is the durable stream of events.
@@ -67,6 +70,8 @@ type Config struct {
 
 	lines    map[string]int // of the file: dotted path of a key → its line
 	warnings Problems       // see Overlooked
+
+	redelivery Duration // the edition's default for FirstRedelivery, or 0
 }
 
 // Source is the Postgres database that is read.

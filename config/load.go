@@ -77,6 +77,7 @@ func (p *parser) parse(data []byte) (*Config, error) {
 	if root != nil {
 		c = &Config{File: p.file, Dir: filepath.Dir(p.file), lines: p.lines}
 		p.decode(root, c)
+		p.applyEdition(root, c)
 		c.SetDefaults()
 		p.refuseEmptyReferences(c)
 		p.validateKnown(c)
@@ -128,6 +129,7 @@ type parser struct {
 	lines    map[string]int  // dotted path of a key → its line
 	refused  map[string]bool // paths of values that have a problem and are left empty
 	running  bool            // env is that of a running daemon
+	edition  int             // replaces that of the file, unless it is 0
 	problems Problems
 	warnings Problems // see Config.warnings
 	empty    []emptyReference

@@ -5,6 +5,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/schemas/contracts"
 	"github.com/lanternist/lanternist/views"
 )
@@ -28,6 +29,20 @@ type Rule struct {
 	data    template
 	with    []*withRows
 	values  comparison
+	edition int // 0 if neither it nor its configuration names one
+}
+
+// UseEdition gives the edition of a configuration to a rule that names none.
+func (r *Rule) UseEdition(year int) {
+	if r.edition == 0 {
+		r.edition = year
+	}
+	if r.edition >= edition.Of2027 {
+		r.values = asStrictSQL
+	}
+	for _, w := range r.with {
+		w.values = r.values
+	}
 }
 
 // String names the rule in messages: "rule order.shipped (events/shop.yaml:3)".

@@ -23,9 +23,10 @@ import (
 type comparison int
 
 const (
-	asTexts comparison = iota // a rule without "values: sql"
-	asSQL                     // a rule with it
-	inFold                    // as texts; a fold has no such setting
+	asTexts     comparison = iota // a rule without "values: sql"
+	asSQL                         // a rule with it
+	asStrictSQL                   // a rule of the edition 2027, which also fails at each division by zero
+	inFold                        // as texts; a fold has no such setting
 )
 
 // scope has the variables that expressions can name.
@@ -46,9 +47,9 @@ func newScope(rows map[string]tableVersions, others map[string]*cel.Type, values
 	}
 	plain := expr.Config{Variables: declared, Types: provider, AllTimes: values != inFold}
 	typed := plain
-	typed.Columns = &expr.Columns{Origin: provider.origin, SQL: values == asSQL}
+	typed.Columns = &expr.Columns{Origin: provider.origin, SQL: values == asSQL || values == asStrictSQL, RefuseZeroDivisor: values == asStrictSQL}
 	switch values {
-	case asSQL:
+	case asSQL, asStrictSQL:
 		return &scope{env: expr.NewEnv(typed), rows: rows}
 	case asTexts:
 		return &scope{env: expr.NewEnv(plain), typed: expr.NewEnv(typed), rows: rows}

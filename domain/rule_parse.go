@@ -10,6 +10,7 @@ import (
 
 	"github.com/lanternist/lanternist/event"
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/suggest"
 	"github.com/lanternist/lanternist/views"
@@ -51,7 +52,7 @@ func (p *ruleParser) expression(n *yaml.Node, what string) expression {
 	return expression{p.Text(n, what), n.Line}
 }
 
-var ruleKeys = []string{"event", "version", "name", "on", "when", "subject", "data", "with", "values"}
+var ruleKeys = []string{"event", "version", "name", "on", "when", "subject", "data", "with", "values", "edition"}
 
 // rule reads one rule.
 func (p *ruleParser) rule(n *yaml.Node) *Rule {
@@ -68,6 +69,8 @@ func (p *ruleParser) rule(n *yaml.Node) *Rule {
 			if r.values = asSQL; value.Value != "sql" {
 				p.Addf(value.Line, "values must be sql; without the key, the texts of values are compared")
 			}
+		case "edition":
+			r.edition = edition.Read(&p.Walker, value)
 		case "name":
 			r.Name = p.Text(value, "name")
 		case "on":
@@ -95,8 +98,8 @@ func (p *ruleParser) rule(n *yaml.Node) *Rule {
 	if yamlfile.Find(n, "data") == nil && len(r.with) == 0 {
 		p.Addf(n.Line, `the rule has no "data": expressions by member, for example {order_id: after.id}, or one for all, as in data: after`)
 	}
+	r.UseEdition(r.edition)
 	for _, w := range r.with {
-		w.values = r.values
 		if slices.ContainsFunc(r.data.members, func(t template) bool { return t.name == w.name }) {
 			p.Addf(w.line, "data has %q already", w.name)
 		}

@@ -53,6 +53,8 @@ func TestRuleComparesTextsWithoutValuesSQL(t *testing.T) {
 		{"string(before.email) != string(after.email)", true, 0},
 		{"lower(before.email) != lower(after.email)", false, 0},
 		{"before.email != after.email\nvalues: sql", false, 0},
+		{"before.email != after.email\nedition: 2027", false, 0},
+		{"before.email != after.email\nedition: 2026", true, 1},
 	} {
 		rules, err := ParseRules("r.yaml", []byte("event: a.b\non: public.users\ndata: after\nwhen: "+c.when))
 		if err != nil {

@@ -17,7 +17,7 @@ type syncRequest struct {
 	Token   string   `json:"token" minLength:"1" maxLength:"96" doc:"The token that the answer must reflect, as in after=." example:"xid:7341"`
 	IDs     []string `json:"ids,omitempty" maxItems:"100" doc:"Ids of the documents to return. Without ids, the request only waits until the view reflects the token."`
 	Wait    string   `json:"wait,omitempty" maxLength:"16" doc:"How long to wait for it: 500ms, 2s. When it takes longer the answer is 504." example:"2s"`
-	WaitFor string   `json:"wait_for,omitempty" enum:"sink,mirror" doc:"Whether the documents must come from the sink, or may be composed from the mirror. A request without ids always waits for the sink. Default: the setting http.wait_for."`
+	WaitFor string   `json:"wait_for,omitempty" enum:"sink,mirror" doc:"Whether the documents must come from the sink, or may be composed from the mirror. A request without ids always waits for the sink. Default: sink in the edition 2027, and else the setting http.wait_for."`
 }
 
 type syncOutput struct {
@@ -62,7 +62,11 @@ func (s *documentRoutes) sync(ctx context.Context, r *viewReader, in *syncInput,
 	for i, id := range in.Body.IDs {
 		ids[i] = r.view.Definition.StoredID(id)
 	}
-	got, err := s.findDocuments(ctx, r, ids, f, 0, in.Body.WaitFor)
+	waitFor := in.Body.WaitFor
+	if waitFor == "" && s.cfg.SyncWaitsForSink {
+		waitFor = fromSink
+	}
+	got, err := s.findDocuments(ctx, r, ids, f, 0, waitFor)
 	if err != nil {
 		return nil, err
 	}

@@ -3,20 +3,22 @@ package views
 import (
 	"fmt"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/expr"
 	"github.com/lanternist/lanternist/row"
 )
 
 // exprColumns describes the columns of the view to its expressions.
 func (c *compiler) exprColumns() *expr.Columns {
-	return &expr.Columns{Origin: c.env.origin, SQL: c.def.sqlValues}
+	return &expr.Columns{Origin: c.env.origin, SQL: c.def.sqlValues, RefuseZeroDivisor: c.def.edition >= edition.Of2027}
 }
 
 // operandColumns describes the operands of a function that merges values of type t. Its result must not depend on their
 // order, so bytes decide between equal values.
 func (c *compiler) operandColumns(t *row.Type) *expr.Columns {
-	operand := expr.OriginOf(t)
-	return &expr.Columns{Origin: func(string, string) expr.Origin { return operand }, SQL: c.def.sqlValues, BreakTies: true}
+	operand, columns := expr.OriginOf(t), c.exprColumns()
+	columns.Origin, columns.BreakTies = func(string, string) expr.Origin { return operand }, true
+	return columns
 }
 
 // origin returns what a member of a row or of a document comes from.

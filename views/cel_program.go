@@ -154,6 +154,7 @@ func (c *compiler) condition(o *object, def *exprDef, withDoc bool, key, path st
 		return nil
 	}
 	c.warnOfMissing(p, true)
+	c.warnOfNullsKept(o, p)
 	if kind := p.celType.Kind(); kind != types.BoolKind && kind != types.DynKind {
 		c.failf(def.line, "%s must be true or false, and is %s", key, expr.TypeName(p.celType))
 		return nil

@@ -18,6 +18,7 @@ type Definition struct {
 	where        *exprDef
 	versionField word // the field that counts the root row's versions, or ""
 	sqlValues    bool // values: sql
+	edition      int  // 0 if neither it nor its configuration names one
 	search       *searchDef
 	cache        *cacheDef
 

@@ -8,6 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/lanternist/lanternist/internal/base/diag"
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/ident"
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/suggest"
@@ -52,7 +53,7 @@ func (p *parser) fail(n *yaml.Node, format string, args ...any) {
 
 var viewKeys = []string{
 	"view", "from", "fields", "where", "version", "group_by", "rows", "union", "schemas", "search", "cache", "postgres",
-	"access", "text", "embedding", "values", "alphabetical",
+	"access", "text", "embedding", "values", "alphabetical", "edition",
 }
 
 // view reads one view.
@@ -74,6 +75,8 @@ func (p *parser) view(n *yaml.Node) *Definition {
 			def.versionField = p.text(value, "version")
 		case "values":
 			def.sqlValues = p.values(value)
+		case "edition":
+			def.edition = edition.Read(&p.Walker, value)
 		case "alphabetical":
 			def.alphabets = p.alphabets(value)
 		case "union":
@@ -98,8 +101,9 @@ func (p *parser) view(n *yaml.Node) *Definition {
 		return def
 	}
 	for _, b := range def.union {
-		b.def.Name, b.def.sqlValues = def.Name, def.sqlValues
+		b.def.Name = def.Name
 	}
+	def.applyEdition()
 	usable := p.grouping(def, keys)
 	if usable = p.checkShape(def, keys) && usable; !usable {
 		def.from, def.group, def.union, def.schemas = word{}, nil, nil, nil // the compiler would misread the fields

@@ -171,6 +171,7 @@ func (n *Daemon) target(ctx context.Context) (t *target, problems []string) {
 	merged := *running
 	merged.Source.Tables, merged.Views, merged.Access = cfg.Source.Tables, cfg.Views, cfg.Access
 	merged.HTTP.CORS = cfg.HTTP.CORS
+	merged.Edition = cfg.Edition // the views of the files may rely on it
 	add(n.options.access.CheckAdded(cfg))
 	var defs []*views.Definition
 	var files *nodeFiles

@@ -86,7 +86,7 @@ func (d *designer) CompileContext(ctx context.Context, text string) (*views.View
 		return nil, views.Problems{{File: draftFile, Line: defs[1].Line, Text: "a second view is declared here; send one view at a time"}}
 	}
 	inForce := cmp.Or(d.host.state.get().config, d.host.Config)
-	useModels(inForce, defs)
+	useSettings(inForce, defs)
 	compiled, compiling := views.CompileContext(ctx, withPrecedents(d.host.state.get(), d.host.Registry, defs...), d.Tables())
 	if err := ctx.Err(); err != nil {
 		return nil, err

@@ -45,7 +45,7 @@ func ParseViews(c *config.Config) ([]*views.Definition, error) {
 		if err != nil {
 			problems = append(problems, err.Error())
 		}
-		useModels(c, some)
+		useSettings(c, some)
 		defs = append(defs, some...)
 	}
 	if len(problems) > 0 {

@@ -1,6 +1,8 @@
 package expr
 
 import (
+	"math"
+
 	"cel.dev/cel-go/common/operators"
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/common/types/ref"
@@ -76,6 +78,16 @@ func arithmetic(op operation) numberOperator {
 			}
 		}
 		return types.Double(op.binary(floatOf(a), floatOf(b)))
+	}
+}
+
+// refusingZero returns a division that fails where that of Postgres does.
+func refusingZero(divide numberOperator) numberOperator {
+	return func(c *call, f *frame, a, b ref.Val) ref.Val {
+		if equal(b, types.IntZero) == types.True && !math.IsNaN(floatOf(a)) {
+			return types.NewErr("division by zero")
+		}
+		return divide(c, f, a, b)
 	}
 }
 

@@ -16,6 +16,8 @@ type Columns struct {
 	Origin func(object, name string) Origin
 	// SQL chooses the results of SQL also where expressions have other documented ones. Findings.Unlike lists those.
 	SQL bool
+	// RefuseZeroDivisor makes a division by zero an error for all numbers, and not only for integers.
+	RefuseZeroDivisor bool
 	// BreakTies lets bytes decide between two equal values that look different, unless one is a literal.
 	BreakTies bool
 }

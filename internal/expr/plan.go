@@ -35,6 +35,9 @@ func (p *planner) decorate(n node) (node, error) {
 		return c, nil
 	}
 	c.numeric, c.own, c.takesNull = numberOperators[name], ownFunctions[name], slices.Contains(takeNull, name)
+	if name == operators.Divide && p.cfg.Columns != nil && p.cfg.Columns.RefuseZeroDivisor {
+		c.numeric = refusingZero(c.numeric)
+	}
 	c.byName, c.byOverload = originals()[name], originals()[c.overload]
 	c.estimate, c.searches = estimates[name], slices.Contains(searches, name)
 	if c.comparer = p.comparers[n.ID()]; c.comparer != nil {

@@ -78,14 +78,19 @@ func (t *tracer) widenCompared(e ast.Expr, operands []ast.Expr, origins []Origin
 
 // fitsReal reports whether an expression is a literal that a real holds and shows exactly.
 func fitsReal(e ast.Expr) bool {
+	f, ok := literalNumber(e)
+	return ok && exactReal(f) == f && shownReal(f) == f
+}
+
+// literalNumber returns the value of a number that is written out, or 0 and false.
+func literalNumber(e ast.Expr) (float64, bool) {
 	if name := e.AsCall().FunctionName(); name == asDouble || name == "dyn" {
 		e = e.AsCall().Args()[0]
 	}
 	if e.Kind() != ast.LiteralKind || !isNumber(e.AsLiteral()) {
-		return false
+		return 0, false
 	}
-	f := floatOf(e.AsLiteral())
-	return exactReal(f) == f && shownReal(f) == f
+	return floatOf(e.AsLiteral()), true
 }
 
 // shownReal rounds a number to a real, and returns the number that its shortest text denotes.

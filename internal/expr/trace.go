@@ -165,6 +165,10 @@ func (t *tracer) call(e ast.Expr, operands []ast.Expr, origins []Origin) Origin 
 		}
 		t.useAsText(operands[1], last, "a key")
 		return first.member(textOf(operands[1]))
+	case operators.Divide:
+		if divisor, _ := literalNumber(operands[1]); t.RefuseZeroDivisor && divisor == 0 && t.typeOf(e).Kind() != types.IntKind {
+			t.depend("no division by zero")
+		}
 	case "lower", "upper":
 		t.depend("letter case of Unicode " + unicode.Version)
 	}

@@ -26,6 +26,8 @@ type Process struct {
 	FromBeginning bool
 	// SQLValues reports that the definition has "values: sql", which refuses a key whose equal values can look different.
 	SQLValues bool
+	// Edition is the one that the definition names, or 0.
+	Edition int
 	// Versions is completed by processfile.UseContracts, before the process is used.
 	Versions Versions
 

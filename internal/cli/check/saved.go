@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	savedFormat   = 1
+	savedFormat   = 2 // format 1 has no edition
 	savedBytesMax = 256 << 20
 	saveAgain     = "run `lanternist check --schema-only --save FILE`, and then migrate the same database"
 )
@@ -96,7 +96,7 @@ func readSaved(file string) (*savedSchema, error) {
 	switch err = json.Unmarshal(bytes.TrimPrefix(text, []byte("\ufeff")), s); {
 	case s.Format > savedFormat:
 		return nil, fmt.Errorf("%s has format %d, and this release reads format %d", file, s.Format, savedFormat)
-	case err == nil && s.Format != savedFormat:
+	case err == nil && s.Format < 1:
 		err = errors.New("it has no format number")
 	case err == nil:
 		err = s.Validate()

@@ -29,11 +29,15 @@ type schemaCheck struct {
 	source cdc.Config
 	defs   []*views.Definition
 	valid  bool // the configuration and the views were read completely
+
+	compiled []*views.View // set by checkTables
 }
 
 // newSchemaCheck reads and checks the files.
-func newSchemaCheck(file string) *schemaCheck {
-	cfg, err := config.LoadWithoutSecrets(file)
+func newSchemaCheck(file string) *schemaCheck { return schemaCheckOf(config.LoadWithoutSecrets(file)) }
+
+// schemaCheckOf is newSchemaCheck for the results of loading a configuration.
+func schemaCheckOf(cfg *config.Config, err error) *schemaCheck {
 	c := &schemaCheck{Report: &Report{Problems: []kind.Problem{}}, cfg: cfg}
 	if cfg == nil {
 		c.add(problemsOf("configuration", err))
@@ -69,5 +73,6 @@ func (c *schemaCheck) checkTables(ctx context.Context, memory follow.Memory) []*
 	fit := checkFit(ctx, c.cfg, daemon, c.defs, report)
 	c.add(problems, excluded, differences, fit.problems)
 	c.Notes = slices.Concat(notes, excludedNotes, fit.notes)
+	c.compiled = fit.compiled
 	return fit.usable
 }

@@ -147,7 +147,7 @@ func TestPredictRefusesOtherFiles(t *testing.T) {
 	p.db.Exec("DROP TABLE items, tags", itemTables)
 	p.expect(p.predict(), "", true, "as by a reset")
 	for text, want := range map[string]string{
-		`{"lanternist_schema_format": 2}`:                                           "has format 2",
+		`{"lanternist_schema_format": 3}`:                                           "has format 3",
 		`{"lanternist_schema_format": 1, "source_tables": ["a"], "tables": [null]}`: "damaged",
 		`{"lanternist_schema_format": 1`:                                            "damaged",
 		`{"name": "shop"}`:                                                          "not written by --save",

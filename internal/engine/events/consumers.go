@@ -118,6 +118,7 @@ type consumerSpec struct {
 	kind.Opening
 	name, projector string
 	policy          config.Policy
+	redelivery      config.Duration // of a queue
 }
 
 // previousParts returns the sender and the queue of the replaced instance. Both are nil if no instance is replaced.
@@ -190,7 +191,10 @@ func (c *consumerObjects) wanted(ctx context.Context, t kind.Target, prefix stri
 			continue
 		}
 		def := &kind.Definition{Open: func(ctx context.Context, o kind.Opening) (*kind.Instance, error) {
-			return open(ctx, &consumerSpec{Consumer: consumer, Opening: o, name: name, projector: projector, policy: t.Config.Projectors.Policy(projector)})
+			return open(ctx, &consumerSpec{
+				Consumer: consumer, Opening: o, name: name, projector: projector,
+				policy: t.Config.Projectors.Policy(projector), redelivery: t.Config.FirstRedelivery(projector),
+			})
 		}}
 		if def.Object, err = describeConsumer(t.Config, name); err != nil {
 			return nil, err

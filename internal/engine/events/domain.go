@@ -45,6 +45,9 @@ func DeclaredRules(cfg *config.Config) (domain.Config, error) {
 			continue
 		}
 		rules, err := domain.ParseRules(file, data)
+		for _, r := range rules {
+			r.UseEdition(cfg.Edition)
+		}
 		d.Rules = append(d.Rules, rules...)
 		errs = append(errs, err)
 	}

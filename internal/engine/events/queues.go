@@ -65,6 +65,7 @@ func (c *consumerObjects) openQueue(ctx context.Context, spec *consumerSpec) (*k
 		Consumer: consumer, Route: route, Lease: spec.Queue.Lease.D(), Attempts: cmp.Or(spec.Queue.Attempts, cfg.MaxAttempts),
 		Backoff: cfg.Backoff, MaxMessages: spec.Queue.MaxMessages, KeepsCopy: spec.keepsCopy(sender),
 	}
+	settings.Backoff.Min = spec.redelivery.D()
 	q := spec.previousParts().queue
 	if q != nil {
 		err = q.Reconfigure(ctx, settings)

@@ -87,6 +87,9 @@ func DigestOf(cfg *config.Config) (Digest, error) {
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, err
 	}
+	if rules := lines["events.rules"]; len(rules) > 0 && cfg.Edition != 0 { // it decides which events they make
+		lines["events.rules"] = append(rules, fmt.Sprint("edition=", cfg.Edition))
+	}
 	d := Digest{}
 	for section, list := range lines {
 		if len(list) > 0 {

@@ -13,8 +13,11 @@ import (
 	"github.com/lanternist/lanternist/control"
 )
 
-// Format is the number of the stored form of Config.
-const Format = 1
+// Format is the newest stored form of Config. Only a target with an edition needs it, and all else has firstFormat.
+const (
+	firstFormat = 1
+	Format      = 2
+)
 
 // The keys of the control store. The digest has its own, because a take-over can replace it.
 const (
@@ -73,7 +76,11 @@ type stored[T any] struct {
 }
 
 func put[T *Target | Digest](key string, value T) control.Op {
-	text, _ := json.Marshal(stored[T]{Format, value}) // both types have only strings, integers and booleans
+	format := firstFormat
+	if t, _ := any(value).(*Target); t != nil && t.Edition != 0 {
+		format = Format
+	}
+	text, _ := json.Marshal(stored[T]{format, value}) // both types have only strings, integers and booleans
 	return control.Op{Key: key, Value: text}
 }
 

@@ -65,6 +65,8 @@ func TestDifferences(t *testing.T) {
 	base := configOf(t)
 	for name, c := range map[string]struct{ pairs, want []string }{
 		"folder":         {nil, nil},
+		"edition":        {[]string{"cluster:", "edition: 2027\ncluster:"}, []string{"events.rules", "source.schema_change", "view orders"}},
+		"old edition":    {[]string{"cluster:", "edition: 2026\ncluster:"}, nil},
 		"secrets":        {[]string{"first", "second"}, nil},
 		"addresses":      {[]string{"127.0.0.1", "127.0.0.2", "node: a", "node: b"}, nil},
 		"memory":         {[]string{"64MiB", "128MiB", "dir: one", "dir: two"}, nil},
@@ -127,10 +129,10 @@ func TestStore(t *testing.T) {
 	if got, err := Read(ctx, store); err != nil || !got.Target.Equal(want.Target) || !maps.Equal(got.Digest, want.Digest) {
 		t.Errorf("read %+v, %v; want %+v", got, err, want)
 	}
-	if err := store.Put(ctx, keyDigest, []byte(`{"format":2,"value":[]}`)); err != nil {
+	if err := store.Put(ctx, keyDigest, []byte(`{"format":3,"value":[]}`)); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Read(ctx, store); err == nil || !strings.Contains(err.Error(), "has format 2") {
+	if _, err := Read(ctx, store); err == nil || !strings.Contains(err.Error(), "has format 3") {
 		t.Errorf("a newer format gives %v", err)
 	}
 	if err := Forget(ctx, store); err != nil {

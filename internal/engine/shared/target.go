@@ -21,6 +21,7 @@ type Target struct {
 	Files     []File            `json:"files"`
 	Placement map[string]string `json:"placement,omitempty"` // the preferred node, by view
 	Models    map[string]Model  `json:"models,omitempty"`    // by embedder
+	Edition   int               `json:"edition,omitempty"`   // of the views that name none
 	// KeepData means that the apply which stored the target keeps the documents of removed views.
 	KeepData bool `json:"keep_data,omitempty"`
 }
@@ -43,7 +44,7 @@ func TargetOf(cfg *config.Config) (*Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	t, size := &Target{Tables: cfg.Source.Tables}, 0
+	t, size := &Target{Tables: cfg.Source.Tables, Edition: cfg.Edition}, 0
 	if len(cfg.Embedders) > 0 {
 		t.Models = map[string]Model{}
 	}
@@ -77,6 +78,7 @@ func (t *Target) Definitions() (defs []*views.Definition, err error) {
 		defs, errs = append(defs, some...), append(errs, err)
 	}
 	for _, def := range defs {
+		def.UseEdition(t.Edition)
 		name, _ := def.Embedder()
 		if m, ok := t.Models[name]; ok {
 			def.UseModel(m.Name, m.Dimensions)
@@ -91,7 +93,7 @@ func (t *Target) Equal(other *Target) bool {
 		return t == other
 	}
 	return slices.Equal(t.Tables, other.Tables) && slices.Equal(t.Files, other.Files) && maps.Equal(t.Placement, other.Placement) &&
-		maps.Equal(t.Models, other.Models)
+		maps.Equal(t.Models, other.Models) && t.Edition == other.Edition
 }
 
 // Differences names the settings and the views that differ between two targets. A view with errors counts as missing.

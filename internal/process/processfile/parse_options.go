@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/lanternist/lanternist/internal/base/edition"
 	"github.com/lanternist/lanternist/internal/base/yamlfile"
 	"github.com/lanternist/lanternist/internal/process"
 	"github.com/lanternist/lanternist/suggest"
@@ -31,6 +32,9 @@ func (p *parser) options(n *yaml.Node) {
 			p.Addf(values.Line, "values must be sql; without the key, the texts of keys are taken as they are written")
 		}
 		p.process.SQLValues = true
+	}
+	if year := yamlfile.Find(n, edition.Key); year != nil {
+		p.process.Edition = edition.Read(&p.Walker, year)
 	}
 	if versions := yamlfile.Find(n, "versions"); versions != nil {
 		p.versions(versions)
