@@ -1,5 +1,7 @@
 # Postgres, Elasticsearch, Redis and Lanternist on one machine, with the shop of examples/shop.
-#   LANTERNIST_TOKEN=$(openssl rand -hex 16) POSTGRES_PASSWORD=$(openssl rand -hex 16) docker compose up
+# Write the secrets once to .env, which every command of Compose reads. Postgres keeps its first password in its volume.
+#   [ -e .env ] || (umask 077; for n in LANTERNIST_TOKEN POSTGRES_PASSWORD; do echo "$n=$(openssl rand -hex 16)"; done > .env)
+#   docker compose up
 name: lanternist
 
 services:
@@ -8,12 +10,13 @@ services:
     command: [postgres, -c, wal_level=logical, -c, max_slot_wal_keep_size=10GB]
     environment:
       POSTGRES_DB: shop
-      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set POSTGRES_PASSWORD}
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set it in .env, as the top of compose.yaml shows}
     volumes:
       - postgres:/var/lib/postgresql/data
       - ./examples/shop/schema.sql:/docker-entrypoint-initdb.d/1-schema.sql:ro
     healthcheck:
-      test: [CMD, pg_isready, -U, postgres, -d, shop]
+      # During its initialization, the image runs a temporary server that answers only on the Unix socket.
+      test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres, -d, shop]
       interval: 2s
       timeout: 3s
       retries: 60
@@ -52,7 +55,7 @@ services:
     environment:
       DATABASE_URL: postgres://postgres@postgres:5432/shop
       PGPASSWORD: ${POSTGRES_PASSWORD} # not in the URL, where special characters would have to be escaped
-      LANTERNIST_TOKEN: ${LANTERNIST_TOKEN:?set LANTERNIST_TOKEN}
+      LANTERNIST_TOKEN: ${LANTERNIST_TOKEN:?set it in .env, as the top of compose.yaml shows}
     volumes:
       - lanternist:/var/lib/lanternist
       - ./examples/shop/compose/lanternist.yaml:/etc/lanternist/lanternist.yaml:ro
