@@ -67,6 +67,26 @@ func TestWhichChangesRestartPods(t *testing.T) {
 	}
 }
 
+func TestUpdatesKeepOnePodServing(t *testing.T) {
+	c := newChart(t, "--set=image.tag=test")
+	for _, test := range []struct {
+		version, values string
+		delays, sleeps  bool
+	}{
+		{"1.29.9", shapes["cluster"], true, false},
+		{"1.30.0-gke.1", shapes["cluster"], true, true},
+		{"1.33.9", shapes["cluster"], true, true},
+		{"1.34.0-eks-1", shapes["cluster"], false, true},
+		{"1.33.9", "--set=replicas=1", false, false},
+	} {
+		manifest := c.run(c.args("template", test.values, "--kube-version="+test.version)...)
+		delays, sleeps := strings.Contains(manifest, "initialDelaySeconds: 30"), strings.Contains(manifest, "preStop:")
+		if delays != test.delays || sleeps != test.sleeps {
+			t.Errorf("%+v: delays readiness: %t, sleeps before a stop: %t", test, delays, sleeps)
+		}
+	}
+}
+
 // Helm reads YAML 1.1, and all numbers as floats.
 func TestSettingsKeepTheirValues(t *testing.T) {
 	const section = `access: {on: [NO,y, "no", 9007199254740993, 1.0, -2, "007", 1.5s, 2030-06-30, "a\nb, no 1", {}, null]}`

@@ -1,4 +1,6 @@
 {{- $scheme := include "lanternist.scheme" . -}}
+{{- $several := gt (int .Values.replicas) 1 -}}
+{{- $kubernetes := .Capabilities.KubeVersion.Version -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -19,7 +21,7 @@ spec:
       labels: {{ merge (include "lanternist.selector" . | fromYaml) .Values.podLabels | toJson }}
       annotations: {{ merge (dict "checksum/config" (include "lanternist.restartHash" .)) .Values.podAnnotations | toJson }}
     spec:
-      terminationGracePeriodSeconds: 60   # a stop takes up to 45 seconds
+      terminationGracePeriodSeconds: 60   # a stop takes up to 45 seconds, after the sleep below
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -50,6 +52,15 @@ spec:
             httpGet: {path: {{ quote .Values.readinessPath }}, port: http, scheme: {{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 5
+            {{- if and $several (semverCompare "<1.34.0-0" $kubernetes) }}
+            initialDelaySeconds: 30   # with Parallel, these versions ignore minReadySeconds
+            {{- end }}
+          {{- /* Older versions have no such action, and the image has no program that sleeps. */}}
+          {{- if and $several (semverCompare ">=1.30.0-0" $kubernetes) }}
+          lifecycle:
+            preStop:
+              sleep: {seconds: 5}   # the port stays open until the Service leads only to the other pods
+          {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: state
